@@ -196,7 +196,7 @@ export class ImportUpload {
     const isMixed = versions.some(isSnapshot) && !versions.every(isSnapshot)
     // An empty list selects the target by the file's path, which is the repository for releases.
     const versionLists = isMixed ? [versions.filter(isSnapshot), []] : [versions]
-    let outcome: ImportOutcome = { missing: 'it has no repository' }
+    const outcomes: ImportOutcome[] = []
     for (const versionList of versionLists) {
       const target = this.#targets.of(file, versionList)
       if ('missing' in target) return ok(target)
@@ -206,9 +206,10 @@ export class ImportUpload {
         target,
       )
       if (!sent.ok) return sent
-      outcome = sent.value
+      outcomes.push(sent.value)
     }
-    return ok(outcome)
+    const rejected = outcomes.find((outcome) => 'missing' in outcome)
+    return ok(rejected ?? outcomes.at(-1) ?? { missing: 'it has no repository' })
   }
 
   async #send(
