@@ -86,7 +86,9 @@ export class OwnReads {
     const layout = parsed.kind === 'checksum' ? parsed.target : parsed
     if (layout.kind === 'other')
       return (await this.#isStored(stores, layout.path)) ? 'safe' : 'unknown'
-    const holders = await this.#stored.findRepositoriesWith(layout.artifactDirectory, stores)
+    const found = await this.#stored.findRepositoriesWith(layout.artifactDirectory, stores)
+    if (!found.ok) return 'unknown'
+    const holders = found.value
     if (holders.some(isProxy)) return 'safe'
     if (holders.length === 0) return 'unknown'
     if (layout.kind === 'artifact' && (await this.#isStored(holders, layout.path))) return 'safe'

@@ -61,21 +61,24 @@ export class Copies {
   readonly #deployed = new Map<string, string>()
   /** Directory of each artifact and groupId from which a duplicate was deleted, by claim target. */
   readonly #claimCandidates = new Map<string, string>()
-  readonly #ownGroups = new Map<string, Promise<boolean>>()
+  readonly #ownGroups = new Map<string, Promise<Result<boolean, Failure>>>()
 
   constructor(parts: CopiesParts) {
     this.#parts = parts
     this.#checksums = new UpstreamChecksums(parts.server)
   }
 
-  async classify(original: SourceFile): Promise<ClassifiedFile> {
+  /** Determines a file's origin. Returns an error if a lookup on the server fails. */
+  async classify(original: SourceFile): Promise<Result<ClassifiedFile, Failure>> {
     const layout = parseLayout(original.path)
-    if (layout.kind !== 'artifact') return { file: original }
+    if (layout.kind !== 'artifact') return ok({ file: original })
     const { coordinates } = layout
-    const file =
-      original.origin === 'fetched' ? await this.#withOrigin(original, coordinates) : original
+    const resolved =
+      original.origin === 'fetched' ? await this.#withOrigin(original, coordinates) : ok(original)
+    if (!resolved.ok) return resolved
+    const file = resolved.value
     const target = this.#parts.targets.of(file)
-    if ('missing' in target || target.origin !== undefined) return { file }
+    if ('missing' in target || target.origin !== undefined) return ok({ file })
     const { asCached } = this.#parts
     const remote = asCached ? await this.#findProxy(coordinates) : undefined
     const sha1 = remote && (await this.#checksums.fetchSha1(remote, file.path))
@@ -85,10 +88,10 @@ export class Copies {
       const earlier = { repository: target.repository, sha1 }
       const sum = { algorithm: 'sha1', value: sha1 } as const
       const open = async () => ({ ...(await file.open()), sum })
-      return { file: { ...file, origin: { remote }, open }, earlier }
+      return ok({ file: { ...file, origin: { remote }, open }, earlier })
     }
     this.#deployed.set(nameOf(coordinates), layout.artifactDirectory)
-    return { file }
+    return ok({ file })
   }
 
   /**
@@ -134,7 +137,8 @@ export class Copies {
   async findHiddenArtifacts(): Promise<Hidden> {
     const { stored, proxies, asCached } = this.#parts
     await concurrently(this.#deployed, LOOKUP_FILES_MAX, async ([artifact, directory]) => {
-      const [holder] = (await stored?.findRepositoriesWith(directory, proxies)) ?? []
+      const holders = await stored?.findRepositoriesWith(directory, proxies)
+      const [holder] = holders?.ok ? holders.value : []
       if (holder && !this.#proxyByArtifact.has(artifact))
         this.#proxyByArtifact.set(artifact, holder)
     })
@@ -152,31 +156,40 @@ export class Copies {
   }
 
   /** Determines the origin of a file that a build fetched from an unknown repository. */
-  async #withOrigin(file: SourceFile, coordinates: Coordinates): Promise<SourceFile> {
-    if (this.#parts.hasRepositoryFlag) return { ...file, origin: undefined }
+  async #withOrigin(
+    file: SourceFile,
+    coordinates: Coordinates,
+  ): Promise<Result<SourceFile, Failure>> {
+    if (this.#parts.hasRepositoryFlag) return ok({ ...file, origin: undefined })
     const { proxies } = this.#parts
     const [firstProxy] = proxies
-    if (firstProxy === undefined || (await this.#isOwnGroup(coordinates.groupId))) {
-      return { ...file, origin: 'deployed' }
-    }
+    if (firstProxy === undefined) return ok({ ...file, origin: 'deployed' })
+    const isOwn = await this.#isOwnGroup(coordinates.groupId)
+    if (!isOwn.ok) return isOwn
+    if (isOwn.value) return ok({ ...file, origin: 'deployed' })
     const remote = proxies.length === 1 ? firstProxy : await this.#findProxy(coordinates)
-    return { ...file, origin: { remote: remote ?? 'central' } }
+    return ok({ ...file, origin: { remote: remote ?? 'central' } })
   }
 
   /**
    * Reports whether a groupId exists only in hosted repositories. Caching a file under such a
    * groupId would allow upstream requests for it.
    */
-  #isOwnGroup(groupId: string): Promise<boolean> {
-    const { stored, targets, proxies } = this.#parts
-    const existsIn = async (repositories: readonly string[]) => {
-      const holders = await stored?.findRepositoriesWith(groupId.replaceAll('.', '/'), repositories)
-      return Boolean(holders?.length)
-    }
-    const isOwn = async () => (await existsIn(targets.hosted())) && !(await existsIn(proxies))
-    const result = this.#ownGroups.get(groupId) ?? isOwn()
+  #isOwnGroup(groupId: string): Promise<Result<boolean, Failure>> {
+    const result = this.#ownGroups.get(groupId) ?? this.#lookUpOwnGroup(groupId)
     this.#ownGroups.set(groupId, result)
     return result
+  }
+
+  async #lookUpOwnGroup(groupId: string): Promise<Result<boolean, Failure>> {
+    const { stored, targets, proxies } = this.#parts
+    if (stored === undefined) return ok(false)
+    const directory = groupId.replaceAll('.', '/')
+    const hosted = await stored.findRepositoriesWith(directory, targets.hosted())
+    if (!hosted.ok) return hosted
+    if (hosted.value.length === 0) return ok(false)
+    const cached = await stored.findRepositoriesWith(directory, proxies)
+    return cached.ok ? ok(cached.value.length === 0) : cached
   }
 
   /** Returns the proxy repository whose upstream has this version. The result is cached. */

@@ -93,7 +93,9 @@ export class ImportRun {
     }
     source.leftOut?.forEach(onNotImported)
     const failure = await forEachFile(findings, UPLOADS_MAX, onNotImported, async (found) => {
-      const { file } = await copies.classify(found)
+      const classified = await copies.classify(found)
+      if (!classified.ok) return classified
+      const { file } = classified.value
       const target = targets.of(file)
       done += 1
       progress.show(done)
@@ -122,15 +124,16 @@ export class ImportRun {
   async #importFile(found: SourceFile, isDryRun: boolean): Promise<Result<ImportOutcome, Failure>> {
     const { copies, targets, upload } = this.#parts
     const classified = await this.#limitLookups(() => copies.classify(found))
+    if (!classified.ok) return classified
     if (isDryRun) {
       const validPath = checkPath(found.path)
       if (!validPath.ok) return ok({ missing: validPath.error.detail })
-      const target = targets.of(classified.file)
+      const target = targets.of(classified.value.file)
       return ok('missing' in target ? target : { ...target, isNew: true, sizeBytes: 0 })
     }
-    const outcome = await upload.upload(classified.file)
+    const outcome = await upload.upload(classified.value.file)
     if (!outcome.ok || !('repository' in outcome.value)) return outcome
-    const removed = await this.#limitLookups(() => copies.removeDeployedDuplicate(classified))
+    const removed = await this.#limitLookups(() => copies.removeDeployedDuplicate(classified.value))
     return removed.ok ? outcome : removed
   }
 

@@ -56,15 +56,17 @@ export class StoredFiles {
   async findRepositoriesWith(
     directory: string,
     repositories: readonly string[],
-  ): Promise<readonly string[]> {
+  ): Promise<Result<readonly string[], Failure>> {
     const path = `${directory}/`
     const lookups = await Promise.all(
       repositories.map((repository) => this.find({ repository, path })),
     )
-    return repositories.filter((_, index) => {
+    for (const lookup of lookups) if (!lookup.ok) return lookup
+    const holders = repositories.filter((_, index) => {
       const lookup = lookups[index]
       return lookup?.ok && lookup.value.isDirectory
     })
+    return ok(holders)
   }
 
   async #lookUpBatch(files: readonly Lookup[]): Promise<readonly LookupResult[]> {
