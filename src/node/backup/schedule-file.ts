@@ -16,8 +16,8 @@ export class ScheduleFile {
   }
 
   /**
-   * Returns the section, parsing the file only if it has changed. A missing file is ignored,
-   * because editors remove it briefly while saving.
+   * Returns the section, parsing the file only if it has changed or the last attempt failed. A
+   * missing file is ignored, because editors remove it briefly while saving.
    */
   async read(): Promise<Result<BackupSchedule | undefined, ConfigRefusal>> {
     const file = await stat(this.#path).catch(() => undefined)
@@ -25,7 +25,7 @@ export class ScheduleFile {
     if (!file?.isFile()) return this.#section
     const version = `${file.ino} ${file.ctimeMs} ${file.size}`
     if (version !== this.#version) this.#section = readBackupSection(this.#path)
-    this.#version = version
+    this.#version = this.#section.ok ? version : undefined
     return this.#section
   }
 }
