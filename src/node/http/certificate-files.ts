@@ -13,6 +13,8 @@ export type FoundCertificates = {
   readonly certificates: readonly FoundCertificate[]
   /** Error messages, keyed by file path. */
   readonly faults: ReadonlyMap<string, string>
+  /** Whether a read failed that may succeed later, even if the file does not change. */
+  readonly needsRetry: boolean
 }
 
 /**
@@ -54,9 +56,12 @@ export async function statPemFile(path: string): Promise<PemFile> {
  */
 export async function readCertificates(files: readonly PemFile[]): Promise<FoundCertificates> {
   const faults = new Map<string, string>()
+  let needsRetry = false
   const texts = await Promise.all(
     files.map(async ({ path, isConfigured }) => {
-      const text = await readFile(path, 'latin1').catch((cause: Error) => {
+      const text = await readFile(path, 'latin1').catch((cause: NodeJS.ErrnoException) => {
+        // Fixing a file's permissions changes its version.
+        if (cause.code !== 'EACCES') needsRetry = true
         if (isConfigured) faults.set(path, `it cannot be read: ${cause.message}`)
         return ''
       })
@@ -86,7 +91,7 @@ export async function readCertificates(files: readonly PemFile[]): Promise<Found
       faults.set(path, `it cannot be used: ${errorMessage(cause)}`)
     }
   }
-  return { certificates, faults }
+  return { certificates, faults, needsRetry }
 }
 
 type Key = { readonly path: string; readonly key: string }

@@ -26,10 +26,10 @@ export class Certificates {
   readonly #source: Source
   readonly #report: Report
   readonly #timer: NodeJS.Timeout | undefined
-  /** Version of the files in use. */
-  #version: string
+  /** Version of the files in use. Undefined if they must be read again. */
+  #version: string | undefined
   /** Version of the files at the last poll. */
-  #polledVersion: string
+  #polledVersion: string | undefined
   #current: readonly FoundCertificate[]
   #faults: ReadonlyMap<string, string> = new Map()
   #onRenewed = () => {}
@@ -60,7 +60,7 @@ export class Certificates {
   static async #open(source: Source, report: Report, pollMs: number): Promise<Certificates> {
     const files: PemFile[] = []
     for (const path of source.paths) files.push(...(await listFilesOrThrow(source, path)))
-    const { certificates, faults } = await readCertificates(files)
+    const { certificates, faults, needsRetry } = await readCertificates(files)
     for (const configuredPath of source.paths) {
       const isUnderPath = (path: string) =>
         path === configuredPath || path.startsWith(configuredPath + sep)
@@ -69,7 +69,8 @@ export class Certificates {
       const [reason = NO_PAIR] = faults.values()
       throw tlsError(source.settingOf(configuredPath), reason, PEM_NEEDED)
     }
-    const opened = new Certificates(source, report, pollMs, versionOf(files), certificates)
+    const version = needsRetry ? undefined : versionOf(files)
+    const opened = new Certificates(source, report, pollMs, version, certificates)
     opened.#warnOnce(faults)
     return opened
   }
@@ -78,7 +79,7 @@ export class Certificates {
     source: Source,
     report: Report,
     pollMs: number,
-    version: string,
+    version: string | undefined,
     current: readonly FoundCertificate[],
   ) {
     this.#source = source
@@ -134,7 +135,7 @@ export class Certificates {
     }
     const before = this.#current
     this.#current = files.flatMap(({ path }) => usable.get(path) ?? [])
-    this.#version = version
+    this.#version = found.needsRetry ? undefined : version
     this.#warnOnce(faults)
     if (isDeepStrictEqual(before, this.#current)) return
     this.#onRenewed()

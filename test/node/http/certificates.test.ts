@@ -7,10 +7,12 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs'
+import fsPromises from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
 import { statPemFile } from '../../../src/node/http/certificate-files.ts'
 import { Certificates } from '../../../src/node/http/certificates.ts'
+import { failReads } from '../../support/fixture/failing-read.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 const FIXTURES = join(import.meta.dirname, '../../support/fixture/tls')
@@ -121,4 +123,27 @@ test('a file counts as changed when only its permissions are fixed', async () =>
     return (await statPemFile(path)).version
   }
   await expect.poll(versionAfterFix).not.toBe(unreadable.version)
+})
+
+test('a renewed certificate is loaded after a temporary read error', async () => {
+  const directory = temporaryDirectory()
+  issue(directory, 'shop.test', 1, 'shop-ec')
+  const { certificates, log } = await follow(join(directory, 'live'))
+  const key = join(directory, 'live/shop.test/privkey.pem')
+  const restoreReads = failReads(fsPromises, 'readFile', key)
+  issue(directory, 'shop.test', 2, 'shop-rsa')
+  await expect.poll(() => log.join()).toContain('EMFILE')
+  restoreReads()
+  await expect.poll(() => certificates.current[0]?.kind).toBe('rsa')
+})
+
+test('a certificate that was unreadable at startup is loaded later', async () => {
+  const directory = temporaryDirectory()
+  issue(directory, 'a', 1, 'shop-ec')
+  issue(directory, 'b', 1, 'shop-rsa')
+  const restoreReads = failReads(fsPromises, 'readFile', join(directory, 'live/b/privkey.pem'))
+  const { certificates } = await follow(join(directory, 'live'))
+  expect(certificates.current).toHaveLength(2)
+  restoreReads()
+  await expect.poll(() => certificates.current.length).toBe(4)
 })
