@@ -85,7 +85,11 @@ export class ImportedBundles {
     const written = await this.#space.write(SETS, operations, {
       requestId: newRequestId(),
     })
-    if (!written.ok) return err(storeRefusal(written.error))
+    if (!written.ok) {
+      const mayBeStored = written.error.kind === 'outcome-unknown'
+      if (reference !== undefined && !mayBeStored) await blobs.release(sha256, reference)
+      return err(storeRefusal(written.error))
+    }
     const old = stored.value
     if (old?.reference !== undefined) await blobs.release(old.sha256, old.reference)
     return ok(undefined)
