@@ -126,6 +126,7 @@ export class Mirror {
 
   /**
    * Records the version list that a recorded build is about to receive, unless the list is empty.
+   * Returns a temporary read error, because the build's own read could succeed unrecorded.
    */
   async noteVersions(
     site: string,
@@ -135,7 +136,7 @@ export class Mirror {
     const found = this.#parts.repositories.find(repository)
     if (!found.ok) return ok(undefined)
     const metadata = await this.#parts.reader.metadata(found.value, layout)
-    if (!metadata.ok) return ok(undefined)
+    if (!metadata.ok) return metadata.error.kind === 'unavailable' ? metadata : ok(undefined)
     const listed = parseMetadataHint(metadata.value.bytes)
     if (!listed.ok || listed.value.versions.length === 0) return ok(undefined)
     return this.answers.noteListed(site, layout.directory, listed.value.versions)
