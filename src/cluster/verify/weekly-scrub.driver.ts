@@ -19,6 +19,8 @@ type Position = {
   readonly partition: number
   readonly dueMs: number
   readonly finishedMs?: number | undefined
+  /** Whether a step of the current round has failed. Such a round does not count as finished. */
+  readonly hasFailed?: boolean
 }
 
 const WEEK_MS = 7 * 24 * 3_600_000
@@ -55,16 +57,21 @@ export class WeeklyScrub {
     if (waitMs > 0 && waitMs <= STEP_MS) return
     const throttle: Throttle = (sizeBytes) => this.#rate.spend(sizeBytes)
     const isLast = partition === PARTITION_COUNT - 1
+    let hasFailed = this.#position.hasFailed === true
     try {
       await scrub(partition as PartitionId, throttle, signal)
       if (isLast) await finish(throttle, signal)
+    } catch (cause) {
+      hasFailed = true
+      throw cause
     } finally {
       // Advance even after a failure, so that one unreadable partition does not block the others.
       if (!signal.aborted) {
         this.#position = {
           partition: (partition + 1) % PARTITION_COUNT,
           dueMs: nextDueMs(dueMs, nowMs),
-          finishedMs: isLast ? Date.now() : finishedMs,
+          finishedMs: isLast && !hasFailed ? Date.now() : finishedMs,
+          hasFailed: hasFailed && !isLast,
         }
         // Ignore errors. If a full disk or a power loss destroys the file, the round restarts.
         await writeFile(path, JSON.stringify(this.#position)).catch(() => {})
@@ -75,11 +82,16 @@ export class WeeklyScrub {
   async #load(): Promise<Position> {
     try {
       const text = await readFile(this.#options.path, 'utf8')
-      const { partition, dueMs, finishedMs } = JSON.parse(text)
+      const { partition, dueMs, finishedMs, hasFailed } = JSON.parse(text)
       const isPartition =
         Number.isInteger(partition) && partition >= 0 && partition < PARTITION_COUNT
       if (isPartition && Number.isFinite(dueMs)) {
-        return { partition, dueMs, finishedMs: Number(finishedMs) || undefined }
+        return {
+          partition,
+          dueMs,
+          finishedMs: Number(finishedMs) || undefined,
+          hasFailed: hasFailed === true,
+        }
       }
     } catch {
       // The file is missing, unreadable or truncated, so start a new round.

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { WeeklyScrub } from '../../../src/cluster/verify/weekly-scrub.driver.ts'
@@ -20,14 +20,17 @@ beforeEach(() => {
 })
 afterEach(() => void vi.useRealTimers())
 
-async function open(failsAt?: number): Promise<WeeklyScrub> {
+async function open(failsAt?: number | 'finish'): Promise<WeeklyScrub> {
   const scrub = new WeeklyScrub({
     path,
     async scrub(partition) {
       read.push(partition)
       if (partition === failsAt) throw new Error('damaged')
     },
-    finish: async () => void rounds++,
+    async finish() {
+      if (failsAt === 'finish') throw new Error('damaged')
+      rounds++
+    },
   })
   await scrub.advance(signal)
   return scrub
@@ -48,8 +51,23 @@ test('reads each partition once a week, and goes on after a restart or a failure
   expect(restarted.finishedMs).toBeUndefined()
   await pass(restarted, WEEK_MS - 50 * MINUTE_MS)
   expect(read).toEqual(Array.from({ length: 1_024 }, (_, partition) => partition))
-  expect([rounds, (await open()).finishedMs]).toEqual([1, Date.now()])
+  expect([rounds, (await open()).finishedMs]).toEqual([1, undefined])
+  // Skip to the last partition of the next round, in which nothing fails.
+  const position = JSON.parse(readFileSync(path, 'utf8'))
+  writeFileSync(path, JSON.stringify({ ...position, partition: 1_023 }))
+  await pass(await open(), 10 * MINUTE_MS)
+  expect([rounds, (await open()).finishedMs]).toEqual([2, Date.now()])
 })
+
+test.each([1_023, 'finish'])(
+  'a round does not count as finished if step %s fails',
+  async (step) => {
+    writeFileSync(path, JSON.stringify({ partition: 1_023, dueMs: Date.now() + 1, finishedMs: 5 }))
+    const scrub = await open(step)
+    await pass(scrub, MINUTE_MS)
+    expect([read, scrub.finishedMs]).toEqual([[1_023], 5])
+  },
+)
 
 test('goes on when the clock was set back', async () => {
   const scrub = await open()
