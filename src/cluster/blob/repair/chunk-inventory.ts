@@ -36,7 +36,10 @@ export class ChunkInventory {
   #invalidations = 1
   /** The value of `#invalidations` when the last completed count began. */
   #countedInvalidations = 0
-  #isOutdated = false
+  /** Number of calls to `markOutdated`. */
+  #outdatedMarks = 0
+  /** The value of `#outdatedMarks` when the last completed count began. */
+  #countedOutdatedMarks = 0
   #nextFetchMs = Number.POSITIVE_INFINITY
   #failedFetches = 0
 
@@ -46,7 +49,8 @@ export class ChunkInventory {
   }
 
   get needsCount(): boolean {
-    return !this.isBusy && (this.isUnchecked || this.#isOutdated)
+    const isOutdated = this.#countedOutdatedMarks < this.#outdatedMarks
+    return !this.isBusy && (this.isUnchecked || isOutdated)
   }
 
   /**
@@ -69,7 +73,7 @@ export class ChunkInventory {
    * Schedules a recount because the tally may be too high. The partition still counts as checked.
    */
   markOutdated(): void {
-    this.#isOutdated = true
+    this.#outdatedMarks++
   }
 
   /** Records that the chunk of a new reference should arrive by `dueMs`. */
@@ -89,10 +93,11 @@ export class ChunkInventory {
   /** Starts a count, and returns the function that records its result. */
   beginCount(): (tally: Tally) => void {
     const invalidations = this.#invalidations
-    this.#isOutdated = false
+    const outdatedMarks = this.#outdatedMarks
     return (tally) => {
       this.tally = tally
       this.#countedInvalidations = invalidations
+      this.#countedOutdatedMarks = outdatedMarks
       this.#failedFetches = 0
       this.#nextFetchMs = tally.missing > 0 ? 0 : Number.POSITIVE_INFINITY
     }

@@ -178,9 +178,7 @@ export class ChunkRepair {
     const finishCounts = due.map((partition) => this.inventoryOf(partition).beginCount())
     const used = new Set(await this.#options.catalog.partitions())
     due.forEach((partition, at) => {
-      // `beginCount` has cleared the outdated mark, which a partition with chunks still needs.
-      if (used.has(partition)) this.inventoryOf(partition).markOutdated()
-      else finishCounts[at]?.(emptyTally())
+      if (!used.has(partition)) finishCounts[at]?.(emptyTally())
     })
     return due.filter((partition) => used.has(partition))
   }
