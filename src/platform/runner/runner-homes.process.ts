@@ -13,7 +13,7 @@ export type RunnerHomes = {
 
 /**
  * Chooses the current home: that of a compatible runner, else a home without a runner, else a new
- * home.
+ * home. Rejects if the processes cannot be listed.
  */
 export async function chooseHomes(data: string): Promise<RunnerHomes> {
   const homes = usedRunnerHomes(data)
@@ -30,16 +30,19 @@ export async function chooseHomes(data: string): Promise<RunnerHomes> {
   return { current, retired: homes.filter((home) => home !== current) }
 }
 
+/** Reports whether no other home has a runner. Returns false if that cannot be determined. */
 export async function isOnlyRunner(data: string, home: string): Promise<boolean> {
   const others = usedRunnerHomes(data).filter((other) => other !== home)
-  return others.length === 0 || (await runningPids(others)).size === 0
+  const pids = await runningPids(others).catch(() => undefined)
+  return pids?.size === 0
 }
 
 /** Returns the pid of each running runner, by home. */
 async function runningPids(homes: readonly string[]): Promise<Map<string, number>> {
-  const table = await listProcesses().catch(() => [])
-  const pids = homes.flatMap((home) => {
-    const { runner } = readRecord(home)
+  const recorded = homes.map((home) => ({ home, runner: readRecord(home).runner }))
+  if (recorded.every(({ runner }) => runner === undefined)) return new Map()
+  const table = await listProcesses()
+  const pids = recorded.flatMap(({ home, runner }) => {
     const found = table.find(({ pid, start }) => pid === runner?.pid && start === runner.start)
     return found === undefined ? [] : [[home, found.pid] as const]
   })
