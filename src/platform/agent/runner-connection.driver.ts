@@ -23,6 +23,8 @@ export class RunnerConnection {
   readonly #hadRunnerAtStart: boolean
   #connecting: Promise<Runners> | undefined
   #specs: readonly InstanceSpec[] = []
+  #retryTimer: NodeJS.Timeout | undefined
+  #isClosed = false
 
   constructor(options: RunnerConnectionOptions) {
     this.#options = options
@@ -47,15 +49,19 @@ export class RunnerConnection {
     if (this.#hasRunner()) await this.#connect()
   }
 
-  /** Sends the runner the complete list of instances that should run. */
+  /** Sends the runner the complete list of instances that should run. Retries until connected. */
   async run(specs: readonly InstanceSpec[]): Promise<void> {
     this.#specs = specs
+    clearTimeout(this.#retryTimer)
     if (specs.length === 0 && !this.#hasRunner()) return
     try {
       const runner = await this.#connect()
       runner.run(specs)
     } catch (cause) {
       this.#warn(errorMessage(cause))
+      clearTimeout(this.#retryTimer)
+      if (this.#isClosed) return
+      this.#retryTimer = setTimeout(() => void this.run(this.#specs), RETRY_MS).unref()
     }
   }
 
@@ -68,6 +74,8 @@ export class RunnerConnection {
   async stopAllExcept(ids: readonly string[]): Promise<void> {
     const kept = this.#specs.filter(({ id }) => ids.includes(id))
     if (kept.length === this.#specs.length) return
+    // A retry would start the instances that are being stopped.
+    clearTimeout(this.#retryTimer)
     this.runner?.run(kept)
     await this.runner?.waitUntilOnlyRunning(ids, this.stopTimeoutMs)
   }
@@ -76,6 +84,8 @@ export class RunnerConnection {
    * Disconnects from the runner. The instances keep running unless `shouldStopInstances` is set.
    */
   async close(shouldStopInstances: boolean): Promise<void> {
+    this.#isClosed = true
+    clearTimeout(this.#retryTimer)
     this.#options.lease.close()
     if (shouldStopInstances) await this.runner?.quit()
     else this.runner?.close()
@@ -113,5 +123,8 @@ export class RunnerConnection {
     this.#options.report('warn', RUNNER_FAILED, { reason })
   }
 }
+
+/** Delay before another connection attempt. Each failed attempt logs a warning. */
+const RETRY_MS = 5_000
 
 const RUNNER_FAILED = 'the instance runner failed and is being restarted'

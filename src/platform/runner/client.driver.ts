@@ -49,12 +49,18 @@ export class Runner {
   static async connect(options: RunnerOptions): Promise<Runner> {
     const runner = new Runner(options)
     const timeout = new AbortController()
-    await Promise.race([
-      runner.#connect(),
-      sleep(CONNECT_TIMEOUT_MS, undefined, timeout).catch(() => undefined),
-    ])
-    timeout.abort()
-    return runner
+    try {
+      await Promise.race([
+        runner.#connect(),
+        sleep(CONNECT_TIMEOUT_MS, undefined, timeout).catch(() => undefined),
+      ])
+      return runner
+    } catch (cause) {
+      runner.close()
+      throw cause
+    } finally {
+      timeout.abort()
+    }
   }
 
   private constructor(options: RunnerOptions) {

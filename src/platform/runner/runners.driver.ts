@@ -32,11 +32,14 @@ export class Runners {
   static async connect(options: RunnerOptions): Promise<Runners> {
     const { current, retired } = await chooseHomes(options.directory)
     const runners = new Runners(options, retired.length)
-    await Promise.all([
+    const outcomes = await Promise.allSettled([
       runners.#connect(runners.#current, current),
       ...runners.#retired.map((slot, index) => runners.#connect(slot, retired[index])),
     ])
-    return runners
+    const failed = outcomes.find((outcome) => outcome.status === 'rejected')
+    if (failed === undefined) return runners
+    runners.close()
+    throw failed.reason
   }
 
   private constructor(options: RunnerOptions, retiredCount: number) {
