@@ -73,7 +73,8 @@ export async function list(
   const { items, total } = listed.value
   if (items.length === 0) {
     await warnUnlessHosted(session)
-    const isUnfiltered = Object.values(input).every((value) => value === undefined)
+    const filters = [target, session.repository, flags.deletion]
+    const isUnfiltered = filters.every((value) => value === undefined)
     return ok({
       data: listed.value,
       text: `The trash ${isUnfiltered ? 'is empty' : 'has no such item'}.`,

@@ -70,3 +70,9 @@ test.each([
 ])('delete %s is refused', async (words, message) => {
   expect((await admin.run(`delete ${words}`)).stderr).toContain(message)
 })
+
+test('an empty trash is reported as empty, also with --limit', async () => {
+  await admin.ok('trash purge --all')
+  expect(await admin.ok('trash list --limit 5')).toContain('The trash is empty.')
+  expect(await admin.ok('trash list com.shop:api')).toContain('The trash has no such item.')
+})
