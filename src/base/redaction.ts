@@ -28,7 +28,7 @@ function redactText(text: string): string {
  * `name` is the key of `value`.
  */
 export function redact(value: unknown, hidesAllStrings = false, name = ''): unknown {
-  if (Array.isArray(value)) return value.map((item) => redact(item, hidesAllStrings))
+  if (Array.isArray(value)) return value.map((item) => redact(item, hidesAllStrings, name))
   if (typeof value === 'object' && value !== null) {
     const entries = Object.entries(value)
     return Object.fromEntries(

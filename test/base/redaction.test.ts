@@ -34,3 +34,9 @@ test('hides values by their names at any depth, and keeps the names of files', (
     port: 1,
   })
 })
+
+test("hides the items of an array whose key is a secret's name", () => {
+  expect(redact({ credentials: ['me', [1234]] })).toEqual({
+    credentials: ['[hidden]', ['[hidden]']],
+  })
+})
