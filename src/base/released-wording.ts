@@ -47,7 +47,7 @@ const UPSTREAM_CAUSES = [
   [/answers 40[13]|\(403\)|password|upstream token/, 'password'],
   [/HTTP proxy|https?_proxy /i, 'proxy'],
   [/ENOTFOUND|EAI_|'lookup'/, 'dns'],
-  [/ECONNREFUSED|EHOSTUNREACH|ENETUNREACH/, 'unreachable'],
+  [/ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|awaiting 'connect'/, 'unreachable'],
   [/time(?:d ?)?out/i, 'timeout'],
 ] as const
 

@@ -39,6 +39,8 @@ export function remoteCauseOf(error: RequestError, route: ProxyChoice): RemoteCa
   // concern the proxy.
   if (route.kind !== 'direct') return 'proxy'
   if (expiredPhase === 'lookup' || DNS_CODE.test(code)) return 'dns'
+  // The connect timeout is fixed, so a longer `timeout_seconds` would not help.
+  if (expiredPhase === 'connect') return 'unreachable'
   if (['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH'].includes(code)) return 'unreachable'
   return code === 'ETIMEDOUT' ? 'timeout' : 'other'
 }

@@ -69,7 +69,7 @@ export type RemoteFailure = {
 export type RemoteCause =
   /** The host name was not found. */
   | 'dns'
-  /** The host refused the connection, or there is no route to it. */
+  /** The host refused the connection or did not accept it in time, or there is no route to it. */
   | 'unreachable'
   /** The remote did not respond within `timeoutMs`. */
   | 'slow'

@@ -52,6 +52,7 @@ test.each([
     '--timeout-seconds',
   ],
   [`a.pom: Timeout awaiting 'connect' for 5000ms. ${VIA_PROXY}`, '--http-proxy'],
+  ["a.pom: Timeout awaiting 'connect' for 5000ms", '--url'],
   ["a.pom: Timeout awaiting 'secureConnect' for 5000ms", '--http-proxy'],
   ['a.pom: it answers 502', '--offline'],
 ])('names what mends a remote that fails like this: %s', (reason, setting) => {
