@@ -46,7 +46,7 @@ export type ModulePlan = {
   readonly incomplete: Refusal | undefined
   /** Errors for files that violate the destination's rules. */
   readonly refusals: readonly Refusal[]
-  /** Errors for files that the destination has with different content. */
+  /** Errors for files that the destination has with different content, or in quarantine. */
   readonly clashes: readonly Refusal[]
 }
 
@@ -105,7 +105,7 @@ export async function planModule(
     presence: presenceOf(isListedAtDestination.value, destinationFiles.value),
     incomplete: isIncomplete ? incompleteRefusal(from, module) : undefined,
     refusals,
-    clashes: files.filter(isClash).map(({ to: { path } }) => clashRefusal(to, path)),
+    clashes: files.filter(isClash).map((file) => clashRefusal(to, file)),
   })
 }
 
@@ -193,7 +193,14 @@ function incompleteRefusal({ name }: HostedRepository, module: SourceModule): Re
   return refusal('policy', `${moduleName(module)} is not complete in '${name}': ${reason}.`)
 }
 
-function clashRefusal({ name }: HostedRepository, path: string): Refusal {
+function clashRefusal({ name }: HostedRepository, file: CopiedFile): Refusal {
+  const { path } = file.to
+  if (file.existing?.record.sums.sha256 === file.stored.record.sums.sha256) {
+    return refusal(
+      'exists',
+      `'${name}' already has ${path}, but hides it because a checksum did not match. Delete that file first.`,
+    )
+  }
   return refusal(
     'exists',
     `'${name}' already has ${path} with different content. Releases cannot be overwritten.`,

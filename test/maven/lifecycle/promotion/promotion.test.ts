@@ -106,6 +106,21 @@ test.each([
   expect(await opened.versions('com.acme:shop-parent')).toEqual([])
 })
 
+test.each([
+  ['same', 'hides it because a checksum did not match'],
+  ['other', 'with different content'],
+])('a quarantined file with the %s bytes at the destination is named', async (bytes, reason) => {
+  const { deploy, admin, put } = await openLifecycle()
+  await deploy(APP, { to, jar: 'same' })
+  const path = 'com/acme/app/1.0/app-1.0.jar'
+  await put(`${path}.md5`, hash('md5', 'wrong'))
+  await put(path, bytes)
+  expect(await admin('promote', promote(APP))).toMatchObject({
+    kind: 'exists',
+    detail: expect.stringContaining(reason),
+  })
+})
+
 test('it takes the right to read at the source and to deploy at the destination', async () => {
   const { deploy, admin } = await openLifecycle()
   await deploy(APP, { to })
