@@ -14,6 +14,8 @@ import { mapModules } from './module-plan.ts'
 
 type Version = { readonly artifactDirectory: string; readonly version: string }
 
+type NeedsParts = { readonly stored: StoredNeeds; readonly repositories: Repositories }
+
 export type Release = {
   readonly from: string
   readonly to: string
@@ -24,7 +26,10 @@ export type Release = {
 
 /** Result of the analysis. The lists contain messages for the user. */
 export type ReleaseNeeds = {
-  /** Dependency level by `g:a:v`, starting at 1. A module depends only on lower levels. */
+  /**
+   * Dependency level by `g:a:v`, starting at 1. A module is above its dependencies, except that
+   * modules in a cycle and their dependents share the last level.
+   */
   readonly levels: ReadonlyMap<string, number>
   readonly missing: readonly string[]
   readonly snapshots: readonly string[]
@@ -35,66 +40,123 @@ export type ReleaseNeeds = {
 /** Maven's CI-friendly version properties, which the release build sets on its command line. */
 const CI_FRIENDLY = /\$\{(?:revision|sha1|changelist)\}/
 
-/** A dependency outside the release, and a module that declares it. */
-type ExternalNeed = { readonly need: Need; readonly dependent: Version }
+/** A module of the release, with the dependencies that its POM declares. */
+type Module = {
+  readonly name: string
+  readonly dependencies: readonly Dependency[]
+  /** The error if the POM, a parent or a BOM could not be read. */
+  readonly fault: { readonly detail: string; readonly missing?: unknown } | undefined
+}
+
+type Dependency = {
+  readonly need: Need
+  /** The module that declares the dependency. */
+  readonly dependent: Version
+  /** The module of the release that satisfies the dependency, if there is one. */
+  readonly sibling: Version | undefined
+}
 
 export async function analyzeReleaseNeeds(
-  parts: { readonly stored: StoredNeeds; readonly repositories: Repositories },
+  parts: NeedsParts,
   release: Release,
 ): Promise<Result<ReleaseNeeds, Refusal>> {
-  const { from, versions } = release
+  const modules = await readModules(parts, release)
+  if (!modules.ok) return modules
+  const external = externalDependencies(modules.value)
+  const snapshots = external.filter(({ need }) => isSnapshot(need.version))
+  const nonSnapshots = external.filter(({ need }) => !isSnapshot(need.version))
+  const missing = await findMissing(parts, release, nonSnapshots)
+  if (!missing.ok) return missing
+  return ok({
+    levels: levelsOf(new Map(modules.value.map((module) => [module.name, siblingsOf(module)]))),
+    missing: [
+      ...missing.value.map((dependency) => missingMessage(release, dependency)),
+      ...modules.value.flatMap(undefinedPropertyMessages),
+    ],
+    snapshots: snapshots.map((dependency) => snapshotMessage(release, dependency)),
+    unread: modules.value.flatMap(unreadMessages),
+  })
+}
+
+async function readModules(
+  { stored }: NeedsParts,
+  { from, versions }: Release,
+): Promise<Result<readonly Module[], Refusal>> {
   const byDirectory = Map.groupBy(versions, ({ artifactDirectory }) => artifactDirectory)
-  const edges = new Map<string, Set<string>>()
-  const externalNeeds = new Map<string, ExternalNeed>()
-  const unread: string[] = []
-  const unresolved: string[] = []
+  const findSibling = (need: Need) => {
+    const matches = matcherOf(need)
+    return byDirectory.get(artifactDirectoryOf(need))?.find(({ version }) => matches(version))
+  }
+  const modules: Module[] = []
   for (const dependent of versions) {
-    const found = await parts.stored.of({ repository: from, ...dependent })
+    const found = await stored.of({ repository: from, ...dependent })
     if (!found.ok) return found
     const { needs, fault } = found.value
-    // A missing POM is normal: often nobody has fetched an upstream parent yet.
-    if (fault !== undefined && fault.missing === undefined)
-      unread.push(`The dependency list of ${nameOf(dependent)} may be incomplete: ${fault.detail}.`)
-    const needed = new Set<string>()
-    edges.set(nameOf(dependent), needed)
-    for (const need of needs) {
-      const artifactDirectory = artifactDirectoryOf(need)
-      const matches = matcherOf(need)
-      const sibling = byDirectory.get(artifactDirectory)?.find(({ version }) => matches(version))
-      const name = versionName(artifactDirectory, need.version)
-      // If a POM could not be read, that POM may define the property.
-      const hasUndefinedProperty = fault === undefined && CI_FRIENDLY.test(need.version)
-      if (need.isTransitive && hasUndefinedProperty)
-        unresolved.push(
-          `${nameOf(dependent)} depends on ${name}, but the dependency's version uses a property that no POM defines.`,
-        )
-      if (sibling !== undefined) {
-        if (need.isTransitive) needed.add(nameOf(sibling))
-        continue
-      }
-      const external = { need, dependent }
-      const isAlreadyTransitive = externalNeeds.get(name)?.need.isTransitive
-      if (affectsConsumers(external) && !isAlreadyTransitive) externalNeeds.set(name, external)
-    }
+    const dependencies = needs.map((need) => ({ need, dependent, sibling: findSibling(need) }))
+    modules.push({ name: nameOf(dependent), dependencies, fault })
   }
-  const describe = ([name, { need, dependent }]: readonly [string, ExternalNeed]) =>
-    `${name}, ${reasonOf(need, { repository: from, ...dependent })},`
-  const released = [...externalNeeds].filter(([, { need }]) => !isSnapshot(need.version))
-  const missingFlags = await mapModules(released, ([, external]) =>
-    isMissing(parts, release, external),
+  return ok(modules)
+}
+
+/** Returns the names of the release's modules that a consumer of this module also needs. */
+function siblingsOf({ dependencies }: Module): ReadonlySet<string> {
+  const names = dependencies.flatMap(({ need, sibling }) =>
+    need.isTransitive && sibling !== undefined ? nameOf(sibling) : [],
   )
-  if (!missingFlags.ok) return missingFlags
-  return ok({
-    levels: levelsOf(edges),
-    missing: released
-      .filter((_, at) => missingFlags.value[at])
-      .map((each) => `${describe(each)} is neither in '${from}' nor in '${release.to}'.`)
-      .concat(unresolved),
-    snapshots: [...externalNeeds]
-      .filter(([, { need }]) => isSnapshot(need.version))
-      .map((each) => `${describe(each)} is a SNAPSHOT.`),
-    unread,
+  return new Set(names)
+}
+
+/**
+ * Returns the dependencies outside the release that matter to consumers, once for each `g:a:v`. A
+ * transitive dependency is preferred to any other.
+ */
+function externalDependencies(modules: readonly Module[]): readonly Dependency[] {
+  const byName = new Map<string, Dependency>()
+  for (const dependency of modules.flatMap(({ dependencies }) => dependencies)) {
+    if (dependency.sibling !== undefined || !affectsConsumers(dependency)) continue
+    const name = neededName(dependency.need)
+    if (!byName.get(name)?.need.isTransitive) byName.set(name, dependency)
+  }
+  return [...byName.values()]
+}
+
+async function findMissing(
+  parts: NeedsParts,
+  release: Release,
+  dependencies: readonly Dependency[],
+): Promise<Result<readonly Dependency[], Refusal>> {
+  const found = await mapModules(dependencies, async (dependency) => {
+    const missing = await isMissing(parts, release, dependency)
+    return missing.ok ? ok(missing.value ? [dependency] : []) : missing
   })
+  return found.ok ? ok(found.value.flat()) : found
+}
+
+function missingMessage({ from, to }: Release, { need, dependent }: Dependency): string {
+  const reason = reasonOf(need, { repository: from, ...dependent })
+  return `${neededName(need)}, ${reason}, is neither in '${from}' nor in '${to}'.`
+}
+
+function snapshotMessage({ from }: Release, { need, dependent }: Dependency): string {
+  const reason = reasonOf(need, { repository: from, ...dependent })
+  return `${neededName(need)}, ${reason}, is a SNAPSHOT.`
+}
+
+function undefinedPropertyMessages({ name, dependencies, fault }: Module): readonly string[] {
+  // If a POM could not be read, that POM may define the property.
+  if (fault !== undefined) return []
+  return dependencies
+    .filter(({ need }) => need.isTransitive && CI_FRIENDLY.test(need.version))
+    .map(
+      ({ need }) =>
+        `${name} depends on ${neededName(need)}, but the dependency's version uses a property that no POM defines.`,
+    )
+}
+
+function unreadMessages({ name, fault }: Module): readonly string[] {
+  // A missing POM is normal: often nobody has fetched an upstream parent yet.
+  if (fault === undefined || fault.missing !== undefined) return []
+  return [`The dependency list of ${name} may be incomplete: ${fault.detail}.`]
 }
 
 /**
@@ -110,7 +172,7 @@ function matcherOf({ version: needed }: Need): (version: string) => boolean {
  * Reports whether a dependency matters to consumers of the release. Plugins do not, and neither do
  * managed versions of other organisations: a BOM manages hundreds that nobody uses.
  */
-function affectsConsumers({ need, dependent }: ExternalNeed): boolean {
+function affectsConsumers({ need, dependent }: Dependency): boolean {
   if (need.role === 'plugin') return false
   return need.role !== 'managed dependency' || isSameOrganisation(need, dependent)
 }
@@ -121,9 +183,9 @@ function affectsConsumers({ need, dependent }: ExternalNeed): boolean {
  * dependency may still come from an upstream.
  */
 async function isMissing(
-  { stored, repositories }: Parameters<typeof analyzeReleaseNeeds>[0],
+  { stored, repositories }: NeedsParts,
   { from, to, isVisible }: Release,
-  { need, dependent }: ExternalNeed,
+  { need, dependent }: Dependency,
 ): Promise<Result<boolean, Refusal>> {
   const { version, role, isTransitive } = need
   const artifactDirectory = artifactDirectoryOf(need)
@@ -187,4 +249,8 @@ function levelsOf(edges: ReadonlyMap<string, ReadonlySet<string>>): ReadonlyMap<
 
 function nameOf({ artifactDirectory, version }: Version): string {
   return versionName(artifactDirectory, version)
+}
+
+function neededName(need: Need): string {
+  return versionName(artifactDirectoryOf(need), need.version)
 }
