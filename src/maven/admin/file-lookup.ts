@@ -125,10 +125,10 @@ async function readRecord(
   if (!stored.ok) return stored
   const file = stored.value
   // Report a damaged file as missing. The import then uploads it again, which repairs it.
-  if (file === undefined || isQuarantined(file.record) || (await isBodyLost(store, place, file))) {
-    return ok(undefined)
-  }
-  return ok(file.record)
+  if (file === undefined || isQuarantined(file.record)) return ok(undefined)
+  const isLost = await isBodyLost(store, place, file)
+  if (!isLost.ok) return isLost
+  return ok(isLost.value ? undefined : file.record)
 }
 
 function lastDownloadOf(
