@@ -109,7 +109,11 @@ async function checkReferences(
     ({ version, scope }) => isUnknown(version) && ['compile', 'runtime'].includes(scope),
   )
   if (unversioned === undefined) return undefined
-  const reason = `its dependency ${unversioned.groupId}:${unversioned.artifactId} has no version`
+  const { groupId, artifactId, version } = unversioned
+  const reason =
+    version === ''
+      ? `its dependency ${groupId}:${artifactId} has no version`
+      : `the version of its dependency ${groupId}:${artifactId}, ${version}, uses a property that no POM defines`
   return { reason, next }
 }
 

@@ -23,6 +23,7 @@ test.each([
   [pomOf('g:app:1', { imports: ['g:bom:1'] }), 'no repository has the BOM g:bom:1'],
   [pomOf('g:app:1', { parent: `g:root:\${revision}` }), 'flatten-maven-plugin'],
   [pomOf('g:app:1', { dependencies: ['g:lib'] }), 'its dependency g:lib has no version'],
+  [pomOf('g:app:1', { dependencies: [`g:lib:\${lib}`] }), `g:lib, \${lib}, uses a property`],
   ['<project><parent/><artifactId>app</artifactId></project>', '<parent> is missing coordinates'],
   [pomOf('g:app:1').replace('>4.0.0<', '>4.1.0<'), 'modelVersion 4.1.0'],
 ])('a script gets a warning with the way out, and succeeds (%#)', async (pom, reason) => {
