@@ -53,3 +53,8 @@ test('DESC reverses a list or a sorted set that BY leaves unsorted', async () =>
     expect(await client.ask(...request, 'desc', 'limit', '0', '1')).toBe('*1 $1 a')
   }
 })
+
+test('a later LIMIT with a negative count replaces an earlier count', async () => {
+  await client.ask('rpush', 'l', '2', '1')
+  expect(await client.ask('sort', 'l', 'limit', '0', '1', 'limit', '0', '-1')).toBe('*2 $1 1 $1 2')
+})

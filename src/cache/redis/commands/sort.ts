@@ -80,7 +80,7 @@ function parseOptions(client: Client, isReadOnly: boolean): Options | string {
       at += 2
       if (start === undefined || count === undefined) return NO_INTEGER
       options.start = Math.max(0, Number(start))
-      if (count >= 0) options.count = Number(count)
+      options.count = count < 0 ? Number.POSITIVE_INFINITY : Number(count)
     } else if (word === 'by' && remaining >= 1) {
       const pattern = client.arg(++at)
       const hasWildcard = decodeLatin1(pattern).includes('*')
