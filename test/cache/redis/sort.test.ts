@@ -58,3 +58,15 @@ test('a later LIMIT with a negative count replaces an earlier count', async () =
   await client.ask('rpush', 'l', '2', '1')
   expect(await client.ask('sort', 'l', 'limit', '0', '1', 'limit', '0', '-1')).toBe('*2 $1 1 $1 2')
 })
+
+test('a set that BY leaves unsorted is alphabetical with STORE and in a script', async () => {
+  await client.ask('sadd', 's', 'b', 'c', '9', 'a', '10')
+  const sorted = '*5 $2 10 $1 9 $1 a $1 b $1 c'
+  await client.ask('sort', 's', 'by', 'nosort', 'store', 'l')
+  expect(await client.ask('lrange', 'l', '0', '-1')).toBe(sorted)
+  const script = "return redis.call('sort', KEYS[1], 'by', 'nosort', ARGV[1])"
+  expect(await client.ask('eval', script, '1', 's', 'asc')).toBe(sorted)
+  expect(await client.ask('eval', script, '1', 's', 'desc')).toBe('*5 $1 c $1 b $1 a $1 9 $2 10')
+  await client.ask('rpush', 'list', 'b', 'a')
+  expect(await client.ask('eval', script, '1', 'list', 'asc')).toBe('*2 $1 b $1 a')
+})

@@ -41,6 +41,10 @@ function sort(client: Client, { isReadOnly }: { readonly isReadOnly: boolean }):
   const { reply } = client
   const options = parseOptions(client, isReadOnly)
   if (typeof options === 'string') return reply.error(options)
+  if (needsStableOrder(client, options)) {
+    options.isUnsorted = false
+    options.isAlphabetic = true
+  }
   const elements = readElements(client, options)
   if (elements === undefined) return reply.error(WRONG_TYPE)
   const sorted = options.isUnsorted ? elements : sortElements(elements, options)
@@ -54,6 +58,17 @@ function sort(client: Client, { isReadOnly }: { readonly isReadOnly: boolean }):
   if (target !== undefined) return store(client, target, outputs)
   reply.array(outputs.length)
   for (const value of outputs) reply.bulkOrNull(value)
+}
+
+/**
+ * Reports whether a set is sorted alphabetically although BY disables sorting. Redis does this for
+ * STORE and in scripts. `mayWait` is also false in transactions, where any order is correct.
+ */
+function needsStableOrder(client: Client, { isUnsorted, target }: Options): boolean {
+  if (!isUnsorted || (target === undefined && client.mayWait)) return false
+  const { engine } = client.cache
+  const entry = engine.peek(client.arg(1))
+  return entry !== 0 && engine.kindOf(entry) === SET
 }
 
 /** Parses the options of SORT. Returns them or an error. */
