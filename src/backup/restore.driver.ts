@@ -1,7 +1,10 @@
 /**
  * Restores a backup in the reverse order of its creation: blobs, directories, records, and finally
- * the control state. The server therefore never has a record without its file, even if the restore
- * is interrupted.
+ * the control state. An interruption therefore never leaves a record without its file.
+ *
+ * A damaged backup can leave such records: they are restored even if their blobs are damaged, and
+ * their downloads fail. Without `skipsDamaged`, the restore then stops before the control state, so
+ * that it can be run again with intact copies.
  */
 
 import { concurrently } from '../base/concurrently.ts'

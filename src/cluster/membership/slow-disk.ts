@@ -28,7 +28,8 @@ export class SlowDisk {
 }
 
 /**
- * Time for which a disk must be slow before it is marked. A single two-second sync is reported for
- * less than this, and disks that slow down at the same moment have all been reported by then.
+ * Time for which a disk must be slow before it is marked. `DiskProgress` still reports a sync for
+ * five seconds after it completes (its `RECENT_MS`), so a single sync of up to two seconds does not
+ * mark a disk. Disks that slow down at the same moment have all been reported within this time.
  */
 const SLOW_DURATION_MS = 7_000

@@ -16,10 +16,10 @@ type DirectoryLocation = { readonly id: string; readonly node: string }
 const INSTANCE_ID = /^([^.]+)\.([^.]+)\.(\d+)$/
 
 /**
- * Directory count at which adoption stops, to leave room in the record for new directories.
- * Adoption continues when directories are deleted.
+ * Unrecorded directories found on a disk are added only while the blueprint has fewer directories
+ * than this in total. That leaves room in its record for the directories of new instances.
  */
-const ADOPTED_MAX = 100
+const DISCOVERY_TOTAL_MAX = 100
 
 export function parseInstanceId(id: string) {
   const [, blueprint, slice = '', number] = INSTANCE_ID.exec(id) ?? []
@@ -62,7 +62,10 @@ export function directoriesFor(
   return [...numbered, ...distinct.values()].slice(0, count)
 }
 
-/** Assigns each instance that has no directory a directory with the lowest free ordinal. */
+/**
+ * Gives the lowest free ordinal to each instance's directory that has no ordinal, and records the
+ * directory if it is new. Skips leaving instances and deleted directories.
+ */
 export function withAttached(
   directories: readonly DataDirectory[],
   instances: readonly Instance[],
@@ -108,7 +111,7 @@ export function withDiskContents(
     }))
     .filter((place) => !isAttached(place) && !kept.some((it) => isSamePlace(it, place)))
     .sort((a, b) => numberOf(b) - numberOf(a))
-  const freeSlots = Math.max(0, ADOPTED_MAX - kept.length)
+  const freeSlots = Math.max(0, DISCOVERY_TOTAL_MAX - kept.length)
   return [...kept, ...unrecorded.slice(0, freeSlots)]
 }
 

@@ -1,4 +1,7 @@
-/** Restores task records, so that a restore neither runs a task nor skips it. */
+/**
+ * Restores task records. A task that was unfinished at the backup is not started again, and the
+ * revision that waits for it is still held back.
+ */
 import {
   decodeBlueprintRecord,
   decodeRecord,

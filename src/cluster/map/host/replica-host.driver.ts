@@ -79,7 +79,7 @@ export class ReplicaHost {
     this.#queue = new PersistQueue(engine, {
       drainInput: () => new Promise((done) => setImmediate(done)),
       committed: (item) => this.#handleCommitted(item),
-      refused: (items) => this.#rejectCommits(items),
+      refused: (items) => this.#reportRejectedCommits(items),
       failed: (error) => this.#stop(error),
     })
     this.#ticker = new Ticker((hosted) => this.#step(hosted, { kind: 'tick' }), options.tickMs)
@@ -409,7 +409,7 @@ export class ReplicaHost {
   }
 
   /** Reports to each replica its first failed commit. The replica drops its later commits. */
-  #rejectCommits(items: readonly QueuedCommit[]): void {
+  #reportRejectedCommits(items: readonly QueuedCommit[]): void {
     const refused = new Set<HostedReplica>()
     for (const { hosted, token } of items) {
       if (refused.has(hosted)) continue
@@ -427,7 +427,7 @@ export class ReplicaHost {
   }
 }
 
-/** Memory limit for queued writes. Far more than a disk can write within a client's timeout. */
+/** Limit on the bytes of queued writes, which bounds their memory while the disk stalls. */
 const WAITING_BYTES_MAX = 64 * 1_024 * 1_024
 
 /**
