@@ -18,7 +18,7 @@ import { type PartitionKey, recordKeyOf } from '../store/partition-key.ts'
 import { evictedKey, type FileRecord, isQuarantined } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
-import { isBodyLost } from '../write/deploy/redeploy-repair.ts'
+import { mayNeedRepair } from '../write/deploy/redeploy-repair.ts'
 import { readRemovedImports } from '../write/removal-note.ts'
 
 export type FileLookupParts = {
@@ -125,10 +125,14 @@ async function readRecord(
   if (!stored.ok) return stored
   const file = stored.value
   // Report a damaged file as missing. The import then uploads it again, which repairs it.
-  if (file === undefined || isQuarantined(file.record)) return ok(undefined)
-  const isLost = await isBodyLost(store, place, file)
-  if (!isLost.ok) return isLost
-  return ok(isLost.value ? undefined : file.record)
+  if (
+    file === undefined ||
+    isQuarantined(file.record) ||
+    (await mayNeedRepair(store, place, file))
+  ) {
+    return ok(undefined)
+  }
+  return ok(file.record)
 }
 
 function lastDownloadOf(

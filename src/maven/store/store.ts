@@ -140,19 +140,15 @@ export class ArtifactStore {
     return stored
   }
 
-  /** Returns a small file's bytes if the local replica has the bytes that belong to `stored`. */
-  localBody(place: RecordKey, stored: StoredFile): Uint8Array | undefined {
-    const local = this.artifacts.peek(place.partitionKey, bodyKey(place.path))
-    // Usually the body has the record's write version, so the local record need not be read.
-    if (local && isSameVersion(local.version, stored.version)) return local.value
-    return this.peekBody(place, stored)
-  }
-
   /** Returns the source of the file's bytes. */
   async readSource(place: RecordKey, stored: StoredFile): Promise<Result<Source, Refusal>> {
     const { record, version } = stored
     if (!record.inline) return ok({ kind: 'blob', digest: record.sums.sha256 })
-    const localBody = this.localBody(place, stored)
+    const local = this.artifacts.peek(place.partitionKey, bodyKey(place.path))
+    // Usually the body has the record's write version, so the local record need not be read.
+    if (local && isSameVersion(local.version, version))
+      return ok({ kind: 'inline', bytes: local.value })
+    const localBody = this.peekBody(place, stored)
     if (localBody !== undefined) return ok({ kind: 'inline', bytes: localBody })
     const found = await this.artifacts.get(place.partitionKey, bodyKey(place.path))
     if (!found.ok) return err(storeRefusal(found.error))

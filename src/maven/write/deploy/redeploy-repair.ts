@@ -1,7 +1,5 @@
 /** Repairs a file that is damaged on all disks when the same bytes are deployed again. */
-import { isDamage } from '../../../base/fault.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { isSameVersion } from '../../../base/write-version.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
 import type { RecordKey } from '../../store/partition-key.ts'
 import { bodyKey, encodeRecord } from '../../store/record.ts'
@@ -18,27 +16,16 @@ export async function isBlobLost({ blobs }: ArtifactStore, file: StoredFile): Pr
 }
 
 /**
- * Reports whether the record's bytes are lost, so that deploying them again would repair the file.
+ * Reports whether deploying the record's bytes again may repair the file. Any failed read of a small
+ * file counts, because damage on another node looks the same, and a needless deploy is harmless.
  */
-export async function isBodyLost(
+export async function mayNeedRepair(
   store: ArtifactStore,
   key: RecordKey,
   file: StoredFile,
-): Promise<Result<boolean, Refusal>> {
-  if (!file.record.inline) return ok(await isBlobLost(store, file))
-  if (store.localBody(key, file) !== undefined) return ok(false)
-  try {
-    const body = await store.artifacts.get(key.partitionKey, bodyKey(key.path))
-    if (!body.ok) return err(storeRefusal(body.error))
-    if (body.value !== undefined) return ok(false)
-  } catch (error) {
-    if (isDamage(error)) return ok(true)
-    throw error
-  }
-  // A concurrent write may have removed the body together with the record.
-  const current = await store.file(key)
-  if (!current.ok) return current
-  return ok(current.value !== undefined && isSameVersion(current.value.version, file.version))
+): Promise<boolean> {
+  if (!file.record.inline) return isBlobLost(store, file)
+  return !(await hasBody(store, key, file))
 }
 
 /**
@@ -51,14 +38,19 @@ export async function restoreBody(
   file: StoredFile,
   { source }: Content,
 ): Promise<Result<void, Refusal>> {
-  if (source.kind !== 'inline') return ok(undefined)
-  const isLost = await isBodyLost(store, key, file)
-  // Damage on another node appears here as a failed read. Rewriting intact bytes is harmless.
-  if (isLost.ok && !isLost.value) return ok(undefined)
+  if (source.kind !== 'inline' || (await hasBody(store, key, file))) return ok(undefined)
   const written = await store.write(store.artifacts, key.partitionKey, [
     { kind: 'put', sortKey: key.path, value: encodeRecord(file.record), condition: file.version },
     { kind: 'put', sortKey: bodyKey(key.path), value: source.bytes },
   ])
   if (written.ok || written.error.kind === 'conflict') return ok(undefined)
   return err(storeRefusal(written.error))
+}
+
+/**
+ * Reports whether a small file's bytes are readable. The map throws when it reads a damaged value.
+ */
+async function hasBody(store: ArtifactStore, key: RecordKey, file: StoredFile): Promise<boolean> {
+  const source = await store.readSource(key, file).catch(() => undefined)
+  return source?.ok === true
 }
