@@ -1,6 +1,6 @@
 /**
- * Transfers `aether claim share` settings to a site, so that version ranges resolve the same way
- * there.
+ * Transfers `aether claim share` settings to an air-gapped site, so that version ranges resolve the
+ * same way there.
  */
 
 import { ok, type Result } from '../../base/result.ts'

@@ -12,8 +12,8 @@ import type { ArtifactStore } from '../store/store.ts'
 import { eachEntry } from './site-store.ts'
 
 /**
- * The responses that a part carries besides its files, so that builds at the site get the same
- * responses as the recorded builds.
+ * The responses that a bundle part carries besides its files, so that builds at the air-gapped site
+ * get the same responses as the recorded builds.
  */
 export type Answers = Pick<Manifest, 'absent' | 'versions' | 'plugins'>
 
@@ -30,7 +30,8 @@ const SENT = 'sent'
 const SENT_ADVISORIES = 'advisories'
 
 /**
- * Stores the non-file responses that each site's recorded builds received: 404s and version lists.
+ * Stores the 404s and version lists that each site's recorded builds received. Also tracks which
+ * responses and advisories were last sent to the site, and in which export round.
  */
 export class SiteAnswers {
   readonly #store: ArtifactStore
@@ -59,7 +60,8 @@ export class SiteAnswers {
     const common =
       stored.value?.split('\n').filter((version) => listedVersions.has(version)) ?? versions
     const value = common.join('\n')
-    // An oversized list is not stored. The site then resolves ranges among its complete versions.
+    // // An oversized list is not stored. The site then derives the list from the files that it
+    // has.
     if (value === stored.value || utf8(value).length > VALUE_BYTES_MAX) return ok(undefined)
     return this.#put(site, LISTED + directory, value)
   }
@@ -180,8 +182,8 @@ function versionLists(
       },
     )
     const exportedVersions = new Set(facts.map(({ baseVersion }) => baseVersion))
-    // An offline proxy selects the resolvable versions itself, while a hosted repository lists the
-    // versions that it is given.
+    // // A file with an `origin` comes from a proxy. The site's offline proxy selects the
+    // resolvable versions itself, while a hosted repository lists the versions that it is given.
     const versions = record.origin
       ? listedVersions.filter((version) => exportedVersions.has(version))
       : resolvableVersions(facts, listedVersions)

@@ -23,13 +23,13 @@ export type Sent = {
   readonly sha256: Digest
   /** The site's export round in which the file was sent. `sendAgain` starts a new round. */
   readonly round: number
-  /** Set if a part has withdrawn the file. */
+  /** Set if a bundle part has withdrawn the file. */
   readonly isWithdrawn?: true
 }
 
 /**
- * The files that a site needs and has been sent. Names have the form
- * `public/org/lib/lib/1.0/lib-1.0.jar`.
+ * The names of the files that a site needs, and the records of the files sent to it. A name is a
+ * repository and a path, such as `public/org/lib/lib/1.0/lib-1.0.jar`.
  */
 export type Site = {
   readonly round: number
@@ -37,7 +37,10 @@ export type Site = {
   readonly sent: ReadonlyMap<string, Sent>
 }
 
-/** Limit on files per site, ten times what the builds of a large company use. */
+/**
+ * Number of files at which a site accepts no new recordings. It is ten times what the builds of a
+ * large company use.
+ */
 const SITE_FILES_MAX = 200_000
 
 /** Number of recordings whose file names are cached, so that each name is written only once. */
@@ -117,7 +120,10 @@ export class SiteStore {
     return read.ok ? ok(names) : read
   }
 
-  /** Undoes `note` for a file that turned out not to exist. */
+  /**
+   * Removes a file that a build could not download from the recording and from the site's needed
+   * files. Ignores write errors.
+   */
   async drop(site: string, recording: string, name: string): Promise<void> {
     this.#recordings.get(recording)?.forget(name)
     await Promise.all([

@@ -20,9 +20,10 @@ export type UpstreamChecksumParts = {
 const CHECKSUM_BYTES_MAX = 4_096
 
 /**
- * Returns the SHA-1 of an artifact file at a proxy's upstream, or undefined if the upstream does
- * not have the file or must not be queried for it. Stores nothing, and ignores local deploys: an
- * import uses the result to tell cached copies from the organization's own artifacts.
+ * Returns the SHA-1 of an artifact file at a proxy's upstream. Returns undefined if the upstream
+ * does not have the file or must not be queried for it, or if the file has no published checksum
+ * and exceeds the upload limit. Stores nothing, and ignores local deploys: an import uses the
+ * result to tell cached copies from the organization's own artifacts.
  */
 export async function upstreamChecksum(
   { repositories, remotes, privateGroups, uploadBytesMax }: UpstreamChecksumParts,

@@ -41,7 +41,7 @@ export async function withdrawalsFor(
     const file = { ...parseName(name), sha256: record.sha256 }
     const decided = await mustWithdraw(parts, file)
     if (!decided.ok) return decided
-    // If the cause of a removal is unknown, repeat the withdrawal of an earlier round.
+    // // If the cause of the removal is unknown, withdraw the file again if an earlier round did.
     const shouldWithdraw = decided.value ?? record.isWithdrawn
     if (shouldWithdraw === undefined) unexplained.push(file)
     else if (shouldWithdraw) withdrawn.push(file)
@@ -60,22 +60,22 @@ async function mustWithdraw(
   { repository, path, sha256 }: WithdrawnFile,
 ): Promise<Result<boolean | undefined, Refusal>> {
   const layout = parseLayout(path)
-  const place = recordKeyOf(repository, layout)
-  const found = await store.file(place)
+  const recordKey = recordKeyOf(repository, layout)
+  const found = await store.file(recordKey)
   if (!found.ok) return found
   const sums = found.value?.record.sums
   const exportedSums = sums?.sha256 === sha256 ? sums : { sha256 }
   if (policy.checkBlocks(layout, exportedSums)) return ok(true)
-  const isSnapshotBuild = layout.kind === 'artifact' && layout.snapshot !== undefined
-  // A release with different content may have been deleted and deployed again.
+  const isSnapshot = layout.kind === 'artifact' && layout.snapshot !== undefined
+  // // If an immutable file has other content, the exported file was removed and has been replaced.
   const stillExists = sums !== undefined && (sums.sha256 === sha256 || !isImmutable(layout))
-  if (stillExists || isSnapshotBuild || !repositories.findHosted(repository).ok) return ok(false)
-  return wasRemovedDeliberately(store, place)
+  if (stillExists || isSnapshot || !repositories.findHosted(repository).ok) return ok(false)
+  return wasRemovedDeliberately(store, recordKey)
 }
 
 /**
- * Returns the files that a user deleted, according to the trash. An older `artifact-repo` does not
- * record the cause with the file, but the trash keeps it for some days.
+ * Returns the files that a user deleted, according to the trash. An `artifact-repo` before 0.5.0
+ * does not record the cause with the file, but the trash keeps it for some days.
  */
 async function findDeletedInTrash(
   store: ArtifactStore,

@@ -28,7 +28,7 @@ type LocalFile = {
   readonly entry: Entry
 }
 
-/** Moves the files that a part withdraws to the trash, as one deletion. */
+/** Moves the files that a bundle part withdraws to the trash, as one deletion. */
 export class WithdrawalImport {
   readonly #parts: WithdrawalImportParts
 
@@ -51,11 +51,11 @@ export class WithdrawalImport {
     const local = await this.#findLocal(pending.value)
     if (!local.ok) return local
     const cause = newRemovalCause(store, actor)
-    const versions = Map.groupBy(
+    const filesByVersion = Map.groupBy(
       local.value,
       ({ name, layout }) => `${layout.kind} ${parentOf(name)}`,
     )
-    for (const versionFiles of versions.values()) {
+    for (const versionFiles of filesByVersion.values()) {
       const { repository, layout } = versionFiles[0] as LocalFile
       const version = layout.kind === 'artifact' ? layout.baseVersion : undefined
       const files = { version, files: versionFiles.map(({ entry }) => entry) }
@@ -72,9 +72,9 @@ export class WithdrawalImport {
   }
 
   /**
-   * Returns the part's withdrawals that still apply, excluding files that a later part has added
-   * again. Each withdrawal applies only once, so that importing a part again does not undo a
-   * restore.
+   * Returns the part's withdrawals that still apply. A file is kept if it is in the file list of a
+   * later part or of another site. Each withdrawal applies only once, so that importing a part
+   * again does not undo a restore from the trash.
    */
   async #pendingWithdrawals({
     site,

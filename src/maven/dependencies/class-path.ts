@@ -34,9 +34,8 @@ export type Unresolvable = PomFault & { readonly kind: 'unresolvable' }
 
 /**
  * Resolves a project's runtime class path, with the same result as `mvn dependency:build-classpath
- * -DincludeScope=runtime`. Test dependencies take part in version mediation if their POMs can be
- * read. An unreadable POM is an error only if it affects the class path. Rejects if `source`
- * rejects.
+ * -DincludeScope=runtime`. Test dependencies also take part in version mediation, but an unreadable
+ * POM is an error only if its artifact is on the runtime class path. Rejects if `source` rejects.
  */
 export async function resolveClassPath(
   gav: Gav,

@@ -47,8 +47,8 @@ export type Profile = Sections & { readonly activation: Activation }
 export type Licence = { readonly name: string | undefined; readonly url: string | undefined }
 
 /**
- * Reports whether a POM is missing, or is a stub like the POM generated for a jar deployed without
- * one.
+ * Reports whether a POM is missing or has no parent, dependencies or profiles, like the POM that is
+ * generated for a jar deployed without one.
  */
 export function isEmptyPom(found: Uint8Array | Withheld | undefined): boolean {
   if (found === undefined) return true
@@ -66,8 +66,8 @@ export function parseDeclaredPom(bytes: Uint8Array): Result<DeclaredPom, XmlRefu
   const project = document.value
   const parent = childAt(project, 'parent')
   const relocation = childAt(project, 'distributionManagement', 'relocation')
-  // Parse `<build>` separately, so that a malformed plugin configuration does not invalidate the
-  // rest of the POM.
+  // // Parse `<build>` only for a POM that can be a parent. Parse it separately, so that a
+  // malformed plugin configuration does not invalidate the rest of the POM.
   const canBeParent = textOf(project, 'packaging') === 'pom'
   const build = canBeParent
     ? parseXml(bytes, { root: 'project', children: ['build'], ...limits })
@@ -96,7 +96,7 @@ export function parseDeclaredPom(bytes: Uint8Array): Result<DeclaredPom, XmlRefu
   })
 }
 
-/** Approximate number of elements in a BOM of `POM_BYTES_MAX` bytes. */
+/** Limit on elements per POM: about as many as a BOM of `POM_BYTES_MAX` bytes has. */
 const ELEMENTS_MAX = 60_000
 
 const PARSED_ELEMENTS = [

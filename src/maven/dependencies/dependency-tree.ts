@@ -30,15 +30,18 @@ import type { EffectivePom } from './effective-poms.ts'
 /** One declaration of an artifact: in the project, or in the POM of a winner. */
 export type TreeNode = {
   /**
-   * The dependency after management and relocation. Its version is exact unless `isEligible` is
-   * false.
+   * The dependency after management and relocation. Its version is exact, unless no version
+   * satisfies its ranges.
    */
   readonly dependency: Dependency
   /** Undefined for the project's own dependencies. */
   readonly parent: TreeNode | undefined
   /** The range that was declared, if any. */
   readonly range: string | undefined
-  /** True if the node has a version that satisfies all ranges. */
+  /**
+   * True if the node can win its conflict: its version satisfies all ranges, or it is in a
+   * relocation cycle, which is then reported as an error.
+   */
   readonly isEligible: boolean
   readonly isScopeManaged: boolean
   /** Index among the parent's declarations. */
@@ -57,12 +60,12 @@ export type Conflict = { readonly nodes: TreeNode[]; winner: TreeNode | undefine
 /** Limit on artifacts per tree, five times as many as the largest applications have. */
 const ARTIFACTS_MAX = 2_000
 
-/** Limit on declarations per tree, about twenty per artifact. Only a malicious POM has more. */
+/** Limit on declarations per tree, which allows 25 for each of `ARTIFACTS_MAX` artifacts. */
 const DECLARATIONS_MAX = 50_000
 
 /**
- * Limit on walks, for ranges that never converge. A second walk is rare, and a third almost never
- * happens.
+ * Limit on walks, for ranges that never converge. Only a tree with ranges or relocations needs a
+ * second walk, and a third is very rare.
  */
 const WALKS_MAX = 10
 
@@ -148,9 +151,9 @@ class Walk {
   }
 
   /**
-   * Returns the nodes for a declaration: none if it is not followed, and two if its range includes
-   * a relocated version. `relocatedFrom` lists the dependencies that were relocated to this
-   * declaration.
+   * Returns the nodes for a declaration, or none if it is not followed. A relocated version is
+   * replaced by its relocation target, so a range can yield nodes for both the old and the new
+   * artifact. `relocatedFrom` lists the dependencies that were relocated to this declaration.
    */
   async #resolveDeclaration(
     declaration: Declaration,
@@ -190,13 +193,14 @@ class Walk {
    * Applies dependency management. Direct dependencies already have their managed versions and
    * scopes.
    */
-  #manage({ dependency, parent }: Declaration, previous: Dependency | undefined) {
+  #manage({ dependency, parent }: Declaration, beforeRelocation: Dependency | undefined) {
     const rules = this.#managed.get(conflictKey(dependency)) ?? []
     const exclusions = [...dependency.exclusions, ...rules.flatMap((rule) => rule.exclusions)]
     const overriding = parent === undefined ? [] : rules
     // After a relocation to another version of the same artifact, do not apply the managed version
     // again.
-    const keepsVersion = previous && conflictKey(previous) === conflictKey(dependency)
+    const keepsVersion =
+      beforeRelocation && conflictKey(beforeRelocation) === conflictKey(dependency)
     const version = keepsVersion ? undefined : overriding.find((rule) => rule.version)?.version
     const scope = overriding.find((rule) => rule.scope)?.scope
     return {

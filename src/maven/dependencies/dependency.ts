@@ -1,14 +1,17 @@
 import { ownValue } from '../../base/own-value.ts'
 import type { Coordinates, Gav } from '../model/coordinates.ts'
 
-/** A `<dependency>`. Omitted elements are empty strings. `version` may be a range. */
+/**
+ * A `<dependency>`. Omitted text fields are empty strings, except that `type` defaults to `jar`.
+ * `version` may be a range.
+ */
 export type Dependency = Gav & {
   readonly type: string
   readonly classifier: string
   readonly scope: string
   /**
-   * Undefined only in dependency management, where it means that the dependency keeps its own
-   * value.
+   * Undefined if `<optional>` is omitted. The `dependencies` of an effective POM have false
+   * instead.
    */
   readonly isOptional: boolean | undefined
   readonly systemPath: string

@@ -56,9 +56,9 @@ export class Descriptors {
   }
 
   /**
-   * Returns the candidate versions of a dependency. Maven 3 ascends a range until it reaches a
-   * relocated version. Relocations are permanent, so lower versions are read only if the highest
-   * version is relocated.
+   * Returns the candidate versions of a dependency. Maven 3 tries the versions of a range in
+   * ascending order, and stops at the first relocated version. To read fewer POMs, this assumes
+   * that no version is relocated unless the highest version is.
    */
   async candidatesFor(dependency: Dependency): Promise<Candidates> {
     const versions = await this.#matchingVersions(dependency)

@@ -97,9 +97,9 @@ export class EffectivePoms {
   }
 
   /**
-   * Returns the result of `of`, followed by a variant for each inactive profile that changes the
-   * POM's references, because another build may activate that profile. Returns an empty list if
-   * there is no such POM.
+   * Returns the result of `of`, followed by a variant for each inactive profile that declares
+   * properties, dependencies or plugin versions, because another build may activate that profile.
+   * Returns an empty list if there is no such POM.
    */
   async variantsOf(gav: Gav, bytes?: Uint8Array): Promise<readonly EffectivePom[]> {
     const read = await this.#readRoot(gav, bytes)
@@ -112,7 +112,7 @@ export class EffectivePoms {
       const own = chargeBudget(budget, gav, read)
       if (typeof own !== 'object') return variants
       const pom = await this.#inherit(own, newBuild())
-      for (const profile of pom.profiles.filter(hasReferences)) {
+      for (const profile of pom.profiles.filter(mayChangeReferences)) {
         const variant = withSections(pom, [profile])
         budget.spend('dependencies and properties', countEntries(variant))
         variants.push(await this.#complete(gav, variant, [], newBuild()))
@@ -159,7 +159,7 @@ export class EffectivePoms {
   ): Promise<EffectivePom> {
     const faults = typeof own === 'string' ? [{ detail: own }] : []
     const build = { budget, faults, sources: new Set([formatGav(gav)]) }
-    const pom = typeof own === 'string' ? EMPTY : await this.#inherit(own, build)
+    const pom = typeof own === 'string' ? EMPTY_POM : await this.#inherit(own, build)
     return this.#complete(gav, pom, importers, build)
   }
 
@@ -337,7 +337,7 @@ function countEntries({ properties, licences, dependencies, managed }: DeclaredP
   return properties.size + licences.length + all.length + exclusions
 }
 
-function hasReferences({ properties, dependencies, managed, plugins }: Profile): boolean {
+function mayChangeReferences({ properties, dependencies, managed, plugins }: Profile): boolean {
   const versioned = plugins.filter(({ version }) => version !== '')
   return properties.size + dependencies.length + managed.length + versioned.length > 0
 }
@@ -376,7 +376,7 @@ function withManagement(
 }
 
 /** Placeholder for a POM that cannot be read. */
-const EMPTY: DeclaredPom = {
+const EMPTY_POM: DeclaredPom = {
   coordinates: { groupId: '', artifactId: '', version: '' },
   parent: undefined,
   packaging: undefined,

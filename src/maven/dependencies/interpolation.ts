@@ -15,7 +15,7 @@ const DEPTH_MAX = 50
 
 /**
  * Replaces `${…}` expressions in a POM after inheritance. Unknown and circular references are left
- * unchanged.
+ * unchanged, as are references beyond the length and nesting limits.
  */
 export class Interpolation {
   readonly #pom: DeclaredPom

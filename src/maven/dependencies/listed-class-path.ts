@@ -83,8 +83,9 @@ function parseEntries(
 }
 
 /**
- * Compares the list with the project's POM. Returns the build's other modules, which lock files
- * omit, and the dependencies that are missing from the list or older than declared.
+ * Compares the list with the project's POM. Returns the build's other modules that the project
+ * depends on, which lock files omit. Also describes each direct dependency that is missing from the
+ * list, or is listed with an older version than the POM declares.
  */
 async function compareWithPom(project: Gav, listed: readonly Wanted[], poms: EffectivePoms) {
   const versions = new Map(listed.map((entry) => [nameOf(entry), entry.version]))

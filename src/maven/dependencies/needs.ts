@@ -17,18 +17,25 @@ export type Role =
   | 'variant'
 
 /**
- * A reference to another version. `version` is as the POM gives it, so it may be a range, empty, or
- * an unresolved property.
+ * A reference to another version. `version` may be a range, empty, or an unresolved property. For a
+ * timestamped SNAPSHOT build, it is the `-SNAPSHOT` version.
  */
 export type Need = Gav & {
   readonly role: Role
-  /** True if every build that uses the referring version also requests this version. */
+  /**
+   * True if builds that use the referring version also request this version, unless they exclude or
+   * override it.
+   */
   readonly isTransitive: boolean
   /** The timestamped version, if the POM refers to a specific SNAPSHOT build. */
   readonly build?: string | undefined
 }
 
-/** Yields the direct needs of a POM. The needs of its parents and BOMs come from their own POMs. */
+/**
+ * Yields the needs of an effective POM, including inherited declarations and imported managed
+ * dependencies. Grandparents and nested BOMs are omitted: they are needs of the parent or BOM that
+ * refers to them.
+ */
 export function* needsOf(pom: EffectivePom): Generator<Need> {
   const { parent, imports, relocation, dependencies, managed, plugins } = pom
   if (parent !== undefined) yield transitiveNeed(parent, 'parent')

@@ -44,6 +44,7 @@ export class PomAbout {
   }
 }
 
+/** Length at which a description, licence name or licence URL is truncated. */
 const TEXT_LENGTH_MAX = 300
 
 function parsePomInfo(bytes: Uint8Array): PomInfo | undefined {

@@ -40,7 +40,10 @@ export type RepositoryParts = {
  */
 const READS_MAX = 8
 
-/** Resolves the class path of a jar in a hosted repository. An error's `detail` is a clause. */
+/**
+ * Resolves the class path of a jar in a hosted repository. An error's `detail` is for use in a
+ * longer message.
+ */
 export async function classPathOf(
   query: ClassPathQuery,
   parts: RepositoryParts,
@@ -74,7 +77,10 @@ export async function classPathOf(
 /** Thrown if a repository or upstream is unavailable, so the class path cannot be determined. */
 class SourceFailure extends Error {}
 
-/** Reads from `public` and the other hosted repositories, with the caller's permissions. */
+/**
+ * Reads dependencies from the members of `public` and from the other hosted repositories, as far as
+ * the caller may read them. The project's own POM is looked up in all hosted repositories.
+ */
 class RepositorySource implements JarSource {
   readonly #project: Gav
   readonly #query: ClassPathQuery

@@ -30,8 +30,9 @@ type Listing = { readonly versions: readonly string[]; readonly members: readonl
 
 /**
  * Returns the repositories in which builds look for the dependencies of a version in `origin`, in
- * two tiers: the members of its group in order, then all other repositories, which a build would
- * have to configure explicitly.
+ * two tiers. The first has `origin`, the other members of its group, and the members of `public`.
+ * The second has the remaining repositories except `infra`, which a build would have to configure
+ * explicitly.
  */
 export function searchOrderOf(
   repositories: Repositories,

@@ -62,8 +62,8 @@ export class StoredNeeds {
   readonly #poms = new Map<string, StoredPoms>()
   readonly #stages = new Map<string, HostedRepository>()
   /**
-   * Sorted versions by artifact. The weight is capped, so that an artifact larger than the cache
-   * still fits alone.
+   * Sorted versions by artifact. An entry's weight is its version count, capped so that an artifact
+   * with more versions than the limit can still be cached.
    */
   readonly #versionChoices = boundedMap<string, VersionChoice>(SORTED_VERSIONS_MAX, ({ size }) =>
     Math.min(size + 1, SORTED_VERSIONS_MAX),
@@ -142,7 +142,10 @@ export class StoredNeeds {
       : files
   }
 
-  /** Reports whether a delete or a cleanup has ever removed the release from the repository. */
+  /**
+   * Reports whether a removal of the release's POM from the repository is recorded, whether by a
+   * delete or a cleanup. Removals before 0.5.0 or on a full disk are not recorded.
+   */
   async wasRemoved({
     repository,
     artifactDirectory,
@@ -156,8 +159,8 @@ export class StoredNeeds {
   }
 
   /**
-   * Returns the versions of an artifact that a range can select. The result is cached from the
-   * first call.
+   * Returns the versions of an artifact that a range can select. The result is cached, so it may
+   * not reflect later changes.
    */
   async usable({
     repository,

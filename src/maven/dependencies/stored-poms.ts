@@ -28,7 +28,7 @@ export type PomInputs = ReadonlyMap<string, string | undefined>
  */
 type Variants = { readonly poms: readonly EffectivePom[]; readonly inputs: PomInputs | undefined }
 
-/** Reads files of a version that include its newest POM. */
+/** Reads the files of a version. The result may omit files, but not the newest POM. */
 type ReadFiles = (
   key: ArtifactKey,
   version: string,
@@ -37,7 +37,10 @@ type ReadFiles = (
 /** Estimated memory of a cache entry in addition to the POM's text. Missing POMs are cached too. */
 const OVERHEAD_BYTES = 1_024
 
-/** Builds effective POMs from stored files. Caches every POM that it reads, and every failure. */
+/**
+ * Builds effective POMs from stored files. Caches the result of every POM lookup, including
+ * failures.
+ */
 export class StoredPoms {
   #rememberedBytes = 0
   readonly #store: ArtifactStore
@@ -45,7 +48,9 @@ export class StoredPoms {
   readonly #readFiles: ReadFiles
   /** The location of each POM that was read, by coordinates. */
   readonly #places = new Map<string, PomPlace>()
+  /** The SHA-256 of each POM that was read, computed from its content. */
   readonly #parsedDigests = new Map<string, string>()
+  /** The SHA-256 of each POM that `digestsOf` has looked up, taken from its file record. */
   readonly #recordedDigests = new Map<string, Promise<string | undefined>>()
   readonly #effective = new EffectivePoms({
     pom: async (gav) => {

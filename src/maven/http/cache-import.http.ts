@@ -10,7 +10,7 @@ import { clientAddressOf } from './client-address.http.ts'
 
 /**
  * Header that marks an upload as a copy of an upstream file. Its value is the upstream repository's
- * URL.
+ * URL, or is empty.
  */
 const ORIGIN_HEADER = 'aether-origin'
 

@@ -64,7 +64,7 @@ export async function listAsNexus(
   const items =
     kind === 'assets'
       ? files.map((file) => formatter.value.asset(file))
-      : [...Map.groupBy(files, buildKeyOf).values()].map((group) =>
+      : [...Map.groupBy(files, componentKeyOf).values()].map((group) =>
           formatter.value.component(group),
         )
   const last = hasMore ? files.at(-1) : undefined
@@ -139,6 +139,6 @@ function directoryOf({ repository, layout: { path } }: RepositoryFile): string {
   return `${repository}/${path.slice(0, path.lastIndexOf('/'))}`
 }
 
-function buildKeyOf(file: RepositoryFile): string {
+function componentKeyOf(file: RepositoryFile): string {
   return `${directoryOf(file)}:${file.layout.kind === 'artifact' ? file.layout.fileVersion : ''}`
 }

@@ -76,7 +76,10 @@ function preferMainFiles(files: readonly VersionFile[]): readonly VersionFile[] 
   return files.filter((file) => isMain(file) || !withMain.has(kindOf(file)))
 }
 
-/** Redirects to the only matching file, or to the first match if the query has `sort`. */
+/**
+ * Redirects to the matching file. Several matches are an error, unless the query has `sort` or a
+ * checksum: then the first match is used.
+ */
 async function redirectToMatch(
   parts: SearchParts,
   exchange: Exchange,

@@ -34,7 +34,7 @@ const FORMS_MAX = 64
 const LIMITS = {
   fields: PARTS_MAX + 1,
   files: PARTS_MAX + 1,
-  /** The maximum path length. */
+  /** A field can hold a path, which has at most this many bytes. */
   fieldSize: 1_024,
 }
 
@@ -56,8 +56,8 @@ export class ComponentHttp {
     if (isNexusStagingRequest(exchange)) return refuseStaging(exchange)
     const read = handleNexusRead(this.#parts, exchange)
     if (read !== undefined) {
-      const denial = await read
-      if (denial !== undefined) refuse(exchange, denial)
+      const error = await read
+      if (error !== undefined) refuse(exchange, error)
       return
     }
     const stored = await this.#upload(exchange)

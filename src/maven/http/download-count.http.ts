@@ -19,7 +19,7 @@ export function useOf(exchange: Exchange): Use | undefined {
 }
 
 /**
- * Anonymous user names, cached per connection so that each is built and hashed once. A name is
+ * Anonymous user names, cached per connection so that each name is built only once. A name is
  * rebuilt if a proxy reuses the connection for another client.
  */
 const anonymousNames = new WeakMap<object, { readonly address: string; readonly name: string }>()

@@ -87,8 +87,8 @@ export class FileSender {
   }
 
   /**
-   * Returns a file's response headers. They differ if the file is also requested under its SNAPSHOT
-   * name, and only the last variant is cached.
+   * Returns a file's response headers. They depend on the requested path, because a SNAPSHOT build
+   * is also served under its `-SNAPSHOT` name. Only the latest headers of each file are cached.
    */
   #headOf({ place, stored, isFinal }: FoundFile, path: string): Head {
     const cached = this.#heads.get(stored)

@@ -88,8 +88,8 @@ export function generatedHead(mediaType: string, bytes: Uint8Array, modifiedMs?:
 }
 
 /**
- * Returns the headers for a build cache file. There are no validators, because builds never request
- * a file twice.
+ * Returns the headers for a build cache file. It has no ETag or modification time, because build
+ * cache clients send no conditional requests.
  */
 export function cachedOutputHead(sizeBytes: number): Head {
   const fields = [

@@ -61,7 +61,7 @@ function parseJsonSections(text: string, isRuntimeOnly: boolean): Result<Section
   try {
     const root = JSON.parse(text) as SbomJson
     const document = root.sbom ?? root
-    const subject = document.metadata?.component ?? describedPackages(document)
+    const subject = document.metadata?.component ?? describedJsonPackages(document)
     // Serializing again removes the escapes that Go and PHP encoders put into URLs.
     const components = JSON.stringify(document.components ?? document, (key, value: unknown) => {
       if (IGNORED_SECTIONS.has(key)) return undefined
@@ -94,13 +94,17 @@ const COMPONENT = /<component\b(?:(?!<component\b).)*?<\/component>/gs
 const NOT_AT_RUNTIME = /<scope>excluded<|"cdx:maven:package:test">true</
 
 /**
- * Sections that list no components: the tools that generated the SBOM, component ancestry, and
- * references between components.
+ * Sections whose package URLs are not read as dependencies: the SBOM's own project and tools,
+ * component ancestry, and references between components.
  */
 const IGNORED_SECTIONS: ReadonlySet<string> = new Set(['metadata', 'pedigree', 'dependencies'])
 
 /** Returns the packages that an SPDX JSON document describes. */
-function describedPackages({ documentDescribes, relationships, packages }: SbomJson): unknown[] {
+function describedJsonPackages({
+  documentDescribes,
+  relationships,
+  packages,
+}: SbomJson): unknown[] {
   type Entry = Readonly<Record<string, unknown>> | null
   const listOf = (value: unknown) => (Array.isArray(value) ? (value as Entry[]) : [])
   const related = listOf(relationships)
@@ -118,11 +122,14 @@ function parseTextSections(text: string, isRuntimeOnly: boolean): Sections {
     components = text.replace(COMPONENT, (xml) => (NOT_AT_RUNTIME.test(xml) ? '' : xml))
   }
   for (const name of IGNORED_SECTIONS) components = components.replace(element(name), '')
-  return { subject: metadata.replace(element('tools'), '') + describedTags(text), components }
+  return {
+    subject: metadata.replace(element('tools'), '') + describedTagValuePackages(text),
+    components,
+  }
 }
 
 /** Returns the packages that an SPDX tag-value document describes. */
-function describedTags(text: string): string {
+function describedTagValuePackages(text: string): string {
   const ids = [...text.matchAll(/^Relationship: \S+ DESCRIBES (\S+)/gm)].map(([, id]) => id)
   const packages = text.split(/^(?=PackageName:)/m).slice(1)
   return packages.filter((each) => ids.includes(/^SPDXID: (\S+)/m.exec(each)?.[1])).join('\n')
