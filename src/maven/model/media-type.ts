@@ -12,7 +12,7 @@ export function mediaTypeOf(path: string): string {
   return MEDIA_TYPES.get(extension) ?? 'application/octet-stream'
 }
 
-/** Reports whether browsers run scripts in documents of this type: HTML and standalone SVG. */
+/** Reports whether this is the type of a page that may run scripts: HTML, XHTML or SVG. */
 export function isPage(mediaType: string): boolean {
   return PAGES.has(mediaType)
 }
@@ -20,9 +20,10 @@ export function isPage(mediaType: string): boolean {
 const PAGES: ReadonlySet<string> = new Set(['text/html', 'application/xhtml+xml', 'image/svg+xml'])
 
 /**
- * Reports whether the content at this path never changes once it is readable. True for releases,
- * timestamped SNAPSHOTs and their checksums. Metadata, literal `-SNAPSHOT` names and unversioned
- * files can change.
+ * Reports whether the path names content that is not meant to change: a release, a timestamped
+ * SNAPSHOT or their checksums. Metadata, literal `-SNAPSHOT` names and unversioned files may
+ * change. Only the path is examined: a publisher may still replace a release file during its
+ * deploy.
  */
 export function isImmutable(layout: LayoutPath): boolean {
   switch (layout.kind) {

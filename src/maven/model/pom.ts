@@ -67,7 +67,9 @@ type Parent = {
   readonly version: string | undefined
 }
 
-/** The target of a relocation. An undefined coordinate is unchanged. */
+/**
+ * The target of a relocation. A coordinate is undefined if it is unchanged or contains a property.
+ */
 export type Relocation = {
   readonly groupId: string | undefined
   readonly artifactId: string | undefined

@@ -39,7 +39,10 @@ export type Refusal = {
 export type RefusalKind =
   /** The request is malformed, whatever the state of the repository. */
   | 'invalid'
-  /** The target is a group repository, or a file that the server generates. */
+  /**
+   * The target cannot be changed this way, such as a group repository, a closed stage or a file
+   * that the server generates.
+   */
   | 'read-only'
   /** The principal is not allowed to do this. */
   | 'forbidden'
@@ -51,7 +54,7 @@ export type RefusalKind =
    * its current build.
    */
   | 'withheld'
-  /** A block or the minimum age denies the file to all builds. */
+  /** A block, an advisory or the minimum age denies the file to all builds. */
   | 'blocked'
   /** Proxy loop: the request came back from an upstream that this server queried for the file. */
   | 'looped'
@@ -65,7 +68,7 @@ export type RefusalKind =
   | 'no-space'
   /** The repository's quota would be exceeded. */
   | 'quota'
-  /** Too few replicas or too many requests: try again later. */
+  /** A temporary error, such as too few replicas, too many requests or an upstream that is down. */
   | 'unavailable'
   /** The change may or may not have been applied. Repeating the request shows which. */
   | 'outcome-unknown'

@@ -40,9 +40,10 @@ const BY_NAME: readonly (readonly [RegExp, string])[] = [
   [/^elastic 2 0$/, 'Elastic-2.0'],
 ]
 
-const GNU =
+/** A normalized GNU licence name. The variant is a word (`lesser`) or a letter (`lgpl`). */
+const GNU_NAME =
   /^(?:gnu )?(?:(lesser|library|affero) )?(?:general public|([al]?)gpl) ?(\d)(?: (\d))?(?: only)?( or (?:any )?(?:later|greater))?$/
-const GNU_VERSIONS = /^(?:GPL-[23]\.0|LGPL-(?:2\.[01]|3\.0)|AGPL-3\.0)$/
+const EXISTING_GNU_IDS = /^(?:GPL-[23]\.0|LGPL-(?:2\.[01]|3\.0)|AGPL-3\.0)$/
 
 /** URLs that identify one licence, unlike `gnu.org/licenses/lgpl.html`, which shows the latest. */
 const BY_URL: readonly (readonly [RegExp, string])[] = [
@@ -102,9 +103,9 @@ function normalizeName(name: string): string {
 }
 
 function parseGnuLicence(words: string): string | undefined {
-  const [, kind, letter, major, minor = '0', orLater] = GNU.exec(words) ?? []
-  let prefix = letter ?? ''
-  if (kind !== undefined) prefix = kind === 'affero' ? 'a' : 'l'
+  const [, variantWord, variantLetter, major, minor = '0', orLater] = GNU_NAME.exec(words) ?? []
+  let prefix = variantLetter ?? ''
+  if (variantWord !== undefined) prefix = variantWord === 'affero' ? 'a' : 'l'
   const id = `${prefix.toUpperCase()}GPL-${major}.${minor}`
-  return GNU_VERSIONS.test(id) ? `${id}-${orLater ? 'or-later' : 'only'}` : undefined
+  return EXISTING_GNU_IDS.test(id) ? `${id}-${orLater ? 'or-later' : 'only'}` : undefined
 }

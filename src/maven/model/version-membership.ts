@@ -39,8 +39,8 @@ export function versionsContaining(layout: LayoutPath): readonly VersionRef[] {
 }
 
 /**
- * Returns the one version that the file's path most likely shows, or undefined if it shows none.
- * Rules that apply to all versions use it.
+ * Returns the version that the file most likely belongs to, or undefined if its path shows no
+ * version. Unlike `versionsContaining`, it chooses one candidate for an ambiguous path.
  */
 export function versionOfFile(layout: LayoutPath): VersionRef | undefined {
   const candidates = versionsContaining(layout)

@@ -131,7 +131,7 @@ function prune(
   if (ILLEGAL_CHARACTER.test(source))
     return malformed('contains a character that XML does not allow')
   let depth = 0
-  let elements = 0
+  let elementCount = 0
   let textStart = 0
   // The output is `pruned`, followed by the source from `keptFrom` on.
   let pruned = ''
@@ -146,19 +146,19 @@ function prune(
     if (depth === 0 && hasText(source, textStart, start)) return malformed(TEXT_OUTSIDE)
     textStart = end
     if (kind === 'document-type') {
-      if (elements > 0) return malformed('has a DOCTYPE after the start of its root element')
+      if (elementCount > 0) return malformed('has a DOCTYPE after the start of its root element')
       pruned += source.slice(keptFrom, start)
       keptFrom = end
     } else if (kind === 'open') {
       const isSelfClosing = source.endsWith('/>', end)
-      if (depth === 0 && elements > 0) return malformed('has more than one root element')
+      if (depth === 0 && elementCount > 0) return malformed('has more than one root element')
       const isFiltered = depth === 1 && children !== undefined
       if (isFiltered && !children.includes(tagName(source, start))) {
         pruned += source.slice(keptFrom, start)
         keptFrom = end
         isSkipping = !isSelfClosing
       }
-      if (!isSkipping) elements++
+      if (!isSkipping) elementCount++
       if (!isSelfClosing) depth++
     } else if (kind === 'close') {
       depth--
@@ -168,7 +168,7 @@ function prune(
         isSkipping = false
       }
     }
-    if (depth > DEPTH_MAX || elements > elementsMax) {
+    if (depth > DEPTH_MAX || elementCount > elementsMax) {
       return xmlError(
         'too-complex',
         `The document has more than ${elementsMax} elements, or nests them more than ${DEPTH_MAX} deep.`,
@@ -182,14 +182,14 @@ function prune(
 const TEXT_OUTSIDE = 'has text outside its root element'
 
 /**
- * The kinds of markup that begin with `<`. `characters` is a CDATA section. Comments, CDATA
+ * The kinds of markup that begin with `<`. `declaration` is any other `<!…`. Comments, CDATA
  * sections, processing instructions and the DOCTYPE may contain text that looks like tags.
  */
 type Markup =
   | 'open'
   | 'close'
   | 'comment'
-  | 'characters'
+  | 'cdata'
   | 'instruction'
   | 'document-type'
   | 'declaration'
@@ -203,7 +203,7 @@ function kindAt(source: string, start: number): Markup {
       return 'instruction'
     case '!':
       if (source.startsWith('--', start + 2)) return 'comment'
-      if (source.startsWith('[CDATA[', start + 2)) return 'characters'
+      if (source.startsWith('[CDATA[', start + 2)) return 'cdata'
       return source.startsWith('DOCTYPE', start + 2) ? 'document-type' : 'declaration'
     default:
       return 'open'
@@ -215,7 +215,7 @@ function endOfMarkup(source: string, start: number, kind: Markup): number {
   switch (kind) {
     case 'comment':
       return indexAfter(source, '-->', start + '<!--'.length)
-    case 'characters':
+    case 'cdata':
       return indexAfter(source, ']]>', start + '<![CDATA['.length)
     case 'instruction':
       return indexAfter(source, '?>', start + '<?'.length)
@@ -285,9 +285,9 @@ const CLOSING = new Map([
 ])
 
 /**
- * Decodes a document as Maven does: from the first bytes, then from the XML declaration, and
- * otherwise UTF-8. Invalid bytes become replacement characters, since only ASCII matters here.
- * Returns undefined if the document declares UTF-16 but uses another encoding.
+ * Decodes a document. As in Maven, the encoding comes from the first bytes or the XML declaration,
+ * and defaults to UTF-8. Invalid bytes become replacement characters. Returns undefined if the
+ * document declares UTF-16 but uses another encoding.
  */
 export function decodeXml(bytes: Uint8Array): string | undefined {
   return xmlDecoder(bytes)?.decode(bytes)

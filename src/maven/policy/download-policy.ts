@@ -49,11 +49,11 @@ export type Use = {
   readonly principal: Principal
   /** The name shown in `aether usage`, if it is more specific than the principal's name. */
   readonly user?: string
-  /** False if the response does not contain the whole file, as for a HEAD. */
+  /** False if the request does not count as a download, such as a HEAD or a conditional request. */
   readonly isDownload: boolean
 }
 
-/** The fields of a block that readers see, or undefined if nothing is blocked. */
+/** What readers see of a block or of a restriction on a cached copy. Undefined if there is none. */
 export type Blocked = Pick<Block, 'target' | 'reason'> | undefined
 
 const SERVED: Decision = { kind: 'served' }
@@ -69,7 +69,10 @@ export class DownloadPolicy {
     this.#parts = parts
   }
 
-  /** Applies all rules for serving a file, without I/O. Most requests need no further check. */
+  /**
+   * Applies the rules for serving a file, without I/O. The result `young` is not final, and needs
+   * `check`.
+   */
   decide({ repository, layout, record }: FileToCheck): Decision {
     const { repositories, advisoryRule, minimumAge } = this.#parts
     const blocked = this.checkBlocks(layout, record.sums)
@@ -96,7 +99,7 @@ export class DownloadPolicy {
 
   /**
    * Returns the proxies whose rules apply to a copy: its own proxy, the proxy for a redirect's
-   * target, and the group members that were skipped.
+   * target, and the failing group members that were skipped to fetch it.
    */
   #governingProxies(proxy: ProxyRepository, redirectedTo: string | undefined): ProxyRepository[] {
     const { repositories } = this.#parts
@@ -135,7 +138,9 @@ export class DownloadPolicy {
     return this.#parts.blocks.canRuleOut(sums)
   }
 
-  /** Checks only blocks, which apply to every repository, to uploads, and before any lookup. */
+  /**
+   * Checks only the blocks. Without `sums`, it checks the path alone, so the file need not exist.
+   */
   checkBlocks(layout: LayoutPath, sums?: Partial<Sums>): Refusal | undefined {
     return this.#parts.blocks.check(layout, sums)
   }
@@ -257,6 +262,7 @@ export class DownloadPolicy {
     } else {
       counter.countOther(repository, layout, user, isDownload)
     }
+    // A publisher may replace a release file during its deploy, until someone else downloads it.
     const isStillReplaceable = found?.isFinal === false
     if (isDownload && isStillReplaceable && isImmutable(layout)) {
       firstDownloads.note(found, principal)

@@ -34,18 +34,21 @@ type MinimumAgeParts = {
  */
 export type AgeRule = { readonly proxy: ProxyRepository; readonly holder: ProxyRepository }
 
-/** Limit on release lines, such as 2.17, searched for fresh versions. Projects maintain fewer. */
+/**
+ * Limit on the release lines, such as 2.17, that are searched for young versions. Projects maintain
+ * fewer.
+ */
 const LINES_MAX = 16
 
-/** Limit on fresh versions per release line: a month of daily releases. */
-const FRESH_MAX = 32
+/** Limit on the versions examined per release line: a month of daily releases. */
+const VERSIONS_PER_LINE_MAX = 32
 
 /** Number of POMs fetched concurrently. */
 const FETCH_CONCURRENCY = 4
 
 /**
- * Applies the `minAge` of proxy repositories to releases. SNAPSHOTs are exempt, since their builds
- * are always new.
+ * Applies the `minAge` of proxy repositories to releases. A release is *young* until it reaches
+ * that age. SNAPSHOTs are exempt, since their builds are always new.
  */
 export class MinimumAge {
   readonly #parts: MinimumAgeParts
@@ -56,7 +59,7 @@ export class MinimumAge {
 
   /** Reports whether the file's own date is too recent. If so, `check` makes the final decision. */
   isYoung(proxy: ProxyRepository, file: FileTimes): boolean {
-    return proxy.minAge !== undefined && this.#isFresh(proxy, publishedMs(file))
+    return proxy.minAge !== undefined && this.#isWithinMinAge(proxy, publishedMs(file))
   }
 
   /**
@@ -67,15 +70,15 @@ export class MinimumAge {
     layout: LayoutPath,
     file: FileTimes,
   ): Promise<Refusal | undefined> {
-    const release = versionOfFile(layout)
+    const ownVersion = versionOfFile(layout)
     const fileMs = publishedMs(file)
-    if (release === undefined || !this.#isFresh(proxy, fileMs)) return undefined
-    const { artifactDirectory, version: baseVersion } = release
+    if (ownVersion === undefined || !this.#isWithinMinAge(proxy, fileMs)) return undefined
+    const { artifactDirectory, version: baseVersion } = ownVersion
     if (isSnapshot(baseVersion)) return undefined
     if (isExempt(proxy, mavenDirectoryOf(artifactDirectory), baseVersion)) return undefined
     const pomMs = await this.#pomPublishedMs(holder, artifactDirectory, baseVersion)
     const sinceMs = Math.min(fileMs, pomMs ?? fileMs)
-    if (!this.#isFresh(proxy, sinceMs)) return undefined
+    if (!this.#isWithinMinAge(proxy, sinceMs)) return undefined
     const availableAt = formatUtcMinute(sinceMs + minAgeMs(proxy))
     const rule = `'${proxy.name}' serves only versions that are at least ${proxy.minAge} old`
     const name = versionName(artifactDirectory, baseVersion)
@@ -85,7 +88,7 @@ export class MinimumAge {
   }
 
   /**
-   * Removes fresh versions from an artifact's metadata. Metadata has no per-version dates, so this
+   * Removes young versions from an artifact's metadata. Metadata has no per-version dates, so this
    * fetches the POMs of each release line, highest version first, until it finds one that is old
    * enough.
    */
@@ -95,21 +98,21 @@ export class MinimumAge {
     metadata: Metadata,
   ): Promise<Metadata> {
     const updatedMs = parseTime(metadata.lastUpdated) ?? this.#parts.store.nowMs()
-    if (!this.#isFresh(proxy, updatedMs)) return metadata
+    if (!this.#isWithinMinAge(proxy, updatedMs)) return metadata
     const newestLines = releaseLinesOf(metadata.versions).slice(0, LINES_MAX)
-    const fresh = new Set<string>()
+    const young = new Set<string>()
     await concurrently(newestLines, FETCH_CONCURRENCY, async (line) => {
-      for (const version of line.slice(0, FRESH_MAX)) {
+      for (const version of line.slice(0, VERSIONS_PER_LINE_MAX)) {
         const sinceMs = await this.#pomPublishedMs(holder, artifactDirectory, version)
         // A version of unknown age stays listed. Its files are checked when a build requests them.
-        if (sinceMs === undefined || !this.#isFresh(proxy, sinceMs)) return
-        if (!isExempt(proxy, artifactDirectory, version)) fresh.add(version)
+        if (sinceMs === undefined || !this.#isWithinMinAge(proxy, sinceMs)) return
+        if (!isExempt(proxy, artifactDirectory, version)) young.add(version)
       }
     })
-    return withoutVersions(metadata, (version) => fresh.has(version))
+    return withoutVersions(metadata, (version) => young.has(version))
   }
 
-  #isFresh(proxy: ProxyRepository, sinceMs: number): boolean {
+  #isWithinMinAge(proxy: ProxyRepository, sinceMs: number): boolean {
     return proxy.minAge !== undefined && this.#parts.store.wallMs() - sinceMs < minAgeMs(proxy)
   }
 

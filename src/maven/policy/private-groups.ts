@@ -12,9 +12,9 @@ export function coveringGroup(groups: readonly string[], directory: string): str
 }
 
 /**
- * Reports whether this server fetched the file itself, as opposed to importing it. Records from
- * 0.4.0 have no `isBrought`. There an import is recognised by an upstream check that predates the
- * record.
+ * Reports whether this server fetched the file itself, as opposed to importing it. An import sets
+ * `isBrought`, except in records from 0.4.0. Such an import is recognised by its last upstream
+ * check (`checkedMs`), which is earlier than the record.
  */
 export function isFetched({ origin, timeMs, isBrought }: CopyRecord): boolean {
   if (origin === undefined || isBrought) return false

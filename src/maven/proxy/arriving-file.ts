@@ -7,9 +7,9 @@ export type ArrivingFile = Pick<FileRecord, 'sizeBytes' | 'timeMs'> & {
   /** The proxy repository that is fetching the file. */
   readonly repository: string
   readonly lastModified: string | undefined
-  /** The redirect target, if it belongs to another proxy. See `Origin`. */
+  /** The final URL, if the upstream redirected to another proxy's upstream. */
   readonly redirectedTo: string | undefined
-  /** The group members that were skipped. See `Origin`. */
+  /** The failing group members that were skipped to fetch the file. */
   readonly standsInFor: readonly string[] | undefined
   /**
    * The checksums that the upstream announced. No client can read the body to its end before they

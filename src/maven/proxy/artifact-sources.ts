@@ -12,6 +12,7 @@ import { redirectTarget } from '../repositories/redirect-target.ts'
 import {
   type Member,
   membersOf,
+  type ProxyRepository,
   proxiesOf,
   type Repositories,
   type Repository,
@@ -22,7 +23,7 @@ import { isFileKey, type Origin } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { walkDirectories } from '../store/walk.ts'
-import { type ClaimAdviceParts, withClaimAdvice } from './claim-advice.ts'
+import { type ClaimAdviceParts, type ExcludedUpstream, withClaimAdvice } from './claim-advice.ts'
 import type { Ownership } from './ownership.ts'
 
 type ArtifactSourcesParts = ClaimAdviceParts & {
@@ -70,7 +71,7 @@ const DIRECTORIES_MAX = 2_000
 
 const FROM_ELSEWHERE = 'this artifact or its groupId comes from another repository'
 
-/** Reports where artifacts come from, and refreshes them. */
+/** Reports where artifacts come from, lists the deployed artifacts, and expires cached metadata. */
 export class ArtifactSources {
   readonly #parts: ArtifactSourcesParts
 
@@ -109,11 +110,12 @@ export class ArtifactSources {
     const maySeeArtifact =
       found !== undefined ||
       repositories.hosted().some(({ name }) => mayUseFile(caller, 'read', name, layout.value))
-    const names = revealing.map((each) => each.repository)
+    const revealingNames = revealing.map((each) => each.repository)
     const visible = { ...source.value, blocked: maySeeBlock.value ? blocked : undefined }
     // A hidden artifact must look like an unknown artifact, for which these proxies are queried.
-    if (!maySeeArtifact) return ok({ ...visible, asked: [...asked, ...names], spared: bySettings })
-    const redacted = names.map((name) => ({ repository: name, reason: FROM_ELSEWHERE }))
+    if (!maySeeArtifact)
+      return ok({ ...visible, asked: [...asked, ...revealingNames], spared: bySettings })
+    const redacted = revealingNames.map((name) => ({ repository: name, reason: FROM_ELSEWHERE }))
     return ok({ ...visible, spared: [...bySettings, ...redacted] })
   }
 
@@ -125,22 +127,13 @@ export class ArtifactSources {
     const verdict = await ownership.judge(proxiesOf(repository), layout)
     if (!verdict.ok) return verdict
     const { groupId, artifactId, version } = layout.coordinates
-    const offline = verdict.value.queried.filter((proxy) => proxy.offline)
-    const offlineExclusions = offline.map(({ name }) => ({
-      repository: name,
-      reason: 'it is offline',
-    }))
-    const advised = await withClaimAdvice(this.#parts, layout, verdict.value.excluded)
-    const spared = advised.map(({ proxy, reason, remedy }) => {
-      return { repository: proxy.name, reason, ...(remedy !== undefined && { remedy }) }
-    })
+    const excluded = await withClaimAdvice(this.#parts, layout, verdict.value.excluded)
     const jar = parseLayout(artifactPath({ groupId, artifactId, version, extension: 'jar' }))
     const source = {
       artifact: `${groupId}:${artifactId}:${version}`,
       through: repository.name,
       blocked: policy.blockOnVersion(layout.artifactDirectory, version, []),
-      asked: verdict.value.queried.filter((proxy) => !proxy.offline).map(({ name }) => name),
-      spared: [...spared, ...offlineExclusions],
+      ...describeUpstreams(verdict.value.queried, excluded),
     }
     let restrictedCopyMessage: string | undefined
     for (const member of membersOf(repository)) {
@@ -150,7 +143,7 @@ export class ArtifactSources {
         layout.baseVersion,
       )
       if (!versionFacts.ok) return versionFacts
-      const path = pathIn(versionFacts.value, version)
+      const path = representativePath(versionFacts.value, version)
       if (path === undefined) continue
       const place = { partitionKey: partitionKeyOf(member.name, layout.artifactDirectory), path }
       const stored = await this.#parts.store.file(place)
@@ -183,7 +176,7 @@ export class ArtifactSources {
 
   /**
    * Returns the repositories whose rules apply to a stored file: its own member, the proxy for a
-   * redirect's target, and the group members that were skipped.
+   * redirect's target, and the failing group members that were skipped to fetch it.
    */
   #governingMembers(member: Member, origin: Origin | undefined): readonly Member[] {
     const { repositories } = this.#parts
@@ -201,14 +194,14 @@ export class ArtifactSources {
    */
   async deployed(): Promise<Result<Deployed, Refusal>> {
     const found = new Set<string>()
-    let lookups = 0
+    let directoryCount = 0
     for (const { name, adminOnly } of this.#parts.repositories.hosted()) {
       if (adminOnly) continue
       for await (const artifact of this.#artifactsIn(name)) {
         if (!artifact.ok) return artifact
         if (artifact.value !== undefined) found.add(artifact.value)
-        lookups += 1
-        if (lookups >= DIRECTORIES_MAX)
+        directoryCount += 1
+        if (directoryCount >= DIRECTORIES_MAX)
           return ok({ artifacts: [...found].sort(), isComplete: false })
       }
     }
@@ -258,6 +251,23 @@ export class ArtifactSources {
   }
 }
 
+/** Lists the proxies that are queried, and why each other proxy is not. */
+function describeUpstreams(
+  allowed: readonly ProxyRepository[],
+  excluded: readonly ExcludedUpstream[],
+): Pick<Source, 'asked' | 'spared'> {
+  const exclusions = excluded.map(({ proxy, reason, remedy }) => {
+    return { repository: proxy.name, reason, ...(remedy !== undefined && { remedy }) }
+  })
+  const offlineExclusions = allowed
+    .filter((proxy) => proxy.offline)
+    .map(({ name }) => ({ repository: name, reason: 'it is offline' }))
+  return {
+    asked: allowed.filter((proxy) => !proxy.offline).map(({ name }) => name),
+    spared: [...exclusions, ...offlineExclusions],
+  }
+}
+
 function parseArtifactLayout(text: string): Result<ArtifactPath, Refusal> {
   const coordinates = parseCoordinates(text)
   if (!coordinates.ok) return invalidValue(text, coordinates.error.detail)
@@ -267,7 +277,7 @@ function parseArtifactLayout(text: string): Result<ArtifactPath, Refusal> {
 }
 
 /** Returns the path of the version's POM, or of any of its files if it has no POM. */
-function pathIn({ files }: ArtifactFacts, version: string): string | undefined {
+function representativePath({ files }: ArtifactFacts, version: string): string | undefined {
   const versionFiles = files.filter(
     (each) => each.baseVersion === version || each.fileVersion === version,
   )

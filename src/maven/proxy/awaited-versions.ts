@@ -94,7 +94,8 @@ export class AwaitedVersions {
 
   /**
    * Classifies a missing file. It is `absent` if its version is stored without it or a recorded
-   * build got a 404 for it, and `removed` if it was deleted deliberately.
+   * build got a 404 for it, and `removed` if it was deleted deliberately. Otherwise it is
+   * `unknown`, and may still arrive.
    */
   async #classifyMissing(
     repository: Repository,
@@ -106,9 +107,9 @@ export class AwaitedVersions {
       const page = await store.artifacts.scan(partitionKey, `${directory}/`, { limit: 1 })
       if (!page.ok) return err(storeRefusal(page.error))
       if (page.value.entries.length > 0) return ok('absent')
-      const isWithdrawn = await wasRemovedDeliberately(store, { partitionKey, path })
-      if (!isWithdrawn.ok) return isWithdrawn
-      if (isWithdrawn.value) return ok('removed')
+      const isRemoved = await wasRemovedDeliberately(store, { partitionKey, path })
+      if (!isRemoved.ok) return isRemoved
+      if (isRemoved.value) return ok('removed')
     }
     const isAbsent = await isDeclaredAbsent(store, path)
     if (!isAbsent.ok) return isAbsent

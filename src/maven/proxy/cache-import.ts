@@ -78,8 +78,8 @@ export class CacheImport {
   }
 
   /**
-   * Stores the file durably. It does not open the body if the file is known to exist already, and
-   * never replaces a release.
+   * Stores the file durably. It never changes the content of an immutable file. The body is not
+   * opened if the existing copy is known to be up to date and may be served.
    */
   async take(
     file: ImportedCopy,
@@ -89,7 +89,8 @@ export class CacheImport {
     if (!request.ok) return request
     const { layout, existing, origin } = request.value
     const { path } = file
-    const keepsExisting = existing && !isImmutable(layout) && !isNewer(origin, existing.record)
+    const keepsExisting =
+      existing && !isImmutable(layout) && !wasCheckedLater(origin, existing.record)
     const isUpToDate = keepsExisting || hasSameSums(existing, file.sums)
     if (isUpToDate && !request.value.isRestricted) return ok({ outcome: 'unchanged', path })
     const { store, uploadBytesMax } = this.#parts
@@ -210,7 +211,8 @@ export class CacheImport {
   }
 
   /**
-   * Returns the file's format error, if any. Except for metadata, a checksum replaces this check.
+   * Returns the file's format error, if any. Metadata is always parsed. Other files are examined
+   * only if the import announces no checksum.
    */
   async #validate(
     layout: CacheImportRequest['layout'],
@@ -236,7 +238,7 @@ export class CacheImport {
   }
 }
 
-function isNewer({ checkedMs }: Origin, { origin }: FileRecord): boolean {
+function wasCheckedLater({ checkedMs }: Origin, { origin }: FileRecord): boolean {
   return checkedMs > (origin?.checkedMs ?? 0)
 }
 

@@ -11,16 +11,20 @@ import { extractMetadata, parseSnapshotVersion } from './metadata-hint.ts'
 const BUILDS_MAX = 10
 
 /**
- * Entry limit. At five elements per entry, the result stays within `parseMetadataHint`'s limits.
+ * Limit on the entries in the result. At five elements per entry, the result stays within the
+ * element limit of `parseXml`.
  */
 const ENTRIES_MAX = 3_900
 
 /** Limit on elements held in memory. Real metadata has about twenty besides its entries. */
 const ELEMENTS_MAX = 1_000
 
-/** Length limits for one value, and for the text between two tags, such as a licence comment. */
+/**
+ * Length limits for one value, and for all text since the last opening tag, which may include a
+ * licence comment.
+ */
 const VALUE_LENGTH_MAX = 512
-const GAP_LENGTH_MAX = 64 * 1_024
+const TEXT_SINCE_TAG_LENGTH_MAX = 64 * 1_024
 
 type OpenElement = {
   readonly name: string
@@ -65,8 +69,9 @@ export class BuildListParser {
       if (this.#decoder === undefined)
         throw new Error('The metadata does not use the encoding in its XML declaration')
       this.#parser.write(this.#decoder.decode(piece, { stream: true }))
-      const gapLength = this.#parser.position - this.#lastTagPosition
-      if (gapLength > GAP_LENGTH_MAX) throw new Error('A tag or text node is too long')
+      const lengthSinceTag = this.#parser.position - this.#lastTagPosition
+      if (lengthSinceTag > TEXT_SINCE_TAG_LENGTH_MAX)
+        throw new Error('A tag or text node is too long')
     })
   }
 

@@ -30,7 +30,10 @@ export function filesDeclaringKinds(files: readonly FileFact[]): readonly FileFa
   return [...new Map(withKind.map((file) => [endingOf(file), file])).values()]
 }
 
-/** Reports whether the file may take its kind from other files. A `.asc` suffix is unambiguous. */
+/**
+ * Reports whether the file may take its kind from other files: it has no declared kind, and its
+ * name is ambiguous even without a `.asc` suffix.
+ */
 export function mayInheritKind({ kind, classifier, extension }: FileFact): boolean {
   const signedExtension = extension.replace(/\.asc$/, '')
   return kind === undefined && isAmbiguous({ classifier, extension: signedExtension })

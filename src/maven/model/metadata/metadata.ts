@@ -68,7 +68,7 @@ export function artifactMetadata(
   }
 }
 
-/** Returns metadata that lists every version with a readable file, even a report without a POM. */
+/** Returns metadata that lists every version with a readable file, even if it has no POM. */
 export function storedMetadata(facts: readonly FileFact[]): Metadata {
   return metadataOfVersions(listableFiles(facts, []).map(({ baseVersion }) => baseVersion))
 }
@@ -78,11 +78,10 @@ export function metadataOfVersions(versions: readonly string[]): Metadata {
 }
 
 /**
- * Returns the versions to list, in ascending order. A version is listed if it is complete (see
- * `isComplete`), or if it has any file and a client's metadata has named it.
- *
- * A release with a quarantined file does not count as complete: the next deploy would name it in
- * its metadata, and be rejected. A reserved version is never listed.
+ * Returns the versions to list, in ascending order. A version is listed if its readable files are
+ * complete (see `isComplete`), or if it has a readable file and a client's metadata has named it. A
+ * reserved version is never listed. A release with a quarantined file does not count as complete:
+ * the next deploy would copy it into its own metadata upload, which would then be rejected.
  */
 export function listedVersions(
   facts: readonly FileFact[],

@@ -15,8 +15,11 @@ import { type Build, buildsOf, LITERAL_UPLOADS_MAX, SnapshotBuilds } from './sna
  */
 export type RecentFacts = ArtifactFacts & { readonly omittedUpTo?: string | undefined }
 
-/** Number of builds before the newest to which concurrent deploys may still add files. */
-const OPEN_BUILDS = 8
+/**
+ * Distance, in builds, from the newest build back to the last build that may be omitted. Concurrent
+ * deploys may still add files to the builds in between.
+ */
+const OLD_BUILD_DISTANCE = 8
 
 /** Omits the old builds that affect no result. `facts` must cover only `baseVersion`. */
 export function withoutOldBuilds(facts: RecentFacts, baseVersion: string): RecentFacts {
@@ -27,9 +30,9 @@ export function withoutOldBuilds(facts: RecentFacts, baseVersion: string): Recen
   }).order
   if (newest === undefined) return facts
   const beforeNewest = builds.filter(({ sortTimestamp }) => sortTimestamp < newest.sortTimestamp)
-  const limit = beforeNewest.at(-OPEN_BUILDS)?.sortTimestamp
-  if (limit === undefined || limit <= (facts.omittedUpTo ?? '')) return facts
-  const isOld = ({ timestamp }: Build) => timestamp <= limit
+  const lastOldTimestamp = beforeNewest.at(-OLD_BUILD_DISTANCE)?.sortTimestamp
+  if (lastOldTimestamp === undefined || lastOldTimestamp <= (facts.omittedUpTo ?? '')) return facts
+  const isOld = ({ timestamp }: Build) => timestamp <= lastOldTimestamp
   const old = builds.filter(isOld)
   const omitted = new Set(old.map(({ version }) => version))
   const relevant = [
@@ -41,11 +44,14 @@ export function withoutOldBuilds(facts: RecentFacts, baseVersion: string): Recen
   return {
     files: facts.files.filter(({ fileVersion }) => !omitted.has(fileVersion)),
     marks: facts.marks.filter(({ version }) => !omitted.has(version)),
-    omittedUpTo: limit,
+    omittedUpTo: lastOldTimestamp,
   }
 }
 
-/** Reports whether `build`, a version as in file names, is newer than all omitted builds. */
+/**
+ * Reports whether `build`, a version such as `1.0-20240102.030405-6`, is newer than all omitted
+ * builds.
+ */
 export function isRecentBuild({ files, omittedUpTo }: RecentFacts, build: string): boolean {
   if (omittedUpTo === undefined) return true
   const matching = buildsOf(files.filter(({ fileVersion }) => fileVersion === build))

@@ -5,12 +5,11 @@ import { sortVersions } from '../version.ts'
 export type VersionFile = Pick<FileFact, 'baseVersion' | 'classifier' | 'extension' | 'packaging'>
 
 /**
- * Returns the versions to list, in ascending order, when only `files` are available. `published`
- * holds the versions that were listed while builds could still fetch every file.
- *
- * Builds read only the POM of a version that loses a dependency conflict. A version with only a POM
- * is therefore listed if it was published, and if a higher version is usable or no version is: a
- * version range must have a match even if it loses.
+ * Returns the versions to list, in ascending order, when only `files` are available, as in an
+ * air-gapped network. `published` holds the versions in the original metadata. Besides the usable
+ * versions, the result has the published versions with only a POM, unless they are higher than the
+ * highest usable version. A version range must have a match even if it loses a dependency conflict,
+ * and builds read only the POM of the losing version.
  */
 export function resolvableVersions(
   files: readonly VersionFile[],
@@ -22,6 +21,8 @@ export function resolvableVersions(
   const withVariant = versionsWith(files, isVariant)
   const allVersions = sortVersions([...new Set(files.map(({ baseVersion }) => baseVersion))])
   const withRequiredFile = withMainFile.size > 0 ? withMainFile : withVariant
+  // An unpublished version needs a POM and a main file. A variant can replace the main file only
+  // if no version has a main file.
   const isUsable = (version: string) => {
     if (publishedVersions.has(version)) return withMainFile.has(version) || withVariant.has(version)
     return withPom.has(version) && withRequiredFile.has(version)

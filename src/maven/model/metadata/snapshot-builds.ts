@@ -38,7 +38,10 @@ export class SnapshotBuilds {
    * The newest file of each kind. It is from an unfinished build only if no finished build has it.
    */
   readonly #currentFiles: ReadonlyMap<string, CurrentFile>
-  /** The newest build that has a POM and a main file, or that a client's metadata has named. */
+  /**
+   * The build that the metadata names: the newest finished build. A server-assigned build qualifies
+   * only if it is complete with its inherited files. If no build qualifies, it is the newest build.
+   */
   readonly #newest: Build | undefined
   /** Files stored under their literal names. */
   readonly #literalFiles: readonly FileFact[]
@@ -95,8 +98,8 @@ export class SnapshotBuilds {
   }
 
   /**
-   * Returns the file that a server-assigned build inherits from earlier builds. `version` is the
-   * build's timestamped version.
+   * Returns one file of a server-assigned build, either its own or inherited from an earlier build.
+   * `version` is the build's timestamped version.
    */
   inherited(version: string, file: FileKind): FileFact | undefined {
     return this.inheritedBy(version).find((fact) => endingOf(fact) === endingOf(file))

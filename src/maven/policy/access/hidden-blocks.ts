@@ -47,8 +47,8 @@ export async function withoutHiddenBlock(
 
 /**
  * Reports whether the artifact is visible. An artifact that was ever deployed here requires read
- * access to a repository that has or had it, so deleting it does not reveal its block. Any other
- * artifact requires read access to any repository.
+ * access to a repository that has or had it, so deleting it does not reveal its block. For other
+ * artifacts, read access to at least one repository is enough.
  */
 async function isVisible(
   { repositories, tree }: Parts,

@@ -66,7 +66,7 @@ export function findReadableForFile(
 
 /**
  * Removes what the principal may not see in ambiguous metadata. `com/acme/shop/maven-metadata.xml`
- * lists both the plugins of the group `com.acme.shop` and the versions of the artifact
+ * may list both the plugins of the group `com.acme.shop` and the versions of the artifact
  * `com.acme:shop`. Members with hidden versions are removed, and the plugins are hidden from a
  * principal who may read only the artifact.
  */
@@ -149,7 +149,7 @@ export function maySeeFile(principal: Principal, { name }: Member, path: string)
   return mayUseFile(principal, 'read', name, parseLayout(path))
 }
 
-/** Returns the repositories in which the principal may read anything, without hidden members. */
+/** Returns the repositories in which the principal may read something, without hidden members. */
 export function visibleRepositories(
   repositories: Repositories,
   principal: Principal,

@@ -8,7 +8,10 @@ import type { ArtifactKey } from '../../store/partition-key.ts'
 import { groupIdOfDirectory } from './group-id.ts'
 import { findBrowsable } from './readable.ts'
 
-/** The repository of the platform's own services, from which no build resolves artifacts. */
+/**
+ * The repository of the platform's own services. Search does not index it, and no build resolves
+ * artifacts from it.
+ */
 export const UNINDEXED_REPOSITORY = 'infra'
 
 export type Ids = { readonly groupId: string; readonly artifactId: string }
@@ -25,8 +28,9 @@ export function idsOf(artifactDirectory: string): Ids {
 }
 
 /**
- * Returns a scope with the members of the repository `name`. Without a name, the scope has all
- * repositories, hosted repositories first.
+ * Returns a scope with the members of the repository `name` that the principal may browse. Without
+ * a name, the scope has the hosted repositories except `UNINDEXED_REPOSITORY`, followed by the
+ * proxies.
  */
 export function scopeOf(
   repositories: Repositories,
@@ -57,7 +61,7 @@ export class Scope {
     this.#mayReadAll = principal.may('read')
   }
 
-  /** All repositories in the scope, regardless of permissions. */
+  /** All repositories in the scope. The principal may be unable to read some of them. */
   get members(): readonly Member[] {
     return this.#members
   }

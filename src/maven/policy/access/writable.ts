@@ -21,9 +21,9 @@ import { artifactAt, groupIdOfDirectory, groupIdOfFile, mayUseFile } from './gro
 import { hasArtifactFiles } from './readable.ts'
 
 /**
- * Returns the hosted repository if the principal may perform the action anywhere in it. Callers
- * must also check the path. Only a principal with the permission in all repositories learns which
- * repositories exist.
+ * Returns the hosted repository if the principal may perform the action somewhere in it. Callers
+ * must also check the path. An unknown name gives a permission error, so that names cannot be
+ * probed, unless the principal's permission applies to all repositories.
  */
 export function findWritable(
   repositories: Repositories,

@@ -89,7 +89,7 @@ function parseVersions(text: string): VersionRange | undefined {
 const SYNTAX_HINT =
   "Write group:artifact, group:artifact:1.0, 'group:artifact:[1.0,1.5)', or a file's SHA-256 or SHA-1."
 
-/** The active blocks. A check takes one or two hash lookups, regardless of their number. */
+/** The active blocks, indexed by artifact and checksum so that a check does not scan them all. */
 export class Blocks {
   #all: readonly Block[] = []
   #byArtifact = new Map<string, { block: Block; includes: VersionRange }[]>()
@@ -120,7 +120,7 @@ export class Blocks {
     this.#algorithms = [...algorithms]
   }
 
-  /** All blocks. The array keeps its identity until the blocks change. */
+  /** All blocks, as last passed to `use`. */
   get all(): readonly Block[] {
     return this.#all
   }

@@ -34,10 +34,10 @@ const PAUSE_MS = 50
 const WAIT_MS_MAX = 3_000
 
 /**
- * Stores claims for files that were deployed to version 0.4.0, so that the claims are listed and
- * outlast their files. One node walks the repositories once per `Hosting.generation`, that is,
- * after an upgrade or a restore. While a 0.4.0 node may still store files, each node walks them at
- * startup.
+ * Stores claims for files that were deployed under Aether 0.4.0, so that the claims are listed and
+ * outlast their files. An upgrade or a restore starts a new `Hosting.generation`. A node then walks
+ * the hosted repositories, unless another node has already finished its walk for that generation.
+ * While a 0.4.0 node may still store files, there is no generation, and each node walks at startup.
  */
 export class ClaimDerivation {
   readonly #parts: DerivationParts
@@ -100,14 +100,14 @@ export class ClaimDerivation {
 
   async #walk(signal: AbortSignal): Promise<Result<unknown, Refusal>> {
     const { repositories, tree, sleep, pace } = this.#parts
-    let count = 0
+    let directoryCount = 0
     for (const { name: repository } of repositories.hosted()) {
       for await (const directory of walkDirectories(tree, repository, '')) {
         if (!directory.ok || signal.aborted) return directory
         const derived = await this.#derive({ repository, artifactDirectory: directory.value })
         if (!derived.ok) return derived
-        count += 1
-        if (count % DIRECTORIES_PER_PAUSE === 0) await sleep(PAUSE_MS)
+        directoryCount += 1
+        if (directoryCount % DIRECTORIES_PER_PAUSE === 0) await sleep(PAUSE_MS)
         await pace.pause()
       }
     }

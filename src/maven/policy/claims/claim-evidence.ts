@@ -17,20 +17,26 @@ export type EvidenceParts = {
   readonly repositories: Repositories
 }
 
-/** Limit on the subdirectories that a request examines. `ClaimDerivation` examines all of them. */
-const LOOKUPS_MAX = 50
+/**
+ * Limit on the subdirectories that `findDeploy` examines, since a request waits for it.
+ * `ClaimDerivation` examines all of them in the background.
+ */
+const SUBDIRECTORIES_MAX = 50
 
 /** Scan page size. It is small, because the first entry nearly always matches. */
 const PAGE_ENTRIES = 16
 
-/** Finds a deploy to this hosted repository that would claim the target. */
+/**
+ * Finds a deploy to this hosted repository that would claim the target. For a module, a version
+ * directory is enough evidence, and the publisher and the deploy time are not looked up.
+ */
 export async function findDeploy(
   { store, tree }: EvidenceParts,
   repository: string,
   { kind, directory }: ClaimTarget,
 ): Promise<Result<ClaimCause | undefined, Refusal>> {
   const children =
-    kind === 'artifact' ? ok([]) : await tree.directories(repository, directory, LOOKUPS_MAX)
+    kind === 'artifact' ? ok([]) : await tree.directories(repository, directory, SUBDIRECTORIES_MAX)
   if (!children.ok) return children
   if (kind === 'module') {
     const hasVersion = children.value.some((name) => /^\d/.test(name))

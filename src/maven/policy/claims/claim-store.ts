@@ -33,7 +33,10 @@ export type ClaimEntry = ClaimCause & {
   readonly sharedWith: readonly Pick<ProxyRepository, 'name' | 'url'>[]
 }
 
-/** The single partition key, which keeps claims listed in order. Only first deploys write to it. */
+/**
+ * The single partition key, which keeps claims listed in order. Writes are rare, because a deploy
+ * writes only its missing claims.
+ */
 const PARTITION_KEY = 'claims'
 
 /** Stores claims in the map space `claims`, keyed by target name. */

@@ -13,7 +13,10 @@ export type ClaimTarget = {
   readonly directory: string
 }
 
-/** An Ivy or sbt directory below `organisation/module/version`, whose files have no Maven names. */
+/**
+ * Matches the Ivy or sbt directory `organisation/module/version` and its direct subdirectories, and
+ * captures the module's directory.
+ */
 const IVY_MODULE = /^(.+\/.+)\/\d[^/]*(?:\/[^/]+)?$/
 
 export function targetAt(kind: ClaimTarget['kind'], directory: string): ClaimTarget {

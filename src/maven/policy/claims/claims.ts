@@ -45,7 +45,10 @@ export class Claims {
     return this.#claimAll([file], cause, isSettledForDerivation)
   }
 
-  /** Returns the entries for these targets. The last target's directory must contain all others. */
+  /**
+   * Returns the entries of the targets that have one, and derives missing entries from stored
+   * files. The last target's directory must contain all others.
+   */
   async find(targets: readonly ClaimTarget[]): Promise<Result<readonly FoundClaim[], Refusal>> {
     const outermost = targets.at(-1)
     if (outermost === undefined) return ok([])
@@ -76,7 +79,7 @@ export class Claims {
     const unsettled = [...targets.values()].filter(
       (target) => !isSettled(target, this.#parts.claimStore.peek(target)),
     )
-    const claimed = await Promise.all(
+    const results = await Promise.all(
       unsettled.map(async (target) => {
         const stored = await this.#parts.claimStore.entry(target).read()
         if (!stored.ok || isSettled(target, stored.value)) return stored
@@ -86,7 +89,7 @@ export class Claims {
           : entry
       }),
     )
-    return claimed.find((each) => !each.ok) ?? ok(undefined)
+    return results.find((each) => !each.ok) ?? ok(undefined)
   }
 
   async #storedOrDerived(

@@ -9,12 +9,15 @@ type CountGapsParts = {
   readonly nowMs: () => number
 }
 
-/** Key prefix. Each process with unwritten counts has a key that stores when it last had any. */
+/**
+ * Key prefix of the markers. Each process with unwritten or dropped counts has one marker, which
+ * stores roughly when it last had any.
+ */
 const PREFIX = 'downloads/unwritten/'
 
 /**
- * Time for which writes may fail without a marker. Shorter failures come from elections and
- * restarts, and risk no more counts than a crash does.
+ * Time for which writes may fail without a marker. Shorter failures are normal during a failover or
+ * restart, and put few counts at risk.
  */
 const GRACE_MS = 60_000
 
@@ -25,9 +28,9 @@ const GRACE_MS = 60_000
 const REFRESH_MS = 60 * 60_000
 
 /**
- * Reports to all nodes that a node could not write its download counts. The marker is in the
- * control state, which is stored separately from the counts. It remains if the process exits before
- * it has written them.
+ * Tells all nodes that download counts are missing, so that a cleanup does not take versions for
+ * unused. The marker is in the control state, which is stored separately from the counts. It
+ * remains if counts were dropped, or if the process exits before it has written them.
  */
 export class CountGaps {
   readonly #parts: CountGapsParts
@@ -38,7 +41,7 @@ export class CountGaps {
     this.#parts = parts
   }
 
-  /** Returns the latest time at which any node had unwritten counts. */
+  /** Returns the time of the latest marker of any node, or undefined if there is none. */
   async lastMs(): Promise<Result<number | undefined, Refusal>> {
     const listed = await this.#parts.control.list(PREFIX)
     if (!listed.ok) return err(storeRefusal(listed.error))

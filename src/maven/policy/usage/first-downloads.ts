@@ -8,7 +8,7 @@ const PENDING_MAX = 10_000
 
 /**
  * Records in the background that someone other than the publisher downloaded a file that could
- * still be replaced. This makes a release complete even if its client sends no metadata.
+ * still be replaced. This makes a release immutable even if its client sends no metadata.
  */
 export class FirstDownloads {
   readonly #store: ArtifactStore

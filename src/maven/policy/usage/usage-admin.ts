@@ -55,24 +55,29 @@ async function readUsage(
   }
   const entries = mostRecent(found)
     .sort((a, b) => compareVersions(b.version, a.version))
-    .map(({ repository, version, counts: { downloads, pomDownloads, lastMs, users } }) => {
-      const showsUsers =
-        version !== '' && principal.may('deploy', { repository, groupId, artifactId })
-      return {
-        repository,
-        version: version || undefined,
-        downloads,
-        pomDownloads,
-        lastUsedMs: lastMs,
-        users: showsUsers
-          ? users.map((user) => ({ name: user.name, lastUsedMs: user.lastMs }))
-          : undefined,
-      }
+    .map((each) => {
+      const target = { repository: each.repository, groupId, artifactId }
+      const showsUsers = each.version !== '' && principal.may('deploy', target)
+      return toUsageEntry(each, showsUsers)
     })
   const days = Object.entries(total.days).map(([day, [downloads, pomDownloads]]) => {
     return { day, downloads, pomDownloads }
   })
   return ok({ sinceMs: since.value, entries, days })
+}
+
+function toUsageEntry({ repository, version, counts }: VersionCounts, showsUsers: boolean) {
+  const { downloads, pomDownloads, lastMs, users } = counts
+  return {
+    repository,
+    version: version || undefined,
+    downloads,
+    pomDownloads,
+    lastUsedMs: lastMs,
+    users: showsUsers
+      ? users.map((user) => ({ name: user.name, lastUsedMs: user.lastMs }))
+      : undefined,
+  }
 }
 
 function mostRecent(found: VersionCounts[]): VersionCounts[] {
