@@ -40,8 +40,8 @@ type PartRequest = { manifest: Manifest }
 type ImportRequest = PartRequest & FrameContents & { frame: Frame }
 
 /**
- * Creates the operations behind the admin methods. Their names and inputs match the slice methods
- * of release 0.2.0, so that the same admin code can also call a jar of that release.
+ * Creates the operations behind the admin methods. An operation that release 0.2.0 had as a slice
+ * method keeps its name and input, so that the same admin code can also call a jar of that release.
  */
 export function createBackend(parts: BackendParts, { registry, catalog, mirror }: BackendFeatures) {
   const { repositories, sources, proxies } = parts

@@ -29,8 +29,8 @@ export class BundleKeys {
 
   /**
    * Returns the key from the configured key file, or otherwise the cluster's own key, which is
-   * generated on first use. Returns undefined if there is no key yet and older nodes prevent
-   * storing one.
+   * generated on first use. Returns undefined if there is no key yet, and not all nodes are known
+   * to support storing one.
    */
   async signingKey(): Promise<Result<SigningKey | undefined, AdminRefusal>> {
     const { bundleKeys, cluster, control, newRequestId } = this.#parts.context

@@ -16,6 +16,7 @@ type BackendError = { readonly kind: string; readonly detail: string; readonly n
 
 /**
  * Converts a backend result to an admin result, and adds a suggested next step where one is needed.
+ * An error of a kind that is not listed here becomes `unavailable`.
  */
 export function withNextStep<T>(result: Result<T, BackendError>): Result<T, AdminRefusal> {
   if (result.ok) return result
@@ -37,8 +38,8 @@ export function withNextStep<T>(result: Result<T, BackendError>): Result<T, Admi
 }
 
 /**
- * Error for a change that not all nodes support. An older node would ignore the stored change, and
- * respond with "no such file".
+ * Error for an operation that not all nodes are known to support. An older node would ignore the
+ * stored change, and for example respond with "no such file" for a new repository.
  */
 export const MIXED_CLUSTER = err({
   kind: 'unavailable',

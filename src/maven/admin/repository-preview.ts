@@ -16,7 +16,10 @@ export type PreviewRequest = {
   readonly settings?: Readonly<Record<string, unknown>> | undefined
 }
 
-/** Returns the warnings or the error that the change would produce, without applying it. */
+/**
+ * Validates a change without applying it. Returns warnings about the new settings, and about the
+ * files, trash and permissions that are tied to the repository's name.
+ */
 export async function previewRepository(
   parts: PreviewParts,
   { name, settings }: PreviewRequest,

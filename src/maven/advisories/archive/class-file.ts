@@ -26,6 +26,7 @@ export function classNameOf(head: Uint8Array, entry: string): string {
   return parseDeclaredName(head) ?? entry.replace(CLASS_ROOT, '').replace(/\.\w+$/, '')
 }
 
+/** Returns a class's package, without a relocation prefix and truncated to `PACKAGE_LEVELS`. */
 export function packageOf(className: string): string {
   const path = className.replace(RELOCATION, '')
   const name = path.slice(0, Math.max(0, path.lastIndexOf('/'))).replaceAll('/', '.')

@@ -57,7 +57,7 @@ const TAR = { numbersStart: 100, numbersEnd: 148, magicStart: 257, magicEnd: 265
 /** Matches a tar header's octal fields: mode, uid and gid of 8 bytes, and size and mtime of 12. */
 const TAR_NUMBERS = /^(?:[ 0-7]{5}[0-7][ 0-7][ \0]){3}(?:[ 0-7]{10}[0-7][ \0]){2}$/
 
-/** Detects the format. A `script` or `other` file may still contain a zip file after its head. */
+/** Detects the format. A `script` or `other` file may still have a zip file embedded in it. */
 export function detectFormat(head: Uint8Array): Format {
   if (isClass(head)) return { kind: 'class' }
   if (hasMagic(head, ZIP) || hasMagic(head, EMPTY_ZIP)) return { kind: 'zip' }
@@ -89,8 +89,8 @@ function isTar(head: Uint8Array): boolean {
 }
 
 /**
- * Reports whether the name has an archive extension. Such a file is a gap if its content is not an
- * archive. A name is never a reason to skip a file.
+ * Reports whether the name has an archive extension. The content determines a file's format; the
+ * name only shows whether the file should have been an archive.
  */
 export function hasArchiveExtension(name: string): boolean {
   return /\.(?:[jwerasnk]ar|[hj]pi|zip|jmod|tar(?:\.(?:gz|xz|bz2|zst|br))?|t[gbx]z2?|7z|rpm|deb|msi|dmg|iso)$/i.test(

@@ -1,9 +1,8 @@
 /**
- * Scans a file for information about the libraries in it, without any lookups.
- *
- * 1. Every entry is read exactly once, and its content determines its format.
- * 2. An unreadable entry is recorded as a gap, and the scan continues with the next entry.
- * 3. The scan is aborted if it reaches a per-file limit, or if the file itself is truncated.
+ * Scans a file for information about the libraries in it, without any lookups. Every entry is read
+ * exactly once, and its content determines its format. An unreadable entry is recorded as a gap,
+ * and the scan continues with the next entry. The scan is aborted if it reaches a per-file limit,
+ * or if the outermost file is itself truncated or damaged.
  */
 import { createHash } from 'node:crypto'
 import type { Inventory } from '../../../api-types/contents.ts'
@@ -43,8 +42,10 @@ const ARCHIVES_MAX = 10_000
 /** Limit on library and package names, summed over all archives. A typical jar has about ten. */
 const NAMES_MAX = 200_000
 
-/** A file may unpack to this size plus `UNPACKED_FACTOR` times its own size, over all levels. */
-const UNPACKED_BYTES_MAX = 1_024 * 1_024 * 1_024
+/**
+ * A file may unpack to this size plus `UNPACKED_FACTOR` times its own size, summed over all levels.
+ */
+const UNPACKED_BASE_BYTES = 1_024 * 1_024 * 1_024
 const UNPACKED_FACTOR = 32
 
 /** Minimum size charged for an entry, because even an empty entry takes time to process. */
@@ -59,7 +60,10 @@ const SCRIPT_BYTES_MAX = 4 * 1_024 * 1_024
 /** Length of the header that precedes the zip data in a JDK module file. */
 const JMOD_PREFIX_BYTES = 4
 
-/** Limits that make a file's gaps fit into one map value. */
+/**
+ * Limits on the length of an entry name and on the number of gaps. Gaps quote entry names, and are
+ * stored in map values, whose size is limited.
+ */
 const NAME_LENGTH_MAX = 400
 const GAPS_MAX = 50
 
@@ -72,7 +76,7 @@ export function takeInventory(
   name: string,
   file: { readonly sizeBytes: number; readonly pieces: Pieces },
 ): Promise<Inventory> {
-  const bytesMax = UNPACKED_BYTES_MAX + UNPACKED_FACTOR * file.sizeBytes
+  const bytesMax = UNPACKED_BASE_BYTES + UNPACKED_FACTOR * file.sizeBytes
   return new Scan(parts, name, bytesMax).run(file.pieces)
 }
 
@@ -171,7 +175,8 @@ class Scan {
 
   /**
    * Searches a file of unknown format for an embedded zip file, such as a jar after a launch
-   * script.
+   * script. A file without one is recorded as a gap if it looks like an archive, and is otherwise
+   * passed to its parent as possible metadata.
    */
   async #readUnknownFormat(
     reader: ByteReader,
@@ -281,7 +286,7 @@ class Scan {
     }
   }
 
-  /** Counts unpacked bytes, enforces the scan's limits, and pauses if it is time to. */
+  /** Counts unpacked bytes, enforces the limits on size and names, and pauses if a pause is due. */
   async #chargeBytes(bytes: number): Promise<void> {
     this.#unpackedBytes += bytes
     if (this.#unpackedBytes > this.#bytesMax) throw new LimitReached('is too large when unpacked')

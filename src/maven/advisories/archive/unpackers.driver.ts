@@ -66,8 +66,8 @@ const BLOCK_BYTES = 512
 const EXTENDED_BYTES_MAX = 1_024 * 1_024
 
 /**
- * Yields the entries of a tar file. Continues past the empty blocks that end the archive, because
- * another archive may follow. Throws `Unreadable`.
+ * Yields the non-empty entries of a tar file. Continues past the empty blocks that end the archive,
+ * because another archive may follow. Throws `Unreadable`.
  */
 async function* tarEntries(reader: ByteReader): AsyncGenerator<ArchiveEntry> {
   let extended: Pax | undefined

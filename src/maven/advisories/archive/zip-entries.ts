@@ -1,6 +1,6 @@
 /**
- * Reads all entries of a zip file in one pass, so that a nested archive is inflated once and never
- * held in memory. The central directory comes last, and must list exactly the entries that were
+ * Reads all entries of a zip file in one pass, so that a large nested archive is streamed instead
+ * of held in memory. The central directory comes last, and must list exactly the entries that were
  * read. Java relies on the directory, and would otherwise see different content than the scan.
  */
 import { inflateRawSync } from 'node:zlib'
@@ -52,6 +52,10 @@ const [P, K] = [0x50, 0x4b]
 const METHOD_OFFSET = 4
 const NAME_LENGTH_OFFSET = 22
 
+/** Offsets of the field "version needed to extract" in a local header and a directory record. */
+const LOCAL_VERSION_OFFSET = 4
+const DIRECTORY_VERSION_OFFSET = 6
+
 /** Plausible field values. The zip format has the versions 1.0 to 6.3, and methods up to 99. */
 const VERSION_MIN = 10
 const VERSION_MAX = 63
@@ -102,7 +106,8 @@ function isRecord(view: DataView): boolean {
   const signature = view.getUint32(0, true)
   if (signature !== LOCAL_HEADER.signature && signature !== ENTRY.signature) return false
   // From the version field on, both record types have the same layout.
-  const versionOffset = signature === ENTRY.signature ? 6 : 4
+  const versionOffset =
+    signature === ENTRY.signature ? DIRECTORY_VERSION_OFFSET : LOCAL_VERSION_OFFSET
   const version = view.getUint8(versionOffset)
   const method = view.getUint16(versionOffset + METHOD_OFFSET, true)
   const nameBytes = view.getUint16(versionOffset + NAME_LENGTH_OFFSET, true)
@@ -254,8 +259,8 @@ class EntryData {
   }
 
   /**
-   * Skips the descriptor. A zip64 descriptor is eight bytes longer, and these are skipped as
-   * padding.
+   * Skips the descriptor. A zip64 descriptor is eight bytes longer; the search for the next record
+   * skips those bytes as padding.
    */
   async skipDescriptor(): Promise<void> {
     await this.#reader.peek(DESCRIPTOR.bytes)
@@ -291,8 +296,8 @@ class EntryData {
 }
 
 /**
- * Unpacks an entry synchronously. Returns undefined if it is damaged or encrypted, or unpacks to
- * more than `bytesMax`.
+ * Unpacks an entry synchronously. Returns undefined if it is damaged or encrypted, uses an
+ * unsupported compression method, or inflates to more than `bytesMax`.
  */
 export function unpackSmall(
   entry: ZipEntry,

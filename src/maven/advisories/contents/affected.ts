@@ -56,8 +56,8 @@ export async function parseWanted(
 }
 
 /**
- * Finds the users of the libraries. `wanted` must not list a library twice. Paging applies only to
- * the hosted artifacts.
+ * Finds the users of the libraries. `wanted` must not list a library twice. Only the hosted
+ * artifacts are paged, but `paging.limit` also limits `suspects`.
  */
 export function findAffected(
   parts: AffectedParts,

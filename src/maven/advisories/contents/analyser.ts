@@ -55,7 +55,8 @@ export async function analyse(
 }
 
 /**
- * Reports whether a file is a war or Spring Boot jar, which runs only with its nested libraries.
+ * Reports whether a file has archives in `WEB-INF/lib` or `BOOT-INF/lib`. Such a war or Spring Boot
+ * jar takes its libraries from there.
  */
 export function hasOwnLibraries({ archives }: Inventory): boolean {
   return archives.some(({ path }) => /^(?:BOOT|WEB)-INF\/lib\//.test(path[0] ?? ''))
@@ -101,7 +102,8 @@ class Analyser {
       ...listed,
     ]
     const identifier = new LibraryIdentifier(this.#parts, draft, expected)
-    // Attribute classes only to libraries that will be reported as components.
+    // A dependency that is not on a known class path is not reported as a component, so it must not
+    // account for any classes either.
     const builtWith = classPath === undefined ? expected : listed
     for (const each of inventories) await identifier.addFile(each, { chain: [], own, builtWith })
     for (const { gav, archive } of classPath ?? []) {
@@ -145,7 +147,7 @@ class Analyser {
     this.#incomplete.push(...missingPoms)
     for (const name of changing) this.#draft.addAwaited(name)
     for (const gav of consulted) this.#consulted.push({ ...gav, extension: 'pom' })
-    // Nested libraries already show which versions Gradle chose.
+    // A war or Spring Boot jar contains the versions that Gradle chose, so it needs no comparison.
     if (gradle === undefined || inventories.some(hasOwnLibraries)) return
     for (const { file } of dependencies) this.#consulted.push({ ...file, extension: 'module' })
     const differences = await gradleDifferences(libraries, gradle, dependencies)
@@ -157,26 +159,26 @@ class Analyser {
     const { libraries, inventories } = this.#parts
     const { classPath } = this.#subject
     const { components } = this.#draft
-    const present = new Set(components.map(formatGav))
+    const componentNames = new Set(components.map(formatGav))
     const shaded = new Set(
       components.filter((it) => it.evidence === 'pom.properties').map(formatGav),
     )
     // Only a component that was found as a whole jar has a checksum.
     const nested = new Set(components.filter((it) => it.sha1).map(formatGav))
-    const seen = new Set<string>()
+    const consultedFiles = new Set<string>()
     const withoutJar: RuntimeDependency[] = []
     for (const dependency of this.#dependencies) {
       const { file, chain, places } = dependency
       const name = formatGav(file)
-      if (classPath !== undefined && !present.has(name)) continue
+      if (classPath !== undefined && !componentNames.has(name)) continue
       this.#draft.add(file, { evidence: 'dependency', chain, places })
       const key = formatCoordinates(file)
       // The jars on a known class path have been scanned already.
       if (classPath !== undefined) continue
-      if (file.extension === 'pom' || seen.has(key)) continue
+      if (file.extension === 'pom' || consultedFiles.has(key)) continue
       const isScannedAsNestedJar = nested.has(name) && file.classifier === undefined
       if (isScannedAsNestedJar) continue
-      seen.add(key)
+      consultedFiles.add(key)
       this.#consulted.push(file)
       const jar = fileOfKind(await libraries.files(file), file.extension, file.classifier)
       if (jar === undefined) {
@@ -212,6 +214,7 @@ class Analyser {
     this.#draft.addGap({ text, places: joinPlaces(...dependencies.map(({ places }) => places)) })
   }
 
+  /** Returns the POMs that are worth fetching. Those that cause a gap are also marked as awaited. */
   async #missingPoms(): Promise<Gav[]> {
     const { libraries } = this.#parts
     const { components } = this.#draft

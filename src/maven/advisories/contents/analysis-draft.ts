@@ -1,4 +1,4 @@
-/** Accumulates the results of an analysis. An exceeded limit is recorded as a gap. */
+/** Accumulates the results of an analysis, within size limits. */
 import type { Component, Unidentified } from '../../../api-types/contents.ts'
 import { showCount } from '../../../base/text.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
@@ -6,13 +6,14 @@ import { type Analysis, type Gap, type WithPlaces, worstFirst } from './analysis
 import { isIndexable } from './names.ts'
 
 /**
- * Limit on identified libraries, and separately on unidentified libraries. An application server
- * has about 1,500.
+ * Separate limit on identified, unidentified and awaited libraries. An application server has about
+ * 1,500.
  */
 const LIBRARIES_MAX = 10_000
 
 /**
- * Limits on gaps. Nobody would read more of them, and longer texts would not fit into a map value.
+ * Limits on the number of gaps and the length of their texts. Nobody would read more, and the texts
+ * are stored in map values, whose size is limited.
  */
 const GAPS_MAX = 200
 const GAP_LENGTH_MAX = 1_000

@@ -14,15 +14,19 @@ import { type Coordinates, formatGav } from '../../model/coordinates.ts'
 import { parsePlaces } from '../../search/version-terms.ts'
 
 /**
- * An item that is visible only to callers who may read all of its `places`, besides the analysed
- * version. `places` is a comma-separated list of `<repository>` or `<repository>/<groupId>`.
+ * An item that is visible only to callers who may read all of its `places`, in addition to the
+ * analysed version. `places` is a comma-separated list of `<repository>` or
+ * `<repository>/<groupId>`.
  */
 export type WithPlaces<T> = T & { readonly places?: string | undefined }
 
 /** Something that the analysis could not read or identify. The default `weight` is `unread`. */
 export type Gap = WithPlaces<{ readonly text: string; readonly weight?: GapWeight | undefined }>
 
-/** The phrase for a missing file in a gap's text. Advisory checks extend it for limited callers. */
+/**
+ * The phrase for a missing file in a gap's text. For a caller who may not read everything, an
+ * advisory check appends that the file may be hidden instead.
+ */
 export const NOT_HERE = 'not here'
 
 export type Analysis = {
@@ -45,8 +49,8 @@ export type AnalysisInput = Coordinates & {
 }
 
 /**
- * Length limit of `places`, which every posting repeats. A longer list is shortened to whole
- * repositories, without groupIds.
+ * Length above which `places` is reduced to whole repositories, without groupIds. The index repeats
+ * `places` for every library.
  */
 const PLACES_LENGTH_MAX = 1_000
 

@@ -177,9 +177,10 @@ export class ContentsIndex {
   async #onHostedChange(request: UpdateRequest): Promise<void> {
     if (request.hasOtherFiles) this.#revalidate(ownersOf(request))
     this.#revalidate(await this.#dependents.using(READS, request))
-    // A deployed version may replace an upstream's version, which has no `reads` postings.
-    const holders = orThrow(await this.#parts.locations.read(request.artifactDirectory))
-    if (holders.every((name) => this.#isHosted(name))) return
+    // A deployed version may replace an upstream's version. Only hosted inputs have `reads`
+    // postings, so the users of the upstream's version are found by their `holds` postings.
+    const repositoryNames = orThrow(await this.#parts.locations.read(request.artifactDirectory))
+    if (repositoryNames.every((name) => this.#isHosted(name))) return
     this.#revalidate(await this.#dependents.using(HOLDS, request))
   }
 
@@ -204,7 +205,8 @@ export class ContentsIndex {
   }
 
   /**
-   * Indexes a few outdated artifacts immediately, and returns the index coverage within the scope.
+   * Queues the outdated artifacts within the scope, waits up to `CATCH_UP_WAIT_MS` for indexing,
+   * and returns the state of the index.
    */
   async catchUp(scope: Scope): Promise<IndexState> {
     const readVisible = async () =>
@@ -241,7 +243,7 @@ export class ContentsIndex {
     this.#isSweepDue = false
   }
 
-  /** Revalidates the analyses that a change to repositories or blocks may have outdated. */
+  /** Queues the analyses that a change to repositories or blocks may have outdated. */
   async #checkRules(): Promise<void> {
     const before = this.#rules
     const now = resolutionRulesOf(this.#parts)
@@ -286,7 +288,7 @@ export class ContentsIndex {
 
   async #readArtifactStates(): Promise<ArtifactState[]> {
     const hosted = new Set(this.#parts.repositories.hosted().map(({ name }) => name))
-    const [lines, summarized] = await Promise.all([
+    const [catalogEntries, summarized] = await Promise.all([
       this.#parts.catalog.select((it) => it.versions > 0 && hosted.has(it.repository)),
       this.store.scanAllBuckets(SUMMARY, ({ rest, value }) => {
         const [artifactDirectory = '', repository = ''] = rest.split(':')
@@ -295,7 +297,7 @@ export class ContentsIndex {
     ])
     const all = new Map<string, ArtifactState>()
     for (const each of summarized) all.set(summaryKey(each), each)
-    for (const line of orThrow(lines)) {
+    for (const line of orThrow(catalogEntries)) {
       const { artifactDirectory, repository } = line
       const key = summaryKey(line)
       all.set(key, { ...all.get(key), artifactDirectory, repository, line })
@@ -303,7 +305,9 @@ export class ContentsIndex {
     return [...all.values()]
   }
 
-  /** Reanalyses the versions that are waiting for one of the given versions of the artifact. */
+  /**
+   * Queues the versions whose analysis is waiting for one of the given versions of the artifact.
+   */
   async #revalidateWaiting(
     artifactId: string,
     versions: readonly string[] | undefined,
@@ -357,7 +361,7 @@ function coverageOf(
     notIndexed: all.reduce((sum, artifact) => sum + countNotIndexed(artifact), 0),
     incomplete: aborted + unread + unidentified,
     byWorstGap: { aborted, unread, unidentified },
-    incompleteArtifacts: namesOfLatest(partlyKnown),
+    incompleteArtifacts: recentlyUpdatedNames(partlyKnown),
   }
 }
 
@@ -365,7 +369,7 @@ function countVersions({ line, summary }: ArtifactState): number {
   return (line?.versions ?? 0) + (summary?.uncatalogued ?? 0)
 }
 
-function namesOfLatest(artifacts: readonly SummarisedArtifact[]): string[] {
+function recentlyUpdatedNames(artifacts: readonly SummarisedArtifact[]): string[] {
   const ids = artifacts
     .toSorted((a, b) => b.summary.updatedMs - a.summary.updatedMs)
     .map((it) => idsOf(it.artifactDirectory))
@@ -389,8 +393,8 @@ function countIndexed(summary: ContentsSummary | undefined): number {
 }
 
 /**
- * Counts the versions that need indexing. An outdated artifact counts at least one: if the version
- * counts agree, the files of some version have changed.
+ * Counts the catalog's versions that need indexing. An outdated artifact in the catalog counts at
+ * least one: if the version counts agree, the files of some version have changed.
  */
 function countNotIndexed(artifact: ArtifactState): number {
   const { line, summary } = artifact

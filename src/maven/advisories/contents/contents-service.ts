@@ -42,13 +42,16 @@ import { buildSubject } from './version-subject.ts'
 
 export type ContentsParts = ContentsIndexParts & {
   readonly hosting: Hosting | undefined
-  /** Brings the search index up to date. Returns true if indexing is still in progress. */
+  /** Updates the search index on all nodes. Returns true if any node has not finished yet. */
   readonly refresh: () => Promise<boolean>
 }
 
 export type RunningContents = {
   readonly slices: readonly (RunningSlice & { readonly contents: Contents })[]
-  /** True if some slices may be missing because the caller is not allowed to see them. */
+  /**
+   * True if slices may be missing, because the caller may not see them or this node cannot list
+   * them.
+   */
   readonly isHidden: boolean
 }
 
@@ -186,8 +189,8 @@ export class ContentsService {
   }
 
   /**
-   * Returns the Java packages of the libraries. They are read from the highest version with a
-   * stored jar, or otherwise guessed from the coordinates.
+   * Returns the Java packages of the libraries. They are read from the highest recent version whose
+   * jar is stored and readable by the caller, or otherwise guessed from the coordinates.
    */
   packagesOf({ principal }: Scope, wanted: readonly Ids[]): AsyncResult<string[]> {
     const libraries = new StoredLibraries(this.#parts)
@@ -239,7 +242,8 @@ export class ContentsService {
   }
 
   /**
-   * Indexes the latest deploys of all nodes, and returns the coverage. Call it before `holdings`.
+   * Waits briefly for the latest deploys of all nodes to be indexed, and returns the coverage. Call
+   * it before `holdings`.
    */
   async coverage(scope: Scope): AsyncResult<Coverage> {
     const caughtUp = await this.catchUp(scope)
@@ -247,8 +251,8 @@ export class ContentsService {
   }
 
   /**
-   * Indexes the latest deploys, and returns the coverage and the hosted artifacts that have
-   * versions.
+   * Waits briefly for the latest deploys to be indexed, and returns the coverage and the hosted
+   * artifacts that have versions.
    */
   async catchUp(scope: Scope) {
     const isIndexing = await this.#parts.refresh()
@@ -276,8 +280,8 @@ export class ContentsService {
   }
 
   /**
-   * Returns the indexed analysis if the version's files and inputs are unchanged, and otherwise
-   * analyses the version.
+   * Returns the indexed analysis if it has no gaps, awaits no library, and the version's files and
+   * inputs are unchanged. Otherwise analyses the version.
    */
   async #findOrAnalyse(
     { origin, own, content }: FoundVersion,
@@ -310,7 +314,7 @@ export class ContentsService {
     await refresh()
     const work = async () => {
       const { subject } = await buildSubject(this.#parts, own, content)
-      // Drop the other gaps and the SBOMs, which concern the dependencies.
+      // Keep only the gaps of aborted scans. The other gaps and the SBOMs concern the dependencies.
       const gaps = (subject.gaps ?? []).filter(({ weight }) => weight === 'aborted')
       const withoutDependencies = { ...subject, classPath: [], sboms: [], gaps }
       return (await analyse({ libraries, inventories }, withoutDependencies)).analysis
@@ -330,7 +334,8 @@ export class ContentsService {
 
   /**
    * Reports whether the principal may see where a build runs. As on an artifact's page, this
-   * requires permission to deploy it.
+   * requires permission to deploy its jar. A release token may also see the builds of its own
+   * blueprint.
    */
   #maySee(principal: Principal, { blueprint, jar }: RunningBuild): boolean {
     const { groupId, artifactId } = parseSliceGav(jar.artifact)
@@ -341,8 +346,8 @@ export class ContentsService {
 }
 
 /**
- * Returns the contents for an advisory check. Rewords the gaps so that they do not reveal whether a
- * file is hidden or missing.
+ * Returns the contents for an advisory check. Unless the caller may read everything, a gap about a
+ * missing file also says that the file may be hidden, without revealing which is the case.
  */
 function contentsForCheck(caller: Principal, analysis: Analysis): Contents {
   const contents = visibleTo(caller, analysis)

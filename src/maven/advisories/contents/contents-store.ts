@@ -70,7 +70,10 @@ export type VersionEntry = {
   readonly lists: readonly string[]
   readonly isIncomplete?: true
   readonly worstGap?: GapWeight
-  /** Set if the analysis may change even though the version's files do not. */
+  /**
+   * Set if the analysis has gaps or awaits a library, so that repeating it may give another result
+   * even though its recorded inputs are unchanged.
+   */
   readonly isOpen?: true
   readonly hasInventories?: true
   /**
@@ -209,9 +212,9 @@ export function postingsOfList(key: ArtifactKey, digest: string, list: Analysis)
   )
   const classes = list.unidentified.flatMap(({ packages = [], chain, places }) =>
     // In a posting for classes, the package name takes the place of the version.
-    packages.map((version) => {
-      const ids = { groupId: CLASSES, artifactId: organisationOf(version) }
-      return { ...ids, version, evidence: 'file-name' as const, chain, places }
+    packages.map((packageName) => {
+      const ids = { groupId: CLASSES, artifactId: organisationOf(packageName) }
+      return { ...ids, version: packageName, evidence: 'file-name' as const, chain, places }
     }),
   )
   const holds = Array.from(
@@ -309,7 +312,8 @@ export class ContentsStore {
 
   /**
    * Returns the names that have a posting of this kind. A name is an artifactId for `AWAITS`, and
-   * otherwise `g:a` or `g:a:v`. Names that sort between two adjacent keys cost no further read.
+   * otherwise `g:a` or `g:a:v`. The names are checked in sorted order, so one read of a bucket
+   * rules out all names up to the key that it returns.
    */
   async namesWithPostings(kind: PostingKind, names: Iterable<string>): Promise<string[]> {
     const prefixes = Array.from(names, (name) => `${kind}${name}:`).sort()

@@ -82,7 +82,8 @@ class ContentsUpdate {
   /** Digests of the lists that are stored with all their postings. */
   readonly #lists: Set<string>
   /**
-   * Digest of the first list of each `isOpen` version whose repeated analysis had the same result.
+   * Digests of the shared lists (`lists[0]`) of `isOpen` versions that this update has analysed
+   * again with the same result.
    */
   readonly #confirmedLists = new Set<string | undefined>()
   /**
@@ -113,19 +114,19 @@ class ContentsUpdate {
     const { versions, isRebuilt } = this.#request
     const isFullUpdate = isRebuilt || this.#writer.isNew || this.#writer.wasInterrupted
     const selected = isFullUpdate ? undefined : versions
-    const removed = new Set(selected ?? this.#entries.keys())
+    const versionsNotFound = new Set(selected ?? this.#entries.keys())
     // An undefined filter reads all versions.
     for (const versionFilter of selected ?? [undefined]) {
       if (versionFilter !== undefined && (await this.#updateLongSnapshot(versionFilter))) {
-        removed.delete(versionFilter)
+        versionsNotFound.delete(versionFilter)
         continue
       }
       for await (const found of streamWholeVersions(this.#parts, this.#key, versionFilter)) {
         const { version, files } = orThrow(found)
-        if (await this.#updateVersion(version, files)) removed.delete(version)
+        if (await this.#updateVersion(version, files)) versionsNotFound.delete(version)
       }
     }
-    for (const version of removed) await this.#remove(version)
+    for (const version of versionsNotFound) await this.#remove(version)
     if (this.#hasChanged || (await this.#hasOlderSummary())) await this.#finish()
     this.#parts.onMissing([...this.#missing.values()], this.#key)
     return this.#entries.size > 0
@@ -141,8 +142,8 @@ class ContentsUpdate {
   }
 
   /**
-   * Updates a long SNAPSHOT from its newest files and the search index's totals. Returns false for
-   * any other version.
+   * Updates a long SNAPSHOT, which has more than `SHORT_FILES_MAX` files, from its newest files and
+   * the search index's totals. Returns false if the caller must read the whole version instead.
    */
   async #updateLongSnapshot(version: string): Promise<boolean> {
     const long = orThrow(await readLongSnapshot(this.#parts, this.#key, version))
@@ -169,7 +170,7 @@ class ContentsUpdate {
     const hasSameFiles = mayReuse && hasSameTotals(indexed, totals) && isEntryFor(indexed, content)
     const isUnchanged = hasSameFiles && (await this.#hasCurrentInputs(indexed))
     if (isUnchanged && !indexed.isOpen) return true
-    // Skip the analysis if another version with the same shared list has just had no new result.
+    // Skip the analysis if it has just left another version with the same shared list unchanged.
     if (isUnchanged && this.#confirmedLists.has(indexed.lists[0])) return true
     const { analysis, packedInventories } = await this.#analyse(version, content, indexed)
     const lists = listsOf(analysis, version)
@@ -214,8 +215,9 @@ class ContentsUpdate {
   }
 
   /**
-   * Stores a version's analysis. Writes each list, then its postings, and the version entry last,
-   * so that an interrupted write can be detected.
+   * Stores a version's analysis. Each list is written before its postings, so that the postings of
+   * an interrupted write can be found and deleted. The version entry, which refers to the lists, is
+   * written last.
    */
   async #put(
     version: string,
@@ -251,6 +253,7 @@ class ContentsUpdate {
     await this.#write(keys.map((sortKey) => ({ kind: 'delete', sortKey })))
   }
 
+  /** Deletes the lists that no version uses, with their postings, and updates the summary. */
   async #finish(): Promise<void> {
     const { index } = this.#parts
     const mayHaveOrphans = this.#request.isRebuilt || this.#writer.wasInterrupted
@@ -283,7 +286,10 @@ class ContentsUpdate {
   }
 }
 
-/** Reports whether the entry is in the current format and was built from these files. */
+/**
+ * Reports whether the entry is in the current format, has stored inputs, and was built from these
+ * files.
+ */
 export function isEntryFor(entry: VersionEntry, content: VersionContent): boolean {
   const { format, hasInputs, fingerprint } = entry
   if (format !== CONTENTS_FORMAT || !hasInputs) return false
@@ -300,7 +306,7 @@ function recordsOf({ files, others }: VersionContent): readonly FileRecord[] {
   return [...files, ...others].map(({ stored }) => stored.record)
 }
 
-/** Returns the files that an analysis reads. */
+/** Omits the superseded builds of a SNAPSHOT, which an analysis does not read. */
 function withoutOldBuilds({ files, others }: VersionContent): VersionContent {
   const newest = new Set(newestBuild(files))
   return { files: files.filter((file) => newest.has(file)), others }
@@ -361,8 +367,9 @@ function summaryOf(byVersion: ReadonlyMap<string, VersionEntry>): ContentsSummar
 }
 
 /**
- * Compresses the inventories of files that bundle libraries, because such files are slow to scan.
- * Returns undefined if there are none, or if they do not fit into a map value.
+ * Compresses the inventories of files that have nested archives or classes of several
+ * organisations, because such files are slow to scan. Returns undefined if there are none, or if
+ * they do not fit into a map value.
  */
 function packInventories(scanned: ReadonlyMap<string, Inventory>): Uint8Array | undefined {
   const fatJars = [...scanned].filter(([, it]) => it.archives.length > 1 || it.packages.length > 1)

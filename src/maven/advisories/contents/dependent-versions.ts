@@ -18,8 +18,8 @@ import {
 export class DependentVersions {
   readonly #index: ContentsStore
   /**
-   * Batched checks for the existence of a posting. Few changes affect any version, and one lookup
-   * serves several names.
+   * Batched checks for the existence of a posting. Most changed artifacts have none, and one lookup
+   * rules out several names.
    */
   readonly #hasPosting: Readonly<Record<PostingKind, Batcher<string, boolean>>>
 

@@ -62,8 +62,8 @@ export async function gradleDifferences(
     if (module === 'absent' || module === 'damaged') continue
     const declaredInPom = new Set(declared.map(artifactDirectoryOf))
     for (const request of module) {
-      // A dependency that the POM also declares is absent only if it was excluded, so compare only
-      // its version.
+      // If the POM also declares the dependency, Maven omits it only when it is excluded, so
+      // compare only its version.
       const isInPom =
         request.kind === 'dependency' && declaredInPom.has(artifactDirectoryOf(request))
       compare(isInPom ? { ...request, kind: 'constraint' } : request, { places })

@@ -19,7 +19,10 @@ import {
   withVersion,
 } from './contents-store.ts'
 
-/** A library version that occurs in one stored list of a hosted artifact. */
+/**
+ * A library version that occurs in a hosted artifact. `list` is the digest of the stored part of an
+ * analysis that names the library. Several versions of the artifact may share that list.
+ */
 export type Holding = Ids & {
   readonly version: string
   readonly artifact: ArtifactKey

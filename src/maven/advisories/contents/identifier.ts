@@ -7,7 +7,8 @@
  *
  * Rule 2: only an upstream's copy overrules `pom.properties`, and only with another version of the
  * same artifact. Otherwise anyone who may deploy could hide a vulnerable jar by storing it as a
- * fixed version.
+ * fixed version. The exception is a file whose own version only adds a qualifier to the declared
+ * version, as in `12.8.2.jre11`.
  *
  * Rule 3: classes that belong to none of these identities are a gap.
  */
@@ -98,8 +99,8 @@ export class LibraryIdentifier {
     for (const archive of inventory.archives) {
       const chain = [...parentChain, inventory.name, ...archive.path]
       const isNested = archive.path.length > 0
-      // Ignore the checksum of a jar without code, because unrelated projects have identical empty
-      // jars.
+      // Ignore the checksum of an outermost jar without code, because unrelated projects have
+      // identical empty jars.
       const hasCode = inventory.archives.length > 1 || inventory.packages.length > 0
       const fileSha1 = hasCode ? inventory.sha1 : undefined
       const sha1 = isNested ? archive.sha1 : fileSha1
@@ -182,9 +183,10 @@ export class LibraryIdentifier {
     const withoutJar: Gav[] = []
     for (const library of libraries.filter(isIndexable)) {
       if (remaining.length === 0) break
-      const own = await storedPackages(this.#parts, library)
-      if (own === undefined) withoutJar.push(library)
-      const isInLibrary = (name: string) => (own ? own.has(name) : isNamedAfter(library, name))
+      const jarPackages = await storedPackages(this.#parts, library)
+      if (jarPackages === undefined) withoutJar.push(library)
+      const isInLibrary = (name: string) =>
+        jarPackages ? jarPackages.has(name) : isNamedAfter(library, name)
       remaining = remaining.filter((name) => !isInLibrary(name))
     }
     if (remaining.length > 0) {
@@ -239,10 +241,7 @@ export async function storedPackages(
   return new Set(ownPackages(library, archives[0]?.packages ?? [], libraries.isFromUpstream(jar)))
 }
 
-/**
- * Reports whether a `pom.properties` entry is overruled under rule 2. A file's own coordinates also
- * overrule it if they only add a qualifier, as in `12.8.2.jre11`.
- */
+/** Reports whether a `pom.properties` entry is overruled under rule 2. */
 function isOverruled(
   declared: Gav,
   copies: readonly StoredCopy[],
@@ -259,8 +258,8 @@ function isOverruled(
 }
 
 /**
- * Collects an archive's identities under rule 1. If several versions of an artifact have the same
- * bytes, only one of them is used.
+ * Collects an archive's identities under rule 1. Of an artifact's stored versions with the same
+ * bytes, at most one is added, and an upstream's version takes precedence.
  */
 function identitiesOf(
   declared: readonly Gav[],
@@ -304,7 +303,10 @@ function foreignPackages(
   return packages.filter((name) => !own.has(name) && !roots.some((root) => isWithin(name, root)))
 }
 
-/** Truncates packages to one level below the organisation, because each package costs a posting. */
+/**
+ * Truncates packages to one level below the organisation, and limits their number, because each
+ * package gets its own entry in the index.
+ */
 function shortenPackages(packages: readonly string[]): string[] {
   return [...new Set(packages.map((name) => shortPackage(name, 1)))].slice(0, PACKAGES_NAMED_MAX)
 }

@@ -16,7 +16,8 @@ import { CONTENTS_FORMAT, type InventoryParts, takeInventory } from '../archive/
 /** A file in a repository, or a jar that the platform stores. */
 export type StoredArchive = {
   /**
-   * File name without the version, such as `shop-all.jar`, so that all versions have equal chains.
+   * File name. For a file in the Maven layout it omits the version, as in `shop-all.jar`, so that
+   * all versions have equal chains.
    */
   readonly name: string
   readonly digest: Digest
@@ -35,8 +36,9 @@ const SCANS_WAITING_MAX = 256
 const CACHE_BYTES_MAX = 16 * 1_024 * 1_024
 
 /**
- * Maximum number of cached inventories. Every deployed SNAPSHOT adds a small one, so without this
- * limit the cache would grow for a year, to twice its nominal size.
+ * Maximum number of cached inventories. Every deployed SNAPSHOT adds a small one. The size limit
+ * alone would allow too many of them, because it counts JSON length, and they take about twice as
+ * much memory.
  */
 export const CACHED_INVENTORIES_MAX = 4_096
 

@@ -31,11 +31,13 @@ export async function buildLocalSubject(
   const stated = as ?? (pom && parseGav(pom.artifact))
   const allCopies = sha1 ? await libraries.copiesOf(sha1) : []
   const copies = allCopies.filter((it) => mayRead(principal, it))
-  // Skip other hosted versions with the same bytes: they have their own dependencies and
-  // dismissals.
-  const others = as ? [] : copies.filter((it) => it.isFromUpstream || !isSameArtifact(it, stated))
+  // Skip the stated artifact's other hosted versions with the same bytes: they have their own
+  // dependencies and dismissals.
+  const candidates = as
+    ? []
+    : copies.filter((it) => it.isFromUpstream || !isSameArtifact(it, stated))
   const statedCopy = stated && copies.find((it) => formatGav(it) === formatGav(stated))
-  const copy = statedCopy ?? findByFileName(others, name) ?? others[0]
+  const copy = statedCopy ?? findByFileName(candidates, name) ?? candidates[0]
   let files: readonly VersionFile[] = []
   if (copy !== undefined) {
     const key = { repository: copy.repository, artifactDirectory: artifactDirectoryOf(copy) }

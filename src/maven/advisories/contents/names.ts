@@ -59,10 +59,16 @@ const NAME_WITH_NUMBER = /^(.+?-\d[\d.]*-[a-z][\w-]*?)-(\d+\.\d.*)$/
 const NAME_AND_DOTTED_VERSION = /^(.+?)-(\d+\..*)$/
 const NAME_AND_VERSION = /^(.+?)-(\d.*)$/
 
-/** Returns the declared library that the file is named after, if any. */
-export function findByFileName<T extends Gav>(declared: readonly T[], path: string): T | undefined {
+/**
+ * Returns a library whose artifactId occurs in the file name, if any. Prefers a library whose
+ * version follows its artifactId there, and then the longest artifactId.
+ */
+export function findByFileName<T extends Gav>(
+  libraries: readonly T[],
+  path: string,
+): T | undefined {
   const stem = stemOf(path)
-  const named = declared
+  const named = libraries
     .filter(({ artifactId }) => stem.includes(artifactId))
     .sort((a, b) => b.artifactId.length - a.artifactId.length)
   return named.find((it) => stem.includes(`${it.artifactId}-${it.version}`)) ?? named[0]

@@ -3,8 +3,8 @@ import type { Ids } from '../../policy/access/scope.ts'
 import { isReverseDomain, organisationOf, SHARED_ROOT } from './names.ts'
 
 /**
- * Packages of popular libraries that differ from their groupId. Keys are `groupId` or
- * `groupId:artifactId`. Both keys and values are space-separated lists.
+ * Packages of popular libraries that differ from their groupId, keyed by `groupId` or
+ * `groupId:artifactId`. In the table below, spaces separate several keys or packages.
  */
 const OTHER_PACKAGES: ReadonlyMap<string, readonly string[]> = new Map(
   Object.entries({
