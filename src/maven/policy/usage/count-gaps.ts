@@ -28,8 +28,8 @@ const GRACE_MS = 60_000
 const REFRESH_MS = 60 * 60_000
 
 /**
- * Tells all nodes that download counts are missing, so that a cleanup does not take versions for
- * unused. The marker is in the control state, which is stored separately from the counts. It
+ * Stores a marker when download counts are missing, so that no node's cleanup treats a used version
+ * as unused. The marker is in the control state, which is stored separately from the counts. It
  * remains if counts were dropped, or if the process exits before it has written them.
  */
 export class CountGaps {
