@@ -11,8 +11,8 @@ import { causeOfResponse, failureWithoutResponse, type UpstreamFault } from './u
 
 /**
  * Streak length from which a checksum file is requested concurrently with its file. The streak
- * counts recent files that needed a checksum file, so it stays short for an upstream that sends
- * checksum headers or is missing many files.
+ * counts the checksum files that were recently needed and found, so it stays short for an upstream
+ * that sends checksum headers or is missing many files.
  */
 const STREAK_MIN = 4
 
@@ -69,8 +69,8 @@ export class ChecksumFiles {
     const { response } = exchange
     const { status, explanation } = response
     if (exchange.kind === 'denied' && isAmbiguous(response)) {
-      // Checksum files are optional, and no client gets a 404 from this decision. It therefore
-      // needs less evidence than `classify` does to treat a denial as "not found".
+      // A wrong "not found" here only loses an optional checksum, and never causes a 404 for a
+      // client. It therefore needs less evidence than `classify` requires for the file itself.
       if (this.#proxy.notFoundStatuses?.includes(status)) return ok(undefined)
       const missingStatus = this.#missingStatus().knownFor(response)
       const mayBeMissing = missingStatus === undefined || missingStatus === status
@@ -91,7 +91,7 @@ export class ChecksumFiles {
     return reading
   }
 
-  /** Records the response to the request for an artifact's file. */
+  /** Shortens the streak if the response for an artifact's file needs no checksum file. */
   observe(exchange: Exchange): void {
     if (!needsChecksumFile(exchange)) this.#shortenStreak(exchange)
   }

@@ -90,9 +90,9 @@ async function adviceForClaimed(
     PLAIN_VERSION.test(baseVersion) &&
     versions.value.length > 0 &&
     versions.value.every((version) => PATCHED_VERSION.test(version))
-  const isThirdParty = isPatched ? ok(true) : await wasFetched(parts, target)
-  if (!isThirdParty.ok) return isThirdParty
-  if (!isThirdParty.value) return ok(undefined)
+  const mayBeThirdParty = isPatched ? ok(true) : await wasFetched(parts, target)
+  if (!mayBeThirdParty.ok) return mayBeThirdParty
+  if (!mayBeThirdParty.value) return ok(undefined)
   return ok({
     remedy: (proxy) =>
       `If it is a third-party library, an administrator can allow its upstream versions: ${shareCommand(target.name, proxy)}`,
@@ -155,9 +155,9 @@ async function findUploadedJar(
     const artifactFacts = await facts.of(entry.repository, directory)
     if (!artifactFacts.ok) return artifactFacts
     const key = { repository: entry.repository, artifactDirectory: directory }
-    const isBuilt = await hasProjectPom(parts, key, artifactFacts.value.files)
-    if (!isBuilt.ok) return isBuilt
-    if (isBuilt.value) return ok(undefined)
+    const mayBeProject = await mayHaveProjectPom(parts, key, artifactFacts.value.files)
+    if (!mayBeProject.ok) return mayBeProject
+    if (mayBeProject.value) return ok(undefined)
     const jar = artifactFacts.value.files.find(isMainFile)
     upload ??= jar && `${target.name}:${name}:${jar.baseVersion}`
   }
@@ -165,9 +165,10 @@ async function findUploadedJar(
 }
 
 /**
- * Reports whether an artifact's POM comes from a real project, and was not generated for an upload.
+ * Reports whether an artifact has a POM that may come from a real project, instead of being
+ * generated for an upload.
  */
-async function hasProjectPom(
+async function mayHaveProjectPom(
   { store }: ClaimAdviceParts,
   { repository, artifactDirectory }: ArtifactKey,
   files: readonly FileFact[],
@@ -181,7 +182,8 @@ async function hasProjectPom(
   if (stored.value.record.sizeBytes > GENERATED_POM_BYTES_MAX) return ok(true)
   const source = await store.readSource(place, stored.value)
   const bytes = source.ok ? await readContent(store.blobs, source.value) : source
-  // An unreadable POM must neither fail the 404 nor lead to the advice to share.
+  // An unreadable POM counts as a project's, so that it neither replaces the 404 with another error
+  // nor leads to the advice to share.
   return ok(!bytes.ok || PROJECT_POM_CONTENT.test(text(bytes.value)))
 }
 

@@ -1,4 +1,4 @@
-/** Classifies the responses of upstreams. No other module decides what a status means. */
+/** Classifies the responses of upstreams. */
 import type { RemoteResponse } from '../../slice/index.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 
@@ -10,8 +10,8 @@ export type ResponseHead = Pick<RemoteResponse, 'status' | 'headers' | 'redirect
 }
 
 /**
- * Result of requesting a file that the upstream has served before. It is `unknown` if no such file
- * is known.
+ * Result of requesting files that the upstream has served before. It is `unknown` if there is no
+ * such file, or if the responses are inconclusive.
  */
 export type ProbeOutcome = 'serves' | 'refuses' | 'fails' | 'unknown'
 
@@ -36,7 +36,10 @@ export const SIGN_IN_PAGE = 203
  */
 const VERSION_POLICY = /snapshot.release handling policy|repository version policy/i
 
-/** Classifies a response. Without proof that the file is missing, it is never `not-found`. */
+/**
+ * Classifies a response. The result is `not-found` only with evidence that the file is missing, or
+ * for a status in the proxy's `notFoundStatuses`.
+ */
 export function classify(response: ResponseHead, context: ResponseContext): Classification {
   const { path, headers = {} } = context
   // Web servers redirect a directory name to the directory's listing.
@@ -79,7 +82,7 @@ function classifyAmbiguous(status: number, context: ResponseContext): Classifica
     return mayBeMissing ? 'not-found' : 'denied'
   }
   if (!isAnonymous) return 'denied'
-  // A ban rejects every path, and further requests would prolong it.
+  // A 403 even for a known file indicates a ban, which further requests would prolong.
   if (knownFile === 'refuses' && status === 403) return 'rate-limited'
   return knownFile === 'serves' && missingStatus === status ? 'not-found' : 'denied'
 }
@@ -108,8 +111,9 @@ export function hasCredentials({ username, bearer, header }: Login): boolean {
 }
 
 /**
- * Reports whether a group may skip this upstream when it fails. An upstream with credentials may
- * have private artifacts, which no other upstream may replace.
+ * Reports whether a group may skip this upstream when it fails: it must be online and have no
+ * credentials. An upstream with credentials may have private artifacts, which no other upstream may
+ * replace.
  */
 export function isSkippable(proxy: Login & Pick<ProxyRepository, 'offline'>): boolean {
   return !proxy.offline && !hasCredentials(proxy)
@@ -130,7 +134,7 @@ export function isRateLimit({ status, headers }: ResponseHead): boolean {
   return remaining === '0' || 'retry-after' in headers || 'cf-mitigated' in headers
 }
 
-/** Parses `Retry-After`, which contains seconds or a date. */
+/** Returns the delay in `Retry-After`, which contains seconds or a date. */
 export function retryAfterMsOf({ headers }: ResponseHead, nowMs: number): number | undefined {
   const retryAfter = headers['retry-after']
   if (retryAfter === undefined) return undefined

@@ -24,7 +24,10 @@ export type ConnectionTestParts = Pick<UpstreamClientParts, 'remotes' | 'sleep'>
   readonly serverId: string
 }
 
-/** Test timeout. It exceeds the transport's default timeouts, whose errors name the failed step. */
+/**
+ * Test timeout. It exceeds the transport's default timeout for each step of a request, because
+ * those errors name the failed step.
+ */
 const TEST_MS_MAX = 15_000
 
 const CAUSES = {

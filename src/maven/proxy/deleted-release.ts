@@ -16,8 +16,8 @@ const TRASH_ENTRIES_MAX = 10_000
 
 /**
  * Returns a 404 with restore advice if the file is in the trash. `repository` must have only the
- * members that the client may read, which also limits the trash searched. Most missing files were
- * never stored here, so other nodes are queried only for claimed artifacts.
+ * members that the client may read. Most missing files were never stored here, so the trash is
+ * searched only if the artifact is claimed or the local replica has a note of the file's removal.
  */
 export async function explainDeletion(
   store: ArtifactStore,
@@ -41,7 +41,10 @@ export async function explainDeletion(
   return undefined
 }
 
-/** Reports whether the file is in the trash. Read errors give false: the response is 404 anyway. */
+/**
+ * Reports whether the file is among about the first `TRASH_ENTRIES_MAX` entries of its artifact's
+ * trash. Returns false after a read error, since the response is a 404 anyway.
+ */
 async function isInTrash(store: ArtifactStore, place: RecordKey): Promise<boolean> {
   const removal = await wasRemovedDeliberately(store, place)
   if (!removal.ok || removal.value === undefined) return false

@@ -68,13 +68,13 @@ export type IncomingFile = RequestedFile & {
   readonly onReadable: (file: ArrivingFile) => void
   /** Called if the download fails after clients may have started to read it. */
   readonly onFailure: () => void
-  /** Called if the waiting clients received the file, but it could not be stored. */
+  /** Called if the file could not be stored, and is only passed on to the waiting clients. */
   readonly onPassThrough: (sums: Sums) => void
 }
 
 /**
- * Memory limits for the most recent bytes of all downloads, and of one download. Bytes reach the
- * disk whenever a 4 MiB chunk is complete.
+ * Memory budgets for the latest bytes of all shared downloads together, and of one download. The
+ * second exceeds one chunk (4 MiB), because bytes reach the disk only when a chunk is complete.
  */
 const ALL_WINDOWS_BYTES_MAX = 16 * 1_024 * 1_024
 const WINDOW_BYTES_MAX = 5 * 1_024 * 1_024
@@ -152,7 +152,10 @@ export class DownloadReceiver {
     })
   }
 
-  /** Stores a fully received file. A long build list is first verified, then shortened. */
+  /**
+   * Stores a fully received file. A SNAPSHOT's metadata with a long list of builds is first checked
+   * against its known checksums, and then shortened.
+   */
   async #storeReceived(download: Download, content: Content): Promise<ReceiveResult> {
     const { incoming, response } = download
     const isLong = isBuildList(incoming.layout) && content.sizeBytes > SHORT_BUILD_LIST_BYTES_MAX
@@ -174,7 +177,10 @@ export class DownloadReceiver {
     return this.#verifyAndRecord({ ...download, expectation }, short.value)
   }
 
-  /** Stores a body while clients read it. They still receive the file if the disk is full. */
+  /**
+   * Stores a body while clients read it. If the disk is full, they still receive the file, provided
+   * that its start is still in memory and it matches an expected checksum.
+   */
   async #receiveShared(download: Download, sizeBytes: number): Promise<ReceiveResult> {
     const { incoming, response, limits } = download
     const { store } = this.#parts
@@ -340,7 +346,10 @@ function changedReleaseRefusal({ proxy, layout }: IncomingFile): Refusal {
   return refusal('withheld', detail)
 }
 
-/** Reports whether the file matches a known expected checksum, and any evicted copy. */
+/**
+ * Reports whether there is an expected checksum, and `sums` match both it and the checksums of any
+ * evicted copy.
+ */
 async function isVerifiedBySums(
   { expectation, earlierSums }: Download,
   sums: Sums,

@@ -18,12 +18,12 @@ const ZIP_COMMENT_LENGTH_OFFSET = 20
  * Prefixes of checksum headers. Central, Nexus and Artifactory send the first. Mirrors of Central
  * in Google Cloud Storage and S3 send the others.
  */
-const SUM_HEADERS = ['x-checksum-', 'x-goog-meta-checksum-', 'x-amz-meta-checksum-']
+const SUM_HEADER_PREFIXES = ['x-checksum-', 'x-goog-meta-checksum-', 'x-amz-meta-checksum-']
 
 /** Returns the checksums in a response's headers. */
 export function announcedSums(headers: Readonly<Record<string, string | undefined>>): ExpectedSums {
   const found = ALGORITHMS.flatMap((algorithm) => {
-    const sums = SUM_HEADERS.flatMap((name) => headers[name + algorithm] ?? [])
+    const sums = SUM_HEADER_PREFIXES.flatMap((prefix) => headers[prefix + algorithm] ?? [])
     const parsed = sums.map((sum) => parseChecksumFile(sum, algorithm)).find(({ ok }) => ok)
     return parsed?.ok ? [[algorithm, parsed.value]] : []
   })

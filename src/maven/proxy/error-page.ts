@@ -12,6 +12,7 @@ const PLAIN_ERROR_LENGTH_MAX = 512
 
 /**
  * Reports whether the first bytes of a file are an error message in HTML, XML, JSON or plain text.
+ * Any HTML document counts as an error unless the file has an HTML name.
  */
 export function isErrorPage(path: string, start: Uint8Array): boolean {
   const text = decodeText(start)?.trim()

@@ -8,12 +8,12 @@ import { hasCredentials } from './classification.ts'
 /** Limit on proposed groupIds. An upstream with more probably mirrors public libraries. */
 const GROUPS_MAX = 10
 
-/** Limit on reads, since every repository listing includes the proposal. */
+/** Limit on examined directories, since every repository listing includes the proposal. */
 const LOOKUPS_MAX = 100
 
 /**
- * Reports whether an artifact that this proxy has supplied must not come from other upstreams,
- * although the proxy has no `exclusive` setting.
+ * Reports whether the proxy has credentials but no `exclusive` setting. Such a proxy is treated as
+ * exclusive for the artifacts that it has supplied.
  */
 export function isImplicitlyExclusive(proxy: ProxyRepository): boolean {
   return proxy.exclusive === undefined && hasCredentials(proxy)

@@ -14,9 +14,7 @@ const POLL_INTERVAL_MS = 100
 /** Time without a renewal after which a lease's node counts as crashed or unreachable. */
 const LEASE_TIMEOUT_MS = 10_000
 
-/**
- * Wait limit, after which this node fetches too. Clients time out after 30 seconds without data.
- */
+/** Wait limit, after which this node fetches too. Gradle times out after 30 s without data. */
 const WAIT_MS_MAX = 20_000
 
 const EMPTY_VALUE = new Uint8Array()
@@ -38,8 +36,9 @@ export class FetchLeases {
   }
 
   /**
-   * Runs `fetch` under a lease. If another node holds the lease, waits for its release and returns
-   * `may-be-here` instead, since that node has probably stored the file.
+   * Runs `fetch` under a lease. If another node holds the lease, waits for it first. If that node
+   * releases it in time, returns `may-be-here` without fetching, since the node has probably stored
+   * the file.
    */
   async share<Outcome>(
     place: RecordKey,
@@ -48,7 +47,7 @@ export class FetchLeases {
     const waitResult = await this.#wait(place)
     if (waitResult === 'may-be-here') return waitResult
     const lease = { isHeld: true, written: Promise.resolve(waitResult) }
-    void this.#renew(place, lease)
+    void this.#announceAndRenew(place, lease)
     try {
       return await fetch()
     } finally {
@@ -86,10 +85,11 @@ export class FetchLeases {
     return undefined
   }
 
-  async #renew(place: RecordKey, lease: Lease): Promise<void> {
+  /** Writes the lease after `ANNOUNCE_AFTER_MS`, and renews it until release or a failed write. */
+  async #announceAndRenew(place: RecordKey, lease: Lease): Promise<void> {
     await this.#parts.sleep(ANNOUNCE_AFTER_MS)
     while (lease.isHeld) {
-      lease.written = lease.written.then((before) => this.#write(place, before ?? 'absent'))
+      lease.written = lease.written.then((version) => this.#write(place, version ?? 'absent'))
       if ((await lease.written) === undefined) return
       await this.#parts.sleep(RENEW_MS)
     }

@@ -1,6 +1,9 @@
 import { ok, type Result } from '../../base/result.ts'
 
-/** Result of a fetch: `copied` if a proxy has cached the file, `absent` if no upstream has it. */
+/**
+ * Result of a fetch: `copied` if a proxy has cached the file, and `absent` if the file counts as
+ * missing upstream.
+ */
 export type FetchOutcome = { readonly kind: 'copied' } | { readonly kind: 'absent' }
 
 export const COPIED: Result<FetchOutcome, never> = ok({ kind: 'copied' })

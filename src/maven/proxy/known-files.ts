@@ -43,7 +43,7 @@ export class KnownFiles {
     this.#recent = this.#recent.filter((each) => each !== path)
   }
 
-  /** Returns files to probe with, other than `path`. Empty if no node has fetched another file. */
+  /** Returns files to probe with, other than `path`. The result is empty if none can be found. */
   async probePathsFor(path: string): Promise<readonly string[]> {
     const found = new Set(this.#recent.filter((each) => each !== path))
     if (found.size >= PROBED_MAX) return [...found].slice(0, PROBED_MAX)

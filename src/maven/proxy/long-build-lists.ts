@@ -19,6 +19,7 @@ export const SHORT_BUILD_LIST_BYTES_MAX = 256 * 1_024
 /** Bytes parsed per step. One step blocks other requests for about 10 ms. */
 const STEP_BYTES = 128 * 1_024
 
+/** Reports whether the path is the metadata of a SNAPSHOT version, which lists its builds. */
 export function isBuildList(layout: LayoutPath): boolean {
   return layout.kind === 'metadata' && layout.level.kind === 'version'
 }

@@ -16,7 +16,10 @@ type Sources = {
 
 type Collected = Result<readonly Listing[], Refusal>
 
-/** Returns the lists of all upstreams that have one. Returns an error only if there is no list. */
+/**
+ * Returns the upstreams' lists. If one upstream has a list, others that fail, are paused or are
+ * slow may be left out. Returns an error only if no list was obtained.
+ */
 export async function collectMetadata(
   upstreams: readonly ProxyRepository[],
   sources: Sources,
@@ -46,8 +49,9 @@ export async function collectMetadata(
 }
 
 /**
- * Reads the upstreams in order until one has a list, and then the rest concurrently. It stops at a
- * failed upstream that must not be skipped, since an attacker could have published a later list.
+ * Reads the upstreams in order until one has a list, and then the rest concurrently. Before the
+ * first list, it stops at a failed upstream that must not be skipped, because an attacker could
+ * have published the same artifact at a later upstream.
  */
 async function readInOrder(
   upstreams: readonly ProxyRepository[],

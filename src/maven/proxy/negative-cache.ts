@@ -1,4 +1,4 @@
-/** The negative cache of proxy repositories: files for which an upstream returned 404. */
+/** The negative cache of proxy repositories: the files that count as missing at an upstream. */
 import { backOffMs } from '../../base/back-off.ts'
 import { boundedMap } from '../../base/bounded-map.ts'
 

@@ -36,9 +36,9 @@ export class OfflineAnswers {
   }
 
   /**
-   * Returns `copied` if the file is cached, and `absent` if it does not exist. Fails with
-   * `withheld` if it may exist upstream: clients cache a 404 for a day, and would miss the file
-   * after the next import.
+   * Returns `copied` if the file is cached. Fails with `withheld` if the file's whole version or
+   * its main file is not cached, unless a bundle has declared the path absent: clients cache a 404
+   * for a day, and would miss the file after the next import. Any other file is `absent`.
    */
   async lookUp(
     { name }: ProxyRepository,
@@ -78,8 +78,9 @@ export class OfflineAnswers {
   }
 
   /**
-   * Reports whether the request is for a main file of which only the POM is cached. Builds read
-   * only the POM of a version that loses a conflict, so its jar may arrive with a later import.
+   * Reports whether the request is for the main file of a version that needs one, but has only its
+   * POM cached. Builds read only the POM of a version that loses a conflict, so its jar may arrive
+   * with a later import.
    */
   async #isMainFileMissing(
     repository: string,

@@ -1,4 +1,4 @@
-/** Guards against dependency confusion: our own groups are never fetched from an upstream. */
+/** Guards against dependency confusion by deciding which upstreams may supply a path. */
 import { proposeExclusive } from '../../api-types/exclusive-text.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { FileFact } from '../model/file-fact.ts'
@@ -31,7 +31,7 @@ type OwnershipParts = {
 
 type UpstreamPath = ArtifactPath | MetadataPath | OtherPath
 
-/** The upstreams to query for a path. There are none if the path is our own. */
+/** The upstreams to query for a path, and the upstreams that are excluded. */
 export type Verdict = {
   /** The proxies to query, in order. */
   readonly queried: readonly ProxyRepository[]
@@ -40,9 +40,10 @@ export type Verdict = {
 }
 
 /**
- * Decides which artifacts are our own, and which upstreams may supply the others. Otherwise anyone
- * who publishes a higher version under the same name elsewhere could get it into every build
- * (dependency confusion). An upstream is trusted for the groups in its `allow` setting.
+ * Decides which artifacts are our own, and which upstreams may supply the others. Without this,
+ * anyone who publishes a higher version under the same name elsewhere could get it into every build
+ * (dependency confusion). A proxy is trusted for the groups in its `allow` setting: that overrides
+ * a claim on a group, but not a claim on an artifact.
  */
 export class Ownership {
   readonly #parts: OwnershipParts
@@ -60,25 +61,25 @@ export class Ownership {
       const reason = `${group} is listed in private_groups`
       return ok(verdictOf(proxies, [], { reason, remedy: DEPLOY_THE_VERSION }))
     }
-    const bySettings: ExcludedUpstream[] = []
+    const excludedBySettings: ExcludedUpstream[] = []
     const permitted: ProxyRepository[] = []
     for (const proxy of proxies) {
       const exclusion = exclusionBySettings(proxy, layout)
       if (exclusion === undefined) permitted.push(proxy)
-      else bySettings.push({ proxy, ...exclusion })
+      else excludedBySettings.push({ proxy, ...exclusion })
     }
-    if (permitted.length === 0) return ok<Verdict>({ queried: [], excluded: bySettings })
-    const decided = await this.#decide(permitted, layout)
+    if (permitted.length === 0) return ok<Verdict>({ queried: [], excluded: excludedBySettings })
+    const decided = await this.#judgeByClaims(permitted, layout)
     if (!decided.ok) return decided
-    const allExcluded = [...bySettings, ...decided.value.excluded]
+    const allExcluded = [...excludedBySettings, ...decided.value.excluded]
     return ok<Verdict>({ queried: decided.value.queried, excluded: allExcluded })
   }
 
   /**
-   * Selects the upstreams for a group's plugin prefixes, in case `judge` has mistaken the group's
-   * directory for an artifact of a claimed group. Returns undefined unless the directory is
-   * evidently a separate group, since the request would otherwise reveal the name of an internal
-   * artifact.
+   * Selects the upstreams for a group's metadata, which lists plugin prefixes. The same path could
+   * be the metadata of an artifact in the parent group, which is how `judge` reads it. Returns
+   * undefined unless the directory is evidently a group, since the request could otherwise reveal
+   * the name of an internal artifact.
    */
   async judgeAsGroup(
     proxies: readonly ProxyRepository[],
@@ -104,7 +105,7 @@ export class Ownership {
     return isArtifact ? ok(undefined) : this.judge(proxies, anyPlugin)
   }
 
-  async #decide(
+  async #judgeByClaims(
     proxies: readonly ProxyRepository[],
     layout: UpstreamPath,
   ): Promise<Result<Verdict, Refusal>> {
@@ -127,9 +128,9 @@ export class Ownership {
       return ok(claimedVerdict(proxies, [...shared, ...trusted, ...imported.value], claim))
     }
     if (claim !== undefined) {
-      const isOwn = shared.length === 0 ? ok(false) : await this.#isVersionDeployed(layout)
-      if (!isOwn.ok) return isOwn
-      if (isOwn.value) return ok(verdictOf(proxies, [], OWN_VERSION))
+      const isDeployedHere = shared.length === 0 ? ok(false) : await this.#isVersionDeployed(layout)
+      if (!isDeployedHere.ok) return isDeployedHere
+      if (isDeployedHere.value) return ok(verdictOf(proxies, [], OWN_VERSION))
       return ok(claimedVerdict(proxies, shared, claim))
     }
     return this.#limitToPreviousSources(proxies, [...trusted, ...shared], layout)
@@ -154,7 +155,8 @@ export class Ownership {
     const allowed = proxies.filter(
       (proxy) => sources.value.includes(proxy) || trusted.includes(proxy),
     )
-    // A command with only this groupId would leave the upstream's other groupIds unprotected.
+    // An `exclusive` list with only this groupId would leave the upstream's other groupIds
+    // unprotected, so the remedy does not propose that.
     const { groupId } = idsOf(layout.artifactDirectory)
     const proposal =
       owner.allow.length > 0

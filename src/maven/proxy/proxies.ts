@@ -68,7 +68,7 @@ export class Proxies {
     this.#report = new UpstreamReport(this.#copies, parts.storage)
   }
 
-  /** Fetches a file that no member has from the upstreams. */
+  /** Fetches a file from the upstreams. The caller has found it in no member. */
   async fetch(
     repository: Repository,
     layout: ArtifactPath | OtherPath,
@@ -81,7 +81,8 @@ export class Proxies {
     repository: Repository,
     layout: ArtifactPath | OtherPath,
   ): Promise<Result<FetchOutcome | ArrivingFile, Refusal>> {
-    // A verified file counts as stored, so its checksum request skips the ownership check.
+    // A verified file whose record is still being written counts as stored, so the ownership check
+    // is skipped.
     for (const proxy of proxiesOf(repository)) {
       const verified = this.#copies.verified(proxy, layout)
       if (verified === undefined) continue
@@ -113,9 +114,9 @@ export class Proxies {
   }
 
   /**
-   * Fetches a POM for the date that `min_age` needs, and returns the proxy that has the copy. If
-   * another proxy supplied the POM while this one was skipped, that copy is used, since a new copy
-   * would replace the bytes that builds already received.
+   * Fetches a POM for the date that `min_age` needs, and returns the proxy in which to look for the
+   * copy. If another proxy supplied the POM while this one was skipped, that copy is used, since a
+   * new copy would replace the bytes that builds already received.
    */
   async fetchForAge(proxy: ProxyRepository, pom: ArtifactPath): Promise<ProxyRepository> {
     const { store, repositories } = this.#parts
@@ -128,7 +129,7 @@ export class Proxies {
     return proxy
   }
 
-  /** Aborts all fetches. Nothing is fetched or stored after this resolves. */
+  /** Aborts the downloads in progress. No file is stored after the promise resolves. */
   close(): Promise<void> {
     return this.#copies.close()
   }
@@ -173,7 +174,7 @@ export class Proxies {
     if (proxy !== undefined) this.#copies.reset(proxy)
   }
 
-  /** Returns the upstreams' metadata for an artifact or group. Our own artifacts have none. */
+  /** Returns the metadata of the upstreams that may supply the artifact or group. */
   async metadata(
     repository: Repository,
     layout: MetadataPath,
@@ -212,11 +213,11 @@ export class Proxies {
     layout: ArtifactPath | OtherPath,
     fetch: (proxy: ProxyRepository) => Promise<SearchResult<Found>>,
   ): Promise<SearchResult<Found>> {
-    const all = proxiesOf(repository)
-    const isFile = all.length === 0 ? ok(true) : await this.#mayBeFile(repository, layout)
-    if (!isFile.ok) return isFile
-    if (!isFile.value) return ABSENT
-    const verdict = await this.#parts.ownership.judge(all, layout)
+    const proxies = proxiesOf(repository)
+    const mayBeFile = proxies.length === 0 ? ok(true) : await this.#mayBeFile(repository, layout)
+    if (!mayBeFile.ok) return mayBeFile
+    if (!mayBeFile.value) return ABSENT
+    const verdict = await this.#parts.ownership.judge(proxies, layout)
     if (!verdict.ok) return verdict
     const parts = { facts: this.#parts.facts, copies: this.#copies, offline: this.#offline }
     const request = { repository, layout, upstreams: verdict.value.queried, fetch }
@@ -253,8 +254,8 @@ export class Proxies {
   }
 
   /**
-   * Reports whether the path may be an ordinary file. Upstreams treat requests for directories,
-   * pages and their index as scraping.
+   * Reports whether the path may be an ordinary file, and not a directory, a web page or a dot path
+   * such as `.index`. Upstreams treat requests for these as scraping.
    */
   async #mayBeFile(
     repository: Repository,
@@ -268,9 +269,7 @@ export class Proxies {
   }
 }
 
-/**
- * Path prefix of Maven's own artifacts. Every Maven build needs them, and only Central has them.
- */
+/** Path prefix of Maven's own artifacts, which every Maven build needs from Central. */
 const MAVEN_PREFIX = 'org/apache/maven/'
 
 function missWithoutUpstreams(

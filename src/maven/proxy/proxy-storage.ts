@@ -38,7 +38,10 @@ export const USE_PERIOD_MS = 6 * 60 * 60_000
 /** Delay before usage changes are written, so that they are batched. */
 const FLUSH_DELAY_MS = 1_000
 
-/** Interval of the full recount, which corrects for usage changes that were lost in a crash. */
+/**
+ * Interval of the full recount, which corrects for usage changes that were lost in a crash or a
+ * failed write.
+ */
 const RECOUNT_INTERVAL_MS = 24 * 60 * 60_000
 const POLL_INTERVAL_MS = 10 * 60_000
 
@@ -47,7 +50,7 @@ const POLL_INTERVAL_MS = 10 * 60_000
  */
 const EVICTION_TARGET_SHARE = 0.9
 
-/** Maximum number of eviction candidates. Each takes about 200 bytes of memory. */
+/** Maximum number of eviction candidates, which bounds the memory of a recount. */
 const CANDIDATES_MAX = 50_000
 
 /**
@@ -61,8 +64,8 @@ const USAGE_KEY = 'usage:'
 
 /**
  * Tracks the storage that proxy repositories use, and evicts the least recently used files above
- * `storageBytesMax`. The checksums of evicted files are kept, so that a file that has changed
- * upstream is detected when it is fetched again.
+ * `storageBytesMax`. The checksums of evicted immutable files are kept, so that a file that has
+ * changed upstream is detected when it is fetched again.
  */
 export class ProxyStorage {
   readonly #parts: ProxyStorageParts
@@ -97,7 +100,7 @@ export class ProxyStorage {
     this.#job.wake(FLUSH_DELAY_MS)
   }
 
-  /** Records that a client downloaded the file. Causes at most one write per `USE_PERIOD_MS`. */
+  /** Queues an update of the file's last-use time, if that time is at least `USE_PERIOD_MS` old. */
   recordUse(place: RecordKey, { record }: StoredFile): void {
     if (this.#parts.store.nowMs() - lastUseMs(record) < USE_PERIOD_MS) return
     if (this.#pendingUses.size >= PENDING_USES_MAX) return
@@ -105,7 +108,10 @@ export class ProxyStorage {
     this.#job.wake(FLUSH_DELAY_MS)
   }
 
-  /** Returns the checksums that a file had when it was evicted, or none if it never was. */
+  /**
+   * Returns the checksums that an immutable file had when it was evicted. The result is empty for
+   * any other file.
+   */
   async evictedSums({ partitionKey, path }: RecordKey): Promise<Result<ExpectedSums, Refusal>> {
     const found = await this.#parts.store.artifacts.get(partitionKey, evictedKey(path))
     if (!found.ok) return err(storeRefusal(found.error))
@@ -135,7 +141,10 @@ export class ProxyStorage {
     return failure
   }
 
-  /** Writes the queued last-use times and usage changes, and evicts files if over the limit. */
+  /**
+   * Writes the queued last-use times and usage changes. If a proxy is then over its limit, evicts
+   * files, unless it was recounted within `POLL_INTERVAL_MS`.
+   */
   async flush(): Promise<JobResult> {
     const { store } = this.#parts
     let failure: JobResult
@@ -145,13 +154,13 @@ export class ProxyStorage {
       const nowMs = store.nowMs()
       await store.changeFile(place, (record) => ({ ...record, usedMs: nowMs }))
     }
-    for (const [name, added] of this.#pendingChanges) {
+    for (const [name, change] of this.#pendingChanges) {
       if (this.#isClosed) break
       this.#pendingChanges.delete(name)
       const updated = await this.#usageEntry(name).update((usage = NEVER_COUNTED) => ({
         ...usage,
-        files: Math.max(0, usage.files + added.files),
-        bytes: Math.max(0, usage.bytes + added.bytes),
+        files: Math.max(0, usage.files + change.files),
+        bytes: Math.max(0, usage.bytes + change.bytes),
       }))
       if (!updated.ok) {
         failure = updated
@@ -204,12 +213,12 @@ export class ProxyStorage {
       const subject = `copies in ${proxy.name}`
       this.#parts.audit.enqueue({ by: 'aether', action: 'evict', subject, detail: amount })
     }
-    // The changes that were written during the count are added if they are positive. Evictions are
-    // subtracted later, like any removal.
-    const usage = before.value
+    // Growth that was written during the count is added, since the count may have missed it.
+    // Evictions are subtracted later, like any removal.
+    const usageBefore = before.value
     const updated = await this.#usageEntry(proxy.name).update((current = NEVER_COUNTED) => ({
-      files: files + Math.max(0, current.files - usage.files),
-      bytes: bytes + Math.max(0, current.bytes - usage.bytes),
+      files: files + Math.max(0, current.files - usageBefore.files),
+      bytes: bytes + Math.max(0, current.bytes - usageBefore.bytes),
       tidiedMs: this.#parts.store.nowMs(),
     }))
     return updated.ok ? ok(undefined) : updated

@@ -10,16 +10,19 @@ const IMMEDIATE_ATTEMPTS = 2
 /** Maximum total delay of one fetch. Gradle disconnects after 30 s without a response. */
 const WAIT_MS_MAX = 20_000
 
-/** Maximum wait for a tripped circuit breaker: its first pause, plus time for the trial request. */
+/**
+ * Maximum wait for a blocked upstream: the circuit breaker's first pause, plus time for its trial
+ * request.
+ */
 const BLOCKED_MS_MAX = 2 * SHORT_OUTAGE_MS
 
-/** Interval at which a waiting request checks whether the circuit breaker has closed. */
+/** Interval at which a waiting request checks whether the upstream is still blocked. */
 const POLL_MS = 200
 
 type RetryOptions = {
   /** Whether an older copy is served if the fetch fails. If so, no outage is waited out. */
   readonly hasCopy: boolean
-  /** Whether a delayed attempt for this file has failed recently. */
+  /** Whether a fetch of this file has failed recently. If so, there is no delayed attempt. */
   readonly hasFailed: boolean
 }
 
@@ -44,8 +47,8 @@ export class Retries {
     if (this.#failures > IMMEDIATE_ATTEMPTS) return undefined
     const isWorthWaiting = isOutage && !hasCopy && !hasFailed
     if (!isWorthWaiting) return undefined
-    const isTimeout = durationMs >= SHORT_OUTAGE_MS
-    return isTimeout ? undefined : this.#spend(SHORT_OUTAGE_MS, WAIT_MS_MAX)
+    const wasSlow = durationMs >= SHORT_OUTAGE_MS
+    return wasSlow ? undefined : this.#spend(SHORT_OUTAGE_MS, WAIT_MS_MAX)
   }
 
   /** Returns the delay for a request that a circuit breaker or a rate limit has held back. */

@@ -32,7 +32,8 @@ type Reader = { position: number }
 /**
  * A response body that several clients read while it is being stored, each at its own pace. The
  * latest bytes are in memory (the window). A client that falls behind or joins late reads earlier
- * bytes from disk. No client delays another client or the write to disk.
+ * bytes from disk. No client delays another client or the write to disk, except in `passThrough`,
+ * which has no disk to fall back on.
  */
 export class SharedBody {
   readonly sizeBytes: number
@@ -125,13 +126,19 @@ export class SharedBody {
     this.verify(sums)
   }
 
-  /** Marks the blob as permanent, so that the memory is freed as soon as there are no readers. */
+  /**
+   * Notes that the file's record is written, so that the memory is freed as soon as there are no
+   * readers.
+   */
   markRecorded(): void {
     this.#isRecorded = true
     this.#freeIfUnread()
   }
 
-  /** Fails all readers and their clients' downloads, unless the file is verified and in memory. */
+  /**
+   * Fails the readers. Readers of a verified file continue as long as the bytes that they need are
+   * available.
+   */
   fail(reason: string): void {
     this.#failureReason = reason
     this.#notifyChange()

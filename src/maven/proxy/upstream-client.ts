@@ -21,7 +21,7 @@ import { type Ticket, UpstreamHealth } from './upstream-health.ts'
  */
 const REQUESTS_MAX = 32
 
-/** Maximum queue length, which exceeds the parallel downloads of a thousand builds. */
+/** Maximum queue length, enough for the parallel downloads of hundreds of builds. */
 const QUEUED_MAX = 10_000
 
 /** Maximum wait in the queue. It is long because large downloads may occupy all connections. */
@@ -49,7 +49,8 @@ export type Rejected = Routed & {
 }
 
 /**
- * A request that got no response. `excluded` means that another proxy's rule stopped a redirect.
+ * A request that got no response. `excluded`: another proxy's rule stopped a redirect. `busy`: the
+ * request got no slot in the queue.
  */
 type NoResponse = Routed & {
   readonly kind: 'no-response' | 'excluded' | 'busy'
@@ -122,7 +123,10 @@ export class UpstreamClient {
     })
   }
 
-  /** Requests a checksum, a probe or the rest of a file. Only a rate limit stops these. */
+  /**
+   * Requests a checksum, a probe or the rest of a file. A rate limit stops these requests, but the
+   * upstream's circuit breaker does not.
+   */
   followUp(path: string, headers: RequestHeaders): Promise<Exchange> {
     return this.#enqueue(async () => this.#rateLimitOf(this.#proxy) ?? this.#send(path, headers))
   }
@@ -188,15 +192,16 @@ export class UpstreamClient {
     return route.stop
   }
 
-  #checkRedirect(redirect: Redirect, before: Route): Route {
+  /** Returns the route after a redirect, with `stop` set if the redirect must not be followed. */
+  #checkRedirect(redirect: Redirect, route: Route): Route {
     const { proxy, exclusion } = redirect
     if (exclusion !== undefined) return { stop: { kind: 'excluded', reason: exclusion, redirect } }
-    const limit = this.#rateLimitOf(proxy)
-    if (limit !== undefined) {
+    const rateLimit = this.#rateLimitOf(proxy)
+    if (rateLimit !== undefined) {
       const reason = 'it redirects to a server that is rate limiting requests'
-      return { stop: { ...limit, reason, redirect } }
+      return { stop: { ...rateLimit, reason, redirect } }
     }
-    if (before.admission !== undefined) return { ...before, redirect }
+    if (route.admission !== undefined) return { ...route, redirect }
     const breaker = this.#redirectBreakers.get(proxy.url) ?? new UpstreamHealth()
     this.#redirectBreakers.set(proxy.url, breaker)
     const ticket = breaker.admit(this.#parts.clock.nowMs())

@@ -71,8 +71,8 @@ export class UpstreamCopies {
 
   /** Fetches a file unless a current copy exists. */
   async fetch(proxy: ProxyRepository, path: UpstreamPath): Promise<Result<FetchOutcome, Refusal>> {
-    const copy = await this.#refreshMutable(proxy, path)
-    return copy ?? this.#sharedFetch(proxy, path).outcome
+    const refreshed = await this.#refreshMutable(proxy, path)
+    return refreshed ?? this.#sharedFetch(proxy, path).outcome
   }
 
   /**
@@ -83,8 +83,8 @@ export class UpstreamCopies {
     proxy: ProxyRepository,
     path: UpstreamPath,
   ): Promise<Result<FetchOutcome | ArrivingFile, Refusal>> {
-    const copy = await this.#refreshMutable(proxy, path)
-    if (copy !== undefined) return copy
+    const refreshed = await this.#refreshMutable(proxy, path)
+    if (refreshed !== undefined) return refreshed
     for (;;) {
       const fetch = this.#sharedFetch(proxy, path)
       const file = await fetch.whenReadable()
@@ -95,7 +95,10 @@ export class UpstreamCopies {
     }
   }
 
-  /** Aborts all fetches in progress. Nothing is stored after the promise resolves. */
+  /**
+   * Aborts the downloads in progress, and any that begin later. No file is stored after the promise
+   * resolves.
+   */
   async close(): Promise<void> {
     this.#isClosed = true
     for (const body of this.#bodies) body.interrupt(STOPPING)
@@ -114,7 +117,7 @@ export class UpstreamCopies {
     const nowMs = this.#clock.nowMs()
     if (!isSkippable(proxy)) return false
     if (!this.upstreamOf(proxy).health.isPausedByFailure(nowMs)) return false
-    const isKnownMiss = this.#negativeCache.consecutiveMisses(keyOf(proxy, path), nowMs) > 0
+    const isKnownMiss = this.#negativeCache.consecutiveMisses(fileKeyOf(proxy, path), nowMs) > 0
     return !isKnownMiss && !this.isInFlight(proxy, path)
   }
 
@@ -130,7 +133,7 @@ export class UpstreamCopies {
 
   /** Returns the checksums of a file that was fetched but could not be stored. */
   passThroughSums(proxy: ProxyRepository, path: UpstreamPath): Sums | undefined {
-    return this.#passThroughSums.get(keyOf(proxy, path))
+    return this.#passThroughSums.get(fileKeyOf(proxy, path))
   }
 
   /**
@@ -138,7 +141,7 @@ export class UpstreamCopies {
    * the redirect.
    */
   excludedBy(proxy: ProxyRepository, path: UpstreamPath): RedirectTarget | undefined {
-    const url = this.#negativeCache.excludedUrl(keyOf(proxy, path))
+    const url = this.#negativeCache.excludedUrl(fileKeyOf(proxy, path))
     const target = redirectTarget(this.#parts.repositories, proxy, url)
     return target?.exclusion === undefined ? undefined : target
   }
@@ -197,6 +200,10 @@ export class UpstreamCopies {
     return started
   }
 
+  /**
+   * Downloads the file, unless its copy is current or the negative cache has it. `hasWaited` is true
+   * if another node has just released its lease on the file.
+   */
   async #update(
     proxy: ProxyRepository,
     path: UpstreamPath,
@@ -208,7 +215,7 @@ export class UpstreamCopies {
     if (!found.ok) return found
     const copy = found.value
     if (copy !== undefined && this.isCurrent(proxy, path, copy)) return COPIED
-    const key = keyOf(proxy, path)
+    const key = fileKeyOf(proxy, path)
     const copyFromUpstream = copy && isFromUpstreamOf(proxy, copy) ? copy : undefined
     // If the copy came from this upstream, the file counts as gone only after a second miss.
     const missesUntilGone = copyFromUpstream === undefined ? 1 : 2
@@ -288,7 +295,7 @@ export class UpstreamCopies {
       existing,
       onReadable: offer,
       onFailure: fail,
-      onPassThrough: (sums: Sums) => this.#passThroughSums.set(keyOf(proxy, layout), sums),
+      onPassThrough: (sums: Sums) => this.#passThroughSums.set(fileKeyOf(proxy, layout), sums),
     }
     return upstream.fetch(request, async ({ response, redirect }, earlySha1) => {
       const body = new InterruptibleBody(response.body)
@@ -337,7 +344,10 @@ function settingsKeyOf(proxy: ProxyRepository): string {
 
 const STOPPING = new Error('the node is stopping')
 
-/** The error for a request that has looped. The requesting server may have the file itself. */
+/**
+ * The error for another server's request that has looped. It is not a 404, because that server may
+ * have the file itself.
+ */
 const LOOPED = refusal('looped', 'Proxy loop: the request came from an upstream of this server.')
 
 /** Returns the record key of an upstream file's copy. */
@@ -356,7 +366,7 @@ function upstreamKeyOf({ name, url, username, header, bearer }: ProxyRepository)
   return `${name} ${username ?? header ?? bearer} ${url}`
 }
 
-function keyOf(proxy: ProxyRepository, { path }: UpstreamPath): string {
+function fileKeyOf(proxy: ProxyRepository, { path }: UpstreamPath): string {
   return `${upstreamKeyOf(proxy)}/${path}`
 }
 
@@ -365,7 +375,7 @@ function keyOf(proxy: ProxyRepository, { path }: UpstreamPath): string {
  * server never joins a fetch that may be waiting for that server.
  */
 function fetchKeyOf(proxy: ProxyRepository, path: UpstreamPath): string {
-  return `${proxy.via ?? ''} ${keyOf(proxy, path)}`
+  return `${proxy.via ?? ''} ${fileKeyOf(proxy, path)}`
 }
 
 /**

@@ -1,12 +1,15 @@
 import { backOffMs } from '../../base/back-off.ts'
 
-/** Number of consecutive incidents after which the upstream is blocked. */
+/**
+ * Number of consecutive incidents after which the upstream is blocked. An incident is a request
+ * that finds an outage, or several such requests that ran concurrently.
+ */
 const INCIDENTS_MAX = 3
 
-/** Requests wait out an outage that is shorter than this. */
+/** A request without an older copy to fall back on waits out an outage shorter than this. */
 export const SHORT_OUTAGE_MS = 4_000
 
-/** The pause between trial requests, which bounds the recovery time. */
+/** The pause between the trial requests to a blocked upstream, which bounds the recovery time. */
 const BLOCK_BACKOFF = { firstMs: SHORT_OUTAGE_MS, maxMs: 10_000 }
 
 /**
@@ -81,7 +84,10 @@ export class UpstreamHealth {
     return { round: this.#round }
   }
 
-  /** Returns the upstream's availability. It stays `blocked` until a trial succeeds. */
+  /**
+   * Returns the upstream's availability. It stays `blocked` after the pause, until a response is
+   * recorded.
+   */
   state(nowMs: number): Availability {
     const rateLimitMs = remainingMsOf(this.#rateLimit, nowMs)
     if (rateLimitMs > 0) return { kind: 'rate-limited', waitMs: rateLimitMs }
@@ -90,7 +96,10 @@ export class UpstreamHealth {
     return { kind: 'blocked', waitMs: remainingMsOf(this.#blocked, nowMs), mayEndSoon }
   }
 
-  /** Reports whether requests are paused by a 429, or by an outage that has outlasted a trial. */
+  /**
+   * Reports whether requests are paused by a rate limit, or by an outage that has outlasted a
+   * trial. A pause that came from a denial does not count.
+   */
   isPausedByFailure(nowMs: number): boolean {
     const isBlocked = this.#incidents > INCIDENTS_MAX && remainingMsOf(this.#blocked, nowMs) > 0
     return !this.#isDenied && (isBlocked || remainingMsOf(this.#rateLimit, nowMs) > 0)

@@ -6,7 +6,7 @@ import type { Failure } from './upstream-refusal.ts'
 
 /**
  * The outcome of a completed fetch. `taken`: the file was received. `unchanged`: a conditional
- * request got 304. `looped`: the upstream has requested the same file from this server.
+ * request got 304. `looped`: the upstream reported a proxy loop.
  */
 export type Fetched = 'taken' | 'absent' | 'unchanged' | 'looped'
 
@@ -72,7 +72,10 @@ export class UpstreamHistory {
     return { ...failure, reason }
   }
 
-  /** Returns why requests are paused. */
+  /**
+   * Returns the latest failure, to explain why requests are paused. Assumes a rate limit if none is
+   * recorded.
+   */
   lastFailure(): Failure {
     const [error] = this.#errors
     if (error === undefined) return { reason: 'it is rate limiting requests' }

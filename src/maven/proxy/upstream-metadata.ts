@@ -79,7 +79,10 @@ export class UpstreamMetadata {
     return local.ok ? ok(local.value && { proxy, metadata: local.value }) : local
   }
 
-  /** Reads the stored copy, however old it is. */
+  /**
+   * Reads the stored copy, however old it is. Removes the files of newly listed versions from the
+   * negative cache.
+   */
   async readCopy(proxy: ProxyRepository, layout: MetadataPath): Promise<ListingResult> {
     const { store, copies } = this.#parts
     const place = placeOf(proxy, layout)

@@ -83,7 +83,7 @@ export class MissingStatus {
     return observed ?? this.#statusIfFresh(this.#probed.get(UPSTREAM_ITSELF))
   }
 
-  /** Records a response that was classified as "not found". */
+  /** Records that the responding server uses 404 for missing files. Other statuses are ignored. */
   observe(response: ResponseHead): void {
     if (response.status !== 404) return
     this.#observed.set(serverOf(response), { status: 404, timeMs: this.#clock.nowMs() })

@@ -47,7 +47,10 @@ export function failureOf(response: ResponseHead): Failure {
   return { reason: `it answers ${status}${page}`, cause, explanation, maySkip }
 }
 
-/** Returns the cause of an error response that concerns credentials. */
+/**
+ * Returns `denied` if the HTTP proxy rejected the request, `password` if the upstream denied
+ * access, and otherwise undefined.
+ */
 export function causeOfResponse(response: ResponseHead): RemoteCause | undefined {
   const { status } = response
   if (status === 407 || (status === 403 && isFromHttpProxy(response))) return 'denied'
@@ -145,7 +148,8 @@ function adviceOn(
   if (status === SIGN_IN_PAGE || notFoundStatuses.includes(status)) return [advice]
   const blockHint =
     status === 403 ? ['If other downloads work, the upstream may be blocking this file.'] : []
-  // Do not suggest `--not-found-statuses` here: it would turn a blocked file into a 404.
+  // The upstream uses another status for missing files, so `--not-found-statuses` would only turn a
+  // blocked file into a 404.
   if (missingStatus !== undefined && missingStatus !== status) return [advice, ...blockHint]
   return [advice, ...blockHint, notFoundRemedy(proxy, status)]
 }

@@ -72,7 +72,10 @@ export class UpstreamSearch<Found extends ArrivingFile> {
     return (await this.#findIn(deciding.value)) ?? this.#responseFor(deciding.value)
   }
 
-  /** Requests the file from each of the upstreams that has not responded yet, until it is found. */
+  /**
+   * Requests the file from each of the upstreams that has not responded yet. Stops when the file is
+   * found, or at a failure that must not be skipped.
+   */
   async #findIn(upstreams: readonly ProxyRepository[]): Promise<SearchResult<Found> | undefined> {
     for (const proxy of upstreams) {
       const earlierMiss = this.#misses.get(proxy)
@@ -107,15 +110,15 @@ export class UpstreamSearch<Found extends ArrivingFile> {
     const { repository, layout } = this.#request
     const target = proxy.offline ? undefined : this.#parts.copies.excludedBy(proxy, layout)
     if (target === undefined) return { kind: 'absent' }
-    const offline = await this.#parts.offline.findRefusal([target.proxy], layout)
-    if (offline !== undefined) return { kind: 'unknown', refusal: offline }
+    const offlineRefusal = await this.#parts.offline.findRefusal([target.proxy], layout)
+    if (offlineRefusal !== undefined) return { kind: 'unknown', refusal: offlineRefusal }
     return { kind: 'excluded', refusal: excludedRefusal(repository, proxy, target) }
   }
 
   /**
-   * Returns the upstreams whose responses decide the result. For an optional file, such as a
-   * sources jar, these are the upstreams that have supplied its version, if any. Otherwise a single
-   * failing member would fail every build that merely looks for such a file.
+   * Returns the upstreams whose responses decide the result. Normally these are all upstreams. For
+   * an optional file, such as a sources jar, they are those that have supplied its version, if any
+   * have, so that one failing member does not fail every build that merely looks for such a file.
    */
   async #decidingUpstreams(): Promise<Result<readonly ProxyRepository[], Refusal>> {
     const { upstreams, layout } = this.#request

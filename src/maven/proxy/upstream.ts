@@ -39,11 +39,15 @@ import {
   withheld,
 } from './upstream-refusal.ts'
 
-/** Limits of the list of failed files. A failing file delays a build once per `rememberedMs`. */
+/**
+ * Limits of the list of failed files. A file on the list gets no delayed retry, so that it does not
+ * slow down every build.
+ */
 const FAILED_FILES = { rememberedMs: 10 * 60_000, max: 1_000 }
 
 /**
- * Maximum wait for a probe. A healthy upstream is faster. A slow probe runs on in the background.
+ * Maximum wait for the probe of a blocked upstream. A healthy upstream is faster, and a slow probe
+ * continues in the background.
  */
 const DIAGNOSIS_MS_MAX = 1_500
 
@@ -89,8 +93,9 @@ type Attempt =
   | { readonly kind: 'paused'; readonly failure: Failure; readonly by: UpstreamHealth }
 
 /**
- * The remote server behind a proxy repository. Only a definite "not found" becomes `absent`. Every
- * other failure is reported with a status that clients do not cache.
+ * The remote server behind a proxy repository. A file is `absent` only if the response is
+ * classified as "not found", or if another proxy's rules stop its redirect. Failures are reported
+ * with a status that clients do not cache.
  */
 export class Upstream {
   readonly health = new UpstreamHealth()
@@ -102,7 +107,7 @@ export class Upstream {
   readonly #knownFiles: KnownFiles
   readonly #failedAtMs = boundedMap<string, number>(FAILED_FILES.max)
   #missingStatus: MissingStatus
-  /** The files that have failed since the last success. */
+  /** Whether nothing, one file or the whole server has failed since the last success. */
   #failureScope: FailureScope = { kind: 'none' }
   /** The `UpstreamHealth.round` of the latest probe, so that each incident is probed only once. */
   #diagnosedRound: number | undefined
@@ -172,7 +177,8 @@ export class Upstream {
       const attempt = await this.#attempt(request, receive)
       if (attempt.kind === 'final') return attempt.result
       const isPaused = attempt.kind === 'paused'
-      // An outage must not hide the checksum mismatch of an earlier attempt.
+      // A failure that lets a group skip the upstream, such as an outage, must not hide an earlier
+      // failure that does not, such as a checksum mismatch.
       const keepsEarlierFailure =
         attempt.failure.maySkip && failureToReport !== undefined && !failureToReport.maySkip
       if (!isPaused && !keepsEarlierFailure) failureToReport = attempt.failure
@@ -252,7 +258,8 @@ export class Upstream {
       response.discard()
       return this.#finish(request, 'unchanged', redirect)
     }
-    // The client's next request may come before this file is stored.
+    // The file becomes a probe target before it is stored, because the client's next request may
+    // already need a probe.
     this.#knownFiles.add(path)
     let current: RemoteResponse = response
     const body = resumedBody(response, async (headers) => {
@@ -281,8 +288,8 @@ export class Upstream {
     const { path } = request
     const proxy = redirect?.proxy ?? this.#proxy
     const isAnonymous = !hasCredentials(proxy) && !hasCredentials(this.#proxy)
-    const isConfigured = !redirect && proxy.notFoundStatuses?.includes(response.status)
-    const mayMeanMissing = isAmbiguous(response) && (isAnonymous || isConfigured)
+    const isNotFoundStatus = !redirect && proxy.notFoundStatuses?.includes(response.status)
+    const mayMeanMissing = isAmbiguous(response) && (isAnonymous || isNotFoundStatus)
     if (!mayMeanMissing) return this.#deny(path, response)
     const denial = isAnonymous ? response : undefined
     let knownFile: ProbeOutcome = isRepeated ? 'serves' : await this.#probe(request, denial)

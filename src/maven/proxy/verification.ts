@@ -40,7 +40,10 @@ export type Expectation = {
   readonly pageForMissing?: Uint8Array
 }
 
-/** Returns the file's checksum from `checksum_overrides`, which replaces all other checks. */
+/**
+ * Returns the file's checksum from `checksum_overrides`, if it has one. An override replaces the
+ * upstream's checksums and, except for metadata, the format checks.
+ */
 export function overrideOf({ proxy, layout }: RequestedFile): ExpectedSums | undefined {
   const prefix = `${layout.path}=`
   const sum = (proxy.checksumOverrides ?? [])
@@ -67,11 +70,11 @@ export async function fetchExpectation(
   response: RemoteResponse,
 ): Promise<Result<Expectation, Fault>> {
   const { layout } = requested
-  const sumsInResponse = knownSums(requested, response)
+  const sumsWithoutRequest = knownSums(requested, response)
   // Metadata's checksum file is not requested, because metadata may change between the two
   // requests.
-  if (layout.kind === 'metadata' || algorithmsOf(sumsInResponse).length > 0)
-    return ok({ sums: sumsInResponse })
+  if (layout.kind === 'metadata' || algorithmsOf(sumsWithoutRequest).length > 0)
+    return ok({ sums: sumsWithoutRequest })
   // Download sites, such as Gradle's, publish SHA-256 only.
   const algorithms = layout.kind === 'other' ? (['sha1', 'sha256'] as const) : (['sha1'] as const)
   let expectation: Expectation = { sums: {} }
@@ -179,9 +182,9 @@ function isServedAsErrorPage(
   if (text === undefined) return false
   const missingFilePage = pageForMissing && decodeText(pageForMissing)
   // A page may contain the requested path, which ends in `.sha1` for the checksum.
-  const withoutSuffix = (page: string) =>
+  const comparedPart = (page: string) =>
     page.replace(/\.sha(?:1|256)/g, '').slice(0, COMPARED_LENGTH)
-  if (missingFilePage !== undefined && withoutSuffix(missingFilePage) === withoutSuffix(text))
+  if (missingFilePage !== undefined && comparedPart(missingFilePage) === comparedPart(text))
     return true
   if (/^application\/problem\+/i.test(contentType)) return true
   return /^text\/html\b/i.test(contentType) && !isHtmlName(path) && !hasKnownFormat(path)

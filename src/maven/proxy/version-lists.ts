@@ -1,4 +1,4 @@
-/** Lists upstream versions. A repository lists a version only if it would serve its files. */
+/** Lists upstream versions, except those that ownership or the proxies' settings rule out. */
 import { parseDuration } from '../../base/quantity.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { FileFact } from '../model/file-fact.ts'
@@ -162,8 +162,9 @@ export class VersionLists {
     return ok([...distinct])
   }
 
+  /** Reduces each listing to the versions that its proxy offers, and that no `min_age` withholds. */
   async #filterServable(
-    all: readonly Listing[],
+    listings: readonly Listing[],
     verdicts: Verdicts,
     layout: MetadataPath,
   ): Promise<Lists> {
@@ -171,8 +172,8 @@ export class VersionLists {
     const lists: Metadata[] = []
     const tooNew = new Set<string>()
     const storedEarlier = new Set<string>()
-    for (const listing of all) {
-      const offered = this.#filterOffered(listing, all, verdicts)
+    for (const listing of listings) {
+      const offered = this.#filterOffered(listing, listings, verdicts)
       if (offered === undefined) continue
       const { proxy } = listing
       const artifactFacts = await facts.of(proxy.name, layout.artifactDirectory)
@@ -185,7 +186,7 @@ export class VersionLists {
       const oldEnough =
         withheld.size === 0 ? listed : withoutVersions(listed, (version) => withheld.has(version))
       lists.push(oldEnough)
-      if (all.length === 1) break
+      if (listings.length === 1) break
       // A version that this member withholds is removed from all lists, even if another member
       // would serve it. The exception is a version that an earlier member has already stored.
       const served = new Set([...oldEnough.versions, ...storedEarlier])
@@ -198,12 +199,13 @@ export class VersionLists {
   }
 
   /**
-   * Filters a listing to the kinds of version that are fetched through its proxy. Returns undefined
-   * if nothing is left.
+   * Filters a listing to the kinds of version that are fetched through its proxy. If the upstream
+   * redirects to another proxy's URL, a kind is dropped if that proxy excludes it, or already
+   * offers it in `listings`. Returns undefined if nothing is left.
    */
   #filterOffered(
     listing: Listing,
-    all: readonly Listing[],
+    listings: readonly Listing[],
     verdicts: Verdicts,
   ): Metadata | undefined {
     const { proxy, metadata, redirectedTo } = listing
@@ -212,14 +214,15 @@ export class VersionLists {
       const url = metadata.versions.length > 0 ? samplePomUrl(redirectedTo, kind) : redirectedTo
       const target = redirectTarget(this.#parts.repositories, proxy, url)
       if (target === undefined) return true
-      const original = all.find((each) => each.proxy.name === target.proxy.name)
-      const isDuplicate = original !== undefined && isQueried(verdicts[kind], original.proxy)
+      const targetListing = listings.find((each) => each.proxy.name === target.proxy.name)
+      const isDuplicate =
+        targetListing !== undefined && isQueried(verdicts[kind], targetListing.proxy)
       return target.exclusion === undefined && !isDuplicate
     }
-    const hasReleases = offers('release')
-    const hasSnapshots = offers('snapshot')
-    if (!hasReleases && !hasSnapshots) return undefined
-    const isOffered = (version: string) => (isSnapshot(version) ? hasSnapshots : hasReleases)
+    const offersReleases = offers('release')
+    const offersSnapshots = offers('snapshot')
+    if (!offersReleases && !offersSnapshots) return undefined
+    const isOffered = (version: string) => (isSnapshot(version) ? offersSnapshots : offersReleases)
     const offered = withoutVersions(metadata, (version) => !isOffered(version))
     if (offered === metadata) return metadata
     const isEmpty = offered.versions.length === 0 && offered.plugins.length === 0
@@ -233,13 +236,13 @@ export class VersionLists {
    */
   async #withheldBySkippedMembers(
     proxy: ProxyRepository,
-    { queried: asked }: Verdict,
+    { queried }: Verdict,
     files: readonly FileFact[],
   ): Promise<ReadonlySet<string>> {
     const { store, policy } = this.#parts
     const versions = new Set<string>()
-    const index = asked.findIndex(({ name }) => name === proxy.name)
-    const earlierMembers = index < 0 ? [] : asked.slice(0, index)
+    const index = queried.findIndex(({ name }) => name === proxy.name)
+    const earlierMembers = index < 0 ? [] : queried.slice(0, index)
     const minAgesMs = earlierMembers.map(({ minAge }) => parseDuration(minAge ?? '') ?? 0)
     const longestMinAgeMs = Math.max(0, ...minAgesMs)
     if (longestMinAgeMs === 0) return versions
@@ -275,8 +278,8 @@ export class VersionLists {
 
 const NO_UPSTREAMS: Verdict = { queried: [], excluded: [] }
 
-function isQueried({ queried: asked }: Verdict, proxy: ProxyRepository): boolean {
-  return asked.some(({ name }) => name === proxy.name)
+function isQueried({ queried }: Verdict, proxy: ProxyRepository): boolean {
+  return queried.some(({ name }) => name === proxy.name)
 }
 
 /** Converts a version list's URL to a sample POM's URL, to which the rules for files apply. */

@@ -12,30 +12,30 @@ const JARS_MAX = 8
 const TTL_MS = 60_000
 
 export class OpenJars {
-  readonly #jars: JarReader
+  readonly #reader: JarReader
   readonly #sleep: (ms: number) => Promise<void>
   /** The cached jars, keyed by SHA-256. */
-  readonly #open = boundedMap<string, Promise<Result<StoredJar, Refusal>>>(JARS_MAX)
+  readonly #cache = boundedMap<string, Promise<Result<StoredJar, Refusal>>>(JARS_MAX)
 
-  constructor(jars: JarReader, sleep: (ms: number) => Promise<void>) {
-    this.#jars = jars
+  constructor(reader: JarReader, sleep: (ms: number) => Promise<void>) {
+    this.#reader = reader
     this.#sleep = sleep
   }
 
   async open(file: FoundFile): Promise<Result<StoredJar, Refusal>> {
     const { sha256 } = file.stored.record.sums
-    const cached = this.#open.get(sha256)
+    const cached = this.#cache.get(sha256)
     if (cached !== undefined) return cached
-    const reading = this.#jars.read(file)
-    this.#open.set(sha256, reading)
+    const reading = this.#reader.read(file)
+    this.#cache.set(sha256, reading)
     void this.#expireLater(sha256)
     const jar = await reading
-    if (!jar.ok) this.#open.delete(sha256)
+    if (!jar.ok) this.#cache.delete(sha256)
     return jar
   }
 
   async #expireLater(sha256: string): Promise<void> {
     await this.#sleep(TTL_MS)
-    this.#open.delete(sha256)
+    this.#cache.delete(sha256)
   }
 }

@@ -30,7 +30,8 @@ const READS_WAITING_MAX = 128
 
 /**
  * Share of the jar that the first read fetches. It should cover the zip directory, which is about a
- * tenth of a jar, because a second read loads the whole jar into the blob cache.
+ * tenth of a jar. Otherwise a second read is needed, which may load the whole jar into the blob
+ * cache.
  */
 const FIRST_READ_SHARE = 1 / 6
 const FIRST_READ_BYTES_MAX = 2 * 1_024 * 1_024

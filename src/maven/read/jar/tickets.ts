@@ -23,7 +23,7 @@ export type TicketParts = {
   readonly nowMs: () => number
 }
 
-/** Key of the signing secret in the control state, which is encrypted at rest. */
+/** Key of the signing secret in the control state, where all nodes can read it. */
 const TICKET_KEY = 'tickets/key'
 
 /** Ticket lifetime. The holder of a revoked token can read the jar for at most this long. */
