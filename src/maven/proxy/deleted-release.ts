@@ -42,8 +42,8 @@ export async function explainDeletion(
 }
 
 /**
- * Reports whether the file is among about the first `TRASH_ENTRIES_MAX` entries of its artifact's
- * trash. Returns false after a read error, since the response is a 404 anyway.
+ * Reports whether the file is in the trash. Returns false after `TRASH_ENTRIES_MAX` entries or a
+ * read error, since the response is a 404 anyway.
  */
 async function isInTrash(store: ArtifactStore, place: RecordKey): Promise<boolean> {
   const removal = await wasRemovedDeliberately(store, place)

@@ -201,8 +201,8 @@ export class UpstreamCopies {
   }
 
   /**
-   * Downloads the file, unless its copy is current or the negative cache has it. `hasWaited` is true
-   * if another node has just released its lease on the file.
+   * Downloads the file, unless its copy is current or the negative cache has it. `hasWaited` is
+   * true if another node has just released its lease on the file.
    */
   async #update(
     proxy: ProxyRepository,

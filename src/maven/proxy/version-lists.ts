@@ -162,7 +162,7 @@ export class VersionLists {
     return ok([...distinct])
   }
 
-  /** Reduces each listing to the versions that its proxy offers, and that no `min_age` withholds. */
+  /** Reduces each listing to the versions that its proxy offers and no `min_age` withholds. */
   async #filterServable(
     listings: readonly Listing[],
     verdicts: Verdicts,
