@@ -8,7 +8,10 @@ import type { Repositories } from './repositories/repository.ts'
 import type { ArtifactService } from './service.ts'
 import { clientActor } from './write/entry-points.ts'
 
-/** Content size limit, so that a call with its base64 encoding and JSON stays within 4 MiB. */
+/**
+ * Size limit of a resolved file, so that the response with its base64 encoding and JSON stays
+ * within the 4 MiB that a call may carry.
+ */
 const CONTENT_BYTES_MAX = 3_000_000
 
 const ReadInput = z.strictObject({ artifact: z.string(), repository: z.optional(z.string()) })

@@ -93,7 +93,10 @@ export class MavenHttp {
     this.#directories = new DirectoryHttp(parts)
   }
 
-  /** Handles a request, synchronously if possible. That saves most requests a dozen promises. */
+  /**
+   * Handles a request, synchronously if the file is stored on this node and ready to send. That
+   * saves most requests a dozen promises.
+   */
   readonly handle = (exchange: Exchange): Promise<void> | undefined => {
     const sent = this.#trySendLocal(exchange)
     const pending = sent === NOT_LOCAL ? this.#dispatch(exchange) : sent
@@ -163,10 +166,10 @@ export class MavenHttp {
     const { repository: name, path } = target
     if (target.isDirectory) return this.#readDirectory(exchange, target)
     const layout = parseLayout(path)
-    const prefixes = prefixesContentFor(layout)
+    const prefixesContent = prefixesContentFor(layout)
     // The root and the prefixes file belong to the whole repository, and reveal nothing about its
     // files.
-    const isRepositoryWide = path === '' || prefixes !== undefined
+    const isRepositoryWide = path === '' || prefixesContent !== undefined
     const found = isRepositoryWide
       ? findBrowsable(repositories, principal, name, '')
       : await findReadableFor(this.#parts, principal, name, layout)
@@ -179,8 +182,8 @@ export class MavenHttp {
       )
     }
     if (path === '') return redirectToListing(exchange, name)
-    if (prefixes !== undefined) {
-      sendBytes(exchange, generatedHead('text/plain', prefixes), prefixes)
+    if (prefixesContent !== undefined) {
+      sendBytes(exchange, generatedHead('text/plain', prefixesContent), prefixesContent)
       return undefined
     }
     const repository = via === undefined ? found.value : withVia(found.value, via)
@@ -335,8 +338,8 @@ export class MavenHttp {
     const body = new CheckedBody(existingBody?.value.body ?? bodyOf(request), sums)
     const stored = await upload.value.receive(body)
     if (stored.ok) return stored
-    const isUnreadable = isByChecksum && stored.error.kind === 'interrupted'
-    const storeError = isUnreadable ? SEND_THE_FILE : stored.error
+    const isExistingBodyUnreadable = isByChecksum && stored.error.kind === 'interrupted'
+    const storeError = isExistingBodyUnreadable ? SEND_THE_FILE : stored.error
     return err(body.refusal ?? storeError)
   }
 }
@@ -348,7 +351,7 @@ function prefixesContentFor(layout: LayoutPath): Buffer | undefined {
   return Buffer.from(hash(layout.algorithm, NO_PREFIXES, 'hex'))
 }
 
-/** The URL under which all repositories are mounted. */
+/** Matches `/repository/` without a repository name, which lists the repositories. */
 const ROOT = /^\/repository\/+(?:\?|$)/
 
 /** Error for a write with a query string, which must not be silently ignored. */

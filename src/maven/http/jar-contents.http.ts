@@ -46,7 +46,7 @@ type Target = {
   readonly query: string
 }
 
-/** Version alias for the highest release. */
+/** Version alias for the highest release, or for the highest SNAPSHOT if there is no release. */
 const LATEST = 'latest'
 
 export class JarContentsHttp {
@@ -86,7 +86,7 @@ export class JarContentsHttp {
     }
     const file = await this.#findJar(exchange, repository.value, jar)
     if (!file.ok) {
-      const mayBeHidden = !hasValidTicket && this.#hidesMembers(exchange, repository.value)
+      const mayBeHidden = !hasValidTicket && this.#needsCredentials(exchange, repository.value)
       return mayBeHidden && file.error.kind === 'not-found' ? forbidden() : file.error
     }
     const isPage = isNavigation(exchange)
@@ -114,7 +114,7 @@ export class JarContentsHttp {
     return ok({ type: 'group', name: 'public', members })
   }
 
-  #hidesMembers({ principal }: Exchange, readable: Repository): boolean {
+  #needsCredentials({ principal }: Exchange, readable: Repository): boolean {
     return needsCredentials(this.#parts.repositories, principal, readable)
   }
 
@@ -152,7 +152,7 @@ export class JarContentsHttp {
     if (version !== undefined) {
       return redirect(exchange, { ...target, jar: { ...jar, version }, ticket: undefined })
     }
-    if (this.#hidesMembers(exchange, repository)) return forbidden()
+    if (this.#needsCredentials(exchange, repository)) return forbidden()
     return refusal('not-found', `No hosted repository has ${jar.groupId}:${jar.artifactId}.`)
   }
 }

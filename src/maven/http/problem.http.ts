@@ -49,8 +49,8 @@ export function refuse(exchange: Exchange, error: Refusal): void {
 }
 
 /**
- * Builds a 401 or 403 response. For a token, the status line names the token and the missing
- * permission.
+ * Builds a 401 or 403 response. For a token, the status line gives the error's summary if it has
+ * one, and otherwise says why the token is not sufficient.
  */
 function forbiddenProblem(principal: Principal, error: Refusal): ProblemResponse {
   const { needed, summary } = error

@@ -155,10 +155,10 @@ export async function sendArriving(
 
 /**
  * Reports whether the request has a condition, such as `If-None-Match`, that can only be evaluated
- * against the complete file.
+ * against the complete file. `Range` does not count.
  */
 export function isConditional({ headers }: IncomingMessage): boolean {
-  return CONDITIONS.some((name) => name !== 'range' && headers[name] !== undefined)
+  return CONDITION_AND_RANGE_HEADERS.some((name) => name !== 'range' && headers[name] !== undefined)
 }
 
 /**
@@ -257,7 +257,7 @@ function respondWithoutBody(exchange: Exchange, head: Head, decision: Decision):
 /** Shared result for the hot path: most requests have no conditional or range header. */
 const FULL: Decision = { kind: 'full' }
 
-const CONDITIONS = [
+const CONDITION_AND_RANGE_HEADERS = [
   'if-match',
   'if-none-match',
   'if-modified-since',
@@ -266,7 +266,7 @@ const CONDITIONS = [
 ] as const
 
 function evaluateConditions({ headers, method }: IncomingMessage, head: Head): Decision {
-  if (!CONDITIONS.some((name) => headers[name] !== undefined)) return FULL
+  if (!CONDITION_AND_RANGE_HEADERS.some((name) => headers[name] !== undefined)) return FULL
   const ifRange = headers['if-range']
   return decide(
     {

@@ -83,7 +83,8 @@ export class StageReadHttp {
 
   /**
    * Returns the repository to serve the path from, or undefined if the stage does not affect the
-   * path. The names of staged artifacts are never sent to an upstream.
+   * path. The files of a staged version, and the version list of its artifact, are not requested
+   * from an upstream.
    */
   async #findSource(
     principal: Principal,

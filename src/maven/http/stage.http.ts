@@ -52,8 +52,8 @@ class StageHttp {
     const { url = '', method } = request
     const marker = method === 'PUT' ? parseStageMarker(request) : undefined
     if (marker === undefined && !url.includes(MOUNT)) return this.#next(exchange)
-    return this.#dispatch(exchange, marker).then((rejected) => {
-      if (rejected !== undefined) refuse(exchange, rejected)
+    return this.#dispatch(exchange, marker).then((denial) => {
+      if (denial !== undefined) refuse(exchange, denial)
     })
   }
 
@@ -96,7 +96,7 @@ class StageHttp {
     return this.#writeViaRepository(exchange, found.value.stage, target)
   }
 
-  /** Handles an upload for a stage whose URL names a regular repository. */
+  /** Handles an upload that belongs to a stage, but whose URL names a regular repository. */
   #writeViaRepository(exchange: Exchange, stage: StageRecord, target: RequestPath): Handled {
     const name = repositoryNameFor(target.repository)
     const addressed = findWritable(this.#parts.repositories, exchange.principal, name, 'deploy')

@@ -26,10 +26,10 @@ export async function findModulesToDelete(
   const repository = await findRepository(parts, principal, request)
   if (!repository.ok) return repository
   const { name } = repository.value
-  const idle = await parts.reservations.checkNotPublishing(name, (directory) =>
+  const notPublishing = await parts.reservations.checkNotPublishing(name, (directory) =>
     mayBeModuleOf(request.target, directory),
   )
-  if (!idle.ok) return idle
+  if (!notPublishing.ok) return notPublishing
   const build = await findBuild(parts, name, request.target, {
     withModules: request.modules === true,
   })
@@ -40,12 +40,13 @@ export async function findModulesToDelete(
   if (first === undefined) return err(refusal('not-found', `'${name}' has no ${request.target}.`))
   const root = await findRootOfBuild(parts.store, name, first, version)
   if (!root.ok) return root
-  const isRootRemaining =
+  const shouldReportRoot =
     !artifactDirectories.includes(root.value) &&
     principal.may('read', { repository: name, ...artifactAt(root.value) })
-  const remainingParent = isRootRemaining ? versionName(root.value, version) : undefined
+  const remainingParent = shouldReportRoot ? versionName(root.value, version) : undefined
   const selectors: Selector[] = []
-  // Parents are deleted last, so that repeating the command completes an interrupted delete.
+  // The requested artifacts are deleted after their modules, so that repeating the command
+  // completes an interrupted delete.
   for (const target of artifacts.toReversed()) {
     const allowed = await findTarget(parts, principal, { target, repository: name })
     if (!allowed.ok) return allowed

@@ -53,8 +53,8 @@ export async function warnOfStagedNeeds(
 }
 
 /**
- * Returns the first matching dependency of `dependent` that is in `repository` but not in the
- * dependent's own stage.
+ * Returns the first matching need of `dependent` that is in `repository` but not in the dependent's
+ * own stage. Only needs that its consumers inherit count, so test dependencies and plugins do not.
  */
 async function findFirstNeed(
   storedNeeds: StoredNeeds,

@@ -1,6 +1,6 @@
 /**
  * Evaluates conditional and range requests (RFC 9110 §13, §14) from their header values, without
- * I/O. All validators are strong: an ETag is the SHA-256 of the content.
+ * I/O. The server's ETags are strong: an ETag is the SHA-256 of the content.
  */
 import type { ByteRange } from '../../base/port.ts'
 
@@ -10,8 +10,8 @@ export type Validators = {
   /** Modification time, if known. It is compared in whole seconds, the precision of HTTP dates. */
   readonly modifiedMs: number | undefined
   /**
-   * Whether `modifiedMs` changes whenever the content does. False for metadata, whose time does not
-   * change when a version is deleted.
+   * Whether `modifiedMs` changes whenever the content does. False for generated content such as
+   * metadata, whose time does not change when a version is deleted.
    */
   readonly isDated: boolean
   readonly sizeBytes: number
@@ -87,8 +87,8 @@ function matchesIfRange(ifRange: string, validators: Validators): boolean {
 }
 
 /**
- * Reports whether the date identifies the current content. A later date proves nothing: when the
- * newest build of a SNAPSHOT is deleted, its name refers to an older build.
+ * Reports whether the date is exactly the content's modification time. A later date proves nothing:
+ * when the newest build of a SNAPSHOT is deleted, the `-SNAPSHOT` name refers to an older build.
  */
 function matchesDate(date: string, { isDated, modifiedMs }: Validators): boolean {
   return isDated && toSeconds(Date.parse(date)) === toSeconds(modifiedMs)
@@ -111,8 +111,8 @@ export function matchesEtag(
 }
 
 /**
- * Converts to whole seconds. An unknown or invalid date becomes NaN, which makes every comparison
- * false, so that its condition has no effect.
+ * Converts to whole seconds. An unknown or invalid date becomes NaN, so it neither matches another
+ * date nor fails a precondition.
  */
 function toSeconds(ms = Number.NaN): number {
   return Math.floor(ms / 1_000)

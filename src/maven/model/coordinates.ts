@@ -59,7 +59,7 @@ export function parseCoordinates(text: string): Result<Coordinates, CoordinatesR
       `"${text}" has an empty version, or a slash in its version, classifier or extension.`,
     )
   }
-  // Only the path rules apply to the rest, so that every stored file has valid coordinates.
+  // The version, classifier and extension only have to follow the path rules, like any stored file.
   const path = checkPath(artifactPath(coordinates))
   return path.ok
     ? ok(coordinates)

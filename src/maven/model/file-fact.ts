@@ -22,7 +22,10 @@ export type FileFact = {
   readonly timeMs: number
   /** The packaging that a `.pom` declares. Undefined for other files and for an unreadable POM. */
   readonly packaging?: string | undefined
-  /** Whether the file is quarantined. Metadata omits it, but its build number stays in use. */
+  /**
+   * Whether the file is hidden because an uploaded checksum did not match. Metadata omits it, but
+   * its build number stays in use.
+   */
   readonly quarantined: boolean
   /**
    * Whether the server assigned the timestamp and build number, because the file was uploaded under

@@ -1,7 +1,7 @@
 /**
  * Parses paths in Maven's default layout:
  * `group/as/directories/artifactId/baseVersion/artifactId-version[-classifier][.extension]`. The
- * result decides what is derived from a file, never where it is stored.
+ * result decides the partition key of a file, and what is derived from the file.
  *
  * Invariant: `artifactPath` of the parsed coordinates returns the original path, so no two paths
  * have the same coordinates. A path that does not fit the layout has the kind `other`.
@@ -12,15 +12,16 @@ import type { Coordinates } from './coordinates.ts'
 import { baseVersionOf, isSnapshot } from './version.ts'
 
 /**
- * Reports whether an upload is stored under its own path. False for files that the server
- * generates, and for literal SNAPSHOT names, whose uploads become timestamped builds.
+ * Reports whether an upload is stored under its own path. False for metadata and checksum files,
+ * which the server generates, and for literal SNAPSHOT names, whose uploads become timestamped
+ * builds.
  */
 export function isStoredAsNamed(layout: LayoutPath): boolean {
   if (layout.kind === 'artifact') return layout.snapshot?.kind !== 'literal'
   return layout.kind === 'other'
 }
 
-/** Reports whether the path is a release file. It never changes once its version is complete. */
+/** Reports whether the path is an artifact file whose version is not a SNAPSHOT. */
 export function isRelease(layout: LayoutPath): layout is ArtifactPath & { snapshot: undefined } {
   return layout.kind === 'artifact' && layout.snapshot === undefined
 }
@@ -33,7 +34,10 @@ const CACHED_PATHS_MAX = 2_048
  */
 export const parseLayout = /* @__PURE__ */ memoize(CACHED_PATHS_MAX, readLayout)
 
-/** Parses like `parseLayout`, but without the cache, whose library would enlarge the console. */
+/**
+ * Parses like `parseLayout`, but without the cache, whose library would enlarge the console's
+ * bundle.
+ */
 export function readLayout(path: string): LayoutPath {
   const checksum = checksumExtension(path)
   if (checksum === undefined) return parseFile(path)
@@ -114,9 +118,7 @@ export type ChecksumPath = PathFields & {
   readonly target: Exclude<LayoutPath, ChecksumPath>
 }
 
-/**
- * A file outside Maven's layout. It is stored and served by path, and nothing is derived from it.
- */
+/** A file outside Maven's layout. It has no coordinates, and is stored and served by its path. */
 export type OtherPath = PathFields & {
   readonly kind: 'other'
   /**
@@ -129,8 +131,8 @@ export type OtherPath = PathFields & {
 export const METADATA_FILE = 'maven-metadata.xml'
 
 /**
- * The timestamp and build number that replace `SNAPSHOT` in a file name. Up to fifteen digits
- * convert to a number exactly.
+ * The timestamp and build number that replace `SNAPSHOT` in a file name. The build number has at
+ * most 15 digits, so that it converts to a number exactly.
  */
 const BUILD = /^([0-9]{8}\.[0-9]{6})-([0-9]{1,15})/
 

@@ -41,8 +41,8 @@ type KeptVersion = StoredVersion & { readonly entries: readonly Entry[] }
 type Dependent = StoredVersion & { readonly build?: string }
 
 /**
- * Limit on the versions that one run removes. Their names take about 60 MB of memory. The next run
- * removes the rest.
+ * Limit on the versions that one run removes, and separately on the versions whose builds it trims.
+ * This many names take about 60 MB of memory. The next run handles the rest.
  */
 const VERSIONS_MAX = 500_000
 
@@ -55,8 +55,8 @@ const VISITED_NEEDS_MAX = 100_000
 const NO_VERSIONS: Result<readonly StoredVersion[], never> = ok([])
 
 /**
- * The versions that a cleanup will remove from a repository. A version that a kept version needs is
- * dropped from the candidates.
+ * The versions that a cleanup will remove from a repository. A candidate that a kept version needs
+ * is kept too, and is then no longer a candidate.
  */
 export class Candidates {
   readonly #parts: CandidatesParts
@@ -79,7 +79,7 @@ export class Candidates {
   /** The cache of parsed needs. It is set only while `keepNeeded` runs. */
   #cache: NeedsCache | undefined
   #candidateCount = 0
-  #isFull = false
+  #isOverLimit = false
   /** The error for the first POM that could not be read completely. */
   #firstPomError: string | undefined
 
@@ -95,7 +95,7 @@ export class Candidates {
     this.#siteByVersion = siteByVersion
   }
 
-  /** Adds a version that no rule keeps. */
+  /** Adds a version that no rule keeps, unless a site needs it or `VERSIONS_MAX` is reached. */
   add(artifactDirectory: string, version: string, amount: Amount): void {
     const artifact = versionName(artifactDirectory, version)
     const site = this.#siteByVersion.get(artifact)
@@ -103,8 +103,8 @@ export class Candidates {
       this.#onNeeded({ artifact, reason: `recorded for the site ${site}` })
       return
     }
-    this.#isFull ||= this.#candidateCount >= VERSIONS_MAX
-    if (this.#isFull) return
+    this.#isOverLimit ||= this.#candidateCount >= VERSIONS_MAX
+    if (this.#isOverLimit) return
     const versions = this.#byArtifact.get(artifactDirectory) ?? new Map<string, Amount>()
     this.#byArtifact.set(artifactDirectory, versions.set(version, amount))
     this.#candidateCount += 1
@@ -113,7 +113,7 @@ export class Candidates {
   /** Adds a SNAPSHOT version that may have more builds than the repository's limit. */
   addSurplus(artifactDirectory: string, version: string): void {
     if (this.#withSurplus.size >= VERSIONS_MAX) {
-      this.#isFull = true
+      this.#isOverLimit = true
       return
     }
     const stored = { repository: this.#repository, artifactDirectory, version }
@@ -147,7 +147,7 @@ export class Candidates {
   }
 
   get warnings(): readonly string[] {
-    const warnings = this.#isFull
+    const warnings = this.#isOverLimit
       ? [`One run removes at most ${VERSIONS_MAX} versions. The next run continues with the rest.`]
       : []
     if (this.#firstPomError === undefined) return warnings
@@ -158,8 +158,8 @@ export class Candidates {
   }
 
   /**
-   * Drops the candidates that a kept version in any hosted repository or stage needs. Yields after
-   * each kept version, and stops early when no candidates remain.
+   * Keeps the candidates and surplus builds that a kept version in any hosted repository or stage
+   * needs. Yields after each kept version, and stops early when nothing is left to remove.
    */
   async *keepNeeded(): Stream<void> {
     if (this.#isEmpty) return
@@ -198,7 +198,7 @@ export class Candidates {
     }
   }
 
-  /** Drops a version from the candidates, together with its direct and transitive needs. */
+  /** Keeps a version, and the candidates that it needs directly or transitively. */
   async keep(artifactDirectory: string, version: string): Promise<Result<void, Refusal>> {
     const wasCandidate = this.#byArtifact.get(artifactDirectory)?.delete(version)
     if (wasCandidate) this.#candidateCount -= 1
@@ -245,10 +245,10 @@ export class Candidates {
     }
   }
 
-  /** Drops the candidates that `first` needs, directly or through other versions. */
+  /** Keeps the candidates that `first` needs, directly or through other versions. */
   async #keepTransitively(first: StoredVersion, firstNeeds: Needs): Promise<Result<void, Refusal>> {
-    for (const names of [this.#appliedNeeds, this.#followedNeeds]) {
-      if (names.size > VISITED_NEEDS_MAX) names.clear()
+    for (const visited of [this.#appliedNeeds, this.#followedNeeds]) {
+      if (visited.size > VISITED_NEEDS_MAX) visited.clear()
     }
     const proxies = this.#parts.repositories.proxies().map(({ name }) => name)
     const pending: Dependent[] = [first]
@@ -262,7 +262,7 @@ export class Candidates {
       }
       const relevantNeeds = isHosted ? needs : needs.filter(({ isTransitive }) => isTransitive)
       for (const need of relevantNeeds) {
-        // Avoid awaiting needs that match no candidate, as is true for most needs from a large BOM.
+        // Skip the `await` if the artifact has no candidates, as for most needs from a large BOM.
         const kept = this.#byArtifact.get(artifactDirectoryOf(need))?.size
           ? await this.#keepMatching(need, dependent, fault)
           : NO_VERSIONS
@@ -292,7 +292,7 @@ export class Candidates {
     return [{ ...stored, build }]
   }
 
-  /** Drops the candidates that satisfy a need, and returns them. */
+  /** Keeps the candidates that satisfy a need, and returns them. */
   async #keepMatching(
     need: Need,
     dependent: StoredVersion,
@@ -303,17 +303,17 @@ export class Candidates {
     if (versions === undefined) return NO_VERSIONS
     // The unreadable POM could define the version as anything, so keep all versions.
     const isAnyVersion = pomError !== undefined && isUnknown(need.version)
-    const name = `${dependent.repository}:${isAnyVersion}:${artifactDirectory}:${need.version}`
-    if (this.#appliedNeeds.has(name)) return NO_VERSIONS
-    this.#appliedNeeds.add(name)
+    const needKey = `${dependent.repository}:${isAnyVersion}:${artifactDirectory}:${need.version}`
+    if (this.#appliedNeeds.has(needKey)) return NO_VERSIONS
+    this.#appliedNeeds.add(needKey)
     const matching = isAnyVersion
       ? ok([...versions.keys()])
       : await this.#matchingVersions(artifactDirectory, need.version)
     if (!matching.ok) return matching
     const kept: StoredVersion[] = []
     for (const version of matching.value.filter((each) => versions.has(each))) {
-      // Prefer the dependent's own repository. For example, a release promoted with its parent does
-      // not keep the parent's copy in staging.
+      // A dependent in another repository uses the copy there, if it has one. For example, a
+      // release promoted with its parent does not keep the parent's copy in staging.
       const isElsewhere = dependent.repository !== this.#repository
       const hasOwnCopy = isElsewhere
         ? await this.#storedNeeds.has({ ...dependent, artifactDirectory, version })
@@ -344,17 +344,17 @@ export class Candidates {
   }
 
   /**
-   * Returns the cached upstream copy of a need, which may in turn need hosted versions. Each copy
-   * is returned only once.
+   * Returns the cached upstream copy of a need, which may in turn need hosted versions. Returns
+   * nothing for a need that is in `#followedNeeds` already.
    */
   async #findCachedCopy(
     need: Need,
     proxies: readonly string[],
   ): Promise<Result<readonly StoredVersion[], Refusal>> {
     const artifactDirectory = artifactDirectoryOf(need)
-    const name = `${artifactDirectory}:${need.version}`
-    if (this.#followedNeeds.has(name)) return NO_VERSIONS
-    this.#followedNeeds.add(name)
+    const needKey = `${artifactDirectory}:${need.version}`
+    if (this.#followedNeeds.has(needKey)) return NO_VERSIONS
+    this.#followedNeeds.add(needKey)
     for (const repository of proxies) {
       const copy = { repository, artifactDirectory, version: need.version }
       const isCached = await this.#storedNeeds.has(copy)

@@ -22,8 +22,8 @@ type LastRun = { readonly startedMs: number; readonly isFinished: boolean }
 const INTERVAL_MS = 24 * 60 * 60_000
 
 /**
- * Time after which an unfinished run is assumed dead and retried. If it is still running, the
- * overlap only wastes work.
+ * Time after which a run that has failed or not finished is started again. If it is still running,
+ * the overlap only wastes work.
  */
 const RETRY_MS = 60 * 60_000
 
@@ -49,7 +49,7 @@ export class CleanupSchedule {
     const failures: string[] = []
     for (const repository of repositories.hosted().filter(hasRules)) {
       const { name } = repository
-      const lastRun = new JsonEntry<LastRun>(
+      const lastRunEntry = new JsonEntry<LastRun>(
         store,
         store.tree,
         partitionKeyOf(name, ''),
@@ -57,17 +57,17 @@ export class CleanupSchedule {
       )
       const newRun = { startedMs: store.nowMs(), isFinished: false }
       if (isStopping()) break
-      const claimed = await lastRun.update((last) =>
+      const latestRun = await lastRunEntry.update((last) =>
         isDue(last, newRun.startedMs) ? newRun : undefined,
       )
-      if (!claimed.ok) {
-        failures.push(`${name}: ${claimed.error.detail}`)
+      if (!latestRun.ok) {
+        failures.push(`${name}: ${latestRun.error.detail}`)
         continue
       }
-      if (claimed.value === newRun) await this.#run(repository, lastRun, newRun, isStopping)
+      if (latestRun.value === newRun) await this.#run(repository, lastRunEntry, newRun, isStopping)
       // Keep reporting a failure until any node starts the next run.
       const failed = this.#lastFailures.get(name)
-      if (failed && failed.startedMs === claimed.value?.startedMs)
+      if (failed && failed.startedMs === latestRun.value?.startedMs)
         failures.push(`${name}: ${failed.detail}`)
     }
     return failures.length === 0 ? ok(undefined) : err({ reason: failures.join('; ') })
@@ -75,7 +75,7 @@ export class CleanupSchedule {
 
   async #run(
     repository: HostedRepository,
-    lastRun: JsonEntry<LastRun>,
+    lastRunEntry: JsonEntry<LastRun>,
     { startedMs }: LastRun,
     isStopping: () => boolean,
   ): Promise<void> {
@@ -84,7 +84,7 @@ export class CleanupSchedule {
     const settings = JSON.stringify(repositories.settings[name])
     const hasChanged = () => JSON.stringify(repositories.settings[name]) !== settings
     const done = await run(repository, () => isStopping() || hasChanged())
-    if (done.ok) await lastRun.update(() => ({ startedMs, isFinished: true }))
+    if (done.ok) await lastRunEntry.update(() => ({ startedMs, isFinished: true }))
     else this.#lastFailures.set(name, { startedMs, detail: done.error.detail })
   }
 }

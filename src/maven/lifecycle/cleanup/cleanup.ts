@@ -58,7 +58,8 @@ export type CleanupReport = Amount & {
 
 /**
  * Limit on the versions in a batch, whose artifacts are removed concurrently. Their writes share
- * disk syncs, and delay deploys no more than one large artifact would.
+ * disk syncs, and delay deploys no more than one large artifact would. An artifact with more
+ * candidates is a batch of its own.
  */
 const BATCH_VERSIONS_MAX = 32
 
@@ -124,7 +125,7 @@ export class Cleanup {
     const kept = await this.#keepNeeded()
     if (!kept.ok) return kept
     const removed =
-      cause === undefined ? this.#countCandidates() : await this.#removeCandidates(cause)
+      cause === undefined ? this.#reportCandidates() : await this.#removeCandidates(cause)
     if (!removed.ok) return removed
     const surplus = await this.#trimBuilds()
     if (!surplus.ok) return surplus
@@ -195,7 +196,7 @@ export class Cleanup {
     return ok(undefined)
   }
 
-  #countCandidates(): Result<void, never> {
+  #reportCandidates(): Result<void, never> {
     for (const [artifactDirectory, versions] of this.#candidates.byArtifact) {
       for (const [version, amount] of versions)
         this.#addToReport(artifactDirectory, version, amount)

@@ -10,15 +10,18 @@ import type { Tree } from '../../store/tree.ts'
 /** A predicate on needs. Filters with the same digest accept the same needs. */
 export type NeedFilter = { readonly digest: string; readonly accepts: (need: Need) => boolean }
 
-/** Reports whether builds read the POM of this need, which may in turn need hosted versions. */
+/**
+ * Reports whether a cleanup also reads the cached upstream POM of this need, which may in turn need
+ * hosted versions.
+ */
 export function isFollowed({ role }: Need): boolean {
   return role === 'dependency' || role === 'relocation' || role === 'variant'
 }
 
 /**
- * Builds a filter that accepts the needs whose POM builds read (see `isFollowed`), and the needs of
- * an organisation with hosted files, such as `com/acme`. The filter is valid for all versions
- * stored before this call.
+ * Builds a filter that accepts the followed needs (see `isFollowed`), and the needs that point into
+ * an organisation with hosted files. An organisation is the first two directories of a path, such
+ * as `com/acme`. The filter is valid for all versions stored before this call.
  */
 export async function readNeedFilter(parts: {
   readonly tree: Tree

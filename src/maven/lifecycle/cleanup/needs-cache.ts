@@ -57,7 +57,10 @@ const GZIP_FIRST_BYTE = 0x1f
 /** Entry size limit, enough for about 2,000 needs. A version with more is parsed on every run. */
 const ENTRY_BYTES_MAX = 16 * 1_024
 
-/** Decompressed size limit. Lists of coordinates do not compress by a higher ratio. */
+/**
+ * Decompressed size limit, which allows for a higher ratio than coordinates usually reach. A larger
+ * entry counts as missing.
+ */
 const UNPACKED_BYTES_MAX = 64 * ENTRY_BYTES_MAX
 
 /** The cache as used by one cleanup run. */
@@ -151,8 +154,8 @@ export class NeedsCache {
   }
 
   /**
-   * Reports whether the disk has room for cache entries. The last free space is saved for the
-   * cleanup's removals.
+   * Reports whether the disk has room for cache entries. When space is low, the rest is left for
+   * the cleanup's removals.
    */
   async #hasDiskSpace(): Promise<boolean> {
     const space = await this.#parts.hosting?.freeSpace()

@@ -5,8 +5,8 @@ type Lists = { readonly usable: NewestVersions; readonly all: NewestVersions }
 
 /**
  * Tracks the newest versions of an artifact, separately for releases and SNAPSHOTs. If any version
- * is usable, only usable versions are ranked, so that a broken deploy or a blocked version cannot
- * displace a working version.
+ * of a kind is usable, only usable versions count towards a rank, so that a broken deploy or a
+ * blocked version cannot displace a working version.
  */
 export class Ranking {
   readonly #releases: Lists
@@ -32,12 +32,16 @@ export class Ranking {
     return !this.#listsFor(version).usable.isEmpty
   }
 
-  /** Reports whether the version is the newest of its kind, or the newest final release. */
+  /**
+   * Reports whether the version is at least as new as the newest ranked version of its kind. A
+   * final release, which is not a pre-release, is also compared with the final releases alone.
+   */
   isNewest(version: string): boolean {
     if (this.isInTop(1, version)) return true
     return isFinal(version) && effectiveList(this.#finalReleases).isInTop(1, version)
   }
 
+  /** Reports whether fewer than `count` ranked versions of the same kind are newer. */
   isInTop(count: number, version: string): boolean {
     return effectiveList(this.#listsFor(version)).isInTop(count, version)
   }

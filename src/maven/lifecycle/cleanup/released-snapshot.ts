@@ -17,9 +17,9 @@ type Parts = {
 }
 
 /**
- * Reports whether builds that resolve a SNAPSHOT can resolve its release instead. A release does
- * not count if it is blocked, or is in a repository that shares no group with the SNAPSHOT, such as
- * a staging repository.
+ * Reports whether builds that resolve a SNAPSHOT can resolve its release instead. The release must
+ * be complete, not blocked, and in one of the `siblingRepositories`. That excludes a staging
+ * repository outside the SNAPSHOT's groups.
  */
 export async function isReleasedSnapshot(
   { store, tree, repositories, policy }: Parts,
@@ -42,8 +42,8 @@ export async function isReleasedSnapshot(
 }
 
 /**
- * Returns the hosted repositories that share a group with `repository`. If it is in no group,
- * returns all hosted repositories, because builds then configure several.
+ * Returns the hosted members of the groups that contain `repository`. If it is in no group, returns
+ * all hosted repositories, because builds then name several repositories directly.
  */
 function siblingRepositories(repositories: Repositories, repository: string): ReadonlySet<string> {
   const groups = repositories

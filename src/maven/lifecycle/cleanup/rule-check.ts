@@ -48,8 +48,8 @@ export type RuleCheckOptions = {
   /** The repository, with the rules to apply. */
   readonly repository: HostedRepository
   /**
-   * True for an automatic run. It gives a deploy an hour to finish, unless the client's metadata
-   * upload has marked the version as complete.
+   * True for an automatic run. It treats a deploy as in progress for an hour after its last file,
+   * unless the client's metadata upload has marked the version as complete.
    */
   readonly isScheduled: boolean
 }
@@ -76,8 +76,9 @@ export type VersionSummary = {
 }
 
 /**
- * The progress of a version's deploy. `lacks-files` counts as in progress, unless the artifact has
- * no complete version, which means that it is published without POMs.
+ * The progress of a version's deploy. `lacks-files` is a recent deploy without a POM or main file.
+ * It counts as in progress only if the artifact has a usable version of the same kind (release or
+ * SNAPSHOT). Otherwise the artifact is assumed to be published without POMs.
  */
 type DeployState = 'finished' | 'under-way' | 'lacks-files'
 
@@ -227,7 +228,8 @@ export class RuleCheck {
   }
 
   /**
-   * Reports whether a blueprint or a service runs exactly `g:a:v`, as opposed to one of its builds.
+   * Reports whether a blueprint or a service runs a jar under exactly this `g:a:v`. A SNAPSHOT's
+   * base version does not match its timestamped builds.
    */
   async isInUse(artifact: string): Promise<Result<boolean, Refusal>> {
     const inUse = await this.#readNamesInUse()

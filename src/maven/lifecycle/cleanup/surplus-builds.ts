@@ -60,7 +60,10 @@ export const LISTED_MAX = 1_000
 
 const IN_USE = 'needed to run or roll back an application'
 
-/** Applies `snapshot_builds_max` to stored versions, with the exemptions of a cleanup. */
+/**
+ * Applies `snapshot_builds_max` to stored versions. It keeps the builds that are running, needed,
+ * still being deployed, or served in place of blocked builds.
+ */
 export class SurplusBuilds {
   readonly #parts: SurplusBuildsParts
   readonly #options: SurplusBuildsOptions
@@ -114,20 +117,14 @@ export class SurplusBuilds {
     baseVersion: string,
     facts: ArtifactFacts,
   ): Promise<Result<readonly FileFact[], Refusal>> {
-    const { store, policy } = this.#parts
+    const { store } = this.#parts
     const { buildsMax, isInUse, reasonToKeep, onNeeded } = this.#options
     const directory = { ...idsOf(artifactDirectory), baseVersion }
     const allBuilds = new SnapshotBuilds(facts, directory)
     const surplus = allBuilds.surplus(buildsMax)
     if (surplus.length === 0) return ok(surplus)
-    const kept = new Set<FileFact | undefined>()
-    // If the newest builds are blocked, clients resolve older builds, so keep those.
-    const served = policy.listedBuilds(artifactDirectory, facts)
-    const hasBlockedBuilds = served !== facts
-    if (hasBlockedBuilds) {
-      const unused = new Set(new SnapshotBuilds(served, directory).surplus(buildsMax))
-      for (const file of served.files) if (!unused.has(file)) kept.add(file)
-    }
+    const fallbackFiles = this.#findFallbackFiles(artifactDirectory, baseVersion, facts)
+    const kept = new Set<FileFact | undefined>(fallbackFiles)
     const isVersionInUse = await isInUse(versionName(artifactDirectory, baseVersion))
     if (!isVersionInUse.ok) return isVersionInUse
     if (isVersionInUse.value) {
@@ -148,6 +145,23 @@ export class SurplusBuilds {
       for (const file of [...files, ...allBuilds.inheritedBy(build)]) kept.add(file)
     }
     return ok(surplus.filter((file) => !kept.has(file)))
+  }
+
+  /**
+   * Returns the files that are within the limit when blocked builds do not count, since clients
+   * resolve them instead of the blocked builds. Returns nothing if no build is hidden by a block.
+   */
+  #findFallbackFiles(
+    artifactDirectory: string,
+    baseVersion: string,
+    facts: ArtifactFacts,
+  ): readonly FileFact[] {
+    const served = this.#parts.policy.listedBuilds(artifactDirectory, facts)
+    const hasBlockedBuilds = served !== facts
+    if (!hasBlockedBuilds) return []
+    const directory = { ...idsOf(artifactDirectory), baseVersion }
+    const surplus = new Set(new SnapshotBuilds(served, directory).surplus(this.#options.buildsMax))
+    return served.files.filter((file) => !surplus.has(file))
   }
 
   /**

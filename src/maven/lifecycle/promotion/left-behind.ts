@@ -21,7 +21,7 @@ const LISTED_MAX = 1_000
 
 /**
  * Returns the direct and transitive dependencies of the promoted versions that exist in the source
- * repository but not in the destination.
+ * repository but not in the destination. Omits the artifacts that the caller may not see.
  */
 export async function findLeftBehind(
   storedNeeds: StoredNeeds,
@@ -73,8 +73,8 @@ export async function findLeftBehind(
 }
 
 /**
- * Returns the source version that satisfies `need`, or undefined if the destination or the
- * promotion itself satisfies it.
+ * Returns the source version that satisfies `need`. Returns undefined if there is none, or if the
+ * destination or the promotion itself satisfies the need.
  */
 async function findVersionLeftBehind(
   storedNeeds: StoredNeeds,

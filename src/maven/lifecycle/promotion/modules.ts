@@ -30,7 +30,7 @@ export type Build = {
 /**
  * Finds the artifacts that `text` (`g:a:v`) selects in a repository. An artifactId that ends with
  * `*` matches by prefix. `withModules` adds their modules, and the artifacts that inherit from
- * them.
+ * them. Without either, the artifact is returned whether or not it exists.
  */
 export async function findBuild(
   parts: ModulesParts,
@@ -71,7 +71,8 @@ export async function findBuild(
 }
 
 /**
- * Returns the directory of the artifact's topmost ancestor with the same version and repository.
+ * Returns the directory of the artifact's topmost ancestor with the same version and repository, or
+ * the artifact's own directory if it has no such ancestor.
  */
 export async function findRootOfBuild(
   store: ArtifactStore,

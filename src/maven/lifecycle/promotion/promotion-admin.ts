@@ -44,7 +44,7 @@ export function promotionMethod(parts: () => Parts, warnOfFindings: WarnOfFindin
       const findings = await warnOfFindings(versions, reader)
       return ok({ ...promoted.value, warnings: [...warnings, ...findings] })
     }
-    // The admin API has no HTTP status for these two kinds, so they are reported as `policy`.
+    // Callers get the kind `policy` for blocks and quotas, as for the destination's other rules.
     const isPolicyError = ['blocked', 'quota'].includes(promoted.error.kind)
     return isPolicyError ? err(refusal('policy', promoted.error.detail)) : promoted
   })
@@ -82,13 +82,13 @@ async function runPromotion(
   const stored = new StoredNeeds(parts)
   const isVisible = (repository: string, artifactDirectory: string) =>
     principal.may('read', { repository, ...artifactAt(artifactDirectory) })
-  const unpromoted = await findLeftBehind(stored, {
+  const leftBehindReport = await findLeftBehind(stored, {
     ...build.value,
     from: input.from,
     to: input.to,
     isVisible: (artifactDirectory) => isVisible(input.from, artifactDirectory),
   })
-  if (!unpromoted.ok) return unpromoted
+  if (!leftBehindReport.ok) return leftBehindReport
   const versions = artifactDirectories.map((artifactDirectory) => ({ artifactDirectory, version }))
   const needs = await analyzeReleaseNeeds(
     { stored, repositories: parts.repositories },
@@ -112,12 +112,12 @@ async function runPromotion(
     to: input.to,
     dryRun,
     artifacts: promoted.value,
-    leftBehind: unpromoted.value.needed,
+    leftBehind: leftBehindReport.value.needed,
     warnings: [
       ...unknownModuleWarnings(build.value, input.from),
       ...missing,
       ...snapshots,
-      ...unpromoted.value.warnings,
+      ...leftBehindReport.value.warnings,
     ],
   })
 }

@@ -46,6 +46,9 @@ type Plan = {
   readonly others: readonly ModulePlan[]
 }
 
+/** Files outside Maven's layout are published before the versions, whose levels start at 1. */
+const OTHER_FILES_LEVEL = 0
+
 const CONTENDED = err(refusal('unavailable', 'Other requests are writing this version. Try again.'))
 
 /** Copies releases from one hosted repository to another. The source keeps them. */
@@ -145,7 +148,7 @@ export class Promotion {
       actor,
       modules: plans.flatMap(({ promoted, level, own, others }) => [
         { ...own, level, audited: auditedAmount(promoted) },
-        ...others.map((other) => ({ ...other, level: 0, audited: NOTHING })),
+        ...others.map((other) => ({ ...other, level: OTHER_FILES_LEVEL, audited: NOTHING })),
       ]),
       async confirm() {
         const charged = await quotas.charge(to, newBytes)
@@ -165,7 +168,7 @@ export class Promotion {
   async #copy({ actor, from, to, version }: PromotionRequest, { promoted, own, others }: Plan) {
     const { store, tree, admission } = this.#parts
     const { artifactDirectory, plugin } = own
-    // The first batch of a module has its essential files. It is written last, with the mark.
+    // The first batch of a module has its POM and main file. It is written last, with the mark.
     const writes = [...others, own].flatMap((module) =>
       essentialsFirst(module.files, (file) => file.to.path, FILES_PER_WRITE)
         .map((batch, at) => {

@@ -18,7 +18,8 @@ export type UnknownModules = {
 
 /**
  * Returns the `roots` and, recursively, all projects that inherit from them or are their modules.
- * Also returns the module entries that match no project.
+ * Also returns a project's module entries that match no project, if its unmatched children are too
+ * few to account for them.
  */
 export function reactorOf(
   roots: readonly string[],
@@ -35,8 +36,8 @@ export function reactorOf(
   const members = new Set(
     projects.filter(({ artifactDirectory }) => roots.includes(artifactDirectory)),
   )
-  const unmatched = new Map<Project, readonly string[]>()
-  const matched = new Set<Project>()
+  const unmatchedEntriesByProject = new Map<Project, readonly string[]>()
+  const matchedProjects = new Set<Project>()
   // The loop also visits the members that it adds.
   for (const project of members) {
     const children = childrenByParent.get(project.artifactDirectory) ?? []
@@ -48,16 +49,16 @@ export function reactorOf(
       if (found === undefined) unmatchedEntries.push(module)
       else {
         members.add(found)
-        matched.add(found)
+        matchedProjects.add(found)
       }
     }
-    unmatched.set(project, unmatchedEntries)
+    unmatchedEntriesByProject.set(project, unmatchedEntries)
   }
   // A child's artifactId may differ completely from its directory name, so each unmatched child
   // accounts for one unmatched entry.
-  const unknown = [...unmatched].flatMap(([{ artifactDirectory }, modules]) => {
+  const unknown = [...unmatchedEntriesByProject].flatMap(([{ artifactDirectory }, modules]) => {
     const unmatchedChildren = (childrenByParent.get(artifactDirectory) ?? []).filter(
-      (child) => !matched.has(child),
+      (child) => !matchedProjects.has(child),
     )
     return modules.length > unmatchedChildren.length ? { artifactDirectory, modules } : []
   })
@@ -67,7 +68,7 @@ export function reactorOf(
   }
 }
 
-/** Finds the child whose artifactId is the module's directory name, or ends with that name. */
+/** Finds the child whose artifactId is the module's directory name, or ends with `-<name>`. */
 function findChild(module: string, children: readonly Project[]): Project | undefined {
   const name = segmentsOf(module).at(-1)
   return (

@@ -51,7 +51,10 @@ export class Completion {
     return ok(true)
   }
 
-  /** Completes or aborts the publications of crashed nodes and of a restored backup. */
+  /**
+   * Completes or aborts the publications of crashed nodes and of a restored backup, and removes the
+   * leftover records of finished publications.
+   */
   async recover(signal: AbortSignal): Promise<Result<unknown, Refusal>> {
     const { journal, store } = this.#parts
     const all = await journal.all()
@@ -78,8 +81,8 @@ export class Completion {
   }
 
   /**
-   * Returns the cluster's restore state, or fails while a restore is running. A publication with a
-   * different state was restored from a backup.
+   * Returns a value that changes with each restore of a backup, or fails while a restore is
+   * running. A publication that has recorded a different value was restored from a backup.
    */
   async restoreState(): Promise<Result<string | undefined, Refusal>> {
     const state = (await this.#parts.hosting?.restoreState()) ?? ok(undefined)
@@ -89,8 +92,9 @@ export class Completion {
 
   /**
    * Reads a publication, and reopens it if it was restored from a backup. A backup reads partitions
-   * at different times, and the journal last. A restored publication is therefore rolled forward if
-   * the backup has all its files, prepared or visible, and rolled back otherwise.
+   * at different times, and the journal last. A restored publication is therefore rolled forward
+   * only if it was committed and the backup has all its files, prepared or visible. Otherwise it is
+   * rolled back.
    */
   async #readCurrent(id: string): Promise<Result<Publication | undefined, Refusal>> {
     const { journal } = this.#parts

@@ -55,7 +55,8 @@ export class ModuleSteps {
   }
 
   /**
-   * Renames the prepared files to their paths. The reservation still keeps the version unlisted.
+   * Renames the prepared files to their paths. The reservation keeps a new version unlisted until
+   * `list` runs.
    */
   serve(module: Module): Done {
     const { store, reservations } = this.#parts
@@ -79,7 +80,7 @@ export class ModuleSteps {
           })),
         )
         .map((moves) => this.#moveWrite(key, moves))
-      // The essential files are written last. `list` adds the audit event.
+      // The batch with the POM and the main file is written last. `list` adds the audit event.
       return this.#admit({ ...module, audited: NOTHING }, writes.reverse())
     })
   }
@@ -113,11 +114,14 @@ export class ModuleSteps {
     })
   }
 
+  /** Deletes the module's prepared files and its reservation. */
   release(module: Module): Done {
     return this.#parts.reservations.release(this.#publication.id, this.#keyOf(module))
   }
 
-  /** Moves the files that the publication has added to the trash. */
+  /**
+   * Rolls back a module: moves its already served files to the trash, and releases its reservation.
+   */
   async undo(module: Module): Done {
     const { store, remover } = this.#parts
     const served = await this.#readServedFiles(module)

@@ -79,7 +79,7 @@ export class Publisher {
     )
     if (!decided.ok) return decided
     const completed = await this.#completion.complete(id, request.onProgress)
-    // If the record is gone, another node has finished the publication, with either outcome.
+    // Another node has aborted the publication, or has finished it and removed its record.
     if (decided.value?.state !== 'decided') return ok('conflict')
     return completed.ok ? ok('published') : err(unfinishedRefusal(completed.error))
   }
@@ -100,7 +100,8 @@ export class Publisher {
   }
 
   /**
-   * Writes a new publication to the journal. Returns undefined if a condition of the request fails.
+   * Writes a new publication to the journal. Returns undefined if a condition among the operations
+   * of `request.alongside` fails.
    */
   async #begin(request: PublishRequest): Promise<Result<Publication | undefined, Refusal>> {
     const { store, journal } = this.#parts
@@ -170,7 +171,7 @@ export class Publisher {
       const batch = files.slice(at, at + FILES_PER_WRITE)
       const written = await this.#copy(publication, key, batch, reservationOperation)
       if (!written.ok) return written
-      if (written.value !== 'reserved') {
+      if (written.value !== 'reservation-conflict') {
         reservationVersion ??= written.value
         at += FILES_PER_WRITE
         continue
@@ -184,25 +185,25 @@ export class Publisher {
   }
 
   /**
-   * Copies a batch of files in one write. Returns `reserved` if the condition on the reservation
-   * fails.
+   * Copies a batch of files in one write. Returns `reservation-conflict` if the condition on the
+   * reservation fails.
    */
   async #copy(
     { id, timeMs }: Publication,
     key: ModuleKey,
     files: readonly CopiedFile[],
     reservationOperation: MapOperation,
-  ): Promise<Result<Version | 'reserved', Refusal>> {
+  ): Promise<Result<Version | 'reservation-conflict', Refusal>> {
     const { store } = this.#parts
     const fields = { timeMs, publication: id }
     const prefix = preparedPrefix(id, key)
     const copies = await Promise.all(files.map((file) => prepareCopy(store, file, fields, prefix)))
     const preparedCopies = copies.flatMap((copy) => (copy.ok ? copy.value : []))
-    const release = () =>
+    const releaseBlobs = () =>
       Promise.all(preparedCopies.map(({ record }) => record && store.release(record)))
     const failed = copies.find((copy) => !copy.ok)
     if (failed !== undefined) {
-      await release()
+      await releaseBlobs()
       return failed
     }
     const absenceChecks = files.filter(isNew).map(({ to }): MapOperation => {
@@ -216,14 +217,15 @@ export class Publisher {
     const written = await store.write(store.artifacts, partitionKeyOfModule(key), operations)
     if (written.ok) return ok(written.value.version)
     const { error } = written
-    if (error.kind !== 'outcome-unknown') await release()
+    if (error.kind !== 'outcome-unknown') await releaseBlobs()
     if (error.kind !== 'conflict') return err(storeRefusal(error))
-    return error.key === reservationOperation.sortKey ? ok('reserved') : err(OUTDATED)
+    return error.key === reservationOperation.sortKey ? ok('reservation-conflict') : err(OUTDATED)
   }
 
   /**
    * Waits until the publication that holds the reservation is finished. An older publication aborts
-   * a newer holder, while a newer publication only waits, so they cannot deadlock (wound-wait).
+   * a newer holder that is not committed yet, while a newer publication only waits, so they cannot
+   * deadlock (wound-wait).
    */
   async #waitForHolder(
     { id }: Publication,

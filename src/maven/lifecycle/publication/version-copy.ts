@@ -78,7 +78,10 @@ export class CopyWrite implements AdmittedWrite {
 
 type Copy = { readonly operations: readonly MapOperation[]; readonly record?: FileRecord }
 
-/** Prepares the operations that store a file at the destination, with `prefix` before its path. */
+/**
+ * Prepares the operations that store a file at the destination, with `prefix` before its path. If
+ * the destination has the file already, they only check that it is unchanged.
+ */
 export async function prepareCopy(
   store: ArtifactStore,
   { from, to, stored, existing }: CopiedFile,
