@@ -18,8 +18,8 @@ type Parts = CatalogParts &
   }
 
 /**
- * Below this size a scan only yields to the event loop. Such a scan takes milliseconds, and the
- * indexer already pauses between scans.
+ * Until a scan has unpacked this much, its pauses only yield to the event loop. A smaller scan
+ * takes milliseconds, and the indexer already pauses between scans.
  */
 const SHORT_SCAN_BYTES = 1_024 * 1_024
 

@@ -1,7 +1,7 @@
 /**
  * Serves `/repository/<cache>/<path>` for Gradle's HTTP build cache and Apache's Maven build cache
- * extension. A single error disables Gradle's cache for the rest of the build, so a GET that cannot
- * be served returns 404, and a PUT that cannot be stored returns 202 and is discarded.
+ * extension. A single error disables Gradle's cache for the rest of the build, so storage failures
+ * are not reported as errors: a GET returns 404, and a PUT returns 202 and is discarded.
  */
 import { finished } from 'node:stream/promises'
 import type { BlobStore } from '../../base/port.ts'
@@ -46,8 +46,8 @@ export function serveBuildCaches(parts: BuildCacheHttpParts): Middleware {
     const target = parseRequestUrl(exchange.request.url ?? '')
     const cache = target.ok ? repositories.caches.get(target.value.repository) : undefined
     if (!target.ok || cache === undefined) return next(exchange)
-    return http.handle(exchange, cache, target.value.path).then((denial) => {
-      if (denial !== undefined) refuse(exchange, denial)
+    return http.handle(exchange, cache, target.value.path).then((error) => {
+      if (error !== undefined) refuse(exchange, error)
     })
   }
 }

@@ -34,7 +34,7 @@ const POLL_INTERVAL_MS = 2_000
 
 /**
  * File size limit. A file is fully verified before its first byte is sent, and Gradle waits only 30
- * s for the response.
+ * seconds for the response.
  */
 const FILE_BYTES_MAX = 1_024 * 1_024 * 1_024
 
@@ -53,7 +53,10 @@ export class BuildCaches {
   readonly #parts: BuildCachesParts
   readonly #entries: EntryStore
   #activeUploads = 0
-  /** True while the store is unreachable, so that builds do not wait for it on every task. */
+  /**
+   * True if the last eviction poll failed. Requests then skip the store, so that builds do not wait
+   * for it on every task.
+   */
   #isUnavailable = false
 
   constructor(parts: BuildCachesParts) {
@@ -97,7 +100,10 @@ export class BuildCaches {
     })
   }
 
-  /** Returns the requested file if its entry is complete and its content is intact. */
+  /**
+   * Returns the requested file if its entry is complete and its content is intact. Any error counts
+   * as a miss, and an entry with a corrupt file is removed.
+   */
   async find({ name: cache }: CacheRepository, path: EntryPath): Promise<FoundOutput | undefined> {
     if (this.#isUnavailable) return undefined
     const { blobs } = this.#parts
@@ -177,6 +183,7 @@ export class BuildCaches {
     const usage = await this.#entries.usage(name)
     if (!usage.ok) return usage
     if (usage.value.entries === 0) return ok(undefined)
+    // Eviction finds a removed cache through its counts.
     this.counts.register(name)
     const detail = `${usage.value.entries} entries of the removed cache '${name}' are still being deleted. Try again, or choose another name.`
     return err(refusal('unavailable', detail))

@@ -2,8 +2,8 @@
 import { concat } from '../../base/bytes.ts'
 
 /**
- * A file in a cache entry. An entry is the output of one task or module, and is stored, served and
- * evicted as a whole.
+ * A file in a cache entry. An entry is the output of one task or module. It is served only once it
+ * is complete, and is evicted as a whole.
  */
 export type EntryPath = {
   readonly key: string
@@ -34,13 +34,14 @@ export function parseEntryPath(path: string): EntryPath | undefined {
 
 const FILE_NAME = /<fileName>([^<]+)<\/fileName>/g
 
-/** Upper bound on the size of a `<fileName>` element, given the maximum path length. */
+/** Upper bound on the size of a `<fileName>` element, since a file name has at most 255 bytes. */
 const ELEMENT_BYTES_MAX = 512
 
 /** Collects the file names listed in a `buildinfo.xml`, which is passed to `add` piece by piece. */
 export class NamedFiles {
   readonly names = new Set<string>()
   readonly #decoder = new TextDecoder('utf-8')
+  /** The last bytes added so far. They may hold the start of an element that the next piece ends. */
   #tail: Uint8Array = new Uint8Array()
 
   add(piece: Uint8Array): void {

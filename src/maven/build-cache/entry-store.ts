@@ -45,8 +45,8 @@ export type UsedEntry = EntryId & { readonly usedMs: number }
 export type Usage = { readonly entries: number; readonly bytes: number }
 
 /**
- * Shards per cache. Uploads to one shard are serialized, and reading a cache's size reads every
- * shard.
+ * Shards per cache. With fewer, more uploads would conflict on a shard's `usage` key. With more,
+ * reading a cache's size would take more reads.
  */
 const SHARDS = 16
 
@@ -110,8 +110,10 @@ export class EntryStore {
       const files = before?.files ?? []
       // If the content changes, the main file is stale. Drop it, so that the entry is a miss until
       // a new main file is uploaded.
-      const isOutdated = files.some((each) => each.name === name && each.sha256 !== file.sha256)
-      const replaced = isOutdated ? [name, mainFile] : [name]
+      const isContentChanged = files.some(
+        (each) => each.name === name && each.sha256 !== file.sha256,
+      )
+      const replaced = isContentChanged ? [name, mainFile] : [name]
       const others = files.filter((each) => !replaced.includes(each.name))
       const hasRequiredFiles = [...requiredFiles].every((needed) =>
         others.some((each) => each.name === needed),
@@ -155,9 +157,11 @@ export class EntryStore {
   }
 
   /**
-   * Yields the entries of these caches, least recently used first. Skips pages that cannot be read.
+   * Yields the entries of these caches, least recently used first. After a read error, it skips the
+   * rest of that shard.
    */
   async *leastRecentlyUsed(caches: readonly string[]): AsyncGenerator<UsedEntry, void, void> {
+    // Merge the shards, each of which is already sorted. `heads` has the next entry of each shard.
     const heads: { entry: UsedEntry; rest: AsyncGenerator<UsedEntry, void, void> }[] = []
     const advance = async (rest: AsyncGenerator<UsedEntry, void, void>) => {
       const next = await rest.next()

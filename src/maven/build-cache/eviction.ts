@@ -41,7 +41,8 @@ const WRITE_CONCURRENCY = 8
 const SPARE_FRACTION = 0.1
 
 /**
- * Minimum amount by which a cache may exceed its size, to allow for uploads between two evictions.
+ * A cache accepts uploads until it exceeds its size by this amount or by `SPARE_FRACTION`,
+ * whichever is more. This allows for the uploads between two evictions.
  */
 const OVERSHOOT_BYTES_MIN = 256 * 1_024 * 1_024
 
@@ -90,7 +91,8 @@ export class Eviction {
 
   /**
    * Stores buffered uses and counts, refreshes the sizes, and evicts. Call it every few seconds.
-   * Only one node of a cluster evicts, and nothing is read if there are no caches.
+   * Only one node of a cluster evicts, and none during a backup. Once a poll has found no caches,
+   * later polls read nothing until there is one.
    */
   async poll(signal: AbortSignal): Promise<Result<void, Refusal>> {
     const { entries, counts, repositories, hosting } = this.#parts
@@ -131,13 +133,14 @@ export class Eviction {
     const usedBytes = this.#usedBytes ?? new Map<string, number>()
     const names = new Set([...this.#parts.repositories.caches.keys(), ...usedBytes.keys()])
     const spareBytes = SPARE_FRACTION * [...usedBytes.values()].reduce((a, b) => a + b, 0)
-    return this.#evict([...names], missingBytes + spareBytes, isStopping, async ({ files }) => {
+    const measureDiskGain = async ({ files }: CacheEntry): Promise<number | undefined> => {
       let bytes = 0
       for (const { reference, sha256, sizeBytes } of files) {
         if (reference === undefined || (await freesDisk(sha256))) bytes += sizeBytes
       }
       return bytes > 0 ? bytes : undefined
-    })
+    }
+    return this.#evict([...names], missingBytes + spareBytes, isStopping, measureDiskGain)
   }
 
   async #writeUses(signal: AbortSignal): Promise<void> {

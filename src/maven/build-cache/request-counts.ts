@@ -71,7 +71,7 @@ export class RequestCounts {
     return written.ok ? ok(sum(written.value ?? NONE, unwritten)) : written
   }
 
-  /** Returns the names of all caches that may have entries, including removed caches. */
+  /** Returns the names of the caches that have stored counts, including removed caches. */
   async caches(): Promise<Result<readonly string[], Refusal>> {
     const all = await scanAll(this.#space, COUNTS)
     return all.ok ? ok(all.value.map(({ sortKey }) => sortKey)) : err(storeRefusal(all.error))
@@ -86,6 +86,7 @@ export class RequestCounts {
       const counts = this.#unwritten.get(cache) ?? NONE
       this.#unwritten.delete(cache)
       const written = await this.#entry(cache).update((before = NONE) => sum(before, counts))
+      // Retry with the next flush, unless the counts may have been added already.
       if (!written.ok && written.error.kind !== 'outcome-unknown') this.#add(cache, counts)
     }
   }

@@ -16,6 +16,7 @@ import { readPieces } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { SiteAnswers } from './site-answers.ts'
 
+/** Whether this server needs a part's advisories, already has them, or has newer advisories. */
 export type AdvisoriesState = 'lacking' | 'present' | 'outdated'
 
 type Options = {
@@ -34,7 +35,7 @@ export class BundledAdvisories {
 
   /**
    * Returns the current advisory set, or undefined if there is none or the site has been sent it in
-   * this round.
+   * this export round.
    */
   async unsent(site: string, round: number): Promise<Result<PartAdvisories | undefined, Refusal>> {
     const { advisories, answers } = this.#options
@@ -77,13 +78,14 @@ export class BundledAdvisories {
   }
 
   /**
-   * Imports the advisories, which are the next file of the frame. The update is forced, because the
-   * exporting server has already checked the set's size.
+   * Imports the advisories, which are the next file of the frame, if this server needs them. `force`
+   * skips the check for a suspiciously small set, which the exporting server has already made.
    */
   async importFrom(manifest: Manifest, frame: Frame): Promise<Result<unknown, Refusal>> {
     const state = await this.examine(manifest)
     if (!state.ok || manifest.advisories === undefined) return state
     const { sha256, sizeBytes, checkedMs } = manifest.advisories
+    // Take the file even if it is not needed, so that the frame skips its bytes.
     const bytes = frame.file(sizeBytes)
     if (state.value !== 'lacking') return state
     const source = `a bundle for ${manifest.site}`

@@ -1,7 +1,7 @@
 import type { PartFile } from '../../bundle-format/index.ts'
 import { parseLayout } from '../model/layout.ts'
 import { isSnapshot } from '../model/version.ts'
-import type { Repositories } from '../repositories/repository.ts'
+import type { Repositories, Repository } from '../repositories/repository.ts'
 
 /** Repository changes that this server needs so that builds find the files of a part. */
 export type NeededRepositories = {
@@ -9,7 +9,11 @@ export type NeededRepositories = {
   readonly repositories: readonly { readonly name: string; readonly url: string }[]
   /** Hosted repositories to add. */
   readonly hosted: readonly string[]
-  /** Proxy repositories that list only releases, but receive SNAPSHOT versions from the part. */
+  /**
+   * Proxy repositories that receive SNAPSHOT versions from the part, and must be set to list them:
+   * new proxies, and offline proxies that list only releases and are not declared in the node's
+   * settings.
+   */
   readonly forSnapshots: readonly string[]
   /**
    * Proxy repositories that are online, and would query their upstreams for version lists and
@@ -18,31 +22,43 @@ export type NeededRepositories = {
   readonly online: readonly string[]
 }
 
+/** A repository for which the part has files. */
+type Target = {
+  readonly name: string
+  /** Undefined if this server has no repository of this name. */
+  readonly existing: Repository | undefined
+  /** The upstream URL. Undefined if the files come from a hosted repository. */
+  readonly url: string | undefined
+  readonly files: readonly PartFile[]
+}
+
 export function neededRepositories(
   files: readonly PartFile[],
   configured: Repositories,
 ): NeededRepositories {
-  const repositories: { name: string; url: string }[] = []
-  const hosted: string[] = []
-  const forSnapshots: string[] = []
-  const online: string[] = []
-  for (const [name, repositoryFiles] of Map.groupBy(files, ({ repository }) => repository)) {
-    const url = repositoryFiles[0]?.origin?.url
+  const byRepository = Map.groupBy(files, ({ repository }) => repository)
+  const targets = [...byRepository].map(([name, repositoryFiles]): Target => {
     const found = configured.find(name)
-    if (found.ok) {
-      if (found.value.type !== 'proxy') continue
-      const { offline, versions } = found.value
-      const canEnableSnapshots = offline && versions === 'release' && !configured.isDeclared(name)
-      if (canEnableSnapshots && repositoryFiles.some(isSnapshotFile)) forSnapshots.push(name)
-      if (!offline) online.push(name)
-    } else if (url === undefined) {
-      hosted.push(name)
-    } else {
-      repositories.push({ name, url })
-      if (repositoryFiles.some(isSnapshotFile)) forSnapshots.push(name)
-    }
+    const existing = found.ok ? found.value : undefined
+    return { name, existing, url: repositoryFiles[0]?.origin?.url, files: repositoryFiles }
+  })
+  const missing = targets.filter(({ existing }) => existing === undefined)
+  return {
+    repositories: missing.flatMap(({ name, url }) => (url === undefined ? [] : [{ name, url }])),
+    hosted: missing.filter(({ url }) => url === undefined).map(({ name }) => name),
+    forSnapshots: targets
+      .filter((it) => canEnableSnapshots(it, configured) && it.files.some(isSnapshotFile))
+      .map(({ name }) => name),
+    online: targets
+      .filter(({ existing }) => existing?.type === 'proxy' && !existing.offline)
+      .map(({ name }) => name),
   }
-  return { repositories, hosted, forSnapshots, online }
+}
+
+function canEnableSnapshots({ name, existing, url }: Target, configured: Repositories): boolean {
+  if (existing === undefined) return url !== undefined
+  if (existing.type !== 'proxy' || !existing.offline) return false
+  return existing.versions === 'release' && !configured.isDeclared(name)
 }
 
 function isSnapshotFile({ path }: PartFile): boolean {

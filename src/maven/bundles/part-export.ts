@@ -42,8 +42,8 @@ type PartExportParts = SharedClaimsParts & {
 }
 
 /**
- * Size limit of a part. It suits slow scanners and FAT32, and little is lost if a part is
- * unreadable.
+ * Size limit of a part, which only a single larger file exceeds. It suits slow scanners and FAT32,
+ * and little is lost if a part is unreadable.
  */
 const PART_BYTES_MAX = 1_024 * 1_024 * 1_024
 
@@ -54,6 +54,7 @@ const LOOKUPS_MAX = 8
 export type NextPart = {
   readonly manifest: string
   readonly sbom: string
+  /** The list of all available files that the site wants, not only those in this part. */
   readonly set: string
   readonly sizeBytes: number
   /** The concatenated content of the part's files. Throws if a file is damaged. */
@@ -90,8 +91,8 @@ export class PartExport {
   }
 
   /**
-   * Returns the site's next part, or undefined if everything has been sent. Returns the same
-   * content until `confirm` is called. The advisories come last, in a separate part.
+   * Returns the site's next part, or undefined if everything has been sent. The part counts as sent
+   * only after `confirm`. The advisories come last, in a separate part.
    */
   async next(
     siteName: string,
@@ -176,7 +177,8 @@ export class PartExport {
     const marked = await this.#parts.sites.markSent(site, sent)
     if (!marked.ok) return marked
     if (manifest.absent !== undefined) return this.#parts.answers.noteSent(site, round, manifest)
-    // An older host node drops the manifest fields that it does not know, so compute them again.
+    // A manifest without `absent` has passed through an older node, which drops the fields that it
+    // does not know. Compute them again.
     const inventory = await this.#takeInventory(read.value)
     if (!inventory.ok) return inventory
     const answers = await this.#readAnswers(site, inventory.value)
@@ -184,6 +186,7 @@ export class PartExport {
     return this.#parts.answers.noteSent(site, round, answers.value)
   }
 
+  /** Returns the 404s, version lists and plugin prefixes that a part carries besides its files. */
   async #readAnswers(
     site: string,
     { present, plugins }: Inventory,
@@ -207,11 +210,13 @@ export class PartExport {
     const prefixes: PluginName[] = []
     for (let at = 0; at < wanted.length; at += LOOKUPS_MAX) {
       const names = wanted.slice(at, at + LOOKUPS_MAX)
-      const lookups = await Promise.all(names.map((name) => this.#lookUp(name)))
-      for (const [index, found] of lookups.entries()) {
+      const lookups = await Promise.all(
+        names.map(async (name) => ({ name, found: await this.#lookUp(name) })),
+      )
+      for (const { name, found } of lookups) {
         if (!found.ok) {
           if (!PERMANENT_ERRORS.has(found.error.kind)) return found
-          gone.push(names[index] as string)
+          gone.push(name)
         } else if (found.value.kind === 'plugins') {
           prefixes.push(...found.value.plugins)
         } else {

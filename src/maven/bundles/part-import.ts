@@ -57,8 +57,8 @@ export type ExaminedPart = NeededRepositories & {
 }
 
 /**
- * The contents of a frame: optionally the set and the advisories, followed by the files with these
- * manifest indexes.
+ * The contents of a frame (the request body that carries a part): optionally the site's file list
+ * (the set) and the advisories, followed by the files with these manifest indexes.
  */
 export type FrameContents = {
   readonly files: readonly number[]
@@ -70,8 +70,8 @@ export type FrameContents = {
 const WRITES_MAX = 64
 
 /**
- * Publisher prefix of imported files. No token can have such a name, so nobody can replace an
- * imported file while its version is new.
+ * Publisher prefix of imported files. No token can have such a name, so no client gets the
+ * publisher's permission to replace the files of a new release.
  */
 const BUNDLE_PUBLISHER = 'bundle for '
 
@@ -105,34 +105,21 @@ export class PartImport {
     const removes = await this.#parts.withdrawals.examine(manifest)
     if (!removes.ok) return removes
     const removedNames = new Set(removes.value)
-    const lacking: number[] = []
-    const refused: { name: string; why: string }[] = []
-    const withdrawn: string[] = []
     const { files, createdMs } = manifest
-    for (let at = 0; at < files.length; at += LOOKUPS_MAX) {
-      const batch = files.slice(at, at + LOOKUPS_MAX)
-      const lookups = await Promise.all(
-        batch.map((file) => this.#lookUp(file, isOutdated(file), removedNames.has(nameOf(file)))),
-      )
-      for (const [index, found] of lookups.entries()) {
-        const file = batch[index] as PartFile
-        const name = nameOf(file)
-        const withdrawal = withdrawals.value.get(name)
-        if (!found.ok && !PER_FILE_ERRORS.has(found.error.kind)) return found
-        const isWithdrawnLater =
-          withdrawal?.sha256 === file.sha256 && withdrawal.createdMs > createdMs
-        if (isWithdrawnLater) withdrawn.push(name)
-        else if (!found.ok) refused.push({ name, why: found.error.detail })
-        else if (found.value === undefined) lacking.push(at + index)
-      }
+    const isWithdrawnLater = (file: PartFile) => {
+      const withdrawal = withdrawals.value.get(nameOf(file))
+      return withdrawal?.sha256 === file.sha256 && withdrawal.createdMs > createdMs
     }
+    const lookUp = (file: PartFile) =>
+      this.#lookUp(file, isOutdated(file), removedNames.has(nameOf(file)))
+    const classified = await classifyFiles(files, lookUp, isWithdrawnLater)
+    if (!classified.ok) return classified
+
     const needed = neededRepositories(files, this.#parts.repositories)
     const advisories = await this.#parts.advisories.examine(manifest)
     if (!advisories.ok) return advisories
     return ok({
-      lacking,
-      refused,
-      withdrawn,
+      ...classified.value,
       removes: removes.value,
       wantsSet,
       advisories: advisories.value,
@@ -141,8 +128,8 @@ export class PartImport {
   }
 
   /**
-   * Stores the files in frame order, each as soon as it is complete and its digest matches. A
-   * rejected file is skipped, and the next `examine` reports the reason.
+   * Stores the frame's files, each as soon as it is complete and its digest matches. A rejected
+   * file is skipped, and the next `examine` lists it as `refused` or `lacking`.
    */
   async importFrom(
     manifest: Manifest,
@@ -312,6 +299,30 @@ const PER_FILE_ERRORS: ReadonlySet<Refusal['kind']> = new Set([
   'too-large',
   'blocked',
 ])
+
+/** Finds the files that are needed, rejected or withdrawn. The others are already on this server. */
+async function classifyFiles(
+  files: readonly PartFile[],
+  lookUp: (file: PartFile) => Promise<Result<StoredFile | undefined, Refusal>>,
+  isWithdrawnLater: (file: PartFile) => boolean,
+): Promise<Result<Pick<ExaminedPart, 'lacking' | 'refused' | 'withdrawn'>, Refusal>> {
+  const lacking: number[] = []
+  const refused: { name: string; why: string }[] = []
+  const withdrawn: string[] = []
+  for (let at = 0; at < files.length; at += LOOKUPS_MAX) {
+    const batch = files.slice(at, at + LOOKUPS_MAX)
+    const lookups = await Promise.all(
+      batch.map(async (file, offset) => ({ file, index: at + offset, found: await lookUp(file) })),
+    )
+    for (const { file, index, found } of lookups) {
+      if (!found.ok && !PER_FILE_ERRORS.has(found.error.kind)) return found
+      if (isWithdrawnLater(file)) withdrawn.push(nameOf(file))
+      else if (!found.ok) refused.push({ name: nameOf(file), why: found.error.detail })
+      else if (found.value === undefined) lacking.push(index)
+    }
+  }
+  return ok({ lacking, refused, withdrawn })
+}
 
 function refuse(
   kind: Refusal['kind'],

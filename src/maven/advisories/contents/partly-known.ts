@@ -12,8 +12,8 @@ import type { ContentsStore, ContentsSummary } from './contents-store.ts'
 export type SummarisedArtifact = ArtifactKey & { readonly summary: ContentsSummary }
 
 /**
- * Returns up to `limit` versions, ordered by worst gap and then by most recent deploy. Rejects with
- * `ReadFailure`.
+ * Returns up to `limit` versions, worst gap first. Within one gap weight, the most recently updated
+ * artifact comes first, and its versions follow from the latest deploy. Rejects with `ReadFailure`.
  */
 export async function partlyKnownVersions(
   index: ContentsStore,

@@ -1,4 +1,7 @@
-/** Fetches the POMs that analyses are missing, at a low rate, as a build would through `public`. */
+/**
+ * Fetches the POMs that analyses are missing, at a low rate. It looks in the hosted repositories,
+ * and then in the proxies of `public`.
+ */
 import type { Job, Jobs } from '../../../base/jobs.ts'
 import { parseDeclaredPom } from '../../dependencies/declared-pom.ts'
 import { readDescriptor } from '../../dependencies/stored-poms.ts'
@@ -22,7 +25,9 @@ export type PomFetcherParts = {
   readonly onFound: (pom: Gav) => Promise<void>
 }
 
-/** Pause between upstream requests. It allows five per second, while a build makes a hundred. */
+/**
+ * Pause after each lookup that may reach an upstream, so that there are at most five per second.
+ */
 const PAUSE_MS = 200
 
 /** Queue limit, about an hour of work. Dropped POMs are queued again after the daily sweep. */
@@ -45,15 +50,17 @@ export class PomFetcher {
   }
 
   /**
-   * Queues POMs for fetching. `groupId` is that of the artifact that needs them. POMs of the same
-   * organisation are never requested from an upstream, which would leak internal names: while a
-   * repository is being imported, its own libraries are missing too.
+   * Queues POMs for fetching. `neededByGroupId` is the groupId of the artifact that needs them.
+   * POMs of that organisation are queued for a lookup in hosted repositories only: an upstream
+   * request would leak internal names, such as those of libraries that an import has not copied
+   * yet.
    */
-  enqueue(poms: readonly Gav[], groupId?: string): void {
+  enqueue(poms: readonly Gav[], neededByGroupId?: string): void {
     for (const gav of poms.filter(isIndexable)) {
       if (this.#queue.size >= QUEUE_LENGTH_MAX) break
       const isInternal =
-        groupId !== undefined && organisationOf(gav.groupId) === organisationOf(groupId)
+        neededByGroupId !== undefined &&
+        organisationOf(gav.groupId) === organisationOf(neededByGroupId)
       this.#queue.set(formatGav(gav), { gav, mayAskUpstream: !isInternal })
     }
     if (this.#queue.size > 0) this.#job.wake()
@@ -91,8 +98,8 @@ export class PomFetcher {
       const bytes = await readDescriptor(store, found.value)
       if (bytes.ok && bytes.value !== undefined) this.#enqueueParent(bytes.value)
     }
-    const hasQueriedUpstream = proxies.length > 0
-    if (hasQueriedUpstream) await sleep(PAUSE_MS)
+    const mayHaveQueriedUpstream = proxies.length > 0
+    if (mayHaveQueriedUpstream) await sleep(PAUSE_MS)
   }
 
   #enqueueParent(pomBytes: Uint8Array): void {
@@ -101,9 +108,9 @@ export class PomFetcher {
   }
 
   /**
-   * Returns the proxies in `public` that have already cached a file of the groupId. Requesting any
-   * other groupId could reveal an internal name, and a successful response would remove the
-   * groupId's protection against dependency confusion.
+   * Returns the proxies in `public` that have cached a file in the groupId's directory or below it.
+   * Requesting any other groupId could reveal an internal name, and a successful response would
+   * remove the groupId's protection against dependency confusion.
    */
   async #proxiesWith(groupId: string): Promise<Member[]> {
     const { repositories, tree } = this.#parts

@@ -34,8 +34,8 @@ const CACHED_COMPONENTS_MAX = 50_000
  * Cache lifetimes. A build's jars never change, but newly stored files may identify more of their
  * contents. The shorter lifetime applies to analyses that wait for such files.
  */
-const AGE_MS_MAX = 10 * 60_000
-const AWAITING_AGE_MS_MAX = 60_000
+const LIFETIME_MS = 10 * 60_000
+const AWAITING_LIFETIME_MS = 60_000
 
 export class RunningAnalyses {
   readonly #parts: Parts
@@ -60,8 +60,8 @@ export class RunningAnalyses {
     const isRecent = cached !== undefined && nowMs < cached.untilMs
     if (isRecent && (await areCurrent(libraries, cached.analysis.inputs))) return cached.analysis
     const analysis = await this.#analyse(jars, libraries)
-    const ageMs = analysis.awaited.length > 0 ? AWAITING_AGE_MS_MAX : AGE_MS_MAX
-    this.#cache.set(key, { analysis, untilMs: nowMs + ageMs })
+    const lifetimeMs = analysis.awaited.length > 0 ? AWAITING_LIFETIME_MS : LIFETIME_MS
+    this.#cache.set(key, { analysis, untilMs: nowMs + lifetimeMs })
     return analysis
   }
 

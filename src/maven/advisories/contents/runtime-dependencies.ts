@@ -20,7 +20,9 @@ export type RuntimeDependency = WithPlaces<{
   readonly chain: readonly string[]
   /** Runtime dependencies declared in this dependency's POM. */
   readonly declared: readonly Gav[]
-  /** The places that a caller must be allowed to read in order to see `declared`. */
+  /**
+   * The places (repositories and groupIds) that a caller must be allowed to read to see `declared`.
+   */
   readonly placesBelow: string | undefined
 }>
 
@@ -68,39 +70,56 @@ export async function resolveRuntimeDependencies(
     return { dependencies: [], gaps: allGaps, missingPoms, changing: [], consulted }
   }
 
+  const placesDownTo = createPlacesLookup(libraries, ownPlaces)
+  const scopes = scopesOf(tree.value)
+  const atRuntime = tree.value.filter((it) => RUNTIME_SCOPES.includes(scopes.get(it) ?? ''))
+  for (const conflict of atRuntime) {
+    const node = conflict.winner ?? conflict.nodes[0]
+    if (node === undefined) continue
+    const fault = faultIn(conflict) ?? ignoredPomFault(node) ?? coordinatesFault(node.dependency)
+    if (fault === undefined) continue
+    gaps.push({ text: fault.detail, places: placesDownTo(node) })
+    if (fault.missing !== undefined) missingPoms.push(fault.missing)
+  }
+
+  const dependencies = atRuntime
+    .flatMap(({ winner }) => winner ?? [])
+    .filter(({ dependency }) => isIndexable(dependency))
+    .map((node) => toRuntimeDependency(node, placesDownTo))
+  const changing = dependencies
+    .filter(({ file }) => isSnapshot(file.version))
+    .map(({ file }) => `${file.artifactId}:${file.version}`)
+  return { dependencies, gaps, missingPoms, changing, consulted }
+}
+
+/** Returns the places of all POMs from the project down to `node`, including the node's POM. */
+type PlacesLookup = (node: TreeNode | undefined) => string | undefined
+
+function createPlacesLookup(
+  libraries: StoredLibraries,
+  projectPlaces: string | undefined,
+): PlacesLookup {
   const placesByNode = new Map<TreeNode, string | undefined>()
-  /** Returns the places of all POMs from the project down to `node`, including its own POM. */
-  const placesBelow = (node: TreeNode | undefined): string | undefined => {
-    if (node === undefined) return ownPlaces
+  const placesDownTo: PlacesLookup = (node) => {
+    if (node === undefined) return projectPlaces
     if (!placesByNode.has(node)) {
       const sources = libraries.poms.sources.get(formatGav(node.dependency)) ?? []
-      placesByNode.set(node, joinPlaces(placesBelow(node.parent), libraries.placesOf(sources)))
+      placesByNode.set(node, joinPlaces(placesDownTo(node.parent), libraries.placesOf(sources)))
     }
     return placesByNode.get(node)
   }
-  const scopes = scopesOf(tree.value)
-  const dependencies: RuntimeDependency[] = []
-  const changing: string[] = []
-  for (const conflict of tree.value) {
-    if (!RUNTIME_SCOPES.includes(scopes.get(conflict) ?? '')) continue
-    const { winner, nodes } = conflict
-    const node = winner ?? nodes[0]
-    if (node === undefined) continue
-    const { dependency, descriptor, parent, range } = node
-    const fault = faultIn(conflict) ?? ignoredPomFault(node) ?? coordinatesFault(dependency)
-    if (fault !== undefined) gaps.push({ text: fault.detail, places: placesBelow(node) })
-    if (fault?.missing !== undefined) missingPoms.push(fault.missing)
+  return placesDownTo
+}
 
-    if (winner === undefined || !isIndexable(dependency)) continue
-    const file = { ...fileOf(dependency), version: baseVersionOf(dependency.version) }
-    if (isSnapshot(file.version)) changing.push(`${file.artifactId}:${file.version}`)
-    const chain = parent ? pathTo(parent).map((it) => formatGav(it.dependency)) : []
-    // A range's resolved version is not in the declaring POM, so it needs its own permissions.
-    const places = placesBelow(range === undefined ? parent : node)
-    const declared = descriptor.dependencies.filter((it) => isAtRuntime(it) && !it.isOptional)
-    dependencies.push({ file, chain, places, declared, placesBelow: placesBelow(node) })
-  }
-  return { dependencies, gaps, missingPoms, changing, consulted }
+function toRuntimeDependency(node: TreeNode, placesDownTo: PlacesLookup): RuntimeDependency {
+  const { dependency, descriptor, parent, range } = node
+  const file = { ...fileOf(dependency), version: baseVersionOf(dependency.version) }
+  const chain = parent ? pathTo(parent).map((it) => formatGav(it.dependency)) : []
+  // The declaring POM does not reveal which version a range resolves to, so the caller must also be
+  // allowed to read that version's POM.
+  const places = placesDownTo(range === undefined ? parent : node)
+  const declared = descriptor.dependencies.filter((it) => isAtRuntime(it) && !it.isOptional)
+  return { file, chain, places, declared, placesBelow: placesDownTo(node) }
 }
 
 /** Wraps `descriptors` so that each version and range that is looked up is added to `requested`. */
@@ -133,6 +152,7 @@ function isAtRuntime({ scope }: Dependency): boolean {
   return RUNTIME_SCOPES.includes(scope || 'compile')
 }
 
+/** Returns the dependencies that the Gradle module metadata declares and the POM does not. */
 function onlyInModule(
   requests: readonly ModuleRequest[],
   inPom: readonly Dependency[],

@@ -37,7 +37,8 @@ type LibraryView = {
   /** The repository or stage of the version that is analysed. */
   readonly origin?: Member | undefined
   /**
-   * Files that this caller may not read count as missing, so no result reveals whether they exist.
+   * Files that this caller may not read count as missing, so that resolution does not reveal
+   * whether they exist. This does not apply to `copiesOf` and `filesInAllRepositories`.
    */
   readonly caller?: Principal | undefined
 }
@@ -54,10 +55,10 @@ const SYSTEM = systemPropertiesOf(17, 'linux', 'x64')
 
 /**
  * Limits on checksum lookups. The same jar may be deployed in thousands of versions, and a few of
- * them are enough to identify it.
+ * them are enough to identify it. Beyond `COPIES_SOFT_MAX`, only copies in proxies are added.
  */
 const COPIES_PER_ARTIFACT_MAX = 8
-const HOSTED_COPIES_MAX = 64
+const COPIES_SOFT_MAX = 64
 const POSTINGS_MAX = 10_000
 
 /** Entries per cache, enough for the versions and checksums of several large applications. */
@@ -145,6 +146,7 @@ export class StoredLibraries implements PomSource {
     return this.#parts.repositories.proxies().some(({ name }) => name === repository)
   }
 
+  /** Returns the file's place: where a caller needs read permission in order to see the file. */
   placeOf({ repository, layout }: VersionFile): string {
     return this.#placeIn(repository, layout.coordinates.groupId)
   }
@@ -161,7 +163,8 @@ export class StoredLibraries implements PomSource {
   }
 
   /**
-   * Formats a place. A proxy's place has no groupId, because its files are public in every groupId.
+   * Formats a place as `<repository>/<groupId>`. A proxy's place omits the groupId, because its
+   * files are equally public in all groupIds.
    */
   #placeIn(repository: string, groupId: string): string {
     if (this.isFromUpstream({ repository })) return repository
@@ -191,6 +194,10 @@ export class StoredLibraries implements PomSource {
     return newestBuild(orThrow(files))
   }
 
+  /**
+   * Reads only the newest files of a SNAPSHOT with many builds. Returns undefined if the whole
+   * version must be read instead.
+   */
   async #newestIfLong(key: ArtifactKey, version: string): Promise<VersionFile[] | undefined> {
     const long = orThrow(await readLongSnapshot(this.#parts, key, version))
     return long && filesOf(this.store, key, long.entries)
@@ -220,7 +227,7 @@ export class StoredLibraries implements PomSource {
         (it) => it.repository === repository && isSameArtifact(it, ids),
       )
       if (sameArtifact.length >= COPIES_PER_ARTIFACT_MAX) continue
-      if (copies.length >= HOSTED_COPIES_MAX && !isFromUpstream) continue
+      if (copies.length >= COPIES_SOFT_MAX && !isFromUpstream) continue
       const isCopy = (file: VersionFile) => hasChecksum(file, hex)
       const file =
         (await this.#newestIfLong(posting, version))?.find(isCopy) ??

@@ -8,7 +8,7 @@ import type { Ids, Scope } from '../../policy/access/scope.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { ContentsService, RunningContents } from './contents-service.ts'
 import { CLASSES, withVersion } from './contents-store.ts'
-import type { Holding } from './holdings.ts'
+import type { HolderGroup, Holding } from './holdings.ts'
 import { organisationOf, parseSliceGav, shortPackage } from './names.ts'
 import { isWithin } from './packages.ts'
 
@@ -28,13 +28,10 @@ export async function suspectClasses(
   const libraryPackages = orThrow(await contents.packagesOf(scope, libraries))
   const roots = libraryPackages.map((it) => shortPackage(it, 1))
   const isSuspect = (name: string) => roots.some((root) => isWithin(name, root))
-  const running = slices.flatMap(({ blueprint, slice, artifact, contents: { unidentified } }) =>
-    unidentified.flatMap(({ packages = [], chain }) => {
-      const name = packages.find(isSuspect)
-      const versions = [parseSliceGav(artifact).version]
-      return name ? { holder: `${blueprint}.${slice}`, versions, package: name, chain } : []
-    }),
-  )
+  const running = runningSuspects(slices, isSuspect)
+
+  // The index stores unidentified classes like a library: the groupId is `CLASSES`, the artifactId
+  // is the package's organisation, and the version is the package name.
   const holdings: Holding[][] = []
   for (const artifactId of new Set(roots.map(organisationOf))) {
     holdings.push(
@@ -43,24 +40,36 @@ export async function suspectClasses(
   }
   const groups = orThrow(await contents.holders(holdings.flat()))
   const byArtifact = Map.groupBy(groups, (it) => `${it.groupId}:${it.artifactId} ${it.repository}`)
-  const hosted = [...byArtifact.values()].flatMap((artifactGroups) => {
-    const distinct = new Set(
-      artifactGroups.flatMap((it) => it.versions.map(({ version }) => version)),
-    )
-    const versions = sortVersions(distinct).toReversed()
-    const [highest = ''] = versions
-    const group = artifactGroups.find((it) =>
-      it.versions.some(({ version }) => version === highest),
-    )
-    const occurrence = group?.holding.occurrences[0]
-    if (group === undefined || occurrence === undefined) return []
-    return {
-      holder: `${group.groupId}:${group.artifactId}`,
-      repository: group.repository,
-      versions: versions.slice(0, VERSIONS_MAX),
-      package: group.holding.version,
-      chain: withVersion(occurrence, highest).chain,
-    }
-  })
+  const hosted = [...byArtifact.values()].flatMap((it) => hostedSuspect(it) ?? [])
   return [...running, ...hosted.sort((a, b) => compareText(a.holder, b.holder))]
+}
+
+function runningSuspects(
+  slices: RunningContents['slices'],
+  isSuspect: (packageName: string) => boolean,
+): SuspectClasses[] {
+  return slices.flatMap(({ blueprint, slice, artifact, contents: { unidentified } }) =>
+    unidentified.flatMap(({ packages = [], chain }) => {
+      const name = packages.find(isSuspect)
+      const versions = [parseSliceGav(artifact).version]
+      return name ? { holder: `${blueprint}.${slice}`, versions, package: name, chain } : []
+    }),
+  )
+}
+
+/** Merges the groups of one artifact into a row, with a package and chain of the highest version. */
+function hostedSuspect(groups: readonly HolderGroup[]): SuspectClasses | undefined {
+  const distinct = new Set(groups.flatMap((it) => it.versions.map(({ version }) => version)))
+  const versions = sortVersions(distinct).toReversed()
+  const [highest = ''] = versions
+  const group = groups.find((it) => it.versions.some(({ version }) => version === highest))
+  const occurrence = group?.holding.occurrences[0]
+  if (group === undefined || occurrence === undefined) return undefined
+  return {
+    holder: `${group.groupId}:${group.artifactId}`,
+    repository: group.repository,
+    versions: versions.slice(0, VERSIONS_MAX),
+    package: group.holding.version,
+    chain: withVersion(occurrence, highest).chain,
+  }
 }

@@ -22,17 +22,20 @@ import type { Inventories, StoredArchive } from './inventories.ts'
 
 type Parts = { readonly store: ArtifactStore; readonly inventories: Inventories }
 
-/** Limit on scanned files. A version with a signed jar for each platform has a few dozen. */
+/**
+ * Limit on scanned files, applied separately to those inside and outside the Maven layout. A
+ * version with a signed jar for each platform has a few dozen.
+ */
 const FILES_MAX = 500
 
 /** Limit on SBOMs, which are in memory together. Builds deploy one in each of a few formats. */
 const SBOMS_MAX = 8
 
-const SBOM = /(?:cyclonedx|cdx|s?bom|spdx)\.(?:json|xml)$|\.spdx$/
+const SBOM_FILE_NAME = /(?:cyclonedx|cdx|s?bom|spdx)\.(?:json|xml)$|\.spdx$/
 
 /**
- * Scans a version's files, using only the newest build of a SNAPSHOT. `scanned` is keyed by
- * SHA-256. Rejects with `ReadFailure`.
+ * Scans a version's files, using only the newest build of a SNAPSHOT. `scanned` has the inventories
+ * that list an archive or a gap, by the file's SHA-256. Rejects with `ReadFailure`.
  */
 export async function buildSubject(
   parts: Parts,
@@ -92,7 +95,7 @@ export async function readVersionDescriptors(
   const gradle = typeof module === 'string' ? undefined : module
   const sboms: { name: string; listed: readonly Gav[] }[] = []
   const candidates = [...newestBuild(files), ...others].map((file) => inventories.archiveOf(file))
-  for (const file of candidates.filter(({ name }) => SBOM.test(name))) {
+  for (const file of candidates.filter(({ name }) => SBOM_FILE_NAME.test(name))) {
     const { listed, fault } =
       sboms.length < SBOMS_MAX ? await readSbom(store, file) : TOO_MANY_SBOMS
     if (fault !== undefined) gaps.push({ text: `${file.name} ${fault}` })

@@ -32,13 +32,13 @@ export type AlertsOptions = {
   readonly sleep: (ms: number) => Promise<void>
 }
 
-/** Check interval. The gauge lags behind changes to running applications by at most this much. */
+/** Check interval. The gauge lags behind changes to running applications by about this much. */
 const INTERVAL_MS = 2 * 60_000
 
 /** Releases up to this age trigger alerts, because they are probably still being rolled out. */
 const RECENT_RELEASE_MS = 30 * 86_400_000
 
-/** A node's claim to send the alerts expires after this time, and the node is presumed dead. */
+/** A claim to send the alerts expires after this time, in case the claiming node has died. */
 const CLAIM_TIMEOUT_MS = 10 * 60_000
 
 const SERVER = createPrincipal({
@@ -47,14 +47,19 @@ const SERVER = createPrincipal({
   permissions: [{ action: 'administer' }],
 })
 
-const CLAIMED_ELSEWHERE = refusal(
+/** Maximum number of slices and releases named in an alert's audit detail. */
+const HITS_SHOWN = 10
+
+/** Cancels a change if the set was replaced, or if its alerts are sent or claimed by another node. */
+const NOTHING_TO_ANNOUNCE = refusal(
   'precondition',
   'Another node is already sending the alerts for the new advisories.',
 )
 
 /**
- * The alert job. Each alert is sent at least once. The first advisory set triggers no alerts,
- * because all its advisories are new.
+ * The alert job. A set record's `baseline` is an earlier advisory set, and is present while the
+ * alerts for the differences are pending. The job clears it after sending them, so an alert may be
+ * repeated after a failure. The first advisory set has no baseline, and triggers no alerts.
  */
 export class Alerts {
   readonly #options: AlertsOptions
@@ -104,7 +109,7 @@ export class Alerts {
     const matcher = orThrow(await advisories.current())
     const set = advisories.records.set?.value
     const scope = orThrow(scopeOf(repositories, SERVER, undefined))
-    // Skip a set that was replaced in the meantime. That update has already scheduled another run.
+    // If the matcher belongs to another set, an update has intervened and scheduled another run.
     if (set?.baseline !== undefined && matcher.status?.updatedMs === set.updatedMs) {
       orThrow(await this.#announce(set, matcher, scope, signal))
     }
@@ -126,16 +131,16 @@ export class Alerts {
     const isSameSet = (set: SetRecord | undefined): set is SetRecord =>
       set?.index.digest === index.digest
     const claimed = await update.change((set) => {
-      if (!isSameSet(set) || set.baseline === undefined) return err(CLAIMED_ELSEWHERE)
+      if (!isSameSet(set) || set.baseline === undefined) return err(NOTHING_TO_ANNOUNCE)
       const { announcingMs } = set
       const isOwnClaim = announcingMs !== undefined && announcingMs === this.#claimMs
       if (isOwnClaim) return ok(set)
       // The claim's time may be in the future, because it comes from another node's clock.
       const claimAgeMs = Math.abs(store.nowMs() - (announcingMs ?? 0))
       const isClaimed = claimAgeMs < CLAIM_TIMEOUT_MS
-      return isClaimed ? err(CLAIMED_ELSEWHERE) : ok({ ...set, announcingMs: store.nowMs() })
+      return isClaimed ? err(NOTHING_TO_ANNOUNCE) : ok({ ...set, announcingMs: store.nowMs() })
     })
-    if (!claimed.ok) return claimed.error === CLAIMED_ELSEWHERE ? ok(undefined) : claimed
+    if (!claimed.ok) return claimed.error === NOTHING_TO_ANNOUNCE ? ok(undefined) : claimed
     const { baseline, announcingMs } = claimed.value.after
     this.#claimMs = announcingMs
 
@@ -156,9 +161,9 @@ export class Alerts {
     const done = await update.change((set) =>
       isSameSet(set)
         ? ok({ ...set, baseline: undefined, announcingMs: undefined })
-        : err(CLAIMED_ELSEWHERE),
+        : err(NOTHING_TO_ANNOUNCE),
     )
-    if (!done.ok && done.error !== CLAIMED_ELSEWHERE) return done
+    if (!done.ok && done.error !== NOTHING_TO_ANNOUNCE) return done
     return ok(undefined)
   }
 
@@ -173,7 +178,7 @@ export class Alerts {
       by: SERVER.name,
       action: 'alert',
       subject: `advisory ${commonName(advisory)}`,
-      detail: `${advisory.severity}, in ${abbreviateList([...new Set(hits)], 10)}`,
+      detail: `${advisory.severity}, in ${abbreviateList([...new Set(hits)], HITS_SHOWN)}`,
       alert,
     })
   }

@@ -94,22 +94,18 @@ function addHolders(
   matcher: Matcher,
   groups: readonly HolderGroup[],
 ): void {
+  // Groups with the same versions share one array, so each array is split only once.
   const versionSetCache = new Map<HolderGroup['versions'], readonly VersionSet[]>()
   for (const [artifact, artifactGroups] of Map.groupBy(groups, nameOf)) {
-    const counted = new Set<string>()
     const addToLibraries = byLibrary.ofArtifact(artifact)
+    const addToFindings = tally.ofArtifact(artifact)
     for (const group of artifactGroups) {
       const versionSets = versionSetCache.get(group.versions) ?? splitByFindings(matcher, group)
       versionSetCache.set(group.versions, versionSets)
-      for (const { gav, versions } of versionSets) {
+      for (const { gav, versions: versionCount } of versionSets) {
         const findings = matcher.findings([group.holding], gav)
-        addToLibraries(findings.filter(isOpen), versions)
-        for (const finding of findings) {
-          const key = keyOf(finding)
-          const isNew = isOpen(finding) && !counted.has(key)
-          if (isNew) counted.add(key)
-          tally.addHosted(finding, isNew ? artifact : undefined, versions)
-        }
+        addToLibraries(findings.filter(isOpen), versionCount)
+        addToFindings(findings, versionCount)
       }
     }
   }
@@ -156,16 +152,22 @@ class FindingTally {
   }
 
   /**
-   * Adds a finding in hosted versions. `artifact` is undefined if it was already counted for the
-   * finding.
+   * Returns a function that adds the findings of some versions of a hosted artifact. The artifact
+   * is counted once per finding, however often the function is called.
    */
-  addHosted(finding: Finding, artifact: string | undefined, versions: number): void {
-    const row = this.#rowOf(finding)
-    if (row === undefined) return
-    row.totalVersions += versions
-    if (artifact === undefined) return
-    if (row.totalArtifacts < ARTIFACTS_SHOWN) row.artifacts.push(artifact)
-    row.totalArtifacts += 1
+  ofArtifact(artifact: string): (findings: readonly Finding[], versionCount: number) => void {
+    const counted = new Set<Row>()
+    return (findings, versionCount) => {
+      for (const finding of findings) {
+        const row = this.#rowOf(finding)
+        if (row === undefined) continue
+        row.totalVersions += versionCount
+        if (counted.has(row)) continue
+        counted.add(row)
+        if (row.totalArtifacts < ARTIFACTS_SHOWN) row.artifacts.push(artifact)
+        row.totalArtifacts += 1
+      }
+    }
   }
 
   findings(): ListedFinding[] {
@@ -181,6 +183,7 @@ class FindingTally {
     )
   }
 
+  /** Counts the findings that are dismissed wherever they occur. */
   dismissed(): number {
     return [...this.#dismissed].filter((key) => !this.#open.has(key)).length
   }

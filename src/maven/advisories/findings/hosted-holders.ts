@@ -8,8 +8,8 @@ import type { HolderGroup, Holding } from '../contents/holdings.ts'
 import type { AdvisorySet } from '../osv/advisory-set.ts'
 
 /**
- * Holdings that are buffered before their versions are read. A smaller buffer means that each
- * artifact is read more often.
+ * Number of holdings (occurrences of a library version in a hosted artifact) that are buffered
+ * before the artifacts' versions are read. With a smaller buffer, each artifact is read more often.
  */
 const BUFFERED_HOLDINGS_MAX = 50_000
 
@@ -33,7 +33,7 @@ export async function* hostedHolders(
   { scope, set, isWanted, signal }: HolderQuery,
 ): AsyncGenerator<readonly HolderGroup[]> {
   const names = [...set.packages('low')]
-  // A name with an empty groupId finds the unidentified jars that have such a file name.
+  // The index lists an unidentified jar as `:<artifactId>`, guessed from the jar's file name.
   const namesWithoutGroup = new Set(names.map((name) => name.slice(name.indexOf(':'))))
   const libraries = orThrow(await contents.filterIndexed([...names, ...namesWithoutGroup]))
   let holdings: Holding[] = []

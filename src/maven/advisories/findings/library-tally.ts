@@ -35,11 +35,11 @@ export class LibraryTally {
    * Returns a function that adds the findings of some versions of a hosted artifact. The artifact
    * is counted once per library, however often the function is called.
    */
-  ofArtifact(artifact: string): (findings: readonly Finding[], versions: number) => void {
+  ofArtifact(artifact: string): (findings: readonly Finding[], versionCount: number) => void {
     const counted = new Set<Row>()
-    return (findings, versions) => {
+    return (findings, versionCount) => {
       for (const row of this.#addToRows(findings)) {
-        row.totalVersions += versions
+        row.totalVersions += versionCount
         if (counted.has(row)) continue
         counted.add(row)
         if (row.totalArtifacts < ARTIFACTS_SHOWN) row.artifacts.push(artifact)

@@ -1,6 +1,6 @@
 /**
  * Detects new findings in running applications and recent releases, by comparing the current
- * advisory set with the baseline set.
+ * advisory set with an earlier set, the baseline.
  */
 import type { AdvisorySummary, Finding } from '../../../api-types/advisories.ts'
 import { allFindings } from '../../../api-types/advisories-text.ts'
@@ -40,14 +40,14 @@ export async function findNewAlerts(
   // A finding is new if the baseline had no advisory for this vulnerability and version. An
   // advisory that was extended to this version is therefore new, but a second advisory for the same
   // vulnerability is not.
-  const isNew = (finding: Finding) => {
+  const isNewAndOpen = (finding: Finding) => {
     const { groupId, artifactId, version } = parseGav(finding.component)
     const baselineMatches = baseline.match(`${groupId}:${artifactId}`, baseVersionOf(version))
     const baselineNames = new Set(baselineMatches.flatMap(({ advisory }) => namesOf(advisory)))
     return isOpen(finding) && !namesOf(finding.advisory).some((name) => baselineNames.has(name))
   }
   const newFindingsIn = (library: Gav, product?: Gav) =>
-    matcher.findings([library], product).filter(isNew)
+    matcher.findings([library], product).filter(isNewAndOpen)
   const alerts = new Map<string, Alert>()
   const alertOf = (advisory: AdvisorySummary) => {
     const alert = alerts.get(advisory.id) ?? { advisory, running: [], released: [] }
@@ -56,8 +56,8 @@ export async function findNewAlerts(
   }
 
   const { slices } = orThrow(await contents.running(scope))
-  for (const { blueprint, slice, artifact, contents } of slices) {
-    for (const finding of allFindings(checkContents(matcher, contents)).filter(isNew)) {
+  for (const { blueprint, slice, artifact, contents: sliceContents } of slices) {
+    for (const finding of allFindings(checkContents(matcher, sliceContents)).filter(isNewAndOpen)) {
       alertOf(finding.advisory).running.push({ blueprint, slice, artifact, ...hitOf(finding) })
     }
   }

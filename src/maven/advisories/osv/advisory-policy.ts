@@ -1,5 +1,5 @@
 /**
- * Denies downloads of jars that have advisories, in proxy repositories with the `refuse` setting.
+ * Denies downloads of code that has advisories, in proxy repositories with the `refuse` setting.
  */
 import type { Finding, Severity } from '../../../api-types/advisories.ts'
 import { commonName, isAtLeast, SEVERITIES } from '../../../api-types/advisories-text.ts'
@@ -98,8 +98,8 @@ function openFindings(matcher: Matcher, library: Gav, threshold: Severity): Find
 }
 
 /**
- * Returns the first fixed version that is not blocked itself, or undefined if an advisory has no
- * fix.
+ * Follows the fixed versions upwards from the library's version, and returns the first version
+ * without an open finding of at least this severity. Returns undefined if a finding has no fix.
  */
 export function nextAllowedVersion(
   matcher: Matcher,

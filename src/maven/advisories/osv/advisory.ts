@@ -48,7 +48,7 @@ export function isWithin(interval: Interval, version: string): boolean {
   return introduced === undefined || compare(version, introduced) >= 0
 }
 
-/** Returns the lowest fixed version above `version` that no other interval affects. */
+/** Returns the lowest fixed version above `version` that is not affected itself. */
 export function fixOf(affected: AffectedPackage, version: string): string | undefined {
   return affected.intervals
     .flatMap(({ fixed }) => fixed ?? [])

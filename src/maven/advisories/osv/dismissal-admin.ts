@@ -28,7 +28,10 @@ export type DismissalOptions = {
   readonly tree: Tree
 }
 
-/** Limit on dismissals, about 2 MB in total. Every node holds the control state in memory. */
+/**
+ * Limit on dismissals, which then take about 2 MB with typical reasons. Every node holds the
+ * control state in memory.
+ */
 const DISMISSALS_MAX = 5_000
 
 const DAY_MS = 86_400_000
@@ -184,7 +187,10 @@ function parseEndOfDay(date: string): number | undefined {
   return exists ? startMs + DAY_MS : undefined
 }
 
-/** Returns a warning if the dismissal currently has no effect, which suggests a typo. */
+/**
+ * Returns a warning if the dismissal looks like a typo: the advisory names the artifact but does
+ * not affect the version, or neither the advisory nor any repository knows the artifact.
+ */
 async function checkEffect(
   { repositories, tree }: DismissalOptions,
   { groupId, artifactId, artifactDirectory, version }: ArtifactSelector,

@@ -18,7 +18,10 @@ import {
 import type { Matcher } from './matcher.ts'
 import { exemptionKey } from './records.ts'
 
-/** Limit on exemptions, about 1 MB in total. Every node holds the control state in memory. */
+/**
+ * Limit on exemptions, which then take about 1 MB with typical reasons. Every node holds the
+ * control state in memory.
+ */
 const EXEMPTIONS_MAX = 5_000
 
 export function exemptionMethods(options: () => DismissalOptions): AdminMethod[] {
@@ -112,7 +115,10 @@ function isSingleVersion(name: string): boolean {
   return formatGav(gav) === name && isIndexable(gav) && !hasRangeOrWildcard(name)
 }
 
-/** Returns a warning if the exemption currently has no effect, for example because of a typo. */
+/**
+ * Returns a warning if no advisory affects the version, which suggests a typo, or if the version is
+ * malicious, which an exemption does not cover.
+ */
 function checkEffect(matcher: Matcher, component: string): string[] {
   const [worst] = matcher.findings([parseGav(component)])
   if (worst === undefined) return [`No advisory affects ${component}.`]

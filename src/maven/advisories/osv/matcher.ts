@@ -82,8 +82,9 @@ export class Matcher {
   }
 
   /**
-   * Finds the lowest version above `g:a:v` that has no fixable advisory. A fixed version may have
-   * advisories of its own, so the search repeats from there.
+   * Follows the fixed versions upwards from `g:a:v`, because a fixed version may have advisories of
+   * its own. `to` is the first version without a fixable advisory. It is undefined if `g:a:v` is
+   * already such a version.
    */
   upgradeOf(component: string): Upgrade {
     const [groupId = '', artifactId = '', currentVersion = ''] = component.split(':')
@@ -93,7 +94,7 @@ export class Matcher {
       const matches = this.set.match(`${groupId}:${artifactId}`, candidate)
       const next = sortVersions(matches.flatMap(({ fixedIn }) => fixedIn ?? [])).at(-1)
       if (next === undefined) break
-      // Guava's advisories name its Android flavor, which sorts first.
+      // Guava's advisories name the `-android` flavor as the fix. A user of `-jre` keeps that flavor.
       to = currentVersion.endsWith('-jre') ? next.replace(/-android$/, '-jre') : next
     }
     const target = { groupId, artifactId, version: to ?? currentVersion }

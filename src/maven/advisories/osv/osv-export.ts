@@ -19,6 +19,7 @@ import { unpackSmall } from '../archive/zip-entries.ts'
 
 /** Limit on records, thirty times OSV's count for Maven. Each takes about 1 KB on every node. */
 const RECORDS_MAX = 200_000
+/** Size limit of the zip file's central directory, which is read into memory. */
 const DIRECTORY_BYTES_MAX = 32 * 1_024 * 1_024
 
 /** Size limit of one record. The largest real records have a few hundred kilobytes. */

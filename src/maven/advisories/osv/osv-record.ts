@@ -61,7 +61,7 @@ export function parseOsvRecord(json: unknown): OsvRecord | undefined {
   return OsvRecord.safeParse(json).data
 }
 
-/** Length limit of a summary. The OSV schema recommends at most 120 characters. */
+/** Length limit of a summary, well above the 120 characters that the OSV schema recommends. */
 const SUMMARY_LENGTH_MAX = 200
 
 /** Converts a record to an advisory. Returns undefined if it names no Maven package. */

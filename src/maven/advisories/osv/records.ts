@@ -11,6 +11,9 @@ const DISMISSAL_PREFIX = `${PREFIX}dismissal/`
 /** Key prefix of exemptions. A 0.4.0 node ignores these keys, and keeps denying the downloads. */
 const EXEMPTION_PREFIX = `${PREFIX}exemption/`
 
+/** Hex digits of the hash in the key of a dismissal or exemption. Stored keys depend on it. */
+const KEY_HASH_LENGTH = 32
+
 export type RetainedBlob = Pick<StoredBlob, 'digest' | 'reference' | 'sizeBytes'>
 
 /** The record of the current advisory set. An update replaces the whole record. */
@@ -62,11 +65,11 @@ export function parseRecords(entries: readonly (ControlEntry & { key: string })[
 }
 
 export function exemptionKey(component: string): string {
-  return EXEMPTION_PREFIX + sha256Hex(component).slice(0, 32)
+  return EXEMPTION_PREFIX + sha256Hex(component).slice(0, KEY_HASH_LENGTH)
 }
 
 export function dismissalKey({ advisory, artifact }: Dismissal): string {
-  return DISMISSAL_PREFIX + sha256Hex(`${advisory} ${artifact}`).slice(0, 32)
+  return DISMISSAL_PREFIX + sha256Hex(`${advisory} ${artifact}`).slice(0, KEY_HASH_LENGTH)
 }
 
 export function statusOf(set: SetRecord, download: DownloadRecord | undefined): AdvisorySetStatus {

@@ -9,12 +9,16 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import type { AdminProgress } from '../../../slice/index.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { forEachPiece } from '../../store/content.ts'
+import type { Advisory } from './advisory.ts'
 import { AdvisorySet, type IndexedAdvisory } from './advisory-set.ts'
 import { attributionOf } from './attribution.ts'
 import type { OsvExport } from './osv-export.ts'
 import { advisoryOf, parseOsvRecord } from './osv-record.ts'
 
-/** Size limit of an index, thirty times that of OSV's Maven advisories. */
+/**
+ * Size limit of an index, thirty times that of OSV's Maven advisories. The check counts each
+ * character as one byte.
+ */
 const INDEX_BYTES_MAX = 96 * 1_024 * 1_024
 
 /**
@@ -33,7 +37,7 @@ export type BuiltIndex = {
   readonly blocks: readonly Uint8Array[]
   /** Number of advisories that are not withdrawn. */
   readonly records: number
-  /** Number of files that do not follow the OSV schema. */
+  /** Number of files that are too large, are not JSON, or do not follow the OSV schema. */
   readonly unreadable: number
   readonly newestMs: number
   readonly attribution: readonly string[]
@@ -52,21 +56,15 @@ export async function buildIndex(
   const entries = await archive.entries()
   if (!entries.ok) return entries
   const blocks: Uint8Array[] = []
-  const attribution = new Set<string>()
   const total = entries.value.length
-  const counts = { records: 0, unreadable: 0, newestMs: 0 }
+  const tally: Tally = { records: 0, unreadable: 0, newestMs: 0, attribution: new Set() }
   let batch = { lines: '', readBytes: 0 }
-  let indexBytes = 0
+  let indexLength = 0
   for (const [done, entry] of entries.value.entries()) {
     const json = await archive.json(entry)
     if (!json.ok) return json
-    const record = parseOsvRecord(json.value)
-    const advisory = record && advisoryOf(record)
-    if (record === undefined) counts.unreadable++
-    if (record !== undefined && advisory !== undefined) {
-      if (!advisory.isWithdrawn) counts.records++
-      counts.newestMs = Math.max(counts.newestMs, Date.parse(record.modified) || 0)
-      attribution.add(attributionOf(advisory.id))
+    const advisory = parseAndCount(json.value, tally)
+    if (advisory !== undefined) {
       batch.lines += `${JSON.stringify({ ...advisory, entry } satisfies IndexedAdvisory)}\n`
     }
     batch.readBytes += entry.sizeBytes
@@ -74,16 +72,38 @@ export async function buildIndex(
     if (batch.readBytes < BUILD_BATCH_BYTES && !isLast) continue
 
     blocks.push(utf8(batch.lines))
-    indexBytes += batch.lines.length
+    indexLength += batch.lines.length
     batch = { lines: '', readBytes: 0 }
-    if (indexBytes > INDEX_BYTES_MAX) {
+    if (indexLength > INDEX_BYTES_MAX) {
       return err(refusal('invalid', 'The advisories in the OSV export are too large to index.'))
     }
     if (signal?.aborted) return err(refusal('unavailable', 'The update was interrupted.'))
     progress?.({ message: 'reading advisories', done, total })
     await sleep(0)
   }
-  return ok({ blocks, ...counts, attribution: [...attribution].sort() })
+  return ok({ blocks, ...tally, attribution: [...tally.attribution].sort() })
+}
+
+type Tally = {
+  records: number
+  unreadable: number
+  newestMs: number
+  readonly attribution: Set<string>
+}
+
+/** Adds a record to the tally, and returns its advisory if it is valid and concerns Maven. */
+function parseAndCount(json: unknown, tally: Tally): Advisory | undefined {
+  const record = parseOsvRecord(json)
+  if (record === undefined) {
+    tally.unreadable++
+    return undefined
+  }
+  const advisory = advisoryOf(record)
+  if (advisory === undefined) return undefined
+  if (!advisory.isWithdrawn) tally.records++
+  tally.newestMs = Math.max(tally.newestMs, Date.parse(record.modified) || 0)
+  tally.attribution.add(attributionOf(advisory.id))
+  return advisory
 }
 
 export async function loadIndex(

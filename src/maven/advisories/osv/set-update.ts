@@ -112,8 +112,9 @@ export class SetUpdate {
     const expected = { maxBytes: EXPORT_BYTES_MAX, ...(newSet.digest && { digest: newSet.digest }) }
     const archive = await this.#put(newSet.bytes, expected, storedBlobs)
     if (!archive.ok) return archive
-    const files = new OsvExport(store.blobs, archive.value, true)
-    const built = await buildIndex(files, { signal, progress, sleep })
+    const readsAhead = true
+    const osvExport = new OsvExport(store.blobs, archive.value, readsAhead)
+    const built = await buildIndex(osvExport, { signal, progress, sleep })
     if (!built.ok) return built
     if (built.value.records === 0) return err(noAdvisoriesError(built.value))
     const index = await this.#put(streamBlocks(built.value.blocks), {}, storedBlobs)
@@ -177,6 +178,7 @@ export class SetUpdate {
       case 'size-mismatch':
         return err(refusal('invalid', 'The file was damaged in transit.'))
       case 'outcome-unknown':
+        // Only the blob's outcome is unknown. The set is certainly unchanged.
         return err(storeRefusal({ kind: 'unavailable', reason: put.error.reason }))
       default:
         return err(storeRefusal(put.error))
