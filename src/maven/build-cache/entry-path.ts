@@ -41,7 +41,7 @@ const ELEMENT_BYTES_MAX = 512
 export class NamedFiles {
   readonly names = new Set<string>()
   readonly #decoder = new TextDecoder('utf-8')
-  /** The last bytes added so far. They may hold the start of an element that the next piece ends. */
+  /** The last bytes added, which may hold the start of an element that the next piece ends. */
   #tail: Uint8Array = new Uint8Array()
 
   add(piece: Uint8Array): void {

@@ -78,7 +78,7 @@ export class BundledAdvisories {
   }
 
   /**
-   * Imports the advisories, which are the next file of the frame, if this server needs them. `force`
+   * Imports the advisories, which are the frame's next file, if this server needs them. `force`
    * skips the check for a suspiciously small set, which the exporting server has already made.
    */
   async importFrom(manifest: Manifest, frame: Frame): Promise<Result<unknown, Refusal>> {

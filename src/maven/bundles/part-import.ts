@@ -300,7 +300,7 @@ const PER_FILE_ERRORS: ReadonlySet<Refusal['kind']> = new Set([
   'blocked',
 ])
 
-/** Finds the files that are needed, rejected or withdrawn. The others are already on this server. */
+/** Finds the files that are needed, rejected or withdrawn. The others are already stored. */
 async function classifyFiles(
   files: readonly PartFile[],
   lookUp: (file: PartFile) => Promise<Result<StoredFile | undefined, Refusal>>,

@@ -57,7 +57,7 @@ function runningSuspects(
   )
 }
 
-/** Merges the groups of one artifact into a row, with a package and chain of the highest version. */
+/** Merges the groups of one artifact into a row, with a package of the highest version. */
 function hostedSuspect(groups: readonly HolderGroup[]): SuspectClasses | undefined {
   const distinct = new Set(groups.flatMap((it) => it.versions.map(({ version }) => version)))
   const versions = sortVersions(distinct).toReversed()

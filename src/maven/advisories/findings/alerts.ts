@@ -50,7 +50,7 @@ const SERVER = createPrincipal({
 /** Maximum number of slices and releases named in an alert's audit detail. */
 const HITS_SHOWN = 10
 
-/** Cancels a change if the set was replaced, or if its alerts are sent or claimed by another node. */
+/** Cancels a change if the set was replaced, or its alerts are sent or claimed elsewhere. */
 const NOTHING_TO_ANNOUNCE = refusal(
   'precondition',
   'Another node is already sending the alerts for the new advisories.',

@@ -94,7 +94,7 @@ export class Matcher {
       const matches = this.set.match(`${groupId}:${artifactId}`, candidate)
       const next = sortVersions(matches.flatMap(({ fixedIn }) => fixedIn ?? [])).at(-1)
       if (next === undefined) break
-      // Guava's advisories name the `-android` flavor as the fix. A user of `-jre` keeps that flavor.
+      // Guava's advisories name the `-android` flavor as the fix. Users of `-jre` keep theirs.
       to = currentVersion.endsWith('-jre') ? next.replace(/-android$/, '-jre') : next
     }
     const target = { groupId, artifactId, version: to ?? currentVersion }
