@@ -141,8 +141,8 @@ export class ArtifactService {
   }
 
   /**
-   * Lists the artifactIds of a group in ascending order, including artifacts whose files were all
-   * deleted.
+   * Lists the artifactIds of a groupId, including artifacts whose files were all deleted. The names
+   * of nested groups are listed too, since they are subdirectories as well.
    */
   async artifacts(
     repository: string,

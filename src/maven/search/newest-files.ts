@@ -1,4 +1,7 @@
-/** Reads a version's files without the old builds of a long SNAPSHOT, which the index identifies. */
+/**
+ * Reads a version's files, but skips the old builds of a long SNAPSHOT: a SNAPSHOT with so many
+ * files that its index entry names the newest files.
+ */
 import type { MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { compareText } from '../../base/text.ts'
@@ -17,7 +20,10 @@ type Parts = { readonly store: ArtifactStore; readonly space: MapSpace }
 /** The indexed state of a long SNAPSHOT, and records that include its newest files. */
 type LongSnapshot = { readonly summary: VersionSummary; readonly entries: readonly Entry[] }
 
-/** Reads files of a version that include the newest of each classifier and extension. */
+/**
+ * Reads a version's files, or for a long SNAPSHOT a subset that includes the newest file of each
+ * classifier and extension.
+ */
 export async function readNewestFiles(
   parts: Parts,
   key: ArtifactKey,

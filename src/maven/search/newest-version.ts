@@ -35,9 +35,9 @@ export async function newestVersion(
 
 /**
  * Returns the files whose version cannot count as the newest, because the metadata does not list
- * it. A proxy's files are checked against complete versions only. Otherwise an incomplete hosted
- * deploy would make its version count, and the proxy's copy would be returned for a file that the
- * deploy is missing.
+ * it. If no repository lists any version, incomplete hosted versions count instead, but only for
+ * hosted files. Otherwise a proxy's copy would be returned for a file that an incomplete deploy is
+ * missing.
  */
 export async function findUnlistedFiles(
   reader: Reader,

@@ -44,7 +44,8 @@ export async function findFiles(
   query: NexusQuery,
   range: FileRange,
 ): Promise<Result<FilePage, Refusal>> {
-  // Skip Maven repositories (those with a version policy): their cleanup scripts expect versions.
+  // Skip Maven repositories (those with a version policy), unless the query explicitly searches for
+  // files. Their cleanup scripts expect every result to have a version.
   const searched = members.filter(({ versions }) => versions === 'any' || query.rawFiles === 'all')
   if (query.rawFiles === 'none' || searched.length === 0) return ok({ files: [], next: undefined })
   const scope = new Scope(principal, searched)
@@ -74,8 +75,8 @@ async function searchPath(
 }
 
 /**
- * Offers the files of all matching directories to `page`. Returns the sort key at which the search
- * stopped, if it reached the directory limit.
+ * Offers the files of the matching directories to `page`, until no further file can be on it.
+ * Returns the sort key at which the search stopped, if it reached the directory limit.
  */
 async function searchDirectories(
   parts: SearchParts,

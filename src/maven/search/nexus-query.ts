@@ -54,7 +54,7 @@ const PARAMETERS = [
   'continuationToken',
 ]
 
-/** Maximum number of keywords. Each is matched against every artifact. */
+/** Maximum number of keywords, since each is matched against every artifact. Others are ignored. */
 const WORDS_MAX = 12
 
 /**
@@ -113,7 +113,7 @@ export function parseNexusQuery(
 }
 
 /**
- * Chooses between a Maven search and a raw search. Aether's repositories have no format, so without
+ * Chooses a Maven search, a raw search, or both. Aether's repositories have no format, so without
  * the `format` parameter the other parameters decide.
  */
 function chooseFormats(
@@ -129,14 +129,14 @@ function chooseFormats(
   const name = values.get('name') ?? ''
   const isPath = format === 'raw' || `${group}${name}`.includes('/')
   if (isPath) return { isMaven: false, rawFiles: 'all' }
-  return { isMaven, rawFiles: FILE_PATTERN.test(name) ? 'all' : 'outside-layout' }
+  return { isMaven, rawFiles: FILE_NAME.test(name) ? 'all' : 'outside-layout' }
 }
 
 /** The parameters that no raw file matches. */
 const COORDINATE = /^(?:version$|prerelease$|maven\.)/
 
 /**
- * A file name such as `*.zip`. It is searched inside Maven's layout too, because a raw file's path
- * can match that layout: `tools/cli/1.0/cli-1.0.zip`.
+ * Matches a name that ends in an extension, such as `*.zip`. Such a name is searched inside Maven's
+ * layout too, because a raw file's path can match that layout: `tools/cli/1.0/cli-1.0.zip`.
  */
-const FILE_PATTERN = /\.\w+$/
+const FILE_NAME = /\.\w+$/

@@ -25,11 +25,17 @@ import { matchesWildcard } from './wildcard.ts'
 export type Component = {
   readonly files: readonly VersionFile[]
   readonly matching: readonly VersionFile[]
-  /** Set if the query sorts by version, and the metadata does not list this version. */
+  /**
+   * Set if the metadata does not list this version. It is checked only for a query that sorts by
+   * version, and names neither one version nor a checksum.
+   */
   readonly isUnlisted?: true
 }
 
-/** The start of a page: a batch of artifacts, and the number of its components to skip. */
+/**
+ * The start of a page: the name of a batch (see `batchOf`), and the number of its components to
+ * skip.
+ */
 export type Position = readonly [batch: string, skipped: number]
 
 type ComponentPage = {
@@ -179,7 +185,11 @@ function matchesIds(query: NexusQuery, artifactDirectory: string): boolean {
   return matchesWildcard(query.groupId, groupId) && matchesWildcard(query.artifactId, artifactId)
 }
 
-/** Returns the name of a candidate's batch. Batches are sorted by name. */
+/**
+ * Returns the name of a candidate's batch. The candidates of a batch are read together, and batches
+ * are sorted by name. A batch is one artifact, except for `sort=version`, where it is all
+ * candidates.
+ */
 function batchOf(
   { repository, artifactDirectory }: Candidate,
   { sort = 'group' }: NexusQuery,

@@ -63,7 +63,7 @@ export class Popularity {
     const { store, downloads, pace } = this.#parts
     const firstDay = dayOf(store.nowMs() - RECENT_DAYS * DAY_MS)
     const scores = new Map<string, number>()
-    let records = 0
+    let recordCount = 0
     for await (const page of downloads.all()) {
       if (!page.ok) return
       for (const version of page.value) {
@@ -71,11 +71,11 @@ export class Popularity {
         const key = keyOf(version)
         if (score > 0) scores.set(key, (scores.get(key) ?? 0) + score)
       }
-      records += page.value.length
+      recordCount += page.value.length
       await pace.pause()
     }
     this.#scores = scores
-    this.#expiresMs = store.nowMs() + records * TTL_MS_PER_RECORD
+    this.#expiresMs = store.nowMs() + recordCount * TTL_MS_PER_RECORD
   }
 }
 

@@ -28,7 +28,10 @@ export type WantedClass = { readonly name: string; readonly inPackage: string }
 /** Maximum number of words. Each is matched against every artifact. */
 const WORDS_MAX = 12
 
-/** Minimum length of a class name prefix. A shorter prefix matches thousands of classes. */
+/**
+ * Minimum length of a class name prefix that has no package. A shorter prefix matches thousands of
+ * classes.
+ */
 const CLASS_LENGTH_MIN = 3
 
 /**

@@ -23,8 +23,8 @@ export type Match = {
 }
 
 /**
- * Keeps the `count` best artifacts, each with its best match. The start page and one-letter queries
- * match all artifacts, which would be slow to collect and sort.
+ * Keeps the `count` best artifacts, each with its best match. An empty or one-letter query matches
+ * most artifacts, which would be slow to collect and sort.
  */
 export class BestMatches {
   readonly #count: number
@@ -69,7 +69,8 @@ function compareMatches(a: Match, b: Match): number {
 /**
  * Ranks a catalog line for a word search, or returns undefined if a word does not match. The last
  * word is most likely the artifactId, so the ranks are:
- * - 0 to 2: the artifactId equals, starts with, or contains the last word.
+ * - 0: the artifactId equals the last word, or all words joined with hyphens.
+ * - 1 and 2: the artifactId starts with, or contains, the last word.
  * - 3: all words are in the ids.
  * - 4: some words are only in the name or description.
  */
@@ -105,8 +106,8 @@ function idsMatchWildcard(
 
 /**
  * Ranks a catalog line for coordinates with lowercase ids, or returns undefined if it does not
- * match. If a version is given, the artifactId must match fully, apart from a Scala suffix. The
- * ranks are:
+ * match. If a version is given, the artifactId must match fully, apart from a Scala suffix. An
+ * artifactId that matches a wildcard pattern counts as equal. The ranks are:
  * - 0 to 2: the groupId is exact, and the artifactId equals, starts with, or contains the wanted
  *   id.
  * - 3 to 5: the same, with a groupId that is not exact.
@@ -133,10 +134,13 @@ const CLASS_RANKS = {
   words: { exact: 3.5, prefix: 5 },
 }
 
-/** Maximum number of postings per lookup, about 20 ms of work. Exact names are read first. */
+/** Maximum number of postings per lookup, about 20 ms of work. */
 const POSTINGS_MAX = 2_000
 
-/** Finds the artifacts that contain a class whose simple name starts with `name`. */
+/**
+ * Finds artifacts that contain a class whose simple name starts with `name`. Reads the postings in
+ * key order, and stops when it has more than `limit` artifacts.
+ */
 export async function matchClasses(
   space: MapSpace,
   scope: Scope,

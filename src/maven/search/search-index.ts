@@ -14,7 +14,7 @@ import { claimSweep, type SweepState } from './sweep-state.ts'
 
 export type SearchIndexParts = IndexerParts &
   SearchUpdaterParts & {
-    /** Called when the index has been compared with all records. */
+    /** Called when this node has finished a sweep that was due. */
     readonly onSwept: () => void
     readonly tree: Tree
     readonly jobs: Jobs
@@ -45,8 +45,8 @@ export class SearchIndex {
   readonly #state: JsonEntry<SweepState>
   #checking: Promise<Result<unknown, Refusal>> | undefined
   /**
-   * The sweep check that concurrent searches wait for. If it starts a sweep, they wait only if the
-   * records have never been swept.
+   * The sweep check that concurrent searches briefly wait for. If it starts a repeated sweep (see
+   * `#claim`), they stop waiting.
    */
   #searchCheck: Promise<void> | undefined
   #checkedMs = 0
@@ -162,8 +162,8 @@ export class SearchIndex {
   }
 
   /**
-   * Runs a sweep if one is due, or joins the running check. `onRepeated` is called when the sweep
-   * starts, if an earlier sweep has already covered the records.
+   * Runs a sweep if one is due, or joins the running check. `onRepeated` is called if this call
+   * starts a repeated sweep.
    */
   #check(onRepeated?: () => void): Promise<Result<unknown, Refusal>> {
     this.#checking ??= this.#sweepIfDue(onRepeated).finally(() => {
@@ -189,7 +189,10 @@ export class SearchIndex {
     })
   }
 
-  /** Claims a due sweep for this node. Resolves with undefined if this node has none to run. */
+  /**
+   * Claims a due sweep for this node. Resolves with undefined if this node has none to run. The
+   * sweep is `repeated` if the previous sweep has finished and no backup has been restored since.
+   */
   async #claim(): Promise<Result<'first' | 'repeated' | undefined, Refusal>> {
     const { serverId: self, store, context } = this.#parts
     // Register again, since other nodes may have presumed this node dead.

@@ -1,4 +1,4 @@
-/** The `Updater` of the search index. It caches the POMs that several artifacts share. */
+/** The `Updater` of the search index. It caches POMs, because modules share parents and BOMs. */
 import type { Result } from '../../base/result.ts'
 import { StoredPoms } from '../dependencies/stored-poms.ts'
 import type { Refusal } from '../model/refusal.ts'
@@ -15,14 +15,14 @@ export type SearchUpdaterParts = WriterParts &
     readonly jars: JarReader
   }
 
-/** Number of updates after which the POM cache is cleared. Modules share parents and BOMs. */
-const POM_USES_MAX = 64
+/** Number of updates after which the POM caches are cleared. */
+const CACHED_UPDATES_MAX = 64
 
 export class SearchUpdater implements Updater {
   readonly failure = 'an artifact cannot be indexed, so searches may miss it'
   readonly #parts: SearchUpdaterParts
   readonly #poms = new Map<string, StoredPoms>()
-  #pomUses = 0
+  #updateCount = 0
 
   constructor(parts: SearchUpdaterParts) {
     this.#parts = parts
@@ -45,8 +45,8 @@ export class SearchUpdater implements Updater {
    */
   #pomsFor(repository: string): StoredPoms {
     const { store, repositories } = this.#parts
-    this.#pomUses += 1
-    if (this.#pomUses % POM_USES_MAX === 0) this.#poms.clear()
+    this.#updateCount += 1
+    if (this.#updateCount % CACHED_UPDATES_MAX === 0) this.#poms.clear()
     const cached = this.#poms.get(repository)
     if (cached !== undefined) return cached
     const all = [...repositories.hosted(), ...repositories.proxies()].map(({ name }) => name)

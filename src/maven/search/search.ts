@@ -227,7 +227,7 @@ export function hasChecksum({ stored }: Pick<VersionFile, 'stored'>, hex: string
 
 /**
  * Reads the version to show: `named` if it exists, otherwise the newest that builds can resolve,
- * and otherwise the latest stored version.
+ * and otherwise the latest stored version, preferring an unblocked version.
  */
 async function chooseVersion(
   { store, policy, reader }: SearchParts,

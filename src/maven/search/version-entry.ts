@@ -22,7 +22,10 @@ export type VersionSummary = VersionTotals & {
   readonly isPartial?: true
 }
 
-/** `terms` must be the last field. It omits the checksums of a long SNAPSHOT. */
+/**
+ * `terms` must be the last field, because `decodeSummary` cuts it off. It omits the checksums of a
+ * long SNAPSHOT.
+ */
 export type VersionEntry = VersionSummary & { readonly terms: readonly Term[] }
 
 /** Decodes an entry without parsing its terms, which are most of its bytes. */

@@ -71,7 +71,10 @@ export function checksumTerms(records: readonly FileRecord[]): Term[] {
   )
 }
 
-/** Returns a term for each dependency that has a version. Each value is `places:scope`. */
+/**
+ * Returns terms for the parent, dependencies and BOMs that have a version, within the size limits.
+ * Each value is `places:scope`.
+ */
 export function dependencyTerms(key: ArtifactKey, pom: PlacedPom | undefined): Term[] {
   if (pom === undefined) return []
   const places = formatPlaces(key, pom)
@@ -118,10 +121,10 @@ function formatPlaces(
     (place) => place.repository !== repository || place.groupId !== groupId,
   )
   const joinDistinct = (names: string[]) => [...new Set(names)].sort().join()
-  const groups = joinDistinct(
+  const withGroupIds = joinDistinct(
     others.map((place) => `${place.repository}/${encodeURIComponent(place.groupId)}`),
   )
-  if (groups.length <= PLACES_LENGTH_MAX) return groups
+  if (withGroupIds.length <= PLACES_LENGTH_MAX) return withGroupIds
   return joinDistinct(others.map((place) => place.repository))
 }
 
@@ -152,7 +155,7 @@ function requirementsOf(pom: EffectivePom): readonly (Gav & { readonly scope: st
 
 /**
  * Returns the operations that turn the postings of `before` into the postings of `after`. If a term
- * occurs twice, its first value wins.
+ * occurs twice, its first value wins. With `isRebuilt`, unchanged postings are written too.
  */
 export function postingChanges(
   key: ArtifactKey,

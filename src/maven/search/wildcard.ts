@@ -1,4 +1,6 @@
-/** Reports whether the text matches a wildcard pattern, in linear time for any number of `*`. */
+/**
+ * Reports whether the text matches a wildcard pattern, without backtracking for any number of `*`.
+ */
 export function matchesWildcard(pattern: string, text: string): boolean {
   if (pattern === '*') return true
   const [first = '', ...parts] = pattern.split('*')

@@ -25,7 +25,7 @@ const DAY_MS = 24 * HOUR_MS
 
 /**
  * Retention: two days of hourly samples and three months of daily samples. Both limits count
- * samples instead of time, so a wrong clock cannot delete any.
+ * samples instead of time, so a clock that jumps ahead does not expire the history.
  */
 const HOURLY_SAMPLES_MAX = 48
 const DAILY_SAMPLES_MAX = 90
@@ -47,8 +47,8 @@ export class SpaceHistory {
   }
 
   /**
-   * Adds the sample, unless `history` has an equally complete sample for the same hour. A failed
-   * write, for example on a full disk, leaves a gap.
+   * Adds the sample, unless `history` has a sample for the same hour that is at least as complete.
+   * A failed write, for example on a full disk, leaves a gap.
    */
   async add(sample: Sample, history: readonly Sample[]): Promise<void> {
     const sortKey = keyOf(sample)
@@ -68,8 +68,8 @@ export class SpaceHistory {
 }
 
 /**
- * Returns the samples to delete. Apart from the hourly samples, one sample per day is kept,
- * preferably a sample with sizes.
+ * Returns the samples to delete. Before the hourly samples, one sample per day is kept up to the
+ * daily limit, preferably a sample with sizes.
  */
 function expiredSamples(samples: readonly Sample[]): Sample[] {
   const older = samples.slice(0, -HOURLY_SAMPLES_MAX)

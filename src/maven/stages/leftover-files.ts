@@ -42,14 +42,15 @@ function staleSignatures(files: Files): readonly string[] {
  */
 function notRedeployed(files: Files): readonly string[] {
   // Only changed files and POMs count, because a client may retry one upload after a lost response.
-  const latestRunCount = [...files]
+  const latestRunRedeploys = [...files]
     .filter(([path, { redeployed }]) => redeployed?.isChanged || path.endsWith('.pom'))
     .reduce((most, [, file]) => Math.max(most, redeployCountOf(file)), 0)
   const latestRunStartMs = [...files.values()]
-    .filter((file) => redeployCountOf(file) >= latestRunCount)
+    .filter((file) => redeployCountOf(file) >= latestRunRedeploys)
     .reduce((first, file) => Math.min(first, lastUploadMs(file)), Infinity)
   const leftovers = [...files].filter(
-    ([, file]) => redeployCountOf(file) < latestRunCount && lastUploadMs(file) <= latestRunStartMs,
+    ([, file]) =>
+      redeployCountOf(file) < latestRunRedeploys && lastUploadMs(file) <= latestRunStartMs,
   )
   if (leftovers.length === 0) return []
   const names = leftovers

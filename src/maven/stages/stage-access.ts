@@ -29,7 +29,7 @@ export function stageAccessDenied({ name }: Principal, { id, openedBy }: StageRe
   }
 }
 
-/** Finds the stage's repository, if the principal may deploy there. */
+/** Finds the repository to which the stage is published, if the principal may deploy there. */
 export function findDestination(
   repositories: Repositories,
   principal: Principal,

@@ -119,7 +119,7 @@ export async function checkStage(
   })
 }
 
-/** Finds problems that the destination would accept, but that break the builds of consumers. */
+/** Finds problems that the destination would accept, but that may break the builds of consumers. */
 async function checkContents(
   parts: CheckParts,
   { from, principal, modules }: CheckRequest,

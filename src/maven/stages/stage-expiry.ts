@@ -21,8 +21,8 @@ const DAY_MS = 24 * 60 * 60_000
 const OPEN_DAYS = 14
 
 /**
- * Time for which a finished stage is kept, so that clients can query its outcome. It is also longer
- * than any upload that may still be in progress.
+ * Time for which a finished stage is kept, so that clients can query its outcome. It also lets
+ * uploads in progress finish before the stage's files are deleted for the last time.
  */
 const RETENTION_MS = DAY_MS
 

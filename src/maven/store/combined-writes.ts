@@ -58,7 +58,7 @@ export class CombinedWrites {
     const open = this.#open.get(partitionKey)
     if (open !== undefined) {
       const added = operations.filter(
-        (operation) => !open.operations.some((queued) => isSameCheck(queued, operation)),
+        (operation) => !open.operations.some((queued) => isSameAbsenceCheck(queued, operation)),
       )
       if (canJoin(open, added)) {
         open.operations.push(...added)
@@ -85,7 +85,7 @@ export class CombinedWrites {
  * Reports whether both operations check that the same entry is absent. Such duplicates occur
  * because every file of a version checks that the version is not reserved.
  */
-function isSameCheck(a: MapOperation, b: MapOperation): boolean {
+function isSameAbsenceCheck(a: MapOperation, b: MapOperation): boolean {
   const checksAbsence = ({ kind, condition }: MapOperation) =>
     kind === 'check' && condition === 'absent'
   return a.sortKey === b.sortKey && checksAbsence(a) && checksAbsence(b)

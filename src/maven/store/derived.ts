@@ -1,4 +1,7 @@
-/** Caches values that are derived from an artifact's facts, until the facts change. */
+/**
+ * Caches values that are derived from an artifact's facts, for as long as the caller passes the
+ * same `facts` object. An undefined value is derived again each time.
+ */
 export class Derived<Value> {
   readonly #values = new WeakMap<object, Map<string, Value>>()
 

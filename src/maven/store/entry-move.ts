@@ -88,9 +88,9 @@ export function addAmounts(a: Amount, b: Amount): Amount {
 }
 
 /**
- * Splits the entries of a version into batches of `size`. The first batch has the entries by which
- * builds find the version: its mark, POM and main file. Callers remove that batch first and add it
- * last, so that no build sees a partial version.
+ * Splits the entries of a version into batches of `size`. The entries by which builds find the
+ * version come first: its mark, POM and main file. Callers remove the batches in this order and add
+ * them in reverse, so that builds do not find a version whose other files are missing.
  */
 export function essentialsFirst<T>(
   values: readonly T[],

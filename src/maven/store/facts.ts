@@ -64,8 +64,7 @@ export class FactSource {
     const scan = () =>
       scanVersion(this.#store, artifact, version, new FilesView(artifactDirectory, version))
     if (isSnapshot(version)) return this.#all.get(artifact, version, scan)
-    // Releases are not cached: they have few files, which are needed only during a deploy or
-    // delete.
+    // Releases are not cached, because they have few files.
     const scanned = await scan()
     return scanned.ok ? scanned.value.view.complete() : scanned
   }

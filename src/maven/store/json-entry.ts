@@ -30,8 +30,8 @@ export class JsonEntry<T> {
   }
 
   /**
-   * Writes the result of `change`, unless it is undefined, and returns the entry's new value.
-   * `change` is called again after a write conflict.
+   * Writes the result of `change`, unless it is undefined, and returns the value that the entry
+   * then has. `change` is called again after a write conflict.
    */
   update(change: (value: T | undefined) => T | undefined): Promise<Result<T | undefined, Refusal>> {
     const sortKey = this.#sortKey

@@ -9,7 +9,8 @@
  *    trusted for a repository only after `LocationBackfill` has walked that repository in the
  *    current `Hosting.generation`.
  *
- * The index is never used to conclude that a file is missing.
+ * The index only decides which members are searched first. A file is reported as missing only after
+ * the other members have been searched too.
  */
 import { boundedMap } from '../../base/bounded-map.ts'
 import { text } from '../../base/bytes.ts'

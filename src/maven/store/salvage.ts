@@ -16,6 +16,7 @@ type SalvagedData = {
 }
 
 export type CheckedFiles = {
+  /** Number of intact files outside the trash. */
   readonly intact: number
   /** Time at which the newest intact file was stored, or 0 if no file is intact. */
   readonly newestMs: number
@@ -27,9 +28,9 @@ const SPACE = 'artifacts'
 const BODY_PREFIX = bodyKey('')
 
 /**
- * Checks every record against its bytes. The record of a lost small file is removed, so that the
- * file can be deployed again. The record of a lost large file is kept, because deploying the same
- * bytes repairs every file that shares them.
+ * Checks the records of stored and trashed files against their bytes. The record of a lost small
+ * file is removed, so that the file can be deployed again. The record of a lost large file is kept,
+ * because deploying the same bytes repairs every file that shares them.
  */
 export async function checkSalvagedFiles(salvaged: SalvagedData): Promise<CheckedFiles> {
   const lost: EntryName[] = []

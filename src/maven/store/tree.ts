@@ -14,29 +14,30 @@ import type { ArtifactStore, Entry } from './store.ts'
 const CACHE_ENTRIES_MAX = 20_000
 
 /**
- * Key prefix of a group's plugins, which are stored beside its subdirectories. File names contain
- * no colon, so the keys cannot collide.
+ * Key prefix of a group's plugins, which are stored beside its subdirectories. Directory names
+ * contain no colon, so the keys cannot collide.
  */
 const PLUGIN_PREFIX = 'plugin:'
 
-/**
- * Entries per page: enough for the files of a version, but few enough that finding the first child
- * of a huge directory is cheap.
- */
+/** Entries per page: few enough that finding the first child of a huge directory is cheap. */
 const PAGE_ENTRIES = 100
 
 /** Value of a directory entry, which consists only of its key. */
 const EMPTY_VALUE = new Uint8Array()
 
 /**
- * The directory tree above the artifacts, in the map space `tree`. The partition key
- * `repository/directory` has one entry `name/` per subdirectory. Files are listed from their
- * records instead. An entry is written before the first file below it and is never removed, so no
- * removal can race with an upload. Listings omit directories without files.
+ * The directory tree down to the artifacts, in the map space `tree`. The partition key
+ * `repository/directory` has one entry `name/` per subdirectory. Files, and the version directories
+ * of Maven's layout, are listed from their records instead. An entry is written before the first
+ * file below it and outlives the files, so no removal can race with an upload. Callers must
+ * therefore expect empty directories. Entries are removed only together with a finished stage.
  */
 export class Tree {
   readonly #store: ArtifactStore
-  /** Directory entries that exist. They are never removed, so this cache cannot become stale. */
+  /**
+   * Directory entries that are known to exist. Only a removed stage leaves stale entries here, and
+   * it accepts no further uploads.
+   */
   readonly #existing = boundedMap<string, true>(CACHE_ENTRIES_MAX)
   /** Writes in flight. The files of a new directory arrive together, and share one write. */
   readonly #adding = new Map<string, Promise<Result<void, Refusal>>>()
@@ -49,23 +50,24 @@ export class Tree {
 
   /** Adds a directory and all its ancestors, durably. Idempotent. */
   async add(repository: string, directory: string): Promise<Result<void, Refusal>> {
-    const missing: Promise<Result<void, Refusal>>[] = []
+    const additions: Promise<Result<void, Refusal>>[] = []
     let parentPath = ''
     for (const name of directory.split('/')) {
       const parent = partitionKeyOf(repository, parentPath)
       const sortKey = `${name}/`
       const entry = cacheKeyOf(parent, sortKey)
       if (name !== '' && !this.#existing.has(entry)) {
-        missing.push(this.#adding.get(entry) ?? this.#startAdding(parent, sortKey))
+        additions.push(this.#adding.get(entry) ?? this.#startAdding(parent, sortKey))
       }
       parentPath = parentPath === '' ? name : `${parentPath}/${name}`
     }
-    for (const added of await Promise.all(missing)) if (!added.ok) return added
+    for (const added of await Promise.all(additions)) if (!added.ok) return added
     return ok(undefined)
   }
 
   /**
-   * Reports whether a directory has ever held a file. This is much cheaper than reading its files.
+   * Reports whether the tree has the directory, even if its files have been deleted. This is much
+   * cheaper than reading its files.
    */
   async has(repository: string, directory: string): Promise<Result<boolean, Refusal>> {
     const parent = partitionKeyOf(repository, parentOf(directory))
@@ -73,7 +75,10 @@ export class Tree {
     return found.ok ? ok(found.value !== undefined) : err(storeRefusal(found.error))
   }
 
-  /** Returns the names of the first `limit` subdirectories, in byte order. `''` is the root. */
+  /**
+   * Returns the names of the first `limit` subdirectories, in the byte order of their `name/` keys.
+   * `''` is the root.
+   */
   async directories(
     repository: string,
     directory: string,

@@ -31,7 +31,10 @@ export async function* streamPages(
   }
 }
 
-/** Yields a directory (`''` is the root) and all its descendants that have ever held a file. */
+/**
+ * Yields a directory (`''` is the root) and all its descendants in the tree, parents first. Some of
+ * them may have no files.
+ */
 export async function* walkDirectories(
   tree: Tree,
   repository: string,
