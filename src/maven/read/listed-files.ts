@@ -22,8 +22,9 @@ const PAGE_ENTRIES = 128
 const LAST_CHARACTER = '\u{10ffff}'
 
 /**
- * Returns the readable files below `directory` that are stored with the artifact. One file that
- * passes `isShown` is enough to list a SNAPSHOT version, so its other builds are skipped.
+ * Returns the files below `directory` that are stored under the artifact's partition key, except
+ * quarantined files. One file that passes `isShown` is enough to list a SNAPSHOT version, so the
+ * scan then skips the rest of that version.
  */
 export async function readListedFiles(
   store: ArtifactStore,
@@ -57,7 +58,8 @@ export async function readListedFiles(
       abridged.push(name)
       after = `${prefix}${name}/${LAST_CHARACTER}`
     } else if (isMarkKey(after)) {
-      // Skip the version's remaining marks, since each build has one.
+      // A SNAPSHOT version has a completion mark for each build. Listings need none of them, so
+      // skip the rest.
       const markPrefix = after.slice(0, after.lastIndexOf(':') + 1)
       after = markPrefix + LAST_CHARACTER
     }

@@ -24,6 +24,13 @@ export type Child = {
   readonly timeMs?: number | undefined
 }
 
+/** The children of a directory, merged across members. The maps hold each child's `timeMs`. */
+type DirectoryContent = {
+  readonly files: Map<string, number | undefined>
+  readonly directories: Set<string>
+  readonly versions: Map<string, number>
+}
+
 export type ListingParts = {
   readonly store: ArtifactStore
   readonly facts: FactSource
@@ -35,8 +42,8 @@ export type ListingParts = {
 }
 
 /**
- * Maximum number of subdirectories that one listing checks for files, which takes a few tenths of a
- * second. Further subdirectories are listed unchecked.
+ * Maximum number of a member's subdirectories that one listing checks for files, which takes a few
+ * tenths of a second. Further subdirectories are listed unchecked.
  */
 const DIRECTORY_READS_MAX = 1_000
 
@@ -47,11 +54,9 @@ const DIRECTORY_READS_MAX = 1_000
 const CONCURRENT_READS_MAX = 16
 
 /**
- * Returns the readable children of a directory across all members, or undefined if the directory is
- * empty or unknown. The order is plain directories, then versions in Maven's order, then files.
- *
- * Blocked files and directories without readable files are left out. Metadata and one checksum per
- * file are included, so that a copy made by following the links is a valid repository.
+ * Returns the children of a directory that the principal may see, across all members, or undefined
+ * if there are none. Blocked files and empty directories are left out. Metadata and one checksum
+ * per file are included, so that a copy made by following the links is a valid repository.
  */
 export async function listDirectory(
   parts: ListingParts,
@@ -59,17 +64,16 @@ export async function listDirectory(
   directory: string,
   principal: Principal,
 ): Promise<Result<readonly Child[] | undefined, Refusal>> {
-  const files = new Map<string, number | undefined>()
-  const directories = new Set<string>()
-  const versions = new Map<string, number>()
+  const content: DirectoryContent = {
+    files: new Map(),
+    directories: new Set(),
+    versions: new Map(),
+  }
+  const { files, directories, versions } = content
   for (const member of membersOf(repository)) {
     const stored = await readVisiblePaths(parts, member, directory, principal)
     if (!stored.ok) return stored
-    for (const { path, timeMs } of stored.value) {
-      const slash = path.indexOf('/')
-      if (slash >= 0) addVersion(versions, path.slice(0, slash), timeMs)
-      else if (!files.has(path)) files.set(path, timeMs)
-    }
+    for (const { path, timeMs } of stored.value) addPath(content, path, timeMs)
     const below = await parts.tree.directories(member.name, directory)
     if (!below.ok) return below
     const candidates = below.value.filter((name) => {
@@ -83,18 +87,44 @@ export async function listDirectory(
   }
   const layout = parseLayout(under(directory, METADATA_FILE))
   if (layout.kind === 'metadata') {
-    // Use only hosted members: browsing must not cause requests to upstreams.
-    const { name } = repository
-    const members = hostedOf(repository).filter((each) => maySeeFile(principal, each, layout.path))
-    const hosted = { type: 'group', name, members } as const
-    const visible = await withoutHiddenMetadata(parts.store, principal, hosted, layout)
-    const metadata = visible.ok ? await parts.reader.metadata(visible.value, layout) : visible
-    if (metadata.ok) files.set(METADATA_FILE, undefined)
-    else if (!['not-found', 'blocked'].includes(metadata.error.kind)) return metadata
+    const hasMetadata = await hasVisibleMetadata(parts, repository, layout, principal)
+    if (!hasMetadata.ok) return hasMetadata
+    if (hasMetadata.value) files.set(METADATA_FILE, undefined)
   }
   if (files.size + directories.size + versions.size === 0) return ok(undefined)
+  return ok(sortedChildren(content))
+}
+
+/** Adds a path, which is relative to the directory, as a file or as the version that contains it. */
+function addPath({ files, versions }: DirectoryContent, path: string, timeMs: number): void {
+  const slash = path.indexOf('/')
+  if (slash >= 0) addVersion(versions, path.slice(0, slash), timeMs)
+  else if (!files.has(path)) files.set(path, timeMs)
+}
+
+/**
+ * Reports whether the hosted members have metadata that the principal may see. Proxies are left
+ * out, because browsing must not cause requests to upstreams.
+ */
+async function hasVisibleMetadata(
+  parts: ListingParts,
+  repository: Repository,
+  layout: MetadataPath,
+  principal: Principal,
+): Promise<Result<boolean, Refusal>> {
+  const { name } = repository
+  const members = hostedOf(repository).filter((each) => maySeeFile(principal, each, layout.path))
+  const hosted = { type: 'group', name, members } as const
+  const visible = await withoutHiddenMetadata(parts.store, principal, hosted, layout)
+  const metadata = visible.ok ? await parts.reader.metadata(visible.value, layout) : visible
+  if (metadata.ok) return ok(true)
+  return ['not-found', 'blocked'].includes(metadata.error.kind) ? ok(false) : metadata
+}
+
+/** Returns plain directories, then versions in Maven's order, then files with their checksums. */
+function sortedChildren({ files, directories, versions }: DirectoryContent): Child[] {
   const plainDirectories = [...directories].filter((name) => !versions.has(name)).sort()
-  return ok([
+  return [
     ...plainDirectories.map((name) => ({ name, isDirectory: true })),
     ...sortVersions(versions.keys()).map((name) => ({
       name,
@@ -105,7 +135,7 @@ export async function listDirectory(
       const names = checksumExtension(file) ? [file] : [file, `${file}.sha1`]
       return names.map((name) => ({ name, isDirectory: false, timeMs: files.get(file) }))
     }),
-  ])
+  ]
 }
 
 /** Returns the member's visible files and versions below a directory, with their times. */
@@ -192,8 +222,8 @@ function formatTime(timeMs: number): string {
 }
 
 /**
- * Filters out hidden files. As in `maven-metadata.xml`, one hidden file removes a whole release
- * from its artifact's listing.
+ * Filters out the files that the download policy hides. As in `maven-metadata.xml`, one hidden file
+ * removes a whole release from its artifact's listing.
  */
 function withoutHidden(
   policy: DownloadPolicy,

@@ -20,7 +20,8 @@ type BackfillParts = {
 }
 
 /**
- * Interval of the check for new repositories and index generations. A request may trigger it early.
+ * Interval of the check for repositories that need a backfill. A lookup in such a repository
+ * triggers the check early.
  */
 const INTERVAL_MS = 60_000
 

@@ -17,11 +17,9 @@ type SearchResult = Result<FoundFile | undefined, Refusal>
 
 /**
  * Finds the first member of a repository that has a file. An error from a member stops the search,
- * since a later member may have different bytes.
- *
- * One exception keeps the bytes stable: if a later proxy fetched its copy while an earlier proxy
- * was skipped, that copy keeps precedence, even after the skipped proxy has fetched the file
- * through another URL.
+ * since a later member may have different bytes. The member order has one exception, which keeps
+ * the served bytes stable: a copy that a later proxy fetched while an earlier proxy was failing
+ * takes precedence over a copy that the earlier proxy fetches afterwards.
  */
 export class MemberSearch {
   readonly #parts: MemberSearchParts
@@ -49,7 +47,10 @@ export class MemberSearch {
     return found
   }
 
-  /** Finds the file. Returns undefined only if a majority has confirmed that no member has it. */
+  /**
+   * Finds the file. Returns undefined only if a majority has confirmed that no member has it, apart
+   * from quarantined files and copies that the download policy restricts.
+   */
   async find(repository: Repository, layout: FilePath): Promise<SearchResult> {
     const local = this.findLocal(repository, layout)
     if (local !== undefined) return ok(local)
@@ -100,7 +101,7 @@ export class MemberSearch {
     if (!found.ok || found.value === undefined) return found
     const { place, stored } = found.value
     if (found.value.isFinal || layout.kind !== 'artifact') return found
-    // The local replica may be missing the mark that makes the file final, so query the map.
+    // The local replica may not have the version's completion mark yet, so query the cluster.
     const { store } = this.#parts
     const marked = await store.mark(place, layout.baseVersion)
     if (!marked.ok) return marked
@@ -119,7 +120,10 @@ export class MemberSearch {
     return ok({ kind: 'stored', repository: member.name, place, stored, isFinal })
   }
 
-  /** Reports whether the file can never be replaced, based on local data only. */
+  /**
+   * Reports whether local data shows that the file is final: it belongs to a SNAPSHOT, came from an
+   * upstream, or its deploy has finished.
+   */
   #isFinal(place: RecordKey, layout: FilePath, stored: StoredFile): boolean {
     const isArtifact = layout.kind === 'artifact'
     if (this.#finalFiles.has(stored)) return true
@@ -132,8 +136,8 @@ export class MemberSearch {
   }
 
   /**
-   * Returns a member's file from the local replica if it belongs to a complete release, which is
-   * the same on all nodes. Undefined does not prove that the file is missing.
+   * Returns a member's file from the local replica if it is a final file of a release, and
+   * therefore the same on all nodes. Undefined does not prove that the file is missing.
    */
   #findLocalIn(member: Member, layout: FilePath): FoundFile | undefined {
     if (!isRelease(layout)) return undefined

@@ -49,7 +49,10 @@ export type Generated = { readonly bytes: Uint8Array; readonly modifiedMs: numbe
  */
 export type WantedVersions = 'listed' | 'stored' | 'complete' | 'any'
 
-/** Derives `maven-metadata.xml` from the records of all members, without blocked versions. */
+/**
+ * Derives `maven-metadata.xml` from the records of hosted members and the metadata of upstreams,
+ * without blocked versions.
+ */
 export class MetadataReader {
   readonly #parts: ReaderParts
   readonly #rendered = new WeakMap<Metadata, Generated>()
@@ -60,12 +63,12 @@ export class MetadataReader {
     this.#parts = parts
   }
 
-  /** Generates a `maven-metadata.xml`. The same records always yield the same bytes. */
+  /** Generates a `maven-metadata.xml`. The same inputs yield the same bytes on every node. */
   async read(repository: Repository, layout: MetadataPath): Promise<Result<Generated, Refusal>> {
     const { level, artifactDirectory } = layout
     const blocked = this.#parts.policy.checkBlocks(layout)
     if (blocked !== undefined) return err(blocked)
-    // A failure is ignored: the versions that are already stored are still listed.
+    // If the bundled library cannot be deployed, its stored versions are still listed.
     if (this.#parts.bundled?.has(repository, layout.path)) await this.#parts.bundled.deployMissing()
     if (level.kind === 'version') {
       const others = await this.#parts.proxies.builds(repository, layout, level)
@@ -91,7 +94,7 @@ export class MetadataReader {
 
   /**
    * Returns the versions in an artifact's metadata that have stored files, in ascending order,
-   * without querying an upstream. Every API derives the newest version from this list.
+   * without querying an upstream. Search results and badges take the newest version from this list.
    */
   async versions(
     repository: Repository,
@@ -166,15 +169,15 @@ export class MetadataReader {
   }
 
   /**
-   * Returns the builds of a `-SNAPSHOT` version in all hosted members and in `others`. Old builds
-   * may be omitted, except for the build that `version` names. The result is cached if only one
-   * source has builds.
+   * Returns the builds of a `-SNAPSHOT` version in all hosted members and in `upstreamBuilds`. Old
+   * builds may be omitted, except for the build that `version` names. The result is cached if only
+   * one source has builds.
    */
   async readBuilds(
     repository: Repository,
     artifactDirectory: string,
     version: SnapshotDirectory & Partial<Pick<Coordinates, 'version'>>,
-    others: readonly ArtifactFacts[],
+    upstreamBuilds: readonly ArtifactFacts[],
   ): Promise<Result<SnapshotBuilds, Refusal>> {
     const { facts, policy } = this.#parts
     const { baseVersion, version: build } = version
@@ -185,8 +188,8 @@ export class MetadataReader {
       if (!recent.ok) return recent
       if (recent.value.files.length > 0) holders.push({ key, recent: recent.value })
     }
-    const hasSeveralSources = others.length + holders.length > 1
-    const stored = [...others]
+    const hasSeveralSources = upstreamBuilds.length + holders.length > 1
+    const buildsPerSource = [...upstreamBuilds]
     for (const { key, recent } of holders) {
       // An old build may have to replace a blocked build, or complete another source's build.
       const needsAllBuilds = hasSeveralSources || policy.hasBlockedBuild(artifactDirectory, recent)
@@ -196,9 +199,9 @@ export class MetadataReader {
       if (!builds.ok) return builds
       const withKinds = await facts.withStatedKinds(key, builds.value)
       if (!withKinds.ok) return withKinds
-      stored.push(withKinds.value)
+      buildsPerSource.push(withKinds.value)
     }
-    const sources = stored.map((each) => policy.listedBuilds(artifactDirectory, each))
+    const sources = buildsPerSource.map((each) => policy.listedBuilds(artifactDirectory, each))
     const [only] = sources
     if (only !== undefined && sources.length === 1) {
       const derive = () => new SnapshotBuilds(only, version)
@@ -230,8 +233,8 @@ export class MetadataReader {
     }
     const own = hosted.filter((each) => each !== undefined)
     const others = await this.#parts.proxies.metadata(repository, layout)
-    // If the upstreams fail, the hosted metadata is served alone when they may be skipped. Hosted
-    // plugin prefixes are served even when they may not be skipped.
+    // If an upstream fails, the hosted metadata is served alone, provided that it has plugin
+    // prefixes or that the error allows skipping the upstream.
     const hasPlugins = own.some(({ plugins }) => plugins.length > 0)
     if (!others.ok && !hasPlugins) {
       const maySkipUpstreams = others.error.maySkip && own.length > 0

@@ -105,7 +105,7 @@ export class Reader {
     if (found !== undefined) this.#parts.proxies.recordServed(found)
   }
 
-  /** Searches the group's members, then fetches from an upstream. */
+  /** Searches the repository's members, and fetches from an upstream if none has the file. */
   async #find<Arriving extends ArrivingFile>(
     repository: Repository,
     layout: FilePath,
@@ -136,7 +136,10 @@ export class Reader {
     return notFound(repository, layout)
   }
 
-  /** Refreshes a file that can change at its upstream, and returns the current copy. */
+  /**
+   * Refreshes a cached file outside Maven's layout, which can change at its upstream, and returns
+   * the current copy. Returns any other file as it is.
+   */
   async #refresh(
     repository: Repository,
     layout: FilePath,

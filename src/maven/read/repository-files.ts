@@ -23,7 +23,7 @@ export type RepositoryFilesParts = {
   readonly policy: DownloadPolicy
 }
 
-/** Page size of the scan. Callers stop after a page of a hundred files. */
+/** Page size of the scan. It is slightly above the 100 files on a page of Nexus's asset list. */
 const SCAN_ENTRIES = 128
 
 /**

@@ -18,7 +18,7 @@ import type { ArtifactStore, Entry, StoredFile } from '../store/store.ts'
 import { firstOf, streamVersions } from '../store/walk.ts'
 import { readWholeVersion, type VersionParts } from '../store/whole-versions.ts'
 
-/** A readable file whose name has coordinates. */
+/** A readable (not quarantined) file whose name has coordinates. */
 export type VersionFile = {
   readonly repository: string
   readonly place: RecordKey
@@ -52,7 +52,8 @@ export type VersionContent = {
 
 /**
  * Splits a version's records into files with coordinates and other files. If an sbt plugin has a
- * file under both of its names, Maven's name takes precedence.
+ * file under both of its names, the first entry gets the coordinates. `readWholeVersion` returns
+ * Maven's name first.
  */
 export function contentOf(
   store: ArtifactStore,
@@ -64,12 +65,12 @@ export function contentOf(
   for (const entry of entries) {
     const stored = store.decode(entry)
     if (isQuarantined(stored.record)) continue
-    const path = parseLayout(entry.sortKey)
-    const file = { repository, place: recordKeyOf(repository, path), stored }
-    const layout = withCoordinates(path)
-    const name = layout ? artifactPath(layout.coordinates) : ''
-    if (layout === undefined || files.has(name)) others.push(file)
-    else files.set(name, { ...file, layout })
+    const storedLayout = parseLayout(entry.sortKey)
+    const file = { repository, place: recordKeyOf(repository, storedLayout), stored }
+    const layout = withCoordinates(storedLayout)
+    const mavenPath = layout ? artifactPath(layout.coordinates) : ''
+    if (layout === undefined || files.has(mavenPath)) others.push(file)
+    else files.set(mavenPath, { ...file, layout })
   }
   return { files: [...files.values()], others }
 }

@@ -7,13 +7,14 @@ import type { CleanupRules } from './repository.ts'
 /** The facts about a version on which the rules decide. */
 export type Candidate = {
   /**
-   * Whether the version is at least as new as the newest release, final release or SNAPSHOT that
-   * builds can download.
+   * Whether the version is the newest SNAPSHOT, the newest release, or the newest release that is
+   * not a pre-release. A version that builds cannot download does not displace a version that they
+   * can.
    */
   readonly isNewest: boolean
   /**
-   * Whether the version is among the newest `keepVersions` versions that builds can download, or is
-   * newer than they are.
+   * Whether the version is among the newest `keepVersions` of its kind (release or SNAPSHOT),
+   * ranked as for `isNewest`.
    */
   readonly isAmongNewest: boolean
   /** Whether a blueprint runs the version, or its deploy is in progress. */
@@ -33,8 +34,9 @@ export function hasRules(rules: CleanupRules): boolean {
 }
 
 /**
- * Reports whether a version may be removed because no `keep` rule keeps it. With
- * `dropReleasedSnapshots`, a released SNAPSHOT is kept by downloads, but not by age or rank.
+ * Reports whether a version may be removed: at least one `keep` rule is set, and none keeps it.
+ * With `dropReleasedSnapshots`, a released SNAPSHOT is removable regardless of `keepVersions` and
+ * `keepAge`. A version with `isNewest` or `isBusy` is always kept.
  */
 export function isRemovable(rules: CleanupRules, version: Candidate, nowMs: number): boolean {
   const { isNewest, isBusy, deployedMs, downloadedMs, countedSinceMs } = version
@@ -80,7 +82,10 @@ export class NewestVersions {
     if (this.#versions.length > 2 * this.#count + UNSORTED_MAX) this.#sort()
   }
 
-  /** Reports whether fewer than `count` of the added versions are higher than `version`. */
+  /**
+   * Reports whether fewer than `count` of the added versions are higher than `version`. `count`
+   * must not exceed the constructor's `count`.
+   */
   isInTop(count: number, version: string): boolean {
     if (!this.#isSorted) this.#sort()
     const lowest = this.#versions.at(-count)

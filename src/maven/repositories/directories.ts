@@ -59,8 +59,9 @@ export async function readFilesBelow(
 }
 
 /**
- * Reports whether a directory contains a file at any depth. The tree alone cannot show this,
- * because directories remain in it after their files are deleted.
+ * Reports whether a directory contains a file at any depth, or is too large to tell within
+ * `LOOKUPS_MAX`. The tree alone cannot show this, because directories remain in it after their
+ * files are deleted.
  */
 export async function containsFiles(
   { store, tree }: DirectoryParts,

@@ -28,8 +28,8 @@ export async function describeRepository(
   const isOffline = found.ok && found.value.type === 'proxy' && found.value.offline
   const isGloballyOffline = isOffline && settings.type === 'proxy' && !settings.offline
   const offline = isGloballyOffline ? { offline: true, isOfflineWithAll: true } : {}
-  // `public` may list a repository that does not exist, because an older release removed it or
-  // aether.toml does not declare it.
+  // `public` may list a repository that does not exist, because an older Aether version removed it
+  // or aether.toml no longer declares it.
   const exists = (member: string) => repositories.find(member).ok
   const members = settings.type === 'group' ? { members: settings.members.filter(exists) } : {}
   const figures = await hooks.figures(name)

@@ -1,10 +1,8 @@
 /**
  * Maintains the member list of the group `public`. The list is stored, and changes in the same
- * write that adds or removes a repository.
- *
- * Releases before 0.5.0 add a repository without updating the list, and treat every repository that
- * is newer than the list as a member. Such repositories count as members here too, and the next
- * write adds them to the list.
+ * write that adds or removes a repository. Aether versions before 0.5.0 add a repository without
+ * updating the list, and treat every repository that is newer than the list as a member. Such
+ * repositories count as members here too, and the next write adds them to the list.
  */
 
 import type { ControlOperation } from '../../base/port.ts'
@@ -27,8 +25,8 @@ export function publicMembers(
 ): readonly string[] {
   const entry = stored.get(PUBLIC)
   const isDeclared = repositories.isDeclared(PUBLIC)
-  // If aether.toml declares the group, the stored list counts only if it is marked `DECIDED`,
-  // because older releases ignore the list in that case.
+  // If aether.toml declares the group, older Aether versions ignore the stored list. It then counts
+  // only if a newer version has written it, which sets `since` to `DECIDED`.
   const list = entry?.since === DECIDED || !isDeclared ? entry : undefined
   const listed = list?.given.type === 'group' ? list.given.members : BUILT_IN_MEMBERS
   const listRevision = listedAt ?? list?.revision ?? 0
@@ -40,8 +38,9 @@ export function publicMembers(
     if (repositories.isAdded(name)) return stored.get(name)?.given.type
     return repositories.settings[name]?.type
   }
-  // Older releases do not update the list of a declared group. If such a release has added a listed
-  // repository again, the repository's position in the list is outdated.
+  // Older Aether versions do not update the list of a declared group. If such a version has removed
+  // a listed repository and added it again, the list entry no longer applies: the repository joins
+  // like a new one, or stays out if it is marked `DECIDED`.
   const isOutdated = (name: string) =>
     isDeclared && (unlisted.includes(name) || stored.get(name)?.since === DECIDED)
   return withJoined(
@@ -51,7 +50,10 @@ export function publicMembers(
   )
 }
 
-/** Reports whether the control state has exactly this list, or has none and it is the default. */
+/**
+ * Reports whether the control state has exactly this list, marked `DECIDED`. If no list is stored,
+ * reports whether `members` is the default list.
+ */
 export function isListStored(members: readonly string[], stored: StoredRepositories): boolean {
   const list = stored.get(PUBLIC)
   if (list?.given.type !== 'group') return isSameList(members, BUILT_IN_MEMBERS)
@@ -73,7 +75,8 @@ function storedPublic(stored: StoredRepositories) {
 
 /**
  * Returns the operation that removes a repository from `public`. The list is deleted if it is back
- * at its defaults and no other repository is stored, because it would prevent a restore.
+ * at its defaults and no other repository is stored. Otherwise the cluster would not count as
+ * empty, which a restore requires.
  */
 export function leavePublic(
   name: string,

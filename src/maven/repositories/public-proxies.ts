@@ -10,7 +10,7 @@ const CENTRAL = /^(?:maven)?central$|^central[-_]|[-_]central$/
 
 /**
  * Returns the upstreams that builds can reach through `public` instead of directly, and the build
- * cache. Only repositories that pass `mayRead` count.
+ * cache if there is exactly one. Only repositories that pass `mayRead` count.
  */
 export function publicProxies(
   repositories: Repositories,
@@ -32,7 +32,7 @@ export function publicProxies(
 
 /**
  * Returns the principal with added permission to read the proxies in `public` that use no
- * credentials. Their libraries are public, so naming them in a check's result reveals nothing.
+ * credentials. Their libraries are assumed to be public, so a vulnerability check may name them.
  */
 export function withPublicUpstreams(repositories: Repositories, principal: Principal): Principal {
   const group = repositories.find('public')

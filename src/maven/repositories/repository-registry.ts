@@ -104,8 +104,8 @@ export class RepositoryRegistry {
 
   /** Lists all repositories by name, including those declared in aether.toml. */
   async list(): Promise<Result<readonly Listed[], Refusal>> {
-    const added = await this.#reload()
-    if (!added.ok) return added
+    const read = await this.#reload()
+    if (!read.ok) return read
     const names = Object.keys(this.#parts.repositories.settings).sort()
     const listed = await Promise.all(names.map((name) => this.#describe(name)))
     return ok(listed.filter((each) => each !== undefined))
@@ -161,7 +161,8 @@ export class RepositoryRegistry {
   }
 
   /**
-   * Returns a hosted repository as it would be after `change`. It may be declared in aether.toml.
+   * Returns a hosted repository with `changes` applied, without storing them. Unlike `change`, it
+   * accepts a repository that is declared in aether.toml.
    */
   async preview(name: string, changes: RawSettings): Promise<Result<HostedRepository, Refusal>> {
     const read = await this.#reload()
@@ -256,7 +257,9 @@ export class RepositoryRegistry {
     return refusal('read-only', `'${name}' is built in and cannot be removed.`)
   }
 
-  /** Runs `write` unless the change is rejected, and resolves with the warnings about leftovers. */
+  /**
+   * Runs `write` unless the change is rejected, and resolves with the warnings of `checkLeftovers`.
+   */
   async #apply(
     name: string,
     after: RepositoryChange['after'],
@@ -323,22 +326,22 @@ export class RepositoryRegistry {
       if (!written.ok) {
         return written.error.kind === 'conflict' ? 'conflict' : err(storeRefusal(written.error))
       }
-      const readAt = Math.max(0, ...revisions.values())
-      await this.#addMissedMembers(readAt, written.value)
+      const readRevision = Math.max(0, ...revisions.values())
+      await this.#addMissedMembers(readRevision, written.value)
       return ok(undefined)
     })
   }
 
   /**
-   * Adds to `public` any repository that an older release created between this node's read and
-   * write. No precondition can detect such a repository.
+   * Adds to `public` any repository that a node with an older Aether version created between this
+   * node's read and write. No precondition can detect such a repository.
    */
-  async #addMissedMembers(readAt: number, writtenAt: Revision): Promise<void> {
+  async #addMissedMembers(readRevision: number, writtenRevision: Revision): Promise<void> {
     const stored = await this.#reload()
-    if (!stored.ok || stored.value.get(PUBLIC)?.revision !== writtenAt) return
-    const members = publicMembers(stored.value, this.#parts.repositories, readAt)
+    if (!stored.ok || stored.value.get(PUBLIC)?.revision !== writtenRevision) return
+    const members = publicMembers(stored.value, this.#parts.repositories, readRevision)
     if (isListStored(members, stored.value)) return
-    await this.#write(putPublic(members, stored.value), writtenAt)
+    await this.#write(putPublic(members, stored.value), writtenRevision)
   }
 
   /** Reads the stored repositories, and applies them to this node's `Repositories`. */

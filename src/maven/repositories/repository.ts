@@ -161,9 +161,9 @@ export class Repositories {
   }
 
   /**
-   * Replaces the set of repositories that were added or changed by command. `publicMembers` is the
-   * stored member list of `public`. If `public` is declared, it takes only the added repositories
-   * from that list.
+   * Replaces the set of repositories that were added or changed by command. `isOffline` is the
+   * cluster-wide switch that disables upstream requests. `publicMembers` is the stored member list
+   * of `public`. If `public` is declared, it takes only the added repositories from that list.
    */
   use(
     added: readonly AddedRepository[],
@@ -193,7 +193,10 @@ export class Repositories {
     return Object.hasOwn(this.#configured, name) && !this.isBuiltIn(name)
   }
 
-  /** Reports whether the name belongs to neither a declared nor a built-in repository. */
+  /**
+   * Reports whether the name belongs to neither a declared nor a built-in repository. It does not
+   * check that the repository exists.
+   */
   isAdded(name: string): boolean {
     return !Object.hasOwn(this.#configured, name)
   }

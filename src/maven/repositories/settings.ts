@@ -24,7 +24,7 @@ import { listSchema, valueSchema } from './setting-schemas.ts'
 
 const GiB = 1_024 * 1_024 * 1_024
 
-/** Minimum build cache size. No build fits into less, so a smaller value probably has no unit. */
+/** Minimum build cache size. A smaller value probably has no unit. */
 const CACHE_BYTES_MIN = 1_024 * 1_024
 
 /** A repository's settings as the user wrote them, before defaults are applied. */
@@ -107,8 +107,8 @@ export const settings: SliceSettings<ArtifactSettings> = {
 }
 
 /**
- * Validates a repository that is added at runtime. Returns its normalized settings, or an error
- * message as a full sentence.
+ * Validates a repository that is added or changed by command. Returns its normalized settings, or
+ * an `invalid` error.
  */
 export function checkAdded(
   name: string,

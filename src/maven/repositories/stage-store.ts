@@ -21,6 +21,7 @@ export type StageRecord = {
   readonly isUnbound?: boolean
   readonly state: 'open' | 'publishing' | 'published' | 'dropped'
   readonly openedBy: string
+  /** The names of the other principals who may use the stage. */
   readonly with: readonly string[]
   readonly openedMs: number
   /** The cluster's `Hosting.restoreState` at the time when the stage was opened. */

@@ -1,12 +1,14 @@
-/** The format of repositories in the control state. Releases before 0.5.0 use the same keys. */
+/**
+ * The format of repositories in the control state. Aether versions before 0.5.0 use the same keys.
+ */
 
 import type { ControlOperation, Revision } from '../../base/port.ts'
 import type { GivenRepository } from './settings.ts'
 
 /**
  * Prefix of each repository's key. The value is JSON with the settings as the user gave them, and
- * optionally `since`. `type` is omitted for proxies. Older releases cannot change a value that has
- * any other field.
+ * optionally `since`. `type` is omitted for proxies. Older Aether versions cannot change a value
+ * that has any other field.
  */
 const PREFIX = 'repository/'
 
@@ -18,13 +20,13 @@ export type StoredRepository = {
   readonly revision: Revision
 }
 
-/** The stored repositories by name, oldest first. */
+/** The stored repositories by name, in ascending order of `since`. */
 export type StoredRepositories = ReadonlyMap<string, StoredRepository>
 
 /**
- * A special value of `since`. On a repository, it stops every release from adding it to `public`
- * automatically. On `public`, it means that the stored list determines which added repositories are
- * members, even if aether.toml declares the group.
+ * A special value of `since`. On a repository, it stops all Aether versions from adding it to
+ * `public` automatically. On `public`, it means that the stored list determines which added
+ * repositories are members, even if aether.toml declares the group.
  */
 export const DECIDED = 0 as Revision
 

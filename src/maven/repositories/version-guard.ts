@@ -17,7 +17,10 @@ type VersionGuardParts = {
  */
 export const WITH_BLOCKS = '0.3.0'
 
-/** The first version that supports cleanup rule limits, exemptions, and the units `w` and `y`. */
+/**
+ * The first version that supports build caches, the settings `cleanup_include`, `cleanup_exclude`,
+ * `min_age_exempt` and `refuse`, and the duration units `w` and `y`.
+ */
 const WITH_RULE_LIMITS = '0.4.0'
 
 /** The first version that serves stages, and respects the reservations of a publication. */

@@ -75,7 +75,7 @@ function warnOfMinutes(setting: string, text: string | undefined): string | unde
   return `${setting} ${text} is read as minutes. For months write ${days}d; for minutes write ${digits}min.`
 }
 
-/** The smallest plausible size limit. Hardly any POM is smaller. */
+/** The smallest plausible size limit, below which hardly any artifact would fit. */
 const PLAUSIBLE_BYTES_MIN = 1_024
 
 /** Warns about a size whose unit was probably forgotten. */

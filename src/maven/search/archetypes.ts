@@ -53,7 +53,7 @@ const CATALOG_BYTES_MAX = 64 * 1_024 * 1_024
  */
 const SLICE_BYTES = 64 * 1_024
 
-/** Maximum number of cached catalogs: one for each group that IDE project wizards use. */
+/** Maximum number of cached catalogs. IDE project wizards request them from only a few groups. */
 const CACHED_MAX = 8
 
 export class Archetypes {
@@ -88,7 +88,8 @@ export class Archetypes {
         continue
       }
       if (found.error.kind === 'not-found') continue
-      if (hostedOf(holder).length > 0) return found
+      const isHostedMember = hostedOf(holder).length > 0
+      if (isHostedMember) return found
       upstreamFailure ??= found
     }
     if (hosted.value.length === 0 && stored.length <= 1) {

@@ -1,4 +1,8 @@
-/** Updates the index entries of one artifact to match its records. */
+/**
+ * Updates the index entries of one artifact to match its records. Each version has an entry and
+ * postings (see `index-store.ts`). A *long* SNAPSHOT, which has many files, also has a *file entry*
+ * for each file (see `file-entries.ts`).
+ */
 import { decodeJson, encodeJson } from '../../base/json.ts'
 import type { MapOperation } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -81,7 +85,7 @@ const LOOSE = ''
 
 /**
  * Updates an artifact's index entries, and resolves with whether the directory has files. Writes
- * nothing if nothing has changed.
+ * nothing if the entries are current, unless they are rebuilt.
  */
 export async function updateArtifact(
   parts: UpdateParts,
@@ -91,7 +95,7 @@ export async function updateArtifact(
   return writer.ok ? new ArtifactUpdate(parts, request, writer.value).run() : writer
 }
 
-/** One update of an artifact. It holds the files of only one version in memory at a time. */
+/** One update of an artifact. It reads one version at a time, to limit its memory use. */
 class ArtifactUpdate {
   readonly #parts: UpdateParts
   readonly #key: ArtifactKey
@@ -182,7 +186,7 @@ class ArtifactUpdate {
   /** Compares all files of the version `only`, or of all versions. */
   async #compareRecords(only: string | undefined): Promise<Result<void, Refusal>> {
     const { repository, artifactDirectory } = this.#key
-    const deletedVersions = new Set(
+    const unseenVersions = new Set(
       only === undefined ? [...this.#summaries.keys(), ...this.#withFileEntries] : [only],
     )
     for await (const found of streamVersions(
@@ -193,11 +197,11 @@ class ArtifactUpdate {
     )) {
       if (!found.ok) return found
       const { version = LOOSE, files } = found.value
-      deletedVersions.delete(version)
+      unseenVersions.delete(version)
       const compared = await this.#compare(version, files)
       if (!compared.ok) return compared
     }
-    for (const version of deletedVersions) {
+    for (const version of unseenVersions) {
       const compared = await this.#compare(version, [])
       if (!compared.ok) return compared
     }
@@ -270,9 +274,10 @@ class ArtifactUpdate {
   }
 
   /**
-   * Replaces a version's entry and postings, or deletes them if `entry` is undefined. The entry is
-   * written last, so that it never refers to a missing posting. File entries are written between
-   * the deleted and the new postings, so that a rebuild finds every posting that they account for.
+   * Replaces a version's entry and postings, or deletes them if `entry` is undefined. The new entry
+   * is written last, after all its postings. File entries change after old postings are deleted and
+   * before new postings are written. If the update is interrupted, a rebuild can therefore find a
+   * long SNAPSHOT's checksum postings through its file entries.
    */
   async #replace(
     version: string,
@@ -291,7 +296,7 @@ class ArtifactUpdate {
     const storedTerms = stored.value ? decodeJson<VersionEntry>(stored.value.value).terms : []
     const before = [...changes.before, ...storedTerms]
     const after = [...changes.after, ...(entry?.terms ?? [])]
-    // Leftover file entries do not show which postings exist, so all postings are written.
+    // File entries that an earlier update left behind may have no postings, so write all postings.
     const hasLeftovers = indexed?.newest === undefined && changes.before.length > 0
     const isRebuilt = this.#isRebuilt || hasLeftovers
     this.#hasChanged = true
@@ -337,7 +342,8 @@ class ArtifactUpdate {
     const read = this.#lastRead?.version === latest ? ok(this.#lastRead) : await this.#read(latest)
     if (!read.ok) return read
     const { files, pom } = read.value
-    // Inherit nothing from parents: every reader of the artifact sees its name and description.
+    // Do not inherit the name and description: a reader of the artifact may not be allowed to read
+    // its parent.
     const declaredPom = await this.#parts.poms.declared(files)
     if (!declaredPom.ok) return declaredPom
     const classes = (await this.#classes?.operations(versions, this.#isRebuilt)) ?? ok([])

@@ -1,4 +1,7 @@
-/** The part of the index that lists all artifacts. It serves word searches and browsing. */
+/**
+ * The part of the index that lists all artifacts. It serves word searches and browsing. Each bucket
+ * (partition key) of the index holds several *shards*, which are values with one line per artifact.
+ */
 import { text, utf8 } from '../../base/bytes.ts'
 import { type MapSpace, VALUE_BYTES_MAX, type Version } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'

@@ -8,8 +8,7 @@ import { compareVersions } from '../model/version.ts'
 export type ClassList = Map<string, string>
 
 /**
- * Maximum number of indexed classes, twice that of the largest libraries. Only a jar that bundles
- * its dependencies has more.
+ * Maximum number of indexed classes per artifact. A jar with more usually bundles its dependencies.
  */
 const CLASSES_MAX = 20_000
 

@@ -58,7 +58,7 @@ export class ClassUpdate {
   /** Reads the classes of a changed version. `files` is empty if the version was deleted. */
   async change(version: string, files: readonly VersionFile[]): Promise<Result<void, Refusal>> {
     this.#readVersions.add(version)
-    for (const file of newestBuild(files).filter(hasClasses).slice(0, JARS_PER_VERSION_MAX)) {
+    for (const file of newestBuild(files).filter(isCodeArchive).slice(0, JARS_PER_VERSION_MAX)) {
       const jar = await this.#parts.jars.read(file)
       // An invalid or damaged jar is not an error: it just has no classes.
       if (!jar.ok && jar.error.kind === 'unavailable') return jar
@@ -112,7 +112,7 @@ export class ClassUpdate {
   }
 }
 
-function hasClasses({ layout: { coordinates } }: VersionFile): boolean {
+function isCodeArchive({ layout: { coordinates } }: VersionFile): boolean {
   const isCode = !/(?:sources|javadoc)$/.test(coordinates.classifier ?? '')
   return isCode && /^(?:jar|war)$/.test(coordinates.extension)
 }

@@ -57,7 +57,7 @@ type IndexFollower = Pick<SearchIndexParts, 'onIndexed' | 'onSwept'> & {
   rebuild(isCancelled: () => boolean): Promise<Result<unknown, Refusal>>
 }
 
-/** Number of hits that the method `search` returns. It is fixed for compatibility. */
+/** Maximum number of hits that the method `search` returns. It is fixed for compatibility. */
 const PLAIN_HITS_MAX = 30
 
 /** Size of the secret that signs tickets, which is the output size of its HMAC-SHA256. */

@@ -1,5 +1,6 @@
 /**
- * Indexes a long SNAPSHOT file by file, so that an update reads and writes only what has changed.
+ * Indexes a *long* SNAPSHOT, which has more than `SHORT_FILES_MAX` files, file by file. An update
+ * then reads and writes little more than what has changed.
  *
  * Each file has an entry with what it contributes to the version's totals and postings, so that
  * this can be subtracted after its record is gone. Builds often contain identical files, so the
@@ -21,7 +22,9 @@ import { SHORT_FILES_MAX, type VersionTotals } from './version-entry.ts'
 
 type Parts = { readonly store: ArtifactStore; readonly space: MapSpace }
 
-/** The values of file entries, by file name. Each is `size time term term`. */
+/**
+ * The values of file entries, by file name. Each is `<size> <time> <SHA-1 term> <SHA-256 term>`.
+ */
 type Rows = ReadonlyMap<string, string>
 
 /** The checksum postings before and after a change, and the writes to the file entries. */
@@ -36,11 +39,17 @@ export const NO_FILE_CHANGES: FileChanges = { before: [], after: [], operations:
 /** A long SNAPSHOT's totals, and the newest file of each classifier and extension. */
 type LongVersion = { readonly totals: VersionTotals; readonly files: readonly VersionFile[] }
 
-/** Limit that lets the names of the newest files fit into the version's entry, beside its terms. */
+/**
+ * Maximum total length of the newest files' names. They must fit into the version's entry, beside
+ * its terms.
+ */
 const NEWEST_LENGTH_MAX = 20_000
 
 /** Number of changed files above which a scan of the version is preferred to single reads. */
 const CHANGED_FILES_MAX = 500
+
+/** Number of hex digits of a file's hash that enter the fingerprint, which has 64 bits. */
+const FILE_HASH_DIGITS = 16
 
 const NO_TOTALS: VersionTotals = { fingerprint: '0', files: 0, bytes: 0, updatedMs: 0 }
 
@@ -63,13 +72,16 @@ export class FileEntries {
     return totalsAfter(NO_TOTALS, new Map(), this.#rowsOf(entries)).fingerprint
   }
 
-  /** Describes the version from all its readable records. Returns undefined if it is not long. */
+  /**
+   * Describes the version from all its readable records. Returns undefined if it is not a long
+   * SNAPSHOT, or if the names of its newest files exceed `NEWEST_LENGTH_MAX`.
+   */
   describe(entries: readonly Entry[]): LongVersion | undefined {
     if (!isSnapshot(this.#version) || entries.length <= SHORT_FILES_MAX) return undefined
     return this.#withNewest(totalsAfter(NO_TOTALS, new Map(), this.#rowsOf(entries)), entries)
   }
 
-  /** Returns the changes that leave entries for exactly these records. */
+  /** Returns the changes that make the file entries match exactly these records. */
   async replaceAll(entries: readonly Entry[]): Promise<FileChanges> {
     const prefix = fileEntryKey(this.#key, this.#version, '')
     const stored = new Map<string, string>()
@@ -87,8 +99,8 @@ export class FileEntries {
   }
 
   /**
-   * Applies the changes of the files at `paths` to the indexed totals. Returns undefined if that
-   * takes all records, for example because a newest file is gone.
+   * Applies the changes of the files at `paths` to the indexed totals. Returns undefined if the
+   * caller must read all records instead, for example because a newest file is gone.
    */
   async update(
     indexed: VersionTotals,
@@ -175,7 +187,10 @@ export class FileEntries {
   }
 }
 
-/** Lists the versions that have file entries, by reading one of each. Rejects with `ReadFailure`. */
+/**
+ * Lists the versions that have file entries, reading one entry per version. Rejects with
+ * `ReadFailure`.
+ */
 export async function versionsWithFileEntries(
   space: MapSpace,
   key: ArtifactKey,
@@ -199,11 +214,15 @@ function parseRow(row: string) {
   return { sizeBytes: Number(sizeBytes), timeMs: Number(timeMs), terms }
 }
 
-/** Subtracts and adds files. The fingerprint is the XOR of their hashes, so it has no order. */
+/**
+ * Returns the totals after removing and adding files. The fingerprint is the XOR of the files'
+ * hashes, so their order does not matter, and applying a hash again removes it.
+ */
 function totalsAfter(totals: VersionTotals, removed: Rows, added: Rows): VersionTotals {
   let fingerprint = BigInt(`0x${totals.fingerprint}`)
   for (const [name, row] of [...removed, ...added]) {
-    fingerprint ^= BigInt(`0x${hash('sha1', `${name} ${row}`, 'hex').slice(0, 16)}`)
+    const fileHash = hash('sha1', `${name} ${row}`, 'hex').slice(0, FILE_HASH_DIGITS)
+    fingerprint ^= BigInt(`0x${fileHash}`)
   }
   return {
     fingerprint: fingerprint.toString(16),

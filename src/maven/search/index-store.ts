@@ -1,7 +1,7 @@
 /**
  * The key layout of the search index, in the space `search`. The index is derived from the records,
  * and is not backed up. All entries of one artifact share a partition key, its *bucket*, so that
- * they are written together. A lookup reads all buckets.
+ * one write can change several of them. A lookup reads all buckets.
  *
  *     head:<artifact>:<repository>               the current writer; the latest version's terms
  *     version:<artifact>:<repository>:<version>  the indexed state of a version
@@ -9,10 +9,10 @@
  *     classes:<artifact>:<repository>            the classes, each with its highest version
  *     cleanup:<artifact>:<repository>:<version>  a version's dependencies; see `needs-cache.ts`
  *     catalog:<shard>                            one line for each artifact of the shard
- *     <term>:<artifact>:<repository>:<detail>    a posting; the detail is a version or a class
+ *     <term>:<artifact>:<repository>:<detail>    a posting; the detail may be a version or class
  *
- * Paths and repository names never contain a colon. A posting may outlive its file, so readers
- * check their results against the records.
+ * A *posting* says that an artifact matches a search term. It may outlive its file, so readers
+ * check their results against the records. Paths and repository names never contain a colon.
  */
 import { crc32 } from 'node:zlib'
 import { text, utf8 } from '../../base/bytes.ts'
@@ -28,7 +28,10 @@ export const SEARCH_SPACE = 'search'
 /** The bucket names: enough to spread the index over a cluster, but few enough to read them all. */
 export const BUCKETS = Array.from({ length: 16 }, (_, bucket) => String(bucket))
 
-/** Number of catalog shards in each bucket. A shard is one value, with room for 1,000 artifacts. */
+/**
+ * Number of catalog shards in each bucket. A shard is one value, with room for about 1,000
+ * artifacts.
+ */
 const SHARDS_PER_BUCKET = 32
 
 export type Posting = ArtifactKey & {

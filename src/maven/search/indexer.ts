@@ -34,15 +34,15 @@ const QUIET_MS = 1_000
 const POSTPONED_MS_MAX = 30_000
 
 /**
- * Number of concurrent updates on a busy node. It is enough to share disk syncs, and low because
- * deploys queue behind the updates.
+ * Number of concurrent updates on a node under load. It is enough to share disk syncs, and low
+ * because deploys queue behind the updates.
  */
-const BUSY_CONCURRENCY = 8
+const CONCURRENT_UPDATES_UNDER_LOAD = 8
 
 /** Concurrent updates on an idle node, as after an import. The updates also share reads. */
 export const CONCURRENT_UPDATES_MAX = 32
 
-/** Maximum number of artifacts that a search indexes first: the modules of a large build. */
+/** Maximum number of artifacts that a search indexes first, enough for a large build's modules. */
 const CATCH_UP_MAX = 32
 
 /**
@@ -82,7 +82,7 @@ export class Indexer {
   /** The number of updates to run concurrently. */
   get concurrency(): number {
     const isIdle = !this.#parts.pace.isBusy && this.#isQuiet()
-    return isIdle ? CONCURRENT_UPDATES_MAX : BUSY_CONCURRENCY
+    return isIdle ? CONCURRENT_UPDATES_MAX : CONCURRENT_UPDATES_UNDER_LOAD
   }
 
   /**
@@ -109,7 +109,10 @@ export class Indexer {
     if (!this.#isDraining) void this.#drainPending()
   }
 
-  /** Indexes the latest changes immediately, and waits for all updates in `#inFlight`. */
+  /**
+   * Starts a limited number of the newest pending updates immediately, and waits for all updates in
+   * `#inFlight`. Older updates may remain pending.
+   */
   async catchUp(): Promise<void> {
     const count = this.pending.size > CATCH_UP_MAX ? BACKLOG_CATCH_UP_MAX : CATCH_UP_MAX
     if (this.#inFlight.size < CATCH_UP_MAX) {

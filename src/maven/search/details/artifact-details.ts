@@ -172,7 +172,10 @@ function provenanceOf(file: VersionFile | undefined) {
   return origin === undefined ? { timeMs, publisher } : { timeMs, upstream: origin.url }
 }
 
-/** Returns the URL path for browsing the jar, with a ticket unless the principal is anonymous. */
+/**
+ * Returns the URL path for browsing the jar, or undefined if the jar is missing or blocked. The
+ * path includes an access ticket unless the principal is anonymous.
+ */
 async function issueContentsPath(
   { tickets, policy }: DetailsParts,
   { principal }: Scope,
@@ -188,7 +191,7 @@ async function issueContentsPath(
 
 /**
  * Returns the deployments that run the artifact. They are shown only to principals who may deploy
- * the artifact, as is the list of its users.
+ * the artifact.
  */
 async function findDeployments(
   { hosting }: DetailsParts,
@@ -204,7 +207,10 @@ async function findDeployments(
   if (!running.ok) return err(storeRefusal(running.error))
   const deployments = running.value
     .filter(({ artifact }) => artifact.startsWith(`${groupId}:${artifactId}:`))
-    .map(({ artifact, ...user }) => ({ ...user, version: artifact.replace(/^.*:/, '') }))
+    .map(({ artifact, ...deployment }) => ({
+      ...deployment,
+      version: artifact.replace(/^.*:/, ''),
+    }))
   return ok(deployments)
 }
 

@@ -36,24 +36,24 @@ export async function browse(
   const lines = await parts.catalog.select((line) => {
     const isInPath = line.artifactDirectory.startsWith(base) || line.artifactDirectory === path
     if (!isInPath) return false
-    return line.versions > 0 ? scope.sees(line) : scope.seesLooseFiles(line)
+    return isArtifactLine(line) ? scope.sees(line) : scope.seesLooseFiles(line)
   })
   if (!lines.ok) return lines
-  const withLooseFiles = lines.value.filter(
+  const looseFileLines = lines.value.filter(
     ({ artifactDirectory, versions }) => artifactDirectory === path && versions === 0,
   )
   const read = await Promise.all([
     listVersions(parts, scope, path),
     listVersionFiles(parts, scope, path),
-    ...withLooseFiles.map((line) => listLooseFiles(parts, line)),
+    ...looseFileLines.map((line) => listLooseFiles(parts, line)),
   ])
   const below = lines.value.filter(({ artifactDirectory }) => artifactDirectory !== path)
-  const groups = [summarizeDirectories(scope, below, base)]
+  const sections = [summarizeDirectories(scope, below, base)]
   for (const entries of read) {
     if (!entries.ok) return entries
-    groups.push(entries.value)
+    sections.push(entries.value)
   }
-  const all = groups.flat()
+  const all = sections.flat()
   if (all.length === 0 && path !== '' && !isIndexing) {
     return err(refusal('not-found', `There is nothing in ${path}/.`))
   }
@@ -93,37 +93,52 @@ function summarizeDirectories(
     const slash = artifactDirectory.indexOf('/', base.length)
     return artifactDirectory.slice(base.length, slash < 0 ? undefined : slash)
   })
-  const entries = Array.from(byName, ([name, below]): BrowseEntry => {
-    const path = base + name
-    const artifacts = below.filter(({ versions }) => versions > 0)
-    const artifactLines = artifacts.filter(({ artifactDirectory }) => artifactDirectory === path)
-    const amounts = {
-      name,
-      path,
-      files: below.reduce((sum, { files }) => sum + files, 0),
-      bytes: below.reduce((sum, { bytes }) => sum + bytes, 0),
-      updatedMs: below.reduce((latest, { updatedMs }) => Math.max(latest, updatedMs), 0),
-      repositories: [...new Set(below.map(({ repository }) => repository))].sort(),
-    }
-    // A proxy's loose files count as part of the artifact: they are its upstream's metadata.
-    const belongsToArtifact = (line: StoredCatalogEntry) => {
-      if (line.artifactDirectory !== path) return false
-      if (line.versions > 0) return true
-      return scope
-        .membersFor(path)
-        .some((member) => member.name === line.repository && member.type === 'proxy')
-    }
-    // An artifact that is also a group, like com/acme/shop with com.acme.shop:cart, is shown as a
-    // directory, so that users can enter it.
-    if (artifactLines.length === 0 || !below.every(belongsToArtifact)) {
-      const count = new Set(artifacts.map(({ artifactDirectory }) => artifactDirectory)).size
-      return { ...amounts, kind: 'directory', artifacts: count }
-    }
-    const versions = artifactLines.map(({ latest }) => latest)
-    const version = versions.length === 1 ? versions[0] : latestOf(versions)
-    return { ...amounts, kind: 'artifact', artifact: nameOf(path), version }
-  })
+  const entries = Array.from(byName, ([name, below]) =>
+    summarizeDirectory(scope, below, base, name),
+  )
   return entries.sort((a, b) => compareText(a.name, b.name))
+}
+
+/** Sums up the catalog lines of the subdirectory `name`, as an artifact or as a plain directory. */
+function summarizeDirectory(
+  scope: Scope,
+  below: readonly StoredCatalogEntry[],
+  base: string,
+  name: string,
+): BrowseEntry {
+  const path = base + name
+  const artifacts = below.filter(isArtifactLine)
+  const ownLines = artifacts.filter(({ artifactDirectory }) => artifactDirectory === path)
+  const amounts = {
+    name,
+    path,
+    files: below.reduce((sum, { files }) => sum + files, 0),
+    bytes: below.reduce((sum, { bytes }) => sum + bytes, 0),
+    updatedMs: below.reduce((latest, { updatedMs }) => Math.max(latest, updatedMs), 0),
+    repositories: [...new Set(below.map(({ repository }) => repository))].sort(),
+  }
+  // A proxy's loose files count as part of the artifact: they are its upstream's metadata.
+  const belongsToArtifact = (line: StoredCatalogEntry) => {
+    if (line.artifactDirectory !== path) return false
+    if (isArtifactLine(line)) return true
+    return scope
+      .membersFor(path)
+      .some((member) => member.name === line.repository && member.type === 'proxy')
+  }
+  // An artifact that is also a group, like com/acme/shop with com.acme.shop:cart, is shown as a
+  // directory, so that users can enter it.
+  if (ownLines.length === 0 || !below.every(belongsToArtifact)) {
+    const count = new Set(artifacts.map(({ artifactDirectory }) => artifactDirectory)).size
+    return { ...amounts, kind: 'directory', artifacts: count }
+  }
+  const versions = ownLines.map(({ latest }) => latest)
+  const version = versions.length === 1 ? versions[0] : latestOf(versions)
+  return { ...amounts, kind: 'artifact', artifact: nameOf(path), version }
+}
+
+/** Reports whether a catalog line describes an artifact, not loose files outside Maven's layout. */
+function isArtifactLine({ versions }: StoredCatalogEntry): boolean {
+  return versions > 0
 }
 
 async function listVersions(

@@ -45,13 +45,8 @@ export async function listDependents(
   for await (const posting of scanPostings(parts.space, prefix, startAfter)) {
     if (!posting.ok) return posting
     if (!scope.sees(posting.value)) continue
-    const { artifactDirectory, repository, detail, value } = posting.value
-    // The posting omits parents in the dependent's own group, so add that group to the check.
-    const places = [
-      { repository, groupId: idsOf(artifactDirectory).groupId },
-      ...parsePlaces(value),
-    ]
-    if (!places.every((place) => scope.principal.may('read', place))) continue
+    if (!mayReadSourcePoms(scope, posting.value)) continue
+    const { artifactDirectory, repository, detail } = posting.value
     const key = `${artifactDirectory}:${repository}`
     const previous = highest.get(key)
     if (previous === undefined && highest.size === limit) {
@@ -67,6 +62,16 @@ export async function listDependents(
     if (dependent.value !== undefined) dependents.push(dependent.value)
   }
   return ok({ dependents, next, isIndexing })
+}
+
+/**
+ * Reports whether the principal may read the groups of the POMs from which a dependency may be
+ * inherited. The posting lists these groups, except for the dependent's own group.
+ */
+function mayReadSourcePoms({ principal }: Scope, posting: Posting): boolean {
+  const { artifactDirectory, repository, value } = posting
+  const places = [{ repository, groupId: idsOf(artifactDirectory).groupId }, ...parsePlaces(value)]
+  return places.every((place) => principal.may('read', place))
 }
 
 /** Checks a cursor, which has the form `<artifact directory>:<repository>`. */

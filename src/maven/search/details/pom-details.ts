@@ -14,7 +14,7 @@ import { artifactDirectoryOf, type Scope } from '../../policy/access/scope.ts'
 import { blockOnVersion, readVersions } from '../../read/stored-versions.ts'
 import type { DetailsParts, FoundVersion } from './artifact-details.ts'
 
-/** Maximum number of dependencies shown, more than any real POM has. Each costs a lookup. */
+/** Maximum number of dependencies shown, far more than a typical POM has. Each costs a lookup. */
 const DEPENDENCIES_MAX = 1_000
 
 /**
@@ -25,7 +25,7 @@ const LICENCES_MAX = 100
 /** Maximum number of concurrent lookups. Build requests queue behind them. */
 const CONCURRENT_LOOKUPS_MAX = 16
 
-/** Maximum length of a name or description. Longer text is truncated. */
+/** Maximum length of a shown text, such as a description. Longer text is truncated. */
 const PROSE_LENGTH_MAX = 2_000
 
 export async function describePom(
@@ -56,14 +56,14 @@ export async function describePom(
     }
   }
   return ok({
-    name: toSingleLine(pom.name),
-    description: toSingleLine(pom.description),
+    name: toShortLine(pom.name),
+    description: toShortLine(pom.description),
     url: webUrlOf(pom.url),
     scmUrl: webUrlOf(pom.scmUrl),
-    packaging: toSingleLine(pom.packaging),
+    packaging: toShortLine(pom.packaging),
     managesVersions: pom.managed.length + pom.imports.length > 0,
     licenses: pom.licences.slice(0, LICENCES_MAX).map(({ name, url }) => ({
-      name: toSingleLine(name ?? url) ?? 'unnamed',
+      name: toShortLine(name ?? url) ?? 'unnamed',
       spdx: spdxOf(name, url),
       url: webUrlOf(url),
     })),
@@ -107,10 +107,10 @@ function problemOf({ faults, dependencies, licences }: EffectivePom): string | u
     ...faults.map(({ detail }) => detail),
   ]
   if (clauses.length === 0) return undefined
-  return toSingleLine(`These details are incomplete: ${clauses.join('; ')}.`)
+  return toShortLine(`These details are incomplete: ${clauses.join('; ')}.`)
 }
 
-function toSingleLine(text: string | undefined): string | undefined {
+function toShortLine(text: string | undefined): string | undefined {
   const line = text?.replace(/\s+/g, ' ').trim()
   if (!line) return undefined
   return line.slice(0, PROSE_LENGTH_MAX).toWellFormed()
