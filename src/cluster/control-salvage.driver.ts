@@ -101,8 +101,8 @@ async function openCopy(options: ControlSalvageOptions): Promise<ConsensusDirect
 }
 
 /**
- * Deletes `INDEXED_KEY`. Chunk references may have been lost, so the node must write them again
- * before it sweeps.
+ * Deletes the control key which says that all blobs have their chunk references. References may
+ * have been lost, so the node must write them again before it sweeps unreferenced chunks.
  */
 async function resetChunkIndex(consensus: Consensus): Promise<void> {
   consensus.start(NO_PEERS)

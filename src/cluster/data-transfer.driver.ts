@@ -30,7 +30,7 @@ export type DataTransfer = {
   readonly internalSpaces: readonly string[]
   /**
    * Decodes an entry of `manifestSpace` into the blob's chunks or references. Returns undefined for
-   * other entries.
+   * an entry that lists neither.
    */
   describeBlob(entry: MapEntry): BlobDescription | undefined
   /** Reports whether the `manifestSpace` entry with this sort key lists chunks. */

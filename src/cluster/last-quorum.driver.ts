@@ -59,8 +59,8 @@ export class LastQuorum {
   }
 
   /**
-   * Lets the map's `peek` return entries that were committed at the last quorum, until that quorum
-   * is a day old. Returns false if it is already older.
+   * Lets the map's `peek` return entries up to the saved committed versions, until the last quorum
+   * is a day old. Returns false if that quorum is already older, or if there never was a quorum.
    */
   async useForReads(): Promise<boolean> {
     if (!this.#isRecent()) return false

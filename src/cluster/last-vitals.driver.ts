@@ -19,6 +19,7 @@ export class LastVitals {
     this.#member.roles.setVitals(vitals)
   }
 
+  /** Publishes the last vitals with these fields replaced. Does nothing before the first `set`. */
   change(part: Partial<Vitals>): void {
     if (this.#last !== undefined) this.set({ ...this.#last, ...part })
   }

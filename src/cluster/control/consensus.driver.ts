@@ -32,8 +32,8 @@ export class Consensus {
   readonly control: ReplicatedControlStore
   readonly machine = new ControlMachine()
   /**
-   * Resolves when this node must stop, because its disk has failed or was rolled back. Otherwise
-   * stays pending.
+   * Resolves with the error that stops this node, such as a failed or rolled-back disk, or a
+   * missing encryption key. Otherwise stays pending.
    */
   readonly failed: Promise<unknown>
   readonly #options: ConsensusOptions
@@ -145,12 +145,12 @@ export class Consensus {
     if (snapshot !== undefined) {
       this.#rabia.step({ kind: 'restore', snapshot: parseSnapshot(snapshot) })
     }
-    let records = 0
+    let recordCount = 0
     const replay = (record: LogRecord): void => {
       if (snapshot === undefined) {
         throw logMissingError('the snapshot that the log is based on is missing')
       }
-      records++
+      recordCount++
       for (const effect of this.#rabia.step({ kind: 'replay', record })) {
         if (effect.kind === 'stalled') this.#stalled = effect.reason
       }
@@ -161,7 +161,7 @@ export class Consensus {
     const log = await RecordLog.open(disk, options, replay)
     this.#log = log
     const logIncarnation = hex(log.identity)
-    const isNewDirectory = incarnation === undefined && records === 0
+    const isNewDirectory = incarnation === undefined && recordCount === 0
     if (isNewDirectory || logIncarnation === incarnation) return
     await log.close()
     const expected = incarnation ?? 'unknown'
@@ -171,7 +171,8 @@ export class Consensus {
   }
 
   /**
-   * Throws an AetherError unless this node has the current key, and the key of every stored value.
+   * Throws an AetherError unless this node has the current encryption key and every key that a
+   * stored value is encrypted with. Does nothing without a keyring.
    */
   #requireKeys(): void {
     const { keyring } = this.#options

@@ -1,6 +1,6 @@
 /**
  * The format of encrypted control values: a marker, the key id, a colon and the ciphertext. The
- * log, its snapshots and the state machine hold only this form, so they need no key.
+ * log, its snapshots and the state machine treat such a value as opaque text, so they need no key.
  */
 import type { ControlState, StoredValue } from './state.ts'
 

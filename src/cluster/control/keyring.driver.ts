@@ -58,7 +58,10 @@ export class Keyring implements ValueCipher {
     }
   }
 
-  /** Returns the key with this id. Throws an AetherError if this node does not have it. */
+  /**
+   * Returns the AES key that is derived from the configured key with this id. Throws an AetherError
+   * if this node does not have that key.
+   */
   require(keyId: string): Uint8Array {
     const key = this.#keys.get(keyId)
     if (key === undefined) throw keyMissingError(keyId, [...this.#keys.keys()])
@@ -67,8 +70,8 @@ export class Keyring implements ValueCipher {
 }
 
 /**
- * Returns a short id for a key or secret, for the status and messages. It reveals nothing about the
- * key.
+ * Returns a short id for a key or secret, for the status and messages. The id is a truncated HMAC,
+ * so it does not disclose the key.
  */
 export function fingerprintOf(key: Uint8Array): string {
   return hex(hmacSha256(key, utf8('aether key id'))).slice(0, FINGERPRINT_HEX_DIGITS)

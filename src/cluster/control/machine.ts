@@ -59,8 +59,8 @@ export class ControlMachine implements StateMachine {
   }
 
   /**
-   * True if the state is encrypted. Versions up to 0.3.0 would mistake encrypted values for
-   * plaintext.
+   * True once encryption has started. Versions up to 0.3.0 must not read the state then, because
+   * they would mistake encrypted values for plaintext.
    */
   get needsNewerReader(): boolean {
     return this.#encryption !== undefined

@@ -90,15 +90,15 @@ export class RecordLog {
 
   #splitIntoParts(records: readonly LogRecord[]): Part[] {
     const parts: Part[] = []
-    let sizeBytes = 0
+    let lastPartBytes = 0
     for (const record of records) {
       const entry = { slot: record.slot, bytes: encodeRecord(record) }
       const entryBytes = entry.bytes.length + ENTRY_OVERHEAD_BYTES
       const last = parts.at(-1)
-      sizeBytes += entryBytes
-      if (last === undefined || sizeBytes > FRAME_PAYLOAD_BYTES_MAX) {
+      lastPartBytes += entryBytes
+      if (last === undefined || lastPartBytes > FRAME_PAYLOAD_BYTES_MAX) {
         parts.push({ token: ++this.#lastPartToken, entries: [entry] })
-        sizeBytes = entryBytes
+        lastPartBytes = entryBytes
       } else {
         last.entries.push(entry)
       }

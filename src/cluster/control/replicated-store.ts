@@ -215,7 +215,7 @@ export class ReplicatedControlStore implements ControlStore {
 
   #completeWrite({ client, seq }: Session, outcome: RequestOutcome): void {
     const pendingWrite = this.#writes.get(client)
-    // The request has timed out, and its session is not reused.
+    // Ignore the late reply to a request that has timed out. Its session is not reused.
     if (pendingWrite?.seq !== seq) return
     this.#writes.delete(client)
     switch (outcome.kind) {

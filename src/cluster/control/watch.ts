@@ -72,7 +72,10 @@ export class Watch implements AsyncIterableIterator<ControlChange, undefined> {
     }
   }
 
-  /** Advances to the next revision that changes a watched key, and returns that change. */
+  /**
+   * Advances to the next revision that changes a watched key, and returns the first such change in
+   * it. Returns undefined if there is no such revision yet.
+   */
   #advance(): ControlChange | undefined {
     const transitions = this.#state.after(this.#revision)
     if (transitions === undefined) throw new WatchTooLateError(this.#revision)

@@ -43,7 +43,10 @@ const ENCRYPTION_INTERVAL_MS = 500
 /** Same reload interval as for the client-facing certificates, which are often the same files. */
 const RELOAD_INTERVAL_MS = 5_000
 
-/** Size limit of the values in one command, in UTF-16 units. Far below the log's record limit. */
+/**
+ * Size in UTF-16 units at which a command takes no further values. Far below the log's record
+ * limit.
+ */
 const COMMAND_UNITS_MAX = 512 * 1_024
 
 /** Allowance for the size of each value in a command, beyond its key and stored text. */
@@ -118,7 +121,7 @@ export class NodeKeys {
     })
   }
 
-  /** Encrypts as many outdated values with the key `keyId` as fit in one command. */
+  /** Encrypts the next outdated values with the key `keyId`, until they fill one command. */
   #encryptNextBatch(keyId: string) {
     const { member, keyring } = this.#options
     const { consensus } = member

@@ -8,7 +8,10 @@ export type CachedEntry = {
   readonly result: Promise<Result<Versioned, never>>
 }
 
-/** Size limit for the record cache. Records are smaller, and most file bodies are larger. */
+/**
+ * Maximum size of a value that is cached as a record. Larger values, such as most file bodies, have
+ * their own share of the cache.
+ */
 export const RECORD_BYTES_MAX = 1_024
 
 /**
@@ -56,7 +59,10 @@ export class EntryCache {
     return this.#missing.has(name)
   }
 
-  /** Remembers that the entry does not exist, until `set` or `delete` is called for it. */
+  /**
+   * Remembers that the entry does not exist, until `set` or `delete` is called for it. All misses
+   * are forgotten when there are too many.
+   */
   setMissing(name: string): void {
     this.#missing.add(name)
     if (this.#missing.size > this.#missingMax) this.#missing.clear()

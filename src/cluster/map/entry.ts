@@ -6,7 +6,7 @@ import { transientBytes } from '../../base/transient.ts'
 export type Entry = { readonly version: Version; readonly value: Uint8Array | undefined }
 
 /**
- * Encodes an entry into `transientBytes`. Layout: format, live (1) or deleted (0), epoch (4 bytes),
+ * Encodes an entry, for short-lived use. Layout: format, live (1) or deleted (0), epoch (4 bytes),
  * seq (6 bytes), value.
  */
 export function encodeEntry({ version, value }: Entry): Uint8Array {

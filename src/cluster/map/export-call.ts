@@ -1,4 +1,7 @@
-/** Calls that a backup uses to read whole partitions from their primaries. Feature `backup`. */
+/**
+ * Calls about a whole partition, made to its primary. A backup reads partitions with `cursor` and
+ * `export` (feature `backup`). A node checks with `partition-version` whether it has caught up.
+ */
 import type { PartitionId } from '../../base/ids.ts'
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX, type Version } from '../../base/port.ts'
 import { blob, type Field, flag, list, maybe, plain, record, whole, word } from '../wire/index.ts'
@@ -110,7 +113,7 @@ const pageWithDeleted = record<ExportPage>({ ...PAGE, damaged: keys, deleted: ke
 
 /**
  * Page codec. Older nodes reject the `damaged` and `deleted` fields, so they are sent only when the
- * page has damage or deletions.
+ * page has them.
  */
 export const EXPORT_PAGE: Field<ExportPage> = {
   pack(page) {

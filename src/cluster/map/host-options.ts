@@ -34,7 +34,10 @@ export type HostCluster = {
   }
   readonly network: PeerNetwork
   readonly isKnownByAll: (feature: Feature) => boolean
-  /** See `ReplicaOptions.isFirstDisk`. */
+  /**
+   * Whether this node has had the same disk since its partitions were created. If so, an empty
+   * replica means that there never was any data.
+   */
   readonly isFirstDisk: boolean
   /**
    * Records whether this node's replica of a partition is known to be behind. Called for every row

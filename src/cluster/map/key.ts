@@ -60,7 +60,7 @@ export function isKeyOf(partition: PartitionId, key: Uint8Array): boolean {
   return partitionHighByte === partition >> 8 && partitionLowByte === (partition & 0xff)
 }
 
-/** Returns an entry's engine key, in `transientBytes`. `prefix` is its `entryPrefix`. */
+/** Returns an entry's engine key, for short-lived use. `prefix` is its `entryPrefix`. */
 export function entryKey(prefix: Uint8Array, sortKey: string): Uint8Array {
   return encodeTransient((writer) => writer.bytes(prefix).text(sortKey))
 }
@@ -110,7 +110,7 @@ export function entryName(space: string, partitionKey: string, sortKey: string):
 }
 
 /**
- * Returns the engine key of a write's record, in `transientBytes`. A partition keeps its latest
+ * Returns the engine key of a write's record, for short-lived use. A partition keeps its latest
  * `retained` records: each record overwrites the record that is `retained` writes older.
  */
 export function recordKey(partition: PartitionId, seq: number, retained: number): Uint8Array {

@@ -31,7 +31,7 @@ import type { TombstonePurger } from './tombstone-purger.driver.ts'
 export class LocalMap {
   /** Returns a version that was committed before this start. `peek` trusts entries up to it. */
   committedBeforeStart: ((partition: PartitionId) => Version | undefined) | undefined
-  /** The stale replicas, which `peek` must ignore; undefined on a single node. */
+  /** The stale replicas, for which the caller must not use `peek`; undefined on a single node. */
   staleness: Staleness | undefined
   readonly #parts: LocalMapParts
 
@@ -164,7 +164,10 @@ export class LocalMap {
     return this.#parts.host.opened(partition)?.committed ?? VERSION_NONE
   }
 
-  /** Implements `MapSpace.writtenBetween`. */
+  /**
+   * Returns the sort keys that were written after `from` and up to `to`, each once. Returns
+   * undefined if the replica is closed or does not have all those records.
+   */
   writtenBetween(location: KeyLocation, from: Version, to: Version): readonly string[] | undefined {
     const { space, partitionKey } = location
     const sortKeys = this.#replicaIfOpen(location)?.writtenBetween(space, partitionKey, from, to)
@@ -172,7 +175,8 @@ export class LocalMap {
   }
 
   /**
-   * Implements `MapSpace.peek`. If the replica is closed, starts opening it and returns undefined.
+   * Returns the local entry if it is known to be committed, without contacting the primary. If the
+   * replica is closed, starts opening it and returns undefined.
    */
   peek(location: KeyLocation, sortKey: string): Versioned | undefined {
     const replica = this.#replicaIfOpen(location)
@@ -241,7 +245,10 @@ export class LocalMap {
     return this.#parts.repair.repairRange(partition, { start, end: keyAfter(start) })
   }
 
-  /** Returns the engine's current entry, whether or not it is committed. */
+  /**
+   * Returns the engine's current entry, whether or not it is committed. Caches it if it is
+   * committed and no write to it is in flight.
+   */
   #lookUp(location: KeyLocation, sortKey: string, replica: Replica): Versioned | undefined {
     const { engine, cache, isAlone } = this.#parts
     const name = locatedEntryName(location, sortKey)

@@ -8,7 +8,9 @@ import { type RoutedRefusal, toRoutedResult } from './map-router.driver.ts'
 import type { PartitionExport } from './partition-export.driver.ts'
 import { Space, type SpaceParts } from './space.driver.ts'
 
-/** Error for entries that exceed the limits of a single map write. */
+/**
+ * Error for entries that have an invalid space name or key, or exceed the limits of a map write.
+ */
 export type InvalidEntries = { readonly kind: 'invalid'; readonly reason: string }
 
 /** Reads whole partitions and writes entries of any space, routing each call to its primary. */
@@ -19,7 +21,7 @@ export class MapTransfer {
     this.#parts = parts
   }
 
-  /** Calls `PartitionExport.cursor` on the partition's primary. */
+  /** Returns the cursor that identifies the partition's committed state. */
   async cursor(partition: PartitionId): Promise<Result<string, RoutedRefusal>> {
     const { router, exporter } = this.#parts
     const callLocally = () => exporter.cursor(partition)
@@ -27,7 +29,10 @@ export class MapTransfer {
     return router.route<'cursor'>({ partition }, { kind: 'cursor', partition }, callLocally)
   }
 
-  /** Calls `PartitionExport.version` on the partition's primary. Feature `partition-version`. */
+  /**
+   * Returns a committed version that includes every write acknowledged so far. Feature
+   * `partition-version`.
+   */
   async version(partition: PartitionId): Promise<Result<Version, RoutedRefusal>> {
     const { router, exporter } = this.#parts
     const callLocally = () => exporter.version(partition)
@@ -36,7 +41,7 @@ export class MapTransfer {
     return router.route<typeof kind>({ partition }, { kind, partition }, callLocally)
   }
 
-  /** Calls `PartitionExport.page` on the partition's primary. */
+  /** Returns a page of the partition's export, or undefined if the export must be restarted. */
   async page(
     partition: PartitionId,
     query: ExportQuery,

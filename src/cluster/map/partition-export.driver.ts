@@ -314,7 +314,7 @@ function isWanted(space: string, { spaces, isInverted }: ExportQuery): boolean {
 
 /**
  * Returns the key after which the next page begins. Skips the rest of an excluded space, because
- * the search index has more entries than the file records.
+ * such a space, like the search index, can have more entries than the exported spaces.
  */
 function endOfPage(partition: PartitionId, last: Uint8Array, query: ExportQuery): Uint8Array {
   const space = tryParseEntryKey(last)?.space

@@ -11,9 +11,9 @@ export type Consistency = 'strong' | 'eventual'
 export type Quorums = { readonly write: number; readonly read: number; readonly seal: number }
 
 /**
- * Returns the quorum sizes for `count` replicas, reachable or not. Each quorum is a majority. Half
- * of an even set would intersect that set's write quorums, but not the write quorums of the set
- * with one replica fewer, before or after a move.
+ * Returns the quorum sizes for `count` replicas, reachable or not. In a strong partition, each
+ * quorum is a majority. Half of an even set would be too few: it intersects that set's write
+ * quorums, but not those of the set with one replica fewer, before or after a move.
  */
 export function quorumsOf(count: number, consistency: Consistency): Quorums {
   if (consistency === 'eventual') return { write: 1, read: 1, seal: 1 }

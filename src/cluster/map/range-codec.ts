@@ -13,7 +13,8 @@ import {
 } from './replica/index.ts'
 
 /**
- * Size limit of an engine key: the longest space, partition key and sort key, with their lengths.
+ * Size limit of an engine key. It has room for the longest space, partition key and sort key, with
+ * their lengths.
  */
 export const ENGINE_KEY_BYTES_MAX = 8_192
 
@@ -32,22 +33,22 @@ export const RANGE_DIFFERENCES = record<RangeDifferences>({
   windows: list(record<KeyWindow>({ start: key, end: key, entries })),
 })
 
-/** Reports whether the ranges are ascending and lie within the partition's key range. */
+/** Reports whether there are ranges, and they are in order and within the partition's key range. */
 export function areHashesOf(partition: PartitionId, { start, ranges }: RangeHashes): boolean {
-  return ranges.length > 0 && isAscendingIn(partition, [start, ...ranges.map(({ end }) => end)])
+  return ranges.length > 0 && isOrderedWithin(partition, [start, ...ranges.map(({ end }) => end)])
 }
 
-/** Reports whether the windows and their keys are ascending and lie within the partition. */
+/** Reports whether the windows and their keys are in order and within the partition's key range. */
 export function areDifferencesOf(partition: PartitionId, differences: RangeDifferences): boolean {
   const keys = differences.windows.flatMap(({ start, entries, end }) => [
     start,
     ...entries.map(({ key }) => key),
     end,
   ])
-  return isAscendingIn(partition, [...keys, differences.end])
+  return isOrderedWithin(partition, [...keys, differences.end])
 }
 
-function isAscendingIn(partition: PartitionId, keys: readonly Uint8Array[]): boolean {
+function isOrderedWithin(partition: PartitionId, keys: readonly Uint8Array[]): boolean {
   const { start, end } = partitionRange(partition)
   let previous = start
   for (const key of [...keys, end]) {

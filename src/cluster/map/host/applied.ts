@@ -3,7 +3,7 @@ import type { EngineOperation } from '../../../storage/index.ts'
 import { decodeEntry } from '../entry.ts'
 import { tryParseEntryKey } from '../key.ts'
 
-/** An entry as left by another node's write. `value` is undefined if the entry was deleted. */
+/** An entry as an engine commit has left it. `value` is undefined if the entry was deleted. */
 export type AppliedEntry = {
   readonly space: string
   readonly partitionKey: string

@@ -97,6 +97,9 @@ const recordBytes = plain<Uint8Array>('record', (packed) => {
   return packed instanceof Uint8Array && isDecodable(decodeRecord, packed)
 })
 
+/** Number of fields in a `records` message, including the optional `purged`. */
+const RECORD_PAGE_FIELD_COUNT = 6
+
 type ListKind = Exclude<ReplicaMessage['kind'], WriteMessage['kind']>
 
 type FieldsOf<K extends ListKind> = Omit<Extract<ReplicaMessage, { kind: K }>, 'kind'>
@@ -127,7 +130,7 @@ const FIELDS: { readonly [K in ListKind]: Field<FieldsOf<K>> } = {
     differences: RANGE_DIFFERENCES,
   }),
   records: withOptionalLast(
-    6,
+    RECORD_PAGE_FIELD_COUNT,
     record<FieldsOf<'records'>>({
       epoch,
       turn,

@@ -19,7 +19,10 @@ export type ReplicaHealth = {
   readonly takeovers: number
   /** Requests from an earlier epoch that this node has rejected. */
   readonly fenced: number
-  /** Requests that failed because too few replicas responded. */
+  /**
+   * Requests that a local replica has failed as unavailable or with an unknown outcome, usually
+   * because too few replicas responded.
+   */
   readonly quorumRefusals: number
 }
 

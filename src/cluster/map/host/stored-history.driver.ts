@@ -75,12 +75,12 @@ export function hasRecord(engine: Engine, partition: PartitionId, version: Versi
 }
 
 /**
- * Reports whether this is an eventual partition that was never written. Most eventual partitions
- * are unused, and opening one would make its primary write to it.
+ * Reports whether this is an eventual partition without write records on this node. Most eventual
+ * partitions are never written, and opening one would make its primary write to it.
  */
 export function isUnused(engine: Engine, partition: PartitionId): boolean {
   if (consistencyOf(partition) === 'strong') return false
-  // The first write's record slot is only ever overwritten, so an empty slot means no writes.
+  // Later records reuse the slot of the first write, so every complete history has a record there.
   const firstRecordKey = recordKey(partition, 1, RECORDS_RETAINED)
   return readOrEmpty((key) => engine.get(key), firstRecordKey) === undefined
 }

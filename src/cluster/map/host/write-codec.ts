@@ -36,7 +36,7 @@ export function isWritePayload(bytes: Uint8Array): boolean {
   return kind === APPEND || kind === APPENDED
 }
 
-/** Encodes a write message into `transientBytes`. */
+/** Encodes a write message, for short-lived use. */
 export function encodeWriteMessage(partition: PartitionId, message: WriteMessage): Uint8Array {
   return encodeTransient((writer) => {
     writer.uint8(KINDS[message.kind]).uint16(partition).uint32(message.epoch)

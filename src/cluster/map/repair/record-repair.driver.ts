@@ -53,7 +53,10 @@ export type RecordCheck = {
   checked: number
   checkedBytes: number
   repaired: number
-  /** Number of records without an intact copy. `damagedKeys` lists the first of them. */
+  /**
+   * Number of records without an intact copy. Damage that aborts the check of a partition counts as
+   * one. `damagedKeys` lists the first damaged entries.
+   */
   damaged: number
   readonly damagedKeys: RecordKey[]
   /** Partitions that were not compared with every other replica. */
@@ -76,13 +79,18 @@ const COMPARISON_INTERVAL_MS = 24 * 3_600_000
 /** Retry delay when a comparison with some replica has failed. */
 const COMPARISON_RETRY_MS = 3_600_000
 
-/** Pause after each page of the background comparison, which limits it to about 10 MB/s. */
+/**
+ * Pause after a full page of the background comparison, which limits it to about 10 MB/s. Smaller
+ * pages get a shorter pause.
+ */
 const PAGE_PAUSE_MS = 100
 
 /** Share of `PAGE_PAUSE_MS` that follows even the smallest page. */
 const PAGE_PAUSE_SHARE_MIN = 0.1
 
-/** Delay before a partition with unrepaired damage may be checked again. */
+/**
+ * Delay before a suspected partition may be checked again, unless its check has found it intact.
+ */
 const BACKOFF_MS = 10_000
 
 /** Number of damaged keys that a check lists, enough to act on. Its counts are not capped. */
