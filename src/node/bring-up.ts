@@ -46,7 +46,7 @@ export class BringUp {
   readonly #parts: BringUpParts
   readonly #versions: SliceVersions
   #slicesStart: Promise<void> | undefined
-  #versionsSettled: Promise<void> | undefined
+  #servicesStored: Promise<void> | undefined
 
   constructor(parts: BringUpParts) {
     const { cluster, wait, platform, loaded, isAlone, newRequestId, boot, log } = parts
@@ -99,7 +99,7 @@ export class BringUp {
     // Create the token last: it is shown only once, and would be lost if a later step failed.
     const freshToken = await (renewsAdminToken ? this.#renewAdminToken() : this.#claimAdminToken())
     if (wait.isStopped) return new Promise(() => {})
-    this.#versionsSettled = this.#versions.storeBundledServices(loaded.repository)
+    this.#servicesStored = this.#versions.storeBundledServices(loaded.repository)
     backups.start()
     return { freshToken }
   }
@@ -112,12 +112,15 @@ export class BringUp {
     this.restarts.close()
     this.#versions.close()
     await this.#slicesStart?.catch(() => {})
-    await this.#versionsSettled
+    await this.#servicesStored
     await accessClosed
     await backups.close()
   }
 
-  /** Resolves when the tokens are loaded and the control state is available. */
+  /**
+   * Resolves when the tokens are loaded and the control state is available. If the node finds no
+   * quorum, it serves what it can from its local state in the meantime.
+   */
   async #openAccess(): Promise<void> {
     const { cluster, wait, survivor, readiness, access, log } = this.#parts
     let isOpen = false
@@ -139,7 +142,7 @@ export class BringUp {
 
   /**
    * Starts the repository version that ran last, without a quorum. Returns false if the local state
-   * is too old.
+   * is too old, or if the node is stopping.
    */
   async #startRepository(): Promise<boolean> {
     const { cluster, wait, survivor, loaded, slicePlatform } = this.#parts

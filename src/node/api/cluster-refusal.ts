@@ -19,8 +19,8 @@ const RESTORE_QUORUM =
   'aether cluster recover --config <file>'
 
 /**
- * Replaces the advice of a failed membership change if there is no quorum, because `remove --force`,
- * `drain` and `add` would all fail too.
+ * Replaces the advice of a failed membership change if there is no quorum. The usual advice is to
+ * run `remove --force`, `drain` or `add`, which would fail too.
  */
 export function withQuorumAdvice(refusal: ApiRefusal, hasQuorum: boolean): ApiRefusal {
   if (hasQuorum || refusal.problem.kind === 'not-a-member') return refusal

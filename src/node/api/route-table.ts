@@ -90,10 +90,7 @@ export function routeTable(parts: ApiParts): Route[] {
   ]
 }
 
-/**
- * Time to wait for the blueprints to load. Startup usually finishes within it, and it is below the
- * client timeout of five seconds.
- */
+/** Time that a read waits for the blueprints to load. Startup usually finishes within it. */
 const START_WAIT_MS = 2_000
 
 const STARTING = clusterFailure(
@@ -102,19 +99,20 @@ const STARTING = clusterFailure(
 )
 
 /**
- * Wraps routes that read the in-memory blueprints, so that they return 503 until those are loaded.
- * Otherwise they would report that no blueprint exists.
+ * Wraps routes that use the in-memory blueprints, which would otherwise report that no blueprint
+ * exists while the node starts. Reads return 503 if the blueprints are not loaded in time. All
+ * requests return 503 while the node is outdated because it started without a quorum.
  */
 function requireBlueprints(routes: readonly Route[], { isOutdated, platform }: ApiParts): Route[] {
   const reason = 'This node has started without a quorum, and has not loaded the blueprints yet'
-  const refusal = clusterFailure(
+  const noQuorum = clusterFailure(
     { kind: 'unavailable', reason },
     'See aether cluster status for details.',
   )
   return routes.map(({ endpoint, serve }) => ({
     endpoint,
     async serve(request) {
-      if (isOutdated()) return refusal
+      if (isOutdated()) return noQuorum
       // Writes read the control state directly, so they need not wait.
       if (endpoint.method !== 'GET') return serve(request)
       const isLoaded = await platform.changes.until(() => platform.isKnown, START_WAIT_MS)

@@ -103,7 +103,10 @@ export class AuditLog {
     return ok({ entries })
   }
 
-  /** Deletes the entries of expired months. Returns the number deleted, and any failure. */
+  /**
+   * Deletes the entries of expired months from the `audit` space. Returns the number deleted, and
+   * any failure.
+   */
   async deleteExpired(
     nowMs: number,
     signal: AbortSignal,

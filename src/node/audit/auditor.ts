@@ -27,7 +27,7 @@ export type AuditorOptions = {
 
 const SWEEP_INTERVAL_MS = 6 * 60 * 60_000
 
-/** Page size of `eventsSince`. A page stays under a megabyte. */
+/** Page size of `eventsSince`. A page of typical entries stays under a megabyte. */
 const PAGE_ENTRIES = 1_000
 
 const DROPPED = 'an event could not be stored for the audit log or a webhook'
@@ -117,7 +117,7 @@ export class Auditor implements AuditRecorder {
   }
 
   async *eventsSince(sinceMs: number): AsyncGenerator<Result<readonly AuditEvent[], Unavailable>> {
-    // Wait until the other nodes have written their pending batches.
+    // Give the other nodes time to write their pending batches.
     await sleep(2 * BATCH_DELAY_MS)
     let after: string | undefined
     do {

@@ -27,7 +27,7 @@ const RETRY_DELAY_MS = 1_000
 /** Queue limit (a few megabytes). It buffers several minutes of deploys while the map is down. */
 const PENDING_MAX = 20_000
 
-/** Writes entries to the map in batches, and retries until the writes succeed. */
+/** Writes entries to the map in batches, and retries failed writes until it is closed. */
 export class BatchWriter {
   readonly #options: BatchWriterOptions
   readonly #job: Job

@@ -50,7 +50,8 @@ export class WebhookQueue {
   readonly #partitionKey: string
 
   /**
-   * The key includes `createdMs`, so a recreated webhook does not get its predecessor's messages.
+   * Includes `createdMs` in the partition key, so that a recreated webhook does not get its
+   * predecessor's messages.
    */
   constructor({ name, createdMs }: Webhook, options: WebhookQueueOptions) {
     this.#options = options

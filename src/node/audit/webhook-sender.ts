@@ -27,7 +27,10 @@ const EXPIRY_MS = 3 * 24 * 60 * 60_000
 const FAILED = 'a webhook was not delivered'
 const DROPPED = 'webhook messages were dropped: the receiver did not accept them within three days'
 
-/** Starts a job that delivers a webhook's messages in order and at least once. */
+/**
+ * Starts a job that delivers a webhook's messages in order. A message is retried until the receiver
+ * accepts it or rejects it permanently, or until it expires. It may be delivered more than once.
+ */
 export function startSender(options: WebhookSenderOptions): Job {
   const { webhook, queue, isLeader, jobs } = options
   const job: Job = jobs.add({

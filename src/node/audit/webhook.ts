@@ -53,8 +53,8 @@ export function messageOf(entry: AuditEntry, artifact: ArtifactChange): WebhookM
 const HITS_MAX = 100
 
 /**
- * Size limit of `releases`, so that a message fits into a map value. It is enough for over ten
- * thousand releases.
+ * Size limit of the message field `releases`, so that a message fits into a map value. It is enough
+ * for over ten thousand short version strings.
  */
 const RELEASES_BYTES_MAX = 128 * 1_024
 

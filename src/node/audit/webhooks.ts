@@ -54,8 +54,8 @@ export class Webhooks {
   readonly #running = new Map<string, ActiveWebhook>()
   readonly #follower: ControlFollower
   /**
-   * Events that were published before the definitions were first read. Undefined after that read,
-   * which takes no longer than a deploy.
+   * Entries that were published before the definitions were first read, with their ids. Undefined
+   * after that read.
    */
   #buffered: [AuditEntry, string][] | undefined = []
 
@@ -157,6 +157,7 @@ export class Webhooks {
 
   #reconcile(webhooks: readonly Webhook[]): void {
     for (const [name, { webhook, queue, sender }] of this.#running) {
+      // Compare secrets, because a recreated webhook has the same name but a new secret.
       if (webhooks.some(({ secret }) => secret === webhook.secret)) continue
       this.#running.delete(name)
       // Every node clears the queue, after it has flushed its own pending messages.

@@ -77,9 +77,9 @@ export function planControl(
     const value = restoredValue(record)
     if (value === undefined || key.startsWith(OLD_SECRETS)) continue
     const write: ControlOperation[] = [{ kind: 'put', key, value }]
-    // A repository that was added after the last change of `public` is an implicit member of that
-    // group. Rewrite `public` in the same write, so that the repository is not a member even
-    // briefly.
+    // A repository that is newer than the record of `public` is an implicit member of that group.
+    // If this repository was not an implicit member, rewrite `public` in the same write, so that
+    // the restore does not make it a member even briefly.
     if (publicGroup !== undefined && needsListingIn(publicGroup, record)) {
       write.push({ kind: 'put', key: PUBLIC, value: restoredRepository(publicGroup.value) })
     }

@@ -86,7 +86,8 @@ export class NodeBackups {
   }
 
   /**
-   * Returns this node's schedule with its backups, or an empty list if it has none. Never rejects.
+   * Returns this node's schedule with its backups, or an empty list if it has no schedule. An error
+   * in listing the backups is reported in `failure`.
    */
   async schedules(): Promise<readonly ScheduleStatus[]> {
     await this.#reread()

@@ -32,10 +32,10 @@ export type ScheduleOptions = {
 }
 
 /**
- * Retry delay after a failure. It also limits every other wait, since timers pause on a suspended
- * machine.
+ * Longest wait between two runs of the job, also after a failure. Longer timers would be
+ * unreliable, since timers pause on a suspended machine.
  */
-const RETRY_MS = 300_000
+const WAIT_MS_MAX = 300_000
 
 /** How far in the future a backup may be dated, since the clocks of machines differ. */
 const CLOCK_SKEW_MS_MAX = 300_000
@@ -45,17 +45,20 @@ const CLOCK_SKEW_MS_MAX = 300_000
  */
 const POLL_MS = 1_000
 
+/** Random extra delay, so that nodes sharing a directory do not request its lock simultaneously. */
+const JITTER_MS_MAX = 1_000
+
 /** Backups copy one file at a time, to leave disk bandwidth and I/O threads for builds. */
 const CONCURRENCY = 1
 
 /**
- * Starts a job that takes a backup whenever the newest backup in the directory is older than
- * `every`. The directory is the only state, so nodes that share a directory take turns.
+ * Starts a job that takes a backup on request, and whenever the newest backup in the directory is
+ * older than `every`. Nodes that share a directory therefore take one backup per interval between
+ * them.
  */
 export function startSchedule(options: ScheduleOptions): Job {
   const { schedule, parts, log, jobs, requests } = options
-  // Add jitter, so that nodes sharing the directory do not all request its lock at the same moment.
-  const delayMs = (waitMs: number) => Math.min(waitMs, RETRY_MS) + Math.random() * POLL_MS
+  const delayMs = (waitMs: number) => Math.min(waitMs, WAIT_MS_MAX) + Math.random() * JITTER_MS_MAX
 
   const run = async (signal: AbortSignal): Promise<void> => {
     if (!parts.isKnownByAll('backup')) return job.wake(delayMs(POLL_MS))

@@ -7,7 +7,7 @@ import { type ApiRefusal, badRequest } from '../api-refusal.ts'
 import type { Route } from '../route.ts'
 import { type ValueStore, valueRoutes } from './values.ts'
 
-/** Exposes the control store over HTTP. Idempotency keys are kept for the next 1,000 writes. */
+/** Exposes the control store over HTTP. An idempotency key is kept for up to 1,024 writes. */
 export function controlRoutes(control: ControlStore, newRequestId: () => RequestId): Route[] {
   return valueRoutes(controlValue, valueStoreOf(control), newRequestId)
 }

@@ -13,7 +13,10 @@ import type { Exchange } from '../../../slice/index.ts'
 import { type ApiRefusal, notFound } from '../api-refusal.ts'
 import { type Route, rawRoute, route } from '../route.ts'
 
-/** Time limit of a scrape. Prometheus disconnects after 10 seconds unless configured otherwise. */
+/**
+ * Time limit of a scrape. It is rarely reached, since Prometheus by default disconnects after 10
+ * seconds.
+ */
 const SCRAPE_TIMEOUT_MS = 60_000
 
 /**

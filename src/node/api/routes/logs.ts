@@ -25,7 +25,7 @@ export function logRoutes(platform: Platform, authenticator: Authenticator): Rou
       const gathered = query.follow ? undefined : await logs.gather(owner, count, sinceMs)
       const lines = gathered?.lines ?? []
       const unreachableNodes = gathered?.silent ?? []
-      // A deleted blueprint can still have logs, so it is not reported as unknown.
+      // A deleted blueprint can still have logs, so its existence matters only if there are none.
       const hasLogs = lines.length > 0 || (await logs.last(owner, 1)).length > 0
       const refusal = hasLogs ? undefined : checkExists(platform, name, query.slice)
       if (refusal !== undefined) return refusal

@@ -11,7 +11,10 @@ import { ok } from '../../../base/result.ts'
 import { type Route, rawRoute } from '../route.ts'
 import { type ValueStore, valueRoutes } from './values.ts'
 
-/** Exposes the replicated map over HTTP. Each partition keeps its last 128 idempotency keys. */
+/**
+ * Exposes the replicated map over HTTP. Each partition keeps the idempotency keys of its last 128
+ * writes.
+ */
 export function mapRoutes(map: DistributedMap, newRequestId: () => RequestId): Route[] {
   const otherSpaces = Object.values(mapValue).map((endpoint) =>
     rawRoute({ ...endpoint, path: '/map/{entry*}', isInternal: true }, () => RESERVED_SPACE),

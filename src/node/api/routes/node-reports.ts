@@ -18,7 +18,7 @@ import { clusterFailure, conflict } from '../api-refusal.ts'
 import { type Route, route } from '../route.ts'
 import { FILES } from './s3-keys.ts'
 
-/** Timeout for starting a backup. The target node only wakes its backup job before it responds. */
+/** Timeout for starting a backup. The target node responds without waiting for the backup. */
 const START_TIMEOUT_MS = 5_000
 
 /**

@@ -85,8 +85,7 @@ export function accountRefusal(refusal: AccountRefusal): ApiRefusal {
     case 'too-many':
       return conflict(kind, `You have reached the limit of ${OWN_TOKENS_MAX} tokens.`, SEE_TOKENS)
     case 'too-long': {
-      const hours = Math.floor(refusal.lifetimeMsMax / HOUR_MS)
-      const lifetimeText = hours < 48 ? `${hours}h` : `${Math.floor(hours / 24)}d`
+      const lifetimeText = formatLifetime(refusal.lifetimeMsMax)
       return badRequest(`The maximum lifetime of a personal token is ${lifetimeText}.`)
     }
     case 'unknown-token':
@@ -94,6 +93,13 @@ export function accountRefusal(refusal: AccountRefusal): ApiRefusal {
     default:
       return clusterFailure(refusal, 'Try again.')
   }
+}
+
+/** Formats a lifetime in whole days, or in whole hours if it is less than two days. */
+function formatLifetime(lifetimeMs: number): string {
+  const hours = Math.floor(lifetimeMs / HOUR_MS)
+  const days = Math.floor(hours / 24)
+  return days < 2 ? `${hours}h` : `${days}d`
 }
 
 function problem(status: number, title: string, kind: string, detail: string): ApiRefusal {

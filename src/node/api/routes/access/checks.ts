@@ -84,7 +84,9 @@ export async function listLeafRepositories(
   )
 }
 
-/** Returns a warning if loopback requests need no token, since grants then restrict nobody. */
+/**
+ * Returns a warning if loopback requests have full access without a token, regardless of grants.
+ */
 export function openAccessWarning({ anonymous }: AccessControl): string | undefined {
   if (anonymous !== 'all') return undefined
   return (

@@ -85,7 +85,7 @@ async function signIn(
 /**
  * Redirects the browser to the console or to `aether login`, so that the provider needs only one
  * redirect URI. If `state` identifies neither, it shows the authorization response for the user to
- * copy. That response is useless without the code verifier, which only the client has.
+ * copy. Redeeming that response requires the code verifier of the client that started the sign-in.
  */
 function forwardCallback(exchange: Exchange, state: string): undefined {
   const { request, response } = exchange
