@@ -20,7 +20,8 @@ const IMAGE_OVERHEAD_BYTES = 200
 export type ImageSet = {
   readonly bounds: EngineBounds
   /**
-   * Sealed values by hex-encoded key, which sorts like the key. Undefined if the key did not exist.
+   * Values as LevelDB stores them (see `sealed-value.ts`), by hex-encoded key, which sorts like the
+   * key. Undefined if the key did not exist.
    */
   readonly images: Map<string, Uint8Array | undefined>
   sizeBytes: number
@@ -40,6 +41,7 @@ export class BeforeImages {
   open(bounds: EngineBounds): ImageSet {
     const set: ImageSet = { bounds, images: new Map(), sizeBytes: 0 }
     this.#openSets.add(set)
+    // A write in flight is not visible yet, so it must not appear in the snapshot either.
     this.#preserve(set, this.#operationsInFlight)
     return set
   }
@@ -86,7 +88,7 @@ export class BeforeImages {
       try {
         this.#copy(set, key)
       } catch {
-        // An unreadable value must not fail the write that replaces it.
+        // An unreadable value must not fail the write that replaces it. The set expires instead.
         this.close(set)
       }
       while (this.#sizeBytes > BEFORE_IMAGE_BYTES_MAX) this.close(this.#largestSet())

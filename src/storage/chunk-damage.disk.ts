@@ -6,7 +6,7 @@ import { SEGMENT_BYTES } from './segment-pool.ts'
 
 /**
  * Detects damaged chunks, and records them across restarts as empty marker files named by digest. A
- * damaged chunk stays in place, since its other segments can still be read.
+ * damaged chunk stays in place, since its intact parts can still be read.
  *
  * Markers are not synced. If a marker is lost, the next read or scrub detects the damage again. A
  * stale marker costs one needless repair.
@@ -74,8 +74,7 @@ export class ChunkDamage {
       const marker = await this.#disk.open(`${this.#directory}/${digest}`, 'create')
       await marker.close()
     } catch {
-      // The marker cannot be written on a full disk. The damage is still remembered until the node
-      // stops.
+      // The disk may be full, for example. The damage is still remembered until the node stops.
     }
   }
 

@@ -23,7 +23,8 @@ export interface ChunkStore {
   /** Reports whether the chunk exists and is not known to be damaged. Does not read its bytes. */
   has(digest: Digest): Promise<boolean>
   /**
-   * Reads and hashes the whole chunk. Damage is remembered until the chunk is replaced or removed.
+   * Reads and hashes the whole chunk. Damage is remembered until the chunk is replaced, removed or
+   * found intact.
    */
   verify(digest: Digest): Promise<ChunkCondition>
   /** Reports whether `verify` has found the chunk damaged. */
@@ -61,7 +62,7 @@ export interface ChunkStore {
     only?: ReadonlySet<Digest>,
   ): Promise<number>
   /**
-   * Closes the store and stops a running sweep. All uploads must have finished, and no call may
+   * Stops a running sweep, waits until all uploads have finished, and closes the store. No call may
    * follow.
    */
   close(): Promise<void>
@@ -72,8 +73,8 @@ export type ChunkCondition = 'intact' | 'damaged' | 'missing'
 export type MayRemove = (digest: Digest) => Promise<boolean>
 
 /**
- * The chunks of one upload, invisible until `publish`. Calls must not overlap, and after an error
- * result only `end` may be called.
+ * The chunks of one upload, invisible until `publish`. Calls other than `read` must not overlap,
+ * and after an error result only `end` may be called.
  */
 export interface ChunkStage {
   /**
@@ -98,7 +99,8 @@ export interface ChunkStage {
   /**
    * Finishes the upload. `outcome` is one of:
    * - `kept`: something durable refers to the chunks.
-   * - `dropped`: nothing will ever refer to the chunks, so they are removed.
+   * - `dropped`: this upload will never refer to the chunks. They are removed, unless they existed
+   *   before or another caller may rely on them.
    * - `unknown`: a later sweep decides.
    */
   end(outcome: StageOutcome): Promise<void>

@@ -78,8 +78,8 @@ export function takeGroup<T extends Groupable>(waiting: T[]): T[] {
   for (const commit of waiting) {
     sizeBytes += commit.sizeBytes
     operationCount += commit.operations.length
-    const isFull = sizeBytes > GROUP_BYTES_MAX || operationCount > GROUP_OPERATIONS_MAX
-    if (isFull && count > 0) break
+    const exceedsLimit = sizeBytes > GROUP_BYTES_MAX || operationCount > GROUP_OPERATIONS_MAX
+    if (exceedsLimit && count > 0) break
     count++
   }
   return waiting.splice(0, count)

@@ -88,12 +88,15 @@ const STALLED_MESSAGE = `the disk has stalled: an fsync call is taking more than
 const TICK_MS = 250
 
 /**
- * Idle time before a probe. The sum of this time, `STALLED_MS` and the duration of a failover stays
- * well below 15 seconds.
+ * Idle time before a probe. The manual promises that a node with a hung disk leaves service within
+ * 15 seconds, which must cover this time, `STALLED_MS` and a failover.
  */
 const PROBE_AFTER_MS = 2_000
 
-/** Writes and syncs one byte. It bypasses `Disk`, whose small writes would hang the main thread. */
+/**
+ * Writes and syncs one byte. It bypasses `Disk`, whose small writes are synchronous and would block
+ * the main thread on a hung disk.
+ */
 async function writeProbe(path: string): Promise<void> {
   const file = await open(path, constants.O_WRONLY | constants.O_CREAT, 0o600)
   try {

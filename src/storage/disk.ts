@@ -89,8 +89,8 @@ class LocalFile implements DiskFile {
   readonly #descriptor: number
   readonly #time: TimeSync
   /**
-   * Descriptor of the same file for direct writes. Undefined once the file system has rejected
-   * them.
+   * Descriptor of the same file for direct writes, which bypass the page cache. Undefined if they
+   * were not requested, or the file system has rejected them.
    */
   #directDescriptor: number | undefined
 

@@ -49,7 +49,7 @@ export function entriesBytes(entries: readonly EngineEntry[]): number {
 export interface EngineSnapshot {
   /**
    * Scans `range`, which must be within the snapshot's bounds. Returns undefined if the snapshot
-   * has expired because too many of its keys have changed.
+   * has expired, because too many of its keys have changed or a replaced value was unreadable.
    */
   scan(range: Omit<EngineRange, 'reverse'>): Promise<readonly EngineEntry[] | undefined>
   /**

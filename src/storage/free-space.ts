@@ -11,8 +11,8 @@ const RESERVE_BYTES_MAX = 256 * 1_024 * 1_024
 const RESERVE_SHARE = 1 / 8
 
 /**
- * Free space that each kind of write must leave, in multiples of the reserve. A quarter of the
- * reserve is enough to delete about 50,000 files, or thousands on a small disk.
+ * Free space that each kind of write must leave, in multiples of the reserve. The gap between
+ * `records` and `notes` is enough to delete about 50,000 files, or thousands on a small disk.
  */
 const KEPT_RESERVES = { chunks: 2, records: 1, notes: 0.75, moves: 0.5 }
 
@@ -36,8 +36,8 @@ export function isFull(space: FreeSpace, wasFull: boolean): boolean {
 
 /**
  * Checks before each write whether the disk has room for it. All writers to a data directory share
- * one guard. Bytes that were admitted but not yet written still count as free. That is 512 KiB for
- * each of `UPLOADS_OPEN_MAX` uploads, or 128 MiB at most, which the reserve covers.
+ * one guard. Bytes that were admitted but not yet written still count as free. All concurrent
+ * uploads together have at most 128 MiB of such bytes, which is half of `RESERVE_BYTES_MAX`.
  */
 export class SpaceGuard {
   readonly #disk: Disk
@@ -49,18 +49,20 @@ export class SpaceGuard {
     this.#directory = directory
   }
 
-  /** Sets the listener that is called whenever a write is rejected, so that it can free space. */
+  /**
+   * Sets the listener that is called whenever `admit` rejects a write, so that it can free space.
+   */
   onNoSpace(listener: () => void): void {
     this.#noSpaceListener = listener
   }
 
   /**
    * Reports whether `sizeBytes` more may be written. The limit depends on `kind`:
-   * - `records` must leave the reserve free.
+   * - `records` (large values, compactions and the consensus log) must leave the reserve free.
    * - `chunks` must leave twice the reserve, so that metadata can still be changed on a disk full
    *   of artifacts.
-   * - `notes` (small records, such as those written by a delete) and `moves` (values copied out of
-   *   a file that is then removed) may use part of the reserve, because they free space.
+   * - `notes` (engine writes without a large value, such as deletes) and `moves` (values copied out
+   *   of a file that is then removed) may use part of the reserve, so that space can be freed.
    *
    * Each call queries the file system, since other programs fill the disk too. That takes about two
    * microseconds.

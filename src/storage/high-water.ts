@@ -15,8 +15,8 @@ export interface HighWater {
   /** The marks that were found when the file was opened. */
   readonly marks: Marks
   /**
-   * Replaces the table. It is durable once the result is ok, and on `no-space` the previous table
-   * remains. Calls must not overlap.
+   * Replaces the table. It is durable once the result is ok. After `no-space`, the file holds
+   * either the complete previous or the complete new table. Calls must not overlap.
    */
   save(marks: Marks): Promise<Result<void, NoSpace>>
 }

@@ -16,7 +16,9 @@ const CHECKED = 'CHECKED'
 const FIRST_MANIFEST = 'MANIFEST-000001'
 
 export type LevelDirectoryState = {
-  /** Whether the last start ensured that no key is misplaced. */
+  /**
+   * Whether no key can be misplaced, because the last start ensured that or there are no tables.
+   */
   readonly isChecked: boolean
   /** Whether the first start was interrupted, in which case nothing is stored. */
   readonly isUnfinished: boolean

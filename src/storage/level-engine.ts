@@ -290,6 +290,7 @@ class LevelEngine implements Engine {
     return moves.length === 0 ? others : [...moves, ...others]
   }
 
+  /** Reports whether the key still points to the value that is being moved. */
   #isCurrent({ key, sealed }: Move): boolean {
     const current = this.#store.get(key)
     return current !== undefined && compareBytes(current, sealed) === 0

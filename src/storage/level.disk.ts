@@ -179,7 +179,7 @@ class ClassicLevelStore implements LevelStore {
   async scan(range: EngineRange): Promise<EngineEntry[]> {
     const options = {
       ...range,
-      // `readEntries` enforces the limit instead, because it may need one extra step.
+      // `readEntries` enforces the limit instead, because `dropLastStep` reads one entry more.
       limit: Number.POSITIVE_INFINITY,
       snapshot: this.#visible.snapshot,
       highWaterMarkBytes: SCAN_STEP_BYTES,

@@ -5,15 +5,15 @@
  *
  * - Rule 1: Damage with no intact header after it is a torn tail, and is dropped. Its sync never
  *   returned, so nothing in it was acknowledged.
- * - Rule 2: Damage before an intact header is fatal. A header is only written once the previous
- *   frame is durable, so the damaged data was promised to other nodes, and forgetting a promise
- *   breaks agreement.
+ * - Rule 2: Damage before an intact header is fatal, except as Rules 3 and 5 allow. A header is
+ *   only written once the previous frame is durable, so the damaged data was promised to other
+ *   nodes, and forgetting a promise breaks agreement.
  * - Rule 3: A segment may have a torn end, left by an earlier run, if the next segment continues
  *   from its last intact frame.
  * - Rule 4: Every start rewrites the last frame as the first frame of a new segment. The frame
  *   counts once, whichever copies remain.
- * - Rule 5: A segment below the floor may contain anything. Its neighbours are being removed, and
- *   it may be a copy that never became durable.
+ * - Rule 5: The oldest segments need no intact frame if they are below the floor. Their removal was
+ *   interrupted, and they may hold a copy (Rule 4) that never became durable.
  */
 import { compareBytes, concat } from '../base/bytes.ts'
 import { AetherError } from '../base/fault.ts'
@@ -156,18 +156,7 @@ export class LogScan {
   }
 
   #accept(header: FrameHeader, frame: Uint8Array, payload: Uint8Array): void {
-    if (!this.#isCopyOfLastFrame(header)) {
-      for (const segment of this.#lastFrameSegments)
-        this.#raiseSlotMax(segment, this.#lastFrameSlotMax)
-      this.#lastFrameSegments = []
-      this.#lastFrameSlotMax = -1
-      this.#lastFrameSlotMin = Infinity
-      for (const entry of decodeEntries(payload)) {
-        this.#lastFrameSlotMax = Math.max(this.#lastFrameSlotMax, entry.slot)
-        this.#lastFrameSlotMin = Math.min(this.#lastFrameSlotMin, entry.slot)
-        this.#onEntry(entry)
-      }
-    }
+    if (!this.#isCopyOfLastFrame(header)) this.#acceptNewEntries(payload)
     this.#lastFrameSegments.push(header.segment)
     // Record that the segment has an intact frame. The frame's slots count once another follows.
     this.#raiseSlotMax(header.segment, -1)
@@ -179,6 +168,21 @@ export class LogScan {
     this.#lastFrameHash = frameHash(frame)
     this.#lastFramePrevious = header.previous
     this.#lastFramePayload = payload
+  }
+
+  /** Emits a new frame's entries. The previous frame's slots now count toward its segments. */
+  #acceptNewEntries(payload: Uint8Array): void {
+    for (const segment of this.#lastFrameSegments) {
+      this.#raiseSlotMax(segment, this.#lastFrameSlotMax)
+    }
+    this.#lastFrameSegments = []
+    this.#lastFrameSlotMax = -1
+    this.#lastFrameSlotMin = Infinity
+    for (const entry of decodeEntries(payload)) {
+      this.#lastFrameSlotMax = Math.max(this.#lastFrameSlotMax, entry.slot)
+      this.#lastFrameSlotMin = Math.min(this.#lastFrameSlotMin, entry.slot)
+      this.#onEntry(entry)
+    }
   }
 
   #raiseSlotMax(segment: number, slot: number): void {

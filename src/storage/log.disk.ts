@@ -50,8 +50,9 @@ export class ConsensusLog {
   /**
    * Opens the log, and passes every entry to `onEntry` in order. `onEntry` must not retain the
    * bytes. The entries are durable, and may be relied on, only once the call has resolved. Rejects
-   * with `data-damaged` if an acknowledged entry is lost, with `no-space` if the disk is full, and
-   * with `disk-failed` if the disk is broken.
+   * with `data-damaged` if an acknowledged entry is lost, with `data-format-newer` if a newer
+   * release wrote the log, with `no-space` if the disk is full, and with `disk-failed` if the disk
+   * is broken.
    */
   static async open(
     disk: Disk,
@@ -147,7 +148,7 @@ export class ConsensusLog {
 
   /**
    * Runs the actions with as few awaits as possible: each await before the sync lets client
-   * responses go first, which delays the slot.
+   * responses go first, which delays the consensus decision.
    */
   async #run(actions: readonly LogAction[]): Promise<void> {
     let actionKind: LogAction['kind'] | undefined
@@ -172,8 +173,8 @@ export class ConsensusLog {
   }
 
   /**
-   * Reports whether an action needs a free space check. The first frame after a start repeats the
-   * last frame, and may use the reserve.
+   * Reports whether an action needs a free space check. The write that opens the log only repeats
+   * the last frame, and is exempt.
    */
   #needsSpaceCheck(action: LogAction): action is Extract<LogAction, { kind: 'write' }> {
     return this.#isOpen && action.kind === 'write'
@@ -236,7 +237,10 @@ type PendingAppend = {
   readonly reject: (error: unknown) => void
 }
 
-/** Reads the log without modifying it. Rejects with the same errors as `ConsensusLog.open`. */
+/**
+ * Reads the log without modifying it. Rejects with `data-damaged`, `data-format-newer` or
+ * `disk-failed`, like `ConsensusLog.open`.
+ */
 export async function scanLog(
   disk: Disk,
   directory: string,

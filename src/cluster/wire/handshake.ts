@@ -9,7 +9,8 @@
  * Rule 1  A proof is an HMAC of the transcript so far, keyed with the secret, so it is valid for
  *         this connection only. Inside TLS it also covers the channel binding (RFC 9266), which
  *         detects a man in the middle.
- * Rule 2  Only nonces are read before the proof has been checked, in constant time.
+ * Rule 2  Only the version and the nonce are used before the proof has been checked. The check
+ *         takes constant time.
  * Rule 3  Dialer and acceptor use different labels for their proofs and keys, which prevents
  *         reflection attacks.
  * Rule 4  The keys are derived from the secret and the whole transcript, so no two connections
@@ -30,7 +31,7 @@ import { type Admission, type Hello, REFUSAL_REASONS } from './transport.ts'
 export const NONCE_BYTES = 32
 
 /**
- * Maximum size of a handshake piece. It exceeds the longest introduction, and limits the memory
+ * Maximum size of a handshake message. It exceeds the longest introduction, and limits the memory
  * that an unauthenticated peer can occupy.
  */
 export const HANDSHAKE_BYTES_MAX = 4_096
@@ -167,6 +168,7 @@ const ACCEPTOR_KEY = utf8('aether acceptor frames ')
  * whole hello must fit into `HANDSHAKE_BYTES_MAX`.
  */
 const NAME = /^[!-~]{1,255}$/
+/** Maximum length of a hello's `cluster` and `roster`, in UTF-16 code units. */
 const TEXT_UNITS_MAX = 255
 
 function encodeGreeting(nonce: Uint8Array): Uint8Array {

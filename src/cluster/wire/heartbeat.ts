@@ -8,9 +8,14 @@ import { type Vitals, vitals } from './vitals.ts'
 
 /** The message that a node sends to all others several times a second. */
 export type Heartbeat = {
-  /** Members from which the sender has recently received messages. */
+  /**
+   * Members from which the sender has recently received messages. Empty while the sender has
+   * withdrawn because its disk is stalled.
+   */
   readonly hears: readonly NodeId[]
-  /** Members that the sender has not seen down for a while. May include the sender. */
+  /**
+   * Members that the sender has seen neither down nor leaving for a while. May include the sender.
+   */
   readonly steady: readonly NodeId[]
   /** Whether the sender is about to stop, and should not lead any partition. */
   readonly isLeaving: boolean

@@ -18,7 +18,7 @@ export class SendQueue {
   readonly #consensus: Lane
   readonly #map: Lane
   readonly #bulk: Lane
-  /** Lanes that have rejected a message, so a sender is waiting for them to drain. */
+  /** Map and bulk lanes that have rejected a message, so a sender is waiting for them to drain. */
   readonly #blockedLanes = new Set<Lane>()
 
   constructor(limits: QueueLimits) {
@@ -54,8 +54,8 @@ export class SendQueue {
   }
 
   /**
-   * Reports whether a lane that rejected a message has become empty. Returns true only once each
-   * time, and never for the consensus lane.
+   * Reports whether a lane that rejected a message has become empty, and resets that lane so that
+   * it is reported only once. The consensus lane is never reported.
    */
   drained(): boolean {
     if (this.#blockedLanes.size === 0) return false

@@ -151,7 +151,7 @@ export const TRANSPORT_LIMITS: TransportLimits = {
   // A dead link is detected after three to four intervals, so within three seconds.
   pingMs: 700,
   // A restarted process is listening again within this range. A peer that stays down is dialed
-  // every two seconds.
+  // every one to two seconds, because of jitter.
   backOffMs: 50,
   backOffMaxMs: 2_000,
 }

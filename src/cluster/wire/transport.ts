@@ -24,8 +24,8 @@ export interface Transport {
   setPeers(peers: readonly Peer[]): void
   /**
    * Sends `payload`. The caller must not modify it afterwards, but may send it to several peers.
-   * Returns false if there is no connection or the queue is full. After a full queue, `onDrain`
-   * signals when to retry.
+   * Returns false if the payload is too large, there is no connection, or the queue is full. For
+   * retries after a full queue, see `onDrain`.
    */
   send(to: NodeId, channel: Channel, payload: Uint8Array): boolean
   /** Reports whether the outgoing connection to `peer` is up. */
@@ -47,9 +47,9 @@ export type TransportOptions = {
   /** Custom certificates. Without them, TLS uses a pre-shared key derived from the secret. */
   readonly tls?: TransportTls
   /**
-   * Reports whether unencrypted connections are rejected. Called for each handshake. A transport
-   * with neither this callback nor `tls` supports only unencrypted connections, like a node up to
-   * 0.4.0.
+   * Reports whether unencrypted connections are rejected. Called for each unencrypted handshake. A
+   * transport with neither this callback nor `tls` supports only unencrypted connections, like a
+   * node up to 0.4.0.
    */
   readonly requiresTls?: (() => boolean) | undefined
   readonly invitations?: InvitationListener | undefined
@@ -61,10 +61,11 @@ export type TransportOptions = {
   /** Returns this node's identity. Called for each handshake. */
   hello(): Hello
   /**
-   * Decides whether to exchange frames with a node that has proved that it knows the secret. Called
-   * for dialed and accepted connections, before any frame is exchanged. An admitted node must also
-   * be listed in `setPeers`. A rejected promise closes the connection. `expectedIncarnation` is the
-   * incarnation that a dialing peer has recorded for this node, if any.
+   * Decides whether to exchange payloads with a node that has proved that it knows the secret.
+   * Called for dialed and accepted connections, before any payload is exchanged. An admitted node
+   * must also be listed in `setPeers`. A rejected promise closes the connection.
+   * `expectedIncarnation` is the incarnation that a dialing peer has recorded for this node, if
+   * any.
    */
   admit(hello: Hello, expectedIncarnation?: string): Admission | Promise<Admission>
   /**
@@ -144,11 +145,14 @@ export type Peer = {
 /** A node's identity in a handshake. */
 export type Hello = {
   readonly cluster: string
-  /** Hash of the declared seed peers. Set only by a founder whose incarnation is not bound yet. */
+  /**
+   * Hash of the seed peers with which the node started forming the cluster. Undefined if it joins
+   * or has joined an existing cluster.
+   */
   readonly roster: string | undefined
   readonly node: NodeId
   readonly incarnation: string
-  /** The node's listen address, `host:port`. */
+  /** The address at which peers can reach the node, `host:port`. */
   readonly address: string
   /** Membership epoch known to the node, or 0 if it has not learned that it is a member. */
   readonly epoch: number
@@ -222,11 +226,14 @@ export const DISK_CLOCK_CHANNEL: Channel = 21
 /** Minimum secret length. A shorter secret could be guessed offline from one recorded handshake. */
 export const SECRET_BYTES_MIN = 32
 
-/** Factor on the timeouts of a connection with a starved end, which may stall for seconds. */
+/** Factor on a connection's timeouts if either node is starved of CPU and may stall for seconds. */
 export const SLOW_PEER_FACTOR = 5
 
 export type TransportLimits = {
-  /** Queue sizes per peer in payload bytes, by kind of channel. Further payloads are dropped. */
+  /**
+   * Queue sizes per peer, by kind of channel. Each payload counts with a small overhead. A full
+   * queue rejects further payloads.
+   */
   readonly consensusQueueBytes: number
   readonly mapQueueBytes: number
   readonly bulkQueueBytes: number
@@ -238,8 +245,8 @@ export type TransportLimits = {
    */
   readonly pendingHandshakesPerHost: number
   /**
-   * Timeout from dialing to the first frame. An acceptor does not know yet who is dialing, so it
-   * always waits as long as for a slow peer.
+   * Timeout from dialing to the end of the handshake. An acceptor does not know yet who is dialing,
+   * so it always waits as long as for a slow peer.
    */
   readonly handshakeMs: number
   /**

@@ -16,7 +16,7 @@ import {
 
 /**
  * A node's status report, for operators and background work. Only the disk state and the stalls
- * affect roles, and no field affects a quorum.
+ * affect failure detection and the choice of primaries. No field affects a quorum.
  */
 export type Vitals = {
   /** Random id of this run of the process. */
@@ -106,8 +106,8 @@ export type StorageVitals = {
 type LastCopies = { readonly node: NodeId; readonly chunks: number }
 
 /**
- * The number of partitions led by the sender in which `node` has been missing writes for more than
- * a moment.
+ * The number of partitions led by the sender in which `node` has been behind for about a second or
+ * longer.
  */
 export type Lagging = { readonly node: NodeId; readonly partitions: number }
 

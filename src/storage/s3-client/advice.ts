@@ -24,7 +24,7 @@ export function adviceFor(failure: S3Failure): string {
   if (/quota|storage ?full/i.test(`${name} ${message}`)) {
     return 'Free up space in the object store, or raise its quota.'
   }
-  return adviceForCode(name) ?? adviceForConnection(failure)
+  return adviceForCode(name) ?? adviceForStatusOrConnection(failure)
 }
 
 function adviceForCode(name: string): string | undefined {
@@ -55,7 +55,7 @@ function adviceForCode(name: string): string | undefined {
   }
 }
 
-function adviceForConnection({ name, code = '', $metadata }: S3Failure): string {
+function adviceForStatusOrConnection({ name, code = '', $metadata }: S3Failure): string {
   const status = $metadata?.httpStatusCode ?? 0
   // A HEAD response has no body, and therefore no error code.
   if (status === 403) return `Check the access key and its secret. ${PERMISSIONS_ADVICE}`

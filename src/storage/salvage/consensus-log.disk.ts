@@ -6,9 +6,9 @@ import { DamageLocation } from '../log-scan.ts'
 import { namesIn } from './file-copy.disk.ts'
 
 /**
- * Truncates a copy of a consensus log before its first damaged frame, and reports whether it found
- * such a frame. Only safe for a single node: in a cluster, the dropped entries were promised to
- * other nodes.
+ * Truncates a copy of a consensus log before its first damaged frame, and reports whether it did.
+ * Damage without a position, such as a missing segment, is left as it is. Only safe for a single
+ * node: in a cluster, the dropped entries were promised to other nodes.
  */
 export async function cutLogAtDamage(directory: string): Promise<boolean> {
   const names = await namesIn(directory)

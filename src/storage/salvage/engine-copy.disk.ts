@@ -60,7 +60,7 @@ export async function copyEngine({ from, to, scratch }: EngineCopyOptions): Prom
   }
 }
 
-/** Puts the latest write of each key into `latest`. */
+/** Puts the latest write of each key into `latest`, and returns the gaps in all files. */
 async function collectWrites(directory: string, latest: LevelStore): Promise<EngineGap[]> {
   const names = (await namesIn(directory)).sort()
   const live = await readLiveFiles(directory, names)
@@ -70,25 +70,36 @@ async function collectWrites(directory: string, latest: LevelStore): Promise<Eng
     if (!names.includes(file)) gaps.push({ file, sizeBytes: undefined, neighbours: [] })
   }
   for (const file of names.filter((name) => isLive(name, live))) {
-    const isTable = file.endsWith('.ldb')
-    const bytes = await readDespiteErrors(`${directory}/${file}`)
-    let lastKey: Uint8Array | undefined
-    let currentGap: EngineGap | undefined
-    for (const part of isTable ? readTable(bytes) : readLog(bytes)) {
-      if ('gapBytes' in part) {
-        // Adjacent gaps are merged into one.
-        if (currentGap !== undefined) gaps.pop()
-        const sizeBytes = (currentGap?.sizeBytes ?? 0) + part.gapBytes
-        const neighbours = isTable && lastKey !== undefined ? [lastKey] : []
-        currentGap = { file, sizeBytes, neighbours }
-        gaps.push(currentGap)
-        continue
-      }
-      if (isTable && part[0] !== undefined) currentGap?.neighbours.push(part[0].key)
-      currentGap = undefined
-      lastKey = part.at(-1)?.key
-      await keepLatest(latest, part)
+    for (const gap of await collectFileWrites(directory, file, latest)) gaps.push(gap)
+  }
+  return gaps
+}
+
+/** Merges the writes of one table or log into `latest`, and returns the file's gaps. */
+async function collectFileWrites(
+  directory: string,
+  file: string,
+  latest: LevelStore,
+): Promise<EngineGap[]> {
+  const isTable = file.endsWith('.ldb')
+  const bytes = await readDespiteErrors(`${directory}/${file}`)
+  const gaps: EngineGap[] = []
+  let lastKey: Uint8Array | undefined
+  let currentGap: EngineGap | undefined
+  for (const part of isTable ? readTable(bytes) : readLog(bytes)) {
+    if ('gapBytes' in part) {
+      // Adjacent gaps are merged into one.
+      if (currentGap !== undefined) gaps.pop()
+      const sizeBytes = (currentGap?.sizeBytes ?? 0) + part.gapBytes
+      const neighbours = isTable && lastKey !== undefined ? [lastKey] : []
+      currentGap = { file, sizeBytes, neighbours }
+      gaps.push(currentGap)
+      continue
     }
+    if (isTable && part[0] !== undefined) currentGap?.neighbours.push(part[0].key)
+    currentGap = undefined
+    lastKey = part.at(-1)?.key
+    await keepLatest(latest, part)
   }
   return gaps
 }
@@ -102,8 +113,8 @@ async function readLiveFiles(directory: string, names: string[]): Promise<LiveFi
 }
 
 /**
- * Reports whether a file holds current data. A crash leaves tables that are half written, or whose
- * entries have since been deleted.
+ * Reports whether a file may hold current data. A crash leaves tables that are half written, or
+ * whose entries have since been deleted. Without a manifest, every table and log counts.
  */
 function isLive(name: string, live: LiveFiles | undefined): boolean {
   const [, number, kind] = /^(\d+)\.(ldb|log)$/.exec(name) ?? []

@@ -13,7 +13,7 @@ export type LevelWrite = {
   readonly value: Uint8Array | undefined
 }
 
-/** A range of a file that fails its checksum. */
+/** A range of a file that is damaged or cannot be decoded. */
 export type Gap = { readonly gapBytes: number }
 
 /** Reads LevelDB's little-endian numbers. Throws a RangeError when bytes are missing. */

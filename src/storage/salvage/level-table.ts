@@ -42,7 +42,10 @@ const SEQUENCE_BYTES = 7
  */
 const BLOCK_BYTES_MAX = 512 * 1_024
 
-/** Yields the writes of each block in key order, and a gap for each damaged block. */
+/**
+ * Yields the writes of each block in key order, and a gap for each damaged block. If the index is
+ * damaged, everything after the last readable data block is one gap.
+ */
 export function* readTable(file: Uint8Array): Generator<readonly LevelWrite[] | Gap> {
   const handles = readIndex(file)
   if (handles === undefined) return yield* readWithoutIndex(file)
@@ -73,7 +76,7 @@ function* readWithoutIndex(file: Uint8Array): Generator<readonly LevelWrite[] | 
   for (let handle = findBlock(file, 0); handle !== undefined; handle = findBlock(file, offset)) {
     const block = readBlock(file, handle)
     const writes = block && unlessMalformed(() => decodeWrites(block))
-    if (writes === undefined || writes.length === 0 || !writes.every(isSealed)) break
+    if (writes === undefined || writes.length === 0 || !writes.every(isEngineWrite)) break
     yield writes
     offset += handle.size + TRAILER_BYTES
   }
@@ -146,10 +149,10 @@ function decodeWrites(block: Uint8Array): LevelWrite[] {
 }
 
 /**
- * Reports whether a write has a valid seal, which distinguishes data blocks from LevelDB's own
- * blocks.
+ * Reports whether a write is a delete or has a value with the engine's checksum. This distinguishes
+ * data blocks from LevelDB's own blocks.
  */
-function isSealed({ key, value }: LevelWrite): boolean {
+function isEngineWrite({ key, value }: LevelWrite): boolean {
   try {
     if (value !== undefined) openSealed(key, value)
     return true
