@@ -5,8 +5,7 @@ export class AssertionError extends Error {
 
 /**
  * Throws if `condition` is false, also in production. While the node handles a request from a
- * client or another node, only that request fails, so no request can stop the node. Almost
- * everywhere else, the node stops.
+ * client or another node, only that request fails. An error that nothing catches stops the node.
  */
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new AssertionError(message)

@@ -1,9 +1,8 @@
 /**
  * The single source of the settings that connect a build to Aether. The start page, the console and
- * the commands print them, and the manual is tested against them.
- *
- * Every tool looks for the token in the same order: first in its own settings, where `aether login`
- * and `aether setup --write` store it, then in the variable `AETHER_TOKEN`.
+ * the commands print them, and the manual is tested against them. A tool gets the token from its
+ * own settings, where `aether login` and `aether setup --write` store it. Otherwise the snippets
+ * take it from the variable `AETHER_TOKEN`.
  */
 import { gradleCacheSnippets, mavenCacheSnippets } from './build-settings/build-cache.ts'
 import { gradleSnippets } from './build-settings/gradle.ts'

@@ -1,7 +1,4 @@
-/**
- * The wall clock. Only the composition root reads the system time, and passes a `Clock` to other
- * code.
- */
+/** The wall clock, as an interface so that tests can control the time. */
 export interface Clock {
   /** Returns the milliseconds since 1970-01-01T00:00:00Z. May jump in either direction. */
   nowMs(): number

@@ -11,7 +11,10 @@ export type FollowerOptions = {
 /** Delay after a failed request. The cluster may be in the middle of a failover. */
 const RETRY_MS = 100
 
-/** Keeps a local copy of some control keys current, so that no request waits for consensus. */
+/**
+ * Watches control keys, so that its owner can keep a local copy of them current, and can serve
+ * requests without waiting for consensus.
+ */
 export class ControlFollower {
   readonly #options: FollowerOptions
   #changes: AsyncIterator<ControlChange> | undefined

@@ -52,7 +52,7 @@ export class ExtrapolatedClock implements DeletionClock {
     this.#latest = { reading, atMs: this.#monotonic.nowMs() }
   }
 
-  /** Returns 0 until a reading has a reached time. */
+  /** Returns a lower bound of the current time, or 0 while no reading provides one. */
   reachedMs(): number {
     if (this.#latest === undefined || this.#latest.reading.reachedMs === 0) return 0
     const { reading, atMs } = this.#latest
@@ -66,7 +66,8 @@ export class ExtrapolatedClock implements DeletionClock {
     const elapsedMs = Math.floor(this.#monotonic.nowMs() - atMs)
     const expectedWallMs = reading.wallMs + elapsedMs
     const hasJumped = Math.abs(wallMs - expectedWallMs) > CLOCK_TOLERANCE_MS
-    // The wall clock may be right, since the monotonic clock stops while a machine is suspended.
+    // After a jump, use the later time, so that data is kept longer. The wall clock may be the
+    // right one, since the monotonic clock stops while a machine is suspended.
     if (hasJumped) return Math.max(wallMs, reading.stampMs + elapsedMs)
     return wallMs + reading.stampMs - reading.wallMs
   }

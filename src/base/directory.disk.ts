@@ -2,9 +2,10 @@ import { existsSync, mkdirSync } from 'node:fs'
 import { dirname } from 'node:path'
 
 /**
- * Creates a directory and its missing parents, accessible only to this user. Succeeds if the
- * directory exists, and otherwise throws the system error. Node's `recursive` option is avoided
- * because it loops forever where the system reports ENOENT although the parent exists, as in /proc.
+ * Creates a directory and its missing parents, accessible only to this user. Does nothing if the
+ * directory exists, and throws the system error if it cannot be created. Node's `recursive` option
+ * is avoided because it loops forever where the system reports ENOENT although the parent exists,
+ * as in /proc.
  */
 export function makeDirectory(path: string): void {
   try {

@@ -1,7 +1,6 @@
 /**
  * Writes files durably, so that they can be trusted when they are read again. A file that is
- * renamed into place without a sync can be empty after a power loss, so all write-and-rename code
- * must use this module.
+ * renamed into place without a sync can be empty after a power loss.
  */
 import { randomBytes } from 'node:crypto'
 import fs from 'node:fs'
@@ -50,7 +49,8 @@ export async function writeDurably(
 }
 
 /**
- * Writes like `writeDurably`, but blocks the thread for two syncs. A serving node must not call it.
+ * Writes like `writeDurably`, but blocks the thread for two syncs, which would stall all requests
+ * of a busy node.
  */
 export function writeDurablySync(
   path: string,

@@ -15,7 +15,7 @@ const CHECK_INTERVAL_MS = 2_300
 const IDLE_CPU_MS_PER_CHECK = CHECK_INTERVAL_MS / 20
 
 /**
- * Idle checks before memory is released: about 15 s. During shorter pauses, such as within a build,
+ * Idle checks before memory is released: about 14 s. During shorter pauses, such as within a build,
  * the memory is kept for the next requests.
  */
 const IDLE_CHECKS_MIN = 6
@@ -38,11 +38,10 @@ const QUIET_MS = 500
  */
 const YOUNG_BYTES_AT_REST = 4 * 1_024 ** 2
 
-/**
- * Approximate heap size of a node that has served nothing, and the growth that justifies a full
- * collection.
- */
+/** Approximate heap size of a node that has served nothing. */
 const HEAP_BYTES_AT_START = 30 * 1_024 ** 2
+
+/** Heap growth above which an idle process runs a full collection. */
 const HEAP_GROWTH_BYTES_MAX = 16 * 1_024 ** 2
 
 /**

@@ -3,7 +3,10 @@ import { isWildcard } from './access/guard.ts'
 import type { Config } from './config/config.ts'
 import { publicHostOf } from './config/public-url.ts'
 
-/** Returns this node's own URL. Users copy it, so it must also work from other machines. */
+/**
+ * Returns this node's own URL. A wildcard `host` is replaced with a name, because users copy the
+ * URL to other machines.
+ */
 export function urlOf(config: Config, port: number, machine = hostname()): string {
   const scheme = config.tlsCertificate === undefined ? 'http' : 'https'
   const ownName = config.hosts.find((name) => name !== publicHostOf(config))

@@ -61,8 +61,8 @@ export type AetherNode = {
   readonly anonymous: Principal
   readonly publicProxies: () => Promise<PublicProxies>
   /**
-   * Resolves when the node is serving. Stays pending while the node waits for other nodes, and
-   * never settles if the node is closed first.
+   * Resolves when the node is serving, and rejects if the startup fails. Stays pending while the
+   * node waits for other nodes, and never settles if the node is closed first.
    */
   readonly ready: Promise<Readiness>
   /**
@@ -104,10 +104,9 @@ type WiredParts = {
 
 /**
  * Opens a node. This is the composition root, although `Cluster` and `Platform` wire their own
- * parts. It acquires the data directory, the port and the connections to other nodes, and then
- * tokens and slices once the control state is available. Closing releases them in reverse order.
- * Rejects with an AetherError for errors that an operator can fix, and with a system error if the
- * port is in use.
+ * parts. It acquires the data directory, the port and the connections to other nodes. Tokens and
+ * slices are loaded later, once the control state is available. Rejects with an AetherError for
+ * errors that an operator can fix, and with a system error if the port is in use.
  */
 export async function openNode(options: NodeOptions): Promise<AetherNode> {
   const { config, logger } = options

@@ -6,7 +6,10 @@ import type { NodeOptions, NodeParts } from './node-parts.ts'
 import { createStorageReport } from './object-storage.ts'
 import { checkRestart } from './restart-check.ts'
 
-/** Creates the handlers with which this node responds to the status queries of any node. */
+/**
+ * Creates the handlers for the queries that any node can send to this node, such as for its jobs,
+ * or to start a backup.
+ */
 export function createQueryHandlers(
   { cluster, metrics, tls }: NodeParts,
   { config, restart, recentLog = [] }: NodeOptions,

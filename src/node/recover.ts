@@ -13,8 +13,8 @@ export type RecoverOptions = {
   readonly flags: Flags
   readonly env: Variables
   /**
-   * Whether the operator has confirmed that the other members are stopped. If not, nothing is
-   * changed.
+   * Whether the operator has confirmed that the other members are stopped. If not, no new recovery
+   * begins, but an interrupted recovery is still finished.
    */
   readonly areOthersOff: boolean
   /** Called before anything is changed. Not called when resuming an interrupted recovery. */

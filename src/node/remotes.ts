@@ -16,7 +16,7 @@ import { remoteCauseOf, WAIT_TIMEOUT } from './remote-cause.ts'
  */
 const CONNECTIONS_MAX = 32
 
-/** Connection timeouts. They leave room for a retry within Gradle's response timeout of 30 s. */
+/** Connection timeouts. Each leaves room for a retry within Gradle's response timeout of 30 s. */
 const TIMEOUT = { lookup: LOOKUP_TIMEOUT_MS, connect: 5_000, secureConnect: 5_000 }
 const RESPONSE_MS_MAX = 10_000
 

@@ -17,7 +17,10 @@ type HostParts = {
   readonly address: PublicAddress
 }
 
-/** Creates the node services that the repository's admin methods use. */
+/**
+ * Creates the part of the repository's context through which it reaches the other nodes, the
+ * permissions, the tokens and this node's settings.
+ */
 export function repositoryHost({
   cluster,
   platform,
@@ -64,8 +67,8 @@ function isFeature(name: string): name is Feature {
 }
 
 /**
- * Lifetime of a recording's token. It is short so that the token cannot long outlive its creator's
- * permissions.
+ * Lifetime of a token that records downloads for an air-gapped site. It is short so that the token
+ * cannot long outlive its creator's permissions.
  */
 const RECORDING_MS_MAX = 86_400_000
 

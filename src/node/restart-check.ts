@@ -71,8 +71,8 @@ export async function requestRestartCheck(
 }
 
 /**
- * Checks this node. Without `restart`, the node is embedded in another program and cannot be
- * checked.
+ * Checks whether this node would start again. Without `restart`, the node is embedded in another
+ * program and cannot be checked, so no problem is reported.
  */
 export async function checkRestart(
   config: Config,

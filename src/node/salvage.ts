@@ -24,14 +24,14 @@ export type NodeSalvageOptions = Pick<SalvageOptions, 'onStep' | 'check'> & {
 }
 
 /**
- * Staging subdirectory. The copy is moved up when complete, so a partial copy is never mistaken for
- * data.
+ * Staging subdirectory of the target. Its content is moved up only when the copy is complete, so
+ * that an interrupted copy is not mistaken for a data directory.
  */
 const STAGING_DIRECTORY = 'salvage-unfinished'
 
 /**
- * Copies the readable data to `to`. Rejects with an AetherError or a system error, and then leaves
- * nothing in `to`.
+ * Copies the readable data to `to`. Rejects with an AetherError or a system error. If copying
+ * fails, the partial copy is removed.
  */
 export async function salvageNode(
   options: NodeSalvageOptions,
@@ -64,7 +64,10 @@ export async function salvageNode(
   }
 }
 
-/** Returns the command that starts the copy of a diverged member alongside its cluster. */
+/**
+ * Returns the command that starts the salvaged copy of a member whose control state has diverged.
+ * The copy gets its own cluster name and ports, so that it can run next to the original cluster.
+ */
 export function divergedCopyStartCommand(directory: string): string {
   const cluster = `AETHER_CLUSTER_NAME=${shellWord(SALVAGED_CLUSTER)} AETHER_CLUSTER_LISTEN=127.0.0.1:8190`
   return `${cluster} aether start --port 8180 --data ${shellWord(directory)}`

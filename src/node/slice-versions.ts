@@ -36,7 +36,7 @@ export class SliceVersions {
 
   /**
    * Starts the loaded slice, or another version in its place, and resolves when it is ACTIVE. After
-   * a startup without a quorum, the slice is already running.
+   * a startup without a quorum, the slice may already be running.
    */
   async start(slice: HostedSlice, platform: SlicePlatform): Promise<void> {
     const { self, loaded, isAlone, isRequested, platform: nodePlatform } = this.#parts
@@ -61,8 +61,9 @@ export class SliceVersions {
   }
 
   /**
-   * Stores the bundled services in the repository, once all members support service records.
-   * Retries until it succeeds or the node closes.
+   * Records the running version of `slice` unless the cluster has a record, and stores the
+   * preinstalled services in the repository. Waits until all members support service records, and
+   * retries until it succeeds or the node closes.
    */
   async storeBundledServices(slice: HostedSlice): Promise<void> {
     const { platform, isKnownByAll, log } = this.#parts
@@ -164,8 +165,8 @@ export class SliceVersions {
   }
 
   /**
-   * Updates the service record, retrying until the write succeeds. Startup must not continue
-   * earlier, or a crash would make the node repeat the same attempt.
+   * Updates the service record, retrying until the write succeeds or the node closes. Startup must
+   * not continue earlier, or a crash would make the node repeat the same attempt.
    */
   async #updateRecord(
     name: string,
@@ -193,8 +194,8 @@ const JAR_MISSING_MESSAGE = 'a service jar is not available on this node yet'
 const NOT_STORED_MESSAGE = 'the bundled services could not be stored in the repository'
 
 /**
- * Start attempts per version. One failure is tolerated, since the node may have been killed for an
- * unrelated reason.
+ * Number of times that the node may exit while starting a new version, before it rolls back. The
+ * first exit is tolerated, since the node may have been killed for an unrelated reason.
  */
 const TRIALS_MAX = 2
 

@@ -105,7 +105,7 @@ export class LoadedSlices {
     try {
       return JSON.parse(readFileSync(this.#historyPath(name), 'utf8'))
     } catch {
-      // The service has never run on this node, or the file is truncated.
+      // The slice has never run on this node, or the file is unreadable or damaged.
       return {}
     }
   }

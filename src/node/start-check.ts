@@ -54,8 +54,9 @@ export function identityOf({ data, cluster, encryptionKeys }: Config): NodeIdent
 }
 
 /**
- * Rejects with the error that would stop a real start. It binds no port and does not modify the
- * data directory, so the node may be running. `slices` is as in `NodeOptions`.
+ * Rejects if the settings, or the files that they name, would stop a real start or make the node
+ * fail later. It binds no port and does not modify the data directory, so the node may be running.
+ * `slices` is a directory of jars to use instead of the bundled jars.
  */
 export async function checkStart(config: Config, slices: string | undefined): Promise<void> {
   const report = () => {}
@@ -108,7 +109,7 @@ export function backupWarnings({ backup }: Config): string[] {
     .map((problem) => `backups would fail: ${problem}`)
 }
 
-/** Checks that the key files are readable. A running node opens them only on first use. */
+/** Throws if access to a key file is denied. A running node opens these files only on first use. */
 function checkLazilyReadKeys({ backup, mirror }: Config): void {
   const keys = { 'backup.key_file': backup?.keyFile, 'mirror.signing_key': mirror.signingKey }
   for (const [setting, path] of Object.entries(keys)) {

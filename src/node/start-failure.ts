@@ -5,7 +5,6 @@ import type { Variables } from './config/given.ts'
 import { withDamageAdvice } from './damage-advice.ts'
 import { dataAccessError, isAccessDenied } from './file-access.ts'
 
-/** Exit codes for a node failure and for invalid settings. */
 const EXIT_FAILED = 1
 export const EXIT_BAD_USAGE = 2
 
@@ -48,8 +47,9 @@ function isPermanent(cause: unknown): boolean {
 }
 
 /**
- * Returns the root cause with advice, where known. For example, LevelDB reports a permission error
- * as a disk failure.
+ * Returns the error to show to the operator. A disk error is replaced if the real cause is missing
+ * access to the data directory, since LevelDB reports that as a disk failure. An error about
+ * damaged data gets recovery instructions.
  */
 export function diagnose(cause: unknown, config: Config): unknown {
   const isDiskError =
@@ -58,7 +58,7 @@ export function diagnose(cause: unknown, config: Config): unknown {
   return accessError ?? withDamageAdvice(cause, config)
 }
 
-/** Returns the error and the remedy, in a line or two and without a stack trace. */
+/** Returns the error message, followed by the remedy if one is known. Omits the stack trace. */
 export function explain(cause: unknown): string {
   if (cause instanceof AetherError) return `${cause.message}\n${cause.next}`.trimEnd()
   const { code = '', syscall = '', message } = cause as NodeJS.ErrnoException

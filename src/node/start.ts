@@ -54,8 +54,8 @@ export type StartOptions = {
    */
   readonly json: boolean
   /**
-   * Formats a log line for a terminal. `showsAll` is true if the settings require logging every
-   * request.
+   * Formats a log line for a terminal. `showsAll` is true if the log level is `debug`, or
+   * `request_log` is set explicitly.
    */
   readonly terminalLine?: ((line: string, showsAll: boolean) => string) | undefined
   /** The command with which users invoke this program. */
@@ -84,8 +84,8 @@ type Running = {
 const CLUSTER_WAIT_MS = 10_000
 
 /**
- * Time allowed for a shutdown, in addition to the stop delay and the applications' stop timeout. It
- * includes 30 s for in-flight requests.
+ * Time allowed for a shutdown, in addition to a configured stop delay and the applications' stop
+ * timeout. It includes the default stop delay, and 30 s for in-flight requests.
  */
 const CLOSE_MS = 90_000
 
@@ -95,11 +95,12 @@ const CLOSE_MS = 90_000
 const SAME_SIGNAL_MS = 1_000
 
 /** Time allowed for writing the final message, since standard error may have no reader. */
-const CLOSE_GRACE_MS = 1_000
+const FINAL_MESSAGE_TIMEOUT_MS = 1_000
 
 /**
- * Runs a node in this process until it receives a signal, a stop or restart is requested, or its
- * disk fails. `stopped` resolves with the exit code when everything is closed.
+ * Runs a node in this process until it receives a signal, a stop or restart is requested, or it
+ * fails. `stopped` resolves with the exit code when everything is closed. If the opened node fails,
+ * the process exits instead.
  */
 export async function startNode(options: StartOptions): Promise<{ stopped: Promise<number> }> {
   const { flags, env, successor, stderr } = options
@@ -312,7 +313,7 @@ async function reportStart(running: Running, greeted: Promise<unknown>, ended: P
 async function close(running: Running, cause: StopCause | 'restart'): Promise<number> {
   const { node, data, stop, systemd } = running
   const { logger } = running.log
-  // A restart keeps this process, so the service stays active for systemd.
+  // A restart replaces the program within this process, so systemd is not told of a stop.
   if (cause === 'restart') {
     void systemd.show('Restarting')
     logger.info("restarting at an administrator's request; requests in flight can finish")
@@ -324,8 +325,8 @@ async function close(running: Running, cause: StopCause | 'restart'): Promise<nu
   // Check whether a stop was requested during the shutdown, which overrides a restart. The race
   // does not wait: it yields undefined while `stop` is pending.
   const finalCause = (await Promise.race([stop, undefined])) ?? cause
-  // Stop the runner directly: a node that never had a quorum is not connected to the runner that
-  // its previous process left.
+  // `stopRunner` is needed even after `close`: a node that never had a quorum is not connected to
+  // the runner that its previous process left.
   if (keepsInstances(finalCause)) releaseCgroup()
   else await stopRunner(data)
   logger.info('stopped')
@@ -360,7 +361,7 @@ async function run(running: Running, options: StartOptions): Promise<number> {
 
 /**
  * Reports a failure, and exits the process. It skips the graceful shutdown, because the disk may be
- * failing. Nothing more is acknowledged, and all acknowledged writes are already synced.
+ * failing. No acknowledged write is lost, since writes are synced before they are acknowledged.
  */
 async function exitOnFailure(
   { config, log, systemd }: Running,
@@ -380,7 +381,7 @@ async function exitOnFailure(
     logger.fatal({ reason: cause.message }, 'the node is stopping because of a fatal error')
   }
   await log.close()
-  setTimeout(() => process.exit(exitCode), CLOSE_GRACE_MS)
+  setTimeout(() => process.exit(exitCode), FINAL_MESSAGE_TIMEOUT_MS)
   const notified = systemd.show(explain(diagnosed))
   options.stderr.write(`aether: ${explain(diagnosed)}\n`, () => {
     void notified.then(() => process.exit(exitCode))

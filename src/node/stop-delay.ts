@@ -9,7 +9,8 @@ const DEFAULT_SECONDS = 7
 
 /**
  * Returns how long a stopping node keeps serving, so that load balancers notice that it is not
- * ready. The default is 0 with a single member, since requests have nowhere else to go.
+ * ready. The default is 0 if the node serves only its own machine, or is the only member, since
+ * requests then have nowhere else to go.
  */
 export function stopDelaySeconds(config: Config, memberCount: number): number {
   const mayBeBalanced = memberCount > 1 && !isLocalOnly(config)

@@ -36,8 +36,8 @@ export type Stopped = {
    */
   readonly ended: 'node' | 'instances' | 'nothing'
   /**
-   * Whether the data directory has no record of a node process. Versions up to 0.2.0 do not write
-   * that record.
+   * Whether the data directory has no readable record of a node process. Versions up to 0.2.0 do
+   * not write that record.
    */
   readonly isNodeUnknown?: boolean
 }

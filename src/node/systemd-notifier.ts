@@ -8,8 +8,8 @@ import type { Variables } from './config/given.ts'
 const STATUS_INTERVAL_MS = 2_000
 
 /**
- * Number of times that readiness is sent. systemd before version 246 loses a message if its sender
- * has exited.
+ * Minimum number of times that readiness is sent. systemd before version 246 loses a message if its
+ * sender has exited.
  */
 const READY_MESSAGES = 3
 
@@ -58,7 +58,8 @@ export class SystemdNotifier {
   }
 
   /**
-   * Sets the `systemctl status` line and stops updating it. Resolves when systemd has received it.
+   * Sets the `systemctl status` line and stops updating it. Resolves when the message has been
+   * sent, or its failure has been reported.
    */
   show(status: string): Promise<void> {
     clearInterval(this.#timer)

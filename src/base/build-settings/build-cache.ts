@@ -1,6 +1,6 @@
 /**
- * Settings snippets that connect a build to a build cache. All builds read from the cache, but only
- * CI builds write to it.
+ * Settings snippets that connect a build to a build cache. Builds only read from the cache, unless
+ * the variable `CI` is set for Gradle, or a flag enables saving for Maven.
  */
 import { DIALECTS, type GradleTool, locationLines } from './gradle.ts'
 import { serverLines, TOKEN_FROM_VARIABLE } from './maven.ts'
@@ -107,7 +107,8 @@ function cacheConfigLines(): readonly string[] {
  * command line parameters.
  */
 function comparedParameterLines(): readonly string[] {
-  // A build with a lenient parameter may use the entry of a strict build, but not the reverse.
+  // A build that sets such a parameter to true may use the entry of a build that did not, but not
+  // the reverse.
   const lenient = (name: string) => `<reconcile propertyName="${name}" skipValue="true"/>`
   const selection = [lenient('skip'), lenient('skipTests'), '<reconcile propertyName="test"/>']
   return [

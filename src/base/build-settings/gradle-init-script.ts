@@ -10,9 +10,9 @@ export type InitScriptOptions = {
    */
   readonly id: string
   readonly baseUrl: string
-  /** URLs of the upstreams that `public` proxies, other than Maven Central. */
+  /** URLs of the upstreams that `public` proxies. The script always adds Maven Central. */
   readonly urls: readonly string[]
-  /** Whether to also redirect all other remote repositories, except the plugin portal. */
+  /** Whether to also redirect all other repositories, except local ones and the plugin portal. */
   readonly redirectsAll: boolean
 }
 
@@ -39,8 +39,9 @@ def redirect = { repository ->
 }`
 
 /**
- * Returns an init script that points the repositories of all builds at `public`, if `public`
- * proxies them. The repositories keep their order and their filters.
+ * Returns an init script that points the repositories of all builds at `public`: Maven Central, the
+ * proxied upstreams, and more with `redirectsAll`. The repositories keep their order and their
+ * filters.
  */
 export function gradleInitScript({ id, baseUrl, urls, redirectsAll }: InitScriptOptions): string {
   return `${INIT_SCRIPT_TITLE}

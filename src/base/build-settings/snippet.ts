@@ -15,7 +15,7 @@ export const ALL_EXTERNAL = 'external:*'
 export type PublicProxies = {
   /** Whether one of the repositories proxies Maven Central. */
   readonly hasCentral: boolean
-  /** The upstream URLs. */
+  /** The URLs of the upstreams that need no credentials. */
   readonly urls: readonly string[]
   /** The name of the build cache, if the user may read exactly one. */
   readonly buildCache?: string | undefined

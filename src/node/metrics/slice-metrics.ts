@@ -66,10 +66,7 @@ export class SliceMetrics {
         if (family.type !== type) continue
         for (const { labels, value } of values) {
           const allLabels = { ...labels, instance: id, blueprint, slice }
-          const text = Object.entries(allLabels).map(
-            ([label, labelValue]) => `${label}="${escapeLabelValue(labelValue)}"`,
-          )
-          family.lines.push(`${name}{${text.join()}} ${value}`)
+          family.lines.push(`${name}{${formatLabels(allLabels)}} ${value}`)
         }
       }
     }
@@ -80,6 +77,12 @@ export class SliceMetrics {
 /** Escapes a help text. The text format allows no escapes there except `\\` and `\n`. */
 function escapeHelp(text: string): string {
   return text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')
+}
+
+function formatLabels(labels: Readonly<Record<string, string>>): string {
+  return Object.entries(labels)
+    .map(([name, value]) => `${name}="${escapeLabelValue(value)}"`)
+    .join(',')
 }
 
 function escapeLabelValue(text: string): string {

@@ -48,8 +48,8 @@ export class NodeServices implements ServiceHost {
   readonly #reloadableSettings = new Map<string, SettingValues>()
 
   /**
-   * Validates the settings of the bundled services. Rejects with `settings-refused` or
-   * `tls-refused` if a service would not start.
+   * Creates an instance, and validates the settings of the bundled services. Rejects with
+   * `settings-refused` or `tls-refused` if a service would not start.
    */
   static async open(options: NodeServicesOptions): Promise<NodeServices> {
     const services = new NodeServices(options)
@@ -166,7 +166,8 @@ export class NodeServices implements ServiceHost {
   }
 
   /**
-   * Returns the expiry times of the certificates in use. After a failed renewal, these differ from
+   * Returns the expiry times of the certificates in use, keyed by setting for the node's
+   * certificates and by path for those of services. After a failed renewal, the times differ from
    * the files.
    */
   certificateExpiries(): ReadonlyMap<string, number> {

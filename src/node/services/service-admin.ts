@@ -28,8 +28,8 @@ export class ServiceAdmin {
   }
 
   /**
-   * Lists the services. Bundled services are included even if they are not running, so that their
-   * routes can explain how to install them.
+   * Lists the services. Bundled services with admin methods are included even if they are not
+   * installed, so that their routes can explain how to install them.
    */
   services(): readonly AdminService[] {
     const { platform, bundled } = this.#options
@@ -95,8 +95,8 @@ export function platformCall(): AdminCall {
 }
 
 /**
- * Timeout for the platform's own calls, after which a method is called again. A long deletion then
- * resumes where it stopped.
+ * Timeout for the platform's own calls. If the deletion of a blueprint's data takes longer, the
+ * platform calls the method again, and the deletion resumes where it stopped.
  */
 const PLATFORM_CALL_TIMEOUT_MS = 10 * 60_000
 

@@ -5,7 +5,7 @@ import type { Principal } from '../../slice/index.ts'
 export type Greeting = {
   /** URL at which other machines reach the repository. */
   readonly baseUrl: string
-  /** URL of the node on this machine. */
+  /** The node's own URL, which the suggested commands use as their server. */
   readonly homeUrl: string
   readonly anonymous: Principal
   readonly hasCentral: boolean

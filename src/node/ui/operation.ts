@@ -12,7 +12,7 @@ import { welcome } from './welcome.ts'
 type OperationParts = {
   readonly address: PublicAddress
   readonly metrics: NodeMetrics
-  /** Returns the reason why the node cannot serve requests, or undefined if it is ready. */
+  /** Returns why the node should get no requests, or undefined if it is ready. */
   readonly notReady: () => string | undefined
   readonly authenticator: Authenticator
   /** Returns the proxy repositories that `reader` may read, or all of them without a reader. */

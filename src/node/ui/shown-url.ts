@@ -21,7 +21,10 @@ export type PublicAddress = {
   readonly hosts?: readonly string[]
 }
 
-/** Returns the node's URL for one client: `public_url`, unless the client uses another name. */
+/**
+ * Returns the node's URL for one client. This is `public_url`, unless that is not set or the client
+ * has used another name from `hosts`. It is then the URL that the client has used.
+ */
 export function shownUrl(request: ReceivedRequest, address: PublicAddress): string {
   const requested = requestedUrl(request, address)
   const { publicUrl, hosts = [], pathPrefix } = address
