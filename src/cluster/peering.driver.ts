@@ -36,8 +36,8 @@ export type Peering = {
   /** `host:port` of each peer, by node id. */
   readonly peers: ReadonlyMap<NodeId, string>
   /**
-   * Failure domain of this node. The replicas of a partition are placed in different zones. A node
-   * without a zone counts as a separate zone.
+   * Failure domain of this node. The replicas of a partition are spread over as many zones as
+   * possible. A node without a zone counts as a separate zone.
    */
   readonly zone: string | undefined
   /** Time a member may be down before its replicas are rebuilt. Defaults to 30 minutes. */

@@ -23,8 +23,8 @@ export type EvictionOptions = {
 }
 
 /**
- * Delay before a rolled-back node stops. It lets the peers connect and see the rollback in this
- * node's clock.
+ * Delay before a rolled-back node stops. It lets the peers connect and detect the rollback from
+ * this node's disk clock.
  */
 const ROLLBACK_NOTICE_MS = 1_000
 
@@ -47,7 +47,9 @@ export class Eviction {
     })
   }
 
-  /** The nodes that do not know about this node's removal yet. See `Departure.unaware`. */
+  /**
+   * The voters that may not know about this node's removal yet; undefined unless it was removed.
+   */
   get unaware(): readonly NodeId[] | undefined {
     return this.#departure.unaware
   }

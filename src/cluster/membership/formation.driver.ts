@@ -17,7 +17,7 @@ import { explainFormation } from './unavailable-reason.ts'
 export class Formation {
   readonly #options: FormationOptions
   readonly #awaitedFounders: Set<NodeId>
-  /** The founders that an operator has chosen to continue without. */
+  /** The founders that an operator has told this node to continue without. */
   readonly #skippedFounders = new Set<NodeId>()
   readonly #closing = new AbortController()
   #watching: Promise<void> | undefined
@@ -44,7 +44,8 @@ export class Formation {
   }
 
   /**
-   * Stops waiting. Call it when a peer has data, which means that the cluster is already formed.
+   * Stops waiting. Call it when a member has a partition table, which means that the cluster is
+   * already formed.
    */
   end(): void {
     this.#awaitedFounders.clear()

@@ -7,13 +7,16 @@ import { ownEpoch, type PeerEpoch } from './view.ts'
 import { type Applicant, WaitingList } from './waiting-list.ts'
 
 /**
- * Applies the admission rules to this node's state, and maintains the pinned incarnations and the
- * list of waiting nodes.
+ * Applies the admission rules to this node's state. Also records the first incarnation seen of each
+ * founder (its pin), and the nodes that are waiting to join.
  */
 export class Gate {
   readonly #options: GateOptions
   readonly #waiting = new WaitingList()
-  /** The rejected unknown peer that has reported the highest membership epoch. */
+  /**
+   * The peer with the highest membership epoch among the peers that were rejected as unknown,
+   * because of their id or their incarnation.
+   */
   #latestUnknownPeer: PeerEpoch | undefined
 
   constructor(options: GateOptions) {
@@ -52,8 +55,8 @@ export class Gate {
   async admit(hello: Hello, tick: number): Promise<Admission> {
     const initialVerdict = admission(hello, this.#view())
     if (initialVerdict.admit && initialVerdict.pin !== undefined) {
-      // A disk failure here stops the node. On a full disk the pin is not saved, and the peer is
-      // rejected below.
+      // The error is ignored, because a disk failure stops the node anyway. If the pin is not
+      // saved, as on a full disk, the peer is rejected below.
       await this.#options.identity.pin(hello.node, initialVerdict.pin).catch(() => false)
     }
     const verdict = admission(hello, this.#view())
@@ -71,7 +74,8 @@ export class Gate {
   }
 
   /**
-   * Returns the nodes that request to join, except nodes that were added and do not know it yet.
+   * Returns the nodes that are requesting to join. Omits nodes that were already added, but do not
+   * know it yet.
    */
   applicants(tick: number): readonly Applicant[] {
     const { members } = this.#options

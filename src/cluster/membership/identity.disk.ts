@@ -17,8 +17,9 @@ export type Identity = {
 }
 
 /**
- * The `identity` file of a data directory. It also stores the founders' pinned incarnations. It is
- * created after all other files of a new node.
+ * The `identity` file of a data directory. It also stores a pin for each other founder, which is
+ * the first incarnation seen of that founder. A new node writes it only after it has created its
+ * consensus log.
  */
 export class IdentityFile {
   readonly #file: SnapshotFile
@@ -55,7 +56,7 @@ export class IdentityFile {
     return this.#identity
   }
 
-  /** Whether this node has ever been a member. If so and it is not a member now, it was removed. */
+  /** Whether this node is or was a member, as a founder or by joining. */
   get hasJoined(): boolean {
     return this.#hasJoined || this.#identity?.roster !== undefined
   }
@@ -96,7 +97,10 @@ export class IdentityFile {
     return firstIncarnation === incarnation
   }
 
-  /** Records that this node has become a member. Rejects with `disk-failed`. */
+  /**
+   * Records that this node has become a member. On a full disk the record is kept only in memory.
+   * Rejects with `disk-failed`.
+   */
   async join(): Promise<void> {
     if (this.hasJoined) return
     this.#hasJoined = true

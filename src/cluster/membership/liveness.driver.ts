@@ -23,7 +23,7 @@ export class Liveness {
   readonly changes = new ChangeSignal(systemClock)
   readonly #detector: Detector
   readonly #options: LivenessOptions
-  /** Members that have stopped gracefully and have not returned. */
+  /** Members that have announced a graceful stop, and have not been up since. */
   readonly #leavingMembers = new Set<NodeId>()
   readonly #duplicates: Duplicates
   readonly #stallMeter = new StallMeter()
@@ -74,7 +74,7 @@ export class Liveness {
     return { conditions: conditionsOf(health), progress: progressOf(health), voters }
   }
 
-  /** Reports whether the member has stopped gracefully and has not returned. */
+  /** Reports whether the member has announced a graceful stop, and has not been up since. */
   isLeaving(member: NodeId): boolean {
     return this.#leavingMembers.has(member)
   }
@@ -112,7 +112,7 @@ export class Liveness {
     return this.health().some(({ id }) => isStarved(this.stallsOf(id)))
   }
 
-  /** Whether the next tick is late. It should then not wait for another turn of the event loop. */
+  /** Whether the next call of `tick` is overdue, and should be made at the first opportunity. */
   get isTickLate(): boolean {
     return performance.now() - this.#lastTickMs > LATE_TICK_MS
   }
@@ -142,7 +142,10 @@ export class Liveness {
     else this.#options.report('info', 'this node has rejoined the cluster', {})
   }
 
-  /** Puts a new stall into the very next heartbeat, because another stall may follow. */
+  /**
+   * Updates the stall meter, and warns if this node is starved of CPU. A new stall goes into the
+   * very next heartbeat, because another stall may follow.
+   */
   #measureStalls(nowMs: number): void {
     const before = this.#stallMeter.recent
     this.#stallMeter.tick(nowMs)
@@ -159,14 +162,20 @@ export class Liveness {
       if (effect.kind === 'send') {
         this.#options.send(effect.to, encodeHeartbeat(effect.heartbeat))
       } else {
-        this.#log(effect)
+        this.#handleStateChange(effect)
         this.changes.notify()
       }
     }
     if (input.kind === 'members') this.changes.notify()
   }
 
-  #log({ id, state, was, without, silentMs }: Extract<DetectorEffect, { kind: 'changed' }>): void {
+  #handleStateChange({
+    id,
+    state,
+    was,
+    without,
+    silentMs,
+  }: Extract<DetectorEffect, { kind: 'changed' }>): void {
     const { self, report } = this.#options
     // While this node is withdrawn it drops contact deliberately, so no state change is logged.
     if (this.isWithdrawn || this.#wasWithdrawn) return

@@ -1,6 +1,7 @@
 /**
- * Changes the membership, on an administrator's request or by the rules in `change-rules.ts`. The
- * log orders the changes, and accepts only one change per epoch.
+ * Changes the membership, on an administrator's request or by the rules in `change-rules.ts`, and
+ * raises the cluster's feature level. The log orders the membership changes, and each of them
+ * starts a new epoch.
  */
 import type { NodeId } from '../../base/ids.ts'
 import type { OutcomeUnknown, Unavailable } from '../../base/port.ts'
@@ -114,8 +115,7 @@ export class MemberChanges {
     }
     if (change.kind === 'enable') this.#logLevel(change.upTo)
     if (change.kind === 'add') this.#options.report('info', ADDED_MESSAGE, { member: change.node })
-    // Continue immediately: a node that has just started soon gets requests that depend on the next
-    // change.
+    // Continue immediately, because requests to a newly started node may depend on the next change.
     this.#maintain()
   }
 
@@ -159,8 +159,9 @@ export class MemberChanges {
   }
 
   /**
-   * Returns the command that raises the cluster's feature level, if all members support it. The
-   * running releases are checked too, because a node may have been downgraded since it announced.
+   * Returns the command that raises the cluster's feature level, if the heartbeats of all members
+   * report a higher level. The announcements in the log are not enough, because a node may have
+   * been downgraded since its announcement.
    */
   #upgrade(): ProposedCommand | undefined {
     const upTo = commonLevel(this.#options.health())
@@ -177,7 +178,8 @@ export class MemberChanges {
 
   #promotion(): MembershipChange | undefined {
     const table = this.#options.table()
-    // The first table assigns the partitions to the current voters, and a learner has no data yet.
+    // No learner is promoted before the first table exists, because that table assigns the
+    // partitions to the voters, and a learner has no data yet.
     if (table === undefined) return undefined
     const observed = this.#options.observe()
     const { machine } = this.#options.consensus

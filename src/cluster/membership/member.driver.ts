@@ -49,7 +49,10 @@ import { unavailableReason } from './unavailable-reason.ts'
 import { type Observations, peersOf, votersOf } from './view.ts'
 
 export class ClusterMember implements ClusterAdmin {
-  /** Resolves with the reason when this node must stop: its disk has failed, or it was removed. */
+  /**
+   * Resolves with the reason when this node must stop: its disk has failed or was rolled back, or
+   * the node was removed or replaced.
+   */
   readonly failed: Promise<unknown>
   /** Counts of the frames that the connections have dropped. */
   readonly dropped: FrameCounts
@@ -60,7 +63,10 @@ export class ClusterMember implements ClusterAdmin {
   readonly readiness: AutoJoinReadiness
   /** The channels to other members. */
   readonly network: PeerNetwork
-  /** Signaled when the local log, or the known position of a peer's log, may have advanced. */
+  /**
+   * Signaled when the local log or the known position of a peer's log may have advanced, and when
+   * the local replicas have caught up.
+   */
   readonly progress = new ChangeSignal(systemClock)
   readonly #options: ClusterMemberOptions
   readonly #consensusDirectory: ConsensusDirectory
@@ -390,8 +396,8 @@ export class ClusterMember implements ClusterAdmin {
 }
 
 /**
- * Ticks between role checks. They are most of an idle node's work, and roles may take seconds to
- * change.
+ * Ticks between role checks. The checks do not run on every tick, because they are most of an idle
+ * node's work, and a role change may take seconds anyway.
  */
 const ROLES_TICKS = ROLES_TICK_MS / TICK_MS
 

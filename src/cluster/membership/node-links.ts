@@ -15,15 +15,15 @@ export type LinkObservations = {
 }
 
 /**
- * Returns the links between members. A member that is off, leaving or withdrawn is omitted, because
- * its state already explains why it is unreachable.
+ * Returns the links between members. Omits members that are leaving, withdrawn, or both down and
+ * silent, because their state already explains why they are unreachable.
  */
 export function nodeLinks(observations: LinkObservations): NodeLink[] {
   const { self, members, health, hears, linkTo } = observations
   const endpoints = members.flatMap(({ id, address }): Endpoint | [] => {
     const { state, vitals } = health.find((member) => member.id === id) ?? {}
-    const isOff = id !== self && state === 'down' && !hears(self, id)
-    if (isOff || state === 'leaving' || vitals?.isWithdrawn) return []
+    const isDownAndSilent = id !== self && state === 'down' && !hears(self, id)
+    if (isDownAndSilent || state === 'leaving' || vitals?.isWithdrawn) return []
     return { id, address, linkFromSelf: id === self ? undefined : linkTo(id, address) }
   })
   return endpoints.flatMap((from) =>

@@ -94,15 +94,15 @@ export class PartitionAdmin implements DataAdmin {
 
   async #changeWithMoves(change: Change): Promise<MoveRefusal | undefined> {
     const { canMove, unavailableReason } = this.#options
-    const isBlocked = unavailableReason() === undefined && !canMove()
-    return isBlocked ? { kind: 'older-members' } : this.#change(change)
+    const hasOlderMembers = unavailableReason() === undefined && !canMove()
+    return hasOlderMembers ? { kind: 'older-members' } : this.#change(change)
   }
 
   async #change(change: Change): Promise<Unavailable | undefined> {
     const { directory, unavailableReason } = this.#options
     if (unavailableReason() === undefined) {
-      const isChanged = await directory.change(change)
-      if (isChanged) return undefined
+      const hasSucceeded = await directory.change(change)
+      if (hasSucceeded) return undefined
     }
     const reason = unavailableReason() ?? 'the partition table is being changed'
     return { kind: 'unavailable', reason }

@@ -1,6 +1,6 @@
 /**
  * A member's connections to the other nodes. Passes connection events to the failure detector and
- * the channels, logs failures, and pauses links that may carry only heartbeats.
+ * the channels, logs failures, and pauses the links that must not carry data.
  */
 
 import type { NodeId } from '../../base/ids.ts'
@@ -189,7 +189,10 @@ export class PeerLinks {
     }
   }
 
-  /** Dispatches a frame. Any accepted frame shows that its sender is alive. */
+  /**
+   * Dispatches a frame. Any accepted frame, except a disk clock, counts as a sign that its sender
+   * is alive.
+   */
   #receive(from: NodeId, channel: Channel, payload: Uint8Array): void {
     const { guard, liveness } = this.#options
     if (channel !== DISK_CLOCK_CHANNEL) {

@@ -65,7 +65,7 @@ export class Reachability {
 
   /**
    * Logs a failed connection attempt or a closed connection, unless the peer has rejected this node
-   * (see `refused`) or has stopped gracefully.
+   * (see `refused`) or has announced a graceful stop.
    */
   failed(peer: NodeId, reason: string, isLeaving = false): void {
     const logged = this.#loggedFailures.get(peer) ?? new Set()

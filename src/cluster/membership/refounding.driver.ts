@@ -36,7 +36,10 @@ type DataDirectory = Pick<ConsensusDirectoryOptions, 'disk' | 'directory'>
  */
 const EPOCH_GAP = 1_000_000
 
-/** Writes the new directory based on `old`, which must be closed, and renames the old directory. */
+/**
+ * Performs steps 1 and 2. The new directory gets the control state of `old`, which must be closed,
+ * with `table` as its partition table and without `removedKeys`.
+ */
 export async function beginRefounding(
   options: ConsensusDirectoryOptions & { readonly address: string },
   old: ConsensusDirectory,
@@ -71,7 +74,8 @@ export async function beginRefounding(
   if (written.kind !== 'written') throw recoveryNoSpaceError()
   const saved = await file.save(genesis(machine).bytes)
   if (!saved.ok) throw recoveryNoSpaceError()
-  // Keep the old hash, so that the old founders learn that they were removed and stop.
+  // Keep the old hash of the seed peers. The old founders are then told that they were removed, and
+  // stop, instead of being rejected as founders of another cluster.
   const roster = old.identity.identity?.roster ?? seedPeersHash(new Map([[self, address]]))
   const identityFile = await IdentityFile.open({ ...fileOptions, path: `${directory}/identity` })
   await identityFile.make({ cluster, node: self, incarnation, roster })
@@ -81,6 +85,7 @@ export async function beginRefounding(
   await disk.syncDirectory(dataDirectory)
 }
 
+/** Performs step 3, and deletes the old directory. */
 export async function finishRefounding({ disk, directory }: DataDirectory): Promise<void> {
   await disk.rename(`${directory}/consensus.new`, `${directory}/consensus`)
   await disk.syncDirectory(directory)

@@ -19,7 +19,9 @@ export class Roles {
   readonly #options: RolesOptions
   readonly #behind = new Set<PartitionId>()
   #lapses = 0
-  /** Whether the state of the local replicas has changed since the last progress report. */
+  /**
+   * Whether the table or the state of a local replica has changed since the last progress report.
+   */
   #hasUnreportedProgress = false
   #wasComplete = false
   #hasTicked = false
@@ -59,9 +61,9 @@ export class Roles {
   }
 
   /**
-   * Records that the local replica of `partition` is behind or has caught up. A replica assigned by
-   * a new table must be reported before `partitions.follow` returns, because the other nodes wait
-   * only for replicas that are reported as behind.
+   * Records that the local replica of `partition` is behind or has caught up. For a replica that a
+   * new table assigns, call it synchronously from a `partitions.follow` listener, because the other
+   * nodes wait only for replicas that are reported as behind.
    */
   setBehind(partition: PartitionId, isBehind: boolean): void {
     if (this.#behind.has(partition) === isBehind) return
@@ -96,6 +98,10 @@ export class Roles {
     return this.#options.hasQuorum()
   }
 
+  /**
+   * Reports whether the learner may become a voter. It must be steady and in contact with a quorum,
+   * and a sole voter must first have copied its partitions to a second node.
+   */
   isFitToVote(learner: NodeId): boolean {
     return this.liveness.isFitToVote(learner) && !this.moves.awaitsSecondCopy
   }

@@ -1,6 +1,7 @@
 /**
- * Exchanges the clocks of `disk-clock.ts` with the peers. The clocks are the first message on each
- * connection, so nodes with conflicting histories exchange no data, and both keep their copies.
+ * Detects rolled-back disks by exchanging the vector clocks of `disk-clock.ts` with the peers. Once
+ * all members support them, the clocks are the first message on each connection. Nodes with
+ * conflicting histories therefore exchange no data, and both keep their copies.
  */
 import type { NodeId } from '../../base/ids.ts'
 import type { Membership } from '../control/index.ts'
@@ -32,9 +33,11 @@ export type RollbackGuardOptions = {
 /** A peer whose last clocks are consistent with this node's history. */
 type VerifiedPeer = {
   readonly disk: string
-  /** Whether the peer has sent its clocks since its counter was last advanced. */
+  /**
+   * Whether the peer has sent its clocks since this node last advanced its counter for the peer.
+   */
   hasResponded: boolean
-  /** The value of `#writes` when the peer's counter was last advanced. */
+  /** The value of `#writes` when this node last advanced its counter for the peer. */
   writes: number
 }
 
@@ -76,7 +79,10 @@ export class RollbackGuard {
     this.#writes++
   }
 
-  /** Sends the clocks. Call it before anything else is sent on a new connection. */
+  /**
+   * Sends the clocks, or defers that until all members support them. Call it before anything else
+   * is sent on a new connection.
+   */
   greet(peer: NodeId): void {
     const { file, isEnabled, send } = this.#options
     // Stored clocks prove that the feature was enabled, even if the log has lost that slot in a

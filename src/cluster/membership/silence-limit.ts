@@ -3,14 +3,14 @@
  * current time.
  *
  * A live node may be silent for two seconds while its event loop or its machine stalls, so that
- * much is always tolerated. A node with longer recent gaps gets a longer timeout, capped so that a
- * dead node can be replaced within three seconds. If its port refuses connections, its process has
- * exited and a short timeout is enough. A peer that is known to be starved of CPU may get a grace
- * period, during which only refused connections count against it.
+ * much is normally tolerated. A node with longer recent gaps gets a longer timeout, capped so that
+ * a failover takes at most three seconds. There are two exceptions. If the peer's port refuses
+ * connections, its process has exited and a short timeout is enough. A peer that is known to be
+ * starved of CPU may get a grace period, during which only refused connections count against it.
  */
 export class SilenceLimit {
   #lastMessageMs: number
-  /** Longest recent gap between two messages. It decays with each message from the peer. */
+  /** Longest recent gap between two messages. It decays with each later gap. */
   #longestGapMs = 0
   #refusals = 0
   #graceMs = 0
@@ -79,7 +79,7 @@ const GRACE_MS = 10_000
 /** Margin that is added to the longest recent gap. */
 const MARGIN_MS = 400
 
-/** Decay factor per message. It halves a gap in about fifteen seconds of heartbeats. */
+/** Decay factor per gap. It halves the longest gap in about fifteen seconds of heartbeats. */
 const DECAY = 0.99
 
 /** Timeout after refused connections. A process that restarts immediately is back by then. */

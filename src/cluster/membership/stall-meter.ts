@@ -2,12 +2,15 @@ import { STALL_MS, STALL_WINDOW_MS, type Stalls } from '../../base/stalls.ts'
 
 /** Measures this node's stalls from the gaps between its ticks. Sans-IO. */
 export class StallMeter {
-  /** The stalls in the window, oldest first. */
+  /** The stalls within the last `STALL_WINDOW_MS`, oldest first. */
   #stalls: readonly { readonly endMs: number; readonly durationMs: number }[] = []
   #recent: Stalls | undefined
   #lastTickMs: number | undefined
 
-  /** The stalls in the window; undefined if there are none. It is replaced only when it changes. */
+  /**
+   * A summary of the recent stalls; undefined if there are none. The same object is returned until
+   * a stall is added or expires.
+   */
   get recent(): Stalls | undefined {
     return this.#recent
   }

@@ -29,7 +29,7 @@ import type { Applicant } from './waiting-list.ts'
 
 /**
  * Returns the cluster status as seen by this node. The platform reads `members` many times a
- * second, so the fields that iterate over all partitions are computed lazily.
+ * second, so the other expensive fields are computed lazily.
  */
 export function clusterStatus(sources: StatusSources): ClusterStatus {
   const { cluster, committed, observed, table } = sources
@@ -74,7 +74,7 @@ function memberStatuses(sources: StatusSources): readonly MemberStatus[] {
   const applied = appliedSlots(sources)
   const latestSlot = Math.max(0, ...applied.values())
   const isBehind = table === undefined ? () => false : reportedBehind(table, health)
-  const stalled = health.filter(({ vitals }) => isDiskStalled(vitals)).map(({ id }) => id)
+  const withStalledDisk = health.filter(({ vitals }) => isDiskStalled(vitals)).map(({ id }) => id)
   return committed.members.map(({ id, address, role }) => {
     const slot = applied.get(id)
     const member = health.find((each) => each.id === id)
@@ -83,10 +83,10 @@ function memberStatuses(sources: StatusSources): readonly MemberStatus[] {
     const reportedBehindCount = partitions.filter((partition) => isBehind(partition, id)).length
     const heldBytes = moves.heldBytes(id)
     const duplicateAt = duplicateHost(id, health)
-    // A node with a stalled disk drops its links deliberately, so no network cause is reported.
-    const isStalled = stalled.includes(id) || stalled.includes(self)
+    // A node with a stalled disk may drop its links deliberately, so no network cause is reported.
+    const isEitherDiskStalled = withStalledDisk.includes(id) || withStalledDisk.includes(self)
     const conflict = sources.conflictWith?.(id)
-    const cause = isStalled || conflict ? undefined : sources.causeOf?.(id)
+    const cause = isEitherDiskStalled || conflict ? undefined : sources.causeOf?.(id)
     return {
       id,
       address,
@@ -102,7 +102,7 @@ function memberStatuses(sources: StatusSources): readonly MemberStatus[] {
       ...(heldBytes !== undefined && { heldBytes }),
       ...(isDraining(table, id) && { isDraining: true as const, remaining: remainsOn(id) }),
       ...(table?.excluded?.get(id) === 'absent' && { isAbsent: true as const }),
-      ...(stalled.includes(id) && { isDiskStalled: true as const }),
+      ...(withStalledDisk.includes(id) && { isDiskStalled: true as const }),
       ...(duplicateAt !== undefined && { duplicateAt }),
       vitals: member?.vitals === undefined ? undefined : publicVitals(member.vitals),
     }
@@ -156,7 +156,7 @@ function partitionsOf(id: NodeId, table: PartitionTable | undefined): readonly n
   return partitions
 }
 
-/** Cache for `partitionsOf`. Tables are immutable, and are rarely replaced. */
+/** Cache for `partitionsOf`. Tables are immutable, so an entry never becomes outdated. */
 const PARTITIONS_BY_TABLE = new WeakMap<PartitionTable, Map<NodeId, readonly number[]>>()
 
 /**

@@ -40,13 +40,14 @@ export function unavailableReason(view: MemberView): string | undefined {
 }
 
 /**
- * Explains why a founder with an empty data directory waits for the `awaited` nodes. If the other
- * founders are a quorum, the text includes the command that forms the cluster without them.
+ * Explains why a founder with an empty data directory waits for the `awaited` founders. If the
+ * remaining founders, including this node, are a quorum, the text includes the command that forms
+ * the cluster without waiting.
  */
-export function explainFormation(awaited: readonly NodeId[], founders: number): string {
+export function explainFormation(awaited: readonly NodeId[], founderCount: number): string {
   const waitingText = `is waiting for ${formatList(awaited)}: this node has an empty data directory, and forms a new cluster only after all founding nodes confirm that no cluster exists yet`
-  const presentFounders = founders - awaited.length
-  if (presentFounders < quorum(founders)) return waitingText
+  const presentCount = founderCount - awaited.length
+  if (presentCount < quorum(founderCount)) return waitingText
   const quotedFlags = awaited.map((id) => `--without ${shellWord(id)}`).join(' ')
   return `${waitingText}. If this node had data before, stop the node and mount the disk with that data. Only if this cluster has never run, you can form it without waiting: run \`aether cluster form ${quotedFlags} --config <this node's settings>\` on this machine`
 }

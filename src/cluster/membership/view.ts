@@ -10,7 +10,7 @@ import type { SeedPeers } from './seed-peers.ts'
  */
 export type Observations = {
   readonly self: NodeId
-  /** Peers that this node is connected to. */
+  /** Peers with which messages pass in both directions. */
   readonly connected: ReadonlySet<NodeId>
   /** Last slot that each node is known to have applied, including this node. */
   readonly applied: ReadonlyMap<NodeId, SlotNumber>
@@ -30,8 +30,9 @@ export type OwnIdentity = {
 export type PeerEpoch = { readonly node: NodeId; readonly epoch: number }
 
 /**
- * Returns the membership epoch that this node reports to its peers. It is 0 if the node has not
- * joined, or has not yet applied the change that added it.
+ * Returns the membership epoch that this node reports to its peers. It is 0 unless `committed`
+ * lists this node with this disk, which is not the case before the node was added or after its
+ * removal.
  */
 export function ownEpoch(committed: MembershipSnapshot, own: OwnIdentity): number {
   const member = committed.members.find(({ id }) => id === own.self)

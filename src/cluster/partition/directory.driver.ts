@@ -1,9 +1,9 @@
 /**
- * Holds the partition table that this node has applied, and is the only writer of new tables. It
- * creates a cluster's first table, changes primaries when members fail, stop or return, and writes
- * the steps of moves.
+ * Holds the partition table that this node has applied, and is the only writer of new tables on a
+ * running node. It creates a cluster's first table, changes primaries when members fail, stop or
+ * return, and writes the steps of moves.
  *
- * Every voter would write the same table. By convention the live voter with the lowest id writes
+ * Every voter works out the next table. By convention the live voter with the lowest id writes
  * first, and each further voter waits half a second longer. A write fails if the table has changed
  * since the decision. Partitions return to their preferred primary at most once a second.
  */
@@ -205,7 +205,8 @@ export class PartitionDirectory {
 
   /**
    * Returns the next transition, `later` if it has to wait, or undefined if there is none. The
-   * transition is computed lazily, because planning is slow and another voter may write it first.
+   * transition is wrapped in a function, because planning the first table is slow and another voter
+   * may write it first.
    */
   #nextTransition(situation: MemberSituation): (() => Transition) | 'later' | undefined {
     const { conditions, progress, voters } = situation
@@ -247,7 +248,9 @@ export class PartitionDirectory {
     return { id, zone: this.#zoneOf(id) || undefined }
   }
 
-  /** Returns a node's zone, or undefined if the node has not published it yet. */
+  /**
+   * Returns a node's zone. It is empty if the node has none, and undefined until it is published.
+   */
   #zoneOf(id: NodeId): string | undefined {
     return this.#options.read(zoneKey(id))?.value
   }
@@ -259,7 +262,7 @@ export class PartitionDirectory {
 
   async #write({ table, changes }: Transition): Promise<void> {
     const isWritten = await this.#put(TABLE_KEY, encodeTable(table), this.#revision)
-    if (isWritten) this.#log(table, changes)
+    if (isWritten) this.#recordChanges(table, changes)
   }
 
   /** Writes a control key. Resolves with false if the write failed or its outcome is unknown. */
@@ -283,7 +286,7 @@ export class PartitionDirectory {
     return outcome.ok
   }
 
-  #log(table: PartitionTable, changes: readonly RoleChange[]): void {
+  #recordChanges(table: PartitionTable, changes: readonly RoleChange[]): void {
     const { report } = this.#options
     const { version: tableVersion } = table
     if (tableVersion === 1) {
@@ -356,7 +359,10 @@ const RANK_TICKS = Math.ceil(500 / ROLES_TICK_MS)
 /** Interval between move steps, roughly the time that new epochs need to start and be reported. */
 const MOVE_TICKS = Math.ceil(200 / ROLES_TICK_MS)
 
-/** Minimum table age before a non-urgent change, because each new table interrupts partitions. */
+/**
+ * Minimum table age before partitions return to their preferred primary, because each change of
+ * primary interrupts a partition.
+ */
 const TABLE_AGE_TICKS_MIN = Math.ceil(1_000 / ROLES_TICK_MS)
 
 /**

@@ -51,8 +51,8 @@ export function withBalancedPrimaries(sets: Placement, ids: readonly NodeId[]): 
 }
 
 /**
- * Maximum load of a node relative to the mean. This is half of the promised 10%, which leaves a
- * margin for a few moves that cannot be made.
+ * Maximum load of a node relative to the mean. The goal is at most 10% above the mean. Plans allow
+ * half of that, which leaves a margin for a few moves that cannot be made.
  */
 const SLACK = 1.05
 
@@ -97,7 +97,10 @@ class Draft {
     }
   }
 
-  /** Moves replicas from overloaded nodes to nodes with room, least preferred replicas first. */
+  /**
+   * Moves replicas from overloaded nodes to nodes with room, starting with the moves that best
+   * match the preferences.
+   */
   rebalance(): void {
     for (const from of this.#ids) {
       const moves = this.#loadOf(from) > this.#capacity ? this.#movesFrom(from) : []
@@ -114,8 +117,8 @@ class Draft {
   }
 
   /**
-   * Returns the replica sets with the primary first. The current primary is kept if possible, and
-   * otherwise the most preferred replica is chosen.
+   * Returns the replica sets with the primary first. Starts from the current primary if it is still
+   * a replica, or else from the most preferred replica, and then balances the primaries.
    */
   assignPrimaries(current: Placement = []): Placement {
     const primaries = this.#replicaSets.map((set, partition) => {
@@ -183,7 +186,10 @@ function preferencesOf(ids: readonly NodeId[]): Placement {
   )
 }
 
-/** Updates `primaries` in place, with as few changes as possible, until no node is overloaded. */
+/**
+ * Updates `primaries` in place, with few changes, until no node leads too many partitions or the
+ * replica sets allow no further change.
+ */
 function balancePrimaries(primaries: NodeId[], sets: Placement, ids: readonly NodeId[]): void {
   const capacity = capacityOf(PARTITION_COUNT / ids.length)
   const loads = new Map(ids.map((id) => [id, 0]))

@@ -71,10 +71,10 @@ export function decodeTable(text: string): Result<PartitionTable, TableFault> {
 }
 
 function formatOf({ factor, rows, excluded }: PartitionTable): number {
-  const isMoving = ({ replicas, learners, former }: PartitionRow) =>
+  const needsNewFormat = ({ replicas, learners, former }: PartitionRow) =>
     replicas.length > factor || learners !== undefined || former !== undefined
   const hasExclusions = (excluded?.size ?? 0) > 0
-  return hasExclusions || rows.some(isMoving) ? FORMAT : 1
+  return hasExclusions || rows.some(needsNewFormat) ? FORMAT : 1
 }
 
 /** Returns the lists that follow the epoch, without trailing absent lists. */

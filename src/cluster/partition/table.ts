@@ -1,10 +1,10 @@
 /**
  * The partition table, which lists the replicas and the primary of each partition. It is a value in
- * the control state. Nodes never compute it locally, and always read the committed table.
+ * the control state. The nodes of a cluster act only on the committed table.
  *
- * 1. A row's epoch increases by one exactly when its primary, replicas or learners change. A pair
+ * 1. A row's epoch increases whenever its primary, replicas or learners change. A pair
  *    (partition, epoch) therefore permanently identifies one primary and one replica set.
- * 2. The replicas change by one node at a time. See `rebalance/move-step.ts`.
+ * 2. A move changes the replicas by one node at a time. See `rebalance/move-step.ts`.
  */
 import { assert } from '../../base/assert.ts'
 import type { NodeId, PartitionId } from '../../base/ids.ts'
@@ -16,7 +16,7 @@ export type PartitionTable = {
   readonly version: number
   /** One row per partition. */
   readonly rows: readonly PartitionRow[]
-  /** Members that must not hold partitions. Undefined if there are none. */
+  /** Members whose partitions are to be moved to other nodes. Undefined if there are none. */
   readonly excluded?: ReadonlyMap<NodeId, Exclusion> | undefined
 }
 

@@ -38,7 +38,7 @@ export class Agreement {
     this.#carriesBody = options.carriesBody
   }
 
-  /** Whether this node has cast a ballot in this slot, or is about to. */
+  /** Whether `join` has been called. Replayed ballots alone do not count. */
   get isJoined(): boolean {
     return this.#slot !== undefined
   }
@@ -100,7 +100,7 @@ export class Agreement {
     return this.#step({ kind: 'persisted' })
   }
 
-  /** Stops waiting for all proposals, because a voter is missing or has not waited either. */
+  /** Stops waiting for the proposals of all voters, and continues with a quorum (R17). */
   hurry(): readonly AgreementEffect[] {
     if (!this.#slot || !this.#waitsForAll) return []
     this.#waitsForAll = false
@@ -173,8 +173,8 @@ export class Agreement {
   }
 
   /**
-   * Builds a ballots message. The origin has already sent the batch to all members, so the body is
-   * included only if that message may have been lost (R2).
+   * Builds a ballots message. The origin has already sent the batch to all members, so a proposal
+   * includes the body only in a repeat, or if `carriesBody` is set (R2).
    */
   #message(ballots: readonly Ballot[], transmission: 'first' | 'repeat'): Ballots {
     const repeats = transmission === 'repeat'

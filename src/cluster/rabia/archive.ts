@@ -30,7 +30,7 @@ export class SnapshotArchive {
     return this.#durable?.slot
   }
 
-  /** Whether no save is in progress. */
+  /** Whether no save is in progress or waiting for its retry. */
   get isIdle(): boolean {
     return this.#saving === undefined
   }
@@ -105,6 +105,6 @@ const RETRY_TICKS = 50
 
 /**
  * Time after its last request for which a fetch counts as active. Two seconds is longer than a slow
- * link needs for a chunk, and is a short delay if the other node has failed.
+ * link needs for a chunk, and delays the next snapshot only briefly if the other node has failed.
  */
 const FETCH_TIMEOUT_TICKS = 100

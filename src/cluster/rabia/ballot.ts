@@ -1,6 +1,6 @@
 import type { BatchId } from './batch.ts'
 
-/** A round of the binary agreement within one slot, counted from 1 in every slot (R8). */
+/** An iteration of the binary agreement within one slot, counted from 1 in every slot (R8). */
 export type Phase = number
 
 /** The three exchanges of Algorithm 2 in the Rabia paper, in order. A proposal has phase 0. */
@@ -26,7 +26,7 @@ export type Ballot = {
   readonly batch: BatchId | undefined
 }
 
-/** Returns the ballot's index among its sender's ballots in a slot. See `slot.ts`. */
+/** Returns the ballot's round, which is its index among its sender's ballots in a slot. */
 export function roundOf(ballot: Ballot): number {
   if (ballot.stage === 'proposal') return 0
   return ballot.stage === 'state' ? 2 * ballot.phase - 1 : 2 * ballot.phase

@@ -1,7 +1,10 @@
 import type { Brand, NodeId } from '../../base/ids.ts'
 import type { SlotNumber } from './slot-number.ts'
 
-/** The id of a batch, in the form `origin/boot/seq`. An id is never reused. */
+/**
+ * The id of a batch, in the form `origin/boot/seq`. An id is never reused. A bundle's id joins the
+ * ids of its parts.
+ */
 export type BatchId = Brand<string, 'BatchId'>
 
 /**
@@ -30,7 +33,10 @@ export type Batch = {
   readonly requests: readonly Request[]
 }
 
-/** Maximum batches in a bundle, one for each voter. Their joined ids fit the id length limit. */
+/**
+ * Maximum batches in a bundle, which is enough for one batch from each voter. The joined ids must
+ * fit the codec's limit on the length of an id.
+ */
 export const PARTS_MAX = 5
 
 /** Returns the id of batch number `seq` that `origin` seals during the process run `boot`. */

@@ -89,7 +89,7 @@ const RETRY_TICKS = 10
 
 /**
  * One second of silence, after which an offer from another node is accepted. An offer from the same
- * node is accepted after twice this time.
+ * node is accepted after twice this time, or immediately if its snapshot is newer.
  */
 const STALLED_TICKS = 50
 

@@ -11,13 +11,13 @@ import type { SlotNumber } from './slot-number.ts'
  */
 export class ClientRequests {
   readonly #options: ClientRequestsOptions
-  /** Waiting requests by client. A client has at most one open request. */
+  /** Waiting requests by client. A client has at most one waiting request. */
   readonly #waiting = new Map<string, Request>()
-  readonly #open = new Map<BatchId, Batch>()
+  readonly #openBatches = new Map<BatchId, Batch>()
   #unsealed: Request[] = []
   /** Total command length of the waiting requests, in UTF-16 units. */
-  #units = 0
-  #seq = 0
+  #waitingUnits = 0
+  #lastBatchSeq = 0
 
   constructor(options: ClientRequestsOptions) {
     this.#options = options
@@ -30,7 +30,7 @@ export class ClientRequests {
 
   /** This node's batches that no slot has decided yet, oldest first. */
   get open(): readonly Batch[] {
-    return [...this.#open.values()]
+    return [...this.#openBatches.values()]
   }
 
   /**
@@ -45,12 +45,12 @@ export class ClientRequests {
     if (this.#waiting.size >= requests) {
       return `too many requests (${requests}) are waiting for consensus`
     }
-    if (this.#units + sizeOf(request) > requestUnits) {
+    if (this.#waitingUnits + sizeOf(request) > requestUnits) {
       return `the consensus queue is full: its size limit is ${requestUnits} characters`
     }
     if (earlier !== undefined) this.#discard(earlier)
     this.#waiting.set(request.client, request)
-    this.#units += sizeOf(request)
+    this.#waitingUnits += sizeOf(request)
     this.#unsealed.push(request)
     return undefined
   }
@@ -60,20 +60,20 @@ export class ClientRequests {
    * or if too many batches are open.
    */
   seal(slot: SlotNumber): Batch | undefined {
-    if (this.#unsealed.length === 0 || this.#open.size >= OPEN_MAX) return undefined
+    if (this.#unsealed.length === 0 || this.#openBatches.size >= OPEN_MAX) return undefined
     const { origin, boot } = this.#options
-    const seq = ++this.#seq
+    const seq = ++this.#lastBatchSeq
     const requests = this.#unsealed.slice(0, this.#batchLength())
     this.#unsealed = this.#unsealed.slice(requests.length)
     const id = batchId(origin, boot, seq)
     const batch = { id, origin, seq, stamp: slot, requests }
-    this.#open.set(id, batch)
+    this.#openBatches.set(id, batch)
     return batch
   }
 
   /** Marks a batch as decided. Batches from other nodes are ignored. */
   close(id: BatchId): void {
-    this.#open.delete(id)
+    this.#openBatches.delete(id)
   }
 
   /**
@@ -94,7 +94,7 @@ export class ClientRequests {
   settle(request: Request, outcome: RequestOutcome): void {
     if (!this.#isWaiting(request)) return
     this.#waiting.delete(request.client)
-    this.#units -= sizeOf(request)
+    this.#waitingUnits -= sizeOf(request)
     this.reply(request, outcome)
   }
 
@@ -103,7 +103,7 @@ export class ClientRequests {
   }
 
   #discard(request: Request): void {
-    this.#units -= sizeOf(request)
+    this.#waitingUnits -= sizeOf(request)
     this.#unsealed = this.#unsealed.filter((other) => other !== request)
   }
 

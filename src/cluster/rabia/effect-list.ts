@@ -23,7 +23,8 @@ export class EffectList {
   }
 
   /**
-   * Defers a broadcast until the next one. Two messages sent together cost little more than one.
+   * Defers a broadcast until the next `broadcast` or `release`. Two messages sent together cost
+   * little more than one.
    */
   hold(message: Message): void {
     this.#deferred.push(message)

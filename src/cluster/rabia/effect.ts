@@ -16,9 +16,10 @@ import type { Snapshot } from './snapshot.ts'
  * - `tick`: a timer tick, every few tens of milliseconds.
  * - `compact`: take a snapshot so that the log can be trimmed. Ignored while a save is in progress.
  * - `connected`: a connection to `peer` was established. The peer may have missed earlier messages.
- * - `request`: a request from a client of this node. It gets one `reply`, unless the node stops.
+ * - `request`: a request from a client of this node. It gets one `reply`, unless the node stops or
+ *   the client's next request replaces it. A repeat of a waiting request gets no reply of its own.
  * - `read`: a local reader needs to see all writes acknowledged so far. It gets a `readable` with
- *   the same `id`.
+ *   the same `id`, unless it is dropped because too many reads have piled up.
  * - `persisted`: the records of `token` and of all earlier tokens are durable.
  * - `no-space`: the log wrote none of the records of `token`. It rejects all later tokens until
  *   `token` is persisted again.

@@ -3,7 +3,7 @@ import type { LogRecord } from './record.ts'
 
 /**
  * Buffers log records, in order, until they are durable. Decisions need no sync of their own, and
- * are written with the next ballot.
+ * are written with the next ballot or on the next tick.
  */
 export class Journal {
   #unwritten: LogRecord[] = []
@@ -12,7 +12,9 @@ export class Journal {
   /** `refused` after the full disk has rejected a write, and `retried` once it is sent again. */
   #diskFullState: 'no' | 'refused' | 'retried' = 'no'
 
-  /** Whether the disk is full. No new work starts until the rejected records are durable. */
+  /**
+   * Whether the disk has rejected records for lack of space, and their retry has not succeeded yet.
+   */
   get isFull(): boolean {
     return this.#diskFullState !== 'no'
   }

@@ -19,13 +19,16 @@ export type Message =
   /** A query for the highest slot that the receiver has joined, and the response to it (R14). */
   | { readonly kind: 'mark-query'; readonly round: string }
   | { readonly kind: 'mark'; readonly round: string; readonly slot: SlotNumber }
-  /** A query for the last ballot received from the sender, which has just started as `boot`. */
+  /**
+   * A query for the last ballot that the receiver got from the sender. `boot` identifies the
+   * sender's new process.
+   */
   | { readonly kind: 'recall'; readonly boot: string }
   | Witness
 
 /**
  * The sender's ballots for one slot: either one new ballot, or all its ballots if `repeats` is set
- * (R4). `batch` is the body of the proposal among them.
+ * (R4). `batch` is the body of the proposal among them, if the sender has included it (R2).
  */
 export type Ballots = {
   readonly kind: 'ballots'
@@ -90,5 +93,5 @@ export type Witness = {
   readonly ballot: Ballot | undefined
 }
 
-/** Snapshot chunk size. A chunk delays the ballots queued behind it by 1 or 2 ms at most. */
+/** Snapshot chunk size. On a gigabit link, a chunk delays the ballots behind it by about 2 ms. */
 export const CHUNK_BYTES_MAX = 256 * 1_024

@@ -2,8 +2,8 @@
  * The replicated log. Each slot is decided by weak multi-valued consensus (`slot.ts`).
  *
  * 1. Slot s + 1 begins when slot s is applied, so its voter set is known (R7, R9).
- * 2. Every batch in a received message is queued (R2). A node that receives a ballot for its
- *    current slot joins that slot (R6).
+ * 2. A received batch is queued, unless it is known to be decided (R2). A voter that receives a
+ *    ballot for its current slot joins that slot (R6).
  * 3. Messages are repeated until the slot is decided (R4). After that, the decision is sent (R5).
  *
  * The rules R1 to R18 are listed at the top of `index.ts`.
@@ -225,16 +225,17 @@ export class Rabia {
   }
 
   /**
-   * Seals the waiting requests into a batch. While another batch is ahead, this happens just before
-   * this node sends its proposal: late enough for a large batch, and early enough for all nodes to
-   * have it when the next slot begins.
+   * Seals the waiting requests into a batch. While another batch is ahead, this normally happens
+   * just before this node sends its proposal: late enough for a large batch, and early enough for
+   * all nodes to have it when the next slot begins.
    */
   #seal(): void {
     const batch = this.#clientRequests.seal(this.#ledger.slot)
     if (!batch) return
     const isQueuedBehind = this.#batchesAhead > 0
     this.#sequencer.queue.add(batch)
-    // A batch that is sent just before this slot's proposal arrives in time for the next slot.
+    // A batch that cannot be proposed before the next slot is sent with the next broadcast, which
+    // is normally this slot's proposal.
     if (isQueuedBehind) this.#out.hold({ kind: 'forward', batch })
     else this.#out.broadcast({ kind: 'forward', batch })
     this.#sequencer.propose()
@@ -399,7 +400,7 @@ export class Rabia {
 }
 
 /**
- * Maximum buffered early ballots, which is enough for one slot's ballots from five members. Senders
- * repeat any dropped ballots.
+ * Maximum buffered early ballots, which is normally enough for one slot's ballots from five
+ * members. Senders repeat any dropped ballots.
  */
 const EARLY_BALLOTS_MAX = 64
