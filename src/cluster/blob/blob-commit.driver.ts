@@ -27,8 +27,9 @@ export type BlobCommit = {
 }
 
 /**
- * The result of one commit attempt. False means that a blob with the same content was stored or
- * deleted concurrently, so the commit must be retried.
+ * The result of one commit attempt. False means that the commit must be retried: a blob with the
+ * same content was deleted concurrently, or the attempt took so long that its chunk references were
+ * removed.
  */
 type Attempt = Promise<Result<boolean, ManifestRefusal>>
 
@@ -78,10 +79,11 @@ async function storeIndexed(
   if (!created.ok) return abort(created.error)
   if (created.value) return created
 
-  // The manifest already exists, or the generation was fenced. Share the existing blob, if any.
-  const renewed = await renewObjects(commit)
+  // The manifest already exists, or this generation was fenced because the attempt took too long.
+  // Share the existing blob, if any.
+  const forced = await forceNewOffload(commit)
   const attached = await index.attach(referenceSet)
-  if (!renewed.ok) return renewed
+  if (!forced.ok) return forced
   return attached.ok ? manifests.retain(digest, [reference]) : attached
 }
 
@@ -93,8 +95,8 @@ async function storeExisting(commit: BlobCommit): Attempt {
   const { manifests, upload, blob, reference } = commit
   const published = await upload.publish()
   if (!published.ok) return published
-  const renewed = await renewObjects(commit)
-  if (!renewed.ok) return renewed
+  const forced = await forceNewOffload(commit)
+  if (!forced.ok) return forced
   const confirmed = await upload.confirm(new Map())
   return confirmed.ok ? manifests.retain(blob.digest, [reference]) : confirmed
 }
@@ -103,7 +105,7 @@ async function storeExisting(commit: BlobCommit): Attempt {
  * Keeps the upload's chunks on disk until they are offloaded again, because the objects of the
  * existing blob may have been lost without being noticed.
  */
-async function renewObjects({
+async function forceNewOffload({
   index,
   blob,
   pages,

@@ -104,7 +104,10 @@ export function partsOfVersion(
   }))
 }
 
-/** Joins the parts of each version, and leaves the other directories as they are. */
+/**
+ * Merges the parts that belong to the same version into one part. A directory that belongs to no
+ * version stays a separate part.
+ */
 export function joinParts(parts: readonly VersionPart[]): readonly VersionPart[] {
   const directoryOf = ({ artifactDirectory, version }: Omit<VersionPart, 'files'>) =>
     `${artifactDirectory}/${version ?? ''}`

@@ -64,7 +64,9 @@ export type AdmittedWrite = {
 }
 
 export type AdmissionRequest = Destination & {
-  /** Writes in execution order. The last write has the files by which builds find the version. */
+  /**
+   * Writes in execution order. Put the files by which builds find the version into the last write.
+   */
   readonly writes: readonly AdmittedWrite[]
   /** Data for the audit event. Required if the entry point audits whole versions. */
   readonly summary?: ChangedFiles & { readonly note: string }
@@ -78,7 +80,8 @@ export type AdmissionRequest = Destination & {
 export type Admitted = Result<'written' | 'conflict', Refusal>
 
 /**
- * Maximum operations in one admitted write. The other two are its events and the reservation check.
+ * Maximum operations in one admitted write. It leaves room for the two operations that `Admission`
+ * adds: the audit events, and the check that no publication has reserved the module.
  */
 export const ADMITTED_OPERATIONS_MAX = OPERATIONS_MAX - 2
 
@@ -121,8 +124,9 @@ export class Admission {
   }
 
   /**
-   * Writes the files. All files are checked and their quota is reserved before the first write, so
-   * that no rule stops the request halfway.
+   * Writes the files. All files are checked and their quota is reserved before the first write. A
+   * conflict, a running publication or a storage error can still stop the request between two
+   * writes.
    */
   async admit(request: AdmissionRequest): Promise<Admitted> {
     const { accounting } = this.#parts
@@ -158,6 +162,7 @@ export class Admission {
   async admitDecided(
     request: AdmissionRequest & { repository: HostedRepository },
   ): Promise<Admitted> {
+    // Omit the quota, so that the writes do not change the usage total again.
     const { quota: _, ...repository } = request.repository
     const prepaid = { ...request, repository }
     for (const write of request.writes) {
@@ -191,8 +196,9 @@ export class Admission {
   }
 
   /**
-   * Stores the directories, claims and locations, and then builds the write's operations. These
-   * three are stored before the records, so that a crash cannot leave a record without them.
+   * Stores the directory in the tree, the claims of hosted files, and which repository has the
+   * artifact's releases. This precedes the records, so that a crash cannot leave a record without
+   * these entries. Returns the write's operations.
    */
   async #prepare(
     { actor, repository }: AdmissionRequest,
@@ -270,8 +276,9 @@ type Copy = {
 }
 
 /**
- * Returns the error for a file that comes from a repository of the same name but another type. A
- * proxy would evict a deployed file like a cached copy.
+ * Returns the error for a deployed file that would enter a proxy, which would evict it like a
+ * cached copy, or for an upstream file that would enter a hosted repository. This happens if the
+ * file comes from a repository of the same name but another type.
  */
 function wrongRepositoryType({ name, type }: Member, { path }: LayoutPath): Refusal {
   const what = type === 'hosted' ? 'an upstream file' : 'a deployed file'

@@ -52,8 +52,9 @@ type RemovalRules = {
   /** Cause shown in the trash. Undefined deletes the files permanently. */
   readonly trashAs: 'delete' | 'clean-up' | undefined
   /**
-   * Whether a person requested the removal. If so, it is passed on to air-gapped sites, and also
-   * removes a file that was redeployed concurrently.
+   * Whether the files were selected explicitly, and not by a rule such as a cleanup's. Bundles pass
+   * only such removals on to air-gapped sites, and only such removals also take a file that was
+   * redeployed concurrently.
    */
   readonly isDeliberate: boolean
   readonly audit: AuditRule
@@ -66,7 +67,10 @@ export const REMOVAL_RULES = {
   /** A delete or a block that arrives in a bundle. */
   withdrawal: { trashAs: 'delete', isDeliberate: true, audit: ['delete', 'version'] },
   cleanup: { trashAs: 'clean-up', isDeliberate: false, audit: ['clean-up', 'version'] },
-  /** SNAPSHOT builds beyond `snapshot_builds_max`. */
+  /**
+   * SNAPSHOT builds beyond `snapshot_builds_max`, and the completeness marks of an artifact without
+   * files.
+   */
   surplus: { trashAs: undefined, isDeliberate: false, audit: ['clean-up', 'file'] },
   /** The files of a published or dropped stage. */
   stage: { trashAs: undefined, isDeliberate: true, audit: undefined },

@@ -13,7 +13,7 @@ import type { Actor } from './entry-points.ts'
 
 /** One attempt to publish several modules to a repository atomically. */
 export type Publication = {
-  /** Later publications have greater ids. */
+  /** Ids sort by the time at which their publications began. */
   readonly id: string
   readonly repository: string
   /**
@@ -31,7 +31,10 @@ export type Publication = {
   readonly timeMs: number
   /** Last time at which a node confirmed that it is still working on the publication. */
   readonly renewedMs: number
-  /** `Hosting.restoreState` of the cluster that wrote this record. */
+  /**
+   * A value that changes with each restore of a backup. If the cluster's current value differs,
+   * this record comes from a backup.
+   */
   readonly restoreState: string | undefined
 }
 
@@ -41,7 +44,10 @@ export type Publication = {
 export type Module = {
   readonly artifactDirectory: string
   readonly version: string | undefined
-  /** Dependency level. A module depends only on modules of lower levels. */
+  /**
+   * Dependency level. A module's level is above the levels of its dependencies, except that the
+   * modules in a dependency cycle and their dependents share the last level.
+   */
   readonly level: number
   /** Number of files that the publication adds. */
   readonly newFiles: number

@@ -13,7 +13,10 @@ export type OutboxKey = { readonly partitionKey: PartitionKey; readonly sortKey:
 
 export const OUTBOX_PREFIX = 'event:'
 
-/** Returns the sort key prefix of one source's entries. */
+/**
+ * Returns the sort key prefix of one source's entries. A source is one run of the service on a
+ * node.
+ */
 export function outboxPrefix(source: string): string {
   return `${OUTBOX_PREFIX}${source}:`
 }

@@ -112,7 +112,8 @@ export class OutboxRecovery {
     const hasStoppedSource = stopped.some((source) => !isHandled(source))
     const { needsRecovery } = outbox
     outbox.needsRecovery = false
-    // Include unlisted sources, because a backup reads the source list later than the events.
+    // Recover every source that is not running, even if it is not listed. A backup reads the source
+    // list after the events, so a restored list may be incomplete.
     const isDue = (source: string) => {
       if (source === outbox.source) return needsRecovery
       return hasStoppedSource && !running.includes(source)

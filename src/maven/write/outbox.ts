@@ -28,8 +28,9 @@ export type AuditedWrite = {
   /** Writer that performs the write. Defaults to the store. */
   readonly writer?: Pick<ArtifactStore, 'write'> | undefined
   /**
-   * Called once, when it is known whether the write has happened. After an unknown outcome the call
-   * comes later, or never if the write has no events.
+   * Called at most once, when it is known whether the write has happened. After an unknown outcome
+   * the call comes later. It never comes if that write has no events, if the outbox tracks too many
+   * entries, or if the node stops first.
    */
   readonly settle: (isWritten: boolean) => Promise<unknown>
 }
@@ -41,7 +42,10 @@ const DELETE_AFTER_MS = 2_000
 
 const RETRY_MS = 1_000
 
-/** Lifetime of a fence. No write stays in flight for longer, even with a hanging disk. */
+/**
+ * Lifetime of a fence, an empty entry that makes a delayed write fail. No write is expected to stay
+ * in flight for longer, even with a hanging disk.
+ */
 const FENCE_MS = 10 * 60_000
 
 /** Maximum number of tracked entries, about 20 MB of keys. `OutboxRecovery` finds any others. */
@@ -102,8 +106,8 @@ export class Outbox {
   }
 
   /**
-   * Reports whether the audit log has stored all events so far. Bulk operations await this
-   * periodically, so that the log keeps up with them.
+   * Flushes the audit log's queue, and reports whether all events so far are stored. Bulk
+   * operations await this periodically, so that the log keeps up with them.
    */
   async confirm(): Promise<boolean> {
     const state = (await this.#parts.audit.confirm?.()) ?? 'stored'

@@ -119,7 +119,10 @@ export class Removal {
     this.#parts = parts
   }
 
-  /** Removes entries of one version. If the disks are full, they bypass the trash to free space. */
+  /**
+   * Removes entries of one version. If the disks are full, the entries bypass the trash, so that
+   * the removal frees space.
+   */
   async remove(request: RemovalRequest): Promise<Result<Removed, Refusal>> {
     await this.#storeClaims(request)
     const listed = await this.#listInTrash(request)
@@ -192,7 +195,8 @@ export class Removal {
       // Write the item again: a concurrent purge may have found no records yet, and dropped it.
       await putItem(store, { ...listed.item, ...trashed })
     } else if (failure?.kind !== 'outcome-unknown') {
-      // During a restore, an item without records would hide the deletion that does have them.
+      // Drop the item, which has no records. `Trash.restore` takes only the latest matching
+      // deletion, so the item would hide an earlier deletion of the same files.
       await dropItem(store, listed)
     }
   }

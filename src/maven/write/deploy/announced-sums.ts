@@ -96,6 +96,7 @@ const DIGEST_ALGORITHMS: ReadonlyMap<string, ChecksumAlgorithm> = new Map([
 /** One digest: `sha-256=:…:`, or without the colons in the older header. Parameters may follow. */
 const DIGEST = /^\s*([\w*.-]+)\s*=\s*:?([^:;]*)/
 
+/** A quoted string. These are removed before a header is split, because they may contain commas. */
 const QUOTED = /"(?:[^"\\]|\\.)*"/g
 
 function* parseHeaderSums(headers: Headers): Generator<HeaderSum> {

@@ -22,8 +22,8 @@ export const SEND_THE_FILE = refusal(
 
 /**
  * Returns the body for an upload by checksum (`X-Checksum-Deploy`), which Artifactory clients try
- * first. It succeeds if the server already has a large file with that checksum. Otherwise the
- * client gets a 404, and sends the whole file.
+ * first. It requires a SHA-256 that matches a file in the blob store, which holds only large files.
+ * Otherwise the client gets a 404, and sends the whole file.
  */
 export async function findBodyByChecksum(
   blobs: BlobStore,

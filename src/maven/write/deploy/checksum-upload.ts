@@ -17,9 +17,9 @@ import { readBody } from './request-body.ts'
 import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
 
 /**
- * The upload of a checksum file. The file is never stored, because the server serves the checksums
- * that it computes. The uploaded checksum is only compared. A mismatch hides the artifact from
- * readers, because Maven ignores the rejection of a checksum.
+ * The upload of a checksum file. The server serves the checksums that it computes, so the uploaded
+ * checksum is only compared. Maven ignores the rejection of a checksum, so a mismatch during a
+ * deploy also quarantines the file: it is hidden from readers.
  */
 export class ChecksumUpload implements Upload {
   readonly #parts: DeployerParts
@@ -126,8 +126,9 @@ export class ChecksumUpload implements Upload {
   }
 
   /**
-   * Reports whether the file is safe from quarantine, for example because a checksum has matched or
-   * the release is complete. A wrong checksum then fails only its own request.
+   * Reports whether a wrong checksum must leave the file visible, and fail only its own request.
+   * Examples are a file that has matched a checksum before, another publisher's file, and a file of
+   * a complete release.
    */
   async #isSafeFromQuarantine(
     target: ArtifactPath | OtherPath,

@@ -11,9 +11,9 @@ import type { DeployerParts, Stored } from './upload.ts'
 type Planned = Extract<FilePlan, { kind: 'write' }> & { readonly pending: PendingFile }
 
 /**
- * Admits the files together, and retries while the records that were read have changed. About
- * twenty files fit into one write, and further writes keep the order of the files. The content of
- * files that are not stored is released.
+ * Admits the files together, and retries if the records that were read have changed. All files are
+ * written under the partition key of the first file. About twenty files fit into one write, and
+ * further writes keep the order of the files. The content of files that are not stored is released.
  */
 export async function commitFiles(
   parts: DeployerParts,
@@ -77,8 +77,8 @@ function batchesOf(planned: readonly Planned[]): readonly (readonly Planned[])[]
 }
 
 /**
- * Returns the batch's operations without duplicate keys. Files that replace other files all carry
- * the same condition on their version's mark.
+ * Returns the batch's operations without duplicate keys. Duplicates arise because each file that
+ * replaces a release file checks the same completeness mark.
  */
 function operationsOf(batch: readonly Planned[]): readonly MapOperation[] {
   const all = batch.flatMap(({ operations }) => operations)

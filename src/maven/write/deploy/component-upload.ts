@@ -37,8 +37,9 @@ export type ComponentParts = {
 export type FormTarget = {
   readonly repository: HostedRepository
   /**
-   * Present if the request names a stage. Whether the upload is a release is known only at the end
-   * of the form.
+   * Present if the request names a stage. `route` chooses the repository at the end of the form,
+   * because only then is it known whether the upload is a release. `confirm` runs after files were
+   * stored in a stage, and can still fail the request.
    */
   readonly staging?: {
     route(layout: LayoutPath): Promise<Result<HostedRepository, Refusal>>
@@ -57,7 +58,7 @@ export class ComponentUpload {
   readonly #request: Pick<UploadRequest, 'repository' | 'actor'>
   readonly #fields = new Map<string, string>()
   readonly #files = new Map<string, Content>()
-  /** Received bodies that have no record yet. */
+  /** Received bodies that were not passed to `Deployer.storeAll`, and so must be released here. */
   readonly #unstored = new Set<Content>()
   /** The prefix of the fields: `maven2` or `raw`. */
   #format: string | undefined
@@ -106,8 +107,9 @@ export class ComponentUpload {
   }
 
   /**
-   * Stores the files at the end of the form. Nothing is stored unless all files are allowed and
-   * their checksums match.
+   * Stores the files at the end of the form. No file is stored unless all files pass the admission
+   * rules and match their checksums. Directories are stored one by one, so a later error, such as
+   * an exceeded quota, leaves the earlier directories stored.
    */
   async store(): Promise<Result<void, Refusal>> {
     const assets = this.#format === 'raw' ? this.#rawAssets() : await this.#mavenAssets()

@@ -20,8 +20,8 @@ type Parts = { readonly store: ArtifactStore; readonly tree: Tree }
 const VERSION = /^(?!.*\.(?:[0-9]*[a-z]|[A-Z]{3,4}$))[0-9]+(?:\.[0-9]|-SNAPSHOT$)/
 
 /**
- * Rejects a path that is a directory, or whose parent is a file. Two concurrent uploads can still
- * create a file and a directory with the same name.
+ * Rejects a path that looks like a version directory, is an existing directory, or whose parent is
+ * a file. Two concurrent uploads can still create a file and a directory with the same name.
  */
 export async function checkFileName(
   parts: Parts,

@@ -39,8 +39,8 @@ export class FileUpload implements Upload {
   }
 
   /**
-   * Begins the upload. If an immutable file with another size or SHA-256 exists, the upload is
-   * rejected here. Otherwise its bytes are compared once they have arrived.
+   * Begins the upload. If the existing file cannot be replaced, the upload is rejected here when
+   * its announced size or SHA-256 differs. Otherwise its bytes are compared once they have arrived.
    */
   static async begin(
     parts: DeployerParts,

@@ -31,7 +31,8 @@ export async function readMetadataBody(
       if (bufferedBytes <= METADATA_BYTES_MAX) continue
       const rest = keepNewVersions(concat(parts), isNew)
       bufferedBytes = rest.length
-      // Stop buffering unless half of the buffer is free again, which keeps the total time linear.
+      // Give up if the buffer is still more than half full. Filtering again after every few bytes
+      // would take quadratic time.
       isDiscarding = bufferedBytes > METADATA_BYTES_MAX / 2
       parts = isDiscarding ? [] : [rest]
     }

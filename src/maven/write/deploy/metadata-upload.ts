@@ -83,8 +83,9 @@ export class MetadataUpload implements Upload {
   }
 
   /**
-   * Marks the build that a `-SNAPSHOT` directory's metadata refers to as complete, unless the build
-   * already counts as finished.
+   * Applies the metadata of a `-SNAPSHOT` directory. Fails if a file that it confirms has a
+   * checksum mismatch. Otherwise stores the files' classifiers and extensions, and marks the build
+   * as complete, unless the build already counts as finished.
    */
   async #markBuild(baseVersion: string, hint: MetadataHint): Promise<Result<void, Refusal>> {
     const { facts } = this.#parts
@@ -96,7 +97,7 @@ export class MetadataUpload implements Upload {
     const withKinds = await facts.withStatedKinds(key, versionFacts.value)
     if (!withKinds.ok) return withKinds
     const { files, marks } = withKinds.value
-    const checksumCheck = rejectQuarantined(filesOfBuild(files, baseVersion, hint))
+    const checksumCheck = rejectQuarantined(confirmedFilesOf(files, baseVersion, hint))
     if (!checksumCheck.ok) return checksumCheck
     const kindsStored = await this.#storeFileKinds(files, hint)
     if (!kindsStored.ok) return kindsStored
@@ -150,7 +151,7 @@ export class MetadataUpload implements Upload {
         version,
       )
       if (!recentFacts.ok) return recentFacts
-      files.push(...filesOfBuild(recentFacts.value.files, version, hint))
+      files.push(...confirmedFilesOf(recentFacts.value.files, version, hint))
     }
     const checksumCheck = rejectQuarantined(files)
     if (!checksumCheck.ok) return checksumCheck
@@ -167,8 +168,8 @@ export class MetadataUpload implements Upload {
   }
 
   /**
-   * Writes the marks. A mark is never older than its files, even if a node with a faster clock
-   * stored them.
+   * Marks the versions or builds as complete. A mark is never older than its files, even if a node
+   * with a faster clock stored them.
    */
   async #writeMarks(
     versions: readonly string[],
@@ -236,7 +237,7 @@ function fitsPluginEntry(plugin: PluginPrefix): boolean {
  * SNAPSHOT, they are the files of the listed builds and of the newest build, because a wrong
  * checksum in an older build does not concern this deploy.
  */
-function filesOfBuild(
+function confirmedFilesOf(
   files: readonly FileFact[],
   baseVersion: string,
   { snapshot, snapshotVersions }: MetadataHint,

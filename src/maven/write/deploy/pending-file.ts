@@ -117,8 +117,8 @@ export class PendingFile {
   }
 
   /**
-   * Returns the write conditions for replacing the existing file, or `unchanged` if it is a release
-   * with the same bytes.
+   * Returns the write conditions for replacing the existing file. Returns `unchanged` if the file
+   * has the same bytes, and is a release file, a timestamped build or otherwise irreplaceable.
    */
   async #replacementConditions(
     existing: StoredFile | undefined,
@@ -182,7 +182,7 @@ export class PendingFile {
     })
   }
 
-  /** Compares the content with the checksums that arrived before it. */
+  /** Compares the content with the checksums that arrived before it or with it. */
   async #verifyChecksums(
     content: Content,
     earlySums: EarlySums,
@@ -240,8 +240,8 @@ export class PendingFile {
 }
 
 /**
- * Returns the operation that deletes the early checksums. It fails if another checksum has arrived
- * since they were read.
+ * Returns the operation that deletes the checksums that arrived before the file, or checks that
+ * there are still none. It fails if another checksum has arrived since they were read.
  */
 function earlySumsOperation(path: string, { condition }: StoredEarlySums): MapOperation {
   const sortKey = earlySumsKey(path)

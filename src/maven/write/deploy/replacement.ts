@@ -1,8 +1,11 @@
 /**
- * Decides which stored files may be replaced. A release never changes once its version is complete,
- * which is when uploaded metadata lists it. Some clients send no metadata, so a version is also
- * complete once someone else has downloaded it, or no file has arrived for an hour. Until then its
- * publisher may upload rebuilt files, for example after an interrupted deploy.
+ * Decides which stored files may be replaced. A release file is immutable once its version is
+ * complete, which is when uploaded metadata lists it. Some clients send no metadata, so a version
+ * is also complete once it is in use (`isInUse`), or no file has arrived for an hour. Until then
+ * its publisher may upload rebuilt files, for example after an interrupted deploy.
+ *
+ * There are two exceptions. Staged files can always be replaced, and a file that is hidden because
+ * of a checksum mismatch can be replaced by its publisher.
  */
 import type { MapOperation } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'

@@ -30,8 +30,8 @@ export type BodyLimits = {
 
 /**
  * Receives a body, and hashes it as it arrives. A rejected or interrupted body leaves nothing
- * behind. The iterator is closed even if it was not read to its end, so that the rest can be
- * drained.
+ * behind. The iterator is always closed, so that the server can discard the unread rest of a
+ * request.
  */
 export async function receiveBody(
   body: AsyncIterable<Uint8Array>,

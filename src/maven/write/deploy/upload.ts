@@ -44,12 +44,18 @@ export type UploadRequest = {
 
 /** An upload that has passed all checks that do not need the body. */
 export interface Upload {
-  /** Stores the body, which is durable once the promise resolves with ok. Call it at most once. */
+  /**
+   * Processes the body. Whatever it stores is durable once the promise resolves with ok. Call it at
+   * most once.
+   */
   receive(body: AsyncIterable<Uint8Array>): Promise<Result<Stored, Refusal>>
 }
 
 export type Stored = {
-  /** `unchanged` means that the same bytes or the same information were already stored. */
+  /**
+   * `unchanged` means that the same bytes or information were already stored, or that the upload
+   * was ignored, as a checksum of metadata is.
+   */
   readonly outcome: 'created' | 'replaced' | 'unchanged'
   /**
    * Path at which the file can be read. It differs from the request path for a literal SNAPSHOT

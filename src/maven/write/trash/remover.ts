@@ -355,7 +355,10 @@ function fileVersionsOf(files: readonly Entry[]): ReadonlySet<string> {
   )
 }
 
-/** Reports whether a version or SNAPSHOT build loses all of its files, or its last main file. */
+/**
+ * Reports whether a version or SNAPSHOT build loses all of its files, or whether a release or build
+ * loses its last main file.
+ */
 function becomesIncomplete(
   version: string,
   removedPaths: ReadonlySet<string>,

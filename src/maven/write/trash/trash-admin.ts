@@ -39,7 +39,9 @@ type Filter = z.output<typeof restoreFromTrash.input>
 
 /** Functions that read POMs. They are injected because they belong to a higher layer. */
 type PomReaders = {
+  /** Resolves a request with a pattern or `--modules`. */
   readonly findModules: typeof findTarget
+  /** Returns warnings about open stages that the delete affects. */
   readonly warn: (
     principal: Principal,
     target: DeleteTarget,

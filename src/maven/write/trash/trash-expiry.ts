@@ -30,10 +30,12 @@ export type TrashExpiryParts = {
 
 export const RETENTION_MS = TRASH_DAYS * 24 * 60 * 60_000
 
-/** Interval between purges by age. An item expires at most an hour late. */
+/** Interval between purges by age. An item is normally purged within an hour after it expires. */
 const EXPIRY_INTERVAL_MS = 60 * 60_000
 
-/** Maximum time until the sweep frees the disk space of purged files. */
+/**
+ * Time for which purged bytes count as free, while the sweep removes their chunks from the disk.
+ */
 const SWEEP_MS_MAX = 2 * 60_000
 
 /**
@@ -99,14 +101,18 @@ export class TrashExpiry {
       await this.#purgeAndAudit('age', (onPurged) => trash.purgeOldest(isDue, onPurged))
     }
     this.#failures.delete('space')
-    // Older nodes do not provide `reclaim`, and report only their own disk.
+    // Purge for space only if the node provides `reclaim`. Older nodes do not, and report only
+    // their own disk.
     if (hosting?.reclaim !== undefined) {
       await this.#makeRoom(await hosting.freeSpace(), hosting.reclaim, isStopping)
     }
     return this.#failures.get('space') ?? this.#failures.get('age')
   }
 
-  /** Returns the absolute time since `sinceMs`, so that setting the clock back delays nothing. */
+  /**
+   * Returns the absolute time since `sinceMs`, so that setting the clock far back does not suspend
+   * the purges.
+   */
   #elapsedMs(sinceMs: number): number {
     return Math.abs(this.#parts.clock.nowMs() - sinceMs)
   }

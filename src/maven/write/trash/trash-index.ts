@@ -1,6 +1,7 @@
 /**
  * The index of the items in the trash. The deleted records stay in their artifact's partition key,
- * under sort keys that begin with `trashPrefix`, so one atomic write moves a version in or out.
+ * under sort keys that begin with `trashPrefix`, so a record moves in or out of the trash
+ * atomically.
  */
 import { text, utf8 } from '../../../base/bytes.ts'
 import { sha256Hex } from '../../../base/hash.ts'

@@ -287,8 +287,8 @@ export class Trash {
       if (!found.ok) return err(storeRefusal(found.error))
       const current = found.value && decodeEntryRecord({ ...found.value, sortKey })
       if (current !== undefined && current.sums.sha256 !== decodeEntryRecord(entry)?.sums.sha256) {
-        // Without the deletion id, the command would restore the conflicting file that the user has
-        // just deleted.
+        // The command needs the deletion id. Without it, a restore takes the latest deletion, which
+        // will be that of the conflicting file.
         const restore = `aether trash restore ${shellWord(itemName(item))} --deletion ${shellWord(item.deletion.id)}`
         const detail = `'${item.repository}' now has ${sortKey} with different content. Delete that file first, then run: ${restore}`
         return err(refusal('exists', detail))
