@@ -33,7 +33,10 @@ export type KeyEvents = {
 /** State that all caches of a process share. */
 export type SharedCacheState = { readonly events: KeyEvents; readonly undo: UndoLog }
 
-/** A cache with a name. All writes go through this class; reads go directly to its engine. */
+/**
+ * A cache with a name. Writes by clients go through this class. Reads, and the changes that are
+ * replayed from a journal or received as a replica, go directly to its engine.
+ */
 export class NamedCache {
   readonly name: string
   settings: CacheSettings
@@ -175,7 +178,8 @@ export class NamedCache {
   }
 
   /**
-   * Sets a claim, and delays the reply until all replicas have it, so that it survives a failover.
+   * Sets a client's claim to load a key's value. The reply waits until all replicas have the claim,
+   * so that it survives a failover.
    */
   claim(claim: Claim, nowMs: number): void {
     this.claims.set(claim, nowMs)

@@ -13,7 +13,7 @@ export const PATTERN_FUNCTIONS: Readonly<Record<string, Native>> = {
   find: (run, args) => {
     const text = textArg(run, args, 0)
     const pattern = textArg(run, args, 1)
-    const isPlain = isTrue(args[3]) || !SPECIAL.test(pattern)
+    const isPlain = isTrue(args[3]) || !SPECIAL_CHARACTER.test(pattern)
     if (!isPlain) return search(run, args, positionsAndCapturesOf)
     run.spend((text.length / CHARS_PER_STEP) * (1 + pattern.length / CHARS_PER_STEP))
     const at = text.indexOf(pattern, startOffset(run, text, args))
@@ -43,7 +43,7 @@ export const PATTERN_FUNCTIONS: Readonly<Record<string, Native>> = {
  * each position is compared with most of the search string.
  */
 const CHARS_PER_STEP = 32
-const SPECIAL = /[\^$*+?.([%-]/
+const SPECIAL_CHARACTER = /[\^$*+?.([%-]/
 
 /**
  * Converts the one-based `init` argument, which may count from the end, to an offset in the text.

@@ -18,7 +18,7 @@ export type Capture = { readonly name: string; readonly from: Variable | number 
 export type Expression =
   | { readonly kind: 'constant'; readonly value: undefined | boolean | number | string }
   | { readonly kind: 'local'; readonly variable: Variable }
-  /** A variable of an enclosing function, by its index in `captures`. */
+  /** A variable of an enclosing function, by its index in `FunctionBody.captures`. */
   | { readonly kind: 'outer'; readonly name: string; readonly upvalueIndex: number }
   | { readonly kind: 'global'; readonly name: string; readonly line: number }
   | { readonly kind: 'rest' }

@@ -66,10 +66,10 @@ export const TABLE: Readonly<Record<string, Native>> = {
     const count = table.length
     run.spend(count)
     const items = Array.from({ length: count }, (_, at) => table.get(at + 1))
-    const order = comparatorOf(run, args[1])
+    const comparator = comparatorOf(run, args[1])
     // Raise Lua's comparison error for nil items, which JavaScript would silently sort last.
     if (items.includes(undefined)) isLess(run, undefined, items[0])
-    const sorted = items.sort(order)
+    const sorted = items.sort(comparator)
     for (let at = 0; at < count; at++) store(run, table, at + 1, sorted[at])
     return NOTHING
   },

@@ -155,8 +155,8 @@ class Entries {
   }
 
   /**
-   * Drops removed entries and builds the index. Copies the arrays only if an entry was removed,
-   * since a copy doubles the memory of a large table.
+   * Drops removed entries, and builds the index unless the table is small. Copies the arrays only
+   * if an entry was removed, since a copy doubles the memory of a large table.
    */
   #compact(): void {
     if (this.values.includes(undefined)) {

@@ -113,7 +113,10 @@ export class Scanner {
     }
   }
 
-  /** Reads an escape sequence, and returns the character that it represents. */
+  /**
+   * Reads an escape sequence, and returns the character that it represents. `start` is the offset
+   * of the string literal, for error messages.
+   */
   #escapeSequence(start: number): string {
     this.#at++
     const digits = this.#match(/\d{1,3}/y)
@@ -121,8 +124,8 @@ export class Scanner {
       if (Number(digits) < 256) return String.fromCharCode(Number(digits))
       throw this.fault('escape sequence too large', this.#source.slice(start, this.#at))
     }
-    const end = this.#match(/\r\n|\n\r|\n|\r/y)
-    if (end !== '') {
+    const lineBreak = this.#match(/\r\n|\n\r|\n|\r/y)
+    if (lineBreak !== '') {
       this.#line++
       return '\n'
     }

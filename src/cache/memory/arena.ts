@@ -1,7 +1,7 @@
 import { bitsAbove, lowBit, topBit } from './bits.ts'
 
 /**
- * A fixed-size buffer with an allocator. All caches of this process store everything in it, which
+ * A fixed-size buffer with an allocator. All caches of this process store their data in it, which
  * enforces the memory limit. Free blocks are found by size class in constant time, and are merged
  * with free neighbors (two-level segregated fit, Masmano et al., ECRTS '04).
  *
@@ -34,7 +34,9 @@ export class Arena {
     this.#insert(2, size - 4)
   }
 
-  /** Allocates a block with at least `wordCount` words after its tag. Returns 0 if none fits. */
+  /**
+   * Allocates a block with at least `wordCount` words after its tag. Returns 0 if none is found.
+   */
   allocate(wordCount: number): number {
     const size = Math.max(BLOCK_WORDS_MIN, roundUpToEven(TAG_WORDS + wordCount))
     const block = this.#findFreeBlock(size)
@@ -87,7 +89,8 @@ export class Arena {
   #findFreeBlock(size: number): number {
     const exactClass = sizeClassOf(size)
     const candidate = this.#element(this.#heads, exactClass)
-    // Sizes within a class vary slightly, but most allocations repeat a size that was freed.
+    // Only the first block of the exact class is tried. It may be too small, since sizes within a
+    // class vary, but most allocations repeat a size that was freed.
     if (candidate !== 0 && this.sizeOf(candidate) >= size) return candidate
     let level = Math.floor(exactClass / CLASSES_PER_LEVEL)
     const classIndex = exactClass % CLASSES_PER_LEVEL

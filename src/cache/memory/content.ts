@@ -218,7 +218,8 @@ export class Content {
 }
 
 /**
- * Share of the low and normal tiers that low-priority entries may keep, so that normal entries that
- * nobody reads cannot crowd out `@Cacheable` values.
+ * Share of the low and normal tiers' size below which normal entries are evicted before
+ * low-priority entries. Otherwise normal entries that nobody reads would crowd out all low-priority
+ * entries.
  */
 const LOW_SHARE_MIN = 1 / 4

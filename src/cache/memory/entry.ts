@@ -8,7 +8,7 @@ export const CHAIN = 3
 /** Links of the list that orders entries by last use. */
 export const OLDER = 4
 export const NEWER = 5
-/** Links of the list of entries in the same slot of the expiry queue. */
+/** Previous and next entry in the same slot of the expiry queue. A slot is not sorted by time. */
 export const SOONER = 6
 export const LATER = 7
 /** Lower 30 bits of the expiry time. The upper 16 bits are in `KEY`. */
@@ -16,7 +16,10 @@ export const EXPIRY = 8
 /** Key length in the lower 16 bits, and the upper bits of the expiry time in the upper 16. */
 export const KEY = 9
 export const VALUE_SIZE = 10
-/** Bit fields, lowest first: cache number (16 bits), kind (8), priority (6) and LFU region (2). */
+/**
+ * Bit fields, lowest first: cache number (16 bits), kind (8), priority (2), unused (4) and LFU
+ * region (2).
+ */
 export const OWNER = 11
 export const HEAD_WORDS = 12
 

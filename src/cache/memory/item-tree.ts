@@ -43,7 +43,9 @@ export class ItemTree {
     return 0
   }
 
-  /** Returns the item at a zero-based index, or 0. Sequential access takes one or two steps. */
+  /**
+   * Returns the item at a zero-based index, or 0. Sequential access takes constant time on average.
+   */
   at(root: number, index: number): number {
     if (index < 0 || index >= this.countOf(root)) return 0
     const distance = root === this.#path[0] ? index - this.#pathIndex : Number.POSITIVE_INFINITY

@@ -54,8 +54,8 @@ export class KeyTable {
 
   /**
    * Visits the entries of one bucket, and returns the next cursor, or 0 at the end. Buckets are
-   * visited in the order of their reversed hash bits. That order survives growth, because a bucket
-   * splits into two adjacent buckets.
+   * visited in the order of their reversed hash bits. A cursor survives growth, because the two
+   * halves of a split bucket are adjacent in that order.
    */
   scan(cursor: number, visit: (entry: number) => void): number {
     const bucket = this.#bucketOf(reverseBits(cursor))

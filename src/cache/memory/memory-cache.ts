@@ -194,7 +194,8 @@ export class MemoryCache implements Engine {
     const currentBytes = memory.items.wordsOf(this.peek(key)) * WORD_BYTES
     const addedBytes = count * (ITEM_HEAD_WORDS + SPARE_WORDS) * WORD_BYTES + sizeBytes
     if (currentBytes + addedBytes > Math.min(memory.itemsBytesMax, bytesMax / 2)) return 'none'
-    // The entry cannot be evicted while it grows. If the cache never evicts, it is already counted.
+    // The entry cannot be evicted while it grows, so its items count as unevictable. For a cache
+    // that never evicts, `memory.unevictableBytes` already includes them.
     const uncountedBytes = this.#content.neverEvicts ? 0 : currentBytes
     const unevictableBytes = memory.unevictableBytes + uncountedBytes + addedBytes
     if (unevictableBytes > memory.bytesMax * UNEVICTABLE_SHARE_MAX) return 'none'
@@ -346,7 +347,7 @@ const SPARE_WORDS = 8
 /** Maximum share of memory for unevictable data. The rest is for the key table and for gaps. */
 const UNEVICTABLE_SHARE_MAX = 7 / 8
 /**
- * Share of memory up to which an allocation certainly succeeds. Unusable gaps take at most twice as
- * much as the blocks between them.
+ * Share of memory that unevictable data may take while an allocation is still certain to succeed.
+ * Unusable gaps take at most twice as much as the blocks between them.
  */
 const UNFRAGMENTED_SHARE_MAX = 1 / 4

@@ -17,7 +17,7 @@ export type MemoryOptions = {
 
 /**
  * The memory that the caches of this process share. When it is full, entries are evicted from the
- * largest cache.
+ * cache with the most evictable data.
  */
 export class Memory {
   readonly arena: Arena
@@ -89,7 +89,10 @@ export class Memory {
     this.#cleared.push(content)
   }
 
-  /** Advances the clock, and frees some expired or cleared entries. Returns true if more remain. */
+  /**
+   * Advances the clock, and frees some expired or cleared entries and dropped items. Returns true
+   * if more may remain.
+   */
   advance(nowMs: number): boolean {
     this.nowMs = Math.max(this.nowMs, nowMs)
     const isExpiring = this.expiries.advance(this.nowMs, STEP_ENTRIES, this.#expire)
@@ -124,7 +127,10 @@ export class Memory {
     this.#contents[number]?.expire(entry)
   }
 
-  /** Evicts from the cache with the most evictable data. Returns false if only `kept` is left. */
+  /**
+   * Evicts one entry other than `kept`, preferably from the cache with the most evictable data.
+   * Returns false if no cache has such an entry to evict.
+   */
   #evict(kept: number): boolean {
     let unevictableWords = 0
     let highWords = 0

@@ -5,7 +5,10 @@
  */
 import type { Span } from '../engine.ts'
 
-/** Values under keys like `prices::tea`, as Spring's `@Cacheable` writes them. Evicted first. */
+/**
+ * Values under keys like `prices::tea`, as Spring's `@Cacheable` writes them. Normally evicted
+ * first.
+ */
 export const LOW = 0
 export const NORMAL = 1
 /** Collections (sessions, queues, Redisson's locks) and short values that expire (other locks). */
@@ -17,8 +20,8 @@ export type Priority = typeof LOW | typeof NORMAL | typeof HIGH
 export const HIGH_SHARE_MAX = 3 / 4
 
 /**
- * Returns an entry's priority. `valueSize` is 0 for a collection, and `expiryMs` is 0 for an entry
- * that does not expire.
+ * Returns an entry's priority. `valueSize` is 0 for a collection, so an empty string gets the same
+ * priority as a collection. `expiryMs` is 0 for an entry that does not expire.
  */
 export function priorityOf(key: Span, valueSize: number, expiryMs: number): Priority {
   if (valueSize === 0) return HIGH

@@ -7,8 +7,8 @@ import { WindowClimber } from './window-climber.ts'
 
 /**
  * W-TinyLFU (Einziger et al., ACM ToS 2017), as in Caffeine. New entries pass through an LRU
- * window. An entry that leaves the window is kept only if it is used more often than the eviction
- * victim, so that a scan does not displace frequently used entries.
+ * window. In a full cache, an entry that leaves the window is kept only if it is used more often
+ * than the eviction victim, so that a scan does not displace frequently used entries.
  */
 export class WindowTinyLfu implements Eviction {
   readonly #words: Int32Array

@@ -49,7 +49,10 @@ export class CacheFiles implements Journals {
     }
   }
 
-  /** Restores every cache that has a file. Settings files are loaded before journals. */
+  /**
+   * Restores the caches from their files, settings before journals, and deletes files that were
+   * left unfinished.
+   */
   restore(caches: Caches): void {
     const isSettings = (path: string) => path.endsWith(SETTINGS_SUFFIX)
     const settingsFirst = (a: string, b: string) => Number(isSettings(b)) - Number(isSettings(a))

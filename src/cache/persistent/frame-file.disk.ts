@@ -44,7 +44,7 @@ export class FrameFile {
       file.sizeBytes += frame.length
     }
     fs.ftruncateSync(file.#descriptor, file.sizeBytes)
-    file.#syncedBytes = Math.max(0, file.sizeBytes - UNSYNCED_BYTES_MAX)
+    file.#syncedBytes = Math.max(0, file.sizeBytes - RESYNC_BYTES)
     return file
   }
 
@@ -163,5 +163,8 @@ function* readFrames(descriptor: number): Generator<Uint8Array, undefined> {
 
 const READ_BYTES = 1_024 ** 2
 const SYNC_BYTES = 1_024 ** 2
-/** Upper bound on the bytes that the previous process may have left unsynced. */
-const UNSYNCED_BYTES_MAX = 64 * 1_024 ** 2
+/**
+ * Number of bytes at the end of an opened file that are synced again, since the previous process
+ * may have left them unsynced.
+ */
+const RESYNC_BYTES = 64 * 1_024 ** 2

@@ -236,5 +236,8 @@ const BUFFER_BYTES = 64 * 1_024
 
 /** Size at which a frame is written out before it takes another change. */
 export const FRAME_BYTES = 16 * 1_024 ** 2
-/** Largest valid frame: `FRAME_BYTES` plus one entry, which takes at most an eighth of 4 GB. */
+/**
+ * Largest valid frame. It leaves room for `FRAME_BYTES` plus one entry, which takes at most an
+ * eighth of the largest cache memory of 4 GB.
+ */
 export const FRAME_BYTES_MAX = 1_024 ** 3

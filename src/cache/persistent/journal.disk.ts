@@ -227,8 +227,8 @@ export class CacheJournal implements Journal {
   }
 
   /**
-   * Handles an I/O error. The cache continues in memory, and its files are deleted: a journal with
-   * missing changes would bring back deleted entries.
+   * Handles an I/O error. The cache continues in memory, and its open files are deleted: a journal
+   * with missing changes would bring back deleted entries.
    */
   #fail({ message }: Error): void {
     this.#options.warn(message)

@@ -10,7 +10,10 @@ export function encodeDescription({ name, settings, uses }: NamedCache): string 
   return JSON.stringify({ format: FORMAT_VERSION, name, settings, uses })
 }
 
-/** Returns the description in a file's first frame, or undefined if a newer release wrote it. */
+/**
+ * Returns the description in a file's first frame, or undefined if there is none or its format
+ * version differs.
+ */
 export function readDescription(firstFrame: Uint8Array): SavedCache | undefined {
   let saved: (SavedCache & { readonly format: number }) | undefined
   const ignore = () => {}

@@ -10,8 +10,8 @@ import { FORMAT_VERSION, readDescription } from './saved-cache.ts'
 export const SETTINGS_SUFFIX = '.settings'
 
 /**
- * Writes a cache's settings durably. The file is a single frame, so that older releases can read it
- * too.
+ * Replaces a cache's settings file atomically. The file is a single frame, like the start of a
+ * journal, so that older releases can read it too.
  */
 export function writeSettings(path: string, name: string, { settings, version }: Opened): void {
   const frame = new Frame()
@@ -27,7 +27,7 @@ export function writeSettings(path: string, name: string, { settings, version }:
   fs.renameSync(`${path}${NEXT_SUFFIX}`, path)
 }
 
-/** Reads a settings file. Returns undefined if it is damaged, or a newer release wrote it. */
+/** Reads a settings file. Returns undefined if it is damaged, or has another format version. */
 export function readSettings(path: string): (Opened & { readonly name: string }) | undefined {
   const frame = FrameFile.readFirstFrame(path)
   const saved = frame && readDescription(frame)

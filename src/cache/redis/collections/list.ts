@@ -94,7 +94,7 @@ function sequenceOf(key: Uint8Array): number {
   return sequence
 }
 
-/** Returns a key halfway between two keys, treating them as base-256 fractions. */
+/** Returns a key roughly halfway between two keys, treating them as base-256 fractions. */
 function keyBetween(before: Uint8Array, after: Uint8Array): Uint8Array {
   const key: number[] = []
   // `after` limits the next byte only while the key so far is a prefix of `after`.

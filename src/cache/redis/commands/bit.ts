@@ -81,8 +81,11 @@ function setbit(client: Client): undefined {
 /** A range of bit offsets, from `start` up to but excluding `end`. */
 type Range = { readonly start: number; readonly end: number }
 
-/** Parses `start [end [BYTE|BIT]]` from argument `first` on. Returns the range or an error. */
-function parseRange(client: Client, first: number, bytes: number): Range | string {
+/**
+ * Parses `start [end [BYTE|BIT]]` from argument `first` on, for a string of `sizeBytes` bytes.
+ * Returns the range or an error.
+ */
+function parseRange(client: Client, first: number, sizeBytes: number): Range | string {
   const unit = client.count > first + 2 ? decodeLatin1(client.arg(first + 2)).toLowerCase() : 'byte'
   if (client.count > first + 3 || (unit !== 'byte' && unit !== 'bit')) return SYNTAX
   const boundAt = (at: number) => (at < client.count ? parseInteger(client.arg(at)) : -1)
@@ -90,7 +93,7 @@ function parseRange(client: Client, first: number, bytes: number): Range | strin
   const to = boundAt(first + 1)
   if (from === undefined || to === undefined) return NO_INTEGER
   const bitsPerUnit = unit === 'bit' ? 1 : 8
-  const size = (bytes * 8) / bitsPerUnit
+  const size = (sizeBytes * 8) / bitsPerUnit
   // A negative index counts from the end.
   const resolve = (index: number) => (index < 0 ? Math.max(0, size + index) : index)
   const isBackwards = from < 0 && to < 0 && from > to

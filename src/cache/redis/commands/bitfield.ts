@@ -121,9 +121,9 @@ function applyStep(value: Uint8Array, step: Step): bigint | undefined {
 }
 
 function saturate(unbounded: bigint, { isSigned, bits }: Field): bigint {
-  const size = 1n << BigInt(isSigned ? bits - 1 : bits)
-  if (unbounded > 0n) return size - 1n
-  return isSigned ? -size : 0n
+  const limit = 1n << BigInt(isSigned ? bits - 1 : bits)
+  if (unbounded > 0n) return limit - 1n
+  return isSigned ? -limit : 0n
 }
 
 function readField(value: Uint8Array, { isSigned, bits, offset }: Field): bigint {

@@ -246,7 +246,7 @@ function move(client: Client): undefined {
   const entry = cache.engine.peek(key)
   if (entry === 0 || target.engine.peek(key) !== 0) return client.reply.zeroOrOne(false)
   if (!copyOrReject(client, key, target, key)) return
-  // Look the source up again: making room for the copy may have moved or evicted it.
+  // Look the source up again: making room for the copy may have evicted it.
   const old = cache.engine.peek(key)
   if (old !== 0) cache.remove(key, old)
   cache.notify('move_from', key)
@@ -258,11 +258,11 @@ function move(client: Client): undefined {
  * Returns the target database of COPY or MOVE, by default the selected database. Replies with an
  * error and returns undefined if the database is invalid or on another node.
  */
-function targetDatabase(client: Client, number: Span | undefined): NamedCache | undefined {
-  if (number === undefined) return client.cache
-  const database = decodeLatin1(number)
+function targetDatabase(client: Client, databaseArg: Span | undefined): NamedCache | undefined {
+  if (databaseArg === undefined) return client.cache
+  const database = decodeLatin1(databaseArg)
   const target = client.cacheOf(database)
-  if (parseInteger(number) === undefined) return client.reply.error(NO_INTEGER)
+  if (parseInteger(databaseArg) === undefined) return client.reply.error(NO_INTEGER)
   if (!client.canSelect(database)) return client.reply.error('ERR DB index is out of range')
   if (target === undefined) {
     return client.reply.error(

@@ -46,7 +46,10 @@ function lcs(client: Client): undefined {
 /** Maximum product of the two string lengths, as in Redis. */
 const PAIRS_MAX = 2 ** 27
 
-/** Returns the string whose key is argument `keyIndex`, or undefined if it has another type. */
+/**
+ * Returns the string whose key is argument `keyIndex`: no bytes if the key is missing, and
+ * undefined if it holds another type.
+ */
 function stringAt(client: Client, keyIndex: number): Uint8Array | undefined {
   const { engine } = client.cache
   const entry = engine.find(client.arg(keyIndex))

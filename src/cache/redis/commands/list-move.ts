@@ -11,8 +11,8 @@ import { areSame, copyOf, LIST } from '../values.ts'
 const TWO_KEYS = [1, 2, 1] as const
 
 /**
- * Commands that pop from one of several lists, or move an element between lists. Commands that
- * begin with B block.
+ * Commands that pop from one of several lists, or move an element between lists. Those whose names
+ * begin with B are blocking.
  */
 export const LIST_MOVE_COMMANDS: Commands = {
   blpop: {
@@ -52,7 +52,8 @@ export const LIST_MOVE_COMMANDS: Commands = {
 
 /**
  * Returns the first non-empty list with its key, or null if all lists are empty. Replies with an
- * error and returns undefined if a key holds another type.
+ * error and returns undefined if a key holds another type. A request that is retried after blocking
+ * skips such a key instead.
  */
 function firstNonEmpty(
   client: Client,
