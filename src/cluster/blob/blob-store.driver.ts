@@ -46,7 +46,7 @@ import { receive } from './upload-source.driver.ts'
  */
 const UPLOAD_SEGMENTS = 2
 
-/** Maximum number of concurrent uploads. Their buffers take at most 128 MiB. */
+/** Maximum number of concurrent uploads. Their write buffers take at most 128 MiB. */
 export const UPLOADS_OPEN_MAX = 256
 
 export type BlobStoreParts = {
@@ -92,7 +92,7 @@ export interface BlobTransfer {
     onBegin: (blob: PartialBlob) => void,
     reference: BlobReference,
   ): Promise<Result<StoredBlob, PutRefusal>>
-  /** Returns the blob's references; see `Manifests.references`. */
+  /** Returns the blob's references, or undefined if the blob is missing or is kept permanently. */
   references(digest: Digest): ReturnType<Manifests['references']>
   /** Adds references if the blob exists, and reports whether it exists. Idempotent. */
   addReferences(
@@ -354,8 +354,8 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
   }
 
   /**
-   * Opens a reader. It protects the chunks of the first manifest page (the first 10 GiB) from
-   * sweeps, so they stay readable even if the blob is deleted meanwhile.
+   * Opens a reader. It protects this node's copies of the chunks in the first manifest page (the
+   * first 10 GiB) from sweeps, so they stay readable even if the blob is deleted meanwhile.
    */
   #openReader(blob: Blob, firstPage: Uint8Array, range: ByteRange): ChunkReader {
     return new ChunkReader({

@@ -75,8 +75,8 @@ const SINGLE_NODE_TICK_MS = 1_000
 const BACK_OFF = { firstMs: 60_000, maxMs: 60_000 }
 
 /**
- * Time after which the chunk of a new reference counts as missing. A chunk and its reference are
- * sent together.
+ * Time after which the chunk of a new reference counts as missing. An upload sends a chunk before
+ * or with its reference, so the chunk normally arrives sooner.
  */
 const ARRIVAL_MS = 2_000
 
@@ -102,9 +102,12 @@ export class ChunkMaintenance {
   readonly objectScrubber: ObjectScrubber
   readonly #options: ChunkMaintenanceOptions
   readonly #jobs: readonly Job[]
-  /** The partitions for which `placement.follows` was true at the last table change. */
+  /** The partitions of which this node was a replica or a learner at the last table change. */
   #followedPartitions = new Set<PartitionId>()
-  /** The partitions for which `placement.keeps` was true at the last table change. */
+  /**
+   * The followed partitions, and the partitions that were still moving away from this node at the
+   * last table change.
+   */
   #keptPartitions = new Set<PartitionId>()
   #connectedPeerCount = 0
   /**

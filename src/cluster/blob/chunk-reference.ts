@@ -9,9 +9,9 @@
  *
  * Format 2 is the same for an *offloaded* reference, whose chunk is in the object store.
  *
- * References are written before their manifest and removed after it. The same blob may be stored
- * again while it is being deleted, so each attempt writes references of its own *generation*, and
- * the manifest records which generation is valid.
+ * An upload writes the references before the manifest, and a delete removes them after it. The same
+ * blob may be stored again while it is being deleted, so each attempt writes references of its own
+ * *generation*, and the manifest records which generation is valid.
  */
 import { BinaryReader, encodeBinary } from '../../base/binary.ts'
 import { AetherError } from '../../base/fault.ts'
@@ -26,7 +26,8 @@ export type ChunkReference = {
   readonly blob: Digest
   readonly generation: Generation
   /**
-   * Write time, by the writer's clock. Used only to decide when an orphaned reference is collected.
+   * Write time, by the writer's clock. It decides when an orphaned reference is collected, and
+   * whether the chunk is cached when it is offloaded.
    */
   readonly timeMs: number
   /** True if the object store has the chunk for this reference, so no copy on disk is needed. */

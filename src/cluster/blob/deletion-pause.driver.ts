@@ -32,7 +32,10 @@ const LEASES_KEY = 'leases'
 /** Sort key prefix of a deferred release, followed by `<digest>/<reference>`. */
 const DEFERRED_PREFIX = 'release/'
 
-/** Lease duration. It tolerates ten failed renewals, or minutes of clock skew. */
+/**
+ * Lease duration. A backup renews its lease every 30 seconds, so this tolerates several failed
+ * renewals, or minutes of clock skew.
+ */
 const LEASE_MS = 300_000
 
 /** Polling interval. The space of deleted blobs may stay in use this long after a lease expires. */
@@ -71,8 +74,8 @@ export class DeletionPause {
   }
 
   /**
-   * Extends a lease. Returns true if it still exists, which means that no blob was deleted since it
-   * was acquired.
+   * Extends a lease. Returns true if it still exists, which means that no blob that its backup
+   * needs was deleted.
    */
   async renew(id: string): AsyncResult<boolean> {
     const changed = await this.#updateLeases((leases) => {
@@ -144,8 +147,8 @@ export class DeletionPause {
    */
   async #releaseDeferred(signal: AbortSignal): Promise<Result<boolean, { readonly kind: string }>> {
     const { space, release, clock } = this.#options
-    // Scan each page before reading the leases: a backup that starts later cannot see these
-    // records.
+    // Read each page before the leases. If no lease exists then, any later backup starts after the
+    // records of these releases were deleted, and does not need their blobs.
     for await (const page of scanPages(space, PARTITION_KEY, DEFERRED_PREFIX, {
       limit: OPERATIONS_MAX,
     })) {

@@ -18,15 +18,15 @@ export const DEDICATED_BUFFERS_MAX = 128
 export const COPY_BYTES = 64 * 1_024
 
 /**
- * Number of segments shared by the downloads without a dedicated buffer. It exceeds the number of
- * concurrent disk reads, so no download waits needlessly.
+ * Number of segments shared by the downloads without a dedicated buffer. It equals the default size
+ * of the thread pool, so more segments would not allow more concurrent disk reads.
  */
 const SHARED_SEGMENTS = 16
 
 /**
  * The buffers of all downloads. A download without a dedicated buffer reads into a shared segment,
- * copies `COPY_BYTES` from it, and returns the segment immediately. Each segment is then read four
- * times, but no client can delay another.
+ * copies `COPY_BYTES` from it, and gives the segment back immediately. Its data is then read four
+ * times, but a slow client holds no shared segment.
  */
 export class DownloadMemory {
   readonly #dedicated = new SegmentPool(READ_SEGMENTS)

@@ -70,8 +70,8 @@ export type ManifestFormat = keyof typeof CHECKSUMS
 /** The format in which new manifests are written. */
 export const FORMAT_NEWEST: ManifestFormat = 2
 /**
- * Format of the references entry, and the highest supported format. Releases without blob
- * references ignore that entry.
+ * Format of the entries for the blob's references and generation, and the highest supported format.
+ * Releases without blob references ignore these entries.
  */
 const REFERENCES_FORMAT = 3
 const INLINE_FORMAT: ManifestFormat = 1
@@ -146,8 +146,8 @@ export type Generation = string
 export const GENERATION_KEY = 'generation'
 
 /**
- * Returns the sort key of a fence, an entry that prevents the manifest from ever adopting
- * `generation`.
+ * Returns the sort key of a fence, an entry that prevents `generation` from ever becoming the
+ * manifest's generation.
  */
 export function fenceKey(generation: Generation): string {
   return `${GENERATION_KEY}/fenced/${generation}`

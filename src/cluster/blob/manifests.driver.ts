@@ -132,8 +132,8 @@ export class Manifests {
   }
 
   /**
-   * Fences a generation, so that the manifest can never adopt it. Returns false if it already is
-   * the manifest's generation, or if the generation changed concurrently.
+   * Fences a generation, so that it can never become the manifest's generation. Returns false if it
+   * already is, or if the manifest's generation changed concurrently.
    */
   async fence(digest: Digest, generation: Generation): Promise<Result<boolean, ManifestRefusal>> {
     const found = await this.#space.get(digest, GENERATION_KEY)
@@ -196,7 +196,10 @@ export class Manifests {
     return ok({ pages, generation })
   }
 
-  /** Adds references to an existing manifest. */
+  /**
+   * Adds references to an existing manifest. If they would exceed `REFERENCES_MAX`, deletes the
+   * list instead, so that the blob is kept permanently.
+   */
   async #addReferences(digest: Digest, added: readonly BlobReference[]): Promise<WriteOutcome> {
     const found = await this.#space.get(digest, REFERENCES_KEY)
     if (!found.ok) return found
@@ -247,8 +250,8 @@ function wasWritten(outcome: WriteOutcome): Result<boolean, ManifestRefusal> {
 }
 
 /**
- * Retry limit. It exceeds the number of uploads and releases of the same content that three nodes
- * can run concurrently.
+ * Retry limit. It exceeds the number of uploads of the same content that three nodes can run
+ * concurrently.
  */
 const ATTEMPTS_MAX = 1_024
 

@@ -16,7 +16,7 @@ export type Release<Refusal> = (
 export class Releases<Refusal> {
   readonly #release: Release<Refusal>
   readonly #retryDelayMs: number
-  /** Failed releases that await a retry. Each deleted file adds an entry of a few hundred bytes. */
+  /** Failed releases that await a retry. Each entry takes a few hundred bytes. */
   readonly #failed = new Map<BlobReference, Digest>()
   readonly #batches = new Map<Digest, Batch<Refusal>>()
   readonly #job: Job

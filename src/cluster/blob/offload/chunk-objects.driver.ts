@@ -48,7 +48,10 @@ export class ChunkObjects {
   readonly #requireOutside: () => Promise<void>
   #installation: string | undefined
   #isUrlRecorded = false
-  /** True if the latest write succeeded, so that the next write can skip `checkStore`. */
+  /**
+   * True after a successful write, until a write fails or `checkStore` runs. Writes skip
+   * `checkStore` meanwhile.
+   */
   #isWritable = false
 
   constructor({ store, control, requireOutside }: ChunkObjectsOptions) {
@@ -74,8 +77,8 @@ export class ChunkObjects {
       this.#isWritable = false
       throw cause
     }
-    // Record the URL only after a successful write, so the cluster never adopts an unwritable
-    // store.
+    // Record the URL only after a successful write, so that the cluster is never bound to a store
+    // that it cannot write to.
     while (!this.#isUrlRecorded) {
       await writeIf(this.#control, { kind: 'put', key: URL_KEY, value: this.url }, 'absent')
       await this.checkUrl()

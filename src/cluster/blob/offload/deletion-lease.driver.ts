@@ -56,8 +56,8 @@ const LEASES_KEY = 'cluster/object-store-leases'
 const CHECKS_PER_RENEWAL = 60
 
 /**
- * Number of consecutive checks without a rival before deletion starts. A running rival rewrites its
- * lease on its next check, so it has ten opportunities to be noticed.
+ * Number of check intervals without a rival before deletion starts. If a running rival's lease was
+ * deleted, the rival writes a new lease on its next check, and is noticed within this time.
  */
 const CHECKS_BEFORE_DELETING = 10
 
@@ -112,7 +112,7 @@ export class DeletionLease {
   check(): Promise<void> {
     return this.#checks.run('', async () => {
       const startMs = performance.now()
-      const reason = await this.#findRival().catch(describeFailure)
+      const reason = await this.#renewAndFindRival().catch(describeFailure)
       if (reason !== undefined && this.#failure === undefined) {
         this.#options.report('warn', NOT_DELETING, { reason })
       }
@@ -123,8 +123,11 @@ export class DeletionLease {
     })
   }
 
-  /** Returns a message if a rival's lease exists or cannot be ruled out. */
-  async #findRival(): Promise<string | undefined> {
+  /**
+   * Renews the lease if it is due, and removes this cluster's older leases. Returns a message if a
+   * rival's lease exists or cannot be ruled out.
+   */
+  async #renewAndFindRival(): Promise<string | undefined> {
     const { store, objects } = this.#options
     await objects.checkStore()
     let leases = await this.#read()
@@ -186,7 +189,8 @@ export class DeletionLease {
    */
   async #renew({ folder, revision, names, own }: Leases): Promise<boolean> {
     const { store, control, directoryId } = this.#options
-    // Remove old leases first, so that they do not pile up in a store that denies deletes.
+    // Remove old leases first. If the store denies deletes, this throws before another lease is
+    // written, so leases do not pile up.
     for (const { key } of own.slice(0, -1)) await store.remove(key)
     const name = randomUUID()
     const value = JSON.stringify({ names: [...names, name], directoryId } satisfies OwnLeases)

@@ -11,7 +11,7 @@ export type MissingStoreOptions = {
 }
 
 export type MissingStoreStatus = {
-  /** Error message. Set while any content is in an object store. */
+  /** Error message. Set while a partition on this node has offloaded chunks. */
   readonly failure: string | undefined
   /** True once this node's references have been read after startup. */
   readonly isCounted: boolean

@@ -28,9 +28,9 @@ const DELAYS_PER_LISTING = 24
 const CANDIDATES_MAX = 50_000
 
 /**
- * Deletes the objects of removed references. The primary is notified of most removals, and a daily
- * listing finds the objects that crashes and restarts left behind. Each reference is checked again
- * just before its object is deleted.
+ * Deletes the objects of removed references. When a reference is removed, its partition's primary
+ * queues the object. A daily listing finds the objects that crashes and restarts left behind. Each
+ * reference is checked again just before its object is deleted.
  */
 export class ObjectCollector {
   readonly #options: ObjectCollectorOptions

@@ -53,13 +53,14 @@ export type OffloadStatus = Offloader['totals'] & {
 const TICK_MS = 1_000
 
 /**
- * Retry delay after a store error. It is shorter than for other jobs, because the disks fill up
- * meanwhile.
+ * Retry delay after a store error. It is shorter than for the other chunk jobs, because the disks
+ * fill up meanwhile.
  */
 const FAILURE_PAUSE_MS = 10_000
 
 /**
- * Interval of the read probe and the lease listing. They cost about 25 cents a month on Amazon S3.
+ * Interval of the read probe and the lease listing. On Amazon S3 they cost about 25 cents per node
+ * and month.
  */
 const CHECK_MS = 60_000
 

@@ -26,7 +26,7 @@ type Download = Result<Uint8Array | undefined, Corrupt | Unavailable>
  */
 const CONCURRENT_DOWNLOADS_MAX = 16
 
-/** Maximum number of queued downloads. Further downloads would wait longer than clients do. */
+/** Maximum number of queued downloads. Clients would time out before a longer queue is served. */
 const DOWNLOADS_WAITING_MAX = 1_024
 
 /** Maximum number of chunks that readers keep in memory while sending them: 256 MiB in total. */
@@ -60,7 +60,8 @@ export class OffloadedReads {
   }
 
   /**
-   * The latest failed read. Cleared when that chunk is read successfully or is not needed anymore.
+   * The latest read that failed because the store or the cluster was unavailable. Cleared when a
+   * later download of that chunk has no such error.
    */
   get failedRead(): FailedRead | undefined {
     return this.#failedRead
@@ -96,6 +97,7 @@ export class OffloadedReads {
   /**
    * Recovers a chunk that should be on disk but is on no node, from the object of any of its
    * references. Such objects remain after a move back, and after a reference was lost and restored.
+   * Returns `unneeded` if all references are offloaded.
    */
   async salvage(chunk: Digest): Promise<Salvaged> {
     const { index, objects } = this.#options
@@ -138,7 +140,7 @@ export class OffloadedReads {
   /**
    * Clears the offloaded mark of a reference whose object is missing or damaged. The chunk then
    * counts as missing on disk, so the status lists its artifact and a redeploy repairs it. Returns
-   * false if the change could not be written.
+   * false if the change could not be written. Rejects if the store appears to be the wrong store.
    */
   async markLost(name: ReferenceName): Promise<boolean> {
     const { index, objects, report } = this.#options

@@ -28,7 +28,10 @@ export type OffloaderOptions = {
   readonly retryMs?: number | undefined
 }
 
-/** The bytes in the object store and on disk, for partitions that this node leads. */
+/**
+ * The bytes in the object store and on disk, for partitions that this node leads. A chunk counts
+ * once for each of its references.
+ */
 export type OffloadTally = { offloadedBytes: number; localBytes: number }
 
 /** An offloaded chunk that the read probe can use to test the store. */
@@ -41,7 +44,8 @@ export type Sample = { readonly name: ReferenceName; readonly sizeBytes: number 
 const PARTITION_CONCURRENCY = 4
 
 /**
- * Retry delay for a partition with a chunk that has not arrived yet, or does not fit on the disk.
+ * Retry delay for a partition that still has chunks to move, for example because a chunk has not
+ * arrived yet or the store has failed.
  */
 const RETRY_MS = 5_000
 

@@ -111,8 +111,8 @@ export class ChunkIndex {
   }
 
   /**
-   * Sets the generation of `set` on a manifest that has no generation. If that is not possible,
-   * removes the references.
+   * Sets the generation of `set` on the blob's manifest. Removes the references instead if the
+   * manifest is missing or already has a generation, or if this generation was fenced.
    */
   async attach(set: ReferenceSet): AsyncResult<void> {
     const stamped = await this.#options.manifests.stamp(set.blob, set.generation)
@@ -202,8 +202,8 @@ export class ChunkIndex {
   }
 
   /**
-   * Reports whether a reference was removed permanently. A missing reference whose generation is
-   * still in the manifest was lost to damage, and the scrub restores it.
+   * Reports whether a reference was removed permanently. Returns false for a missing reference
+   * whose generation is still in the manifest: it was lost to damage, and the scrub restores it.
    */
   async isGarbage({
     blob,
@@ -219,8 +219,8 @@ export class ChunkIndex {
 
   /**
    * Returns the blobs that need the chunk, including blobs whose manifest cannot be read. Also
-   * removes the other references once they are older than the grace period, since they belong to
-   * crashed uploads.
+   * removes the other references once they are older than the grace period, since they are left
+   * over from interrupted uploads or deletes.
    */
   async pruneAndListBlobs({ entry, references }: ReferencedChunk): Promise<readonly Digest[]> {
     const { manifests, graceMs = GRACE_MS } = this.#options

@@ -33,7 +33,10 @@ const PAUSE_MS = 3_000
  */
 const PAUSE_MS_MAX = 60_000
 
-/** Minimum pause after a sweep, as a multiple of the time that it took to read the references. */
+/**
+ * Pause after a sweep, as a multiple of the time that a full sweep took to read the references, or
+ * of a partial sweep's duration.
+ */
 const COOLDOWN_FACTOR = 20
 
 /**
@@ -50,8 +53,9 @@ const RELEASED_MAX = 50_000
 
 /**
  * Removes chunks that have no references or only offloaded references, or whose partition has moved
- * to other nodes. The local replicas only supply candidates. The partition's primary confirms each
- * removal, so a sweep needs a majority of that partition but no other member.
+ * to other nodes. The local replicas only supply candidates. The partition's primary confirms that
+ * a chunk is not needed, which takes a majority of that partition but no other member. A moved
+ * chunk is removed only if all of its new replicas confirm that they have it.
  *
  * A full sweep reads all references and lists all files, so it first waits for further deletions,
  * and is followed by a cooldown. During the cooldown, partial sweeps examine only the chunks that
@@ -74,8 +78,8 @@ export class ChunkSweeper {
   }
 
   /**
-   * Schedules a sweep after this node has lost a partition or a reference. `released` is the chunk
-   * of that reference.
+   * Schedules a sweep because this node may have chunks that it does not need. `released` is a
+   * chunk whose reference was removed or offloaded.
    */
   schedule(released?: Digest): void {
     if (released !== undefined && this.#released.size < RELEASED_MAX) this.#released.add(released)

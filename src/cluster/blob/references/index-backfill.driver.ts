@@ -39,7 +39,10 @@ const PARTITION_CONCURRENCY = 8
  */
 export class IndexBackfill {
   readonly #options: IndexBackfillOptions
-  /** The partitions that this node has finished, with their unreferenced bytes. */
+  /**
+   * The partitions that this node has finished, each with the size of its blobs that have no blob
+   * references.
+   */
   readonly #finishedPartitions = new Map<PartitionId, number>()
   #state: 'unknown' | 'pending' | 'complete' = 'unknown'
   #unreferencedBytes = 0
@@ -54,8 +57,8 @@ export class IndexBackfill {
   }
 
   /**
-   * Total size of the blobs that were stored before blob references existed. Valid once the state
-   * is `complete`.
+   * Total size of the chunked blobs that had no blob references during the backfill, such as the
+   * blobs of earlier releases. They are kept permanently. Valid once the state is `complete`.
    */
   get unreferencedBytes(): number {
     return this.#unreferencedBytes

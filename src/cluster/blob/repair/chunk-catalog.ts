@@ -52,7 +52,10 @@ export class ChunkCatalog {
     }
   }
 
-  /** Yields all of the partition's chunks, including offloaded chunks. */
+  /**
+   * Yields all of the partition's chunks, including offloaded chunks. Yields nothing unless this
+   * node is a replica or a learner of the partition.
+   */
   async *referencesIn(partition: PartitionId): AsyncGenerator<ReferencedChunk> {
     const { map, placement } = this.#options
     if (!placement.follows(partition)) return

@@ -59,8 +59,8 @@ export class ChunkFetcher {
   #isClosed = false
 
   /**
-   * Creates a fetcher. `replication` is absent on a single node, and `salvage` is absent without an
-   * object store.
+   * Creates a fetcher. `replication` is absent on a single node. `salvage` looks in the object
+   * store for a chunk that no node has.
    */
   constructor(chunks: ChunkStore, replication: BlobReplication | undefined, salvage?: Salvage) {
     this.#salvage = salvage

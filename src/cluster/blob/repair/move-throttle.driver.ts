@@ -17,8 +17,9 @@ export type MoveThrottleOptions = {
 export const BUSY_BYTES_PER_SECOND = 25_000_000
 
 /**
- * Throttles planned moves while builds run. Rebuilding a lost copy is never throttled, because
- * artifacts are at risk until it finishes.
+ * Throttles planned moves while builds run. A fetch is not throttled if this node is already a
+ * replica, or if a replica is down: it then rebuilds a lost copy, and artifacts are at risk until
+ * it finishes.
  */
 export class MoveThrottle {
   readonly #options: MoveThrottleOptions

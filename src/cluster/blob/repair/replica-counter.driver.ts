@@ -26,7 +26,7 @@ export type ReplicaCounts = {
    * copy counts for every replica that is down or does not respond.
    */
   readonly lastCopies: ReadonlyMap<NodeId, number>
-  /** The first `UNREADABLE_MAX` blobs with a chunk that has no copy. */
+  /** The first `UNREADABLE_MAX` blobs with a chunk that has no reachable copy. */
   readonly unreadable: ReadonlySet<Digest>
 }
 
@@ -122,7 +122,10 @@ export class ReplicaCounter {
     this.#cooldownMs = COOLDOWN_FACTOR * (this.#endedMs - startMs)
   }
 
-  /** Counts immediately, and queries every replica instead of trusting its last heartbeat. */
+  /**
+   * Counts immediately, and queries every replica that is up instead of trusting its last
+   * heartbeat.
+   */
   async recount(signal: AbortSignal): Promise<ReplicaCounts> {
     const members = new Map(this.#options.members())
     for (const [id, member] of members) {
@@ -211,13 +214,7 @@ export class ReplicaCounter {
           if (counted.unreadable.size < UNREADABLE_MAX) counted.unreadable.add(blob)
         }
       }
-      while (counted.byCopies.length <= holders.length) counted.byCopies.push(0)
-      counted.byCopies[holders.length] = (counted.byCopies[holders.length] ?? 0) + 1
-      if (holders.length > 1) continue
-      const lastHolders = holders.length === 1 ? holders : unreachable
-      for (const id of lastHolders) {
-        counted.lastCopies.set(id, (counted.lastCopies.get(id) ?? 0) + 1)
-      }
+      countUnderReplicated(counted, holders, unreachable)
     }
   }
 
@@ -255,6 +252,20 @@ function emptyReplicaCounts() {
     lastCopies: new Map<NodeId, number>(),
     unreadable: new Set<Digest>(),
   }
+}
+
+/** Adds one under-replicated chunk, which only `holders` are known to have, to the counts. */
+function countUnderReplicated(
+  { byCopies, lastCopies }: CountContext['counted'],
+  holders: readonly NodeId[],
+  unreachable: readonly NodeId[],
+): void {
+  const copies = holders.length
+  while (byCopies.length <= copies) byCopies.push(0)
+  byCopies[copies] = (byCopies[copies] ?? 0) + 1
+  if (copies > 1) return
+  const lastHolders = copies === 1 ? holders : unreachable
+  for (const id of lastHolders) lastCopies.set(id, (lastCopies.get(id) ?? 0) + 1)
 }
 
 function sumOf(counts: readonly ReplicaCounts[]): ReplicaCounts {

@@ -69,7 +69,7 @@ export class ChunkCopies {
   /**
    * Ends the stages; call it once. When it resolves, dropped chunks have been removed from this
    * node and are not being sent, but other nodes may still be removing them. Kept chunks continue
-   * to be copied in the background.
+   * to be copied in the background, unless `LINGERING_MAX` uploads already do that.
    */
   async end(outcome: StageOutcome): Promise<void> {
     const { lingering } = this.#options
@@ -139,8 +139,9 @@ export type CopiesOptions = {
 export type Lingering = { stop(): void; readonly ended: Promise<void> }
 
 /**
- * Maximum number of one upload's chunks that are copied concurrently. Each chunk queues at most one
- * segment for each peer, so two segments in total, or three if this node is not a replica.
+ * Number of chunks that may still be short of a majority when an upload continues with its next
+ * chunk. Each chunk queues at most one segment for each peer, so two segments in total, or three if
+ * this node is not a replica.
  */
 const CHUNKS_IN_FLIGHT_MAX = 4
 

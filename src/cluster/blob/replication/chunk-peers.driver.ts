@@ -61,7 +61,8 @@ export class ChunkPeers {
   }
 
   /**
-   * Returns a new transfer id. Ids start at a random value, so they do not repeat after a restart.
+   * Returns a new transfer id. Ids start at a random value, so they are very unlikely to repeat
+   * after a restart.
    */
   nextTransfer(): number {
     return ++this.#lastTransfer
@@ -282,14 +283,14 @@ class PerPeerLimiter {
 const READS_MAX = 32
 
 /**
- * Maximum number of queued reads per peer. It exceeds the number of downloads that a node serves
- * concurrently.
+ * Maximum number of queued reads per peer. It exceeds the number of a node's download buffers, each
+ * of which waits for at most one read.
  */
 const READS_WAITING_MAX = 1_024
 
 /**
- * Maximum number of one peer's requests whose response has not been sent yet. It exceeds what a
- * peer sends concurrently, and limits the responses to 32 MiB.
+ * Maximum number of one peer's requests whose response has not been sent yet. It exceeds
+ * `READS_MAX` and `TRANSFERS_MAX` together, and limits the responses to 32 MiB.
  */
 const SERVED_MAX = 128
 
@@ -301,7 +302,7 @@ const TRANSFERS_MAX = 16
 
 /**
  * Maximum number of queued transfers per peer, enough for a few chunks from each of a node's
- * uploads. Queued chunks wait on disk and cost no memory.
+ * uploads. Queuing a chunk does not load it into memory.
  */
 const TRANSFERS_WAITING_MAX = 1_024
 

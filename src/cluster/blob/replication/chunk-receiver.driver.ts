@@ -12,29 +12,29 @@ import type { StoreRequest, StoreResponse } from './chunk-request.ts'
 
 /**
  * Stores chunks that other nodes send. A chunk is staged while it arrives, and published if its
- * SHA-256 matches. An incomplete chunk is dropped at the latest after `IDLE_TIMEOUT_MS` without
- * data.
+ * SHA-256 matches. An incomplete chunk is dropped after `IDLE_TIMEOUT_MS` without data.
  *
  * A stored chunk is pinned, so that no sweep removes it before it has a reference. It is unpinned
- * when the sender keeps or abandons it, or disconnects.
+ * when the sender keeps or abandons it, when the sender disconnects, after `PIN_TIMEOUT_MS`, or
+ * when too many newer chunks are pinned.
  */
 export class ChunkReceiver {
   readonly #chunks: ChunkStore
   readonly #segments = new SegmentPool()
   readonly #isConnected: (peer: NodeId) => boolean
-  readonly #storedMax: number
+  readonly #pinnedMax: number
   readonly #incoming = new Map<string, IncomingChunk>()
-  /** The stored chunks that can still be abandoned, oldest first. */
+  /** The stored chunks that are pinned, and so can still be abandoned, oldest first. */
   readonly #pinned = new Map<string, StoredChunk>()
   readonly #cleanups = new Set<Promise<void>>()
   #timer: NodeJS.Timeout | undefined
   #isClosed = false
 
-  /** Creates a receiver. Only the newest `storedMax` stored chunks can be abandoned. */
-  constructor(chunks: ChunkStore, isConnected: (peer: NodeId) => boolean, storedMax = STORED_MAX) {
+  /** Creates a receiver. Only the newest `pinnedMax` stored chunks stay pinned. */
+  constructor(chunks: ChunkStore, isConnected: (peer: NodeId) => boolean, pinnedMax = PINNED_MAX) {
     this.#chunks = chunks
     this.#isConnected = isConnected
-    this.#storedMax = storedMax
+    this.#pinnedMax = pinnedMax
   }
 
   /**
@@ -60,7 +60,8 @@ export class ChunkReceiver {
     try {
       const response = await writing
       incoming.isBusy = false
-      // The sender disconnected during the write, which dropped the transfer and its data.
+      // The sender disconnected or abandoned the transfer during the write, which dropped the
+      // transfer and its data.
       if (this.#incoming.get(key) !== incoming) return 'unexpected'
       if (response === 'stored') this.#pin(key, incoming)
       else if (response !== 'taken') this.#drop(key, incoming)
@@ -172,7 +173,7 @@ export class ChunkReceiver {
     this.#incoming.delete(key)
     this.#pinned.set(key, { from, stage, lastSegmentMs })
     const [oldest] = this.#pinned.keys()
-    if (oldest !== undefined && this.#pinned.size > this.#storedMax) {
+    if (oldest !== undefined && this.#pinned.size > this.#pinnedMax) {
       this.#unpin(oldest, 'unknown')
     }
   }
@@ -220,9 +221,9 @@ const CHECK_MS = 1_000
 
 /**
  * Maximum number of pinned chunks, at about a kilobyte of memory each. The limit covers 32 GiB of
- * unfinished uploads, which exceeds the largest artifacts.
+ * unfinished uploads.
  */
-const STORED_MAX = 8_192
+const PINNED_MAX = 8_192
 
 /** Maximum time that a stored chunk stays pinned. Only the slowest uploads take longer. */
 const PIN_TIMEOUT_MS = 3_600_000
