@@ -218,8 +218,7 @@ export class Content {
 }
 
 /**
- * Share of the low and normal tiers' size below which normal entries are evicted before
- * low-priority entries. Otherwise normal entries that nobody reads would crowd out all low-priority
- * entries.
+ * While low-priority entries take less than this share of the low and normal tiers, normal entries
+ * are evicted first. Otherwise unread normal entries would crowd out all low-priority entries.
  */
 const LOW_SHARE_MIN = 1 / 4

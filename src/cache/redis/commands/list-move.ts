@@ -11,8 +11,8 @@ import { areSame, copyOf, LIST } from '../values.ts'
 const TWO_KEYS = [1, 2, 1] as const
 
 /**
- * Commands that pop from one of several lists, or move an element between lists. Those whose names
- * begin with B are blocking.
+ * Commands that pop from one of several lists, or move an element between lists. The prefix B marks
+ * a blocking command.
  */
 export const LIST_MOVE_COMMANDS: Commands = {
   blpop: {
