@@ -29,7 +29,7 @@ export function isWriteBytes(bytes: Uint8Array): boolean {
   return bytes[0] === WRITE_TAG
 }
 
-/** Encodes a write call into `transientBytes`. */
+/** Encodes a write call, for short-lived use. */
 export function encodeWriteCall(call: WriteCall): Uint8Array {
   return encodeTransient((writer) => {
     writer.uint8(WRITE_TAG).uint16(call.partition)
@@ -57,7 +57,7 @@ export function decodeWriteCall(bytes: Uint8Array): WriteCall {
   return { kind: 'write', partition, space, partitionKey, operations, requestId, since }
 }
 
-/** Encodes the response to a write into `transientBytes`. */
+/** Encodes the response to a write, for short-lived use. */
 export function encodeWritten({ version, previous }: Written): Uint8Array {
   return encodeTransient((writer) => {
     writeVersion(writer.uint8(WRITE_TAG), version)

@@ -13,7 +13,10 @@ import type { SettingDifference } from './setting-differences.ts'
 export interface ClusterAdmin {
   /** Returns the cluster status as this node sees it, without querying other nodes. */
   status(): ClusterStatus
-  /** Returns how long the member has been down. See `Detector.downMs`. */
+  /**
+   * Returns how long the member has been continuously down: 0 if it is not down, and undefined if
+   * the node is not a member.
+   */
   downMs(id: NodeId): number | undefined
   /** Returns the links between all running members, as this node sees them. */
   links(): readonly NodeLink[]

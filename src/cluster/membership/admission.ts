@@ -7,6 +7,7 @@
  *    incarnation that it presented.
  * 3. A joining node that was never a member waits to be added. A former member is told that it was
  *    removed.
+ * 4. These rules do not apply to the contacts of a node that is still joining: it admits them all.
  */
 import type { NodeId } from '../../base/ids.ts'
 import type { MembershipSnapshot } from '../control/index.ts'
@@ -31,7 +32,8 @@ export function admission(hello: Hello, own: OwnView): Verdict {
     if (hello.epoch === 0) return refused('not-a-member', { waits: hello.isJoining })
     return refused(hello.epoch <= own.committed.epoch ? 'removed' : 'not-a-member')
   }
-  // The peer started as a joining node, so it is not in the genesis and can never be bound.
+  // The peer started as a joining node, so it is not the founder with this id, and can never be
+  // bound.
   if (hello.roster === undefined) return refused('other-incarnation', { waits: hello.isJoining })
   const pinned = own.pins.get(hello.node)
   if (pinned === undefined) return { admit: true, pin: hello.incarnation }

@@ -85,8 +85,9 @@ export function removalRefusal(
 }
 
 /**
- * Returns the number of partitions that would lose their majority of up and complete replicas if
- * `id` were removed. These partitions could neither serve nor be rebuilt.
+ * Returns the number of partitions with a replica on `id` that would be left without a majority of
+ * up and complete replicas if `id` were removed. These partitions could neither serve nor be
+ * rebuilt.
  */
 export function endangeredPartitions(
   table: PartitionTable | undefined,

@@ -1,6 +1,7 @@
 /**
  * Opens `<data>/consensus`, which holds the consensus log, its base snapshot and the node's
- * identity. The identity is written last, so its presence proves that the other files were written.
+ * identity. The identity is written after the log and a founder's first snapshot, so its presence
+ * proves that they were written.
  */
 
 import { AetherError } from '../../base/fault.ts'
@@ -56,7 +57,10 @@ export type Founding =
   | AutoJoin
   | Enrolled
 
-/** Initialization by the enrollment file (`enrollment.disk.ts`). `contacts` only locate members. */
+/**
+ * Initialization as the enrollment file of `aether cluster init` or `join` says. `contacts` are
+ * only used to reach members, and do not decide whether the node founds or joins.
+ */
 type Enrolled = {
   readonly kind: 'enrolled'
   readonly contacts: SeedPeers
@@ -80,9 +84,9 @@ type DecidedOptions = ConsensusDirectoryOptions & {
 
 /**
  * Opens or creates the consensus directory. Control state that a release without a consensus log
- * left in the engine becomes the genesis of a one-node cluster; an interrupted migration starts
- * over. Rejects with an AetherError if the directory belongs to another node or cluster, or is
- * unusable.
+ * left in the engine becomes the initial state of a one-node cluster; an interrupted migration
+ * starts over. Rejects with an AetherError if the directory belongs to another node or cluster, or
+ * is unusable.
  */
 export async function openConsensusDirectory(
   options: ConsensusDirectoryOptions,
@@ -126,6 +130,7 @@ export async function openConsensusDirectory(
   })
   try {
     await ensureIdentity(decided, identity, consensus)
+    checkFounding(decided, identity, consensus)
     const path = `${directory}/disk-clocks`
     const clocks = await DiskClocksFile.open(
       { ...fileOptions, path },
@@ -146,7 +151,10 @@ function contactsOf(founding: Founding): SeedPeers | undefined {
 /** Control key for the time at which the cluster was recovered from one node; absent otherwise. */
 export const RECOVERED_KEY = 'cluster/recovered'
 
-/** Reports whether a recovery was interrupted between the two renames of `refounding.driver.ts`. */
+/**
+ * Reports whether a recovery was interrupted after it moved `consensus` aside, and before it
+ * renamed `consensus.new` to take its place.
+ */
 export async function isRefounding({
   disk,
   directory,
@@ -220,24 +228,35 @@ function checkIdentity(
   )
 }
 
-/**
- * Creates the identity of a new directory from its contents, and checks it against the settings. A
- * founder that is alone or not bound yet must still be configured for the cluster that it founded.
- * Otherwise the nodes could split into two clusters that both keep running.
- */
+/** Creates the identity of a new directory from its contents, unless it already has an identity. */
 async function ensureIdentity(
   { cluster, self, founding }: DecidedOptions,
   file: IdentityFile,
   consensus: Consensus,
 ): Promise<void> {
+  if (file.identity !== undefined) return
+  if (consensus.status().slot > 1) throw missingPartError('the identity of the node')
   const { machine, incarnation } = consensus
+  const roster = founding.kind === 'form' ? hashMembers(machine.membership.members) : undefined
+  await file.make({ cluster, node: self, incarnation, roster })
+}
+
+function hashMembers(members: readonly Member[]): string {
+  return seedPeersHash(new Map(members.map(({ id, address }) => [id, address])))
+}
+
+/**
+ * Throws if the settings contradict the stored membership. A founder that is alone or not bound yet
+ * must still be configured for the cluster that it founded. Otherwise the nodes could split into
+ * two clusters that both keep running.
+ */
+function checkFounding(
+  { self, founding }: DecidedOptions,
+  file: IdentityFile,
+  consensus: Consensus,
+): void {
+  const { machine } = consensus
   const { members } = machine.membership
-  const membersHash = seedPeersHash(new Map(members.map(({ id, address }) => [id, address])))
-  if (file.identity === undefined) {
-    if (consensus.status().slot > 1) throw missingPartError('the identity of the node')
-    const roster = founding.kind === 'form' ? membersHash : undefined
-    await file.make({ cluster, node: self, incarnation, roster })
-  }
   // A node without a `[cluster]` section is its own founder, and has no address.
   const isStandalone = founding.kind === 'form' && founding.founders.get(self) === ''
   if (isStandalone && members.length === 1 && hadOthers(consensus, self)) throw formerMemberError()
@@ -251,7 +270,7 @@ async function ensureIdentity(
   // A single node cannot split the cluster, so its address may change even if it stopped before it
   // was bound.
   if (isAlone && !expectsPeers) return
-  if (ownMember.incarnation !== undefined || configuredHash === membersHash) return
+  if (ownMember.incarnation !== undefined || configuredHash === hashMembers(members)) return
   const peers = members.map(({ id, address }) => `${id} = "${address}"`)
   throw new AetherError(
     'data-directory-foreign',
@@ -273,8 +292,8 @@ function formerMemberError(): AetherError {
 }
 
 /**
- * Reports whether another node ever held data. That is the case after a recovery, or if a row of
- * the partition table lists another node or has an epoch above 1.
+ * Reports whether another node may ever have held data. That is the case after a recovery, or if a
+ * row of the partition table lists another node or has an epoch above 1.
  */
 function hadOthers({ machine }: Consensus, self: NodeId): boolean {
   if (machine.state.get(RECOVERED_KEY) !== undefined) return true

@@ -17,7 +17,10 @@ export class Departure {
     this.#options = options
   }
 
-  /** The nodes that do not know about the removal yet; undefined if this node was not removed. */
+  /**
+   * The voters that this node is waiting for, because they may not know about its removal.
+   * Undefined if this node is not departing.
+   */
   get unaware(): readonly NodeId[] | undefined {
     return this.#unawareVoters
   }
@@ -62,7 +65,7 @@ export class Departure {
 export type DepartureOptions = {
   /** A live view of the membership that this node has applied. */
   readonly members: Membership
-  /** Called when the set of nodes that this node is waiting for changes. */
+  /** Called when the voters that this node is waiting for change, unless none remain. */
   onWaiting(unaware: readonly NodeId[]): void
   /** Called once, when this node may stop. */
   leave(): void

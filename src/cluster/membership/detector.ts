@@ -18,8 +18,8 @@
  * 6. A member with a slow disk stays up, but is not steady.
  * 7. A member that reports stalls may be silent for longer, unless a quorum of voters without
  *    stalls can take over. A failover among starved nodes only adds to their load.
- * 8. Right after a stall, this node marks no member as down that it hears. The member's report that
- *    it does not hear this node was caused by the stall.
+ * 8. Right after a stall, this node marks no member as down that it hears, unless that member has
+ *    withdrawn. The member's report that it does not hear this node may be due to the stall.
  */
 import type { NodeId } from '../../base/ids.ts'
 import { HARMFUL_STALL_MS, isStarved } from '../../base/stalls.ts'
@@ -298,8 +298,8 @@ export class Detector {
     member.upSinceMs = this.#nowMs
   }
 
-  #stateOf(id: NodeId, withoutContact: number): MemberState {
-    const isCutOff = this.#voters.length > 0 && withoutContact >= quorum(this.#voters.length)
+  #stateOf(id: NodeId, votersWithoutContact: number): MemberState {
+    const isCutOff = this.#voters.length > 0 && votersWithoutContact >= quorum(this.#voters.length)
     if (isCutOff && !this.#awaitsNewReport(id)) return 'down'
     if (this.#hasContact(this.#self, id) === false) return 'suspected'
     return this.#announcesStop(id) ? 'leaving' : 'up'
@@ -333,7 +333,7 @@ export class Detector {
 
   /**
    * Reports whether a voter and a member hear each other, as far as this node knows. Returns
-   * undefined if the voter is ignored.
+   * undefined if this node has no recent report from the voter, unless the member is this node.
    */
   #hasContact(voter: NodeId, id: NodeId): boolean | undefined {
     if (voter === id) return true
@@ -376,7 +376,10 @@ type WatchedMember = {
     | undefined
   state: MemberState
   stateSinceMs: number
-  /** Start of the current period in which the member was neither down nor leaving. */
+  /**
+   * Start of the current period in which the member was neither down nor leaving, and had no other
+   * failure such as a slow disk.
+   */
   upSinceMs: number
   /** Time for which the member must be up to count as steady. */
   steadyAfterMs: number

@@ -24,8 +24,9 @@ export type DiscoveryOptions = {
 }
 
 /**
- * Reports whether this node, whose data directory is empty, must found the cluster. Stays pending
- * until all peers have responded or some peer reports a cluster.
+ * Reports whether this node, whose data directory is empty, must found the cluster. On the node
+ * with the lowest id, it stays pending until all peers have responded or some peer reports a
+ * cluster.
  */
 export async function shouldFound(options: DiscoveryOptions): Promise<boolean> {
   const { self, contacts, report } = options

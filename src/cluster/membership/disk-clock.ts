@@ -59,7 +59,10 @@ export function advanced(clock: DiskClock | undefined, disks: readonly string[])
   return next
 }
 
-/** Length of a disk name in hex digits. 64 random bits are unique enough, and halve a message. */
+/**
+ * Length of a disk name in hex digits. 64 random bits are unique enough, and make messages about
+ * half as long as whole incarnations would.
+ */
 const DISK_NAME_LENGTH = 16
 
 export function diskName(incarnation: string): string {

@@ -28,14 +28,19 @@ export type WindowRepairOptions = {
   readonly peers: readonly NodeId[]
 }
 
-/** Number of pauses to wait for missing writes, because a peer may be a few writes ahead. */
+/**
+ * Maximum number of pauses while the local log catches up with a peer, which may be a few writes
+ * ahead.
+ */
 const PAUSES_MAX = 10
 const PAUSE_MS = 20
 
 export class WindowRepair {
   /** Number of local values that were replaced, added or removed. */
   repaired = 0
-  /** Whether every other replica has sent a usable response to every call. */
+  /**
+   * False once a comparison with any other replica has failed, or its result could not be applied.
+   */
   isCompared = true
   readonly #options: WindowRepairOptions
 
@@ -58,7 +63,7 @@ export class WindowRepair {
     const responses = await Promise.all(peers.map((peer) => calls.read(peer, partition, [key])))
     const peerData = responses.filter((data) => data !== undefined)
     for (const data of peerData) await this.#apply({ ...data, isAbsentEverywhere: false })
-    // The key itself may be damaged, in which case no other replica has it.
+    // If the key itself is damaged, no other replica has it, and the local value is deleted.
     const [first] = peerData
     const isAbsentOnAllPeers =
       peerData.length === peers.length && peerData.every((data) => this.#confirmsAbsence(data))
@@ -92,8 +97,8 @@ export class WindowRepair {
   }
 
   /**
-   * Applies a peer's data. Returns false if the local log does not have the peer's version, or if
-   * the disk is full.
+   * Applies a peer's data. Returns false if the local replica cannot use the data even after a
+   * short wait, usually because its log does not have the peer's version, or if the commit fails.
    */
   async #apply(request: RepairRequest): Promise<boolean> {
     const { partition, host } = this.#options

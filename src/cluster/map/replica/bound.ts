@@ -12,9 +12,9 @@ export type ReplicaBounds = {
    */
   readonly inFlight: number
   /**
-   * Maximum size of the records and entries in a transfer page, unless a single record with its
-   * entries is larger. Heartbeats queue behind a page, so on a slow link a large page makes its
-   * sender look dead.
+   * Target size of the records and entries in a transfer page. A page exceeds it only to hold the
+   * requested entries and one record with its entries. Heartbeats queue behind a page, so on a slow
+   * link a large page makes its sender look dead.
    */
   readonly pageBytes: number
   /** Number of entries read per scan, unless they exceed `pageBytes`. */
@@ -24,7 +24,10 @@ export type ReplicaBounds = {
   readonly windowBytes: number
   /** Entries per range hash. Fewer means more hashes; more means longer lists of differences. */
   readonly rangeEntries: number
-  /** Ticks after which a write fails with an unknown outcome. */
+  /**
+   * Ticks after which a waiting write fails with an unknown outcome, and a waiting read as
+   * unavailable.
+   */
   readonly outcomeTicks: number
   /** Ticks after which a request without a response is resent, or sent to another replica. */
   readonly repeatTicks: number
@@ -44,8 +47,8 @@ export const BOUNDS: ReplicaBounds = {
 }
 
 /**
- * Size limit for the keys in one fetch request, and for the entries in its response. Together with
- * the largest write they fit in a page.
+ * Size limit for the keys in one fetch request, and for their entries in the response. Together
+ * with the largest write, these entries stay below `PAGE_BYTES_MAX`.
  */
 export const PULLED_BYTES_MAX = 4 * 1_024 * 1_024
 

@@ -28,7 +28,7 @@ import { readOrEmpty, type View } from './view.ts'
  * This node's copy of a partition, in any role: the log, the promise to reject earlier epochs, and
  * whether the copy is complete. It follows a primary, and fetches missing writes.
  *
- * State is always durable before it is reported to other nodes.
+ * A write or a promise is durable before it is acknowledged to another node.
  */
 export class Copy {
   readonly log: Log
@@ -217,8 +217,8 @@ export class Copy {
   }
 
   /**
-   * Records that everything up to `committed` is committed. Ignored until this replica has those
-   * writes on disk.
+   * Records that everything up to `committed` is committed. Does nothing if this replica does not
+   * have those writes on disk yet.
    */
   learnCommitted(committed: Version): void {
     if (compareWriteVersions(committed, this.log.durable) > 0) return
@@ -292,7 +292,10 @@ export class Copy {
     return { at: this.#source.storedVersion, values }
   }
 
-  /** Calls `planRepair` for this replica. Also returns undefined while catching up. */
+  /**
+   * Returns the operations that repair this replica with a peer's values. Returns undefined while
+   * catching up, or if the log cannot show which keys have changed since the peer read them.
+   */
   planRepair(request: RepairRequest): readonly EngineOperation[] | undefined {
     if (!this.#isConsistent) return undefined
     const { partition, view, bounds } = this.#options
@@ -389,7 +392,7 @@ export type CopyOptions = {
   readonly self: NodeId
   readonly view: View
   readonly bounds: ReplicaBounds
-  /** See `ReplicaOptions.isFirstDisk`. */
+  /** Whether this node has had the same disk since its partitions were created. */
   readonly isFirstDisk: boolean
   readonly effects: EffectList<PendingCommit>
   readonly placement: () => Placement | undefined

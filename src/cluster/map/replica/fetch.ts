@@ -111,7 +111,8 @@ export class Fetch {
     if (page.kind === 'records') {
       this.#applyRecords(page)
     } else if (window === undefined) {
-      // The source could not send the requested records, because its log has moved past them.
+      // The source could not send the requested records: its log has moved past them, or their
+      // entries do not fit in a page.
       this.#beginResync(page.at)
     } else if (page.kind === 'entries') {
       this.#applyEntries(page, window)

@@ -1,5 +1,6 @@
 /**
- * Repairs the history of a partition's only replica, so that it can serve again after data loss.
+ * Plans the repair of the history of a partition's only replica, so that it can serve again after
+ * data loss.
  */
 import { hex } from '../../../base/bytes.ts'
 import { isDamage } from '../../../base/fault.ts'
@@ -10,7 +11,7 @@ import type { Engine, EngineOperation } from '../../../storage/index.ts'
 import { decodeEntry } from '../entry.ts'
 import { keyAfter, partitionRange, prefixEnd, recordPrefix } from '../key.ts'
 import { RECORDS_RETAINED } from './history.ts'
-import { decodeEntryKeys, decodeRecord } from './record.ts'
+import { decodeEntryKeys, decodeRecord, type WriteRecord } from './record.ts'
 import { readHistory } from './recovery.ts'
 import { emptyHistory } from './salvage.ts'
 
@@ -49,6 +50,23 @@ export async function repairHistory(
   const lastSurviving = laterOf(lastRecorded, await findNewestEntryVersion(engine, partition))
   const { epoch, seq } = laterOf(lastSurviving, mark)
   const isComplete = seq === lastRecorded.seq && (await isHistoryIntact(engine, partition))
+  const { lostKeys, outdatedKeys } = checkWrittenKeys(engine, records)
+  return {
+    operations: isComplete ? [] : emptyHistory(partition, { epoch, seq: seq + SEQ_GAP }),
+    lostKeys,
+    outdatedKeys,
+    lostWrites: seq - lastSurviving.seq,
+  }
+}
+
+/**
+ * Compares each key's entry with the last record that wrote the key. `records` must be in version
+ * order. A key that was purged after its last write is not expected to have an entry.
+ */
+function checkWrittenKeys(
+  engine: Engine,
+  records: readonly (WriteRecord & { readonly keys: readonly Uint8Array[] })[],
+): Pick<HistoryRepair, 'lostKeys' | 'outdatedKeys'> {
   const lastWriteByKey = new Map<string, { key: Uint8Array; version: Version }>()
   for (const { keys, version, purged } of records) {
     for (const key of keys) {
@@ -63,12 +81,7 @@ export async function repairHistory(
     if (found === undefined) lostKeys.push(key)
     else if (compareWriteVersions(decodeEntry(found).version, version) < 0) outdatedKeys.push(key)
   }
-  return {
-    operations: isComplete ? [] : emptyHistory(partition, { epoch, seq: seq + SEQ_GAP }),
-    lostKeys,
-    outdatedKeys,
-    lostWrites: seq - lastSurviving.seq,
-  }
+  return { lostKeys, outdatedKeys }
 }
 
 async function findNewestEntryVersion(engine: Engine, partition: PartitionId): Promise<Version> {

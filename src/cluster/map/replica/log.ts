@@ -16,8 +16,9 @@ export type Run = { readonly epoch: number; readonly first: number; readonly las
  * a write only once it is durable there. Two replicas that share a version therefore agree up to
  * it.
  *
- * A busy node keeps 100,000 writes for about 30 s. As objects they would slow down garbage
- * collection, so durable writes are kept in typed arrays, and their details stay in the engine.
+ * Together, the logs of a busy node hold 100,000 writes, each for about 30 s. As objects they would
+ * slow down garbage collection, so durable writes are kept in typed arrays, and their details stay
+ * in the engine.
  */
 export class Log {
   readonly #capacity: number
@@ -139,7 +140,10 @@ export class Log {
     return this.#versions(this.#firstSeq, Math.min(seq - 1, this.#durable.seq))
   }
 
-  /** Reports whether all writes after `version` are retained. */
+  /**
+   * Reports whether the log retains `version` and all later writes. For `VERSION_NONE`, reports
+   * whether the log is empty or still begins with the first write.
+   */
   reachesBackTo(version: Version): boolean {
     if (version.seq === 0) return this.#durable.seq === 0 || this.oldest === 1
     return this.has(version)
@@ -169,8 +173,9 @@ export class Log {
   }
 
   /**
-   * Returns the version of the last write to a partition key, or an upper bound if that write is
-   * not retained. If two keys have the same digest, a write to either counts for both.
+   * Returns the version of the last write to a partition key up to `seqMax`, or an upper bound if
+   * that write is not retained. If two keys have the same digest, a durable write to either counts
+   * for both.
    */
   lastWrite(space: string, partitionKey: string, seqMax: number): Version {
     const digest = digestText(partitionKey, digestText(space))
@@ -270,7 +275,7 @@ function digestOf({ version, requestId, space, partitionKey }: RetainedRecord): 
   return { version, request: digestText(requestId), key }
 }
 
-/** The request id of the empty write with which a primary begins its epoch. */
+/** The request id of a write that no client has sent, such as a purge or an epoch's first write. */
 export const NO_REQUEST = '' as RequestId
 
 export function endOf(runs: readonly Run[]): Version {

@@ -117,8 +117,10 @@ export type DifferencePage = {
 }
 
 /**
- * The records after `since`, and the current state of the entries that they wrote. Some entries may
- * be newer than the last record. An entry without a value was never written, or has been purged.
+ * Records, and the current state of entries. `newer` are the records after the pull's `since`, and
+ * `older` are those before the requester's oldest record. `entries` has the pull's keys and the
+ * keys that `newer` wrote. Some entries may be newer than the last record. An entry without a value
+ * was never written, or has been purged.
  */
 export type RecordPage = {
   readonly kind: 'records'

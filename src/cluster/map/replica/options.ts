@@ -8,7 +8,7 @@ import type { Log } from './log.ts'
 import type { AppendedWrite, ReplicaMessage } from './message.ts'
 import type { View } from './view.ts'
 
-/** A replica's options, which are fixed for the life of the process. */
+/** A replica's options, which are fixed while it is open. */
 export type ReplicaOptions = {
   readonly partition: PartitionId
   readonly self: NodeId

@@ -48,7 +48,7 @@ export class Primary {
   readonly #acks = new Map<NodeId, number>()
   /**
    * Each follower's acknowledged seq at the last tick, and the number of ticks since it changed. A
-   * follower that makes no progress has missed a message.
+   * follower that is behind and makes no progress may have missed a message.
    */
   readonly #ackProgress = new Map<NodeId, AckProgress>()
   /**
@@ -95,12 +95,15 @@ export class Primary {
     return this.#followers.length === 0
   }
 
-  /** Returns the followers that have not acknowledged any write of this epoch. */
+  /**
+   * Returns the followers that have not acknowledged a write of this epoch, or have not done so
+   * since they last reconnected.
+   */
   unacknowledged(): readonly NodeId[] {
     return this.#followers.filter((follower) => !this.#acks.has(follower))
   }
 
-  /** The last write that is known to be committed. */
+  /** The last write that is known to be committed; undefined until the primary serves. */
   get committed(): Version | undefined {
     return this.#isServing ? this.#committed : undefined
   }

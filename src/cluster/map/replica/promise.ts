@@ -17,9 +17,9 @@ const INCOMPLETE = 0x04
 const FORMAT = 1
 
 /**
- * Sentinel for the version up to which an incomplete replica had every write. Used when its disk
- * may have replaced a lost disk, so it may have acknowledged more than any other replica has. No
- * write has this version.
+ * Sentinel for the version up to which an incomplete replica had every write. Used when the replica
+ * has dropped its log, or its disk may have replaced a lost disk. It may then have acknowledged
+ * more than any other replica has. No write has this version.
  */
 export const VERSION_UNKNOWN: Version = { epoch: 2 ** 32 - 1, seq: 0 }
 

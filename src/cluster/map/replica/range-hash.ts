@@ -70,7 +70,9 @@ export function endOfScan(scan: EngineRange, found: readonly EngineEntry[]): Uin
   return last === undefined ? scan.lt : keyAfter(last.key)
 }
 
-/** Splits a window into one or more ranges of `rangeEntries` entries, and hashes each range. */
+/**
+ * Splits a window into one or more ranges of at most `rangeEntries` entries, and hashes each range.
+ */
 export function hashRanges(window: KeyWindow, rangeEntries: number): RangeHashes {
   const { start, end, entries } = window
   const count = Math.max(1, Math.ceil(entries.length / rangeEntries))

@@ -99,7 +99,10 @@ export function readRecords(
   return found.every((record) => record !== undefined) ? found.map(decodeRecord) : undefined
 }
 
-/** Returns a write's record from the engine, or undefined if it is missing or was overwritten. */
+/**
+ * Returns a write's record from the engine. Returns undefined if it is missing or was overwritten,
+ * or if `view` returns it as damaged.
+ */
 export function findRecord(
   view: View,
   partition: PartitionId,

@@ -26,8 +26,9 @@ export function mayRemove(
 }
 
 /**
- * Returns the operations that start a removal. They store a permanent promise, so that the empty
- * replica cannot vote in an earlier epoch.
+ * Returns the operations that start a removal. They delete the records and mark the replica as
+ * incomplete. They also store a promise, which outlasts the removal, so that the empty replica
+ * rejects earlier epochs.
  */
 export function beginRemoval(
   partition: PartitionId,

@@ -38,7 +38,10 @@ export type RepairTarget = {
   readonly pending: readonly EngineOperation[]
 }
 
-/** Returns the operations that repair the target, or undefined if its log does not have `at`. */
+/**
+ * Returns the operations that repair the target. Returns undefined if its log does not have `at`,
+ * or if the record of a later write is gone or damaged.
+ */
 export function planRepair(
   { at, values, isAbsentEverywhere }: RepairRequest,
   { partition, log, retained, view, pending }: RepairTarget,

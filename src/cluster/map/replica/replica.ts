@@ -4,7 +4,7 @@
  *
  * 1. A replica promises the highest epoch that it knows, and rejects all reads and writes from
  *    earlier epochs. The promise is durable, in a record or under its own key, before it is
- *    reported.
+ *    acknowledged to a primary.
  * 2. A replica accepts a write only directly after the write that precedes it on the primary.
  *    Otherwise it fetches the missing writes, and rolls back writes that the primary does not have.
  * 3. A new primary requests a promise from all replicas, adopts the most recent complete history
@@ -137,7 +137,10 @@ export class Replica {
     return this.#copy.log.lastWrite(space, partitionKey, Number.POSITIVE_INFINITY)
   }
 
-  /** Implements `MapSpace.writtenBetween`. */
+  /**
+   * Returns the sort keys of a partition key that were written after `from` and up to `to`,
+   * possibly with repeats. Returns undefined unless all those writes are retained.
+   */
   writtenBetween(space: string, partitionKey: string, from: Version, to: Version) {
     const { view, partition } = this.#options
     const versions = this.#copy.log.writesBetween(space, partitionKey, from, to)
@@ -195,8 +198,8 @@ export class Replica {
   }
 
   /**
-   * Returns the followers that have acknowledged no write of this epoch, or undefined if this
-   * replica is not the primary.
+   * Returns the followers that have acknowledged no write of this epoch since they last connected,
+   * or undefined if this replica is not the primary.
    */
   unacknowledged(): readonly NodeId[] | undefined {
     return this.#primary?.unacknowledged()
@@ -212,7 +215,7 @@ export class Replica {
     return this.#copy
   }
 
-  /** Returns the replica's state, for operators and tests. */
+  /** Returns the replica's last durable version, its promised epoch and its catch-up state. */
   status(): ReplicaStatus {
     const { log, promised, isComplete, isFetching } = this.#copy
     return { last: log.durable, promised, isComplete, isFetching }

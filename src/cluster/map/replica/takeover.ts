@@ -14,7 +14,7 @@ import type { Sealed } from './message.ts'
  * An incomplete replica counts towards the quorum, but its history is never chosen. A replica whose
  * disk may have been replaced counts only if all replicas have responded and none ever acknowledged
  * a write beyond the best history. Otherwise acknowledged writes may be missing, and the partition
- * has no primary until they are found.
+ * has no primary until they are found. With a `write` quorum of one, such a replica always counts.
  */
 export class Takeover {
   readonly epoch: number
