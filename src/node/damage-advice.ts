@@ -10,19 +10,19 @@ export function withDamageAdvice(error: unknown, { data, cluster }: Config): unk
     `  aether salvage <new directory> --data ${shellWord(data)}${cluster ? ' --config <file>' : ''}`,
     'aether salvage copies the readable data to <new directory>, and lists what is lost.',
   ]
-  const restore =
-    cluster === undefined
-      ? 'Alternatively, start a node with a new data directory, and restore a backup:'
-      : 'If no node has an intact data directory, create a cluster with new directories, and restore a backup:'
   const steps =
     cluster === undefined
-      ? salvage
-      : [replacement(cluster.id), 'If this node is the only member:', ...salvage]
+      ? [...salvage, 'Alternatively, start a node with a new data directory, and restore a backup:']
+      : [
+          replacement(cluster.id),
+          'If this node is the only member:',
+          ...salvage,
+          'If no node has an intact data directory, create a cluster with new directories, and restore a backup:',
+        ]
   const next = [
     'Restarting will not help. Check the disk, and stop any instances that are still running:',
     `  aether stop --data ${shellWord(data)}`,
     ...steps,
-    restore,
     '  aether backup restore <directory>',
   ].join('\n')
   const message = `the data directory ${data} is damaged: ${error.message}`

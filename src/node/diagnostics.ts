@@ -47,7 +47,10 @@ export async function collectDiagnostics(
   }
 }
 
-/** Reports whether the node would create a new cluster if its data directory were empty. */
+/**
+ * Reports whether the node's `[cluster]` section would make it create a new cluster on its own if
+ * its data directory were empty.
+ */
 function wouldStartOwnCluster({ cluster }: Config): boolean {
   if (cluster === undefined || cluster.needsEnrollment || cluster.join) return false
   return cluster.peers.size === 1
@@ -87,7 +90,8 @@ function parseExpiryMs(certificate: Uint8Array | string | undefined): number | u
 }
 
 /**
- * Returns the device id of a path, or undefined if the path does not exist, as with a bucket URL.
+ * Returns the device id of a path, or undefined if `stat` fails, as it does for a missing file or a
+ * bucket URL.
  */
 function readDeviceId(path: string): number | undefined {
   try {

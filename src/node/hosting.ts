@@ -37,7 +37,7 @@ export function hostingFor(
   { cluster, data, newRequestId }: HostingParts,
 ): Hosting {
   const { control } = cluster
-  const isKnownByAll = () => cluster.isKnownByAll('min-version')
+  const allSupportMinVersion = () => cluster.isKnownByAll('min-version')
   return {
     async freeSpace() {
       const disks = await readMemberDisks(cluster, data)
@@ -56,7 +56,7 @@ export function hostingFor(
     isBackupRunning: () => cluster.transfer.pause.isPaused(),
     async requireVersion(version) {
       if (version !== undefined) {
-        const isSupported = await waitForFeature(isKnownByAll)
+        const isSupported = await waitForFeature(allSupportMinVersion)
         if (!isSupported) return err(OLDER_NODES)
       }
       return setMinVersion({ control, newRequestId, compare: compareVersions }, service, version)

@@ -9,7 +9,7 @@ const BATCH_LENGTH = 64 * 1_024
 const FLUSH_INTERVAL_MS = 1_000
 
 /**
- * Buffer limit for a slow disk or reader, enough for minutes of requests. Further lines are
+ * Buffer limit for a slow disk or reader, enough for several thousand lines. Further lines are
  * dropped.
  */
 const BUFFER_BYTES_MAX = 1_024 * 1_024
@@ -21,7 +21,7 @@ const STALLED_MS = 1_000
 
 /**
  * Limits on the lines kept for `aether doctor --bundle`. They leave room for the startup lines and
- * some later errors, and keep the total under 1 MB.
+ * some later errors, and keep the total within a million characters.
  */
 const RECENT_LINES_MAX = 500
 const RECENT_LINE_LENGTH_MAX = 2_000

@@ -13,7 +13,7 @@ import { hasExpired } from '../../cluster/wire/socket.tcp.ts'
  */
 export type CertificateFiles = Readonly<Record<keyof TransportTls | 'directory', string>>
 
-/** An error in the `[cluster]` section. `setting` is its key, if it concerns a single key. */
+/** An error in the `[cluster]` section. `setting` is the key to which the error points, if any. */
 export type ClusterSettingError = { readonly setting?: string; readonly detail: string }
 
 /** The last valid certificate, key and certificate authority read from the files in `[cluster]`. */

@@ -114,14 +114,17 @@ export const ClusterSection = z.strictObject({
 })
 
 /**
- * Maximum number of founding nodes. More than five voters slow down every decision without adding
- * safety, so further nodes join as learners.
+ * Maximum number of founding nodes. More than five voters slow down every decision for little gain
+ * in fault tolerance, so further nodes join as learners.
  */
 const FOUNDERS_MAX = 5
 
 const LISTEN_DEFAULT = '127.0.0.1:8090'
 
-/** Validates the section as a whole and reads its files, whose paths are relative to `file`. */
+/**
+ * Validates the section as a whole and reads its files. Their paths are relative to the directory
+ * of the settings file `file`.
+ */
 export function readClusterConfig(
   section: z.output<typeof ClusterSection>,
   file: string,

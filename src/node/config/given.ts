@@ -156,14 +156,14 @@ function chooseData(
   env: Variables,
   file: readonly GivenSetting[],
 ): { readonly variable: string | undefined; readonly warning?: string } {
-  const fallback = unitDefaultData(env)
+  const unitData = unitDefaultData(env)
   const setting = file.find(({ key }) => isSameName(key, 'data'))
-  if (fallback === undefined || setting === undefined) return { variable: env['AETHER_DATA'] }
-  if (!containsData(fallback)) return { variable: undefined }
+  if (unitData === undefined || setting === undefined) return { variable: env['AETHER_DATA'] }
+  if (!containsData(unitData)) return { variable: undefined }
   const configured = resolve(`${setting.value}`)
-  if (isSameDirectory(fallback, configured)) return { variable: fallback }
-  const warning = `${setting.placeOf([setting.key])}: ${explainUnusedData(fallback, configured)}`
-  return { variable: fallback, warning }
+  if (isSameDirectory(unitData, configured)) return { variable: unitData }
+  const warning = `${setting.placeOf([setting.key])}: ${explainUnusedData(unitData, configured)}`
+  return { variable: unitData, warning }
 }
 
 function fromFlags(flags: Omit<Flags, 'config'>): readonly GivenSetting[] {

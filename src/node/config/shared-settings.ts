@@ -53,8 +53,8 @@ export function sharedSettingsOf(config: Config): SettingValues {
 }
 
 /**
- * Returns a digest of each shared setting. Digests are also compared between nodes of different
- * versions.
+ * Returns a digest of each shared setting. The computation must not change, because nodes of
+ * different versions compare their digests.
  */
 export function settingDigestsOf(config: Config): SettingDigest[] {
   return Object.entries(SHARED).map(([name, extract]) => {

@@ -1,4 +1,4 @@
-/** The only place where a command switches to the systemd unit's user. */
+/** Runs a command as the systemd unit's user. */
 import { existsSync } from 'node:fs'
 import { makeOwnedDirectory, type Owner } from './file-owner.ts'
 import type { Flags, Variables } from './given.ts'
@@ -21,9 +21,10 @@ const SETPRIV = '/usr/bin/setpriv'
 const PRIVATE_VARIABLE = /^(XDG_\w+|TMPDIR|TMP|TEMP)$/
 
 /**
- * Permanently switches to the unit's user if the command opens the unit's data directory or reads
- * its settings. The command then creates no files that the service cannot open, and reads only what
- * the service can read. Throws an AetherError or a system error.
+ * Permanently switches from root to the unit's user if the command opens the unit's data directory
+ * or reads its settings. The command then creates no files that the service cannot open, and reads
+ * only what the service can read. If the command already runs as the unit's user, only the unit's
+ * settings are applied. Throws an AetherError or a system error.
  */
 export function enterUnit(requested: LocalNode, options: EntryOptions = {}): LocalNode {
   const unit = readInstalledUnit()

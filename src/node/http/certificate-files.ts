@@ -68,17 +68,7 @@ export async function readCertificates(files: readonly PemFile[]): Promise<Found
       return { path, isConfigured, text }
     }),
   )
-  const keys = new Map<string, Key>()
-  for (const { path, isConfigured, text } of texts) {
-    for (const key of text.match(KEYS) ?? []) {
-      try {
-        const publicKey = createPublicKey(createPrivateKey(key))
-        keys.set(publicKeyId(publicKey), { path, key })
-      } catch {
-        if (isConfigured) faults.set(path, BAD_KEY)
-      }
-    }
-  }
+  const keys = parseKeys(texts, faults)
   const certificates: FoundCertificate[] = []
   for (const { path, isConfigured, text } of texts) {
     const blocks = text.match(CERTIFICATES)
@@ -94,7 +84,28 @@ export async function readCertificates(files: readonly PemFile[]): Promise<Found
   return { certificates, faults, needsRetry }
 }
 
+type PemText = { readonly path: string; readonly isConfigured: boolean; readonly text: string }
+
 type Key = { readonly path: string; readonly key: string }
+
+/**
+ * Returns the private keys in the files, by `publicKeyId`. Adds an error to `faults` for each
+ * configured file with an unreadable key.
+ */
+function parseKeys(texts: readonly PemText[], faults: Map<string, string>): Map<string, Key> {
+  const keys = new Map<string, Key>()
+  for (const { path, isConfigured, text } of texts) {
+    for (const key of text.match(KEYS) ?? []) {
+      try {
+        const publicKey = createPublicKey(createPrivateKey(key))
+        keys.set(publicKeyId(publicKey), { path, key })
+      } catch {
+        if (isConfigured) faults.set(path, BAD_KEY)
+      }
+    }
+  }
+  return keys
+}
 
 /** Returns the file's certificate with its key, an error message, or undefined for a CA file. */
 function pairWithKey(
@@ -179,8 +190,8 @@ const CERTIFICATES = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/
 const KEYS = /-----BEGIN (?:[A-Z]+ )*PRIVATE KEY-----[\s\S]+?-----END (?:[A-Z]+ )*PRIVATE KEY-----/g
 
 /**
- * Size limit for PEM files. A chain takes a few kilobytes, whereas a system's CA bundle takes 200
- * KB.
+ * Size limit for the files found in a directory. It admits a chain, which takes a few kilobytes,
+ * and excludes a system's CA bundle, which takes 200 KB.
  */
 const PEM_BYTES_MAX = 64 * 1_024
 

@@ -7,10 +7,7 @@ import { wrongCredentials } from '../access/wrong-credentials.ts'
 import type { HttpExchange } from './exchange.ts'
 import { RETRY_SOON } from './refusal.ts'
 
-/**
- * Recheck interval. A connection stays open at most this long after its token or permissions
- * change.
- */
+/** Interval at which `closeWhenUnauthorized` rechecks a connection's token. */
 const REVERIFY_MS = 5_000
 
 const HEADERS_BY_STATUS: Readonly<Record<number, Readonly<Record<string, string>>>> = {
@@ -51,9 +48,10 @@ export async function verifyCredentials(
 }
 
 /**
- * Periodically rechecks the token of an administrator or of a principal with the release role.
- * Closes the connection if the token is invalid or its administrator permission has changed.
- * Upgraded connections and streaming responses never send credentials again.
+ * Periodically rechecks the token of an administrator or of a principal with the release role,
+ * because upgraded connections and streaming responses never send credentials again. Closes the
+ * connection if the token is invalid or cannot be verified, or if its administrator permission has
+ * changed.
  */
 export function closeWhenUnauthorized(
   authenticator: Authenticator,

@@ -53,8 +53,9 @@ export class SliceMounts implements HttpMounts {
   }
 
   /**
-   * Removes all mounts. New requests get 503, because clients would treat a 404 as final. Resolves
-   * when the in-flight requests have finished. Their responses are aborted after `DRAIN_MS`.
+   * Stops serving all mounts. New requests get 503, because clients would treat a 404 as final.
+   * Resolves when the in-flight requests have finished. Their responses are aborted after
+   * `DRAIN_MS`.
    */
   async close(): Promise<void> {
     this.#isClosed = true

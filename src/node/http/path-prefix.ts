@@ -1,7 +1,7 @@
 /**
- * Returns the request target for routing: without `prefix`, and with a single leading slash.
- * Clients send `//repository/…` when they join a base URL that ends in a slash with an absolute
- * path.
+ * Returns the request target for routing: without `prefix` or `publicPath`, and with a single
+ * leading slash. Clients send `//repository/…` when they join a base URL that ends in a slash with
+ * an absolute path.
  */
 export function routedTarget(target: string, prefix: string, publicPath = ''): string {
   const normalized = withOneLeadingSlash(target)
@@ -13,8 +13,9 @@ export function routedTarget(target: string, prefix: string, publicPath = ''): s
 }
 
 /**
- * Paths from which the `public_url` path is stripped. It cannot be stripped from all paths: it may
- * be `/artifactory`, under which the node also serves repositories by name.
+ * Paths that the node serves. The path of `public_url` is stripped from a target only if the rest
+ * is such a path, because it may be `/artifactory`, under which the node also serves repositories
+ * by name.
  */
 const SERVED_PATH =
   /^\/(?:api\/v1|artifactory|badge|console|content|health|javadoc|metrics|nexus|repository|search|service|sign-in|sources)?(?:[/?]|$)/

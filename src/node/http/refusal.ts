@@ -14,7 +14,7 @@ const LINGER_BYTES_MAX = 64 * 1_024 * 1_024
  */
 const CHALLENGE_LINGER_MS = 600_000
 
-/** Retry header, in seconds. A cluster recovers from the loss of a node within one second. */
+/** Retry header, in seconds. A cluster usually recovers from the loss of a node within a second. */
 export const RETRY_SOON = { 'Retry-After': '1' }
 
 export type RefusalOptions = {

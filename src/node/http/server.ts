@@ -30,8 +30,8 @@ import { logRequest, type RequestLog } from './request-log.ts'
 /** Timeout for receiving the request headers. Only a deliberately slow client takes longer. */
 const HEADERS_TIMEOUT_MS = 60_000
 /**
- * Size limit for the request line and headers, including credentials. A path takes at most 1,024
- * bytes.
+ * Size limit for the request line and headers, including credentials. A repository path takes at
+ * most 1,024 bytes before it is percent-encoded.
  */
 const HEADER_BYTES_MAX = 16 * 1_024
 /** Time that in-flight requests get to finish during shutdown. */
@@ -64,8 +64,9 @@ export type HttpParts = ExchangeSettings & {
 }
 
 /**
- * The node's HTTP server. Every request passes the guard and the authenticator. It then goes to the
- * handler mounted at its first path segment, with a target that has not been decoded or normalized.
+ * The node's HTTP server. A request passes the guard, unless it is a health probe, and then the
+ * authenticator. It goes to the handler mounted at its first path segment. The target has the path
+ * prefix removed, but its escapes and dot segments are left as they are.
  */
 export class HttpServer {
   readonly #parts: HttpParts
@@ -169,8 +170,8 @@ export class HttpServer {
   }
 
   /**
-   * Stops accepting connections and lets in-flight requests finish. Resolves when all connections
-   * are closed and their handlers have finished.
+   * Stops accepting connections, and gives in-flight requests `DRAIN_MS` to finish. Resolves when
+   * all connections are closed, and their handlers have finished or `SETTLE_MS` has passed.
    */
   async close(): Promise<void> {
     this.drain()
@@ -198,7 +199,8 @@ export class HttpServer {
   }
 
   /**
-   * Replaces the tokens and permissions. Requests with a revoked token are aborted within a second.
+   * Replaces the tokens and permissions. Requests with a revoked token are aborted after a grace
+   * period of one second.
    */
   useAccess(state: AccessState): void {
     const { authenticator } = this.#parts

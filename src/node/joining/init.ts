@@ -31,7 +31,7 @@ export type SetUp = WrittenSettings & {
 /**
  * Writes the settings for a new cluster. The secret is always new, even if settings exist, so that
  * members of an earlier cluster can neither reach nor stop it. Rejects with an AetherError or a
- * system error, in which case nothing was written.
+ * system error, in which case the settings and key files are left as they were.
  */
 export async function initCluster(
   options: SetUpOptions,
@@ -81,6 +81,7 @@ export async function initCluster(
   return { ...written, cluster, id, address: formatAddress(address), hasData, hadCluster }
 }
 
+/** Reports whether a node has run with the data directory. An enrollment alone does not count. */
 export function holdsData({ data }: Config): boolean {
   return ['engine', 'consensus/identity'].some((part) => existsSync(join(data, part)))
 }

@@ -218,7 +218,8 @@ type PortCheck = {
 }
 
 /**
- * Asks the member to connect to this machine. Resolves with the first address that it can reach.
+ * Has the member connect to this machine. Resolves with the first candidate address that it can
+ * reach, and with the address to listen on. An unusable service port only causes a warning.
  */
 async function checkOwnPorts({
   conversation,
@@ -311,8 +312,8 @@ async function checkMembers(
 }
 
 /**
- * Returns the member's `hosts`, such as a load balancer's name, with the member's own name replaced
- * by this machine's name.
+ * Returns the `hosts` setting for this node: the member's `hosts`, such as a load balancer's name,
+ * without the member's own name, and with this machine's DNS name if it has one.
  */
 function hostsFor({ host }: Address, { address }: Invitation, { hosts }: Offer): string[] {
   const ownNames = isHostName(host) ? [host] : []

@@ -74,7 +74,7 @@ const ENCRYPTION_KEY_FILES = ['encryption_key_file', 'previous_encryption_key_fi
  */
 export class SettingsFile {
   readonly path: string
-  /** The effective settings, including flags and environment variables. */
+  /** The effective settings before `write`, including flags and environment variables. */
   readonly config: Config
   readonly #node: LocalNode
   readonly #originalContent: Buffer | undefined
@@ -93,7 +93,7 @@ export class SettingsFile {
     this.#checkPreconditions()
   }
 
-  /** Reports whether the key or section is set in the file, a variable or a flag. */
+  /** Reports whether the file, a variable or a flag set the key or section before `write`. */
   has(name: string): boolean {
     return Object.keys(this.config.given.pick([name])).length > 0
   }

@@ -62,10 +62,7 @@ export function syncMeter(registry: Registry): (durationMs: number) => void {
   return (durationMs) => syncs.observe(durationMs / 1_000)
 }
 
-/**
- * Registers the metrics for node progress and connections, under `aether_consensus_` and
- * `aether_cluster_`.
- */
+/** Registers the metrics for consensus progress, disks, members, connections and partitions. */
 export function registerClusterMetrics(registry: Registry, cluster: ClusterMetricsSource): void {
   const registers = [registry]
   new Gauge({
@@ -108,7 +105,7 @@ export type ClusterMetricsSource = {
   readonly partitions: { readonly led: number; readonly failovers: number }
 }
 
-/** Registers the member and partition metrics, under `aether_cluster_` and `aether_partitions_`. */
+/** Registers the metrics for member availability, partitions and failovers. */
 function registerPartitionMetrics(
   registry: Registry,
   { status, partitions }: ClusterMetricsSource,

@@ -35,7 +35,7 @@ export function registerInstanceMetrics(
 type MetricDefinition = {
   readonly name: string
   readonly help: string
-  /** Whether the value only increases. If so, it is also exported as the counter `<name>_total`. */
+  /** Whether the value is cumulative. If so, it is also exported as the counter `<name>_total`. */
   readonly isTotal?: true
   readonly measure: (instance: InstanceStats) => number
 }

@@ -30,7 +30,10 @@ export function registerObjectStorageMetrics(registry: Registry, cluster: Cluste
   })
 }
 
-/** Reports whether the object store is failing. Returns undefined until it has been checked. */
+/**
+ * Reports whether the object store is failing. Returns undefined if there is no object store, or it
+ * has not been checked yet.
+ */
 function isStorageFailing(cluster: Cluster): boolean | undefined {
   const status = cluster.offloadStatus()
   const failure =

@@ -15,7 +15,7 @@ const BUCKET_COUNT = 108
 
 /**
  * This node's request count, error count and latency over the last hour, for the console's charts.
- * It needs no timer, and takes a few kilobytes regardless of the request rate.
+ * It needs no timer, and its memory use does not grow with the request rate.
  */
 export class RequestHistory {
   readonly #sinceMs: number

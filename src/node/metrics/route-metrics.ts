@@ -48,7 +48,7 @@ type TrafficReport = z.infer<typeof ReportedTraffic>
 export class RouteMetrics {
   /** Latest reports, keyed by router instance. */
   readonly #reports = new Map<string, TrafficReport>()
-  /** Totals of routers that have exited, kept so that counters never decrease. */
+  /** Totals of routers that have exited, kept so that counters survive a router's restart. */
   readonly #retiredTotals = new Map<string, RouteTraffic>()
   readonly #runningInstances: () => readonly { readonly id: string }[]
 
@@ -68,11 +68,11 @@ export class RouteMetrics {
     const reports = [...this.#reports.values()]
     if (reports.length === 0) return ''
     const sums = new Map<string, RouteTraffic>()
-    for (const each of reports.flatMap(({ traffic }) => traffic)) add(sums, each)
-    for (const [name, retired] of this.#retiredTotals) {
+    for (const each of reports.flatMap(({ traffic }) => traffic)) addToTotals(sums, each)
+    for (const [key, retired] of this.#retiredTotals) {
       // Drop the totals of a route that has been removed.
-      if (!sums.has(name)) this.#retiredTotals.delete(name)
-      else add(sums, retired)
+      if (!sums.has(key)) this.#retiredTotals.delete(key)
+      else addToTotals(sums, retired)
     }
     const ejected = reports.reduce((sum, report) => sum + report.ejected, 0)
     const families = FAMILIES.map((family) => formatFamily(family, [...sums.values()]))
@@ -81,16 +81,16 @@ export class RouteMetrics {
 
   #retire(instance: string): void {
     for (const each of this.#reports.get(instance)?.traffic ?? []) {
-      add(this.#retiredTotals, { ...each, underWay: 0 })
+      addToTotals(this.#retiredTotals, { ...each, underWay: 0 })
     }
     this.#reports.delete(instance)
   }
 }
 
-function add(sums: Map<string, RouteTraffic>, increment: RouteTraffic): void {
-  const name = trafficKey(increment)
-  const existing = sums.get(name)
-  sums.set(name, existing === undefined ? increment : addTraffic(existing, increment))
+function addToTotals(sums: Map<string, RouteTraffic>, increment: RouteTraffic): void {
+  const key = trafficKey(increment)
+  const existing = sums.get(key)
+  sums.set(key, existing === undefined ? increment : addTraffic(existing, increment))
 }
 
 function formatFamily(
