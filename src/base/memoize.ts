@@ -1,9 +1,9 @@
 import { boundedMap } from './bounded-map.ts'
 
 /**
- * Caches the `max` most recently used results of the pure function `compute`. Callers must not use
- * long keys. Annotate a call as pure, so that the console's bundler can drop an unused cache and
- * its library.
+ * Caches the `max` most recently used results of the pure function `compute`. Only the number of
+ * entries is limited, so keys must be short. Annotate a top-level call as pure, so that the
+ * console's bundler can drop an unused cache and its library.
  */
 export function memoize<T extends object>(
   max: number,

@@ -27,8 +27,8 @@ const PROBE_MS_MAX = 64
 const BUSY_UTILIZATION = 0.15
 
 /**
- * Makes background work yield to requests, which run on the same thread. All background tasks share
- * one instance and pause together, or they would mistake each other for requests.
+ * Makes background work yield to requests, which run on the same thread. Tasks must share one
+ * instance, so that they pause together. They would otherwise mistake each other for requests.
  */
 export class Pace {
   readonly #loop: EventLoop

@@ -26,8 +26,8 @@ export function passwordLink({ serverUrl, username, code }: PasswordLink): strin
 }
 
 /**
- * Parses a password link. Returns undefined for other text, such as a link that a mail client has
- * truncated.
+ * Parses a password link. Returns undefined for other text, such as a link from which a mail client
+ * has cut off the fragment.
  */
 export function parsePasswordLink(link: string): PasswordLink | undefined {
   const [, serverUrl, code, name] = LINK.exec(link.trim()) ?? []

@@ -1,6 +1,6 @@
 /**
- * Parses a size such as `512MB`, `1.5 GB`, `2Gi` or a number of bytes. Returns undefined for any
- * other text. A KB has 1,024 bytes, as is usual for memory.
+ * Parses a positive size such as `512MB`, `1.5 GB`, `2Gi` or a number of bytes. Returns undefined
+ * for anything else. A KB has 1,024 bytes, as is usual for memory.
  */
 export function parseBytes(text: string | number): number | undefined {
   if (typeof text === 'number') return Number.isSafeInteger(text) && text > 0 ? text : undefined
@@ -23,8 +23,8 @@ export function showBytes(bytes: number): string {
 const BYTE_UNITS = ['B', 'KB', 'MB', 'GB', 'TB']
 
 /**
- * Parses a duration such as `30s`, `500ms`, `2m`, `1h`, `7d`, `4w`, `1y` or a number of seconds.
- * Returns milliseconds, or undefined for any other text.
+ * Parses a positive duration such as `30s`, `500ms`, `2m`, `1h`, `7d`, `4w` or `1y`. A string needs
+ * a unit, and a number counts as seconds. Returns milliseconds, or undefined for anything else.
  */
 export function parseDuration(text: string | number): number | undefined {
   if (typeof text === 'number') return text > 0 ? Math.round(text * 1_000) : undefined

@@ -1,8 +1,8 @@
 /**
- * Returns the 32-bit FNV-1a hash (draft-eastlake-fnv) of `text`, continuing from `start`. Each
- * UTF-16 code unit is treated as one byte. Use it where a `Map` costs too much, since V8
- * internalizes every string that is looked up in a `Map`. The hash is not secure: an attacker can
- * construct a text for any digest.
+ * Returns the 32-bit FNV-1a hash (draft-eastlake-fnv) of `text`, continuing from `start`. It hashes
+ * UTF-16 code units instead of bytes. Use it where a `Map` costs too much, since V8 internalizes
+ * every string that is looked up in a `Map`. The hash is not secure: an attacker can construct a
+ * text for any digest.
  */
 export function digestText(text: string, start = FNV_OFFSET_BASIS): number {
   let digest = start

@@ -18,8 +18,8 @@ export function transientBytes(sizeBytes: number): Uint8Array {
 
 /**
  * Frees an array's buffer immediately, unless the array is only a part of it. The array must not be
- * used afterwards. Buffers left to the garbage collector count as external memory, and every 64 MB
- * of that triggers a full collection.
+ * used afterwards. Buffers left to the garbage collector count as external memory, and by default
+ * every 64 MB of that triggers a full collection.
  */
 export function freeBuffer({ buffer, byteLength }: Uint8Array): void {
   if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0)

@@ -19,15 +19,15 @@ type DirectoryOptions = {
   readonly bytesMax: number
   readonly entriesMax?: number
   /**
-   * Size of the first read, from the end of the file. If it covers the directory, no second read is
-   * needed.
+   * Size of the first read, from the end of the file. At least `TAIL_BYTES` are read. If that read
+   * covers the directory, no second read is needed.
    */
   readonly firstReadBytes?: number
   /** Function that is called periodically to let the process do other work. */
   readonly pause?: () => Promise<void>
 }
 
-/** Number of records parsed between two pauses, which takes a few milliseconds. */
+/** Number of files listed between two pauses, which takes a few milliseconds. */
 const ENTRIES_PER_TURN = 4_000
 
 /**

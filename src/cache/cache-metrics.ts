@@ -37,14 +37,7 @@ export class CacheMetrics {
     const sums = new Map([...this.#labels].map((cache) => [cache, { entries: 0, sizeBytes: 0 }]))
     for (const report of reports) {
       const cache = this.#assignLabel(wholeCacheOf(report.name))
-      const previous = this.#previousReports.get(report.name)
-      this.#previousReports.set(report.name, report)
-      for (const [key, add] of this.#counters) {
-        const current = report[key]
-        const last = previous?.[key] ?? 0
-        // A count that has decreased was reset, so all of its current value is new.
-        add({ cache }, current < last ? current : current - last)
-      }
+      this.#updateCounters(report, cache)
       const { entries = 0, sizeBytes = 0 } = sums.get(cache) ?? {}
       sums.set(cache, {
         entries: entries + report.entries,
@@ -53,6 +46,18 @@ export class CacheMetrics {
     }
     for (const [cache, sum] of sums) {
       for (const [key, set] of this.#gauges) set(sum[key], { cache })
+    }
+  }
+
+  /** Adds the increase since the previous report to the counters with the given label. */
+  #updateCounters(report: CacheReport, label: string): void {
+    const previous = this.#previousReports.get(report.name)
+    this.#previousReports.set(report.name, report)
+    for (const [key, add] of this.#counters) {
+      const current = report[key]
+      const last = previous?.[key] ?? 0
+      // A count that has decreased was reset, so all of its current value is new.
+      add({ cache: label }, current < last ? current : current - last)
     }
   }
 

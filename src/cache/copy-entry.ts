@@ -2,8 +2,9 @@ import { type Span, spanOf } from './engine.ts'
 import type { NamedCache } from './named-cache.ts'
 
 /**
- * Copies an entry and its items to `newKey`, replacing any entry there. Returns false if there is
- * no room; a partial copy is removed.
+ * Copies an entry and its items to `newKey`, replacing any entry there. If there is no room, it
+ * removes the partial copy and returns false, or throws a `LimitError` while an undo log is being
+ * recorded.
  */
 export function copyEntry(from: NamedCache, key: Span, to: NamedCache, newKey: Span): boolean {
   const { engine } = from

@@ -171,7 +171,7 @@ function nowMs(): number {
   return Math.floor(performance.timeOrigin + performance.now())
 }
 
-/** Maximum value size: ten times what caches usually hold. Larger data belongs in files. */
+/** Maximum value size, far more than cached values usually need. Larger data belongs in files. */
 const VALUE_BYTES_MAX = 16 * 1_024 ** 2
 /** Interval of background expiry. Each command also removes expired entries. */
 const EXPIRY_INTERVAL_MS = 1_000

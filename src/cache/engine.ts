@@ -73,7 +73,7 @@ export interface Engine {
   canHold(keySize: number, valueSize: number): boolean
   /**
    * Stores a value, replacing any existing entry, and evicts other entries if necessary. Returns
-   * false and changes nothing if the cache cannot hold an entry of this size.
+   * false and does not store it if the entry is too large for this cache, or there is no room.
    */
   put(key: Span, value: Span, kind: Kind, expiryMs: number): boolean
   /**
@@ -107,8 +107,8 @@ export interface Engine {
   deleteItem(entry: Entry, key: Span): boolean
   expire(entry: Entry, expiryMs: number): void
   /**
-   * Moves the entry to `key`, replacing any entry there. Returns false and changes nothing if the
-   * result is too large. The time is independent of the number of items.
+   * Moves the entry to `key`, replacing any entry there. Returns false and does not move it if the
+   * result is too large, or there is no room. The time is independent of the number of items.
    */
   rename(entry: Entry, key: Span): boolean
   delete(entry: Entry): void

@@ -44,7 +44,8 @@ export class LoopbackClients {
       this.#options.create(cache)
       return await work(client.router)
     } catch (cause) {
-      // Rethrow as a new error: a caller receives only the errors that the method itself raises.
+      // Rethrow as a new error: the caller receives the method's own errors, but not the errors of
+      // a call that the method has made.
       throw cause instanceof CallError ? new CallError(cause.kind, cause.message) : cause
     } finally {
       client.activeCalls--

@@ -17,7 +17,7 @@ import {
   type Value,
 } from './values.ts'
 
-/** Lua's global functions, except those that load code or files. */
+/** The global functions of Lua that scripts may use. None of them loads code or files. */
 export const BASE: Readonly<Record<string, Value>> = {
   _VERSION: 'Lua 5.1',
   assert: (run, args) => {

@@ -14,8 +14,8 @@ export class ScriptFault extends Error {
 }
 
 /**
- * An error for a limit that Redis does not have. Unless the script catches it, the script's changes
- * are undone.
+ * An error for exceeding a limit of this implementation, where Redis might have continued. Unless
+ * the script catches it, the script's changes are undone.
  */
 export class LimitFault extends ScriptFault {}
 

@@ -21,7 +21,7 @@ const STRING_TABLE = frozen(STRING)
 /** The metatable of strings, which makes the `string` functions available as methods. */
 export const STRING_METATABLE = frozen({ __index: STRING_TABLE })
 
-/** The globals that every script has, apart from `redis`. */
+/** The globals that are the same for all scripts. Each run adds its own, such as `redis`. */
 export const LIBRARY = frozen({
   ...BASE,
   bit: frozen(BIT),
@@ -30,6 +30,6 @@ export const LIBRARY = frozen({
   math: frozen(MATH),
   string: STRING_TABLE,
   struct: frozen(STRUCT),
-  // Lua 5.2 and later have `table.unpack`.
+  // `table.unpack` is the name of `unpack` in Lua 5.2 and later.
   table: frozen({ ...TABLE, unpack: BASE['unpack'] }),
 })

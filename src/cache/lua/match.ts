@@ -13,15 +13,15 @@ export class Match {
   readonly #run: Run
   readonly #text: string
   readonly #parts: readonly Part[]
-  /** Stack levels used by the pattern's parts that can backtrack. */
+  /** Upper bound of the stack levels that matching uses. A single character needs none. */
   readonly #levels: number
 
   constructor(run: Run, text: string, parts: readonly Part[]) {
     this.#run = run
     this.#text = text
     this.#parts = parts
-    const canBacktrack = (part: Part) => part.kind !== 'letters' || part.repeat !== ''
-    this.#levels = parts.filter(canBacktrack).length * PART_LEVELS
+    const isSingleChar = (part: Part) => part.kind === 'letters' && part.repeat === ''
+    this.#levels = parts.filter((part) => !isSingleChar(part)).length * PART_LEVELS
   }
 
   /** Matches the pattern at `start`. Returns the end of the match, or -1. */

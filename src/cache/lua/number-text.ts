@@ -32,8 +32,8 @@ export function numberIn(text: string): number | undefined {
 }
 
 /**
- * The number syntax of C, which Lua uses. Each part can match in only one way, so there is no
- * backtracking.
+ * The number syntax of C, which Lua uses. Each part can match in only one way, so long input cannot
+ * cause excessive backtracking.
  */
 const NUMBER = new RegExp(
   [

@@ -95,7 +95,7 @@ class Parser extends TokenReader {
       const isEmpty = this.#isBlockEnd() || this.isNext(';')
       return { kind: 'return', values: isEmpty ? [] : this.#expressions() }
     }
-    if (!this.accept('break')) return this.#assignment()
+    if (!this.accept('break')) return this.#assignmentOrCall()
     if (this.#scope.loops === 0) throw this.fault('no loop to break')
     return { kind: 'break' }
   }
@@ -168,7 +168,7 @@ class Parser extends TokenReader {
     return { kind: 'local', variables: names.map((name) => this.#declare(name)), values }
   }
 
-  #assignment(): Statement {
+  #assignmentOrCall(): Statement {
     const first = this.#suffixedExpression()
     if (first.kind === 'call') return { kind: 'call', call: first }
     const targets: Expression[] = [first]

@@ -54,8 +54,8 @@ export function parsePattern(pattern: string): readonly Part[] | string {
 }
 
 /**
- * Parses an element that is not a character set. Returns undefined for any other element, and a
- * message on error.
+ * Parses `(`, `)`, `()`, a final `$`, a back-reference or `%b`. Returns undefined for any other
+ * element, and a message on error.
  */
 function parseSpecial(
   pattern: string,

@@ -68,7 +68,8 @@ export class Run {
   }
 
   #check(steps: number): void {
-    // A single large charge may precede one large allocation, which the guard would see too late.
+    // Without a guard, the budget is used up. With a guard, a single huge charge is rejected too:
+    // it may precede one large allocation, which the guard would see too late.
     if (this.#guard === undefined || steps > UNGUARDED_STEPS_MAX) {
       this.#throwIfStopped('the script exceeded its execution limit')
     }
@@ -120,8 +121,8 @@ export class Run {
   }
 
   /**
-   * Returns a pseudo-random number in [0, 1). As in Redis, every run gets the same sequence, so a
-   * script that needs different numbers takes a seed as an argument.
+   * Returns a pseudo-random number in [0, 1). Every run gets the same sequence, so a script that
+   * needs different numbers takes a seed as an argument.
    */
   random(): number {
     // The linear congruential generator from Numerical Recipes.
@@ -141,7 +142,7 @@ export class Run {
     return new ScriptFault(withLinePrefix(message, line), line || this.site.line)
   }
 
-  /** Returns an error like `fault`, for a limit that Redis does not have. */
+  /** Returns an error like `fault`, for exceeding a limit of this implementation. */
   limitFault(message: string, line = this.site.line): ScriptFault {
     return new LimitFault(withLinePrefix(message, line), line || this.site.line)
   }
