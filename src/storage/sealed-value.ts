@@ -13,6 +13,14 @@ const FORMAT_VALUE = 1
 const FORMAT_POINTER = 2
 const POINTER_BYTES = 16
 
+/** Byte offsets of a pointer's fields, counted from the start of the seal. */
+const POINTER_OFFSETS = {
+  file: SEAL_BYTES,
+  position: SEAL_BYTES + 4,
+  sizeBytes: SEAL_BYTES + 8,
+  checksum: SEAL_BYTES + 12,
+} as const
+
 /** Location of a large value. See `value-files.ts`. */
 export type ValuePointer = {
   readonly file: number
@@ -61,20 +69,20 @@ function sealPointer(key: Uint8Array, pointer: ValuePointer): Uint8Array {
   const sealed = new Uint8Array(SEAL_BYTES + POINTER_BYTES)
   sealed[FORMAT_OFFSET] = FORMAT_POINTER
   const view = viewOf(sealed)
-  view.setUint32(SEAL_BYTES, pointer.file)
-  view.setUint32(SEAL_BYTES + 4, pointer.position)
-  view.setUint32(SEAL_BYTES + 8, pointer.sizeBytes)
-  view.setUint32(SEAL_BYTES + 12, pointer.checksum)
+  view.setUint32(POINTER_OFFSETS.file, pointer.file)
+  view.setUint32(POINTER_OFFSETS.position, pointer.position)
+  view.setUint32(POINTER_OFFSETS.sizeBytes, pointer.sizeBytes)
+  view.setUint32(POINTER_OFFSETS.checksum, pointer.checksum)
   return withChecksum(key, sealed)
 }
 
 function openPointer(sealed: Uint8Array): ValuePointer {
   const view = viewOf(sealed)
   return {
-    file: view.getUint32(SEAL_BYTES),
-    position: view.getUint32(SEAL_BYTES + 4),
-    sizeBytes: view.getUint32(SEAL_BYTES + 8),
-    checksum: view.getUint32(SEAL_BYTES + 12),
+    file: view.getUint32(POINTER_OFFSETS.file),
+    position: view.getUint32(POINTER_OFFSETS.position),
+    sizeBytes: view.getUint32(POINTER_OFFSETS.sizeBytes),
+    checksum: view.getUint32(POINTER_OFFSETS.checksum),
   }
 }
 

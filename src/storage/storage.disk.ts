@@ -43,7 +43,7 @@ export type StorageOptions = {
 
 /**
  * Opens a data directory. If another process uses it, rejects with `data-directory-in-use` before
- * changing any of that process's files.
+ * changing any stored data.
  */
 export async function openStorage(options: StorageOptions): Promise<Storage> {
   const { disk, directory, openStore } = options

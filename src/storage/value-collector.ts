@@ -19,7 +19,10 @@ export type ValueCollectorParts = {
   readonly scan: (range: EngineRange) => Promise<readonly EngineEntry[]>
   /** Commits moves. Resolves after all earlier commits. */
   readonly move: (moves: readonly Move[]) => Promise<Result<void, NoSpace>>
-  /** Resolves when the engine's scans in progress have finished. */
+  /**
+   * Resolves when the engine's scans in progress have finished, and its open snapshots are
+   * released.
+   */
   readonly scansEnded: () => Promise<unknown>
 }
 
@@ -137,15 +140,18 @@ export class ValueCollector {
   }
 
   /**
-   * Records a write that was rejected for lack of space. It counts as a written group, since
-   * otherwise a full disk would delay the next collection indefinitely.
+   * Records a write that was rejected for lack of space. It shortens the delay of the next
+   * collection like a written group, since that delay would otherwise never end on a full disk.
    */
   onWriteRejected(): void {
     if (this.#stepDebt > 0) this.#stepDebt--
     this.collectWhenDue({ isFull: true })
   }
 
-  /** Starts a collection if half of the files may be garbage, or if the disk is full. */
+  /**
+   * Starts a collection if half of the files may be garbage, or if the disk is full. Does nothing
+   * while a collection is running, or the delay after the previous collection has not passed.
+   */
   collectWhenDue({ isFull }: { readonly isFull: boolean }): void {
     const { values } = this.#parts
     if (!this.#mayCollect) return
@@ -157,8 +163,8 @@ export class ValueCollector {
   }
 
   /**
-   * Starts a collection if the engine is idle, or has been busy for minutes. Call it every
-   * `IDLE_CHECK_MS`.
+   * Starts a collection if the engine is idle or has been busy for minutes, there may be garbage,
+   * and the delay after the previous collection has passed. Call it every `IDLE_CHECK_MS`.
    */
   collectIfIdle(): void {
     const isIdle = this.#recentGroups < IDLE_GROUPS_MAX
@@ -333,8 +339,8 @@ export class ValueCollector {
   }
 
   /**
-   * Removes files that no durable pointer refers to. Waits for earlier scans, which may still read
-   * them.
+   * Removes files that no durable pointer refers to. Waits for earlier scans and snapshots, which
+   * may still read them.
    */
   async #remove(files: readonly number[]): Promise<void> {
     if (files.length === 0) return

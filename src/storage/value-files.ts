@@ -1,6 +1,7 @@
 /**
- * Stores large values outside LevelDB, in append-only files named `<directory>/<number>-<kept>`.
- * Inside LevelDB, every compaction would rewrite them, which would dominate its work.
+ * Stores large values outside LevelDB, in append-only files. Inside LevelDB, every compaction would
+ * rewrite them, which would dominate its work. A file is named `<directory>/<number>-<kept>`, where
+ * `kept` is the number of files that the last garbage collection kept.
  *
  * A value and its file's name are durable before LevelDB gets the pointer. Values without a pointer
  * are garbage. `sparseBelow` finds the files with much garbage, and `remove` deletes them.
@@ -20,8 +21,8 @@ export const VALUE_FILE_BYTES = 128 * 1_024 * 1_024
 const FILE_NAME = /^([1-9][0-9]{0,14})-([0-9]{1,15})$/
 
 /**
- * Number of files that are added to the collection threshold, which is otherwise twice the number
- * of files that the last collection kept.
+ * A collection is due when there are twice as many files as the last collection kept, plus this
+ * many.
  */
 const SPARE_FILES = 4
 
@@ -194,7 +195,8 @@ export class ValueFiles {
   }
 
   /**
-   * Records that a collection has finished. The next is due when the number of files has doubled.
+   * Records that a collection has finished. The next is due when the number of files has about
+   * doubled.
    */
   markCollected(): void {
     this.#keptCount = this.#files.size

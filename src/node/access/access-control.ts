@@ -207,6 +207,7 @@ export class AccessControl {
     await this.#options.audit('lock', `user:${name}`)
   }
 
+  /** Clears the cached credentials if the change revokes tokens or affects permissions. */
   #onUserChange({ before, after }: UserChange): void {
     if (before === undefined) return
     const remaining = new Set(after?.tokens.map(({ sha256 }) => sha256))

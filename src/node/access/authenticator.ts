@@ -26,6 +26,7 @@ export type Instances = {
   requiresRepository(blueprint: string): boolean
   /** Reports whether the socket belongs to a local instance; undefined if not determined yet. */
   isInstance(socket: Socket): boolean | undefined
+  /** Determines whether the socket belongs to a local instance. */
   findIsInstance(socket: Socket): Promise<boolean>
 }
 
@@ -34,7 +35,10 @@ export type AccessState = {
   readonly tokens: readonly TokenRecord[]
   readonly policy?: AccessPolicy
   readonly verifiers?: readonly TokenVerifier[]
-  /** Called with the digest of one of `tokens` when it is used, at most once a minute. */
+  /**
+   * Called with the digest of one of `tokens` when it is used: at most once a minute, and again
+   * after each `setState`.
+   */
   readonly onUse?: (sha256: string) => void
   readonly hasSignIn?: boolean
   /** If true, direct requests without a token get the same access as forwarded requests. */
@@ -211,7 +215,10 @@ export class Authenticator {
     return imported && this.#lookUpDigest(imported.sha256, nowMs)
   }
 
-  /** Looks a token up by its digest, so that the timing reveals nothing about the token text. */
+  /**
+   * Looks up an instance token, a cluster token, or another token whose verification is cached.
+   * Only MACs and digests are compared, so that the timing reveals nothing about a token's text.
+   */
   #lookUp(text: string, nowMs: number): Credential | undefined {
     const owner = this.#instances?.ownerOf(text)
     if (owner !== undefined)

@@ -95,7 +95,10 @@ export class ControlTable<T> {
     return written
   }
 
-  /** Like `write`, but retries until the outcome is known. Returns false if nothing was written. */
+  /**
+   * Writes like `write`, but retries until the outcome is known. Returns false if a precondition
+   * fails, or if the table is closed first.
+   */
   async writeWhenAvailable(
     operations: readonly ControlOperation[],
     preconditions: readonly ControlPrecondition[],

@@ -11,13 +11,16 @@ export type Credential = { readonly principal: Principal; readonly validUntilMs:
 export type TokenVerifier = {
   /** Reports whether the text has the format of this kind of token. */
   recognises(token: string): boolean
-  /** Returns undefined for an unknown token, and a 503 problem if it cannot be checked now. */
+  /**
+   * Verifies a token. Returns a 401 problem if it is rejected, and a 503 problem if it cannot be
+   * checked now. Undefined means that the token is unknown, and leaves the error to the caller.
+   */
   verify(token: string): Promise<Result<Credential | undefined, Problem>>
 }
 
 /**
  * Extracts the token from `Bearer <token>` (RFC 6750), or from `Basic` (RFC 7617), where the token
- * is the password and the user name is ignored.
+ * is the password and the user name is ignored. Strips the suffix that marks a staged release.
  */
 export function extractToken(header: string): string | undefined {
   const bearer = /^Bearer +(\S+)$/i.exec(header)

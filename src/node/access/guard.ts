@@ -59,7 +59,10 @@ export class Guard {
     }
   }
 
-  /** Reports whether `host`, which may include a port, is one of this node's names. */
+  /**
+   * Reports whether `host`, which may include a port, is one of this node's names, a loopback name,
+   * or an accepted IP address.
+   */
   isKnownHost(host: string): boolean {
     if (this.#acceptedHosts.has(host)) return true
     const name = hostNameOf(host)

@@ -22,7 +22,10 @@ export type LocalAccess = {
   readonly token: string
 }
 
-/** Returns undefined if the unit's node is not running, or this user may not administer it. */
+/**
+ * Reads the access file. Returns undefined if the unit's node is not running, or this user may not
+ * administer it.
+ */
 export function readLocalAccess(directory = RUNTIME_DIRECTORY): LocalAccess | undefined {
   try {
     const text = readFileSync(join(directory, FILE), 'utf8')

@@ -65,8 +65,8 @@ export class AccessPolicy {
   }
 
   /**
-   * Returns the permissions that are open to everyone, capped by the token's role. For example, a
-   * `read` token cannot deploy even where anonymous users can.
+   * Returns the permissions that every authenticated principal has, capped by the token's role. For
+   * example, a `read` token cannot deploy even where anonymous users can.
    */
   #publicPermissions(role: Role): ExplainedPermission[] {
     const anonymous = this.ofAnonymous(this.#isReadableByAll ? 'read' : 'none')

@@ -38,10 +38,11 @@ export function isAllowed(
 }
 
 /**
- * Reports whether `path` is the start page and the principal is a user or job that can read at
- * least something. The start page does not require permission to read everything.
+ * Reports whether `path` is the start page and the principal can read at least something. The start
+ * page does not require permission to read everything. Returns false for anonymous principals and
+ * instances.
  */
 export function mayReadStartPage(principal: Principal, path: string): boolean {
-  const isPersonOrJob = !principal.isAnonymous && principal.instanceOf === undefined
-  return path === '/' && isPersonOrJob && maySomewhere(principal, 'read')
+  const isAuthenticatedClient = !principal.isAnonymous && principal.instanceOf === undefined
+  return path === '/' && isAuthenticatedClient && maySomewhere(principal, 'read')
 }

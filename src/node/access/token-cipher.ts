@@ -29,7 +29,8 @@ export class TokenCipher {
 
   /**
    * Returns the plaintext, or undefined if the data was modified or encrypted with another key.
-   * Never creates a key, because a restore writes the users before their key.
+   * Rejects if the key is missing. It never creates the key, because a restore writes the users
+   * before their key.
    */
   async decrypt(stored: string): Promise<string | undefined> {
     const key = await this.#readKey()

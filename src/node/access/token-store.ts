@@ -14,7 +14,7 @@ export type NameTaken = { readonly kind: 'name-taken' }
 /** No token has the given name. `names` lists the existing tokens. */
 export type UnknownToken = { readonly kind: 'unknown-token'; readonly names: readonly string[] }
 
-/** The token cannot be revoked, because nobody could create tokens without it. */
+/** The token cannot be revoked, because no other administrator token without expiry exists. */
 export type LastAdministrator = { readonly kind: 'last-administrator' }
 
 /** Stores the cluster tokens in the control state. Personal tokens are stored with their users. */

@@ -15,7 +15,10 @@ export function hasClaim(claims: Claims, name: string, pattern: string): boolean
   return valuesOf(claims, name).some((text) => matches(pattern, text))
 }
 
-/** Returns the value of a claim, or the items of a list claim, converted to strings. */
+/**
+ * Returns the value of a claim, or the items of a list claim, converted to strings. Objects and
+ * nulls are skipped.
+ */
 export function valuesOf(claims: Claims, name: string): string[] {
   const values = [claimAt(claims, name)].flat()
   return values.filter((value) => typeof value !== 'object' && value !== undefined).map(String)

@@ -5,7 +5,10 @@ import type { Log } from '../../../slice/index.ts'
 import { reasonOf } from '../error-reason.ts'
 import { isSecureUrl } from '../secure-url.ts'
 
-/** Key refresh interval. A key that the issuer withdraws keeps working for about this long. */
+/**
+ * Age after which the next use of the keys refreshes them in the background. A key that the issuer
+ * withdraws keeps working until a refresh succeeds.
+ */
 const REFRESH_MS = 10 * 60_000
 
 /** Minimum time between fetches, so that tokens with unknown key ids cannot flood the issuer. */

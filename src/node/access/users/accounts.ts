@@ -138,6 +138,8 @@ export class Accounts {
     const changed = await users.change<AccountRefusal>(name, (user) => {
       if (user === undefined || user.leftMs !== undefined) return err({ kind: 'signed-out' })
       if (user.disabledMs !== undefined) return err({ kind: 'disabled' })
+      // If the provider cannot recheck the user, tokens expire within the grace period of the last
+      // sign-in.
       const canStayConfirmed = user.local !== undefined || provider?.canRecheck(user) === true
       const unconfirmedMsMax = canStayConfirmed ? Infinity : UNCONFIRMED_MS_MAX
       const lifetimeMsMax = Math.min(

@@ -10,7 +10,7 @@ type Window = { readonly endMs: number; attempts: number }
 
 /**
  * Fixed-window rate limiter for failed attempts per key. An attempt counts as failed as soon as it
- * starts, so that concurrent attempts cannot exceed the limit. Pure.
+ * starts, so that concurrent attempts cannot exceed the limit. The caller passes in the time.
  */
 export class FailureLimit {
   readonly #failuresMax: number

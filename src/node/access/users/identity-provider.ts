@@ -14,7 +14,10 @@ export const GROUPS_MISSING = "a user's groups could not be determined"
 export type Account = Membership & {
   /** User name, in lower case. */
   readonly name: string
-  /** Stable account id. Unlike the name, it is never reassigned to another person. */
+  /**
+   * Stable account id, which tells apart two people who had the same name. For an LDAP entry
+   * without a UUID it is based on the DN, which may be reused.
+   */
   readonly subject: string
   /** Encrypted OIDC refresh token, used to recheck the account in the background. */
   readonly refreshToken?: string | undefined
@@ -44,8 +47,9 @@ export type IdentityProvider = {
   /** Reports whether `recheck` can determine the status of the account. */
   canRecheck(account: Account): boolean
   /**
-   * Queries the account's status. Returns `refused` only if the provider explicitly rejects the
-   * account; any other failure is `unavailable`.
+   * Queries the account's status. Returns `refused` only for a definite result: the account is
+   * rejected, missing or disabled, no longer meets the sign-in settings, or cannot be checked with
+   * this provider or key. Any other failure is `unavailable`.
    */
   recheck(account: Account): Promise<AccountStatus>
 }
@@ -63,7 +67,10 @@ export function isPrintableName(name: string): boolean {
   return /^\P{C}{1,256}$/u.test(name)
 }
 
-/** Reads a secret from a file. It is not cached, so a rotated secret takes effect immediately. */
+/**
+ * Reads a secret from a file, without a byte order mark or a final line break. Each call reads the
+ * file again, so that a rotated secret needs no restart.
+ */
 export async function readSecretFile(path: string): Promise<string> {
   const secret = (await readFile(path, 'utf8')).replace(/^\uFEFF|\r?\n$/g, '')
   if (secret === '') throw new Error(`${path} is empty`)

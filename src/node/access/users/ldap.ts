@@ -100,7 +100,10 @@ export class LdapProvider implements IdentityProvider {
     return entry
   }
 
-  /** Runs `work` on a new connection, after setting up TLS and binding as the search account. */
+  /**
+   * Runs `work` on a new connection. First sets up TLS, which is optional on loopback, and binds as
+   * the search account if there is one.
+   */
   async #withConnection<T>(work: (client: Client) => Promise<T>): Promise<T> {
     const { url, bindDn, bindPasswordFile, certificateAuthority } = this.#settings
     const { protocol, hostname } = new URL(url)

@@ -4,7 +4,10 @@ import { type Claims, claimAt, hasClaim, valuesOf } from '../trust/claims.ts'
 import { isPrintableName, type Membership, normalizeUserName } from './identity-provider.ts'
 import { DEFAULT_GROUPS_CLAIM, type OidcSettings } from './settings.ts'
 
-/** Reports whether all claims that the settings use are present. If not, query UserInfo. */
+/**
+ * Reports whether all claims that the settings use are present, so that the UserInfo endpoint need
+ * not be queried.
+ */
 export function hasConfiguredClaims(claims: Claims, settings: OidcSettings): boolean {
   const { usernameClaim, groupsClaim, requiredClaims } = settings
   const names = [usernameClaim, groupsClaim, ...requiredClaims.map(({ name }) => name)]
@@ -53,8 +56,8 @@ function isUnverified(claims: Claims): boolean {
 }
 
 /**
- * Explains why the claims contain no groups. Returns undefined if the user simply has no groups, in
- * which case many providers omit the claim.
+ * Explains why the claims contain no groups. Returns undefined if the user seems to be in no group.
+ * That includes a missing default claim, which many providers omit for such users.
  */
 function whyNoGroups(claims: Claims, groupsClaim: string): string | undefined {
   // `_claim_names` lists the claims that must be fetched elsewhere (OpenID Connect Core §5.6.2).

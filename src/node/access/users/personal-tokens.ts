@@ -29,8 +29,8 @@ export type PersonalTokensOptions = {
 }
 
 /**
- * Cache lifetime of a verified token. The map cannot be watched, so other nodes need up to this
- * long to notice a revocation.
+ * Cache lifetime of a verified token. The map cannot be watched, so other nodes that can read it
+ * need up to this long to notice a revocation.
  */
 const CACHE_LIFETIME_MS = 2_000
 
@@ -50,7 +50,10 @@ export function makePersonalTokenText(user: string): string {
   return makeTokenText(`u${userIdOf(user)}_`)
 }
 
-/** Creates a login token. `shown` is returned to the user, and `record` is stored. */
+/**
+ * Creates a login token. `shown` is returned to the user, and `record` is stored. The role `admin`
+ * grants nothing here: it only leaves the user's permissions unrestricted.
+ */
 export function makeLoginToken(user: string, nowMs: number, lifetimeMs: number) {
   const text = makePersonalTokenText(user)
   const token: Token = {

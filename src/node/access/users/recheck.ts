@@ -28,9 +28,9 @@ const LEASE_MS = 5 * 60_000
 const RETRY_MS = 3_000
 
 /**
- * Background job that rechecks every user who has a valid token with the identity provider. It
- * updates their groups, suspends users who are rejected or have gone unconfirmed for too long, and
- * reinstates users who are confirmed again.
+ * Background job that rechecks users with the identity provider, except local users and users
+ * without a valid token. It updates their groups, suspends users who are rejected or have gone
+ * unconfirmed for too long, and reinstates users who are confirmed again.
  */
 export class Recheck {
   readonly #options: RecheckOptions
@@ -53,7 +53,10 @@ export class Recheck {
     this.#job.start(0)
   }
 
-  /** Stops the job. Waits for a running check, since the provider may have rotated the token. */
+  /**
+   * Stops the job. Waits for a running check, since the provider may have rotated the refresh
+   * token.
+   */
   close(): Promise<void> {
     return this.#job.close()
   }
@@ -68,8 +71,8 @@ export class Recheck {
   }
 
   async #checkWithProvider(due: readonly UserRecord[], signal: AbortSignal): Promise<JobResult> {
-    // Check the most overdue users first, so that a user whose check always fails does not starve
-    // the others.
+    // Check the most overdue users first. The loop stops at the first `unavailable` result, so a
+    // user whose check always fails would otherwise starve the others.
     for (const user of due.toSorted((a, b) => a.checkedMs - b.checkedMs)) {
       const provider = await this.#options.provider()
       if (signal.aborted) break
@@ -106,7 +109,7 @@ export class Recheck {
 
   /**
    * Takes the lease on a user and checks the account. Returns undefined if the lease is not
-   * acquired, because two nodes must not use the same refresh token.
+   * acquired. The lease keeps two nodes from using the same refresh token.
    */
   async #check(
     name: string,

@@ -37,7 +37,9 @@ const UserRecord = z.extend(
     refreshToken: z.optional(z.string()),
     /** Start time of the most recent recheck with the provider. */
     checkedMs: z.number(),
-    /** Whether a recheck is in progress. No other node may start one meanwhile. */
+    /**
+     * Whether a recheck is in progress. No other recheck starts until it has finished or timed out.
+     */
     isBeingChecked: z.optional(z.boolean()),
     tokens: Tokens,
     local: z.optional(LocalLogin),
@@ -167,7 +169,10 @@ function encode(user: UserRecord): Buffer {
   return Buffer.from(JSON.stringify(stored))
 }
 
-/** Parses a user record. Returns undefined for a newer format, whose tokens are then rejected. */
+/**
+ * Parses a user record. Returns undefined for a tombstone, and for a newer format, whose tokens are
+ * then rejected.
+ */
 function decode(bytes: Uint8Array): UserRecord | undefined {
   const stored = StoredUser.safeParse(JSON.parse(Buffer.from(bytes).toString())).data
   if (stored === undefined) return undefined

@@ -6,7 +6,10 @@ import { isExpired, showToken, type TokenRecord } from '../token.ts'
 import { type Account, isPrintableName } from './identity-provider.ts'
 import type { UserRecord } from './user-store.ts'
 
-/** Token limit per user. All tokens are in one record, which is read to authenticate requests. */
+/**
+ * Number of unexpired tokens, including login tokens, at which a user cannot create another
+ * personal token. All tokens are in one record, which is read to authenticate requests.
+ */
 export const OWN_TOKENS_MAX = 100
 
 /** Login token limit per user (one per machine or browser). Another sign-in evicts the oldest. */

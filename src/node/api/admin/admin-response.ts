@@ -74,11 +74,13 @@ export class AdminResponse implements Disposable {
 
   readonly #abort = (): void => this.#cancel.abort()
 
+  /** Writes the latest progress, or an empty line if nothing was written for `HEARTBEAT_MS`. */
   #flush(): void {
     const { response } = this.#exchange
     const progress = this.#pendingProgress
-    const isQuiet = progress === undefined && performance.now() - this.#lastWriteMs < HEARTBEAT_MS
-    if (isQuiet || response.writableNeedDrain) return
+    const hasNothingToSend =
+      progress === undefined && performance.now() - this.#lastWriteMs < HEARTBEAT_MS
+    if (hasNothingToSend || response.writableNeedDrain) return
     if (!response.headersSent) response.writeHead(200, JSON_LINES_HEADERS)
     response.write(progress === undefined ? '\n' : jsonLine({ progress }))
     this.#pendingProgress = undefined
