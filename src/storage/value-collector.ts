@@ -141,7 +141,7 @@ export class ValueCollector {
 
   /**
    * Records a write that was rejected for lack of space. It shortens the delay of the next
-   * collection like a written group, since that delay would otherwise never end on a full disk.
+   * collection like a written group, since a full disk may reject every group.
    */
   onWriteRejected(): void {
     if (this.#stepDebt > 0) this.#stepDebt--

@@ -65,7 +65,7 @@ export class AccessPolicy {
   }
 
   /**
-   * Returns the permissions that every authenticated principal has, capped by the token's role. For
+   * Returns the permissions that every user, token and CI job has, capped by the token's role. For
    * example, a `read` token cannot deploy even where anonymous users can.
    */
   #publicPermissions(role: Role): ExplainedPermission[] {

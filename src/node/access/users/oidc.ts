@@ -84,9 +84,9 @@ export class OidcProvider implements IdentityProvider {
       const { tokens, usedFallback } = await client.grant((config) =>
         oidc.authorizationCodeGrant(config, new URL(callbackUrl), checks),
       )
-      // For compatibility, settings that are open to anyone usually cause only a warning. But
-      // released versions cannot sign in at a provider that needs the client secret in the body, so
-      // rejecting the settings in that case breaks no installation.
+      // For compatibility, settings that are open to anyone usually cause only a warning. But they
+      // have never worked with a sign-in that needs the client secret in the body, so rejecting
+      // them in that case breaks no installation.
       const whyOpen = usedFallback ? whyOpenToAnyone(settings) : undefined
       if (whyOpen !== undefined) return err({ kind: 'unavailable', reason: whyOpen })
       const sub = tokens.claims()?.sub ?? ''
