@@ -65,7 +65,10 @@ export class SettingsRegistry {
    */
   readonly #filled = new Set<string>()
 
-  /** Records that a cache has entries. Call it before `declare`. */
+  /**
+   * Records that a cache has entries, unless its blueprint has a trial revision. Call it before
+   * `declare`.
+   */
   noteEntries(cache: string): void {
     const isOnTrial = this.#revisions.get(spaceOf(cache))?.trial !== undefined
     if (!isOnTrial) this.#filled.add(wholeCacheOf(cache))
@@ -96,7 +99,7 @@ export class SettingsRegistry {
 
   /**
    * Returns a cache's state after a use, or undefined if the use is already recorded. Returns an
-   * error message if another slice of the same revision uses different settings.
+   * error message if the same jar, or another slice of the same revision, uses different settings.
    */
   withUse(cache: string, use: CacheUse, nowMs: number): Opened | string | undefined {
     const { settings = DEFAULT_SETTINGS, uses = [], version = 0 } = this.opened.get(cache) ?? {}
@@ -151,7 +154,10 @@ export class SettingsRegistry {
     return this.#declared?.has(spaceOf(cache)) === false
   }
 
-  /** Returns the settings that the blueprint declares for a cache. */
+  /**
+   * Returns the settings that the blueprint declares for a cache. They come from the stable
+   * revision, or from the trial revision if the cache is new.
+   */
   declaredFor(cache: string): Partial<CacheSettings> {
     const { stable, trial } = this.#revisions.get(spaceOf(cache)) ?? {}
     const revision = trial !== undefined && this.#isNew(cache) ? trial : stable
@@ -160,13 +166,14 @@ export class SettingsRegistry {
 
   /**
    * Returns the declared settings of each revision that contains this jar, stable revision first.
+   * Falls back to `declaredFor` if no revision contains it.
    */
   declaredForJar(cache: string, digest: string): readonly Partial<CacheSettings>[] {
     const { stable, trial } = this.#revisions.get(spaceOf(cache)) ?? {}
-    const tables = [stable, trial].flatMap((revision) =>
+    const declarations = [stable, trial].flatMap((revision) =>
       revision?.digests.includes(digest) ? declaredSettings(cache, revision.caches) : [],
     )
-    return tables.length > 0 ? tables : [this.declaredFor(cache)]
+    return declarations.length > 0 ? declarations : [this.declaredFor(cache)]
   }
 
   /**
@@ -180,8 +187,9 @@ export class SettingsRegistry {
   }
 
   /**
-   * Reports whether the cache is new in a trial revision: the stable revision has neither opened,
-   * filled nor declared it. A database is never new.
+   * Reports whether a cache is still unused, so that a trial revision's settings cannot harm it: no
+   * client has opened it, and the stable revision has neither filled nor declared it. A database is
+   * never new.
    */
   #isNew(cache: string): boolean {
     if (isDatabase(cache) || this.openedOf(cache) !== undefined) return false
@@ -190,13 +198,19 @@ export class SettingsRegistry {
     return Object.keys(declaredSettings(cache, caches)).length === 0
   }
 
-  /** Reports whether a use comes from the stable revision, or from a client without a revision. */
+  /**
+   * Reports whether a use counts as stable: it comes from the stable revision or from a client
+   * without a revision, or the blueprint's revisions are unknown.
+   */
   #isStable(cache: string, { digest }: CacheUse): boolean {
     const stable = this.#revisions.get(spaceOf(cache))?.stable
     return stable === undefined || stable.digests.includes(digest) || !JAR_DIGEST.test(digest)
   }
 
-  /** Reports whether `other` comes from a different slice of the same revision as `use`. */
+  /**
+   * Reports whether `other` comes from a different slice of the same revision as `use`. An `other`
+   * without a revision counts for every revision.
+   */
   #isSiblingUse(cache: string, use: CacheUse, other: CacheUse): boolean {
     if (other.slice === use.slice) return false
     if (this.#isStable(cache, use)) return this.#isStable(cache, other)
@@ -205,8 +219,8 @@ export class SettingsRegistry {
   }
 
   /**
-   * Applies the stable revision's settings, and reports whether they changed. Every process does
-   * this independently.
+   * Applies the settings of the latest stable use, and reports whether they changed. Every process
+   * does this independently.
    */
   #applyStableSettings(cache: string): boolean {
     const opened = this.opened.get(cache)
@@ -238,8 +252,8 @@ function isNewer(record: Opened, current: Opened): boolean {
 function describeConflict(cache: string, use: CacheUse, other: CacheUse): string {
   const wanted = describeSettings(use.settings)
   const used = describeSettings(other.settings)
-  const next = 'use [caches] in the blueprint to configure the cache for all slices'
-  return `${use.slice} opens the cache '${cache}' with ${wanted}, but ${other.slice} uses it with ${used}; ${next}`
+  const advice = 'use [caches] in the blueprint to configure the cache for all slices'
+  return `${use.slice} opens the cache '${cache}' with ${wanted}, but ${other.slice} uses it with ${used}; ${advice}`
 }
 
 function declaredSettings(cache: string, declared: DeclaredCaches): Partial<CacheSettings> {

@@ -28,7 +28,7 @@ export class UndoLog {
   /** Total number of entries evicted while recording. */
   evictionCount = 0
   readonly #caches: Undoable[] = []
-  /** The first chunk is reused, so that a short script allocates nothing. */
+  /** The first chunk is reused, so that a short script allocates no buffer for the log. */
   readonly #firstChunk = new Chunk(CHUNK_BYTES)
   readonly #chunks = [this.#firstChunk]
   #sizeBytes = 0

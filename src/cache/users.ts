@@ -32,7 +32,8 @@ export class Users {
 
   /**
    * Authenticates a user. Administrators select the blueprint with the username; other tokens are
-   * bound to a blueprint. Returns an error message if the login is denied.
+   * bound to a blueprint. Returns an error message if the login is denied, and `Unchecked` if the
+   * token cannot be checked at the moment.
    */
   find(name: string, token: string): User | Unchecked | string {
     if (sha256Hex(token) === this.#ownPasswordSha256) {
@@ -61,7 +62,10 @@ export class Users {
   }
 }
 
-/** Namespace of the databases that belong to no blueprint. No blueprint can have this name. */
+/**
+ * Namespace of the databases that belong to no blueprint. It is also the username of a client that
+ * sends only a password.
+ */
 export const DEFAULT_SPACE = 'default'
 
 /** An address in 127.0.0.0/8, which may be mapped to IPv6, or `::1`. */

@@ -68,17 +68,17 @@ export class Copies implements Changes {
   }
 
   /**
-   * Resolves with whether `count` replicas have acknowledged every write so far, not just the
-   * latest. Returns undefined if there is nothing to wait for.
+   * Resolves with whether `replicaCount` complete replicas have acknowledged every write so far,
+   * not just the latest. Returns undefined if there is nothing to wait for.
    */
-  confirm(count: number): Promise<boolean> | undefined {
+  confirm(replicaCount: number): Promise<boolean> | undefined {
     const changeCount = this.#changeCount
     if (changeCount === this.#settledCount) return undefined
     const sentCounts = this.#sentCounts()
     // A replica added after this call receives these writes with its initial sync.
     const isCaughtUp = (copy: Copy) =>
       copy.isComplete && !copy.hasFailed && copy.replyCount >= (sentCounts.get(copy) ?? 0)
-    const isDone = () => [...this.#copies.values()].filter(isCaughtUp).length >= count
+    const isDone = () => [...this.#copies.values()].filter(isCaughtUp).length >= replicaCount
     // The wait is extended while this backlog shrinks, because a long script can make more changes
     // than replicas apply within one timeout.
     const backlog = () => {
@@ -86,8 +86,8 @@ export class Copies implements Changes {
         Math.max(0, sentCount - copy.replyCount),
       )
       backlogs.sort((a, b) => a - b)
-      // The quorum depends on the slowest of the `count` fastest replicas.
-      return backlogs[count - 1] ?? 0
+      // The quorum depends on the slowest of the `replicaCount` fastest replicas.
+      return backlogs[replicaCount - 1] ?? 0
     }
     return this.#wait(isDone, backlog).then((isConfirmed) => {
       this.#settledCount = Math.max(this.#settledCount, changeCount)
@@ -212,9 +212,9 @@ export class Copy {
   readonly #clock: Clock
   readonly #onProgress: () => void
   readonly cursor: SnapshotCursor
-  /** Number of requests sent to the replica. */
+  /** Number of requests sent through `send`: the changes, and the data of the initial sync. */
   sentCount = 0
-  /** Number of requests that the replica has responded to. */
+  /** Number of the requests in `sentCount` that the replica has responded to. */
   replyCount = 0
   isComplete = false
   hasFailed = false
@@ -236,7 +236,7 @@ export class Copy {
       ['aether.begin', name, epoch, lastChangeEpoch, number, descriptionJson(cache)],
       (reply) => {
         if (reply instanceof ReplyError) this.hasFailed = true
-        // A reply of 1 means that the replica still has the same entries from the previous leader.
+        // A reply of 1 means that the replica is already up to date.
         else if (reply === 1) this.#complete()
         else this.#beginSync()
       },
@@ -339,7 +339,10 @@ function remainingMs(expiryMs: number, { nowMs }: Clock): number {
   return expiryMs === 0 ? 0 : Math.max(1, expiryMs - nowMs)
 }
 
-/** Quorum timeout. A write that has not reached its quorum by then has an unknown outcome. */
+/**
+ * Time that a write waits for its replicas. The wait for a quorum is extended by this time while
+ * the backlog shrinks. A write that misses its quorum has an unknown outcome.
+ */
 const CONFIRM_MS = 2_000
 
 /**

@@ -18,7 +18,7 @@ import type { History } from './history.ts'
 export type CopyParts = {
   readonly caches: Caches
   readonly table: () => CachePlacement | undefined
-  /** Returns the caches that this process leads. */
+  /** Returns the caches that this process leads and may serve now. */
   readonly led: () => readonly NamedCache[]
   /** Returns false while this process is cut off from the majority and may have lost leadership. */
   readonly mayAnswer: () => boolean
@@ -132,8 +132,8 @@ function applyDescription(
 }
 
 /**
- * Accepts the client as the cache's leader. Replies 1 if the local copy is up to date. Otherwise
- * clears the copy and replies 0.
+ * Accepts the client as the cache's leader, unless its placement epoch is outdated. Replies 1 if
+ * the local copy is up to date. Otherwise clears the copy and replies 0.
  */
 function beginCopy(client: Client, { caches, table }: CopyParts): undefined {
   const name = decodeUtf8(client.arg(1))
@@ -176,7 +176,10 @@ function coordinationCommands({
       const { epoch = 0, number = 0, isPartial = false } = cache ?? {}
       client.reply.text(JSON.stringify({ epoch, number, isPartial } satisfies History))
     }),
-    /** Announces that another process holds entries of a cache that this process should lead. */
+    /**
+     * Opens a cache that the sender holds and this process should lead, so that this process takes
+     * it over.
+     */
     'aether.held': peerOnly(2, (client) => {
       caches.open(decodeUtf8(client.arg(1)))
       return client.reply.raw(OK)

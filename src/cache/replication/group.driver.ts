@@ -204,7 +204,10 @@ export class Group implements Locations {
     return true
   }
 
-  /** Returns the caches that this process leads. */
+  /**
+   * Returns the caches that this process leads and may serve now. Also starts the takeover of local
+   * caches that are newly assigned to it.
+   */
   led(): readonly NamedCache[] {
     return this.#options.caches.list().filter(({ name }) => this.placeOf(name) === 'here')
   }
@@ -261,7 +264,7 @@ export class Group implements Locations {
   #lead(cache: NamedCache): void {
     cache.leader = undefined
     if (cache.isPartial) {
-      // No process has a later state, so this partial copy becomes authoritative.
+      // The takeover has fetched no better copy, so this partial copy becomes authoritative.
       Object.assign(cache, { epoch: this.table?.epoch ?? 0, number: 0, isPartial: false })
     }
     const { settings } = cache
@@ -300,7 +303,10 @@ export class Group implements Locations {
     if (areComplete && !isRebalancing) this.#dropSurplusCopies(cache.name, others)
   }
 
-  /** Tells all nodes except `holders` to drop their copy, so that stale entries cannot reappear. */
+  /**
+   * Tells the connected nodes except `holders` to drop their copy, so that stale entries cannot
+   * reappear.
+   */
   #dropSurplusCopies(cache: string, holders: readonly string[]): void {
     const { epoch = 0 } = this.table ?? {}
     const last = this.#dropRequests.get(cache)
@@ -374,9 +380,7 @@ export class Group implements Locations {
 }
 
 const POLL_INTERVAL_MS = 50
-/**
- * Timeout for peer requests. A live process responds in a millisecond unless it runs a long script.
- */
+/** Timeout of `askAll`. A live process responds in a millisecond unless it runs a long script. */
 const RESPONSE_TIMEOUT_MS = 2_000
 
 function isSameAddress(a: PeerAddress | undefined, b: PeerAddress): boolean {

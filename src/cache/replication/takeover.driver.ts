@@ -31,7 +31,7 @@ export async function adoptLatest(name: string, context: TakeoverContext): Promi
   if (localCopy !== undefined) localCopy.leader = undefined
   const responses = await Promise.all(peers.map((peer) => requestHistory(name, epoch, peer)))
   const histories = responses.filter((response) => response !== undefined)
-  // A database that was never written to is opened on first use.
+  // No responding process has written to this cache, so it can be opened on first use.
   if (localCopy === undefined && histories.every(({ history }) => history.epoch === 0)) return
   const cache = caches.open(name)
   const candidates = histories

@@ -33,7 +33,7 @@ export type AgentOptions = {
 
 /**
  * Runs the instances that are assigned to this node: prepares them and keeps the runner's instance
- * list up to date. An instance is drained before it is removed or replaced.
+ * list up to date. An instance that is marked as leaving, or whose build changes, is drained first.
  */
 export class Agent {
   readonly #options: AgentOptions
@@ -136,16 +136,17 @@ export class Agent {
   }
 
   /**
-   * Returns the spec that the runner should have for a workload now, or undefined if the instance
-   * is not prepared yet or has finished draining. Starts the drain of an instance that has to stop.
+   * Returns the spec that the runner should have for a workload now. Returns undefined if the
+   * instance has no spec yet and is not prepared, or is leaving and has drained. Starts the drain
+   * of an instance that has to stop.
    */
   #nextSpec(workload: Workload): InstanceSpec | undefined {
     const { id, slice, isLeaving } = workload
     const outlivesNodeMs = this.#options.outlivesNodeMs(workload)
     const lastSpec = this.#specs.get(id)
     // The lease changes when a slice becomes a singleton, without a restart of its process.
-    const isOutdated = lastSpec !== undefined && lastSpec.outlivesNodeMs !== outlivesNodeMs
-    const current = isOutdated ? { ...lastSpec, outlivesNodeMs } : lastSpec
+    const hasLeaseChanged = lastSpec !== undefined && lastSpec.outlivesNodeMs !== outlivesNodeMs
+    const current = hasLeaseChanged ? { ...lastSpec, outlivesNodeMs } : lastSpec
     const isReplaced = current !== undefined && parseBuild(current.revision) !== slice.build
     const mustDrain = current !== undefined && (isLeaving || isReplaced)
     if (mustDrain && !this.#hasDrained(id)) return current
@@ -178,7 +179,8 @@ export class Agent {
   }
 
   /**
-   * Reports whether an instance has finished its requests. The first call starts the drain timer.
+   * Reports whether an instance's drain is over: it is idle after `DRAIN_MIN_MS`, or `DRAIN_MAX_MS`
+   * have passed. The first call starts the drain timer.
    */
   #hasDrained(id: string): boolean {
     const nowMs = this.#clock.nowMs()
@@ -289,7 +291,7 @@ function graceMsOf({ blueprint, slice }: Workload): number {
 
 const PREPARING = 'its jar is being downloaded and prepared'
 
-/** Minimum drain time, after which every router knows that the instance takes no new requests. */
+/** Minimum drain time, which lets the routers learn that the instance takes no new requests. */
 const DRAIN_MIN_MS = 1_000
 
 /** Maximum drain time. Longer requests, such as downloads, are aborted. */

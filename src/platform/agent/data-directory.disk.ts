@@ -14,7 +14,7 @@ export async function makeDataDirectory(path: string, user: User | undefined): P
     await chownSliceFiles(path, user)
   }
   chownSync(path, user.uid, user.gid)
-  // The parent stays owned by the node, which keeps the instance's log there.
+  // The user may only pass through the parent, in which the node keeps the instance's log.
   chmodSync(dirname(path), 0o711)
 }
 

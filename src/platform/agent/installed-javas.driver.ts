@@ -47,20 +47,25 @@ export class InstalledJavas {
     this.#job.wake()
   }
 
+  /**
+   * Updates the report with the installed Java versions, and with the version that each local build
+   * runs on if its blueprint has recorded none.
+   */
   async detect(): Promise<void> {
     const { state, hasUsers, instances } = this.#options
     const installations = await findInstallations(process.env, hasUsers)
     const javas = [...new Set(installations.map(({ version }) => version))].sort((a, b) => b - a)
-    const running = new Map<string, number>()
+    const versionsByBuild = new Map<string, number>()
     for (const { blueprint, build, pid } of instances()) {
       const slice = sliceOf(state.records.blueprints.get(blueprint)?.record, build)
       if (pid === undefined || slice === undefined || !hasUnrecordedJava(slice)) continue
       // If the process cannot be identified, its next start would use the newest version.
       const installation = await javaOfProcess(pid, installations)
       const version = installation?.version ?? javas[0]
-      if (version !== undefined && version >= (slice.javaLeast ?? 0)) running.set(build, version)
+      if (version !== undefined && version >= (slice.javaLeast ?? 0))
+        versionsByBuild.set(build, version)
     }
-    const runningJavas = running.size > 0 ? Object.fromEntries(running) : undefined
+    const runningJavas = versionsByBuild.size > 0 ? Object.fromEntries(versionsByBuild) : undefined
     this.#report = { javas, runningJavas }
   }
 

@@ -58,9 +58,9 @@ export class InstanceCredentials {
 
   /**
    * Reports whether a connection comes from an instance on this machine, based on the OS user of
-   * the peer process. Always false if slices have no separate users: instances then have the same
-   * permissions as any local program. Returns undefined if the owner is not cached; call
-   * `findIsInstance` in that case.
+   * the peer process. A local peer whose user cannot be determined counts as an instance. Always
+   * false if slices have no separate users: instances then have the same permissions as any local
+   * program. Returns undefined if the owner is not cached; call `findIsInstance` in that case.
    */
   isInstance(socket: Socket): boolean | undefined {
     if (!this.#options.hasSliceUsers()) return false

@@ -205,8 +205,8 @@ const FULL_RESPONSE_CHARS = 0.9 * RESPONSE_CHARS_MAX
 const LINE_OVERHEAD_CHARS = 150
 
 /**
- * Extra lines to search for an exit message. It is more than a program logs after an exit, until it
- * has restarted or failed again.
+ * Extra lines to read, so that the exit message is still found after the restarted program has
+ * logged more.
  */
 const LINES_AFTER_EXIT_MAX = 500
 
@@ -220,5 +220,5 @@ const EXCERPT_LINE_CHARS_MAX = 300
 const LINES_PER_POLL_MAX = 2_000
 const POLL_MS = 400
 
-/** Upper bound on the time that a runner takes to write a line to the log. */
+/** Longest time that a runner is assumed to take to write a line to the log. */
 const WRITE_DELAY_MS = 100

@@ -34,6 +34,7 @@ export class NodeLease {
   readonly #acknowledgedMs = new Map<NodeId, number>()
   /** Whether the records have been read since the last interruption. */
   #hasFreshRecords = false
+  /** Counts heartbeat rounds without a recent quorum, so that a renewal notices an interruption. */
   #interruptions = 0
   #isRenewing = false
   #timer: Timer | undefined
@@ -95,7 +96,8 @@ export class NodeLease {
     if (this.#isRenewing || !this.#hasRecentQuorum()) return
     this.#isRenewing = true
     const interruptionsAtStart = this.#interruptions
-    // Notify the leader that took over during the interruption, which is one of the other voters.
+    // Notify the voter that leads in this node's absence, since it may be taking over the
+    // instances.
     const leader = leaderAmong(this.#otherVoters())
     const isLeaderNotified =
       leader === undefined || (await this.#options.sendHeartbeat(leader, /* isBack */ true))

@@ -60,8 +60,8 @@ export class Preparation {
   }
 
   /**
-   * Creates the shared directories, with permissions that let an instance reach its own files but
-   * not list those of other instances.
+   * Creates the shared directories. A slice's separate user can list `jars`, but can only pass
+   * through the node's data directory and `instances`.
    */
   #createDirectories(): void {
     const { directory } = this.#options
@@ -206,6 +206,7 @@ export class Preparation {
     }
   }
 
+  /** Reports whether `id` is an unfinished task, or an instance that is assigned to any node. */
   #isAssigned(id: string): boolean {
     const { assignments, tasks } = this.#options.state.records
     const task = tasks.get(id)?.record

@@ -152,8 +152,8 @@ function* linesWithPort(table: string, port: number): Iterable<string> {
 }
 
 /**
- * Reports whether a table entry matches an endpoint. `listed` is `<address>:<port>` in hex, with
- * the address as 32-bit words in host byte order.
+ * Reports whether a table entry matches an endpoint. `entry` is `<address>:<port>` in hex, with the
+ * address as 32-bit words in host byte order.
  */
 function matchesEndpoint(entry: string, { address, port }: Endpoint): boolean {
   const colonAt = entry.indexOf(':')

@@ -23,7 +23,7 @@ export type StatusReportsOptions = {
   readonly isResuming?: () => boolean
   /** Detects the installed Java versions. Detection runs only when it is needed. */
   readonly findJavas: () => Promise<void>
-  /** Called after each new report. */
+  /** Called after this node has published a changed report, or received a published report. */
   readonly changed: () => void
   readonly clock?: MonotonicClock
 }
@@ -57,7 +57,8 @@ export class StatusReports {
   }
 
   /**
-   * Returns the node that is in a planned restart, as long as its instances' lease has not expired.
+   * Returns the node that is in a planned restart, unless it has been down for `LEASE_MS` or
+   * longer.
    */
   restartingNode(): NodeId | undefined {
     const restartingId = this.#restarting()
@@ -79,7 +80,10 @@ export class StatusReports {
     this.#options.changed()
   }
 
-  /** Restarts the takeover timer of a node that is marked down but has sent a heartbeat. */
+  /**
+   * Restarts the downtime of a node that is marked down but has sent a heartbeat. This delays the
+   * takeover of its instances.
+   */
   noteHeartbeat(id: NodeId): void {
     if (this.#downSinceMs.has(id)) this.#downSinceMs.set(id, this.#clock.nowMs())
   }
@@ -114,7 +118,7 @@ export class StatusReports {
 
   /**
    * The latest report of each node, including nodes that are down. The array keeps its identity
-   * until a new report arrives.
+   * until the next report is stored.
    */
   get reports(): readonly NodeReport[] {
     this.#cachedReports ??= [...this.#reports.values()]

@@ -93,7 +93,7 @@ async function readUids(file: string): Promise<Map<string, number>> {
 type OwnedDirectory = { readonly path: string; readonly instance: string | undefined }
 
 /**
- * Lists the directories that slices own: first data directories, then working directories, then
+ * Lists the directories that slices may own: first data directories, then working directories, then
  * shared directories.
  */
 async function listOwnedDirectories(root: string): Promise<OwnedDirectory[]> {

@@ -81,7 +81,7 @@ function serviceWorkloads(node: NodeId, records: Records): Workload[] {
         serviceWorkload(node, name, version),
       )
       const overlaps = workloads.every(({ service }) => service?.descriptor.upgrade === 'overlap')
-      // Unless the versions may overlap, only the newest runs.
+      // Unless the versions may overlap, the version that is starting replaces the current version.
       return overlaps ? workloads : workloads.slice(-1)
     })
 }
@@ -113,7 +113,10 @@ function serviceWorkload(node: NodeId, name: string, version: ServiceVersion): W
   }
 }
 
-/** Returns the digests of all jars that are running or may start without another apply. */
+/**
+ * Returns the digests of the jars that may start without another apply: those of blueprint
+ * versions, services and unfinished tasks. Their dependencies are not included.
+ */
 export function digestsIn({ blueprints, services, tasks }: Records): ReadonlySet<Digest> {
   const versions = [...blueprints.values()].flatMap(({ record }) => versionsIn(record))
   const slices = versions.flatMap((version) => version.slices)
@@ -127,9 +130,7 @@ export function digestsIn({ blueprints, services, tasks }: Records): ReadonlySet
   ])
 }
 
-/**
- * Returns the digests of the class path lists of all blueprint versions that may have instances.
- */
+/** Returns the digests of the class path lists of blueprint versions and unfinished tasks. */
 export function classPathListsIn({ blueprints, tasks }: Records): readonly Digest[] {
   const versions = [...blueprints.values()].flatMap(({ record }) => versionsIn(record))
   const slices = versions.flatMap((version) => version.slices)
@@ -166,7 +167,10 @@ const SINGLETON_LEASE_MS = 5_000
  */
 export const LEASE_MS = 20_000
 
-/** Reports whether two copies of the instance may briefly run at the same time. */
+/**
+ * Reports whether two copies of the instance may briefly run at the same time. That applies to
+ * instances that have a lease and are not singletons.
+ */
 export function mayOverlap({ outlivesNodeMs }: Pick<InstanceSpec, 'outlivesNodeMs'>): boolean {
   return outlivesNodeMs === LEASE_MS
 }

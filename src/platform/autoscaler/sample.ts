@@ -41,37 +41,25 @@ export type ObservedSlice = {
 export type Loads = ReadonlyMap<NodeId, NodeLoad | undefined>
 
 /**
- * Sums the nodes' loads into a sample. Returns undefined if any part of a metric is missing or
- * stale.
+ * Sums the nodes' loads into a sample. Returns undefined if a node that may contribute to it has
+ * not responded, or if a part of a service metric has no current value.
  */
-export function sampleOf(
-  { blueprint, autoscaling, desired, instances }: ObservedSlice,
-  loads: Loads,
-  atMs: number,
-): Sample | undefined {
-  let cpuCores = 0
-  let requests = 0
-  let warmCount = 0
-  for (const { id, node, health } of instances) {
-    const measured = loads.get(node)?.instances
-    if (measured === undefined) return undefined
-    const instanceLoad = measured.find((instance) => instance.id === id)
-    if (instanceLoad === undefined) continue
-    requests += instanceLoad.requests
-    if (health === undefined || !hasStayedHealthy(health, autoscaling.warmUpMs)) continue
-    cpuCores += instanceLoad.cpuCores
-    warmCount++
-  }
+export function sampleOf(slice: ObservedSlice, loads: Loads, atMs: number): Sample | undefined {
+  const { blueprint, autoscaling, desired } = slice
+  const totals = sumInstanceLoads(slice, loads)
+  if (totals === undefined) return undefined
+  const { cpuCores, requests, warmCount } = totals
   const responses = [...loads.values()]
   const figures = responses
-    .flatMap((it) => it?.figures ?? [])
-    .filter((it) => it.blueprint === blueprint)
+    .flatMap((response) => response?.figures ?? [])
+    .filter((figure) => figure.blueprint === blueprint)
   const load: [string, number][] = []
   const missingNames: string[] = []
   for (const name of Object.keys(autoscaling.load ?? {})) {
-    const parts = figures.filter((it) => it.name === name)
+    const parts = figures.filter((figure) => figure.name === name)
     // Any node may contribute to the metric, so all nodes must have responded.
-    const isPartial = responses.includes(undefined) || parts.some((it) => it.value === undefined)
+    const isPartial =
+      responses.includes(undefined) || parts.some(({ value }) => value === undefined)
     if (isPartial) return undefined
     if (parts.length === 0) missingNames.push(name)
     load.push([name, parts.reduce((sum, { value = 0 }) => sum + value, 0)])
@@ -85,4 +73,25 @@ export function sampleOf(
     isSettled: warmCount === desired,
     ...(missingNames.length > 0 && { unreported: { names: missingNames, others: reportedNames } }),
   }
+}
+
+/**
+ * Sums the requests of all instances, and the CPU usage of the warmed-up instances. Returns
+ * undefined if the load of an instance's node is missing.
+ */
+function sumInstanceLoads({ autoscaling, instances }: ObservedSlice, loads: Loads) {
+  let cpuCores = 0
+  let requests = 0
+  let warmCount = 0
+  for (const { id, node, health } of instances) {
+    const measured = loads.get(node)?.instances
+    if (measured === undefined) return undefined
+    const instanceLoad = measured.find((instance) => instance.id === id)
+    if (instanceLoad === undefined) continue
+    requests += instanceLoad.requests
+    if (health === undefined || !hasStayedHealthy(health, autoscaling.warmUpMs)) continue
+    cpuCores += instanceLoad.cpuCores
+    warmCount++
+  }
+  return { cpuCores, requests, warmCount }
 }

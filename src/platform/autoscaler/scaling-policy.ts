@@ -139,7 +139,10 @@ function scaleDown(input: ScalingInput): Verdict | undefined {
 /** Limit on the cool-down's back-off: it doubles at most three times. */
 const BACK_OFF_FACTOR_MAX = 8
 
-/** How long a reversed scale-down counts toward the back-off, in longest cool-downs. */
+/**
+ * How long a reversed scale-down counts toward the back-off, as a multiple of the longest
+ * cool-down.
+ */
 const REVERSAL_EXPIRY_COOL_DOWNS = 4
 
 /**

@@ -28,9 +28,13 @@ type ClaimOptions = {
   readonly isForced: boolean
 }
 
-/** The result of one claim: the entry if it was claimed, or the reason why not. */
+/**
+ * The claimed entry, `deleted` if the stream does not have the entry, or `refused` if the entry is
+ * not pending or not idle for long enough.
+ */
 type ClaimResult = StreamEntry | 'deleted' | 'refused'
 
+/** Transfers an entry to `consumer`. A deleted entry is removed from the pending lists instead. */
 function claim(
   { stream, group }: GroupedStream,
   consumer: Consumer,
@@ -197,6 +201,6 @@ function pendingFrom({ group: { pending } }: GroupedStream, id: StreamId): Strea
 const DEFAULT_COUNT = 100
 /** Largest accepted COUNT, as in Redis. */
 const COUNT_MAX = 2 ** 59
-/** Number of pending entries that XAUTOCLAIM examines per requested entry. */
+/** Maximum number of pending entries that XAUTOCLAIM examines per requested entry. */
 const ATTEMPTS_PER_ENTRY = 10
 const SHOWN_OPTION_LENGTH_MAX = 128

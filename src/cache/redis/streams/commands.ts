@@ -84,8 +84,9 @@ function xadd(client: Client): undefined {
 }
 
 /**
- * Parses the id argument of XADD: `*`, `ms-*` or an explicit id. Returns a function that computes
- * the new id from the stream's last id, or an error.
+ * Parses the id argument of XADD: `*`, `ms-*` or an explicit id. Returns an error, or a function
+ * that computes the new id from the stream's last id. That function returns undefined if the
+ * requested millisecond has no id left.
  */
 function parseNewId(
   requested: Span,
@@ -182,7 +183,7 @@ function xsetid(client: Client): undefined {
     } else if (option === 'maxdeletedid') {
       const id = parseId(client.arg(at + 1))
       if (id === undefined) return reply.error(INVALID_ID)
-      if (id > lastId) return reply.error(`${ID_TOO_SMALL} provided max_deleted_entry_id`)
+      if (id > lastId) return reply.error(ID_BELOW_MAX_DELETED)
       maxDeletedId = id
     } else return reply.error(SYNTAX)
   }
@@ -192,7 +193,7 @@ function xsetid(client: Client): undefined {
   const { entries } = stream
   const { count, end } = entries
   if (count > 0 && lastId < (entries.keyAt(end - 1) ?? 0n)) {
-    return reply.error(`${ID_TOO_SMALL} target stream top item`)
+    return reply.error(ID_BELOW_LAST_ENTRY)
   }
   if (addedCount !== undefined && addedCount < count) {
     return reply.error(
@@ -206,4 +207,7 @@ function xsetid(client: Client): undefined {
   reply.raw(OK)
 }
 
-const ID_TOO_SMALL = 'ERR The ID specified in XSETID is smaller than the'
+const ID_BELOW_MAX_DELETED =
+  'ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id'
+const ID_BELOW_LAST_ENTRY =
+  'ERR The ID specified in XSETID is smaller than the target stream top item'

@@ -46,6 +46,7 @@ const SUBCOMMANDS: Subcommands = {
     arity: 5,
     usage: 'CREATECONSUMER <key> <group> <consumer>',
     run: (client) => {
+      // Check that there is room for the consumer.
       if (client.collectionForWrite(client.arg(2), STREAM) === undefined) return
       const group = requireGroup(client)
       if (group === undefined) return
@@ -75,8 +76,8 @@ function create(client: Client): undefined {
   if (items === undefined) return
   const stream = new Stream(items)
   if (!stream.exists && !options.createsStream) return reply.error(NO_STREAM)
-  const isLast = decodeLatin1(client.arg(4)) === '$'
-  const lastId = isLast ? stream.lastId : parseId(client.arg(4))
+  const startsAtEnd = decodeLatin1(client.arg(4)) === '$'
+  const lastId = startsAtEnd ? stream.lastId : parseId(client.arg(4))
   if (lastId === undefined) return reply.error(INVALID_ID)
   const name = copyOf(client.arg(3))
   if (Group.find(stream, name) !== undefined) {
@@ -93,8 +94,8 @@ function setId(client: Client): undefined {
   if (stream === undefined) return
   const group = requireGroup(client)
   if (group === undefined) return
-  const isLast = decodeLatin1(client.arg(4)) === '$'
-  const lastId = isLast ? stream.lastId : parseBound(client.arg(4), 0n)
+  const startsAtEnd = decodeLatin1(client.arg(4)) === '$'
+  const lastId = startsAtEnd ? stream.lastId : parseBound(client.arg(4), 0n)
   if (lastId === undefined) return client.reply.error(INVALID_ID)
   group.lastId = lastId
   group.readCount = options.readCount

@@ -11,7 +11,10 @@ export type Consumer = {
   readonly number: number
   /** Time of the consumer's last read or claim attempt. */
   readonly seenMs: number
-  /** Time at which the consumer last received an entry, or `NEVER_ACTIVE`. */
+  /**
+   * Time at which the consumer last claimed an entry or read a new entry without NOACK, or
+   * `NEVER_ACTIVE`.
+   */
   readonly activeMs: number
 }
 
@@ -19,7 +22,9 @@ export type Consumer = {
 export type Delivery = {
   /** The consumer's number. */
   readonly consumer: number
+  /** Time of the last delivery. */
   readonly timeMs: number
+  /** Number of times that the entry was delivered. */
   readonly count: number
 }
 
@@ -30,11 +35,11 @@ export type Delivery = {
  */
 export class Group {
   readonly name: Uint8Array
-  /** Id of the last delivered entry. */
+  /** Id after which entries are new to the group. Usually that of the last delivered entry. */
   lastId: StreamId
   /**
-   * Number of entries that the group has read since the stream began, or `READ_UNKNOWN` if
-   * deletions make it impossible to determine.
+   * Number of entries that the group has passed since the stream began. It may be `READ_UNKNOWN`,
+   * as in a new group or after deletions.
    */
   readCount: number
   /** The pending deliveries by entry id. */
@@ -88,7 +93,7 @@ export class Group {
     this.#stream.groups.set(this.name, record)
   }
 
-  /** Deletes the group, in time proportional to its number of pending entries. */
+  /** Deletes the group, in time proportional to its number of consumers and pending entries. */
   destroy(): void {
     for (const consumer of this.consumers()) this.deleteConsumer(consumer)
     this.pending.deleteFirst(this.pending.count)

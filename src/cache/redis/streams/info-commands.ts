@@ -143,11 +143,11 @@ function replyFullGroup(client: Client, stream: Stream, group: Group, maxCount: 
 }
 
 function progressFields(reply: Reply, stream: Stream, group: Group) {
-  const writeValue = (number: number | undefined) => () =>
+  const integerWriter = (number: number | undefined) => () =>
     number === undefined ? reply.null() : reply.integer(number)
   return {
-    'entries-read': writeValue(group.readCount === READ_UNKNOWN ? undefined : group.readCount),
-    lag: writeValue(lagOf(group, stream)),
+    'entries-read': integerWriter(group.readCount === READ_UNKNOWN ? undefined : group.readCount),
+    lag: integerWriter(lagOf(group, stream)),
   }
 }
 

@@ -3,10 +3,11 @@ import type { StreamId } from './id.ts'
 import type { Stream } from './stream.ts'
 
 /**
- * Returns the number of entries ever added up to and including `id`, or `READ_UNKNOWN`. It cannot
- * always be determined, because only the greatest deleted id is recorded.
+ * Returns the read count of a group whose last delivered id is `id`: the number of entries ever
+ * added, minus the remaining entries after `id`. Returns `READ_UNKNOWN` unless `id` is the stream's
+ * last id, or is not after its first entry and XDEL has left no gap.
  */
-function countUpTo({ entries, lastId, addedCount, maxDeletedId }: Stream, id: StreamId): number {
+function readCountAt({ entries, lastId, addedCount, maxDeletedId }: Stream, id: StreamId): number {
   if (addedCount === 0) return 0
   const { start, count } = entries
   if (id > lastId) return READ_UNKNOWN
@@ -37,7 +38,7 @@ function hasGapFrom({ maxDeletedId }: Stream, id: StreamId): boolean {
 export function advance(group: Group, stream: Stream, ids: readonly StreamId[]): void {
   let canIncrement = hasValidReadCount(group, stream)
   for (const id of ids) {
-    group.readCount = canIncrement ? group.readCount + 1 : countUpTo(stream, id)
+    group.readCount = canIncrement ? group.readCount + 1 : readCountAt(stream, id)
     canIncrement = group.readCount !== READ_UNKNOWN && !hasGapFrom(stream, id)
     group.lastId = id
   }
@@ -47,6 +48,6 @@ export function advance(group: Group, stream: Stream, ids: readonly StreamId[]):
 export function lagOf(group: Group, stream: Stream): number | undefined {
   const readCount = hasValidReadCount(group, stream)
     ? group.readCount
-    : countUpTo(stream, group.lastId)
+    : readCountAt(stream, group.lastId)
   return readCount === READ_UNKNOWN ? undefined : stream.addedCount - readCount
 }

@@ -30,7 +30,7 @@ function xread(client: Client): undefined {
   const args = client.args.slice(0, client.count)
   const results: StreamResult[] = []
   for (const { key, idIndex } of request.keys) {
-    // A key that holds another type may become a stream again, so keep waiting.
+    // A retry skips a key that now holds another type, since the key may become a stream again.
     if (client.shouldSkipKey(key, STREAM)) continue
     const stream = streamAt(client, key)
     if (stream === undefined) return
@@ -79,8 +79,9 @@ function xreadgroup(client: Client): undefined {
 }
 
 /**
- * Returns the number of streams that have entries to deliver. Replies with an error and returns
- * undefined if a stream or group is missing, an id is malformed, or pending entries do not fit.
+ * Counts the streams that the reply will list: streams with new entries, and streams whose pending
+ * entries are requested. Replies with an error and returns undefined if a stream or group is
+ * missing, an id is malformed, or there is no room for one more pending entry.
  */
 function countReady(client: Client, request: StreamReadRequest, name: Span): number | undefined {
   const { reply } = client
@@ -111,14 +112,16 @@ function countReady(client: Client, request: StreamReadRequest, name: Span): num
   return readyCount
 }
 
-/** Returns the error for a blocked consumer whose stream was deleted or replaced. */
+/**
+ * Returns the first part of the error for a blocked consumer whose stream was deleted or replaced.
+ */
 function lostStreamError(client: Client, key: Span, name: Span): string {
   return client.cache.engine.peek(key) === 0 ? noKeyOrGroupError(key, name) : WRONG_TYPE
 }
 
 /**
- * Delivers entries that no consumer in the group has received yet, as many as there is room to mark
- * as pending. The rest is left for the next request.
+ * Delivers entries after the group's last id. The batch is halved until there is room to mark it as
+ * pending, and the rest is left for the next request.
  */
 function deliverNew(
   client: Client,
@@ -199,7 +202,10 @@ function specialIdOf(arg: Span): string {
 
 const encoder = new TextEncoder()
 
-/** Maximum entries per read. Delivering them blocks other clients for about 50 ms. */
+/**
+ * Maximum number of new entries that XREADGROUP delivers from one stream. Delivering them blocks
+ * other clients for about 50 ms.
+ */
 const BATCH_ENTRIES_MAX = 10_000
 /** Size of the two items that record one pending entry. */
 const PENDING_BYTES = 80

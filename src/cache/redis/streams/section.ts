@@ -65,6 +65,7 @@ export class Section<Key> {
     return this.#items.lowerBound(this.#encodeKey(key))
   }
 
+  /** Returns the key at `index`. Does not check that the index is within this section. */
   keyAt(index: number): Key | undefined {
     const key = this.#items.keyAt(index)
     return key === undefined ? undefined : this.#codec.read(key.subarray(this.#prefix.length))

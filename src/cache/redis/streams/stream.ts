@@ -16,7 +16,7 @@ export class Stream {
   readonly groups: Section<Uint8Array>
   /** Whether the stream existed when this object was created. */
   readonly exists: boolean
-  /** The greatest id that was ever assigned. */
+  /** Id of the last added entry, unless XSETID has changed it. New ids must be greater. */
   lastId: StreamId = 0n
   /** Number of entries ever added. */
   addedCount = 0

@@ -6,7 +6,7 @@ import { INVALID_ID, parseId } from './id.ts'
 import type { Stream } from './stream.ts'
 
 type Rule = {
-  /** Returns how many of the oldest entries the rule would remove. */
+  /** Returns how many of the oldest entries the rule would remove. Zero or less means none. */
   readonly surplusOf: (stream: Stream) => number
   /** Whether trimming is approximate (`~`), so that some surplus entries may stay. */
   readonly isApproximate: boolean
@@ -38,13 +38,13 @@ export function parseTrimmingOptions(
     if ((option === 'maxlen' || option === 'minid') && hasValue) {
       if (rule !== undefined) return CONFLICTING_RULES
       // The threshold may be preceded by `~` for approximate or `=` for exact trimming.
-      const sign = decodeLatin1(client.arg(at + 1))
-      const hasSign = (sign === '~' || sign === '=') && at + 2 < client.count
-      at += hasSign ? 2 : 1
+      const operator = decodeLatin1(client.arg(at + 1))
+      const hasOperator = (operator === '~' || operator === '=') && at + 2 < client.count
+      at += hasOperator ? 2 : 1
       const surplusOf =
         option === 'maxlen' ? parseMaxLength(client.arg(at)) : parseMinId(client.arg(at))
       if (typeof surplusOf === 'string') return surplusOf
-      rule = { surplusOf, isApproximate: sign === '~' }
+      rule = { surplusOf, isApproximate: operator === '~' }
     } else if (option === 'limit' && hasValue) {
       const value = parseInteger(client.arg(++at))
       if (value === undefined) return NO_INTEGER
