@@ -4,8 +4,8 @@ import type { Stream } from './stream.ts'
 
 /**
  * Returns the read count of a group whose last delivered id is `id`: the number of entries ever
- * added, minus the remaining entries after `id`. Returns `READ_UNKNOWN` unless `id` is the stream's
- * last id, or is not after its first entry and XDEL has left no gap.
+ * added, minus the remaining entries after `id`. Returns `READ_UNKNOWN` if the stream's metadata
+ * does not determine it, as for an id in the middle of the stream.
  */
 function readCountAt({ entries, lastId, addedCount, maxDeletedId }: Stream, id: StreamId): number {
   if (addedCount === 0) return 0
