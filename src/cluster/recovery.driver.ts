@@ -37,7 +37,10 @@ export type RecoveryPlan = {
   readonly partitions: number
   /** Number of partitions for which the survivor has no complete copy. */
   readonly lostPartitions: number
-  /** Number of chunks that the survivor's manifests reference, but that are not on its disk. */
+  /**
+   * Number of chunks that the survivor's manifests reference, but that are neither on its disk nor
+   * offloaded to the object store.
+   */
   readonly missingChunks: number
 }
 
@@ -115,9 +118,9 @@ async function beginRecovery(storage: Storage, options: RecoveryOptions): Promis
     lostPartitions: lostPartitions(table, [self]),
     missingChunks: await countMissingChunks(storage),
   })
+  const newDirectoryOptions = { ...directoryOptions, address, cluster: options.newName ?? cluster }
   // The survivor may have chunks whose references it is missing. Dropping `INDEXED_KEY` makes it
   // write the references again before any sweep.
-  const newDirectoryOptions = { ...directoryOptions, address, cluster: options.newName ?? cluster }
   if (isConfirmed) await beginRefounding(newDirectoryOptions, old, table, [INDEXED_KEY])
   return isConfirmed
 }

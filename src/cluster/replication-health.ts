@@ -15,7 +15,10 @@ export type ReplicationHealth = {
     readonly takeovers: number
     /** Number of requests from former primaries that were rejected. */
     readonly fenced: number
-    /** Number of client requests that did not reach a quorum in time. */
+    /**
+     * Number of requests that a local replica has failed as unavailable or with an unknown outcome,
+     * usually because too few replicas responded.
+     */
     readonly quorumRefusals: number
   }
   readonly chunks: {
@@ -29,16 +32,26 @@ export type ReplicationHealth = {
     readonly lost: number
     /** Whether the node has yet to check some chunks, or to try fetching some missing chunks. */
     readonly isCatchingUp: boolean
-    /** Whether all blobs have their chunk references. The other fields are valid only then. */
+    /**
+     * Whether all blobs have their chunk references. Until then, the counts of missing and
+     * under-replicated chunks are incomplete.
+     */
     readonly isIndexed: boolean
     /** Whether clients have uploaded or downloaded a blob in the last few seconds. */
     readonly isBusy: boolean
-    /** Under-replicated chunks in the partitions that this node leads. See `ReplicaCounts`. */
+    /**
+     * Number of under-replicated chunks in the partitions that this node leads, indexed by how many
+     * copies exist on members that are up.
+     */
     readonly byCopies: readonly number[]
+    /** For each node, the number of these chunks of which it has, or may have, the only copy. */
     readonly lastCopies: ReadonlyMap<NodeId, number>
     /** Age of `byCopies` and `lastCopies`, or undefined if they are empty. */
     readonly censusAgeMs: number | undefined
-    /** Total size of the cluster's blobs that were stored before chunk references existed. */
+    /**
+     * Total size of the cluster's blobs that are kept permanently because no user of them is
+     * recorded, such as the blobs of earlier releases.
+     */
     readonly unreferencedBytes: number
   }
   /** Number of this node's records that are known to be damaged, and number that were repaired. */

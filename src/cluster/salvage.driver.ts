@@ -1,4 +1,7 @@
-/** Copies the readable data of a single or diverged node into a new data directory. */
+/**
+ * Copies a node's readable data into a new data directory. The node must be a single node, or a
+ * member whose history has diverged from the other members.
+ */
 
 import { isDamage } from '../base/fault.ts'
 import type { Digest, PartitionId } from '../base/ids.ts'
@@ -37,7 +40,10 @@ export type EntryName = {
   readonly sortKey: string
 }
 
-/** Access to the copied data, so that the owner of a strong space can check its references. */
+/**
+ * Access to the copied data of the strongly consistent spaces, so that a service can check its
+ * entries and remove broken entries.
+ */
 export type SalvagedData = {
   entries(space: string): AsyncIterable<StoredEntry>
   get(name: EntryName): Uint8Array | undefined

@@ -54,9 +54,9 @@ export class StaleReplicas {
   readonly #self: NodeId
   readonly #member: ClusterMember
   readonly #map: ReplicatedMap
-  /** The suspect replicas that are being confirmed. */
-  readonly #suspects = new Map<PartitionId, Suspicion>()
-  /** The other suspect replicas, which nobody has read since the interruption. */
+  /** The suspect replicas whose confirmation is scheduled, in progress or received. */
+  readonly #scheduled = new Map<PartitionId, Suspicion>()
+  /** The other suspect replicas. They have not been read since the interruption. */
   readonly #unread = new Set<PartitionId>()
   /** For each member that is reachable only through a relay, the time at which that began. */
   readonly #cutSinceMs = new Map<NodeId, number>()
@@ -75,10 +75,11 @@ export class StaleReplicas {
 
   /** Whether `isStale` may be true for any partition. Cheap enough to check on every read. */
   get hasAny(): boolean {
-    const hasSuspects = this.#suspects.size > 0 || this.#unread.size > 0
+    const hasSuspects = this.#scheduled.size > 0 || this.#unread.size > 0
     if (this.#hadQuorum) return hasSuspects || this.#wasPaused
     if (!hasSuspects) return false
-    // Without a quorum, replicas serve their local data, unless the peers are still reconnecting.
+    // Without a quorum, replicas serve their local data. That does not apply while the peers are
+    // still reconnecting, or if the quorum has returned since the last tick.
     return this.#isReconnecting || this.#member.roles.hasQuorum
   }
 
@@ -87,9 +88,10 @@ export class StaleReplicas {
     const row = this.#member.roles.partitions.table?.rows[partition]
     if (row === undefined || lacksMajority(row, this.#upMembers)) return false
     this.#scheduleConfirmation(partition)
-    return this.#suspects.has(partition) || this.#wasPaused
+    return this.#scheduled.has(partition) || this.#wasPaused
   }
 
+  /** Detects interruptions, and advances the confirmations. Call it every `ROLES_TICK_MS`. */
   tick(hasQuorum: boolean): void {
     if (!this.#member.control.isKnownByAll('partition-version')) return
     const nowMs = performance.now()
@@ -107,10 +109,10 @@ export class StaleReplicas {
       for (const partition of [...this.#unread].slice(0, UNREAD_PER_TICK))
         this.#scheduleConfirmation(partition)
     }
-    for (const [partition, { target }] of this.#suspects) {
-      if (this.#isCurrent(partition, target)) this.#suspects.delete(partition)
+    for (const [partition, { target }] of this.#scheduled) {
+      if (this.#isCurrent(partition, target)) this.#scheduled.delete(partition)
     }
-    if (this.#suspects.size > 0 && !this.#isConfirming) void this.#confirmAll()
+    if (this.#scheduled.size > 0 && !this.#isConfirming) void this.#confirmAll()
   }
 
   /** Whether the next tick is overdue. After a pause, requests may be handled before that tick. */
@@ -151,13 +153,13 @@ export class StaleReplicas {
   #suspect(isAffected: (row: PartitionRow) => boolean): void {
     this.#member.roles.partitions.table?.rows.forEach((row, partition) => {
       if (!isAffected(row)) return
-      this.#suspects.delete(partition as PartitionId)
+      this.#scheduled.delete(partition as PartitionId)
       this.#unread.add(partition as PartitionId)
     })
   }
 
   #scheduleConfirmation(partition: PartitionId): void {
-    if (this.#unread.delete(partition)) this.#suspects.set(partition, {})
+    if (this.#unread.delete(partition)) this.#scheduled.set(partition, {})
   }
 
   #isCurrent(partition: PartitionId, target: Version | undefined): boolean {
@@ -172,14 +174,14 @@ export class StaleReplicas {
 
   async #confirmAll(): Promise<void> {
     this.#isConfirming = true
-    const unconfirmed = [...this.#suspects].filter(([partition, { target }]) => {
+    const unconfirmed = [...this.#scheduled].filter(([partition, { target }]) => {
       if (target !== undefined) return false
       const row = this.#followedRow(partition)
       if (row === undefined) return false
       return !this.#cutSinceMs.has(row.primary) && !lacksMajority(row, this.#upMembers)
     })
     await concurrently(unconfirmed, CONFIRM_CONCURRENCY, async ([partition, suspicion]) => {
-      if (this.#suspects.get(partition) !== suspicion) return
+      if (this.#scheduled.get(partition) !== suspicion) return
       // Ignore errors. The reads that need the data report any damage.
       const version = await this.#map.transfer.version(partition).catch(() => undefined)
       if (version?.ok) suspicion.target = version.value

@@ -6,9 +6,10 @@ import { quorum, type VoterSet } from './voter-set.ts'
 
 /**
  * Serves linearizable reads without writing to the log (R14). A round queries all members for their
- * *mark*, the highest slot that they have joined. Every acknowledged write has f + 1 voters, and
- * any n − f responses include one of these voters. Once all slots up to the highest mark are
- * applied, the local state is recent enough for the reads that were queued before the round began.
+ * *mark*, the highest slot that they have joined. At least f + 1 members have joined the slot of
+ * every acknowledged write, and any n − f responses include one of them. Once all slots up to the
+ * highest mark are applied, the local state is recent enough for the reads that were queued before
+ * the round began.
  */
 export class Reader {
   readonly #boot: string
@@ -36,13 +37,16 @@ export class Reader {
     }
   }
 
-  /** Queues a read. `id` must be higher than all earlier ids. */
+  /** Queues a read. `id` must be higher than all earlier ids. A full queue drops its older half. */
   add(id: number): void {
     if (this.#queued.length === QUEUED_MAX) this.#queued = this.#queued.slice(QUEUED_MAX / 2)
     this.#queued.push(id)
   }
 
-  /** Begins a round for the queued reads and returns its name, unless a round is in progress. */
+  /**
+   * Begins a round for the queued reads and returns its name. Returns undefined if no read is
+   * queued, or a round is in progress.
+   */
   begin(voterSet: VoterSet): string | undefined {
     if (this.#round || this.#queued.length === 0) return undefined
     const name = `${this.#boot}/${++this.#rounds}`
@@ -86,7 +90,8 @@ export class Reader {
 
 /**
  * Maximum queued reads. Callers do not cancel reads that time out, so these pile up without a
- * quorum. This is twice the number of reads that may wait, so the older half has timed out.
+ * quorum. The control store lets at most half this many reads wait, so the older half of a full
+ * queue has timed out.
  */
 const QUEUED_MAX = 2 * 65_536
 

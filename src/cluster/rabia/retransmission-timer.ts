@@ -29,7 +29,10 @@ export class RetransmissionTimer {
     return this.#ticks % IDLE_TICKS === 0 ? 'ask' : 'wait'
   }
 
-  /** Returns the next peer to poll in round-robin order, as a list that is empty without peers. */
+  /**
+   * Returns the peer to poll, as a list that is empty without peers. The choice moves on to the
+   * next peer every `IDLE_TICKS`.
+   */
   nextPeer(peers: readonly NodeId[]): readonly NodeId[] {
     const index = Math.floor(this.#ticks / IDLE_TICKS) % peers.length
     return peers.slice(index, index + 1)

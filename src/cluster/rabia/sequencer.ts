@@ -35,7 +35,7 @@ export class Sequencer {
     this.#agreement = this.#nextAgreement()
   }
 
-  /** Whether this node has cast a ballot in the current slot. */
+  /** Whether this node has cast a ballot in the current slot, even if it is not durable yet. */
   get isJoined(): boolean {
     return this.#agreement.isJoined || this.#agreement.ballots.length > 0
   }
@@ -44,7 +44,7 @@ export class Sequencer {
     return this.#agreement.phase
   }
 
-  /** This node's ballots in the current slot. */
+  /** This node's durable ballots in the current slot. */
   get ballots(): readonly Ballot[] {
     return this.#agreement.ballots
   }
@@ -116,7 +116,10 @@ export class Sequencer {
     this.#perform(this.#agreement.receive(from, message))
   }
 
-  /** Applies a peer's decisions that continue this node's log. Reports whether there were any. */
+  /**
+   * Applies a peer's decisions that continue this node's log, unless the disk is full or lagging.
+   * Reports whether the log has advanced.
+   */
   adopt({ first, decisions }: Decided): boolean {
     if (this.#isDiskLagging) return false
     const { ledger } = this.#options
@@ -140,7 +143,11 @@ export class Sequencer {
     return this.#agreement.repetition()
   }
 
-  /** Reports whether the sender of these ballots for an earlier slot still needs decisions. */
+  /**
+   * Reports whether the sender of these ballots for an earlier slot still needs decisions. Ballots
+   * for the previous slot are merely late, unless they are repeats or come from a later phase than
+   * this node's last vote.
+   */
   needsDecisions(message: Ballots): boolean {
     const previousSlot = this.#options.ledger.slot - 1
     if (message.repeats || message.slot < previousSlot) return true

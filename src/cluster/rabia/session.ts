@@ -145,7 +145,8 @@ function outcomeInSession(session: Session, seq: number): RecordedOutcome | unde
  *
  * - `applied`: the request was applied exactly once, with this result. A retry gets the same
  *   result.
- * - `busy`: the queue is full. Nothing was sent, and the client can retry later.
+ * - `busy`: this node cannot accept the request now, for example because its queue or its disk is
+ *   full. Nothing was sent, and the client can retry later.
  * - `expired`: the request is too old to distinguish a first attempt from a retry. This attempt
  *   changed nothing, but an earlier attempt may have been applied.
  * - `superseded`: the client has since sent a request with a higher number. This attempt changed

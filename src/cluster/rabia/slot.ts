@@ -8,7 +8,7 @@
  * and only its own ballots must survive a restart.
  *
  * 1. A ballot counts only once it is durable, even for the member that cast it. Until then the
- *    member takes no further step.
+ *    member casts no further ballot.
  * 2. A round ends with n − f ballots from different members, including the member's own ballot.
  * 3. States and votes of 1 name their batch, so a member that decides 1 has the batch id (R1).
  * 4. Any n − f votes of one phase decide the slot if f + 1 of them have the same value, regardless
@@ -139,7 +139,8 @@ export class Slot {
   }
 
   /**
-   * Returns the next ballot or the decision that follows from the current round's n − f ballots.
+   * Returns the next ballot or the decision that follows from the current round's ballots, of which
+   * there are at least n − f.
    */
   #conclude(ballots: readonly Ballot[]): Ballot | SlotDecision {
     const n = this.context.voterSet.members.length
@@ -250,8 +251,8 @@ export function emptySlot(own: readonly Ballot[] = []): SlotState {
 
 /**
  * Maximum number of rounds that a received ballot may be ahead. Later ballots are dropped, and
- * their sender repeats them. Each phase ends the slot with a probability of at least ½, so a member
- * that is 16 phases behind receives the decision instead of the ballots.
+ * their sender repeats them. Each phase ends the slot with a probability of at least ½, so a slot
+ * almost never lasts these 16 phases.
  */
 const ROUNDS_AHEAD_MAX = 32
 

@@ -23,8 +23,8 @@ export type SnapshotContent = {
 }
 
 /**
- * The snapshot format number. Any change to the encoding, even the state machine's, needs a new
- * number.
+ * The default snapshot format. Any change to the encoding, even the state machine's, needs a new
+ * format number.
  */
 const FORMAT = 1
 

@@ -2,8 +2,8 @@ import type { NodeId } from '../../base/ids.ts'
 
 /**
  * The voters of a slot. They are committed by earlier slots, and never derived from live
- * connections (R9). `members` is sorted and has no duplicates. `epoch` increases by one with each
- * change.
+ * connections (R9). `members` is sorted and has no duplicates. `epoch` increases with each
+ * membership change, even if the voters stay the same.
  */
 export type VoterSet = { readonly epoch: number; readonly members: readonly NodeId[] }
 

@@ -24,7 +24,7 @@ export class VotingRight {
     this.update()
   }
 
-  /** Whether this node is in the voter set. */
+  /** Whether this node, with its current disk, is in the voter set. */
   get isVoter(): boolean {
     return this.#isVoter
   }
@@ -81,7 +81,9 @@ export class VotingRight {
 
   /** Handles a response to `recall`. `position` is the node's current log position. */
   receiveWitness(from: NodeId, witness: Witness, position: LogPosition): void {
-    // A stalled node has not replayed its whole log, and another incarnation has a different log.
+    // Skip the check if replay has stopped at an unsupported command, because `position` is then
+    // not the end of the log. Also skip it on a non-voter, whose id may have voted with another
+    // disk.
     if (this.#ledger.stalled !== undefined || !this.#isVoter) return
     if (this.#diskCheck.receiveWitness(from, witness, position)) return
     this.#out.push({ kind: 'fatal', reason: 'rolled-back' })

@@ -8,7 +8,10 @@ import type { PlanMember } from './planner.ts'
 const FREE_SHARE_MIN = 0.02
 const FREE_BYTES_MIN = 2 * 1_024 ** 3
 
-/** Cap on the required free share for small disks, whose own reserve is up to a quarter. */
+/**
+ * Cap on the required free space, as a share of a small disk. It exceeds the quarter of such a disk
+ * below which uploads are rejected.
+ */
 const SMALL_DISK_SHARE = 0.3
 
 /**

@@ -10,7 +10,7 @@ export type MoveStatus = {
   readonly copying: number
   /** Chunk bytes that remain to be copied. */
   readonly bytesLeft: number
-  /** Copy rate over the last few seconds. */
+  /** Average copy rate over the last 20 seconds or less. */
   readonly bytesPerSecond: number
   /** Estimated time to completion at the current rate. Undefined while there is no progress. */
   readonly secondsLeft: number | undefined

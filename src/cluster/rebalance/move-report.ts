@@ -11,7 +11,10 @@ export type MoveReport = {
   readonly tableVersion: number
   /** Moving rows for which the node has all records up to the row's epoch, and their chunks. */
   readonly ready: PartitionSet
-  /** Rows that the node leads, and whose eventual partition a follower is still missing. */
+  /**
+   * Rows that the node leads, and whose eventual partition a follower is still missing. That is the
+   * row's second partition, which holds the eventually consistent spaces.
+   */
   readonly eventualPending: PartitionSet
   /** Bytes that the node has fetched for the rows in which it is a learner. */
   readonly learnedBytes: number

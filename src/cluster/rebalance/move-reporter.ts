@@ -11,7 +11,10 @@ import type { DiskUsage, MoveReport } from './move-report.ts'
 export type LocalData = {
   /** Reports whether the node has all records up to the row's epoch. */
   hasRecords(partition: PartitionId): boolean
-  /** Reports whether the node leads the row, and a follower is missing its eventual partition. */
+  /**
+   * Reports whether the node leads the row, and a follower is missing the row's partition for
+   * eventually consistent spaces.
+   */
   isEventualPending(partition: PartitionId): boolean
   /** Returns totals for the chunks that the node's records in this row reference. */
   chunks(partition: PartitionId): {
@@ -52,7 +55,7 @@ export class MoveReporter {
     return { ...progress, usage: isUsageDue ? this.#usage(table) : undefined }
   }
 
-  /** Makes the next tick return a full report. */
+  /** Makes the next tick return a report with the disk usage, even if nothing has changed. */
   repeat(): void {
     this.#ticks = 0
   }

@@ -27,8 +27,8 @@ export type MoveFacts = {
   /** Reports whether the node has all records up to the row's epoch, and their chunks. */
   readonly isReady: (partition: number, node: NodeId) => boolean
   /**
-   * Reports whether the primary has confirmed that its followers have the row's eventual partition,
-   * if that partition is in use.
+   * Reports whether the primary has confirmed that its followers have the row's partition for
+   * eventually consistent spaces, if that partition is in use.
    */
   readonly isEventualCopied: (partition: number, primary: NodeId) => boolean
   /** The cluster's voter, if there is exactly one. */
@@ -36,15 +36,18 @@ export type MoveFacts = {
 }
 
 /**
- * Maximum number of rows with learners. It limits the extra copies on the disks, and lets the first
- * moves finish before the last moves begin.
+ * Maximum number of rows with a learner that is up. It limits the extra copies on the disks, and
+ * lets the first moves finish before the last moves begin.
  */
 export const COPYING_MAX = 128
 
 /** Maximum rows changed per table, because each new epoch briefly interrupts its partition. */
 const STEPS_MAX = 256
 
-/** Returns the rows after all steps that are currently possible, or undefined if there are none. */
+/**
+ * Advances each row that can move by one step, within the limits `stepsMax`, `STEPS_MAX` and
+ * `COPYING_MAX`. Returns all rows, or undefined if no step is possible.
+ */
 export function advanceMoves(
   rows: readonly PartitionRow[],
   facts: MoveFacts,
@@ -74,8 +77,8 @@ export function advanceMoves(
 }
 
 /**
- * Returns the partitions that have a target, in order of urgency: first moves in progress, then the
- * rows with the fewest live replicas.
+ * Returns the partitions that have a target and are not lost, in order of urgency: first the rows
+ * with learners, then the rows with the fewest live replicas.
  */
 function byUrgency(rows: readonly PartitionRow[], { conditionOf }: MoveFacts): readonly number[] {
   const planned = rows.flatMap(({ target, primary, replicas, learners }, partition) => {
@@ -91,7 +94,7 @@ function step(row: PartitionRow, partition: number, facts: MoveFacts): Partition
   const { replicas, primary, target = replicas, learners = [] } = row
   const missing = target.filter((id) => !replicas.includes(id))
   const isReady = (id: NodeId) => isUp(facts.conditionOf(id)) && facts.isReady(partition, id)
-  // The replicas of a settled row may change (rule 2).
+  // A row is settled when rule 2 allows its replicas to change.
   const isSettled =
     replicas.filter(isReady).length >= majority(replicas.length) &&
     facts.isEventualCopied(partition, primary)
@@ -99,7 +102,8 @@ function step(row: PartitionRow, partition: number, facts: MoveFacts): Partition
   if (joiner !== undefined && !isUp(facts.conditionOf(joiner))) {
     return withoutJoiner(row, joiner, facts)
   }
-  // Until the row is settled, `former` is the only indication that an earlier quorum may form.
+  // A row that has shrunk to two replicas must keep `former` until it is settled. Otherwise rule 5
+  // could be applied to it while its earlier replicas can still form a quorum.
   if (replicas.length === 2 && row.former !== undefined && !isSettled) return undefined
   const hasObsoleteLearner = learners.some((id) => !missing.includes(id))
   if (hasObsoleteLearner) return withLearners(row, missing, facts)
@@ -113,7 +117,8 @@ function step(row: PartitionRow, partition: number, facts: MoveFacts): Partition
   }
   const caughtUp = learners.find(isReady)
   if (caughtUp !== undefined) {
-    // A row with two replicas needs both nodes, so wait until the other learners are ready too.
+    // A row with two replicas needs both nodes. To keep that stage short, a row with one replica
+    // waits until its other learners are ready too.
     const isFetching = (id: NodeId) => hasRoom(facts.conditionOf(id)) && !isReady(id)
     const shouldWait = replicas.length === 1 && learners.some(isFetching)
     return isSettled && !shouldWait ? withReplica(row, caughtUp) : undefined
@@ -170,7 +175,10 @@ function withReplica(row: PartitionRow, learner: NodeId): PartitionRow {
   }
 }
 
-/** Removes one replica that is not in the target, preferably a replica that is down. */
+/**
+ * Removes one replica that is not in the target, preferably a replica that is down. Returns
+ * undefined if too few of the remaining replicas are ready (rule 3).
+ */
 function withoutSurplus(
   row: PartitionRow,
   target: readonly NodeId[],

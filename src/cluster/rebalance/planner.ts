@@ -1,8 +1,8 @@
 /**
- * Plans where the replicas should be. Pure. It moves as little data as possible, and planning again
- * from its own result changes nothing.
+ * Plans where the replicas should be. Pure. It avoids needless moves, and planning again from its
+ * own result changes nothing.
  *
- * 1. Every partition gets its number of replicas, spread over as many zones as possible.
+ * 1. Every partition gets its number of replicas, spread over as many zones as disk space permits.
  * 2. Replicas move from filling disks to nodes with room.
  * 3. Bytes are levelled across nodes, if the steps above have moved anything or the gain justifies
  *    the copying.
@@ -168,7 +168,7 @@ class Draft {
   level(): void {
     if (this.#members.length === this.#replicaCount) return
     const mean = meanOf([...this.loads.values()])
-    // A move of `weight` brings a node closer to the mean if the node is over half of that away.
+    // Moving `weight` brings a node closer to the mean if the node is more than `weight / 2` away.
     this.#moveWhile(
       (fromLoad, toLoad, weight) => fromLoad - weight / 2 > mean && toLoad + weight / 2 < mean,
     )
@@ -178,7 +178,7 @@ class Draft {
 
   /**
    * Moves replicas as long as `isGain` accepts a move. Each accepted move must bring the two nodes'
-   * loads closer. Partitions are visited regardless of their size, so that the nodes also get
+   * loads closer. Partitions are visited by number instead of by size, so that the nodes also get
    * similar partition counts.
    */
   #moveWhile(isGain: (fromLoad: number, toLoad: number, weight: number) => boolean): void {

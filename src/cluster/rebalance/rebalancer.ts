@@ -1,7 +1,7 @@
 /**
  * Decides the table changes that move data: member exclusions, row targets and move steps. Sans-IO.
- * Every voter runs a rebalancer and would write the same table. A voter that takes over needs only
- * the table and the members' next reports.
+ * Every voter runs a rebalancer, and any of them may write the next table. A voter that takes over
+ * needs only the table and the members' next reports.
  */
 import type { NodeId } from '../../base/ids.ts'
 import {
@@ -25,14 +25,20 @@ import { retarget } from './targets.ts'
  */
 export const REPLACE_AFTER_MS = 30 * 60_000
 
-/** Minimum interval between plans. Data grows slowly, and a plan for twelve nodes takes 20 ms. */
+/**
+ * Minimum interval between plans while the members and settings stay the same. Data grows slowly,
+ * and a plan for twelve nodes takes 20 ms.
+ */
 const REPLAN_MS = 10_000
 
 /** Granularity of the total data size and of disk capacities. Smaller changes cause no new plan. */
 const DATA_STEP_BYTES = 32 * 1_024 ** 2
 const CAPACITY_STEP_BYTES = 256 * 1_024 ** 2
 
-/** Pause after data has moved off a filling disk, which looks full until the data is deleted. */
+/**
+ * Time after a move step for which no further data is planned off a filling disk. The disk looks
+ * full until the moved data is deleted.
+ */
 const RELIEF_PAUSE_MS = 5 * 60_000
 
 /**
@@ -40,6 +46,8 @@ const RELIEF_PAUSE_MS = 5 * 60_000
  * about a millisecond of CPU time, and delays the requests to its partition.
  */
 export const BUSY_STEPS_PER_MEMBER = 16
+
+/** Minimum time between two tables with move steps while the steps are throttled. */
 const BUSY_PAUSE_MS = 1_000
 
 export class Rebalancer {
@@ -144,7 +152,10 @@ export class Rebalancer {
     return rows
   }
 
-  /** Returns the rows after the next move steps. Builds throttle the steps that are not urgent. */
+  /**
+   * Returns the rows after the next move steps. The steps are throttled while builds are running,
+   * unless a disk is filling or a row is missing copies.
+   */
   #advance(
     table: PartitionTable,
     conditions: MemberConditions,
@@ -181,7 +192,8 @@ function isMissingCopies(
 }
 
 /**
- * Returns a key that changes when the members, the settings or an accepted loss need a new plan.
+ * Returns a key that changes when a new plan is needed immediately: after a change of the members,
+ * their zones, their exclusions or the replication factor, and after a loss was accepted.
  */
 function layoutKey(table: PartitionTable, candidates: readonly Candidate[]): string {
   const { factor, excluded = [], rows } = table

@@ -47,9 +47,9 @@ export function retarget(options: TargetOptions): readonly PartitionRow[] | unde
 }
 
 /**
- * Returns a predicate for the nodes that stay in their rows until another node can replace them, so
- * that the rows count as under-replicated. These are absent members, and also removed members
- * unless the cluster is being shrunk on purpose.
+ * Returns a predicate for excluded and removed nodes. It reports whether the node stays in its rows
+ * until another node can replace it, so that the rows count as under-replicated. Absent members
+ * stay, and so do removed members unless a drain is shrinking the cluster on purpose.
  */
 function placeholderPredicate({ table, members }: TargetOptions): (node: NodeId) => boolean {
   const isShrinking = members.some(({ id }) => isDraining(table, id))
@@ -62,8 +62,8 @@ function placeholderPredicate({ table, members }: TargetOptions): (node: NodeId)
 function withTarget(row: PartitionRow, target: readonly NodeId[]): PartitionRow {
   const isSameSet =
     target.length === row.replicas.length && target.every((id) => row.replicas.includes(id))
-  // A move to two replicas must be completed by a move step, because the replica order records
-  // which node the row has grown from.
+  // A moving row with two replicas must be completed by a move step. Reordering its replicas here
+  // would lose the record of which node the row has grown from.
   const isMovingPair = row.replicas.length === 2 && row.target !== undefined
   const hasExtraCopies = row.learners !== undefined || row.former !== undefined
   if (isSameSet && !isMovingPair && !hasExtraCopies) {

@@ -103,6 +103,8 @@ export class ClusterClock implements DeletionClock {
   /**
    * Returns a reading in which a majority of the voters has reached `reachedMs`, and a majority has
    * not passed `stampMs`. Both are the median, unless voters are silent or their number is even.
+   * This node's clock replaces a `stampMs` that is close to it. Without reports from a majority,
+   * `reachedMs` is 0.
    */
   #majorityReading(wallMs: number): TimeReading {
     const voters = this.#options.voters()

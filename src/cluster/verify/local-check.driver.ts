@@ -28,7 +28,7 @@ const DOWNLOAD_CONCURRENCY = 4
 /** Poll interval. The background jobs that a check waits for do not advance faster than this. */
 const POLL_MS = 250
 
-/** Time without progress after which the check stops waiting for repairs or references. */
+/** Time without a fetched chunk after which the check stops waiting for repairs or references. */
 const STALLED_MS = 30_000
 
 /** Maximum reported problems. They usually share one cause, so a few are enough. */
@@ -101,8 +101,11 @@ export class LocalCheck {
     await this.#checkObjects(ledPartitions, signal)
     await this.#checkChunks(signal)
     progress.state = 'repair'
-    const isRepaired = await this.#waitUntil(() => !maintenance.repair.totals.isCatchingUp, signal)
-    if (!isRepaired) this.#addProblem('chunk repair is not making progress')
+    const hasRepairFinished = await this.#waitUntil(
+      () => !maintenance.repair.totals.isCatchingUp,
+      signal,
+    )
+    if (!hasRepairFinished) this.#addProblem('chunk repair is not making progress')
     progress.repairedChunks = maintenance.fetcher.fetched - fetchedBefore
     maintenance.sweeper.schedule()
   }

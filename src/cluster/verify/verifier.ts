@@ -14,7 +14,7 @@ export interface Verifier {
   /**
    * Returns the data that is currently unreadable. `spaces` are searched for records that reference
    * the unreadable blobs. With `shouldRecount`, chunk copies are counted first, instead of using
-   * the counts from the last few seconds.
+   * the latest periodic count.
    */
   unreadable(
     spaces: readonly string[],
@@ -42,7 +42,7 @@ export type NodeCheck = {
   /** Number of records that are still damaged, and of chunks that are still missing. */
   readonly damagedRecords: number
   readonly missingChunks: number
-  /** Reasons why some of the node's data was not checked. */
+  /** Reasons why some of the node's data was not checked or not repaired. */
   readonly problems: readonly string[]
 }
 
@@ -56,11 +56,14 @@ export type RecordKey = {
 export type BlobHolder = RecordKey & { readonly blob: Digest }
 
 export type Unreadable = {
-  /** Blobs with a chunk that no live member has. */
+  /** Blobs with a chunk that no live member has, or with a damaged manifest. */
   readonly blobs: readonly Digest[]
   readonly holders: readonly BlobHolder[]
   /** Records for which the latest check found no good copy. */
   readonly records: readonly RecordKey[]
-  /** False if a member did not respond in time, or if the lists are truncated. */
+  /**
+   * False if the lists may have omissions: a member did not respond in time or could not check all
+   * its data, or a list is truncated.
+   */
   readonly isComplete: boolean
 }

@@ -32,8 +32,8 @@ export type VerifyCalls = {
   /** Returns the node's latest check. If the input is true, starts a check first. */
   readonly check: { readonly input: boolean; readonly output: NodeCheck }
   /**
-   * Returns the unreadable data in the partitions that the node leads. If the input is true, counts
-   * the chunk copies first.
+   * Returns the unreadable blobs in the partitions that the node leads, and the node's records
+   * without a good copy. If the input is true, counts the chunk copies first.
    */
   readonly findings: { readonly input: boolean; readonly output: Findings }
   /** Returns the records that reference these blobs, in the partitions that the node leads. */

@@ -39,7 +39,8 @@ export class Acceptor {
 
   constructor(options: AcceptorOptions) {
     this.#options = options
-    // A silent connection is closed one tick after `SILENT_TICKS_MAX`, so wait longer than that.
+    // A node's second connection must wait for longer than a silent first connection stays open,
+    // which is one tick more than `SILENT_TICKS_MAX`.
     this.#claims = new Claims((SILENT_TICKS_MAX + 2) * options.limits.pingMs)
     const { tls, onUntrustedCertificate, invitations } = options.transport
     this.#secretTls = new SecretTlsServer(options.transport, {

@@ -231,9 +231,8 @@ export type CallsOptions = {
 
 /**
  * Handles a request from another node, or returns undefined if the request is malformed. The
- * handler owns the request's bytes. The response's bytes pass to the network, and must not be
- * modified afterwards. If the promise rejects, the caller is notified that there will be no
- * response.
+ * handler owns the request's bytes, and the response's bytes are copied. If the promise rejects,
+ * the caller is notified that there will be no response.
  */
 export type CallServer = (from: NodeId, request: Uint8Array) => Promise<Uint8Array> | undefined
 
@@ -257,7 +256,10 @@ export type CallOptions<T> = {
  */
 export type CallFailure = { readonly kind: 'not-sent' | 'no-answer'; readonly reason: string }
 
-/** Limits for the calls with one peer. A single request is always accepted, however large. */
+/**
+ * Limits for the calls with one peer. A byte limit does not apply to the only outstanding request
+ * in its direction.
+ */
 export type CallLimits = {
   /** Maximum outgoing requests that are waiting for a response. */
   readonly pending: number
@@ -278,7 +280,7 @@ const CALL_BYTES_MAX = PAYLOAD_BYTES_MAX - HEAD_BYTES
 
 /**
  * The default limits allow as many concurrent requests as a node has under heavy load. With three
- * peers they use about 100 MiB at most.
+ * peers, the requests of one channel use about 100 MiB at most. Unsent responses may add to that.
  */
 const DEFAULT_LIMITS: CallLimits = {
   pending: 1_024,

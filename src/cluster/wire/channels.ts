@@ -75,7 +75,10 @@ export class Channels implements PeerNetwork {
     this.#listeners.set(channel, listener)
   }
 
-  /** Passes a payload to its channel's listener. Returns false if no listener accepts it. */
+  /**
+   * Passes a payload to its channel's listener, or drops it if the link is paused. Returns false if
+   * the channel is unknown or the payload is invalid.
+   */
   receive(from: NodeId, channel: Channel, payload: Uint8Array): boolean {
     if (!this.#carries(from, channel)) return true
     return this.#listeners.get(channel)?.receive(from, payload) ?? false

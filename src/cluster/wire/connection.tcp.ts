@@ -87,7 +87,7 @@ export class Connection {
     this.#frames = { reader: new FrameReader(receiving), writer: new FrameWriter(sending) }
   }
 
-  /** Sends the messages as one frame. The connection must be open. */
+  /** Sends the messages as one frame. Does nothing until the connection is open. */
   sendFrame(messages: readonly Message[]): void {
     const pieces = this.#frames?.writer.frame(messages)
     if (pieces === undefined) return
@@ -101,9 +101,10 @@ export class Connection {
   }
 
   /**
-   * Sends a keepalive, and closes an open connection that has received nothing for
-   * `SILENT_TICKS_MAX` ticks. Counting ticks instead of milliseconds ensures that, after a pause of
-   * this process, the data that arrived during the pause is read first.
+   * Sends a keepalive on an open connection. Closes the connection instead if an incoming frame is
+   * stuck, or nothing has arrived for `SILENT_TICKS_MAX` ticks. `isSlow` extends that limit.
+   * Counting ticks instead of milliseconds ensures that, after a pause of this process, the data
+   * that arrived during the pause is read first.
    */
   tick(isSlow = false): void {
     if (this.#frames === undefined || this.#hasEnded) return

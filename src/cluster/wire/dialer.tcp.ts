@@ -70,8 +70,8 @@ export class Dialer {
   }
 
   /**
-   * Applies a change to the peer's committed data. A connection to a different address or
-   * incarnation is closed immediately.
+   * Applies a change to the peer's committed data. The connection is closed immediately if it leads
+   * to another incarnation, or if the peer has moved to an address other than the connection's.
    */
   update(peer: Peer): void {
     const hasMoved = peer.address !== this.#peer.address
@@ -84,7 +84,10 @@ export class Dialer {
     if (hasMoved) this.#retryNow(peer.address)
   }
 
-  /** Dials immediately, because the peer has connected from `host` and advertised `address`. */
+  /**
+   * Records that the peer has connected from `host` and advertised `address`. Dials immediately,
+   * unless a connection to the peer is already open.
+   */
   peerDialedIn(address: string, host: string): void {
     const advertised = parseAddress(address)
     const isHostName = advertised !== undefined && isIP(advertised.host) === 0
@@ -153,7 +156,10 @@ export class Dialer {
     this.#limitHandshake(1)
   }
 
-  /** Closes the connection after one timeout, or after several if one of its ends is slow. */
+  /**
+   * Closes the connection unless the handshake completes in time. If one end is starved of CPU, the
+   * timeout is granted up to `SLOW_PEER_FACTOR` times, which `round` counts.
+   */
   #limitHandshake(round: number): void {
     this.#handshakeTimer = setTimeout(() => {
       const mayWait = this.#isSlow && round < SLOW_PEER_FACTOR && !this.#connection?.isConnecting

@@ -100,8 +100,8 @@ export class FrameWriter {
 
   /**
    * Encodes `messages` as the next frame, and returns its buffers. A single payload is returned as
-   * the last buffer without a copy, so that connections can share it. Multiple payloads are copied,
-   * and together must not exceed the limit for one payload.
+   * the last buffer without a copy, so that connections can share it. Multiple payloads are copied.
+   * With their labels they must not exceed `SHARED_BYTES_MAX`, or the reader rejects the frame.
    */
   frame(messages: readonly Message[]): readonly Uint8Array[] {
     const [first] = messages
