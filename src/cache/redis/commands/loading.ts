@@ -13,7 +13,10 @@ export const LOADING_COMMANDS: Commands = {
    * the command to renew its claim until it has finished.
    */
   'aether.claim': { arity: 3, keys: [1, 1, 1], isWrite: true, run: claim },
-  /** `aether.loaded <key> <owner> [<value> [px <ms>]]` releases a claim, and stores the value. */
+  /**
+   * `aether.loaded <key> <owner> [<value> [px <ms>]]` stores the value, if one is given, and
+   * releases the claim. It does nothing unless this owner holds the claim.
+   */
   'aether.loaded': { arity: -3, keys: [1, 1, 1], isWrite: true, run: finishLoading },
 }
 
@@ -37,7 +40,6 @@ function claim(client: Client): undefined {
 function finishLoading(client: Client): undefined {
   const { cache, nowMs, reply, count } = client
   const [key, owner] = [decodeLatin1(client.arg(1)), decodeUtf8(client.arg(2))]
-  // Do nothing if this owner's claim has expired or was already released.
   if (cache.claims.ownerOf(key, nowMs) === owner) {
     const hasValue = count > 3
     const hasTtl = count > 5

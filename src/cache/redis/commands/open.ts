@@ -71,7 +71,10 @@ export const OPEN_COMMANDS: Commands = {
   },
 }
 
-/** Returns an error if the requested settings conflict with the blueprint's `[caches]` section. */
+/**
+ * Returns an error if the requested settings conflict with the blueprint's `[caches]` section. If
+ * the jar `digest` is in two revisions of the blueprint, agreeing with either is enough.
+ */
 function conflictWithBlueprint(
   { service }: Client,
   cache: string,
@@ -138,7 +141,10 @@ function parseCount(value: unknown, max: number): number | undefined {
 }
 
 const REPLICAS_MAX = 5
-/** Largest duration in milliseconds or size in bytes: over a thousand years, or 32 TB. */
+/**
+ * Largest duration in milliseconds or size in bytes that may be given as a number: over a thousand
+ * years, or 32 TB.
+ */
 const AMOUNT_MAX = 2 ** 45
 const ENTRIES_MAX = 2 ** 31
 

@@ -162,7 +162,9 @@ function compileCached({ service }: Client, source: Span, digest: string): Scrip
  * takes up to 200 bytes of memory per source byte.
  */
 const SOURCE_BYTES_MAX = 256 * 1_024
-/** Maximum source size of all cached scripts: twice the scripts of a job queue library. */
+/**
+ * Maximum source size of all cached scripts: twice the total size of a job queue library's scripts.
+ */
 const CACHED_SOURCE_BYTES_MAX = 3 * SOURCE_BYTES_MAX
 const SCRIPTS_MAX = 1_000
 
@@ -195,7 +197,7 @@ function evaluate(client: Client, script: Script, digest: string): undefined {
     reply.remove(start, reply.size)
     const losesWrites = isUndone && client.hasWritten
     reply.error(formatError(fault, digest, losesWrites))
-    // As in Redis, writes made before any other kind of error are kept.
+    // Only reaching a limit undoes the script's writes. As in Redis, any other error keeps them.
     if (isUndone) service.undo()
   }
   // Restore the database and the request, which the script's commands have replaced.

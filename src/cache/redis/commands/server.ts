@@ -34,8 +34,8 @@ export const SERVER_COMMANDS: Commands = {
     },
   },
   /**
-   * Replies with the number of replicas that have all of this client's writes. It never has to
-   * wait, because a write is only acknowledged once the cache's write quorum has it.
+   * Replies with the number of other replicas in the cache's write quorum. It never has to wait,
+   * because a write is only acknowledged once the write quorum has it.
    */
   wait: {
     arity: 3,
@@ -59,7 +59,7 @@ const MEMORY: Subcommands = {
   },
 }
 
-/** Handles CONFIG. Clients read these settings when they connect, but cannot change them. */
+/** Handles CONFIG. Clients read settings with GET when they connect, but cannot change them. */
 function config(client: Client): undefined {
   const subcommand = decodeLatin1(client.arg(1)).toLowerCase()
   if (subcommand === 'get' || subcommand === 'help') return runSubcommand(client, 'config', CONFIG)

@@ -130,7 +130,8 @@ function replyValue(client: Client): number | undefined {
 }
 
 /**
- * Stores a string with the default TTL. Replies with an error and returns false if it is too large.
+ * Stores a string with the default TTL. Replies with an error and returns false if it is too large,
+ * or there is no room.
  */
 function store(client: Client, key: Span, value: Span): boolean {
   return client.put(key, value, STRING, client.cache.expiryFrom(client.nowMs))
@@ -240,8 +241,8 @@ function mset(client: Client): undefined {
 }
 
 /**
- * Stores all pairs of MSET. If a pair is too large, stores nothing, replies with an error and
- * returns false.
+ * Stores all pairs of MSET. On failure, replies with an error and returns false. If any pair is too
+ * large, nothing is stored.
  */
 function storeAll(client: Client): boolean {
   for (let at = 1; at < client.count; at += 2) {
@@ -270,8 +271,8 @@ function updateValue(client: Client, transform: (value: Uint8Array) => Uint8Arra
 }
 
 /**
- * Stores a new value and keeps the key's expiry. Replies with an error and returns false if the
- * value is too large.
+ * Stores a new value and keeps the key's expiry; a new key gets the default TTL. Replies with an
+ * error and returns false if the value is too large, or there is no room.
  */
 export function replaceValue(client: Client, key: Span, value: Uint8Array): boolean {
   const { cache, nowMs } = client

@@ -47,7 +47,9 @@ export class RequestReader {
     this.#limits = limits
   }
 
-  /** Adds received bytes. The caller must not modify them until `next` returns `more`. */
+  /**
+   * Adds received bytes. The reader keeps a reference to them, so the caller must not reuse them.
+   */
   feed(bytes: Uint8Array): void {
     if (this.#at === this.#end && this.#remainingArgs < 0) {
       this.#bytes = bytes

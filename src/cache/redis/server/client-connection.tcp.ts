@@ -264,7 +264,8 @@ export class ClientConnection {
   #forward(place: Exclude<Location, string>, { links }: Locations): void {
     const client = this.#client
     if (client.queue !== undefined || client.watched.length > 0) {
-      // The client's transaction began here, but the cache has moved to another node.
+      // The client's transaction began here, but the cache has moved to another node. Disconnect
+      // the client, since the transaction cannot follow.
       client.isLeaving = true
       return
     }
@@ -363,7 +364,8 @@ export class ClientConnection {
       this.#isUnconfirmed = false
       if (!isConfirmed && end > start) {
         this.#reply.remove(start, end)
-        // Only a quorum of 2 or more can fail. It may belong to a database that is not selected.
+        // The failed write may belong to another database than the selected one. Its quorum is at
+        // least 2, since a quorum of 1 cannot fail.
         const nodes = Math.max(2, this.#client.cache.settings.writeQuorum ?? 1)
         this.#reply.error(`UNKNOWN the write may be lost: fewer than ${nodes} nodes have it`)
       }

@@ -80,7 +80,10 @@ export class Client {
   replyMode: 'on' | 'off' | 'skip' | 'skip-next' = 'on'
   /** The other processes' replies to the current command's `peerRequest`. */
   peerAnswers: readonly string[] | undefined
-  /** Caches other than the selected cache to which the current request may have written. */
+  /**
+   * In a cluster, the caches to which the current request may have written. Stays empty unless the
+   * request calls `cacheOf`.
+   */
   readonly visited = new Set<NamedCache>()
   /** Requests queued since MULTI, or undefined outside a transaction. */
   queue: (readonly Span[])[] | undefined
@@ -173,7 +176,10 @@ export class Client {
     return cache
   }
 
-  /** Returns all existing databases, or undefined if this process does not serve all of them. */
+  /**
+   * Returns all existing numbered databases, or undefined if this process does not serve all of
+   * them.
+   */
   allDatabases(): readonly NamedCache[] | undefined {
     const { caches, places } = this.service
     if (places?.leadsDatabasesOf(this.space) === false) return undefined
@@ -223,8 +229,9 @@ export class Client {
   }
 
   /**
-   * Like `collection`, but also checks that there is room for `count` new items of `sizeBytes` in
-   * total. Replies with an error and returns undefined if there is not.
+   * Returns the key's collection, after checking that there is room for `count` new items of
+   * `sizeBytes` in total. Replies with an error and returns undefined if there is not, or if the
+   * key holds another kind.
    */
   collectionForWrite(
     key: Span,
@@ -238,7 +245,10 @@ export class Client {
     return this.hasRoomFor(key, 2 * count, 2 * sizeBytes) ? collection : undefined
   }
 
-  /** Reports whether `count` more items fit under a key. Replies with an error if they do not. */
+  /**
+   * Reports whether `count` more items fit under a key. Replies with an error if they do not. If
+   * they only probably fit, makes the request undoable.
+   */
   hasRoomFor(key: Span, count: number, sizeBytes: number): boolean {
     const room = this.cache.engine.roomFor(key, count, sizeBytes)
     if (room === 'likely') this.service.beginUndoable()
@@ -284,7 +294,10 @@ export class Client {
     return value
   }
 
-  /** Stores a value. Replies with an error and returns false if it is too large. */
+  /**
+   * Stores a value. Replies with an error and returns false if it is too large, or there is no
+   * room.
+   */
   put(key: Span, value: Span, kind: number, expiryMs: number): boolean {
     if (this.cache.put(key, value, kind, expiryMs)) return true
     this.reply.limitError(

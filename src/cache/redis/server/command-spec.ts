@@ -22,6 +22,6 @@ export type CommandSpec<Client> = {
    * are then in `peerAnswers`, except in transactions and scripts.
    */
   peerRequest?(client: Client): readonly string[] | undefined
-  /** Runs the command. Writes exactly one reply, except for subscription commands. */
+  /** Runs the command. Writes exactly one reply, unless it blocks or is a subscription command. */
   run(client: Client): undefined
 }

@@ -43,8 +43,8 @@ export class ForwardingConnection {
   /** Number of requests that have no reply yet. */
   pendingCount = 0
   /**
-   * The pending request, if it is the only one and is safe to send again because it is a read or a
-   * blocking pop.
+   * The last request, if no other was pending when it was sent, and it may be sent again because it
+   * is a read or one of `BLOCKING_COMMANDS`.
    */
   repeatable: readonly Span[] | undefined
   #isSubscribed = false
@@ -185,8 +185,8 @@ export function forwardingKey({ address, withoutTls }: PeerAddress, client: Clie
 const OPEN_TIMEOUT_MS = 2_000
 
 /**
- * Blocking reads are retried after a failover. An element that the old primary had already popped
- * is lost.
+ * Blocking commands, which are retried after a failover. An element that the old primary had
+ * already popped is lost.
  */
 const BLOCKING_COMMANDS = new Set([
   'blpop',
@@ -201,8 +201,8 @@ const BLOCKING_COMMANDS = new Set([
   'xreadgroup',
 ])
 /**
- * Commands that change the connection's state. They are forwarded only during a transaction or
- * subscription.
+ * Commands that change the connection's state. They are forwarded only while the client is already
+ * pinned to the connection (see `isBound`).
  */
 const SESSION_COMMANDS = new Set(['select', 'auth', 'hello', 'reset', 'client'])
 const SUBSCRIBE_COMMANDS = new Set(['subscribe', 'psubscribe', 'ssubscribe'])

@@ -50,7 +50,7 @@ export class Service implements ServerState<Client> {
   readonly commands = COMMANDS
   /** The locations of caches in the cluster. Undefined on a single node. */
   places: Locations | undefined
-  /** The commands that only other cache processes may send. */
+  /** The replication commands, which a process in a cluster has in addition to `commands`. */
   peerCommands: Commands = {}
   /** Compiled scripts by SHA-1 digest. */
   readonly scripts = new Map<string, Script>()
@@ -331,8 +331,8 @@ function usesNamedCache({ database }: Client, command: Command): boolean {
 }
 
 /**
- * Rejects a queued SELECT of another node's database, since the commands after it would write to a
- * node from which no client reads.
+ * Returns an error for a queued SELECT of another node's database, since the commands after it
+ * would write to a node from which no client reads.
  */
 function refusalInTransaction(client: Client, command: Command): string | undefined {
   if (client.queue === undefined || command !== COMMANDS['select']) return undefined
@@ -341,7 +341,10 @@ function refusalInTransaction(client: Client, command: Command): string | undefi
   return 'ERR this database is served by another node: run SELECT before MULTI'
 }
 
-/** Restricts the commands of a RESP2 subscriber, which cannot distinguish replies from messages. */
+/**
+ * Returns an error for a command that a RESP2 subscriber may not send. Such a client cannot
+ * distinguish replies from messages.
+ */
 function refusalWhileSubscribed(client: Client): string | undefined {
   const name = decodeLatin1(client.arg(0)).toLowerCase()
   if (client.reply.version === 3 || WHILE_SUBSCRIBED.has(name)) return undefined

@@ -9,8 +9,8 @@ export type Waiter = {
 }
 
 /**
- * The queue of blocked requests whose keys have changed. The request that has waited longest is
- * retried first.
+ * The queue of blocked requests whose keys have changed. Of the requests that one change wakes, the
+ * oldest is retried first.
  */
 export class Waiters {
   readonly #ready = new Set<Waiter>()

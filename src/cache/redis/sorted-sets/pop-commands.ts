@@ -13,8 +13,8 @@ const KEY = [1, 1, 1] as const
 const KEYS_AND_TIMEOUT = [1, -2, 1] as const
 
 /**
- * Commands that pop the members with the lowest or highest scores. Commands that begin with B
- * block.
+ * Commands that pop the members with the lowest or highest scores. The prefix B marks a blocking
+ * command.
  */
 export const SORTED_SET_POP_COMMANDS: Commands = {
   zpopmin: { arity: -2, keys: KEY, isWrite: true, run: (client) => pop(client, 'min') },
@@ -65,7 +65,8 @@ function pop(client: Client, end: End): undefined {
 
 /**
  * Returns the first non-empty sorted set with its key, or null if all sets are empty. Replies with
- * an error and returns undefined if a key holds another type.
+ * an error and returns undefined if a key holds another type. A request that is retried after
+ * blocking skips such a key instead.
  */
 function firstNonEmpty(
   client: Client,

@@ -80,7 +80,10 @@ function storeRange(client: Client): undefined {
   storeMembers(client, client.arg(1), selectMembers(new SortedSet(items), query))
 }
 
-/** Parses the two bounds at argument `first` and the options. Returns the query or an error. */
+/**
+ * Parses the two bounds from argument `first` on, and the options after them. Returns the query or
+ * an error.
+ */
 function parseQuery(client: Client, first: number, implied: ImpliedOptions): Query | string {
   let { measure, isReversed } = implied
   let hasScores = false

@@ -7,8 +7,8 @@ import type { Scored, SortedSet } from './sorted-set.ts'
 export type Measure = 'rank' | 'score' | 'name'
 
 /**
- * Indexes from `start` up to but excluding `end`. They are in name order if `isByName`, and
- * otherwise ranks.
+ * Indexes from `start` up to but excluding `end`: in name order if `isByName`, and otherwise in
+ * score order.
  */
 export type Range = { readonly start: number; readonly end: number; readonly isByName: boolean }
 

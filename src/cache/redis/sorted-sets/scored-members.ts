@@ -5,7 +5,10 @@ import type { Client } from '../server/client.ts'
 import { SORTED_SET } from '../values.ts'
 import { type Scored, SortedSet } from './sorted-set.ts'
 
-/** Replies with an array of members. In RESP3, each member and its score form a pair. */
+/**
+ * Replies with an array of members, and with `hasScores` also their scores. In RESP3, each member
+ * and its score then form a pair.
+ */
 export function replyMembers(
   reply: Reply,
   members: readonly Scored[],
