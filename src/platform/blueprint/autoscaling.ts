@@ -16,7 +16,7 @@ export type Autoscaling = {
   readonly coolDownMs: number
 }
 
-/** Maximum instance count. Far more than a machine can run, and meant to catch typos. */
+/** Maximum instance count of a slice. The limit is meant to catch typos. */
 export const INSTANCES_MAX = 100
 
 /**

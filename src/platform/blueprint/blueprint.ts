@@ -126,9 +126,11 @@ export function readBlueprint(file: z.output<typeof File>): {
     sliceOf(key, settings, routeHost),
   )
   const validSlices = slices.filter(isValid)
-  const routes = Object.entries(file.routing).map(([key, target]) =>
-    readRoute(key, target, file, validSlices),
-  )
+  const routingLines = Object.entries(file.routing).map(([key, target]) => ({
+    key,
+    route: readRoute(key, target, file, validSlices),
+  }))
+  const routes = routingLines.map(({ route }) => route)
   const requirements = requires.map((text, index) => parseRequirement(text, index))
   const hasCaching = requirements.some((it) => isValid(it) && it.service === 'caching')
   const { caches, faults: cacheFaults } = readCaches(file.caches, hasCaching)
@@ -146,7 +148,7 @@ export function readBlueprint(file: z.output<typeof File>): {
     ...routes,
     ...requirements,
     ...duplicateSliceFaults(slices),
-    ...duplicateRouteFaults(file.routing, routes),
+    ...duplicateRouteFaults(routingLines),
   ]
   const blueprint = {
     name,
@@ -228,11 +230,12 @@ function duplicateSliceFaults(slices: readonly (SliceSpec | Fault)[]): Fault[] {
 }
 
 /** Returns an error for each route that matches the same requests as an earlier route. */
-function duplicateRouteFaults(table: object, routes: readonly (Route | Fault)[]): Fault[] {
+function duplicateRouteFaults(
+  routingLines: readonly { readonly key: string; readonly route: Route | Fault }[],
+): Fault[] {
   const seen = new Map<string, string>()
-  return Object.keys(table).flatMap((routingKey, index) => {
-    const route = routes[index]
-    if (route === undefined || isFault(route)) return []
+  return routingLines.flatMap(({ key: routingKey, route }) => {
+    if (isFault(route)) return []
     const key = routeKey(route)
     const earlierKey = seen.get(key)
     seen.set(key, routingKey)

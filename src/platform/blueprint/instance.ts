@@ -50,7 +50,10 @@ export type Wanted = {
   readonly minHealthyMs?: number
   /** Replaces `minHealthyMs` for a worker without a health check, while the build is new. */
   readonly workerMinHealthyMs?: number
-  /** Whether the build has never been part of a healthy version. */
+  /**
+   * Whether the build is unproven: the last healthy version does not have it, or it belongs to a
+   * canary that has not been fully healthy yet.
+   */
   readonly isNew?: boolean
 }
 

@@ -5,10 +5,12 @@ import type { CacheConfig, CacheConfigs } from './caches.ts'
 import { type Route, routingKeyOf } from './route.ts'
 import { DEFAULT_STOP_TIMEOUT_MS, keyOf, type SliceSpec } from './slice-spec.ts'
 
-/** Converts a blueprint back to equivalent TOML tables, with all defaults written out. */
+/**
+ * Converts a blueprint back to equivalent TOML tables, with the defaults of its slices written out.
+ */
 export function normalizeBlueprint(blueprint: Blueprint): Readonly<Record<string, object>> {
   const { name, requires, slices, routes, caches, services } = blueprint
-  // Workers have their own default, so no single value would be equivalent.
+  // Workers without a health check have their own default, so no single value would be equivalent.
   const hasTwoDefaults = blueprint.minHealthyMs === undefined && slices.some(isUncheckedWorker)
   return {
     blueprint: {

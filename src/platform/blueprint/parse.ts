@@ -50,9 +50,11 @@ export function examineBlueprint(bytes: Uint8Array): {
     const isFollowUp = kind === 'unknown-port' && isInvalid('slices', sliceKey, 'ports')
     return !isFollowUp
   })
+  // A slice with invalid settings gets no instances, so that its defaults cause no placement errors.
   const slices = blueprint.slices.map((slice) =>
     isInvalid('slices', keyOf(slice)) ? { ...slice, instances: 0 } : slice,
   )
+  // Under the placeholder name, the routes would conflict with those of the real blueprint.
   const hasPlaceholderName = blueprint.name === UNNAMED && invalid.length > 0
   const routes = hasPlaceholderName ? [] : blueprint.routes
   return {

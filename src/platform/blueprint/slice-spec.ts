@@ -58,7 +58,10 @@ export type SliceSpec = {
   readonly ports?: readonly string[] | undefined
   /** The entry of `ports` on which the health check runs. */
   readonly healthPort?: string | undefined
-  /** Whether the program is a worker: it does not listen on PORT, and is healthy while it runs. */
+  /**
+   * Whether the program is a worker, which does not listen on PORT. Without a health check on
+   * another port, it is healthy while it runs.
+   */
   readonly isWorker?: true | undefined
   readonly isSingleton: boolean
   /** Whether each instance gets a persistent directory on its node. */
@@ -69,10 +72,7 @@ export type SliceSpec = {
   readonly isSticky?: true | undefined
 }
 
-/**
- * Default grace period. It can be short, since routed requests have finished before an instance
- * gets SIGTERM.
- */
+/** Default grace period. It can be short, since an instance is drained before it gets SIGTERM. */
 export const DEFAULT_STOP_TIMEOUT_MS = 10_000
 
 /** Returns the slice's key in `[slices]`. */

@@ -44,6 +44,45 @@ function splitByCanary(instances: readonly PlacedInstance[], record: BlueprintRe
   return { instances: stable, canary }
 }
 
+/** Returns every slice and service with its serving instances, by `<blueprint>/<slice>`. */
+function calleesOf({ records, reports }: CallView): ReadonlyMap<string, Callee> {
+  const allHealthy = reports.flatMap(({ node, instances }) =>
+    instances.filter(({ state }) => state === 'healthy').map((it) => ({ ...it, node })),
+  )
+  const notLeavingKeys = new Set(
+    [...records.assignments.values()]
+      .flatMap(({ record }) => record.instances)
+      .filter(({ isLeaving }) => !isLeaving)
+      .map(({ id, build }) => `${id} ${build}`),
+  )
+  const callees = new Map<string, Callee>()
+  for (const { blueprint, slice } of callableSlicesOf(records)) {
+    const healthy = allHealthy.filter((it) => it.blueprint === blueprint && it.slice === slice)
+    const notLeaving = healthy.filter(
+      ({ id, build }) => blueprint === SERVICE_OWNER || notLeavingKeys.has(`${id} ${build}`),
+    )
+    // Draining instances keep serving calls until other instances are healthy.
+    const serving = notLeaving.length > 0 ? notLeaving : healthy
+    const record = records.blueprints.get(blueprint)?.record
+    callees.set(`${blueprint}/${slice}`, { blueprint, slice, ...splitByCanary(serving, record) })
+  }
+  return callees
+}
+
+/** Lists the slices of all blueprint versions that may have instances, and then the services. */
+function callableSlicesOf({
+  blueprints,
+  services,
+}: CallView['records']): readonly Pick<Callee, 'blueprint' | 'slice'>[] {
+  const applicationSlices = [...blueprints].flatMap(([blueprint, { record }]) =>
+    versionsIn(record)
+      .flatMap((version) => version.slices)
+      .map(({ name }) => ({ blueprint, slice: name })),
+  )
+  const serviceSlices = [...services.keys()].map((slice) => ({ blueprint: SERVICE_OWNER, slice }))
+  return [...applicationSlices, ...serviceSlices]
+}
+
 /** The environment of each blueprint; undefined for the default environment. */
 export type Environments = ReadonlyMap<string, string | undefined>
 
@@ -70,37 +109,10 @@ export class CallNames {
   readonly #blueprints: CallView['records']['blueprints']
   readonly #environments: Environments
 
-  constructor({ records, reports }: CallView, environments = environmentsOf(records)) {
-    const { blueprints, assignments, services } = records
-    this.#blueprints = blueprints
+  constructor(view: CallView, environments = environmentsOf(view.records)) {
+    this.#blueprints = view.records.blueprints
     this.#environments = environments
-    const instances = reports.flatMap(({ node, instances }) =>
-      instances.filter(({ state }) => state === 'healthy').map((it) => ({ ...it, node })),
-    )
-    const notLeavingKeys = new Set(
-      [...assignments.values()]
-        .flatMap(({ record }) => record.instances)
-        .filter(({ isLeaving }) => !isLeaving)
-        .map(({ id, build }) => `${id} ${build}`),
-    )
-    const slices = [...blueprints].flatMap(([blueprint, { record }]) =>
-      versionsIn(record)
-        .flatMap((version) => version.slices)
-        .map(({ name }) => [blueprint, name] as const),
-    )
-    const serviceSlices = [...services.keys()].map((name) => [SERVICE_OWNER, name] as const)
-    this.#callees = new Map(
-      [...slices, ...serviceSlices].map(([blueprint, slice]) => {
-        const healthy = instances.filter((it) => it.blueprint === blueprint && it.slice === slice)
-        const notLeaving = healthy.filter(
-          ({ id, build }) => blueprint === SERVICE_OWNER || notLeavingKeys.has(`${id} ${build}`),
-        )
-        // Draining instances keep serving calls until other instances are healthy.
-        const serving = notLeaving.length > 0 ? notLeaving : healthy
-        const record = blueprints.get(blueprint)?.record
-        return [`${blueprint}/${slice}`, { blueprint, slice, ...splitByCanary(serving, record) }]
-      }),
-    )
+    this.#callees = calleesOf(view)
   }
 
   /**

@@ -61,7 +61,7 @@ export class CallPeers {
     return [...this.#peers.values()].reduce((sum, { link }) => sum + link.serving, 0)
   }
 
-  /** Notifies the other nodes to stop sending calls to this node. */
+  /** Tells the nodes that have exchanged calls with this node to stop sending calls to it. */
   leave(): void {
     for (const { link } of this.#peers.values()) link.leave()
   }

@@ -101,7 +101,11 @@ export class PlatformCalls {
     return !this.#isClosing && this.#options.isKnown()
   }
 
-  /** Calls a method on behalf of `principal`. `name` is `[<blueprint>/]<service>/<method>`. */
+  /**
+   * Calls a method on behalf of `principal`. `name` is `[<blueprint>/]<slice or service>/<method>`.
+   * If all targets fail with retryable errors and one of them is on a node in a planned restart,
+   * retries for up to `waitMs`.
+   */
   call(
     principal: Principal,
     name: string,
@@ -348,8 +352,7 @@ class RemoteInstance implements Target {
 
 /**
  * Returns the local ports that a caller may connect to directly, by name. Omits callees with a
- * canary and services that need an authenticated caller, since their calls must go through the
- * node.
+ * canary and services with `blueprint_methods`, since their calls must go through the node.
  */
 function localPortsFor(
   names: CallNames,

@@ -87,9 +87,9 @@ export class SliceMaps {
   }
 
   /**
-   * Reports whether the owner is within its size limit. Measures the size only after this node has
-   * written `MEASURE_AFTER_BYTES`, so small maps are never scanned. Since other nodes write too,
-   * the limit may be exceeded by a few times that amount.
+   * Reports whether the owner was within its size limit when it was last measured. To keep scans
+   * rare, this process measures only after every `MEASURE_AFTER_BYTES` that it is asked to write.
+   * Each node can therefore exceed the limit by that amount, and again after each restart.
    */
   async #hasRoom(owner: string, bytes: number): Promise<boolean> {
     const usage = this.#usages.get(owner) ?? { bytes: 0, unmeasuredBytes: 0, measuredAtMs: 0 }

@@ -142,8 +142,8 @@ export class DataDirectories {
   }
 
   /**
-   * Removes deleted directories, records which directories exist, and adopts those without a
-   * record.
+   * Removes deleted directories, records which directories exist, and adds a record for each
+   * directory that has none.
    */
   async #scan(): Promise<JobResult> {
     const { state, disk, members, isKnownByAll } = this.#options

@@ -39,9 +39,10 @@ export class BlueprintStore {
 
   /**
    * Replaces a blueprint's record with the result of `change`, or deletes the record if the result
-   * is undefined. Calls `change` again if the record was modified concurrently. Fails if another
-   * blueprint owns one of the routes. The operations from `related` are part of the same atomic
-   * write.
+   * is undefined. Calls `change` again if the record was modified concurrently. The operations from
+   * `related` are part of the same atomic write. Fails if another blueprint owns one of the routes,
+   * a newly used secret has changed, or the data of a deleted blueprint of this name is still being
+   * removed.
    */
   async change(
     name: string,
@@ -73,12 +74,14 @@ export class BlueprintStore {
       const relatedChange = related?.(read.value)
       operations.push(...(relatedChange?.operations ?? []))
       preconditions.push(...(relatedChange?.preconditions ?? []))
+      // The first blueprint creates the key from which instance tokens are derived.
       if (read.value.key === undefined) {
         operations.push({ kind: 'put', key: INSTANCE_KEY, value: randomBytes(32).toString('hex') })
         preconditions.push({ key: INSTANCE_KEY, revision: 'absent' })
       }
       if (after !== undefined && serializeClaims(after) !== serializeClaims(found?.record)) {
-        // Every such change rewrites `ROUTE_OWNERS`, so that concurrent changes conflict.
+        // Every change of routes or names rewrites `ROUTE_OWNERS`, so that concurrent changes of
+        // different blueprints conflict.
         const [routeConflict] = takenRoutes(after.canary?.version ?? after.desired, read.value)
         if (routeConflict !== undefined)
           return err({ kind: 'conflict', detail: routeConflict.detail })

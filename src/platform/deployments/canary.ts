@@ -77,7 +77,10 @@ export function withoutCanary(record: BlueprintRecord, next?: Deployment): Bluep
   return withOutgoing(record, { ...rest, failed })
 }
 
-/** Reports whether two deployments are interchangeable, ignoring restarts and manual scaling. */
+/**
+ * Reports whether two deployments are interchangeable, ignoring restarts, manual scaling and
+ * `min_healthy_time`.
+ */
 export function isEquivalent(a: Deployment, b: Deployment): boolean {
   return fingerprintOf(a) === fingerprintOf(b)
 }

@@ -21,8 +21,8 @@ export type Author = {
   /** The principal whose permissions are used to read the dependencies of thin jars. */
   readonly reader: Principal
   /**
-   * Set for a release token: the only blueprint that the author may change, and only to other
-   * versions of its slices.
+   * Set for a release token: the only blueprint that the author may change. `releaseTokenViolation`
+   * decides which changes are allowed.
    */
   readonly releases?: string | undefined
 }

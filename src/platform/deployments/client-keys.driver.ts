@@ -114,7 +114,8 @@ export class ClientKeys {
     })
     await state.read()
     if (written.ok) {
-      // The record describes the old secret after `rotate`, and before `retire`.
+      // Only the record during a rotation lists the builds with the old secret. That is the new
+      // record for `rotate`, and the old record for `retire`.
       const duringRotation = before.previous === undefined ? after.value : before
       return ok({ blueprint, instances: holdersOf(duringRotation, records, blueprint) })
     }

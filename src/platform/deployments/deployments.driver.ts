@@ -41,7 +41,9 @@ export type DeploymentsOptions = PreflightOptions & {
   readonly history: PlatformHistory
   readonly directories: DataDirectories
   readonly audit: AuditRecorder
-  /** Deletes a blueprint's data directories on all nodes once its instances have stopped. */
+  /**
+   * Schedules the deletion of a blueprint's maps and files, for when its instances have stopped.
+   */
   readonly deleteData: (blueprint: string) => void
   readonly report: Report
 }
@@ -53,8 +55,8 @@ export type Applied = Deployment & DeploymentPlan
 export type RolledBack = Deployment & { readonly notes?: readonly string[] }
 
 /**
- * Applies, rolls back and deletes blueprints. All checks run before anything is written, and all
- * errors are reported together. The reconciler carries out the resulting changes.
+ * Applies, rolls back and deletes blueprints. A blueprint is checked before its record is written,
+ * and its errors are reported together. The reconciler carries out the resulting changes.
  */
 export class Deployments {
   readonly #options: DeploymentsOptions
@@ -143,8 +145,9 @@ export class Deployments {
   }
 
   /**
-   * Cancels the canary if there is one and no `revision` is given. Otherwise reapplies `revision`,
-   * by default the latest earlier version that differs from the current version and did not fail.
+   * Cancels the canary if there is one and no `revision` is given. Otherwise reapplies `revision`.
+   * The default is the latest earlier version that differs from the current version, did not fail,
+   * and is not held back by its `[before_rollout]` task.
    */
   async rollback(
     name: string,
@@ -327,7 +330,7 @@ export class Deployments {
 
   /**
    * Writes the desired version or the canary as the next revision, and adds it to the history with
-   * its source text.
+   * its source text. Changing only the canary's share creates no revision.
    */
   async #commit(
     deployment: Omit<Deployment, 'revision'>,

@@ -39,7 +39,8 @@ type JavaSlice = Pick<DeployedSlice, 'name' | 'artifact' | 'javaVersion'> & {
 
 /**
  * Returns the Java version for a slice that does not set one, or undefined if no node has a version
- * that can run it. The slice's earlier version stays, unless it is missing where the slice runs.
+ * that can run it. The slice's earlier version stays, unless it is too old for the jar, or another
+ * version is installed on more of the nodes that run the slice.
  */
 export function chooseJava(slice: JavaSlice, context: JavaContext): number | undefined {
   const hosts = context.hosts.filter(({ isDraining }) => !isDraining)
@@ -139,7 +140,7 @@ export function withJava(
 
 /**
  * Returns a past revision's slice for a rollback. The slice keeps its Java version, unless that
- * version is no longer installed.
+ * version is no longer installed, or another version is on more of the nodes that run the slice.
  */
 export function withAvailableJava(slice: DeployedSlice, context: JavaContext): DeployedSlice {
   const { java, javaLeast } = slice

@@ -22,6 +22,9 @@ const CONCURRENT_JARS = 8
  */
 const ERRORS_SHOWN_MAX = 5
 
+/** Maximum classifiers that one error message suggests. */
+const CLASSIFIERS_SHOWN_MAX = 5
+
 /** Conventional classifiers of jars that cannot be run. */
 const NOT_EXECUTABLE = /^(plain|tests|(.+-)?(sources|javadoc))$/
 
@@ -73,7 +76,7 @@ export class KeptJars {
     const [groupId, artifactId, _extension, ownClassifier] = parts.slice(0, -1)
     const classifiers = (await this.#artifacts.classifiers(coordinates))
       .filter((classifier) => classifier !== ownClassifier && !NOT_EXECUTABLE.test(classifier))
-      .slice(0, ERRORS_SHOWN_MAX)
+      .slice(0, CLASSIFIERS_SHOWN_MAX)
     if (classifiers.length === 0) return undefined
     const prefix = [groupId, artifactId, parts.at(-1)].join(':')
     const choices = classifiers.map((classifier) => `"${prefix}:${classifier}"`).join(' or ')
@@ -147,7 +150,8 @@ export class KeptJars {
   }
 
   /**
-   * Retains each item with `keep`, then stores the list of items. Releases everything on an error.
+   * Retains a jar for each item with `keep`, then stores the list of these jars. Releases the jars
+   * on an error.
    */
   async #keepAll<Item>(
     items: readonly Item[],
@@ -202,7 +206,7 @@ export class KeptJars {
   }
 }
 
-/** Reports whether a file was not found. An error without a kind may mean that too. */
+/** Reports whether a file was not found. An error without a kind counts as not found. */
 function isNotFound(opened: Result<Opened, { readonly kind?: string }>): boolean {
   if (opened.ok) return false
   const { kind } = opened.error

@@ -115,8 +115,8 @@ function appliedOf({ applied, build, instances }: DeployedSlice): DeployedSlice[
 }
 
 /**
- * Returns the next revision number. Skips the numbers of canceled canaries, which are higher than
- * the desired revision.
+ * Returns the next revision number. Skips the numbers of failed revisions and canceled canaries,
+ * which may be higher than the desired revision.
  */
 function nextRevisionOf({ desired, failed = [] }: BlueprintRecord): number {
   return 1 + Math.max(desired.revision, ...failed)

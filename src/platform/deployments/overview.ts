@@ -40,7 +40,10 @@ export type View = {
   readonly hosts: readonly Host[]
   readonly isActive: (service: string) => boolean
   readonly hasFailed: (service: string) => boolean
-  /** Reports whether a node is lost, even if it has sent no report since this node started. */
+  /**
+   * Reports whether a node is down, suspected or no longer a member, even if it has sent no report
+   * since this node started.
+   */
   readonly isLost: (node: NodeId) => boolean
   /** The address of this node's HTTP router; undefined if no router is running. */
   readonly router: string | undefined
@@ -135,7 +138,8 @@ function versionOf({ blueprints }: View, blueprint: string, build: string) {
 
 /**
  * Returns how long a worker must run before it counts as healthy. Returns undefined unless its
- * build is being rolled out for the first time and the blueprint sets no `min_healthy_time`.
+ * build is being rolled out, the last healthy version does not have that build, and the blueprint
+ * sets no `min_healthy_time`.
  */
 function workerWaitMsOf(
   { blueprints }: View,

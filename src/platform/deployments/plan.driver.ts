@@ -31,7 +31,9 @@ export type DeploymentPlan = {
    * routes.
    */
   readonly superfluous: readonly string[]
-  /** The normalized blueprint: the tables of its file, with all defaults filled in. */
+  /**
+   * The normalized blueprint: the tables of its file, with the defaults of its slices filled in.
+   */
   readonly settings: Readonly<Record<string, object>>
   /** Dependency coordinates in class path order, by the name of each slice with a thin jar. */
   readonly classPaths: Readonly<Record<string, readonly string[]>> | undefined

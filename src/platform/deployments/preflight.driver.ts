@@ -58,7 +58,7 @@ type Checked = {
 export const CANNOT_BE_APPLIED = 'this blueprint cannot be applied'
 
 /**
- * Validates a blueprint against its author's permissions and the cluster state before anything is
+ * Validates a blueprint against its author's permissions and the cluster state before its record is
  * written.
  */
 export class Preflight {
@@ -90,7 +90,8 @@ export class Preflight {
 
   /**
    * Checks that a blueprint can run, and retains its jars if so. Otherwise returns all errors,
-   * including `fileFaults`.
+   * including `fileFaults`. Also records the required services that have no record yet, unless this
+   * is a dry run or there are `fileFaults`.
    */
   async check(
     { blueprint, lineOf }: ParsedBlueprint,
@@ -100,14 +101,14 @@ export class Preflight {
   ): Promise<Result<Checked, PlatformRefusal>> {
     const { services, statusReports, state, jars, artifacts, isKnownByAll } = this.#options
     const onlyChecksServices = isDryRun || fileFaults.length > 0
-    const required = await services.ensure(blueprint.requires, onlyChecksServices)
-    if (!required.ok && !isBlueprintError(required.error)) return required
+    const requiredServices = await services.ensure(blueprint.requires, onlyChecksServices)
+    if (!requiredServices.ok && !isBlueprintError(requiredServices.error)) return requiredServices
     await statusReports.ask()
     const read = await state.read()
     if (!read.ok) return err(unavailable(read.error.reason))
     const records = read.value
     const { secrets, clientKeys } = records
-    const descriptors = required.ok ? required.value : new Map()
+    const descriptors = requiredServices.ok ? requiredServices.value : new Map()
     const running = statusReports.instances()
     const resolution = {
       blueprint,
@@ -128,11 +129,11 @@ export class Preflight {
     const current = records.blueprints.get(blueprint.name)?.record
     const slices = resolved.map(({ slice }) => keepRestartedBuild(slice, current?.desired))
     const deployment = { ...blueprint, slices, revision: 0, appliedMs: Date.now(), by }
-    const planned = withVersion(current, deployment, percent)
-    const wanted = planned.ok
-      ? [...planned.value.desired.slices, ...canarySlices(planned.value)]
+    const nextRecord = withVersion(current, deployment, percent)
+    const slicesToRun = nextRecord.ok
+      ? [...nextRecord.value.desired.slices, ...canarySlices(nextRecord.value)]
       : []
-    const sizeError = sizeLimitViolation(deployment, wanted)
+    const sizeError = sizeLimitViolation(deployment, slicesToRun)
     const layout = { ...records, hosts: statusReports.hosts(), nodes: statusReports.nodes() }
     const task = planRolloutTask(deployment, layout, this.#options.newRequestId())
     const routers = { descriptors, services: records.services, reports: statusReports.reports }
@@ -142,22 +143,25 @@ export class Preflight {
       ...unknownSecrets(blueprint, records),
       ...invalidServiceSettings(blueprint, descriptors),
       ...takenRoutes(deployment, records),
-      ...(required.ok ? missingRouter(blueprint, descriptors) : []),
+      ...(requiredServices.ok ? missingRouter(blueprint, descriptors) : []),
       ...unservedInternalRoutes(blueprint, routers),
       ...(sizeError === undefined ? [] : [{ path: ['slices'], detail: sizeError }]),
-      ...placementFaults(blueprint.name, wanted, records, statusReports.hosts()),
+      ...placementFaults(blueprint.name, slicesToRun, records, statusReports.hosts()),
     ]
-    const located = clusterFaults.map(({ path, ...fault }) => ({ line: lineOf(path), ...fault }))
-    const faults = sortByLine([...fileFaults, ...located])
-    if (faults.length === 0 && required.ok && planned.ok && task.ok) {
+    const faultsWithLines = clusterFaults.map(({ path, ...fault }) => ({
+      line: lineOf(path),
+      ...fault,
+    }))
+    const faults = sortByLine([...fileFaults, ...faultsWithLines])
+    if (faults.length === 0 && requiredServices.ok && nextRecord.ok && task.ok) {
       const { taskId, created } = task.value
       return ok({ deployment: { ...deployment, taskId }, resolved, records, task: created })
     }
     await this.#keptJars.release(slices)
-    if (!required.ok) {
-      return faults.length > 0 ? err({ ...required.error, faults }) : required
+    if (!requiredServices.ok) {
+      return faults.length > 0 ? err({ ...requiredServices.error, faults }) : requiredServices
     }
-    if (!planned.ok && faults.length === 0) return planned
+    if (!nextRecord.ok && faults.length === 0) return nextRecord
     const detail =
       fileFaults.length > 0 ? CANNOT_BE_APPLIED : `${blueprint.name} cannot run as configured`
     return err({ kind: 'invalid', detail, faults })

@@ -11,8 +11,8 @@ import {
 } from '../state/records.ts'
 
 /**
- * Returns the jars that blueprints and services are running or rolling out. Skips records that this
- * release cannot decode.
+ * Returns the jars that blueprints and services are running, rolling out or keeping for a rollback.
+ * Skips records that this release cannot decode.
  */
 export async function runningJars(
   control: ControlStore,
