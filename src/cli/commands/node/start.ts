@@ -65,10 +65,10 @@ function resolveLocalNode(
         prepare: (_, { path, user }) => {
           if (!json) stderr.write(`aether: running as the user ${user}, like ${path}\n`)
         },
-        restartWith: (adopted) => [
+        restartWith: (nodeFlags) => [
           launcher,
           'start',
-          ...Object.entries(adopted).map(([name, value]) => `--${name}=${value}`),
+          ...Object.entries(nodeFlags).map(([name, value]) => `--${name}=${value}`),
           ...switches.filter(([, isOn]) => isOn).map(([name]) => `--${name}`),
         ],
       },

@@ -115,7 +115,10 @@ async function isResponding(server: Server, node: string | undefined): Promise<b
   return status.value.members.some(({ id, isConnected }) => id === node && isConnected)
 }
 
-/** Converts the result of a local stop. Returns undefined if nothing was found to stop. */
+/**
+ * Converts the result of a local stop. Returns undefined if no process was found, which includes
+ * the case that the settings or the data directory could not be read.
+ */
 function outcomeIfFound(
   stopped: Result<Stopped, StopFailure>,
 ): Result<Report, Failure> | undefined {

@@ -15,7 +15,7 @@ const COORDINATES = /^[^:/]+:[^:/]+:[^:/]+$/
 
 /**
  * Implements `aether why`, which explains where a version comes from or why it is missing. `text`
- * is `group:artifact:version` or a file URL.
+ * is `group:artifact:version`, or the URL of one of the version's files.
  */
 export async function why(
   text: string,

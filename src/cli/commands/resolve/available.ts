@@ -11,8 +11,8 @@ const CONCURRENT_REQUESTS_MAX = 16
 type AvailableVersions = {
   readonly all: readonly string[]
   /**
-   * Returns the highest matching version, as a build would choose it. A version that is not in the
-   * metadata is returned only if no other version matches.
+   * Returns the highest matching version in the metadata, as a build would choose it. If there is
+   * none, returns the highest matching version that was not cached from an upstream.
    */
   readonly newest: (matches: (version: string) => boolean) => Promise<string | undefined>
 }
@@ -45,8 +45,8 @@ export async function availableVersions(
     if (/^\d/.test(version) || isSnapshot(version)) versions.add(version)
     else ambiguous.push(version)
   }
-  // An ambiguous subdirectory may be an artifact of a nested groupId. It is a version only if it
-  // contains files that are named after it.
+  // A subdirectory whose name does not look like a version may be an artifact of a nested groupId.
+  // It counts as a version only if it contains a file named `<artifactId>-<version>...`.
   for (let start = 0; start < ambiguous.length; start += CONCURRENT_REQUESTS_MAX) {
     const batch = ambiguous.slice(start, start + CONCURRENT_REQUESTS_MAX)
     const listings = batch.map(async (version) => ({

@@ -34,7 +34,7 @@ export async function resolve(
   const chosen = await chooseVersion(wanted, repository, session)
   if (!chosen.ok) return chosen
   const text = chosen.value
-  const coordinates = parseCoordinates(withExtension(text))
+  const coordinates = parseCoordinates(markGradleNotation(text))
   if (!coordinates.ok) {
     return err(
       badUsage(
@@ -68,9 +68,9 @@ export async function resolve(
 
 /**
  * Appends `@jar` to Gradle's `g:a:1.0:sources`, so that it is not parsed as Maven's `g:a:war:1.0`.
- * A version begins with a digit, and an extension never does.
+ * The third part is taken to be a version if it begins with a digit.
  */
-function withExtension(text: string): string {
+function markGradleNotation(text: string): string {
   return /^[^:@]+:[^:@]+:\d[^:@]*:[^:@]+$/.test(text) ? `${text}@jar` : text
 }
 

@@ -22,9 +22,9 @@ const CONTEXT_PATH_SETTING =
   /^d?(?:serverservletcontextpath|springwebfluxbasepath|micronautservercontextpath|quarkushttprootpath|playhttpcontext)$/i
 
 /**
- * Detects a program's context path by probing it as a browser would. `url` must be a route that
- * strips its prefix. Returns undefined if the program has no context path, or if the router is
- * unreachable.
+ * Detects a program's context path by probing it as a browser would. `url` must end with a slash,
+ * and belong to a route that strips its prefix. Returns undefined if no context path is detected,
+ * or if the program does not respond.
  */
 export async function detectContextPath(url: string): Promise<string | undefined> {
   const prefix = new URL(url).pathname.slice(0, -1)
@@ -80,8 +80,8 @@ const RESPONSE_TIMEOUT_MS = 10_000
 const HTML_LENGTH_MAX = 64 * 1_024
 
 /**
- * Requests `url`, and follows same-origin redirects. Returns undefined if the program does not
- * respond or returns a server error.
+ * Requests `url`, and follows same-origin redirects. Returns `missing` for a 404 or too many
+ * redirects, and undefined if the program does not respond or returns a server error.
  */
 async function probe(url: string): Promise<ProbeResponse | 'missing' | undefined> {
   const start = new URL(url)

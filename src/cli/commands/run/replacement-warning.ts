@@ -24,7 +24,8 @@ async function isHandWritten(status: BlueprintStatus, { server }: Session): Prom
   const requiresOtherService = requires.some(({ service }) => service !== 'http-routing')
   if (slices.length !== 1 || requiresOtherService) return true
   const history = await callApi(server, getBlueprintHistory, { params: { name } })
-  // A `release` token may not read the history, so fall back to checking the instance count.
+  // Only administrators can read the history. For other users, rely on the instance count, which is
+  // 1 in a generated blueprint.
   if (!history.ok) return slices.some(({ wanted }) => wanted !== 1)
   const { versions } = history.value
   const current = versions.findLast(({ hasFailed }) => !hasFailed) ?? versions.at(-1)

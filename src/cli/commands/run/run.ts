@@ -182,7 +182,11 @@ function blueprintText(
   return ok(Buffer.from(text))
 }
 
-/** Converts a route to a prefix match: `/shop` and `/shop/` both become `/shop/*`. */
+/**
+ * Converts a route to a prefix match: `shop`, `/shop` and `/shop/` all become `/shop/*`, and the
+ * host name `shop.example` becomes `shop.example/*`. A path that ends with `*` or has a
+ * `{parameter}` is left unchanged.
+ */
 function asPrefix(route: string): string {
   if (!route.includes('/')) {
     const isHostName = route.includes('.')
@@ -192,7 +196,7 @@ function asPrefix(route: string): string {
   return isPattern ? route : `${route.replace(/\/$/, '')}/*`
 }
 
-/** Appends `s` to a bare number, since a number in a blueprint means seconds. */
+/** Appends `s` to a bare number, so that it means seconds, as a number in a blueprint file does. */
 function secondsIfNumber(duration: string | undefined): string | undefined {
   return duration?.replace(/^[\d.]+$/, '$&s')
 }

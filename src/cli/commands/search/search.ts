@@ -15,7 +15,7 @@ import { showTime } from '../lifecycle/format.ts'
 export type SearchFlags = { readonly limit?: number; readonly reindex?: true }
 
 /** Maximum length of a description, so that it fits on a line with the other columns. */
-const NOTE_LENGTH_MAX = 70
+const DESCRIPTION_LENGTH_MAX = 70
 
 /** Implements `aether search`. Without words, it lists the most recently updated artifacts. */
 export async function search(
@@ -60,7 +60,7 @@ export async function search(
 }
 
 function noteOf({ blocked, missingVersion, path, classes, name, description }: SearchHit): string {
-  const summary = (description ?? name ?? '').slice(0, NOTE_LENGTH_MAX)
+  const summary = (description ?? name ?? '').slice(0, DESCRIPTION_LENGTH_MAX)
   const notes = [
     blocked && `BLOCKED: ${blocked.reason}`,
     missingVersion && `${missingVersion} is not stored here`,

@@ -55,8 +55,8 @@ export function centralMirror(file: SettingsFile, plan: MirrorPlan): Mirror | un
 }
 
 /**
- * Comments out the conflicting mirrors. If this server will not mirror anything, they are kept
- * instead, with this server excluded from their `<mirrorOf>`.
+ * Comments out the conflicting mirrors. If this server will not mirror anything, a mirror with
+ * another ID is kept instead, with this server excluded from its `<mirrorOf>`.
  */
 export function withoutConflictingMirrors(file: SettingsFile, plan: MirrorPlan): SettingsFile {
   const conflicting = file
@@ -147,10 +147,10 @@ function repositoriesToServe(plan: MirrorPlan): readonly MirroredRepository[] {
 
 /** Returns the mirrors in Maven's order. A user mirror hides a global mirror with the same ID. */
 function mirrorsOf(file: SettingsFile, { global }: MirrorPlan): readonly Mirror[] {
-  const own = file.entries('mirrors').filter(isUnblocked).map(parseMirror)
+  const userMirrors = file.entries('mirrors').filter(isUnblocked).map(parseMirror)
   const globalMirrors = (global?.entries('mirrors') ?? []).filter(isUnblocked).map(parseMirror)
   const visible = globalMirrors.filter(({ id }) => file.entry('mirrors', id) === undefined)
-  return [...own, ...visible.map((mirror) => ({ ...mirror, isGlobal: true }))]
+  return [...userMirrors, ...visible.map((mirror) => ({ ...mirror, isGlobal: true }))]
 }
 
 /** Reports whether a mirror is not blocked. Maven uses a blocked mirror to forbid plain HTTP. */

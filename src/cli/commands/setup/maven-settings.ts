@@ -42,7 +42,10 @@ export function storedPasswordIn(
   return { password, server: isThisServer ? 'this' : 'unknown' }
 }
 
-/** Adds and activates a profile that resolves from the server, unless such a profile exists. */
+/**
+ * Adds and activates a profile that resolves from the server, unless such a profile, or a profile
+ * with the server's ID, already exists.
+ */
 export function withProfile(file: SettingsFile, server: MavenServer): SettingsFile {
   const { id, baseUrl } = server
   const repositoriesUrl = `${baseUrl}/repository/`

@@ -68,8 +68,9 @@ const LOCAL_REPOSITORY_LINE = /^\s*(?:maven-)?local\s*$/
 export const DEFAULT_REPOSITORIES = [SECTION_HEADER, 'local', SBT_CENTRAL]
 
 /**
- * Adds the server to a `repositories` file, ahead of all other remote repositories. Comments out
- * Maven Central if the server proxies it.
+ * Adds the server to a `repositories` file, ahead of the other remote repositories. Comments out
+ * another repository with the same ID, and Maven Central if the server proxies it. If the file
+ * already lists the server, and the server does not proxy Central, the file is left unchanged.
  */
 function withRepository(text: string, access: BuildAccess): string {
   const { id, proxies } = access

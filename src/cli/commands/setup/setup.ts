@@ -93,7 +93,8 @@ function checkFlags(tool: BuildTool, flags: SetupFlags): Failure | undefined {
 
 /**
  * Chooses the token for builds: a new token if the user is signed in, and otherwise the token that
- * the user passed explicitly.
+ * the user passed explicitly. Without either, returns undefined if anonymous users may read or
+ * deploy, and fails if they may not.
  */
 async function chooseBuildToken(
   { mayDeploy, mayRead }: BuildAccess,

@@ -18,7 +18,10 @@ export const ID_IS_TAKEN =
 /** Pattern for a `${variable}`, or a Maven `{encrypted}` password with optional text around it. */
 const PROTECTED = /\{.+\}/s
 
-/** Pattern for a JWT left by an earlier CI job on this machine. It expired with that job. */
+/**
+ * Pattern for a JWT. A stored JWT is assumed to be the token of an earlier CI job on this machine,
+ * which expired with that job.
+ */
 const JOB_TOKEN = /^eyJ/
 
 /**
@@ -32,9 +35,9 @@ export async function mayStoreToken(
   if (token === undefined) return ok(false)
   if (!password || password === token || replacePassword) return ok(true)
   const isProtected = PROTECTED.test(password)
-  const belongsToThisServer =
+  const isThisServerOrExpired =
     server === 'this' || (server === 'unknown' && JOB_TOKEN.test(password))
-  if (!isProtected && (belongsToThisServer || replaceMirror)) return ok(true)
+  if (!isProtected && (isThisServerOrExpired || replaceMirror)) return ok(true)
   const isKeepable = isProtected && server !== 'other'
   const reason = isKeepable
     ? 'is encrypted or refers to a variable'

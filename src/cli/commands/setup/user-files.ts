@@ -94,7 +94,10 @@ export async function writeUserFile({
   }
 }
 
-/** Like `writeUserFile`, but deletes a file that would be empty, unless it is a symbolic link. */
+/**
+ * Writes a file as `writeUserFile` does, and then deletes it if it is empty and not a symbolic
+ * link.
+ */
 export async function writeOrDelete(file: UserFile): Promise<Result<string | undefined, Failure>> {
   const backup = await writeUserFile(file)
   if (!backup.ok || file.text !== '') return backup

@@ -133,8 +133,8 @@ function undoCommand(tool: BuildTool, id: string): string {
 }
 
 /**
- * Creates a deploy-only token. The sign-in token is not reused, because builds run third-party
- * code.
+ * Creates a personal token with the role `deploy`. The sign-in token is not reused, because builds
+ * run third-party code.
  */
 async function createBuildToken(server: Server): Promise<Result<BuildToken, Failure>> {
   const name = `builds-${randomBytes(4).toString('hex')}`
@@ -142,7 +142,10 @@ async function createBuildToken(server: Server): Promise<Result<BuildToken, Fail
   return created.ok ? ok({ name, token: created.value.token }) : created
 }
 
-/** Queries the server for the URL, permissions and proxies that this user's builds need. */
+/**
+ * Queries the server for what build settings depend on: its public URL, its proxies, and whether
+ * builds may read and deploy without a token.
+ */
 export async function fetchBuildAccess(
   server: Server,
   { id, mirrorOf, parallel }: BuildFlags,

@@ -20,8 +20,8 @@ export function mainModulePath({ entry, artifactId }: SliceProject): string {
 }
 
 /**
- * Returns the esbuild options that bundle a slice with its packages for the Node version it runs
- * on.
+ * Returns the esbuild options that bundle a slice with its packages, for the Node version that
+ * Aether runs on.
  */
 export function bundleOptions(project: SliceProject): BuildOptions & { metafile: true } {
   const { folder, entry } = project

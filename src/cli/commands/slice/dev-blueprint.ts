@@ -123,9 +123,9 @@ function findTomlFiles(folder: string): readonly string[] {
 }
 
 /**
- * Returns the URLs to show to the developer. A generated blueprint routes `/<name>/` to the slice's
- * `fetch` handler. That URL is omitted if the slice registers its own routes, because such a slice
- * rarely has a `fetch` handler and would return 404.
+ * Returns the URLs to show to the developer. A generated blueprint routes `/<name>/` to each
+ * slice's `fetch` handler. If there is only one slice and it registers its own routes, that URL is
+ * omitted, because such a slice rarely has a `fetch` handler and would return 404.
  */
 export function usefulUrls(
   urls: readonly string[],
@@ -181,7 +181,8 @@ function adaptForDevelopment(
 function devSettings(project: Project, declared: SliceTable, ports: readonly DebugPort[]): object {
   // Source maps make stack traces point to source lines.
   const env = { NODE_OPTIONS: '--enable-source-maps', ...declared.env }
-  // Dependencies are stored under generated coordinates, which only the uploaded POM lists.
+  // A Java slice's dependencies are stored under generated coordinates, which only the uploaded POM
+  // lists.
   const classpathSetting = 'tool' in project ? { classpath: 'pom' } : {}
   const debug = ports.find(({ slice }) => slice === project.artifactId)
   return withDebugging({ ...declared, ...classpathSetting, instances: 1, env }, debug)

@@ -26,8 +26,8 @@ export type OwnNode = {
 }
 
 /**
- * Uses the session's server if it is running. Otherwise starts a local node at that address, with
- * its data in `folder`.
+ * Uses the session's server if it is running. Otherwise, if its address is a loopback address,
+ * starts a node with its data in `folder`.
  */
 export async function openNode(
   folder: string,

@@ -114,7 +114,7 @@ class DevLoop {
   /** The most recently applied revision. */
   #revision = 0
   #isFollowingLog = false
-  #isRunning = false
+  #hasBeenHealthy = false
 
   constructor(node: DevNode, blueprint: DevBlueprint) {
     this.#node = node
@@ -289,9 +289,9 @@ class DevLoop {
       return
     }
     const seconds = ((performance.now() - startMs) / 1_000).toFixed(1)
-    this.#print(`${names} ${this.#isRunning ? 'replaced' : 'running'} after ${seconds} s`)
-    if (!this.#isRunning) this.#printInstructions(status.value)
-    this.#isRunning = true
+    this.#print(`${names} ${this.#hasBeenHealthy ? 'replaced' : 'running'} after ${seconds} s`)
+    if (!this.#hasBeenHealthy) this.#printInstructions(status.value)
+    this.#hasBeenHealthy = true
   }
 
   async #store(project: SliceProject, { files }: Build): Promise<Result<unknown, Failure>> {

@@ -19,8 +19,9 @@ export function gradleFiles(template: GradleTemplate): Readonly<Record<string, s
 }
 
 /**
- * Returns `build.gradle.kts`. A task lists the class path instead of a lock file, because a lock
- * file needs `--write-locks` after each change and is written only after the jar is packed.
+ * Returns `build.gradle.kts`. A task writes the class path into the jar. A Gradle lock file is not
+ * used for that, because it needs `--write-locks` after each change and is written only after the
+ * jar is packed.
  */
 function buildScript({ group, version, sliceClass, libraryVersion }: GradleTemplate): string {
   const { groupId, artifactId, javaLeast } = JAVA_LIBRARY

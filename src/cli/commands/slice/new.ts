@@ -53,7 +53,7 @@ export async function newProject(
       writeFileSync(join(folder, file), text, { flag: 'wx' })
     }
   } catch (error) {
-    // Clean up, so that a retry finds an empty folder.
+    // Remove the vendored package, which would make a retry fail because the folder is not empty.
     rmSync(join(folder, VENDOR), { recursive: true, force: true })
     return err(fileFailure(path, error))
   }

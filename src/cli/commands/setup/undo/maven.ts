@@ -93,13 +93,13 @@ class MavenUndo {
    * replaced for another Aether server.
    */
   #restoreReplaced(): void {
-    const hasOtherMirror = this.#file.entries('mirrors').some(isAetherSource)
+    const hasOtherAetherMirror = this.#file.entries('mirrors').some(isAetherSource)
     // Edit the last comment first, so that the offsets of the others stay valid.
     for (const comment of findCommentedOut(this.#file.text, REPLACED_NOTE).toReversed()) {
       const { element, xml } = comment
       const id = textIn(element, 'id')
       const isIdTaken = this.#file.entry(`${element.name}s`, id) !== undefined
-      const shouldRestore = element.name === 'mirror' ? !hasOtherMirror : id === this.#id
+      const shouldRestore = element.name === 'mirror' ? !hasOtherAetherMirror : id === this.#id
       if (isIdTaken || !shouldRestore) continue
       this.#file = this.#file.edit((text) => replace(text, comment, xml))
       this.#steps.push(`restored the ${element.name} ${id}`)
