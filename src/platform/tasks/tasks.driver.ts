@@ -46,7 +46,9 @@ type Reply<T> = Promise<Result<T, PlatformRefusal>>
 /** Size limit for a task's arguments, which every node keeps in memory for each recent task. */
 const ARGS_BYTES_MAX = 4 * 1_024
 
-/** Serves the `aether task` commands. The `TaskAgent` of a task's node carries them out. */
+/**
+ * Serves the `aether task` commands. The tasks themselves are run by the `TaskAgent` on their node.
+ */
 export class Tasks {
   readonly #options: TasksOptions
 
@@ -54,7 +56,7 @@ export class Tasks {
     this.#options = options
   }
 
-  /** Creates a task from the blueprint's stable revision. Resolves before the task starts. */
+  /** Creates a task from the blueprint's stable revision, without waiting for the task to start. */
   async run(
     blueprint: string,
     sliceName: string | undefined,
@@ -72,9 +74,9 @@ export class Tasks {
     if (!read.ok) return err(unavailable(read.error.reason))
     const record = read.value.blueprints.get(blueprint)?.record
     if (record === undefined) return err(unknown(blueprint))
-    const version = stableRevisionOf(record)
-    const slice = chooseSlice(sliceName, version.slices)
-    if (slice === undefined) return err(missingSlice(version, sliceName))
+    const stableRevision = stableRevisionOf(record)
+    const slice = chooseSlice(sliceName, stableRevision.slices)
+    if (slice === undefined) return err(missingSlice(stableRevision, sliceName))
     const layout = { ...read.value, hosts: statusReports.hosts(), nodes: statusReports.nodes() }
     const request = {
       blueprint,
@@ -106,7 +108,7 @@ export class Tasks {
     return err({ kind, detail, next })
   }
 
-  /** Requests that a task stops. A task that has not started yet never will. */
+  /** Requests that a task stop. A task that has not started yet never will. */
   stop(blueprint: string, id: string, author: Author): Reply<Task> {
     const { control, state, audit, newRequestId } = this.#options
     return retryOnConflict(err(CONTENDED), async () => {
@@ -155,8 +157,8 @@ export class Tasks {
   }
 
   /**
-   * Returns a task with its output from a position on. The state is read first, so the output of a
-   * finished task is complete.
+   * Returns a task with a page of its output, starting at `from`. The task's state is read before
+   * its log, so a task that is reported as finished has already written all of its output.
    */
   async output(blueprint: string, id: string, from: LogPosition): Reply<TaskOutput> {
     const { state, readLog } = this.#options

@@ -194,8 +194,9 @@ function parseGrant(
 }
 
 /**
- * Parses the target of a check. A single word is a repository, unless it contains a dot (groupId)
- * or a colon (coordinates).
+ * Parses the target of a check. A target without a slash is a repository, unless it contains a dot
+ * (groupId) or a colon (coordinates). Otherwise it is a repository followed by a groupId,
+ * coordinates or a path.
  */
 function parseTarget(what: string | undefined): Omit<Permission, 'action'> {
   if (what === undefined) return {}

@@ -25,7 +25,10 @@ type MethodCall = {
   readonly json: string | undefined
 }
 
-/** Runs `aether admin <service>`, which lists each method with its input and description. */
+/**
+ * Runs `aether admin <service>`, which lists the methods with their input and description. Methods
+ * that transfer files are omitted, because this command cannot call them.
+ */
 export async function listMethods(service: string, { server }: Session): CommandOutcome {
   const listed = await callApi(server, listAdminMethods, { params: { name: service } })
   if (!listed.ok) return listed

@@ -41,8 +41,8 @@ export type CheckFlags = {
 }
 
 /**
- * Limit on printed gaps, since a shaded jar may have hundreds of unknown packages. `--json` lists
- * all.
+ * Limit on printed gaps (parts that could not be checked), since a shaded jar may have hundreds of
+ * unknown packages. `--json` lists all.
  */
 const GAPS_SHOWN_MAX = 10
 

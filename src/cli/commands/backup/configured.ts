@@ -20,8 +20,8 @@ export function configuredKey(
 }
 
 /**
- * Switches to the systemd service's user if `directory` is its local backup directory. The service
- * could not read files written by root.
+ * Switches to the systemd service's user if `directory` is its local backup directory. Otherwise
+ * root would create files there that the service cannot open.
  */
 export function enterUnitFor(directory: BackupDirectory, { env, cwd }: Environment): void {
   const settingsPath = findSettings(directory, { env, cwd })?.settingsPath

@@ -23,13 +23,16 @@ export type SetupFlags = { readonly config?: string; readonly key?: string }
 type Schedule = Immutable<BackupStatus['schedules'][number]>
 
 /**
- * How long to watch the first backup. An unusable destination fails within this time, while a large
- * backup can take hours.
+ * How long to watch the first backup. An unusable destination usually fails within this time, while
+ * a large backup can take hours.
  */
 const WATCH_MS = 10_000
 const POLL_MS = 250
 
-/** Runs `aether backup setup`. Fails if the running node cannot back up to the destination. */
+/**
+ * Runs `aether backup setup`. Fails if a running node reports, within `WATCH_MS`, that it cannot
+ * back up to the destination.
+ */
 export async function setup(
   destination: string,
   flags: SetupFlags,

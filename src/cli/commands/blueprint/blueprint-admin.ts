@@ -26,8 +26,8 @@ import { formatStatus, redundantRoutesText } from './blueprint-format.ts'
 import { fetchBlueprintStatus, untilHealthy } from './blueprint-watch.ts'
 
 /**
- * Runs `aether blueprint apply`, which validates and applies the file, and then waits until all
- * instances are healthy.
+ * Runs `aether blueprint apply`, which validates and applies the file. Except with `--dry-run` or
+ * `--no-wait`, it then waits until the new revision is healthy.
  */
 export async function apply(
   file: string,

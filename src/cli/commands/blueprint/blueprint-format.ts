@@ -6,7 +6,7 @@ import { showTime } from '../lifecycle/format.ts'
 import { quoteLogLine } from './blueprint-wait.ts'
 import { shownReasonOf, shownStateOf } from './instance-state.ts'
 
-/** Formats a blueprint's status: a summary line, then the instances, then the URLs. */
+/** Formats a blueprint's status for a terminal: a summary, the instance table, details and URLs. */
 export function formatStatus(status: BlueprintStatus): string {
   const { name, revision, state, slices, instances, urls, failure, canary } = status
   const lines = [`${name} revision ${revision} is ${state}: ${formatHealthyCounts(slices)}`]

@@ -5,12 +5,16 @@ import { type Failure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 
 /**
- * Decides from successive statuses when to stop waiting for a rollout. The wait is finite, except
- * while the rollout's task runs, which has no time limit.
+ * Decides from successive statuses when to stop waiting for a rollout. The wait fails when the
+ * rollout stops making progress. There is no time limit while the rollout is waiting for its task.
  */
 export class RolloutWait {
   readonly #revision: number
-  /** Instance states seen so far. Only a new state counts as progress, so a crash loop does not. */
+  /**
+   * The combinations of instance, state and restart count seen so far. Only a new combination
+   * counts as progress. The count is capped at `RESTARTS_MAX`, so that a crash loop cannot prolong
+   * the wait.
+   */
   readonly #seenStates = new Set<string>()
   #lastProgressMs: number | undefined
   #wasCanary = false

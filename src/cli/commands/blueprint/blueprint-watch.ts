@@ -86,8 +86,8 @@ function progressLines(status: BlueprintStatus): readonly [string, string][] {
 }
 
 /**
- * Returns the reason why the rollout still waits for a healthy instance, or undefined if it does
- * not.
+ * Explains why the rollout still waits for an instance that is already healthy. Returns undefined
+ * if the instance is not healthy, or has been healthy for long enough.
  */
 function waitReasonOf(instance: Instance, status: BlueprintStatus): string | undefined {
   const requiredMs = instance.minHealthyMs ?? status.minHealthyMs ?? 0
@@ -104,7 +104,7 @@ const POLL_MS = 300
 const UNAVAILABLE_MS_MAX = 15_000
 
 /**
- * Adds advice to a failure: the queried node is unavailable, but the rollout continues without it.
+ * Adds the advice to check on another node, since the rollout continues without the queried node.
  */
 function withRolloutAdvice(name: string, revision: number, failure: Failure): Failure {
   const next = `Revision ${revision} of ${name} is applied, and the other nodes continue the rollout. Check on another node: aether blueprint status ${shellWord(name)} --server <url>`

@@ -45,8 +45,8 @@ function listStaleRevisions({ oldValues = [] }: api.Secret): string {
 }
 
 /**
- * Strips the trailing newline that `echo` and editors add to a single line of text. Multi-line and
- * binary input is returned unchanged.
+ * Strips the trailing newline and byte order mark that `echo` or an editor may add to a single line
+ * of text. Multi-line and binary input is returned unchanged.
  */
 function trimSingleLine(input: Buffer): Buffer {
   const isText = isUtf8(input) && !input.includes(0)

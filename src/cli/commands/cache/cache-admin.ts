@@ -44,14 +44,14 @@ export async function cacheStats(name: string, session: Session): CommandOutcome
   const found = await callAdmin(session, CACHING, getCache, { name })
   if (!found.ok) return found
   const { settings, sizeBytes, ...counts } = found.value
-  const lines = [
+  const rows = [
     ...Object.entries(counts).map(([label, value]) => [label, `${value}`]),
     ['memory', showBytes(sizeBytes)],
     ['hit ratio', hitRatio(found.value)],
     ...Object.entries(settings).map(([setting, value]) => [setting, `${value}`]),
   ]
-  const text = lines.map(([label = '', value = '']) => label.padEnd(LABEL_WIDTH) + plain(value))
-  return ok({ data: found.value, text: text.join('\n') })
+  const lines = rows.map(([label = '', value = '']) => label.padEnd(LABEL_WIDTH) + plain(value))
+  return ok({ data: found.value, text: lines.join('\n') })
 }
 
 /** Runs `aether cache clear`. */

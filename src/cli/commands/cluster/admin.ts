@@ -20,7 +20,7 @@ import { hasUnreadable } from './copies.ts'
 import { formatStatus } from './status.ts'
 
 /** Limit on listed unreadable files, so that the status fits on one screen. */
-const UNREADABLE_LINES = 20
+const UNREADABLE_LINES_MAX = 20
 
 export type StatusFlags = { readonly check?: boolean }
 
@@ -37,7 +37,7 @@ export async function clusterStatus({ check }: StatusFlags, session: Session): C
     ? await callApi(session.server, getUnreadable)
     : undefined
   if (!unreadableList?.ok) return ok({ data: status.value, text, exitCode })
-  const lines = describeUnreadable(unreadableList.value, UNREADABLE_LINES)
+  const lines = describeUnreadable(unreadableList.value, UNREADABLE_LINES_MAX)
   return ok({
     data: { ...status.value, unreadable: unreadableList.value },
     text: lines.length > 0 ? [text, '', ...lines].join('\n') : text,

@@ -12,7 +12,8 @@ import { formatStatus } from './status.ts'
 export type DrainFlags = { readonly cancel?: boolean }
 
 /**
- * Status poll interval. A node keeps responding for only three seconds after it leaves the cluster.
+ * Status poll interval. It must be short, because a node keeps responding for only three seconds
+ * after it leaves the cluster.
  */
 const POLL_INTERVAL_MS = 500
 
@@ -35,13 +36,17 @@ export async function clusterDrain(
   if (!started.ok) return started
   const removed = await untilRemoved(id, started.value, session)
   if (!removed.ok) return removed
-  // Wait until the drained node stops. The other members may need its vote to learn of the removal.
+  // If the queried node is the drained node, wait until it stops. The other members may need its
+  // vote to learn of the removal.
   if (removed.value.self === id) await untilStopped(id, session)
   const text = `${id} was drained and has left the cluster. You can now shut it down.`
   return ok({ data: removed.value, text })
 }
 
-/** Waits until the node no longer responds. Behind a load balancer, another node then responds. */
+/**
+ * Waits until a status request fails, or another node responds to it, as happens behind a load
+ * balancer.
+ */
 async function untilStopped(id: string, session: Session): Promise<void> {
   for (;;) {
     const status = await fetchClusterStatus(session)

@@ -3,7 +3,7 @@ import { badUsage, type Failure, fileFailure, refused } from '../../../client/fa
 
 /**
  * Converts an error from working on a node's settings or data directory into a `Failure`. Rethrows
- * unexpected errors, which are bugs.
+ * an error that is not an `AetherError` and has no file path.
  */
 export function localFailure(error: unknown): Failure {
   if (error instanceof AetherError) {

@@ -23,8 +23,9 @@ export class MissingBefore {
   toleranceFor(status: ClusterStatus): Tolerance {
     this.#firstStatus ??= status
     for (const member of status.members) this.#recordBaseline(member)
-    // After an upgrade's last restart, nodes can detect copies that had been missing all along.
-    const isUpgraded =
+    // Releases up to 0.2.0 do not count copies. After the last restart of an upgrade from such a
+    // release, the nodes may therefore report copies that had been missing all along.
+    const hasStartedCounting =
       this.#firstStatus.members.some(predatesCopyCounts) &&
       status.copies?.isCounted === true &&
       status.members.every((member) => this.#hasRestarted(member))
@@ -35,10 +36,11 @@ export class MissingBefore {
     const hasMissingChunks = status.members.some(({ vitals }) => (vitals?.missingChunks ?? 0) > 0)
     const firstStatus = this.#firstStatus
     return {
-      allowsUnderReplicatedChunks: isUpgraded || removed.length > 0 || hasMissingChunks,
+      allowsUnderReplicatedChunks: hasStartedCounting || removed.length > 0 || hasMissingChunks,
       outage: (outage) => mayHaveOutage(firstStatus, outage),
       link: (link) => mayHaveFailingLink(firstStatus, link),
-      allowsMissingChunks: (member) => isUpgraded || this.#hasOnlyTolerableMissingChunks(member),
+      allowsMissingChunks: (member) =>
+        hasStartedCounting || this.#hasOnlyTolerableMissingChunks(member),
       underReplicated: removed.length > 0 ? underReplicated : 0,
     }
   }
@@ -57,6 +59,7 @@ export class MissingBefore {
     this.#missingChunksBefore.set(id, Math.max(highestCount, vitals.missingChunks))
   }
 
+  /** Reports whether the member has a new boot id, or has stopped reporting its boot id. */
   #hasRestarted({ id, vitals }: Member): boolean {
     return vitals?.boot !== this.#initialBoots.get(id)
   }
@@ -75,8 +78,8 @@ export class MissingBefore {
 }
 
 /**
- * Reports whether the status lists the outage. Servers up to 0.3.0 list no outages, so any service
- * may be down.
+ * Reports whether the status lists the outage. Returns true for servers up to 0.3.0, which list no
+ * outages, so that any service may have been down.
  */
 function mayHaveOutage({ serviceOutages }: ClusterStatus, { service, node }: Outage): boolean {
   if (serviceOutages === undefined) return true
@@ -84,8 +87,8 @@ function mayHaveOutage({ serviceOutages }: ClusterStatus, { service, node }: Out
 }
 
 /**
- * Reports whether the status lists the link as failing. Servers up to 0.4.0 list no links, so any
- * link may be failing.
+ * Reports whether the status lists the link as failing. Returns true for servers up to 0.4.0, which
+ * list no links, so that any link may have been failing.
  */
 function mayHaveFailingLink({ links }: ClusterStatus, { service, from, to }: Link): boolean {
   if (links === undefined) return true

@@ -6,7 +6,10 @@ import { showBytes } from '../../../base/quantity.ts'
 type Member = ClusterStatus['members'][number]
 type Moves = NonNullable<NonNullable<ClusterStatus['partitions']>['moves']>
 
-/** Returns the status lines about moves and drains, or no lines if none is in progress. */
+/**
+ * Returns the status lines about moves and drains that are in progress, or a line saying that moves
+ * are suspended until all members are upgraded.
+ */
 export function describeMoves(status: ClusterStatus): readonly string[] {
   const { partitions, members } = status
   if (partitions?.awaitsUpgrade) {

@@ -7,7 +7,10 @@ import type { Session } from '../../session/session.ts'
 
 type OutdatedNode = { readonly node: string; readonly version: string | undefined }
 
-/** Warns about each member that runs an older version than the rest. Returns them for `--json`. */
+/**
+ * Warns about each member that runs an older version than the newest in the cluster. Returns these
+ * members for `--json`.
+ */
 export function warnOfOutdated(
   { members }: ClusterStatus,
   session: Session,

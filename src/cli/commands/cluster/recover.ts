@@ -14,8 +14,8 @@ export type RecoverFlags = {
 }
 
 /**
- * Runs `aether cluster recover`. It reports possible data loss, and changes nothing unless
- * confirmed.
+ * Runs `aether cluster recover`. It reports possible data loss, and recovers the node only with
+ * `--others-are-off`.
  */
 export async function clusterRecover(recoverFlags: RecoverFlags, session: Session): CommandOutcome {
   const { othersAreOff: areOthersOff = false, ...flags } = recoverFlags

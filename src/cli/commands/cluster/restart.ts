@@ -82,7 +82,10 @@ type RestartedNode = {
 export class RollingRestart {
   readonly #session: Session
   readonly #timeoutMs: number
-  /** The reason for waiting that was printed last. Empty if another line was printed since. */
+  /**
+   * The last printed reason for waiting, without its numbers. Empty if another line was printed
+   * since.
+   */
   #lastWaitReason = ''
   readonly #missingBefore = new MissingBefore()
   readonly #printedWarnings = new Set<string>()
@@ -104,7 +107,8 @@ export class RollingRestart {
   async upgradeServices(): Promise<Result<readonly VersionChange[], Failure>> {
     const services = await fetchServices(this.#session)
     if (!services.ok) {
-      // Warn only about transient errors: earlier releases have no upgradable services to list.
+      // Warn only about transient errors. Releases that cannot upgrade services also fail to list
+      // them, which is expected.
       if (isTransient(services.error)) {
         warn(
           this.#session,
@@ -195,6 +199,7 @@ export class RollingRestart {
     this.#lastWaitReason = ''
   }
 
+  /** Restarts one node after the cluster has caught up, and waits until that node is ready. */
   async restart(node: string): Promise<Result<RestartedNode, Failure>> {
     const before = await this.untilCaughtUp()
     if (!before.ok) return before
@@ -266,15 +271,16 @@ export class RollingRestart {
 
   #printWaiting(reason: string): void {
     // Ignore numbers, so that a countdown is printed only once.
-    const kind = withoutNumbers(reason)
-    if (kind === this.#lastWaitReason) return
+    const reasonWithoutNumbers = withoutNumbers(reason)
+    if (reasonWithoutNumbers === this.#lastWaitReason) return
     this.print(`${reason.replace(/\.$/, '')}; waiting`)
-    this.#lastWaitReason = kind
+    this.#lastWaitReason = reasonWithoutNumbers
   }
 
   /**
-   * Polls the status until `reasonToWait` returns undefined, also while the server is unreachable.
-   * A long wait prints its reason regularly. On timeout, the error contains the last reason.
+   * Polls the status until `reasonToWait` returns undefined. Polling continues while the server is
+   * unreachable. A long wait prints its reason regularly. On timeout, the error contains the last
+   * reason.
    */
   async #pollUntil(
     reasonToWait: (status: ClusterStatus, tolerance: Tolerance) => string | undefined,
@@ -301,9 +307,9 @@ export class RollingRestart {
   }
 
   /**
-   * Requests a node's restart, and returns the time of the last request. Before a retry, all nodes
-   * must be healthy: another node may have restarted meanwhile, or this node, if only the response
-   * was lost.
+   * Requests a node's restart, and returns the time of the last request. Before a retry, it waits
+   * until the cluster has caught up, because another node may have restarted meanwhile. If `node`
+   * itself has restarted, only the response was lost, and the request is not repeated.
    */
   async #requestRestart(node: string, boot: string): Promise<Result<number, Failure>> {
     const deadlineMs = performance.now() + this.#timeoutMs
@@ -332,8 +338,8 @@ function withoutNumbers(reason: string): string {
 }
 
 /**
- * Reports whether a retry may succeed. A 409 means that another node is restarting, or this one is
- * down.
+ * Reports whether a retry may succeed. A 409 means that another node is restarting, or that the
+ * node to restart is down.
  */
 function isTransient({ kind, statusCode = 0 }: Failure): boolean {
   return kind === 'no-connection' || statusCode === 409 || statusCode >= 500

@@ -107,7 +107,7 @@ class TrialRun {
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
-/** ANSI cyan, yellow, magenta, green and blue, which are readable on dark and light backgrounds. */
+/** ANSI colour codes for the node labels: cyan, yellow, magenta, green and blue. */
 const COLOURS = [36, 33, 35, 32, 34]
 
 function colourize(text: string, nodeIndex: number): string {
