@@ -79,7 +79,10 @@ const SIGNIFICANT_NAMES = [
   /version/,
 ]
 
-/** CRC-32 of an empty body. The JavaScript SDK adds it to every presigned upload URL. */
+/**
+ * CRC-32 of an empty body. It is ignored in a query, because the JavaScript SDK adds it to
+ * presigned upload URLs without knowing the body.
+ */
 const EMPTY_CRC32 = 'AAAAAA=='
 
 /**
@@ -106,15 +109,15 @@ export function checkHeaders(rules: HeaderRules, headers: Headers): S3Result<rea
  */
 export function withQueryHeaders(request: Request): S3Result<Request> {
   const isV2 = request.query.has('AWSAccessKeyId')
-  const leavesQuery = (name: string) => {
+  const isRemovedFromQuery = (name: string) => {
     if (/^x-amz-/i.test(name)) return true
     return isV2 && (V2_PARAMETERS.includes(name) || V2_HEADERS.includes(name))
   }
-  if (!request.parameters.some(([name]) => leavesQuery(name))) return ok(request)
+  if (!request.parameters.some(([name]) => isRemovedFromQuery(name))) return ok(request)
   const query = new Map(request.query)
   const headers = new Map(request.headers)
   for (const [name, text] of request.query) {
-    if (!leavesQuery(name)) continue
+    if (!isRemovedFromQuery(name)) continue
     query.delete(name)
     if (SIGNATURE_PARAMETERS.includes(name) || V2_PARAMETERS.includes(name)) continue
     if (name === checksumHeader('CRC32') && text === EMPTY_CRC32) continue

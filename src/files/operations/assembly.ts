@@ -90,8 +90,9 @@ function checksumMatches(element: XmlElement, { checksum }: PartRecord): boolean
 }
 
 /**
- * Computes the object's checksum with the upload's method, and verifies any checksum that the
- * client sent. If the upload has no method, the client's checksum header selects the algorithm.
+ * Computes the object's checksum with the upload's checksum method, and verifies any checksum that
+ * the client sent. If the upload was created without a checksum method, the client's checksum
+ * header selects the algorithm.
  */
 function computeChecksum(
   headers: Headers,

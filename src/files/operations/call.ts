@@ -39,7 +39,10 @@ export type Operation = (call: Call) => Promise<S3Result<Reply>>
  */
 const XML_BYTES_MAX = 4 * 1_024 ** 2
 
-/** XML body size that any connection may buffer. Larger bodies wait for a transfer slot. */
+/**
+ * Largest XML body that is read immediately. Bodies of a larger or undeclared size may have to
+ * wait, because only a few of them are read concurrently.
+ */
 const SMALL_XML_BYTES_MAX = 16 * 1_024
 
 export const NO_CONTENT: S3Result<Reply> = ok({ kind: 'no-content' })

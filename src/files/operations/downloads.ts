@@ -114,8 +114,9 @@ function bodyOf(
   }
   return (receiver) =>
     withGrace(store.partition, object, async () => {
-      // Wait for the socket before taking a slot. Otherwise pipelined downloads could hold the
-      // slots that earlier downloads on the same connection are waiting for.
+      // Wait for the socket before taking one of the limited download slots. Otherwise pipelined
+      // downloads could hold the slots that earlier downloads on the same connection are waiting
+      // for.
       if (!(await receiver.ready())) return ok(undefined)
       return store.transfers.download(() => stream(receiver))
     })

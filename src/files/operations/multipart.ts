@@ -44,7 +44,7 @@ export const createMultipartUpload: Operation = async ({ request, store }) => {
 }
 
 export const uploadPart: Operation = async (call) => {
-  const found = await findPart(call)
+  const found = await findUploadForPart(call)
   if (!found.ok) return found
   const algorithm = found.value.upload.checksumMethod?.algorithm
   const payload = call.payload({ bytesMax: BODY_BYTES_MAX, needsSize: true, algorithm })
@@ -58,7 +58,7 @@ export const uploadPart: Operation = async (call) => {
 
 export const uploadPartCopy: Operation = async (call) => {
   const { request, store } = call
-  const found = await findPart(call)
+  const found = await findUploadForPart(call)
   if (!found.ok) return found
   const from = parseCopySource(request.headers)
   if (!from.ok) return from
@@ -162,7 +162,7 @@ async function findUpload({ request, store }: Call) {
   return upload.ok ? ok({ name: name.value, upload: upload.value }) : upload
 }
 
-async function findPart(call: Call) {
+async function findUploadForPart(call: Call) {
   const number = readCount(call.request, 'partNumber', 0)
   if (!number.ok || number.value < 1 || number.value > PARTS_MAX) {
     return refuse('InvalidArgument', `partNumber must be from 1 to ${PARTS_MAX}.`)

@@ -67,13 +67,13 @@ export const copyObject: Operation = async (call) => {
   const { headers } = request
   const from = parseCopySource(headers)
   if (!from.ok) return from
-  const directive = headers.get('x-amz-metadata-directive') ?? 'COPY'
+  const metadataDirective = headers.get('x-amz-metadata-directive') ?? 'COPY'
   const tagDirective = headers.get('x-amz-tagging-directive') ?? 'COPY'
-  if ([directive, tagDirective].some((each) => each !== 'COPY' && each !== 'REPLACE')) {
+  if ([metadataDirective, tagDirective].some((each) => each !== 'COPY' && each !== 'REPLACE')) {
     return refuse('InvalidArgument', 'The metadata and tagging directives must be COPY or REPLACE.')
   }
   const isSelfCopy = from.value.bucket === request.bucket && from.value.key === request.key
-  if (isSelfCopy && directive === 'COPY') {
+  if (isSelfCopy && metadataDirective === 'COPY') {
     const detail =
       'An object can be copied onto itself only with x-amz-metadata-directive: REPLACE.'
     return refuse('InvalidRequest', detail)
@@ -88,7 +88,7 @@ export const copyObject: Operation = async (call) => {
       return notImplemented('changing the checksum algorithm during a copy')
     }
     return ok({
-      metadata: directive === 'COPY' ? source.metadata : requested.value.metadata,
+      metadata: metadataDirective === 'COPY' ? source.metadata : requested.value.metadata,
       tags: tagDirective === 'COPY' ? source.tags : requested.value.tags,
       isPublic: requested.value.isPublic,
     })

@@ -1,6 +1,6 @@
 /**
- * Maps requests to S3 operations. The operation must support every query parameter: mistaking a
- * `PUT ?retention` for an upload would overwrite the object.
+ * Maps requests to S3 operations. A request is rejected unless its operation supports all of its
+ * query parameters: mistaking a `PUT ?retention` for an upload would overwrite the object.
  */
 import { ok } from '../../base/result.ts'
 import { OVERRIDES } from '../protocol/metadata.ts'

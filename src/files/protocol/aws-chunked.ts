@@ -71,7 +71,8 @@ export class AwsChunkedDecoder {
   }
 
   /**
-   * Checks that the body was complete and all signatures match, and returns the trailer headers.
+   * Checks that the final chunk has arrived and that a signed trailer matches its signature.
+   * Returns the trailer headers.
    */
   end(): S3Result<ReadonlyMap<string, string>> {
     if (this.#state !== 'trailer' || this.#line !== '') return MALFORMED

@@ -55,8 +55,9 @@ export function unquote(etag: string): string {
 }
 
 /**
- * Parses the `Range` header. Returns undefined to select the whole object, which, as in S3, also
- * applies to multiple ranges and invalid ranges.
+ * Parses the `Range` header, and fails if the range contains none of the object's bytes. Returns
+ * undefined, which selects the whole object, if the header is missing or `If-Range` does not match.
+ * As in S3, multiple ranges and a malformed range also select the whole object.
  */
 export function parseRange(
   headers: Headers,

@@ -102,15 +102,19 @@ function parseRule(element: XmlElement): S3Result<CorsRule> {
   if (maxAge !== undefined && !/^\d{1,9}$/.test(maxAge)) {
     return malformedXml('<MaxAgeSeconds> must be a whole number')
   }
-  const method = methods.find((each) => !METHODS.includes(each))
-  if (method !== undefined) {
-    return refuse('InvalidRequest', `A CORS rule can allow ${METHODS.join(', ')}, not ${method}.`)
+  const invalidMethod = methods.find((each) => !METHODS.includes(each))
+  if (invalidMethod !== undefined) {
+    const detail = `A CORS rule can allow ${METHODS.join(', ')}, not ${invalidMethod}.`
+    return refuse('InvalidRequest', detail)
   }
-  const pattern = [...origins, ...headers].find((each) => each.split('*').length > 2)
-  if (pattern !== undefined) return refuse('InvalidRequest', `${pattern} has more than one *.`)
-  const exposed = exposedHeaders.find((each) => !HEADER_NAME.test(each) || each.includes('*'))
-  if (exposed !== undefined) {
-    return refuse('InvalidRequest', `<ExposeHeader> takes the name of one header, not ${exposed}.`)
+  const invalidPattern = [...origins, ...headers].find((each) => each.split('*').length > 2)
+  if (invalidPattern !== undefined) {
+    return refuse('InvalidRequest', `${invalidPattern} has more than one *.`)
+  }
+  const invalidName = exposedHeaders.find((each) => !HEADER_NAME.test(each) || each.includes('*'))
+  if (invalidName !== undefined) {
+    const detail = `<ExposeHeader> takes the name of one header, not ${invalidName}.`
+    return refuse('InvalidRequest', detail)
   }
   const maxAgeSeconds = maxAge === undefined ? undefined : Number(maxAge)
   return ok({

@@ -33,8 +33,9 @@ const EXEMPT_FIELD =
   /^(?:policy|signature|awsaccesskeyid|x-amz-signature|x-(?:ignore|amz-checksum)-.*)$/
 
 /**
- * Checks `fields`, which must include `bucket`, against the form's policy. Each field must have at
- * least one condition, and meet all of them. Returns the allowed file sizes.
+ * Checks `fields`, which must include `bucket`, against the form's policy. Every condition must be
+ * met, and every field must have a condition unless it matches `EXEMPT_FIELD`. Returns the allowed
+ * file sizes.
  */
 export function checkPolicy(fields: FormFields, nowMs: number): S3Result<SizeRange> {
   const policy = parsePolicy(fields.get('policy') ?? '')
@@ -97,7 +98,7 @@ function parsePolicy(encoded: string): S3Result<Policy> {
 
 /**
  * Normalizes a condition to a list: `{"acl": "private"}` is short for `["eq", "$acl", "private"]`.
- * Returns an empty list if the condition is invalid.
+ * Returns an empty list unless the condition is a list of three items or an object with one entry.
  */
 function asList(condition: unknown): readonly unknown[] {
   if (Array.isArray(condition)) return condition.length === 3 ? condition : []

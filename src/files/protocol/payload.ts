@@ -47,7 +47,10 @@ export class Payload {
   readonly #raw: AsyncIterable<Uint8Array>
   readonly #decoder: AwsChunkedDecoder | undefined
   readonly #expected: Expected
-  /** Result of `verify`. It stays `WRONG_SIZE` if the body is shorter or longer than declared. */
+  /**
+   * Result of `verify`. It is `WRONG_SIZE` until the body has been read, and stays so if the body
+   * is shorter or longer than declared.
+   */
   #verdict: S3Result<Digests> = WRONG_SIZE
 
   /** Validates the headers, without reading the body. `raw` may end early, but must not throw. */

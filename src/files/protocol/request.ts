@@ -134,7 +134,7 @@ export function percentDecode(text: string): string | undefined {
 
 /**
  * Converts text to a header value with one character per UTF-8 byte. Returns undefined if the text
- * contains control characters.
+ * contains an ASCII control character other than a tab.
  */
 export function headerValueOf(text: string): string | undefined {
   const bytes = utf8(text)

@@ -16,7 +16,10 @@ export const V2_PARAMETERS = ['AWSAccessKeyId', 'Expires', 'Signature']
 /** Signed headers other than `x-amz-…`. boto3 repeats them in the query. */
 export const V2_HEADERS = ['content-md5', 'content-type']
 
-/** Query parameters that SigV2 signs. Every parameter that selects an operation must be listed. */
+/**
+ * Query parameters that SigV2 signs. Every parameter that selects an operation must be listed,
+ * except `list-type`, which only selects the version of a listing.
+ */
 export const SUBRESOURCES = [
   'acl',
   'attributes',
@@ -58,10 +61,10 @@ export function checkPresignedV2(request: Request, secret: string, nowMs: number
     expires,
     ...amzNames.map((name) => `${name}:${headers.get(name)?.trim()}`),
   ]
-  const selectors = SUBRESOURCES.filter((name) => query.has(name)).map((name) => {
+  const subresources = SUBRESOURCES.filter((name) => query.has(name)).map((name) => {
     return query.get(name) === '' ? name : `${name}=${query.get(name)}`
   })
-  const search = headerValueOf(selectors.length === 0 ? '' : `?${selectors.join('&')}`)
+  const search = headerValueOf(subresources.length === 0 ? '' : `?${subresources.join('&')}`)
   if (search === undefined) return WRONG_SIGNATURE
   // Clients differ in whether a bucket path ends with a slash.
   const paths = bucket !== '' && key === '' ? [`/${bucket}`, `/${bucket}/`] : [request.fullPath]

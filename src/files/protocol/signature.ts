@@ -48,7 +48,9 @@ export const SIGNATURE_PARAMETERS = [
  */
 export type Signed = {
   readonly accessKeyId: string
-  /** The value of `x-amz-content-sha256`. */
+  /**
+   * The value of `x-amz-content-sha256`. For a presigned URL, it defaults to `UNSIGNED_PAYLOAD`.
+   */
   readonly payloadHash: string
   /** Verifier for a body in signed chunks. Only SigV4 has one. */
   readonly chain?: SignatureChain

@@ -22,8 +22,8 @@ import type { Uploads } from './uploads.ts'
 const BUCKETS_MAX = 1_000
 
 /**
- * Number of usage counters that fit into the write that deletes a bucket. A bucket has one counter
- * for each node that has written to it.
+ * Maximum number of usage counters that are deleted with a bucket, so that the deletion fits into
+ * one write. A bucket has one counter for each node that has written to it.
  */
 const COUNTERS_MAX = 60
 
@@ -97,8 +97,9 @@ export class Buckets {
     const aborted = await this.#abortUploads(name, mayDelete)
     if (!aborted.ok) return aborted
 
-    // A write cannot be conditional on a scan. Instead, set a deletion mark that any write clears,
-    // scan, and then delete the bucket only if the mark is still there.
+    // A write cannot be conditional on a scan. Instead, set a deletion mark, which storing an
+    // object or starting an upload clears. Then scan, and delete the bucket only if the mark is
+    // still there.
     const marked = await this.#partition.transact([], async (transaction) => {
       const bucket = await transaction.get(BUCKETS, name)
       if (bucket === undefined) return noSuchBucket(name)

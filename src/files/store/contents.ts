@@ -1,8 +1,8 @@
 /**
- * Lifecycle of a blob reference. Exactly one map entry holds the reference at any time, so a crash
- * cannot leak it, and it is never released while in use:
+ * Lifecycle of a blob reference. Exactly one map entry holds the reference from before the blob is
+ * stored until it is released, so a crash cannot leak it:
  *
- * 1. A `pending` entry `garbage/<id>` is written before the blob store receives the last byte.
+ * 1. A `pending` entry `garbage/<id>` is written before the upload to the blob store ends.
  * 2. The transaction that stores the object or part turns that entry into `content/<id>`.
  * 3. The transaction that removes the last use turns it back into `garbage/<id>`.
  * 4. The collector releases the reference, and then deletes the entry.
@@ -22,7 +22,10 @@ import type { Transaction } from './transaction.ts'
  */
 export const PENDING_MS = 10 * 60_000
 
-/** Time for which removed content stays readable. Downloads in progress extend it. */
+/**
+ * Time for which a removed blob or multipart object stays readable. Downloads in progress extend
+ * it.
+ */
 export const GRACE_MS = 30_000
 
 export type PendingBlob = { readonly id: string; readonly digest: Digest }

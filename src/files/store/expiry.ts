@@ -24,8 +24,8 @@ type ExpiryDependencies = {
 }
 
 /**
- * Applies the lifecycle rules of a blueprint's buckets. Objects and uploads expire only at
- * midnight, so each bucket is scanned once a day, and again when its rules change.
+ * Applies the lifecycle rules of a blueprint's buckets. Expiry times are always at midnight UTC, so
+ * a bucket with rules is scanned once a day, and again when its rules change.
  */
 export class Expiry {
   readonly #dependencies: ExpiryDependencies

@@ -18,8 +18,9 @@ type QueuedTransaction = {
 }
 
 /**
- * Maximum number of transactions per write. A write has at most 64 operations: each small object
- * needs two, and their shared bucket needs two more.
+ * Maximum number of transactions per write. A write has at most 64 operations: each new inline
+ * object needs two, for its record and its bytes, and the bucket and its usage counter need two
+ * more.
  */
 const GROUP_SIZE_MAX = 31
 
@@ -37,9 +38,9 @@ const RETRIES_MAX = 2
 const BUSY = refuse('SlowDown', 'Too many requests are changing the same objects. Try again.')
 
 /**
- * Runs serializable transactions on one partition key. Only one write is in flight at a time.
- * Transactions that arrive in the meantime run in order, and share the next write. Other nodes do
- * the same, and conflict only if they use the same entries.
+ * Runs serializable transactions on one partition key. An instance has only one write in flight at
+ * a time. Transactions that arrive in the meantime run in order, and share the next write. The
+ * writes of different nodes conflict only if they use the same entries.
  */
 export class GroupCommit {
   readonly #space: MapSpace

@@ -69,6 +69,7 @@ export async function list<Value>(
       const name = keyOf(row)
       after = row.key
       commonPrefix = commonPrefixOf(name, query)
+      // An upload's row key also contains its id, so it may match a prefix that `name` does not.
       if (!name.startsWith(prefix)) continue
       if (commonPrefix !== undefined && commonPrefix === prefixToSkip) continue
       if (last !== undefined && listedCount() === countMax) {

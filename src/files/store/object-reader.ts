@@ -22,7 +22,10 @@ export const GONE = refuse(
   'The object was replaced while it was being read. Try again.',
 )
 
-/** Keeps the object readable while `work` runs, even if the object is replaced or deleted. */
+/**
+ * Runs `work`, and meanwhile keeps extending the grace period of the object's content, so that the
+ * content stays readable if the object is replaced or deleted.
+ */
 export async function withGrace<Value>(
   partition: Partition,
   { record }: OpenObject,
@@ -62,7 +65,7 @@ export async function* readObject(
   }
 }
 
-/** Yields the blob segments that make up a byte range of a non-inline object. */
+/** Yields the blob segments that make up a byte range of an object. An inline object has none. */
 export async function* findSegments(
   partition: Partition,
   { record: { content }, layout = [] }: OpenObject,

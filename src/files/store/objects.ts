@@ -85,7 +85,10 @@ export class Objects {
     })
   }
 
-  /** Stores an object. Does not read a large source if the write is already known to fail. */
+  /**
+   * Stores an object. A source that is too large to store inline is not read if the bucket is
+   * missing or the precondition already fails.
+   */
   put(name: ObjectName, source: Source, options: PutOptions): Promise<S3Result<ObjectRecord>> {
     const store = () => {
       if (source.sizeBytes <= INLINE_BYTES_MAX) return this.#putInline(name, source, options)

@@ -6,8 +6,8 @@ import type { Usage } from './records.ts'
 import { addUsage, NO_USAGE, readUsage } from './usage.ts'
 
 /**
- * Approximate record overhead per object. It is charged so that empty objects cannot fill the
- * disks.
+ * Approximate record overhead per object or multipart upload. It is charged so that empty objects
+ * cannot fill the disks.
  */
 const RECORD_BYTES = 256
 
@@ -39,12 +39,13 @@ export class Quota {
   }
 
   /**
-   * Runs `store` if the quota has room for `sizeBytes`. Otherwise calls `replacedBytes` and checks
-   * only the growth, so that objects can still be overwritten when the quota is used up.
+   * Runs `store` if the quota has room for `sizeBytes`. Otherwise checks only the growth over the
+   * data that `store` replaces, so that objects can still be overwritten when the quota is used up.
+   * `readReplacedBytes` resolves with the size of that data, or undefined if there is none.
    */
   async withReservation<Value>(
     sizeBytes: number,
-    replacedBytes: () => Promise<S3Result<number | undefined>>,
+    readReplacedBytes: () => Promise<S3Result<number | undefined>>,
     store: () => Promise<S3Result<Value>>,
   ): Promise<S3Result<Value>> {
     const isStale = Math.abs(this.#partition.host.nowMs() - this.#refreshedMs) > USAGE_AGE_MS_MAX
@@ -56,7 +57,7 @@ export class Quota {
       if (!refreshed.ok) return refreshed
     }
     if (!this.#hasRoom(sizeBytes)) {
-      const replaced = await replacedBytes()
+      const replaced = await readReplacedBytes()
       if (!replaced.ok) return replaced
       const growthBytes = sizeBytes - (replaced.value ?? 0)
       const needsRoom = replaced.value === undefined || growthBytes > 0

@@ -26,11 +26,17 @@ export type BucketRecord = {
   readonly createdMs: number
   /** Region that was specified at creation. It is only reported back to clients. */
   readonly location?: string | undefined
-  /** Mark that a deletion sets while it checks that the bucket is empty. Any write clears it. */
+  /**
+   * Mark that a deletion sets while it checks that the bucket is empty. Every write that changes
+   * the bucket's usage clears it.
+   */
   readonly deletion?: string | undefined
 }
 
-/** Bucket settings. They are stored separately from `BucketRecord`, which every write reads. */
+/**
+ * Bucket settings. They are stored separately from `BucketRecord`, which is read whenever an object
+ * or part is stored.
+ */
 export type BucketSettings = {
   readonly cors?: readonly CorsRule[] | undefined
   readonly lifecycle?: readonly LifecycleRule[] | undefined
@@ -121,7 +127,7 @@ export type UploadRecord = ObjectDescription & {
   readonly id: string
   readonly key: string
   readonly createdMs: number
-  /** Time at which the most recent part was stored. */
+  /** Time at which the most recent part was stored, or `createdMs` if there is no part yet. */
   readonly activeMs: number
   /** Counter that is incremented for each stored part. */
   readonly revision: number
@@ -136,7 +142,8 @@ export type PartRecord = {
   readonly modifiedMs: number
   readonly checksum?: Checksum | undefined
   /**
-   * Blob ranges of the part. An uploaded part has one; a copied part shares its source's ranges.
+   * Blob ranges of the part. An uploaded part has one; a copied part may share several with its
+   * source.
    */
   readonly segments: readonly Segment[]
 }

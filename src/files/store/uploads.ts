@@ -38,7 +38,10 @@ export type Assembly = Pick<ObjectRecord, 'etag' | 'checksum'> & {
 
 export type Assemble = (upload: UploadRecord, stored: readonly PartRecord[]) => S3Result<Assembly>
 
-/** Segment limit per part. Replacing a part takes three write operations per segment. */
+/**
+ * Segment limit per part, so that replacing a part fits into one write. That takes up to three of
+ * the write's 64 operations per segment.
+ */
 const SEGMENTS_MAX = 16
 
 const NOT_IDLE = refuse('PreconditionFailed', 'The upload has received another part.')
@@ -200,11 +203,11 @@ export class Uploads {
   }
 
   #withinQuota(name: PartName, sizeBytes: number, store: () => Promise<S3Result<PartRecord>>) {
-    const replacedBytes = async () => {
+    const readReplacedBytes = async () => {
       const part = await this.#partition.get(PARTS, partKey(name.id, name.number))
       return part.ok ? ok(part.value?.sizeBytes) : part
     }
-    return this.#quota.withReservation(sizeBytes, replacedBytes, store)
+    return this.#quota.withReservation(sizeBytes, readReplacedBytes, store)
   }
 
   async #putBlob(name: PartName, source: Source): Promise<S3Result<PartRecord>> {
