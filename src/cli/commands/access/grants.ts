@@ -195,7 +195,7 @@ function parseGrant(
 
 /**
  * Parses the target of a check. A target without a slash is a repository, unless it contains a dot
- * (groupId) or a colon (coordinates). Otherwise it is a repository followed by a groupId,
+ * (groupId) or a colon (coordinates). A target with a slash is a repository followed by a groupId,
  * coordinates or a path.
  */
 function parseTarget(what: string | undefined): Omit<Permission, 'action'> {

@@ -78,8 +78,8 @@ export class MissingBefore {
 }
 
 /**
- * Reports whether the status lists the outage. Returns true for servers up to 0.3.0, which list no
- * outages, so that any service may have been down.
+ * Reports whether the status lists the outage. Always returns true for servers up to 0.3.0, which
+ * list no outages.
  */
 function mayHaveOutage({ serviceOutages }: ClusterStatus, { service, node }: Outage): boolean {
   if (serviceOutages === undefined) return true
@@ -87,8 +87,8 @@ function mayHaveOutage({ serviceOutages }: ClusterStatus, { service, node }: Out
 }
 
 /**
- * Reports whether the status lists the link as failing. Returns true for servers up to 0.4.0, which
- * list no links, so that any link may have been failing.
+ * Reports whether the status lists the link as failing. Always returns true for servers up to
+ * 0.4.0, which list no links.
  */
 function mayHaveFailingLink({ links }: ClusterStatus, { service, from, to }: Link): boolean {
   if (links === undefined) return true

@@ -107,8 +107,8 @@ export class RollingRestart {
   async upgradeServices(): Promise<Result<readonly VersionChange[], Failure>> {
     const services = await fetchServices(this.#session)
     if (!services.ok) {
-      // Warn only about transient errors. Releases that cannot upgrade services also fail to list
-      // them, which is expected.
+      // Warn only about transient errors. Other errors are expected from earlier releases, which
+      // have no upgradable services to list.
       if (isTransient(services.error)) {
         warn(
           this.#session,
