@@ -19,7 +19,9 @@ type Schedule = BackupStatus['schedules'][number]
 /** Default refresh interval. It is long because each refresh reads the backup directories. */
 const REFRESH_MS = 30_000
 
-/** Refresh interval while a backup is running, or the first backup is still expected. */
+/**
+ * Refresh interval while a requested backup is unfinished, or the first backup is still expected.
+ */
 const WAITING_REFRESH_MS = 2_000
 
 /** Age of the last backup, in schedule intervals, above which a backup is overdue. */
@@ -66,9 +68,9 @@ export function BackupsPage() {
 
 function isAboutToChange({ lastMs, schedules }: BackupStatus): boolean {
   const isFailing = schedules.some(({ failure }) => failure !== undefined)
-  const isBackingUp = schedules.some(({ isRequested }) => isRequested)
+  const hasRequestedBackup = schedules.some(({ isRequested }) => isRequested)
   const awaitsFirstBackup = lastMs === undefined && !isFailing
-  return isBackingUp || awaitsFirstBackup
+  return hasRequestedBackup || awaitsFirstBackup
 }
 
 function SetupCard() {

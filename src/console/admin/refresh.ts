@@ -1,5 +1,5 @@
 /** Refresh interval for data that changes as the user watches, such as a rollout's instances. */
 export const LIVE = { refreshMs: 2_000 }
 
-/** Refresh interval for data that is collected from all nodes. */
+/** Refresh interval for data that changes less often, or is costly to collect from all nodes. */
 export const REGULARLY = { refreshMs: 5_000 }

@@ -48,7 +48,7 @@ export function problemOf(cause: unknown): Problem {
   return { status: 0, title: '', detail: errorMessage(cause) }
 }
 
-/** Converts the outcome of a request to the `Result` that the shared safeguards expect. */
+/** Converts the outcome of a request to a `Result`, so that the returned promise never rejects. */
 export function attempt<T>(response: Promise<T>): Promise<Result<T, RequestFailure>> {
   return response.then(ok, (cause: unknown) => {
     const { detail, next, status } = problemOf(cause)

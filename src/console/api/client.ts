@@ -75,8 +75,8 @@ export async function callService<Spec extends AdminSpec>(
   signal?: AbortSignal,
 ): Promise<Infer<Spec['output']>> {
   const path = `/services/${encodeURIComponent(service)}/${encodeURIComponent(name)}`
-  // A call without a signal is a user action, so request progress lines. They also keep a reverse
-  // proxy from timing out.
+  // Treat a call without a signal as a user action, and request progress lines for it. They also
+  // keep a reverse proxy from timing out.
   const headers = signal === undefined ? { Accept: JSON_LINES } : {}
   return (await sendJson(path, input, { method: 'POST', headers, signal })) as Infer<Spec['output']>
 }

@@ -50,7 +50,10 @@ export function ContentsCard({ title, contents, actions }: Props) {
   )
 }
 
-/** Maximum number of doubts shown expanded. A longer list starts collapsed. */
+/**
+ * Maximum number of reasons that the "incomplete" warning shows expanded. With more, it starts
+ * collapsed.
+ */
 const EXPANDED_DOUBTS_MAX = 5
 
 const COLUMNS: readonly Column<LicensedComponent>[] = [

@@ -22,7 +22,7 @@ export function Notice({ tone = 'info', children }: ToneProps) {
 
 type ProblemProps = { readonly problem: Problem | undefined; readonly onRetry?: () => void }
 
-/** Shows an error as the node reported it. Renders nothing if there is no problem. */
+/** Shows an error with its details and advice. Renders nothing if there is no problem. */
 export function ProblemNotice({ problem, onRetry }: ProblemProps) {
   if (problem === undefined) return null
   const { status, title, detail, next, faults = [] } = problem

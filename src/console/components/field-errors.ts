@@ -34,6 +34,7 @@ export function placeErrors(
   const fullMessage = problem.issues ?? problem.detail
   const byField = new Map<string, string>()
   const rest: string[] = []
+  // If `inputs` is missing, as it is up to 0.6.0, parse the inputs from the message.
   for (const input of problem.inputs ?? releasedInvalidInputs(fullMessage)) {
     const placed = placeByName(input, fields) ?? placeByValue(input, fields)
     if (placed === undefined) rest.push(input.text)

@@ -1,6 +1,7 @@
 /**
- * Finds the CLI commands in a message, and maps them to their equivalents in the console. Only
- * commands and flags are matched, since they are public and never change.
+ * Finds the CLI commands in a message, and maps them to their equivalents in the console. Apart
+ * from phrases that are shared as constants, only commands and flags are matched, since they are
+ * public and stable.
  */
 import { EMPTY_EXCLUSIVE_HINT } from '../../api-types/exclusive-text.ts'
 import type { Grant } from '../../api-types/grants.ts'
@@ -28,7 +29,10 @@ const PAGES: readonly (readonly [command: RegExp, label: string, href: string])[
   [/^infra list/, 'Open Services', '/services'],
 ]
 
-/** Splits a message into its text and its remedy. Without a remedy, the text is unchanged. */
+/**
+ * Splits a message into its leading text and the remedy, which is the console's equivalent of the
+ * command that ends the message. Without a remedy, the text is the whole message.
+ */
 export function splitRemedy(message: string): { readonly text: string; readonly remedy?: Remedy } {
   const [, before = '', command = ''] = /^(?:(.*?): )??aether (.*)$/.exec(message) ?? []
   const remedy = remedyFor(command)

@@ -6,7 +6,10 @@ const PER_CHARACTER_MS = 80
 
 let show = (_message: { readonly text: string }) => {}
 
-/** Briefly shows a confirmation. Do not use it for errors, which belong next to what failed. */
+/**
+ * Briefly shows a confirmation or progress. Do not use it for errors, which belong next to what
+ * failed.
+ */
 export function toast(text: string): void {
   show({ text })
 }

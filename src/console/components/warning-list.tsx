@@ -22,6 +22,7 @@ export function WarningList({ warnings = [] }: { readonly warnings: Warnings | u
 /** Returns the separate warnings of a response, so that each gets its own line and button. */
 export function warningsOf({ warning, warningParts }: JoinedWarnings): Warnings {
   if (warning === undefined) return []
+  // Releases up to 0.6.0 send no `warningParts`.
   return warningParts?.map(({ text }) => text) ?? splitReleasedWarning(warning)
 }
 

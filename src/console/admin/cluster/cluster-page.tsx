@@ -154,13 +154,14 @@ function figuresOf(status: ClusterStatus): Figure[] {
   ]
 }
 
+/** Returns the note of the "Copies" figure: `of all data`, or what is under-replicated. */
 function describeMissingCopies({ partitions, copies }: ClusterStatus): string {
-  const chunks = copies?.chunks.reduce((sum, { count }) => sum + count, 0) ?? 0
+  const underReplicatedChunks = copies?.chunks.reduce((sum, { count }) => sum + count, 0) ?? 0
   const underReplicated: string[] = []
   if (partitions?.underReplicated) {
     underReplicated.push(showCount(partitions.underReplicated, 'partition'))
   }
-  if (chunks > 0) underReplicated.push(showCount(chunks, 'chunk'))
+  if (underReplicatedChunks > 0) underReplicated.push(showCount(underReplicatedChunks, 'chunk'))
   return underReplicated.length === 0
     ? 'of all data'
     : `some missing for ${underReplicated.join(' and ')}`

@@ -1,6 +1,6 @@
 import type { RequestHistories, RequestStep } from '../../../api-types/request-history.ts'
 
-/** Minimum time span of a plot, so that a newly started node's data is more than a dot. */
+/** Minimum time span of a plot, so that its time axis is not a single point just after startup. */
 const SPAN_MS_MIN = 5 * 60_000
 
 /** Returns the timestamps of a plot's points, up to and including the current step. */

@@ -15,8 +15,8 @@ type SecretProps = {
 }
 
 /**
- * Shows a secret that cannot be retrieved again. Only the Done button closes the dialog, and
- * leaving or reloading the page prompts for confirmation.
+ * Shows a secret that cannot be retrieved again. The dialog has a Done button and ignores Escape.
+ * Closing or reloading the browser tab prompts for confirmation.
  */
 export function SecretDialog({ title, secret, onClose, children, instructions }: SecretProps) {
   useEffect(() => {

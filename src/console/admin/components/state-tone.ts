@@ -28,7 +28,7 @@ const TONES: Readonly<Record<string, Tone>> = {
   lost: 'bad',
 }
 
-/** Returns the color of a state, which must be in lower case. */
+/** Returns the badge colour for a state. The state must be given in lower case. */
 export function toneOf(state: string): Tone {
   return TONES[state] ?? 'neutral'
 }

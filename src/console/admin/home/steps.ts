@@ -38,6 +38,9 @@ export async function loadOverview(signal: AbortSignal): Promise<Overview> {
   return { facts, steps: hasOpenStep ? steps : {} }
 }
 
+/** The repository that stores services. Downloads from it do not come from a team's builds. */
+const SERVICES_REPOSITORY = 'infra'
+
 type Activity = { readonly hasUsers: boolean; readonly hasDownloads: boolean }
 
 async function loadActivity(signal: AbortSignal): Promise<Activity> {
@@ -47,7 +50,7 @@ async function loadActivity(signal: AbortSignal): Promise<Activity> {
   ])
   return {
     hasUsers: signIn.method !== 'none' || signIn.hasLocalUsers === true,
-    hasDownloads: usage.entries.some(({ repository }) => repository !== 'infra'),
+    hasDownloads: usage.entries.some(({ repository }) => repository !== SERVICES_REPOSITORY),
   }
 }
 
@@ -60,8 +63,8 @@ function stepsOf(facts: Facts, { hasUsers, hasDownloads }: Activity): Steps {
   const stateOf = (isDone: boolean) => (isDone ? 'done' : 'open')
   const { remotes } = upstreams.value
   const allGrants = [...grants.value.grants, ...(grants.value.artifactGrants ?? [])]
-  // Ignore grants on a proxy: one is added along with the proxy, and it gives no access to the
-  // team's own artifacts.
+  // Ignore grants on a proxy. Such a grant is often added along with the proxy, and gives no access
+  // to the team's own artifacts.
   const hasTeamGrant = allGrants.some(
     ({ subject, repository }) =>
       USER_SUBJECT.test(subject) && !remotes.some(({ name }) => name === repository),
@@ -70,7 +73,7 @@ function stepsOf(facts: Facts, { hasUsers, hasDownloads }: Activity): Steps {
     ({ name, versions, isDeclared }) =>
       name === SNAPSHOTS && versions === 'snapshot' && !isDeclared,
   )
-  const hasRules =
+  const hasCleanupRules =
     snapshots?.snapshotBuildsMax !== undefined ||
     CLEANUP_RULES.some((rule) => textOf(rule, snapshots) !== '')
   const needsGrants = hasUsers && !hasTeamGrant
@@ -82,7 +85,7 @@ function stepsOf(facts: Facts, { hasUsers, hasDownloads }: Activity): Steps {
     ...accessStep,
     'sign-in': stateOf(requiresSignIn),
     build: stateOf(hasDownloads || hasCachedFiles),
-    ...(snapshots && { cleanup: stateOf(hasRules) }),
+    ...(snapshots && { cleanup: stateOf(hasCleanupRules) }),
     backups: stateOf(backup.value.lastMs !== undefined),
   }
 }

@@ -23,6 +23,9 @@ type Report = Infer<typeof cleanUp.output>
 /** The report of a cleanup or dry run, and the unsaved rule changes that it used. */
 type CleanupOutcome = { readonly report: Report; readonly changes: Record<string, unknown> }
 
+/** Number of rows that each table of a preview shows initially. */
+const PREVIEW_ROWS_MAX = 20
+
 type CleanupProps = { readonly repository: Repository; readonly onChange: () => void }
 
 /** Edits a hosted repository's cleanup rules. Rules can be saved or run only after a preview. */
@@ -122,7 +125,7 @@ export function CleanupPreview({ report }: { readonly report: Report }) {
         columns={COLUMNS}
         rows={report.listed.toSorted((a, b) => compareNames(a.artifact, b.artifact))}
         keyOf={({ artifact }) => artifact}
-        rowsMax={20}
+        rowsMax={PREVIEW_ROWS_MAX}
       />
       <SurplusBuilds report={report} />
       <KeptDependencies report={report} />
@@ -140,7 +143,7 @@ function SurplusBuilds({ report: { surplus } }: { readonly report: Report }) {
         columns={SURPLUS_COLUMNS}
         rows={surplus.listed.toSorted((a, b) => compareNames(a.artifact, b.artifact))}
         keyOf={({ artifact }) => artifact}
-        rowsMax={20}
+        rowsMax={PREVIEW_ROWS_MAX}
       />
     </>
   )
@@ -160,7 +163,7 @@ function KeptDependencies({
         columns={DEPENDENCY_COLUMNS}
         rows={needed.toSorted((a, b) => compareNames(a.artifact, b.artifact))}
         keyOf={({ artifact }) => artifact}
-        rowsMax={20}
+        rowsMax={PREVIEW_ROWS_MAX}
       />
     </>
   )
@@ -210,6 +213,10 @@ function describeRemoved(report: Report): string {
   return `${describeVersions(report)} and ${builds}`
 }
 
+/**
+ * Formats the number of kept versions, to follow `describeRemoved` in a sentence. The noun is
+ * repeated only if that text ends with old builds.
+ */
 function describeKept({ keptVersions, surplus }: Report): string {
   return surplus?.builds ? showCount(keptVersions, 'version') : showNumber(keptVersions)
 }

@@ -61,7 +61,7 @@ export function AddRepositoryButton(props: AddProps) {
       const failures = values.isChecked('grantsRead') ? await grantRead(name) : []
       return { ...added, warnings: [...(added.warnings ?? []), ...failures] }
     })
-    warnings.push(...claimWarnings(name, changed.deployed))
+    warnings.push(...deployedArtifactWarnings(name, changed.deployed))
     if (type === 'hosted' && !optsOutOfPublic) warnings.push(JOINS_PUBLIC_NOTE)
     if (type === 'cache') warnings.push(`${CACHE_WRITERS_NOTE}.`)
     toast(`Added ${name}.`)
@@ -81,10 +81,11 @@ export function AddRepositoryButton(props: AddProps) {
   )
 }
 
-/** Returns a warning about the deployed artifacts that a new proxy will not serve, if any. */
-function claimWarnings(name: string, deployed: Deployed | undefined): string[] {
+/** Returns a warning about the deployed artifacts that a new proxy will not fetch, if any. */
+function deployedArtifactWarnings(name: string, deployed: Deployed | undefined): string[] {
   if (deployed === undefined) return []
   const [heading, ...indentedLines] = describeDeployed(name, deployed)
+  // Each line's indentation serves as the space before it.
   return heading === undefined ? [] : [heading + indentedLines.join(',')]
 }
 

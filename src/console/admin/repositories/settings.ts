@@ -23,7 +23,7 @@ const EMPTY_LIST = 'none'
 
 const LIST_ITEM = /[^\s,]+/g
 
-/** Returns the text of a setting's field: empty for the default, `on` for an enabled switch. */
+/** Returns the text of a setting's field: empty if it is unset, `on` for an enabled switch. */
 export function textOf(
   { name, type, keepsEmpty }: Setting,
   repository: Repository | undefined,
@@ -36,8 +36,8 @@ export function textOf(
 }
 
 /**
- * Returns the settings whose fields were changed, with null for cleared fields. Unchanged settings
- * are omitted, because a size field shows a rounded value that must not be saved.
+ * Returns the new values of the settings whose fields were changed. Unchanged settings are omitted,
+ * because a size field shows a rounded value that must not be saved.
  */
 export function changesOf(
   settings: readonly Setting[],
@@ -62,6 +62,7 @@ function normalize({ type }: Setting, text: string): string {
   return text
 }
 
+/** Converts a field's text to the setting's value. A result of null unsets the setting. */
 function parseField({ type, keepsEmpty }: Setting, text: string): unknown {
   if (type === 'switch') return text !== ''
   if (keepsEmpty && (text === '' || text === EMPTY_LIST)) return []

@@ -29,8 +29,9 @@ type ActionProps = ChosenAction & {
 }
 
 /**
- * Prompts for an action's remaining input or for confirmation, calls the action's admin method, and
- * shows the response.
+ * Prompts for an action's remaining input or for confirmation, and calls its admin method. If the
+ * action declares figures or rows, the response is shown, and a read-only method that needs no
+ * further input is called without a prompt.
  */
 export function ActionDialog({ service, action, method, row, onChange, onClose }: ActionProps) {
   const [response, setResponse] = useState<unknown>()

@@ -14,7 +14,7 @@ type AnswerProps = {
   readonly label: string
   readonly view: PanelView
   readonly answer: unknown
-  /** If set, only this blueprint's rows are shown, without figures. */
+  /** If set, only this blueprint's rows are shown, without figures or warnings. */
   readonly blueprint?: string | undefined
   readonly actionsOf?: ((row: unknown) => ComponentChildren) | undefined
   /** If set, each row that has an `opens` field links its first cell to this callback. */

@@ -28,6 +28,10 @@ export function inputAt(value: unknown, path: string): object | undefined {
   return isObject(found) ? found : undefined
 }
 
+/**
+ * Reports whether a row belongs to a blueprint, based on the row's `blueprint` field. Without that
+ * field, the row's `name` must start with `<blueprint>/`.
+ */
 export function belongsTo(row: unknown, blueprint: string): boolean {
   const owner = valueAt(row, 'blueprint')
   return owner === undefined

@@ -60,7 +60,7 @@ type UpgradeProps = { readonly service: Service; readonly onChange: () => void }
 
 /**
  * Offers an upgrade if a newer version exists and no change is in progress. Services that run in
- * the node's own process get no button, since they change version when the node restarts.
+ * the node's own process get no button, since their upgrade requires node restarts.
  */
 export function UpgradeButton({
   service: { name, newer, next, isInside },

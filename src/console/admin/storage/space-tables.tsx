@@ -56,7 +56,10 @@ function ShareBar({ share }: { readonly share: number }) {
   )
 }
 
-/** Links to the console page that is equivalent to the suggested remedy command. */
+/**
+ * Links to the console page that replaces the suggested remedy command. The content of a removed
+ * repository has no such page, so its command is shown instead.
+ */
 function ConsumerRemedy({ consumer }: { readonly consumer: SpaceConsumer }) {
   const { kind, repository = '', remedy } = consumer
   if (remedy === undefined) return null
@@ -132,7 +135,10 @@ const ARTIFACT_COLUMNS: readonly Column<LargeArtifact>[] = [
   },
 ]
 
-/** Returns the page on which an artifact's versions, or a directory's files, can be deleted. */
+/**
+ * Returns the page on which an artifact's versions can be deleted. An entry without versions is a
+ * directory, whose files are deleted on the browse page.
+ */
 function deletionHref({ name, repository, versions }: LargeArtifact): string {
   if (versions === 0) return browseHref(name.replace(/\/$/, ''), repository)
   return `${coordinatesHref(name, repository)}&tab=versions`

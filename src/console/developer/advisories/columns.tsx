@@ -1,4 +1,4 @@
-/** Columns and cells shared by all tables of findings. */
+/** Table columns, badges and links for showing findings. */
 import { Link } from 'wouter-preact'
 import type { Finding, Severity } from '../../../api-types/advisories.ts'
 import { commonName, SEVERITIES } from '../../../api-types/advisories-text.ts'

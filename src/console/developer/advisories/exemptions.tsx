@@ -18,7 +18,9 @@ import { showDateTime } from '../../format.ts'
 
 type ListedExemption = Exemption & { readonly hasEnded: boolean }
 
-/** Lists the versions that proxy repositories serve despite their advisories. */
+/**
+ * Lists current and expired exemptions, which let proxies serve a version despite its advisories.
+ */
 export function Exemptions() {
   const mayChange = useSession().may('administer')
   const listing = useLoad(

@@ -130,8 +130,8 @@ type NoticeProps = {
 }
 
 /**
- * Shows a warning on an overview page if there are findings of high severity or worse, or if some
- * contents could not be read.
+ * Shows a warning on an overview page if there are open findings of high severity or worse, or if
+ * some contents could not be read.
  */
 export function FindingsNotice({ checked, href }: NoticeProps) {
   if (checked === undefined) return null
