@@ -8,7 +8,7 @@ import { REFUSABLE } from './repository-settings.ts'
 
 const Texts = z.array(z.string())
 
-/** Coordinates or an advisory name. */
+/** Short, non-empty text, such as coordinates, an advisory name or an expiry. */
 const Name = z.string().check(z.trim(), z.minLength(1), z.maxLength(1_024))
 
 export const AdvisoryUpdate = z.object({

@@ -21,6 +21,7 @@ import { BYTES, endpoint } from './endpoint.ts'
  */
 const JSON_BYTES_MAX = 64 * 1_024 * 1_024
 
+/** Size limit for a control state value. The same limit is in `cluster/control/command.ts`. */
 const CONTROL_VALUE_BYTES_MAX = 64 * 1_024
 
 const Count = z.pipe(z.string().check(z.regex(/^\d{1,15}$/)), z.transform(Number))

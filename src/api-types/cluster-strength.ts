@@ -61,10 +61,11 @@ export function describeWeakness(status: ClusterStatus): string | undefined {
     return `${showCount(copies.damagedRecords, 'record is', 'records are')} damaged`
   const learner = findLearnerToPromote(members)
   if (learner !== undefined) return `${learner.id} is not a voter yet`
-  // Without chunk references, only a node that holds every partition can detect missing chunks.
-  const holdsSomePartitions = ({ replicas }: Member) =>
+  // Until chunk copies are counted, only a node that holds every partition can detect missing
+  // chunks.
+  const holdsOnlySomePartitions = ({ replicas }: Member) =>
     replicas > 0 && replicas < (partitions?.total ?? 0)
-  if (copies?.isCounted || !members.some(holdsSomePartitions)) return undefined
+  if (copies?.isCounted || !members.some(holdsOnlySomePartitions)) return undefined
   return 'chunk copies have not been counted yet; counting starts once all members are upgraded'
 }
 

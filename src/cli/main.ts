@@ -62,7 +62,7 @@ if (mustRestart && !process.connected && process.execve !== undefined) {
   try {
     process.execve(node, [node, ...process.execArgv, launcher, ...args], env)
   } catch {
-    // The Node binary was removed with the old version. The exit code makes the supervisor restart
-    // the node.
+    // The Node binary may have been removed with the old version. The exit code makes the
+    // supervisor restart the node.
   }
 }

@@ -292,6 +292,7 @@ function defineArtifactCommands(program: Command, run: (work: Work) => Promise<v
     )
 }
 
+/** Prints a command's result or error, and returns the exit code for it. */
 function print(
   result: Result<Report, Failure>,
   json: boolean,

@@ -1,4 +1,7 @@
-/** Suggests alternatives for an unknown command: synonyms first, then likely typos. */
+/**
+ * Suggests alternatives for an unknown command: subcommands with that name first, then synonyms,
+ * then likely typos.
+ */
 import type { Command } from 'commander'
 import { ownValue } from '../../base/own-value.ts'
 import { badUsage, type Failure } from '../../client/failure.ts'

@@ -8,7 +8,10 @@ export function table(rows: readonly (readonly string[])[]): string[] {
   return rows.map((row) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  '))
 }
 
-/** Formats a table as a single string, with control characters removed from the cells. */
+/**
+ * Formats a table as a single string. The rows may contain untrusted text: escape sequences are
+ * removed, and other control characters except tabs become spaces.
+ */
 export function plainTable(
   headings: readonly string[],
   rows: readonly (readonly string[])[],

@@ -71,7 +71,7 @@ function readTokens(file: string): Readonly<Record<string, string>> {
   }
 }
 
-/** Normalises a server URL for use as a key. All loopback host names map to `localhost`. */
+/** Normalises a server URL for use as a key. `127.0.0.1` and `[::1]` map to `localhost`. */
 function normalizeAddress(server: string): string {
   const { protocol, hostname, port } = new URL(server)
   const host = /^(localhost|127\.0\.0\.1|\[::1\])$/.test(hostname) ? 'localhost' : hostname

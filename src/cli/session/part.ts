@@ -27,7 +27,10 @@ export function partOfBytes(path: string, bytes: Uint8Array): Part {
   }
 }
 
-/** Creates a part that reads `file` each time it is opened. */
+/**
+ * Reads `file` to compute its digests, and creates a part that reads it again each time it is
+ * opened. Fails if the file is empty.
+ */
 export async function partOfFile(path: string, file: string): Promise<Result<Part, Failure>> {
   const [sha1, sha256] = [createHash('sha1'), createHash('sha256')]
   let sizeBytes = 0

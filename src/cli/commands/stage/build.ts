@@ -50,7 +50,8 @@ export async function stagedBuild(
   }
   const mavenBuild = await stagedMavenBuild(target, { words, env }, session, directory)
   if (!mavenBuild.ok || isMavenProgram(program)) return mavenBuild
-  // A script may start Maven or Gradle. A Gradle daemon must not outlive its temporary home.
+  // A script may start Maven or Gradle, so prepare a Gradle home too. The user's `daemon` folder is
+  // not linked into it, because a Gradle daemon must not outlive the temporary home.
   const home = await createGradleHome(directory, env, script, (name) => name !== 'daemon')
   // Gradle does not store its configuration cache key behind a symbolic link, and `caches` is a
   // link in the temporary home.

@@ -180,6 +180,7 @@ function planRedirects(
   const hasReleaseRedirect = modules.some((module) => module.hasReleaseRedirect)
   const forRelease = hasReleaseRedirect ? [RELEASE_REDIRECT, ANY_REDIRECT] : [ANY_REDIRECT]
   const mayBeSnapshot = modules.some((module) => module.mayBeSnapshot)
+  // `ANY_REDIRECT` would redirect snapshots too, which are not staged.
   const forProject = mayBeSnapshot ? [RELEASE_REDIRECT] : forRelease
   const redirects = new Map([[cwd, forProject]])
   for (const project of pomFiles.map(dirname)) {

@@ -1,8 +1,9 @@
 /**
  * Decides whether to redirect Maven's deploy plugin to the stage. A redirect gives the build the
  * command's token, but hides the original destination from the server. It is therefore used only if
- * the destination is certain. Other builds keep their URLs, and the server routes their uploads by
- * the stage marker.
+ * the build names at most one repository on this server, and either its deploy URLs are certain or
+ * the user gave `--repository`. Other builds keep their URLs, and the server routes their uploads
+ * by the stage marker, which identifies the stage in each request.
  */
 import { DEFAULT_DESTINATION } from '../../../api-types/stages.ts'
 import {

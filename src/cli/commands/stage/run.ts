@@ -54,7 +54,10 @@ type OpenedRun = { readonly stage: Stage; readonly target: RunTarget }
 const OLD_SERVER_WARNING =
   'A node is older than 0.6.0, so a plugin that configures its own deploy URL bypasses the stage, possibly without a warning.'
 
-/** Opens the stage. Falls back to a plain stage if the server does not support stage markers. */
+/**
+ * Opens the stage for a build. If the server does not support stage markers, opens it as `aether
+ * stage open` does, so that only uploads to the stage's own URL reach it.
+ */
 async function openRun(flags: RunFlags, session: Session): Promise<Result<OpenedRun, Failure>> {
   const run = await callAdmin(session, ARTIFACT_REPO, openStageRun, await openInput(flags, session))
   if (!run.ok) {

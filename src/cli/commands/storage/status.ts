@@ -43,7 +43,10 @@ export async function status(session: Session): CommandOutcome {
   })
 }
 
-/** Returns a table with a row for each node, followed by the failures and a summary. */
+/**
+ * Returns a table with a row for each node, followed by the failures and a summary. If all nodes
+ * responded and none has an object store, returns only the failures, or else a note.
+ */
 function describeObjectStore(data: StorageStatus, failures: readonly string[]): string {
   if (data.silent.length === 0 && data.nodes.every(({ storage }) => storage === undefined)) {
     const summary = data.nodes.some(({ isCounting }) => isCounting) ? COUNTING : NO_OBJECT_STORE

@@ -32,7 +32,7 @@ export async function runOnce(
   return attach(id, session)
 }
 
-/** Implements `aether task logs`. With `--json`, all output goes to stderr. */
+/** Implements `aether task logs`. With `--json`, the task's output goes to stderr. */
 export async function attach(id: string, session: Session): CommandOutcome {
   const { stdout, stderr } = session.environment
   const streams = { stdout: session.json ? stderr : stdout, stderr }

@@ -15,7 +15,7 @@ type Streams = { readonly stdout: Writable; readonly stderr: Writable }
 
 const POLL_INTERVAL_MS = 200
 
-/** How long the server may be unreachable. A node restarts within this time. */
+/** How long to keep polling an unavailable server. This is normally enough for a node restart. */
 const UNAVAILABLE_MS_MAX = 30_000
 
 /** Attempts to fetch the rest of a finished task's output from a node that is not responding. */
