@@ -108,7 +108,8 @@ export class LocalInstances {
       isAlone,
       members,
       sendHeartbeat: async (id, isBack) => {
-        // A late response still renews the instances that have the longer lease.
+        // Wait up to `LEASE_MS`: a response that is too late for a singleton's short lease still
+        // renews the leases of the other instances.
         const timeoutMs = isBack ? undefined : LEASE_MS
         return (await peers.ask(id, { kind: 'greeting', isBack }, timeoutMs)).ok
       },

@@ -13,7 +13,10 @@ export type AskAllOptions = {
 
 export type NodeAnswers<Answer> = {
   readonly responses: readonly { readonly node: NodeId; readonly answer: Answer }[]
-  /** Nodes that are down, did not respond in time, or do not support the request. */
+  /**
+   * Nodes that are down, did not respond in time, have no response yet, or were not queried because
+   * `isKnown` is false.
+   */
   readonly silent: readonly NodeId[]
 }
 

@@ -45,10 +45,9 @@ import type { Tasks } from './tasks/tasks.driver.ts'
 
 /**
  * Runs applications and services on this node. This class wires the platform's components together,
- * and exposes those that the node's API needs.
- *
- * Until a blueprint exists, it only watches the control state. After that it starts the runner,
- * reports its instances to the other nodes, and takes part in scheduling.
+ * and exposes those that the node's API needs. It is mostly idle until a blueprint exists. After
+ * that it starts the runner, reports its instances to the other nodes, and takes part in
+ * scheduling.
  */
 export class Platform {
   readonly deployments: Deployments
@@ -286,10 +285,10 @@ export class Platform {
    */
   askAll<Answer>(
     topic: NodeTopic,
-    isKnown = this.#options.isKnownByAll('instances'),
+    isSupportedByAll = this.#options.isKnownByAll('instances'),
   ): Promise<NodeAnswers<Answer>> {
     const { members, answer } = this.#options
-    return askAll(topic, { members, isKnown, answer, peers: this.#peers })
+    return askAll(topic, { members, isKnown: isSupportedByAll, answer, peers: this.#peers })
   }
 
   /** Queries one node, which may be this node, about a topic. */
@@ -304,8 +303,9 @@ export class Platform {
   }
 
   /**
-   * Sends an artifact's locations to all nodes that are up. Failures are ignored: a node that times
-   * out has received the entry from its replica by then, or is partitioned.
+   * Sends the list of repositories that have an artifact to all nodes that are up, since their
+   * replicas of the location index may lag. Failures of other nodes are ignored: replication
+   * delivers the list too.
    */
   async announceLocations(locations: ArtifactLocations): Promise<void> {
     const { learnLocations } = this.#options
@@ -441,4 +441,5 @@ export class Platform {
   }
 }
 
+/** Number of log lines of the failed instance that are stored with a failed rollout. */
 const FAILURE_LOG_LINES = 20

@@ -1,7 +1,10 @@
 import { MANIFEST_PATH } from '../../slice/index.ts'
 
-/** Manifest attributes that only launchers use. Others are copied, since the app may read them. */
-const LAUNCHER_ATTRIBUTE =
+/**
+ * Manifest attributes that are not copied, since they are replaced or only Spring Boot's launcher
+ * uses them. The application may read the others.
+ */
+const UNCOPIED_ATTRIBUTE =
   /^(manifest-version|main-class|class-path|start-class|spring-boot-(classes|lib|classpath-index|layers-index))$/
 
 /**
@@ -13,7 +16,7 @@ export function manifestOfExtracted(
   mainClass: string,
   libraries: readonly string[],
 ): string[] {
-  const copied = [...attributes].filter(([name]) => !LAUNCHER_ATTRIBUTE.test(name))
+  const copied = [...attributes].filter(([name]) => !UNCOPIED_ATTRIBUTE.test(name))
   return [
     'Manifest-Version: 1.0',
     `Main-Class: ${mainClass}`,
@@ -41,22 +44,22 @@ function encodePath(path: string): string {
 
 /**
  * Maps an entry of a Spring Boot jar to its name in the extracted application jar. Returns
- * undefined if the entry must be left out.
+ * undefined if the entry must be left out. `classesFolder` is a prefix such as `BOOT-INF/classes/`.
  */
 export function nameInExtracted(
   path: string,
-  classes: string,
-  names: { has(name: string): boolean },
+  classesFolder: string,
+  entries: { has(path: string): boolean },
 ): string | undefined {
   if (path.endsWith('/')) return undefined
-  const isInClasses = path.startsWith(classes)
-  const name = isInClasses ? path.slice(classes.length) : path
+  const isInClasses = path.startsWith(classesFolder)
+  const name = isInClasses ? path.slice(classesFolder.length) : path
   if (name === MANIFEST_PATH || SIGNATURE.test(name)) return undefined
   if (isInClasses) return name
   // This file names a class of Spring Boot's launcher, which is not extracted.
   if (path === 'META-INF/services/java.nio.file.spi.FileSystemProvider') return undefined
   if (!path.startsWith('META-INF/')) return undefined
-  const isOverriddenInClasses = names.has(classes + path)
+  const isOverriddenInClasses = entries.has(classesFolder + path)
   return isOverriddenInClasses ? undefined : path
 }
 

@@ -32,9 +32,9 @@ export async function extractNested(
 }
 
 /**
- * Links a thin jar and its libraries into `directory`, and returns a jar that has only a manifest
- * with their class path. `java -jar` then honours attributes such as `Add-Opens`, which `-cp` would
- * not. Rejects like `extractNested`.
+ * Links a thin jar and its libraries into `directory`, and returns the path of a jar that has only
+ * a manifest with their class path. `java -jar` then honours attributes such as `Add-Opens`, which
+ * `-cp` would not. Rejects if the thin jar is damaged or too large.
  */
 export async function linkClassPath(
   jar: string,
@@ -89,8 +89,8 @@ export function linkJar(jar: string, path: string): Promise<string> {
 const jarLinks = new SingleFlight<string>()
 
 /**
- * Reports whether `target` has the content of `source`. If a damaged jar is downloaded again, an
- * existing hard link still points to the damaged content.
+ * Reports whether `target` has the content of `source`. That `target` exists is not enough: after a
+ * damaged jar is downloaded again, an old hard link still points to the damaged content.
  */
 async function hasSameContent(source: string, target: string): Promise<boolean> {
   if (!(await exists(target))) return false
@@ -149,7 +149,7 @@ function createDirectory(
     try {
       await makePublicDirectory(staging)
       await withJar(jar, (zip, entries) => {
-        rejectZipBomb(zip, entries)
+        rejectUnsafeJar(zip, entries)
         return write(staging, zip, entries)
       })
       await syncDirectories(staging)
@@ -164,7 +164,7 @@ function createDirectory(
 
 const directoryCreations = new SingleFlight<void>()
 
-function rejectZipBomb(zip: ZipFile, entries: ReadonlyMap<string, Entry>): void {
+function rejectUnsafeJar(zip: ZipFile, entries: ReadonlyMap<string, Entry>): void {
   if (entries.size < zip.entryCount) throw new Error('it has two entries with the same name')
   const sizeBytes = [...entries.values()].reduce((sum, it) => sum + it.uncompressedSize, 0)
   if (sizeBytes > EXTRACTED_BYTES_MAX)

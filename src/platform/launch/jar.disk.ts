@@ -36,8 +36,8 @@ export async function inspectJar(
 }
 
 /**
- * Maximum number of cached inspections, of about 500 bytes each. It exceeds the number of jars that
- * a node runs concurrently.
+ * Maximum number of cached inspections, of about 500 bytes each. A node normally runs far fewer
+ * jars.
  */
 const PROGRAMS_MAX = 256
 
@@ -88,15 +88,15 @@ export async function withJar<T>(
 async function inspect(
   zip: ZipFile,
   entries: ReadonlyMap<string, Entry>,
-  text: string,
+  manifestText: string,
   isThin: boolean,
 ): Promise<Result<Program, JarRefusal>> {
-  const attributes = parseAttributes(text)
+  const attributes = parseAttributes(manifestText)
   if (isThin && (attributes.has('slice-main') || attributes.has('start-class'))) {
     return err({ detail: 'it already contains all its dependencies: remove the classpath setting' })
   }
   if (attributes.has('slice-main')) {
-    const manifest = parseManifest(text)
+    const manifest = parseManifest(manifestText)
     if (!manifest.ok) return manifest
     const { main, groupId, artifactId, version } = manifest.value
     const artifact = `${groupId}:${artifactId}:${version}`
@@ -155,7 +155,10 @@ async function inspectSlice(
   })
 }
 
-/** Reads the POM that Maven embedded in a jar. Returns undefined unless there is exactly one. */
+/**
+ * Reads the POM that Maven embedded in a jar. Returns undefined if the jar is unreadable, or does
+ * not have exactly one POM.
+ */
 export function readEmbeddedPom(path: string): Promise<Uint8Array | undefined> {
   return withJar(path, async (zip, entries) => {
     const poms = [...entries.values()].filter(({ fileName }) => EMBEDDED_POM.test(fileName))

@@ -32,7 +32,7 @@ export async function findInstallations(
   const { JAVA_HOME, PATH = '', HOME } = env
   const userFolders =
     HOME === undefined ? [] : [join(HOME, '.sdkman/candidates/java'), join(HOME, '.jdks')]
-  const installed = await Promise.all([...FOLDERS, ...userFolders].map(listHomes))
+  const installed = await Promise.all([...SYSTEM_FOLDERS, ...userFolders].map(listHomes))
   const candidates = [
     ...(JAVA_HOME ? [join(JAVA_HOME, 'bin/java')] : []),
     ...PATH.split(':').flatMap((folder) => (folder === '' ? [] : join(folder, 'java'))),
@@ -63,7 +63,7 @@ export async function javaOfProcess(
   return installations.find(({ path }) => commandLine.startsWith(`${path}\0`))
 }
 
-const FOLDERS = [
+const SYSTEM_FOLDERS = [
   '/usr/lib/jvm',
   '/usr/lib64/jvm',
   '/usr/java',

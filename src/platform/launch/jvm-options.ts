@@ -32,15 +32,15 @@ export function jvmOptions(
   const initialMb = Math.floor(Math.min(INITIAL_HEAP_MB, heapMb, userMaxMb))
   add(`-Xms${initialMb}m`, INITIAL_HEAP_CHOICE)
   // Other collectors pay off only with heaps of gigabytes, and need extra memory and threads.
-  if (heapMb < 2_048) add('-XX:+UseSerialGC', COLLECTOR)
+  if (heapMb < LARGE_HEAP_MB) add('-XX:+UseSerialGC', COLLECTOR_CHOICE)
   // The default of 240 MB is too much for a small instance. Typical services use about 30 MB.
-  if (memoryMb < 1_024) add('-XX:ReservedCodeCacheSize=64m', /^-XX:\w+Code(Cache|Heap)Size=/)
+  if (memoryMb < LARGE_INSTANCE_MB) add('-XX:ReservedCodeCacheSize=64m', CODE_CACHE_CHOICE)
   // With the default size, class loading alone triggers several garbage collections at startup.
   add('-XX:MetaspaceSize=64m')
   // The optimizing compiler spends half of the startup time on code that runs only at startup, so
-  // its thresholds are raised tenfold. In a small instance it is disabled, since it would use a
+  // its thresholds are raised tenfold. In a tiny instance it is disabled, since it would use a
   // large share of the memory.
-  if (memoryMb <= 256) add('-XX:TieredStopAtLevel=1', /^-XX:[+-]?Tiered(StopAtLevel|Compilation)/)
+  if (memoryMb <= TINY_INSTANCE_MB) add('-XX:TieredStopAtLevel=1', COMPILER_CHOICE)
   else for (const threshold of RAISED_JIT_THRESHOLDS) add(threshold)
   // After an OutOfMemoryError, a restart is better than continuing with dead threads.
   add('-XX:+ExitOnOutOfMemoryError', /^-XX:([+-]Exit|\+Crash)OnOutOfMemoryError$/)
@@ -120,6 +120,18 @@ const HEAP_SHARE_MAX = 0.75
 
 const INITIAL_HEAP_MB = 32
 
+/** Heap size from which Java chooses the garbage collector itself. */
+const LARGE_HEAP_MB = 2_048
+
+/** Memory limit from which the code cache keeps its default size. */
+const LARGE_INSTANCE_MB = 1_024
+
+/** Memory limit up to which the optimizing compiler is disabled. */
+const TINY_INSTANCE_MB = 256
+
+const CODE_CACHE_CHOICE = /^-XX:\w+Code(Cache|Heap)Size=/
+const COMPILER_CHOICE = /^-XX:[+-]?Tiered(StopAtLevel|Compilation)/
+
 const MAX_HEAP = /^(?:-Xmx|-XX:MaxHeapSize=)(.+)$/
 const INITIAL_HEAP = /^(?:-Xms|-XX:(?:Initial|Min)HeapSize=)(.+)$/
 const MAX_HEAP_CHOICE = /^-Xmx|^-XX:(MaxHeapSize|MaxRAM(Percentage|Fraction)?)=/
@@ -127,7 +139,7 @@ const MAX_HEAP_CHOICE = /^-Xmx|^-XX:(MaxHeapSize|MaxRAM(Percentage|Fraction)?)=/
  * Options that affect the initial heap size, including the young generation, which must fit in it.
  */
 const INITIAL_HEAP_CHOICE = /^-Xm[sn]|^-XX:((Initial|Min)HeapSize|InitialRAM\w+|NewSize)=/
-const COLLECTOR =
+const COLLECTOR_CHOICE =
   /^-XX:(-UseSerial|\+Use(Serial|Parallel|ParallelOld|ParNew|ConcMarkSweep|G1|Z|Shenandoah|Epsilon))GC$/
 
 /**

@@ -45,7 +45,10 @@ export type LaunchOptions = {
   readonly env: Readonly<Record<string, string>>
   /** Text files in the working directory, by path. They may contain JVM options. */
   readonly files?: Readonly<Record<string, string>> | undefined
-  /** The instance to launch. If omitted, all processes of the jar share a working directory. */
+  /**
+   * The instance to launch. Without it and without `data`, the jar's processes of one user share a
+   * working directory.
+   */
   readonly instance?: InstanceIdentity | undefined
   readonly config: Readonly<Record<string, unknown>>
   readonly platform: { readonly url: string; readonly token: string }

@@ -29,10 +29,13 @@ export const LISTENING: Readonly<Record<string, string>> = {
   PLAY_HTTP_ADDRESS: '127.0.0.1',
 }
 
-/** Share of the grace period for in-flight requests. The rest is for closing resources. */
+/** Share of the stop timeout for in-flight requests. The rest is for closing resources. */
 const DRAIN_SHARE = 0.8
 
-/** Returns the variables that replace the timeouts above for a slice with a `stop_timeout`. */
+/**
+ * Returns the variables for a slice with a `stop_timeout`. They override the shutdown timeouts in
+ * `LISTENING`.
+ */
 export function shutdownVariables(stopTimeoutMs: number): Readonly<Record<string, string>> {
   const timeout = `${Math.max(1, Math.floor((stopTimeoutMs * DRAIN_SHARE) / 1_000))}s`
   return {

@@ -8,8 +8,8 @@ export class MetricReports implements Metrics {
   readonly #metrics = new Map<string, Metric>()
   #timer: NodeJS.Timeout | undefined
 
-  constructor(node: () => Promise<NodeClient>, log: Log) {
-    this.#loadClient = node
+  constructor(loadClient: () => Promise<NodeClient>, log: Log) {
+    this.#loadClient = loadClient
     this.#log = log
   }
 

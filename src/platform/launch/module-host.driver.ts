@@ -179,8 +179,9 @@ function offerMultiplexer({ socket, headers }: IncomingMessage, response: Server
 }
 
 /**
- * Dispatches a request: to a slice method if it has the `aether-call` header, otherwise to the HTTP
- * handler. The code for each is loaded on first use, to save memory and startup time.
+ * Dispatches a request. A request with the `aether-call` header goes to the call server, unless the
+ * module serves only HTTP. Other requests go to the HTTP handler, or get an empty response if there
+ * is none. The code for each is loaded on first use, to save memory and startup time.
  */
 function dispatch(...[request, response]: Parameters<RequestListener>): void {
   const hasHttp = handler !== undefined || routes !== undefined

@@ -4,7 +4,8 @@ import { inspectJar, withJar } from './jar.disk.ts'
 
 /**
  * Returns the `methods` that a slice's module cannot define, because its source never mentions
- * their names. Returns none if the jar is not a module, or if the module imports other files.
+ * their names. Returns none if the jar is not a module, or if the module is too large to scan or
+ * has relative imports.
  */
 export async function missingMethods(
   path: string,

@@ -14,14 +14,15 @@ import { contextError } from '../../slice/context-error.ts'
 export class NodeClient {
   readonly #node: OwnNode
 
-  constructor(url: string, token: string, options: AgentOptions = AGENT) {
+  constructor(url: string, token: string, options: AgentOptions = AGENT_OPTIONS) {
     const agent = url.startsWith('https:') ? new SecureAgent(options) : new Agent(options)
     this.#node = { url, token, agent }
   }
 
   /**
-   * Sends a request, and retries it if the node is starting, the connection was refused, or the
-   * method is GET. Rejects with a `CallError` if there is no response.
+   * Sends a request. Retries it after a 503, which a starting node returns, and after a refused
+   * connection. A GET is retried after any connection error. Rejects with a `CallError` if there is
+   * no response.
    */
   async ask(request: NodeRequest): Promise<NodeResponse> {
     const startMs = performance.now()
@@ -31,8 +32,8 @@ export class NodeClient {
       const isOutOfTime = () => performance.now() + RETRY_MS >= deadlineMs
       try {
         const response = await this.send(request, remainingMs)
-        const isStarting = response.status === 503
-        if (!isStarting || isOutOfTime()) return response
+        const isUnavailable = response.status === 503
+        if (!isUnavailable || isOutOfTime()) return response
       } catch (cause) {
         const { code, message } = cause as NodeJS.ErrnoException
         const mayRetry = code === 'ECONNREFUSED' || request.method === 'GET'
@@ -62,4 +63,4 @@ const TIMEOUT_MS = 10_000
 const RETRY_MS = 50
 
 /** HTTP agent options. The idle timeout is well below the node's, which is minutes. */
-const AGENT = { keepAlive: true, timeout: 30_000 }
+const AGENT_OPTIONS = { keepAlive: true, timeout: 30_000 }

@@ -15,7 +15,7 @@ export type Program =
        * The slice's class. If set, `mainClass` is the Java library's host, which runs this class.
        */
       readonly sliceClass?: string | undefined
-      /** Whether the jar needs the dependencies that its POM declares. */
+      /** Whether the jar needs a class path with its dependencies. */
       readonly isThin?: boolean | undefined
       /** Whether the jar is missing the host class, which must then come from a dependency. */
       readonly lacksHost?: boolean | undefined
@@ -93,11 +93,11 @@ export function describeLibrary(names: Iterable<string>): string {
  * variant for the oldest Java.
  */
 export function classFileOf(
-  mainClass: string,
+  className: string,
   names: { has(name: string): boolean },
   folder = '',
 ): string | undefined {
-  const file = `${mainClass.replaceAll('.', '/')}.class`
+  const file = `${className.replaceAll('.', '/')}.class`
   if (names.has(folder + file)) return folder + file
   for (let version = MULTI_RELEASE_JAVA_MIN; version <= JAVA_MAX; version++) {
     const path = `${folder}META-INF/versions/${version}/${file}`

@@ -50,13 +50,15 @@ export function registeredRoutes(log: Log): RouteRegistry {
 }
 
 /**
- * Statuses that are not retried. Any other status means that the node does not know the instance or
- * the cluster state yet.
+ * Statuses that are not retried. Other statuses count as temporary, as when the node does not know
+ * the instance or the cluster state yet.
  */
 const FINAL_STATUSES = new Set([204, 400, 403, 409])
 
 /** Delay between attempts. A node restart takes a second or two. */
 const RETRY_DELAY_MS = 250
 const WARN_AT_ATTEMPT = 20
-/** Request timeout. A cluster that loses a node commits writes again within a second. */
+/**
+ * Request timeout. It leaves ample time for a cluster that has lost a node to commit writes again.
+ */
 const REQUEST_TIMEOUT_MS = 10_000

@@ -165,8 +165,8 @@ function escapePath(path: string): string {
 }
 
 /**
- * First Java version that supports options files, and can archive all classes of a list that it
- * wrote itself.
+ * Oldest Java version that gets class data sharing. It needs options files, and a Java that can
+ * archive all classes of a list that it wrote itself.
  */
 const MIN_JAVA_VERSION = 17
 

@@ -2,7 +2,7 @@ import type { InstanceTraffic } from '../../slice/route-table/index.ts'
 
 /** Request counts of this node's instances, as reported by its routers. */
 export class AnsweredRequests {
-  /** Counts by router. There are two routers while one replaces the other. */
+  /** Counts by the router's instance id. The counts of a replaced router are kept. */
   readonly #counts = new Map<string, readonly InstanceTraffic[]>()
 
   /** Stores a router's counts, which are totals since the router started. */

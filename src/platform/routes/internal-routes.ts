@@ -38,8 +38,9 @@ export function internalUrlVariable(
 }
 
 /**
- * Returns the host of the internal routes that each blueprint can call. The address names the
- * blueprint and not its environment, because instances keep running when the environment changes.
+ * Returns the host of the internal routes that each blueprint can call. The router needs this map
+ * because `AETHER_INTERNAL_URL` names the blueprint and not its environment, which can change while
+ * the instances keep running.
  */
 export function internalHostsOf({
   blueprints,

@@ -34,7 +34,10 @@ export type OwnedRoute = RegisteredRoute & {
   readonly skipsRewrite?: true | undefined
   /** Builds that registered the route, or whose revisions declare it in `[routing]`. */
   readonly builds: readonly string[]
-  /** Whether the desired version has the route. If not, an earlier version may still need it. */
+  /**
+   * Whether the desired version has the route, or the canary has registered it. If not, another
+   * revision in use may still need it.
+   */
   readonly isWanted: boolean
   /**
    * Whether a rollout, rollback or canary is adding or removing the route. Such a route exists only
@@ -124,7 +127,7 @@ function canaryOutline(record: BlueprintRecord): readonly RevisionOutline[] {
 
 /**
  * Returns the registered routes. A route that several builds of a slice register is merged into
- * one, with the settings of the desired version.
+ * one. It prefers the settings from a build of the desired version or the canary.
  */
 function mergeRegistered(records: RouteRecords): Iterable<OwnedRoute> {
   const merged = new Map<string, OwnedRoute>()
@@ -221,7 +224,10 @@ export function superfluousRoutes(
   return routes.filter((route) => registered.has(routeKey(route))).map(routeText)
 }
 
-/** Returns the public URLs of a blueprint's routes. `router` is the URL of any router. */
+/**
+ * Returns the public URLs of a blueprint's routes, except for wildcard hosts. `router` is the URL
+ * of any router.
+ */
 export function urlsOf(
   blueprint: string,
   owned: readonly OwnedRoute[],
@@ -248,7 +254,10 @@ const URL_HOST = /(?<=\/\/).*(?=:\d+$)/
 
 type RouteFeature = 'routes' | 'route-options' | 'internal-routes' | 'instance-metrics'
 
-/** Returns the features that all nodes must support before the blueprint's routes can be stored. */
+/**
+ * Returns the features that all nodes must support before the blueprint's routing and metrics
+ * settings can be stored.
+ */
 export function routeFeaturesOf({
   routes,
   slices,

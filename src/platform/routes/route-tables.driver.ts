@@ -75,7 +75,10 @@ export class RouteTables {
     return this.#busyInstances.has(instance)
   }
 
-  /** Waits until the router, if there is one, uses the current route table. */
+  /**
+   * Waits until the router, if there is one, uses the current route table, for at most
+   * `APPLY_TIMEOUT_MS`.
+   */
   async waitUntilApplied(): Promise<void> {
     const isApplied = () =>
       !this.#inUse || this.table(this.#inUse.capabilities).version === this.#inUse.version

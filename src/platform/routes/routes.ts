@@ -45,9 +45,9 @@ export function routesOf(view: RoutingView): readonly Route[] {
 }
 
 /**
- * Returns the routes of all blueprints, each with its healthy instances. A route without instances
- * is kept, so that the router returns 503 for it. An instance that is about to be replaced in place
- * counts as leaving.
+ * Returns the routes of all blueprints that the router supports, each with its healthy instances. A
+ * route without instances is kept, so that the router returns 503 for it, unless a rollout is
+ * adding or removing the route.
  */
 export function placedRoutes(view: RoutingView): readonly PlacedRoute[] {
   const targets = targetsOf(view)
@@ -58,21 +58,28 @@ export function placedRoutes(view: RoutingView): readonly PlacedRoute[] {
     return isSupported(owned, view.capabilities) ? [{ owned, ownTargets, isServed }] : []
   })
   const byKey = Map.groupBy(candidates, ({ owned }) => routeKey(owned))
-  const placed: RankedRoute[] = []
+  const ranked = candidates.flatMap((it) => toRankedRoute(it, byKey, view.records) ?? [])
   const winners = new Map<string, RankedRoute>()
-  for (const candidate of candidates) {
-    const { builds, isWanted, isProvisional, ...route } = candidate.owned
-    if (isProvisional && !candidate.isServed) continue
-    const key = routeKey(route)
-    const record = view.records.blueprints.get(route.blueprint)?.record
-    const shares = sharesOf(pooledTargets(candidate, byKey.get(key) ?? [], record), record)
-    const isSticky = record?.desired.slices.find(({ name }) => name === route.slice)?.isSticky
-    const precedence = precedenceOf(candidate)
-    const entry = { route: { ...route, ...shares, isSticky }, key, precedence }
-    placed.push(entry)
+  for (const entry of ranked) {
+    const { key, precedence } = entry
     if (precedence > (winners.get(key)?.precedence ?? 0)) winners.set(key, entry)
   }
-  return placed.map((it) => ({ route: it.route, isUsed: winners.get(it.key) === it }))
+  return ranked.map((it) => ({ route: it.route, isUsed: winners.get(it.key) === it }))
+}
+
+/** Adds a route's targets and precedence. Returns undefined for an unserved provisional route. */
+function toRankedRoute(
+  candidate: Candidate,
+  byKey: ReadonlyMap<string, readonly Candidate[]>,
+  { blueprints }: RouteRecords,
+): RankedRoute | undefined {
+  const { builds, isWanted, isProvisional, ...route } = candidate.owned
+  if (isProvisional && !candidate.isServed) return undefined
+  const key = routeKey(route)
+  const record = blueprints.get(route.blueprint)?.record
+  const shares = sharesOf(pooledTargets(candidate, byKey.get(key) ?? [], record), record)
+  const isSticky = record?.desired.slices.find(({ name }) => name === route.slice)?.isSticky
+  return { route: { ...route, ...shares, isSticky }, key, precedence: precedenceOf(candidate) }
 }
 
 /** Reports whether a target is a local instance that is about to be stopped. */
@@ -116,9 +123,9 @@ function optionsOf({ slice, builds, isWanted, isProvisional, ...options }: Owned
 }
 
 /**
- * Ranks routes for the same requests; the highest wins. Duplicates exist only while a route moves
- * between slices, or from `[routing]` to registration. The new owner wins as soon as it has an
- * instance.
+ * Ranks routes for the same requests; the highest wins. Such duplicates exist, for example, while a
+ * route moves between slices, or from `[routing]` to registration. The new owner wins as soon as it
+ * has an instance.
  */
 function precedenceOf({ owned: { source, isWanted }, isServed }: Candidate): number {
   const rank = isWanted ? RANKS[source] : RANKS.outgoing
@@ -140,7 +147,10 @@ function isSupported(route: OwnedRoute, capabilities: RouterCapabilities): boole
   return !needsCalls || capabilities.calls
 }
 
-/** Returns the healthy instances of each slice, by `<blueprint>/<slice>`. */
+/**
+ * Returns the healthy instances of each slice, by `<blueprint>/<slice>`. An instance that is about
+ * to be stopped or replaced in place is marked as leaving if it is local, and left out otherwise.
+ */
 function targetsOf({ records, instances, self, restarting, routerOf }: RoutingView) {
   const staying = new Set(
     [...records.assignments.values()].flatMap(({ record }) =>

@@ -160,7 +160,8 @@ export class Runner {
         else this.#start()
       })
       socket.on('close', () => {
-        // If the runner has exited, so have its instances.
+        // A closed connection means that the runner and its instances have exited. For a retired
+        // runner, `#cleanUpRetired` reports that after it has killed the remaining processes.
         const hasExited = this.#socket !== undefined && !this.#options.isRetired
         if (hasExited && !this.#isClosed) this.#options.onState([])
         this.#socket = undefined
@@ -227,8 +228,8 @@ const RESTART_INTERVAL_MS = 1_000
 const SILENCE_TIMEOUT_MS = 30_000
 
 /**
- * Time after which a quitting runner counts as frozen and is killed. It exceeds the 10 s that its
- * instances get to stop.
+ * Time after which a quitting runner counts as frozen and is killed. It exceeds the 10 s to which
+ * `quit` caps the grace period of its instances.
  */
 const QUIT_TIMEOUT_MS = 15_000
 

@@ -12,8 +12,8 @@ export function keptByRetired(
 ): InstanceSpec[] {
   return allowed.filter(({ id, revision, listen }) => {
     const status = statuses.find((it) => it.id === id)
-    // The router moves to the current runner immediately. Its ports are bound by its runner, which
-    // must have the new user and limits.
+    // An instance with `listen`, such as the router, is not kept. Its runner binds its ports, and
+    // must do that with the node's new user and limits.
     if (status === undefined || listen !== undefined) return false
     const isBetweenProcesses = status.state === 'waiting' || status.state === 'failed'
     return status.revision === revision && !isBetweenProcesses

@@ -46,7 +46,7 @@ export class HealthCheck {
 
   /**
    * Probes the main port, and then the health port if there is one. The main port receives the
-   * requests, so it must be open in either case.
+   * requests, so it must be open in either case, unless the program is a worker.
    */
   async #probe(): Promise<{ readonly health: Health; readonly portName?: string }> {
     const { health: path, healthPort: portName, isWorker } = this.#spec

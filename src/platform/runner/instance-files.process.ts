@@ -12,7 +12,7 @@ export function writeFiles(spec: InstanceSpec, ports: Ports): Promise<void> {
   return replaceFiles(spec, files)
 }
 
-/** Removes the instance's files, so that no secret outlives its process. */
+/** Removes the instance's files, which may contain secrets. Call it when the process has exited. */
 export function removeFiles(spec: InstanceSpec): Promise<void> {
   const files = (spec.files ?? []).map(({ path }) => ({ path }))
   return replaceFiles(spec, files)

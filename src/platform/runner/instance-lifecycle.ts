@@ -84,17 +84,17 @@ export class Instance {
 
   /** Returns when the next `tick` is due, given the time of the node's last `alive` message. */
   dueMs(aliveMs: number): number {
-    const leaseMs = this.#dependsOnLease ? this.#leaseEndMs(aliveMs) : NEVER
+    const expiryMs = this.#dependsOnLease ? this.#leaseEndMs(aliveMs) : NEVER
     const phase = this.#phase
     switch (phase.kind) {
       case 'starting':
-        return Math.min(phase.untilMs, phase.probeMs, leaseMs)
+        return Math.min(phase.untilMs, phase.probeMs, expiryMs)
       case 'up':
-        return Math.min(phase.probeMs, leaseMs)
+        return Math.min(phase.probeMs, expiryMs)
       case 'stopping':
-        return Math.min(phase.killMs, leaseMs)
+        return Math.min(phase.killMs, expiryMs)
       case 'pausing':
-        return Math.min(phase.untilMs, leaseMs)
+        return Math.min(phase.untilMs, expiryMs)
       default:
         return NEVER
     }
@@ -417,8 +417,8 @@ const MISSES_MAX = 3
 const HANG_TIMEOUT_MS = 30_000
 
 /**
- * Grace period after the lease expires. Another node may start the instance 2 s after the expiry,
- * and killing it takes a moment too.
+ * Grace period after the lease expires. The process must be gone 2 s after the expiry, before
+ * another node may start the instance, and killing it takes a moment too.
  */
 const EXPIRED_LEASE_GRACE_MS = 1_500
 

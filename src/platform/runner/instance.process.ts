@@ -84,7 +84,7 @@ export class InstanceProcess {
       if (this.#isStopRequested) return 'was stopped before it started'
       return await this.#supervise(launch(spec, ports, sockets), ports, onStarted)
     } finally {
-      // If this fails, the files are removed later together with the working directory.
+      // If this fails, the files stay until the next start or the removal of the working directory.
       await removeFiles(spec).catch(() => undefined)
     }
   }
@@ -154,7 +154,10 @@ export class InstanceProcess {
     void this.#signal('SIGKILL')
   }
 
-  /** Finds and remembers the instance's processes in the process table. Called once a second. */
+  /**
+   * Finds and remembers the instance's processes in the process table, and restores the limits of
+   * its cgroup. Called once a second, and while the instance is stopping.
+   */
   updateFamily(table: readonly ProcessEntry[]): readonly ProcessEntry[] {
     this.#cgroup?.restoreLimits()
     const pid = this.#pid

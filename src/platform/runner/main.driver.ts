@@ -1,6 +1,7 @@
 /**
  * Entry point of the runner: `main.driver.ts <data directory> [home]`. A node starts this process,
- * which then outlives the node. Only one runner can use a home; a second runner exits immediately.
+ * which then outlives the node. `home` holds the runner's own files, and defaults to the data
+ * directory. Only one runner can use a home; a second runner exits immediately.
  */
 import {
   chmodSync,

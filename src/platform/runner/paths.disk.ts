@@ -3,7 +3,10 @@ import { join } from 'node:path'
 import { makeDirectory } from '../../base/directory.disk.ts'
 import { AetherError } from '../../base/fault.ts'
 
-/** Returns the directory for the runner's own files, inside the node's data directory. */
+/**
+ * Returns the directory for a runner's own files, inside the node's data directory or the runner's
+ * home (see `runnerHome`).
+ */
 export function runnerDirectory(data: string): string {
   return join(data, 'runner')
 }

@@ -2,8 +2,8 @@
  * Yields candidate ports for an instance, in order of preference. `previousPort` comes first unless
  * it is 0, and the ports in `taken` are skipped.
  *
- * The order is derived from `name`, so an instance gets the same port after its runner is replaced.
- * Names are unique on a machine, so two runners rarely try the same port.
+ * The order is derived from `name`, so an instance usually gets the same port after its runner is
+ * replaced. Names are unique on a machine, so two runners rarely try the same port.
  */
 export function* portsFor(
   name: string,

@@ -24,7 +24,7 @@ export class PortDiagnosis {
 
   /**
    * Diagnoses a closed port. `portName` is undefined for the main port. Returns undefined if the
-   * program may still be starting.
+   * program may still be starting, and a healthy result if it turns out to be a worker.
    */
   diagnose({ ageMs, cpuMs, listening }: Observation, portName?: string): Health | undefined {
     const { startTimeoutMs, mayBeWorker } = this.#spec
@@ -44,8 +44,8 @@ export class PortDiagnosis {
     }
     const assigned = [port, ...Object.values(named)]
     const unexpected = listening.filter((it) => !assigned.includes(it))
-    const hasAgent = hasJavaAgent(this.#spec)
-    const looksLikeWorker = unexpected.length === 0 || hasAgent
+    const hasJavaTools = enablesJavaTools(this.#spec)
+    const looksLikeWorker = unexpected.length === 0 || hasJavaTools
     if (mayBeWorker && looksLikeWorker && ageMs >= startTimeoutMs / 2) {
       return { isHealthy: true, isWorker: true }
     }
@@ -56,7 +56,7 @@ export class PortDiagnosis {
         ...closed,
         reason: `it listens on port ${unexpected.join(', ')} instead of its assigned port ${expected}`,
         advice: `make the program read its port from ${variable}, or pass the port as ${placeholder} in the "args", "env" or "files" setting`,
-        isHopeless: isIdle && !hasAgent,
+        isHopeless: isIdle && !hasJavaTools,
       }
     }
     if (portName !== undefined || idleMs < IDLE_MS) return undefined
@@ -66,18 +66,18 @@ export class PortDiagnosis {
 }
 
 /**
- * Reports whether the JVM has an agent. Debuggers, JMX and exporters open their own ports before
- * the program starts.
+ * Reports whether the environment enables a Java agent, a debugger or JMX. These can open their own
+ * ports before the program starts.
  */
-function hasJavaAgent({ env }: InstanceSpec): boolean {
+function enablesJavaTools({ env }: InstanceSpec): boolean {
   return Object.values(env).some((value) =>
     /-javaagent|-agent(lib|path)|jdwp|jmxremote/.test(value),
   )
 }
 
 /**
- * CPU time above which a process counts as busy. An idle JVM uses a few milliseconds per second,
- * and a starting JVM uses all that it can get.
+ * CPU time that a process must use to count as busy again. An idle JVM uses a few milliseconds per
+ * second, and a starting JVM uses all that it can get.
  */
 const IDLE_CPU_MS = 250
 

@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { logDirectory } from '../paths.disk.ts'
 
 /**
- * Removes the logs of deleted instances. The most recent logs are kept, since they may show why an
- * instance stopped.
+ * Removes the logs of deleted instances. The most recently created or rotated logs are kept, since
+ * they may show why an instance stopped.
  */
 export async function removeOldLogs(data: string, exists: (id: string) => boolean): Promise<void> {
   const ids = await readdir(join(data, 'instances')).catch((): string[] => [])
@@ -23,5 +23,5 @@ export async function removeOldLogs(data: string, exists: (id: string) => boolea
   }
 }
 
-/** Number of deleted instances whose logs are kept. Covers a few releases, in at most 1 GB. */
+/** Number of deleted instances whose logs are kept. Covers a few releases, in up to about 1 GB. */
 const RETAINED_LOGS_MAX = 50
