@@ -66,7 +66,10 @@ export const Repository = z.looseObject({
 })
 export type Repository = Infer<typeof Repository>
 
-/** Artifacts deployed to this server, as `groupId:artifactId`. They are never fetched upstream. */
+/**
+ * Artifacts deployed to this server, as `groupId:artifactId`. By default, proxies do not fetch
+ * them. `isComplete` is false if the list is truncated.
+ */
 export const Deployed = z.object({ artifacts: Strings, isComplete: z.boolean() })
 export type Deployed = Infer<typeof Deployed>
 

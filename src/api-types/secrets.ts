@@ -1,7 +1,7 @@
 import * as z from 'zod/mini'
 import { BYTES, endpoint, type Infer } from './endpoint.ts'
 
-/** A secret's metadata. No endpoint returns a secret's value. */
+/** A secret's metadata. The endpoints below never return a secret's value. */
 const Secret = z.object({
   name: z.string(),
   changedMs: z.number(),

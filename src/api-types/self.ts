@@ -40,7 +40,7 @@ export const putRoutes = endpoint({
   right: 'instance',
   audit: false,
   body: JSON_BODY,
-  // Twice the stored size, since JSON may contain whitespace.
+  // About twice the limit on the stored routes, since the request's JSON may contain whitespace.
   bodyBytesMax: 128 * 1_024,
 })
 

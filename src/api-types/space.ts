@@ -45,7 +45,10 @@ const Disk = z.object({
   totalBytes: z.number(),
   /** Growth of the whole file system, including the data of other programs. */
   growth: Growth,
-  /** Time until the node rejects uploads. Absent if the growth is unknown or not positive. */
+  /**
+   * Time until the node rejects uploads, or 0 if it already does. Otherwise absent if the growth is
+   * unknown or not positive.
+   */
   fullInMs: z.optional(z.number()),
 })
 export type DiskForecast = Infer<typeof Disk>

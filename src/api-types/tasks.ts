@@ -1,7 +1,7 @@
 import * as z from 'zod/mini'
 import { endpoint, type Infer } from './endpoint.ts'
 
-/** One run of a slice's jar with other arguments. */
+/** A single run of a slice's jar with custom arguments. */
 export const Task = z.object({
   id: z.string(),
   blueprint: z.string(),

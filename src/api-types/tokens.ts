@@ -94,8 +94,8 @@ export const TokenRequest = z.strictObject({
 export type TokenRequest = Infer<typeof TokenRequest>
 
 /**
- * Limit on an imported password's lifetime: one year. It is needed only until the CI jobs use
- * tokens.
+ * Limit on an imported password's lifetime: one year. The password is needed only until the CI jobs
+ * use tokens.
  */
 const PASSWORD_LIFETIME_MS_MAX = 366 * DAY_MS
 

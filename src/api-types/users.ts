@@ -39,7 +39,10 @@ export type SignedIn = Infer<typeof SignedIn>
 
 const Url = z.url({ protocol: /^https?$/ }).check(z.maxLength(8_192))
 
-/** Format of a PKCE code verifier (RFC 7636): 43 to 128 characters. */
+/**
+ * Format of a PKCE code verifier (RFC 7636), which is also required of the code challenge and of
+ * `state`.
+ */
 const RandomText = z.string().check(z.regex(/^[\w.~-]{43,128}$/))
 
 export const TypedName = z.string().check(z.maxLength(256))

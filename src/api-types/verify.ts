@@ -1,7 +1,11 @@
 import * as z from 'zod/mini'
 import { endpoint, type Infer } from './endpoint.ts'
 
-/** One node's latest check; `cluster/verify/verifier.ts` explains the fields. */
+/**
+ * The latest data check since a node started. `state` is `none` before the first check, and
+ * otherwise the check's phase. `records`, `chunks` and `bytes` count what has been read so far, and
+ * `chunkBytes` is the total size of the chunks that the node should have.
+ */
 const NodeCheck = z.object({
   state: z.enum(['none', 'records', 'chunks', 'repair', 'done']),
   records: z.number(),

@@ -14,8 +14,7 @@ export const FORMATS = { withoutDeletions: 1, withDeletions: 2 } as const
 
 /**
  * Section groups, in the order in which a backup reads them. The server writes a record's directory
- * and blob before the record, so reading them after the record guarantees that the backup contains
- * them.
+ * entry and blob before the record itself, so both are already stored when their groups are read.
  */
 export const GROUPS = ['records', 'directories', 'blobs'] as const
 
@@ -28,7 +27,10 @@ const Section = z.object({
   /** Opaque server token that identifies the partition state that was read. */
   cursor: z.string(),
   pages: z.array(Sha256).readonly(),
-  /** Number of backups since the first update was appended to the pages; 0 without updates. */
+  /**
+   * Number of backups since the first update (a page of changes) was appended to the pages,
+   * including the backup that appended it. 0 without updates.
+   */
   updates: z.int().nonnegative(),
   sizeBytes: z.int().nonnegative(),
 })
@@ -109,7 +111,7 @@ export function decodeContents(id: string, text: string): Result<Backup, 'damage
 
 /**
  * Returns the additional authenticated data for encrypting the control state. It lists the page
- * digests, so the key indirectly authenticates all other data in the backup.
+ * digests, so the key indirectly authenticates all pages and chunks of the backup.
  */
 export function authenticatedText({ sections }: Pick<Contents, 'sections'>): string {
   const pagesOf = (group: Group) => sections[group].map(({ pages }) => pages)

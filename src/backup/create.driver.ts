@@ -1,7 +1,7 @@
 /**
  * Creates a backup. It copies the control state, the section groups in order and the chunks, and
- * writes the table of contents last. Objects that are already in the directory are not fetched
- * again, so backups are incremental and an interrupted backup can be resumed.
+ * writes the table of contents last. Objects that are already in the directory are reused, so
+ * backups are incremental and an interrupted backup can be resumed.
  */
 import { shellWord } from '../base/shell-word.ts'
 import type { ObjectStore } from '../storage/s3-client/index.ts'

@@ -53,8 +53,8 @@ export class BackupKey {
   }
 
   /**
-   * Encrypts the control state with AES-256-GCM, which also authenticates the sections. Returns the
-   * value for `Contents.control`.
+   * Encrypts the control state with AES-256-GCM, which also authenticates the page digests of the
+   * sections. Returns the value for `Contents.control`.
    */
   encrypt(control: readonly ControlRecord[], contents: Pick<Contents, 'sections'>): string {
     const nonce = randomBytes(NONCE_BYTES)
@@ -65,7 +65,8 @@ export class BackupKey {
   }
 
   /**
-   * Decrypts the control state. Returns undefined if the backup was altered or uses another key.
+   * Decrypts the control state. Returns undefined if it was encrypted with another key, or if it or
+   * the page digests were altered.
    */
   decrypt(contents: Contents): ControlRecord[] | undefined {
     const sealed = Buffer.from(contents.control, 'base64')

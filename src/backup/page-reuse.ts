@@ -1,8 +1,8 @@
 /**
  * Decides which pages of the previous backup a section can reuse when its partition is read in
  * full. The new section consists of the reused pages in their original order, followed by new pages
- * with all other entries. A backup therefore adds only the changed entries, wherever they are in
- * the key order.
+ * with all other entries. A page can therefore be reused even if changed entries fall within its
+ * key range.
  */
 import { crc32 } from '../base/hash.ts'
 import type { Digest } from '../base/ids.ts'
@@ -17,7 +17,7 @@ import { type Entry, encodedBytes, entryName } from './page.ts'
 const SMALL_PAGE_BYTES = 128 * 1_024
 const SMALL_PAGES_MAX = 8
 
-/** Minimum share of current entries in a page, by size. A page with less is dropped. */
+/** Minimum share of unchanged entries in a page, by size. A page with less is not reused. */
 const CURRENT_SHARE_MIN = 0.5
 
 export type StoredPage = { readonly digest: Digest; readonly sizeBytes: number }

@@ -1,6 +1,6 @@
 /**
  * The server interfaces for backup and restore. They are implemented inside a node, and over HTTP
- * for the command line. Every method rejects with an AetherError that says what to do.
+ * for the command line. A method that fails rejects with an AetherError that says what to do.
  */
 import type { BlobReference, Digest } from '../base/ids.ts'
 import type { ControlRecord, Group } from './contents.ts'
@@ -13,7 +13,10 @@ export interface BackupSource {
    * may have been deleted.
    */
   renew(lease: string): Promise<boolean>
-  /** Releases the lease. `createdMs` is set if the backup is complete. */
+  /**
+   * Releases the lease. `createdMs` is set only if the backup succeeded and found no damaged data
+   * on the server.
+   */
   end(lease: string, createdMs: number | undefined): Promise<void>
   control(): Promise<readonly ControlRecord[]>
   /** Returns the current cursor of each partition, or an empty string for an empty partition. */
@@ -32,8 +35,8 @@ export type BackupStart = {
   readonly origin: string
   readonly aetherVersion: string
   /**
-   * Cluster time. It becomes the backup's timestamp, which decides which backups are pruned. Absent
-   * from servers up to 0.3.0.
+   * Cluster time. It becomes the backup's `createdMs`, from which the backup's id is derived.
+   * Absent from servers up to 0.3.0.
    */
   readonly nowMs?: number | undefined
   /** Persistent caches and data directories that the backup omits. */
@@ -48,7 +51,10 @@ export type BackupStart = {
 export type PageQuery = {
   readonly group: Group
   readonly partition: number
-  /** The section's cursor in the previous backup. Set if the changes since then are sufficient. */
+  /**
+   * The section's cursor in the previous backup. If it is set, the server may send only the changes
+   * since then.
+   */
   readonly since?: string | undefined
   /** The `next` of the previous page. */
   readonly after?: string | undefined

@@ -22,14 +22,14 @@ export type PruneResult = {
 
 /**
  * Removes all but the newest `keep` backups, and then the objects that no backup references. The
- * newest complete backup is always kept, since it has the only good copy of the data that is
- * missing from later backups.
+ * newest backup without unreadable data is also kept, since it may have the only good copy of data
+ * that is missing from later backups.
  */
 export async function prune(options: PruneOptions): Promise<PruneResult> {
   const { directory, lock, newest, keep = Number.POSITIVE_INFINITY, unused } = options
   const others = (await directory.ids()).filter((id) => id !== newest.id).reverse()
   const completeId =
-    countUnreadable(newest) === 0 ? newest.id : await findComplete(directory, others)
+    countUnreadable(newest) === 0 ? newest.id : await findFirstComplete(directory, others)
   const othersToKeep = keep - 1
   const kept = others.filter((id, index) => index < othersToKeep || id === completeId)
   const removed = others.filter((id) => !kept.includes(id))
@@ -44,7 +44,7 @@ export async function prune(options: PruneOptions): Promise<PruneResult> {
   return { removed, damage: undefined }
 }
 
-async function findComplete(
+async function findFirstComplete(
   directory: BackupDirectory,
   ids: readonly string[],
 ): Promise<string | undefined> {

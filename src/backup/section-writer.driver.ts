@@ -34,7 +34,10 @@ export class SectionWriter {
     this.#overwrites = overwrites
   }
 
-  /** Reads the previous section. Call it before `add`. */
+  /**
+   * Reads the previous section, so that its pages can be reused. Call it before `add`. Gives up if
+   * the section has more than `COMPARED_KEYS_MAX` keys.
+   */
   async compareWith({ pages }: Section): Promise<void> {
     const reuse = new PageReuse()
     for (const digest of pages) {

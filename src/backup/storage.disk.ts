@@ -13,8 +13,8 @@ export const PARTIAL = 'partial'
 const SYNC_CONCURRENCY = 4
 
 /**
- * Backup storage on a file system. A file is synced before it is renamed into place, so any file
- * that exists is complete, even after a crash.
+ * Backup storage on a file system. `write` syncs a file before renaming it into place, so the file
+ * is either complete or missing, even after a crash.
  */
 export class DiskStorage implements BackupStorage {
   readonly location: string

@@ -15,7 +15,10 @@ export type VerifyResult = Unreadable & {
 /** Concurrent reads: enough to keep a disk busy while earlier objects are hashed. */
 const CONCURRENCY = 4
 
-/** Reads backups in full and verifies them. An object that several backups share is read once. */
+/**
+ * Reads backups in full and verifies them. An object that several backups share is read once,
+ * except for the pages of `blobs` sections, which are read again for each backup.
+ */
 export class BackupVerifier {
   /** Total size of the objects that were found intact. */
   checkedBytes = 0

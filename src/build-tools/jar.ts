@@ -32,7 +32,7 @@ export async function readEmbeddedProjects(
 
 /**
  * Reads the first jar entry whose name matches `name`. Returns undefined if there is no such entry,
- * or if the jar is unreadable.
+ * if it is larger than `POM_BYTES_MAX`, or if the jar is unreadable.
  */
 export async function readFromJar(path: string, name: RegExp): Promise<Uint8Array | undefined> {
   const zip = await openZip(path).catch(() => {})

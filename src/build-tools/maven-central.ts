@@ -18,8 +18,9 @@ const SPECIFY_URL_ADVICE = `Specify the URL: ${ADD_COMMAND} <Maven repository UR
 
 /**
  * Finds the URL that the local Maven uses for `central`. It can come from a mirror, an active
- * profile, the repositories in Maven 4's settings, or the super POM. URLs that point to `server`
- * are skipped, because builds may already be configured to use it.
+ * profile, the repositories in Maven 4's settings, Maven 4's property files or the super POM.
+ * Entries in `settings.xml` that point to `server` are skipped, because builds may already be
+ * configured to use it.
  */
 export async function findCentral(
   env: Variables,
