@@ -56,7 +56,10 @@ export class DeployTargets {
     return urls.some((url) => url.includes('${')) ? undefined : urls
   }
 
-  /** Reports whether a `-D` option in a script could change the URL. */
+  /**
+   * Whether a declared URL refers to a property other than an environment variable, so that a `-D`
+   * option in a script could change it.
+   */
   get hasVariableUrl(): boolean {
     return this.#declaredUrls().some((text) => /\$\{(?!env\.)/.test(text))
   }
@@ -149,8 +152,8 @@ export class DeployTargets {
   }
 
   /**
-   * Returns one text for each possible value of its properties. Unknown properties are left
-   * unchanged.
+   * Returns one text for each combination of the possible values of its properties. A text is not
+   * expanded beyond its first unknown property.
    */
   #expand(text: string): readonly string[] {
     const texts = [text]

@@ -19,7 +19,7 @@ export type Launcher = {
   readonly home: string | undefined
   /**
    * True for Maven 3.9 or later, which reads `MAVEN_ARGS`, and one argument per line of
-   * `maven.config`.
+   * `maven.config`. Also true if the version is unknown.
    */
   readonly isModern: boolean
   readonly isMaven4: boolean
@@ -32,7 +32,10 @@ const RC_TIMEOUT_MS = 30_000
 const PRINT_VARIABLES =
   'for file do . "$file" >&2 </dev/null; done; printf "%s\\0%s" "$MAVEN_OPTS" "$MAVEN_ARGS"'
 
-/** Sources Maven's rc files, which are shell scripts, and returns the resulting environment. */
+/**
+ * Sources Maven's rc files, which are shell scripts, and returns `env` with the resulting
+ * `MAVEN_OPTS` and `MAVEN_ARGS`.
+ */
 export async function applyRcFiles(
   env: Variables,
   cwd: string,

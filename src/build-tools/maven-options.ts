@@ -1,4 +1,7 @@
-/** Parses Maven's command-line options in every form that Maven accepts. Performs no I/O. */
+/**
+ * Parses Maven's command-line options, with short or long names and with attached or separate
+ * values. Performs no I/O.
+ */
 
 export type MavenOption = {
   readonly short: string

@@ -56,8 +56,8 @@ export function withEntry(settings: string, section: string, entry: string): str
 }
 
 /**
- * Adds a `<server>` that sends the token in a header with every request. Maven would send
- * credentials only after a challenge, and a node on loopback never sends one.
+ * Adds a `<server>` that sends the token in a header with every request. Maven would send a
+ * password only after a challenge, which a node that allows anonymous access does not send.
  */
 export function withServer(settings: string, id: string, token: string): string {
   const header = `<property><name>Authorization</name><value>Bearer ${escapeXml(token)}</value></property>`

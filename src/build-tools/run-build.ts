@@ -27,7 +27,8 @@ export async function runBuild(
   // With `--json`, stdout is reserved for the JSON document.
   stdio: StdioOptions = ['inherit', json ? STDERR_FD : 'inherit', 'inherit'],
 ): Promise<Result<number, Failure>> {
-  // On Windows, `mvn` and `gradlew` are batch files, which Node's built-in `spawn` rejects.
+  // cross-spawn is needed on Windows, where `mvn` and `gradlew` are batch files, which Node's
+  // built-in `spawn` rejects.
   const build = spawn(program, args, { env, cwd, stdio })
   let signalExitCode: number | undefined
   const stop = (signal: NodeJS.Signals) => {

@@ -1,6 +1,7 @@
 /**
- * Merges `pieces` into blocks of `blockBytes`, so that thousands of small files cost as little as
- * one large file. Each block is a newly allocated buffer.
+ * Merges `pieces` into blocks of `blockBytes`, so that thousands of small files need no more writes
+ * than one file of the same total size. Each block is a newly allocated buffer, and the last block
+ * may be shorter.
  */
 export async function* inBlocks(
   pieces: AsyncIterable<Uint8Array>,

@@ -44,8 +44,8 @@ const Size = z.int().check(z.nonnegative())
 const RepositoryName = z.string().check(z.regex(/^[a-z0-9][a-z0-9_-]{0,62}$/))
 
 /**
- * A safe relative path in a repository. It has no empty, `.` or `..` segments, and no characters
- * that file systems treat specially.
+ * A safe relative path in a repository. It has no empty, `.` or `..` segments, and no backslashes,
+ * colons or control characters.
  */
 const Path = z
   .string()

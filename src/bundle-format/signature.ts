@@ -88,8 +88,9 @@ function withSignature(envelope: Envelope, key: SigningKey): string {
 }
 
 /**
- * Returns the public keys that signed the manifest. Rejects an envelope that belongs to another
- * manifest or contains an invalid signature. The caller decides whether any of the keys is trusted.
+ * Returns the public keys that signed the manifest, or an error if the envelope belongs to another
+ * manifest or contains an invalid signature. Signatures whose `keyid` is not an Ed25519 key are
+ * ignored. The caller decides whether any of the keys is trusted.
  */
 export function verifySigners(
   envelope: Uint8Array,

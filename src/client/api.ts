@@ -28,7 +28,7 @@ export type Arguments<E extends Endpoint> = {
   readonly body?: E extends { body: Payload } ? Uint8Array : Sent<E, 'body'>
 }
 
-/** Calls an API endpoint. POST requests are not retried. */
+/** Calls an API endpoint. Only GET and PUT requests are retried. */
 export async function callApi<E extends Endpoint>(
   server: Server,
   endpoint: E,

@@ -3,7 +3,7 @@ import type { Permission } from '../slice/index.ts'
 
 /**
  * A command failure. `message` describes the problem, and `next` says what to do about it. Both are
- * shown to the user and never contain a token.
+ * shown to the user, so they must not contain a token.
  */
 export type Failure = {
   readonly kind: 'refused' | 'bad-usage' | 'no-connection'
@@ -23,7 +23,10 @@ export type Failure = {
 
 /** The parts of a server's error, for commands that present it in their own way. */
 export type ServerProblem = {
-  /** The server's message, without the request that `Failure.message` ends with. */
+  /**
+   * The first line of the server's message, without the status and request that `Failure.message`
+   * may end with.
+   */
   readonly detail: string
   /** The permission that the token is missing. */
   readonly needed?: Permission | undefined
@@ -62,7 +65,10 @@ export function fileFailure(path: string, error: unknown): Failure {
   return refused(`${path}: ${describeFileError(error)}`)
 }
 
-/** Describes a file system error in plain words, without the file's path. */
+/**
+ * Describes a common file system error in plain words. For other errors, returns the error's own
+ * message, which may include the file's path.
+ */
 export function describeFileError(error: unknown): string {
   const code = error instanceof Error && 'code' in error ? String(error.code) : ''
   const descriptions: Record<string, string> = {

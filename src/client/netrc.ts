@@ -3,8 +3,8 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 
 /**
- * Returns the `Authorization` header for a host, or undefined if there is no login. Like curl and
- * Git, reads `~/.netrc`, or the file named by NETRC.
+ * Returns the `Authorization` header for a host, or undefined if there is no login. Reads the file
+ * named by `NETRC`, or by default `~/.netrc`, which curl and Git also use.
  */
 export async function netrcAuthorization(
   host: string,

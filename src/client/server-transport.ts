@@ -2,8 +2,8 @@ import { readLocalAccess } from '../node/access/local-access.ts'
 import { Transport, type TransportOptions } from '../outbound/transport.ts'
 
 /**
- * Creates the transport for a command's requests to its server. It can also reach the node of the
- * local systemd unit, if the user may administer that node.
+ * Creates the transport for a command's requests to its server. If the user may administer the node
+ * of the local systemd unit, requests for that node's URL go directly to its local address.
  */
 export function serverTransport(pool: NonNullable<TransportOptions['pool']>): Transport {
   const access = readLocalAccess()

@@ -40,8 +40,8 @@ type Stat = {
 }
 
 /**
- * Retries after the first attempt. With `BACK_OFF` they cover a two-second outage, such as a
- * restart.
+ * Retries after the first attempt. With `BACK_OFF` they cover an outage of nearly two seconds, such
+ * as a restart.
  */
 const RETRIES_MAX = 3
 
@@ -66,8 +66,8 @@ const IDLE_TIMEOUT_MS = 120_000
 const CONNECT_TIMEOUT_MS = 10_000
 
 /**
- * Keep-alive time, as in Node's global agent. Servers and proxies keep idle connections at least
- * this long.
+ * Keep-alive time, as in Node's global agent. Servers and proxies usually keep idle connections at
+ * least this long.
  */
 const KEEP_ALIVE_MS = 5_000
 
@@ -98,7 +98,8 @@ export class Server {
       headers: this.headers,
       hooks: { beforeRequest: [this.transport.assignAgents] },
       decompress: false,
-      // A redirect would drop the token, and the resulting error would wrongly blame the token.
+      // A redirect to another host would drop the token, and the resulting error would wrongly
+      // blame the token.
       followRedirect: false,
       timeout: {
         connect: CONNECT_TIMEOUT_MS,
@@ -211,7 +212,10 @@ export class Server {
     return response.ok ? ok(undefined) : response
   }
 
-  /** Uploads a file of any size. Uses `Expect: 100-continue`, so a rejected body is not sent. */
+  /**
+   * Uploads a file of any size. Uses `Expect: 100-continue`, so that the server can reject the
+   * request before the body is sent.
+   */
   async upload(url: string, upload: Upload): Promise<Result<void, Failure>> {
     const response = await this.uploadAndRead(url, upload)
     return response.ok ? ok(undefined) : response
@@ -245,7 +249,8 @@ export class Server {
 
   /**
    * Sends an API request and returns the parsed JSON, or undefined if the response is not JSON.
-   * `content` is sent as JSON unless it is a byte array. POST requests are not retried.
+   * `content` is sent as JSON unless it is a byte array. POST, PATCH and DELETE requests are not
+   * retried.
    */
   async request(
     method: HttpMethod,

@@ -48,7 +48,10 @@ export class SmallUploads {
     this.#transport = serverTransport({ maxSockets: connectionsMax })
   }
 
-  /** Uploads a file. Returns true if it is new, and false if the server already had it. */
+  /**
+   * Uploads a file. Returns true if it is new, and false if the server already had a file at this
+   * URL.
+   */
   async put(
     url: string,
     bytes: Uint8Array,

@@ -4,7 +4,10 @@ import { callRepository } from './api.ts'
 import type { Failure } from './failure.ts'
 import type { Server } from './server.ts'
 
-/** Lists the proxy repositories. Any user with read permission may list them. */
+/**
+ * Lists the proxy repositories. Requires read permission for all repositories, but not
+ * administrator permissions.
+ */
 export async function fetchUpstreams(
   server: Server,
 ): Promise<Result<readonly UpstreamSummary[], Failure>> {

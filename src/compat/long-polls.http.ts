@@ -46,8 +46,9 @@ export function longPolls(platform: ReleasedPlatform): readonly LongPoll[] {
 }
 
 /**
- * Serves the route table. Responds when its version differs from `after`, or after one wait if the
- * router has to report again whether it is idle.
+ * Serves the route table as soon as its version differs from `after`. While the router has requests
+ * in flight (`busy`) or an instance is leaving, responds after a single wait, because the router
+ * reports its status only with a new request.
  */
 async function serveRoutes(
   { request, response }: Exchange,
@@ -140,7 +141,8 @@ function cacheConfigOf(view: ServiceView) {
 
 /**
  * Polls `current` until `isDue` accepts the value, `WAIT_MS` elapses, the client disconnects or the
- * node stops. Resolves with the latest value, which may be undefined.
+ * node stops. `waitCount` is the number of waits so far. Resolves with the latest value, which may
+ * be undefined.
  */
 async function poll<T>(
   response: ServerResponse,
@@ -174,7 +176,7 @@ function send(response: ServerResponse, value: object | undefined): void {
 const WAIT_MS = 25_000
 
 /**
- * Interval between checks. It is short because a router reports only with its next request, and a
- * draining instance waits for that report.
+ * Maximum wait between checks. It is short because a router reports its status only with its next
+ * request, and a draining instance waits for that report.
  */
 const RECHECK_MS = 100

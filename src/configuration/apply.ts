@@ -28,8 +28,8 @@ type CallResponse = JoinedWarnings & {
 
 /**
  * Applies the changes in order, and stops at the first failure. `futureSubjects` are grant subjects
- * that get their members after the changes, so a successful run omits the warning that they match
- * nobody.
+ * that get their members after the changes, so a successful run omits each warning which says that
+ * one of them matches nobody.
  */
 export async function applyChanges(
   changes: readonly Change[],

@@ -6,10 +6,13 @@ import type { TrustRule } from '../api-types/trust.ts'
 import type { WebhookEvent } from '../api-types/webhooks.ts'
 import { describePermission } from '../slice/index.ts'
 
-/** A repository's settings. Contains only values that differ from their defaults. */
+/**
+ * A repository's settings. Values that equal their defaults are omitted, except for `versions` of a
+ * hosted repository.
+ */
 export type RepositoryEntry = SettingValues & {
   readonly type: RepositoryType
-  /** A secret reference. */
+  /** A secret reference, which names an environment variable, such as `${CENTRAL_PASSWORD}`. */
   readonly password?: string | undefined
 }
 

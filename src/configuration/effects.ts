@@ -82,14 +82,15 @@ export class RepositoryEffects {
     const outerGroups = this.#after
       .filter((group) => group.name !== PUBLIC && group.members?.includes(PUBLIC))
       .filter((group) => leafRepositories(this.#after, group.name).includes(name))
-      .map((group) => ` and ${group.name}`)
+      .map((group) => group.name)
+    const servingGroups = [PUBLIC, ...outerGroups].join(' and ')
     const position = type === 'hosted' ? 'before the proxies' : 'as the last member'
     const withNewMember = this.#before.map((each) =>
       each.name === PUBLIC ? { ...each, members: [...(each.members ?? []), name] } : each,
     )
     const urlNoun = outerGroups.length > 0 ? 'URLs' : 'URL'
     return [
-      `The repository is added to the public group ${position}. Builds can get its files from the ${urlNoun} of public${outerGroups.join('')}.`,
+      `The repository is added to the public group ${position}. Builds can get its files from the ${urlNoun} of ${servingGroups}.`,
       'To keep the repository out of the public group, set members in [repositories.public] to a list without this repository.',
       ...this.#describeMissingGrants(PUBLIC, withNewMember),
     ]

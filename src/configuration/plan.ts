@@ -34,7 +34,7 @@ export type Change = {
   readonly action: 'add' | 'change' | 'remove'
   readonly section: Section
   readonly name: string
-  /** One line per changed field, without secrets. */
+  /** One line per changed field. Secret references are shown unresolved. */
   readonly details: readonly string[]
   readonly calls: readonly Call[]
 }
@@ -50,9 +50,10 @@ export type Plan = {
 export type PlanOptions = { readonly prune: boolean; readonly variables: Variables }
 
 /**
- * Returns the changes in the order to apply them. Changes that restrict access come before changes
- * that widen it, so no intermediate state allows more than the old or new configuration. Cleanup
- * rules, which delete files, are applied after both.
+ * Returns the changes in the order to apply them. New blocks, revoked grants and removed trust
+ * rules come before the changes that can widen access, so that the wider access never applies
+ * without these restrictions. Cleanup rules, which delete files, come after both. Revoked admin
+ * grants are the exception, and come last.
  */
 export function planChanges(
   desired: Configuration,
@@ -70,6 +71,11 @@ export function planChanges(
   )
   const trust = trustChanges(desired, state, { prune })
   const removed = new Set(prunable('repositories'))
+  // Groups are removed before their members.
+  const repositoryRemovals = membersFirst(state.repositories)
+    .filter((name) => removed.has(name))
+    .reverse()
+    .map((name) => removal('repositories', name, { kind: 'remove-repository' }))
   return [
     ...blockChanges(desired, state),
     ...revocations.filter((change) => !revokesAdminGrant(change)),
@@ -77,16 +83,13 @@ export function planChanges(
     ...removals('webhooks', 'remove-webhook'),
     ...trust.filter(({ calls }) => calls[0]?.kind === 'distrust'),
     ...repositories.filter((change) => !isCleanup(change)),
-    ...membersFirst(state.repositories)
-      .filter((name) => removed.has(name))
-      .reverse()
-      .map((name) => removal('repositories', name, { kind: 'remove-repository' })),
+    ...repositoryRemovals,
     ...trust.filter(({ calls }) => calls[0]?.kind === 'trust'),
     ...grantAdditions(desired, state),
     ...webhookChanges(desired, state, variables),
     ...removals('blocks', 'unblock'),
     ...repositories.filter(isCleanup),
-    // Revoke admin grants last, because the user who applies the file may depend on one of them.
+    // The user who applies the file may depend on one of these admin grants.
     ...revocations.filter(revokesAdminGrant),
   ]
 }
@@ -253,7 +256,7 @@ function changedFields(before: object, after: object): readonly [string, unknown
 }
 
 /**
- * Maximum length of a displayed value, about one screen line. Certificates and keys are truncated.
+ * Maximum length of a displayed value. Longer values, such as certificates and keys, are truncated.
  */
 const VALUE_LENGTH_MAX = 200
 

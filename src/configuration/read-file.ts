@@ -63,7 +63,9 @@ const NO_PASSWORDS = `passwords are not allowed in this file: use an environment
 const NO_PROXY_PASSWORDS =
   'passwords are not allowed in this file: set HTTPS_PROXY on the nodes instead'
 
-/** A parsed configuration file: its valid entries, and the errors in the other entries. */
+/**
+ * A parsed configuration file: the entries that could be parsed, and the errors that were found.
+ */
 export class ConfigurationFile implements Configuration {
   readonly repositories = new Map<string, RepositoryEntry>()
   readonly blocks = new Map<string, string>()
@@ -102,7 +104,10 @@ export class ConfigurationFile implements Configuration {
     }
   }
 
-  /** Returns an entry's location in the file, even if the entry is invalid. */
+  /**
+   * Returns an entry's location in the file. Repositories, trust rules and webhooks have a location
+   * even if they are invalid.
+   */
   pathOf(section: Section, name: string): Path | undefined {
     return this.#paths.get(`${section} ${name}`)
   }
@@ -186,7 +191,7 @@ export class ConfigurationFile implements Configuration {
     const result = readSettings(schema, entry)
     if (result.issues === undefined) return result.value
     for (const issue of result.issues) {
-      // Redact the invalid value that the message quotes, because it may be a secret.
+      // The message may quote the invalid value, so redact passwords and credentials in URLs.
       const isPassword = /^password/i.test(String(issue.path?.[0]))
       const text = isPassword ? (issue.withoutValue ?? issue.message) : issue.message
       const withoutUrlCredentials = text.replace(/(:\/\/)[^/\s]*@/, '$1…@')

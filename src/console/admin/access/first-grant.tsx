@@ -10,7 +10,7 @@ import { GrantFields, grantOf } from './rights-fields.tsx'
 
 /**
  * Returns the subject for which to offer a first grant: the new user's first group without a grant,
- * or the user if they have no groups.
+ * or the user if they have no groups. Returns undefined if all their groups have grants.
  */
 export async function subjectWithoutGrant({
   name,
@@ -28,7 +28,10 @@ type Props = {
   readonly onClose: () => void
 }
 
-/** Dialog that offers a grant after adding a user who has no permissions yet. */
+/**
+ * Dialog that offers a first grant for a new user, or for one of their groups that has no grant
+ * yet.
+ */
 export function FirstGrantDialog({ subject, onGranted, onClose }: Props) {
   const add = async (values: FormValues) => {
     const body = grantOf(values)

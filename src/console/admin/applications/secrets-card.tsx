@@ -12,7 +12,10 @@ import { ConfirmButton } from '../components/confirm-button.tsx'
 
 type Secret = ApiResponse<typeof deleteSecret>
 
-/** Lists and manages secrets by name. The API never returns their values. */
+/**
+ * Lists and manages secrets by name. Their values cannot be shown, because the secrets endpoints do
+ * not return them.
+ */
 export function SecretsCard() {
   const listing = useLoad((signal) => call<typeof listSecrets>('GET', '/secrets', { signal }), [])
   const set = ({ text, exact }: FormValues) =>
