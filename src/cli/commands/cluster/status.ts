@@ -81,7 +81,8 @@ function memberRow(member: Member, { partitions }: ClusterStatus): string[] {
  * `down`, because only a majority can declare that.
  */
 function adviseOnAbsent({ members, waiting, hasQuorum }: ClusterStatus): string[] {
-  // Nodes that stopped after a rollback would stop again if started, and cannot be drained.
+  // Give no advice if there is no quorum after a disk rollback. A node that stopped because of the
+  // conflict would stop again if started, and cannot be drained.
   if (!hasQuorum && members.some(({ conflict }) => conflict !== undefined)) return []
   const candidates = hasQuorum ? members.filter(({ state }) => state === 'down') : members
   const waitingIds = new Set(waiting.map(({ id }) => id))

@@ -12,7 +12,7 @@ export type ProcessExit = { readonly code: number | null; readonly signal: NodeJ
 
 /**
  * Runs one trial node as a child process, using the normal launcher, and relaunches it after a
- * requested restart. The child always exits together with this process.
+ * requested restart. If this process exits, the IPC channel closes, which makes the child stop.
  */
 export class TrialProcess {
   readonly node: TrialNode
@@ -25,7 +25,7 @@ export class TrialProcess {
   #child: ChildProcess
   #isStopping = false
 
-  /** `onLine` receives each line that the node logs. */
+  /** Launches the node. `onLine` receives each line that the node logs. */
   constructor(
     node: TrialNode,
     env: Readonly<Record<string, string | undefined>>,

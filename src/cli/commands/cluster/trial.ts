@@ -69,7 +69,10 @@ const PLAN_FILE = 'cluster.json'
 const PLAN_FORMAT = 1
 const SECRET_FILE = 'cluster.secret'
 
-/** Length of the cluster secret: twice the minimum that a node requires. */
+/**
+ * Number of random bytes in the cluster secret. Written in hex, the secret is twice as long as the
+ * minimum that a node requires.
+ */
 const SECRET_BYTES = 32
 
 function readPlan(directory: string, requested: Partial<Plan>): Result<Plan, Failure> {
@@ -124,8 +127,8 @@ function planText(plan: Plan): string {
 }
 
 /**
- * Updates the absolute data paths in the settings after the directory was moved or copied. Only
- * generated lines are changed, never the user's edits.
+ * Updates the absolute data paths in the settings after the directory was moved or copied. A `data`
+ * line that the user has edited is left unchanged.
  */
 function updateDataPaths(directory: string, plan: Plan, nodes: readonly TrialNode[]): void {
   if (plan.directory === directory) return

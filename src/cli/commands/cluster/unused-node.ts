@@ -22,16 +22,16 @@ import { SettingsFile } from '../../../node/joining/settings-file.ts'
 const SERVICES_REPOSITORY = 'infra'
 
 /**
- * Returns a function that stops the systemd unit's node, if that is a standalone node without
- * artifacts, applications or users. A stopped node is started briefly for this check. Rejects with
- * an AetherError if the node cannot be queried.
+ * Returns a function that stops the systemd unit's node, if that is a standalone node that has run
+ * before but has no artifacts, applications or users. Otherwise returns undefined. A stopped node
+ * is started briefly for this check. Rejects with an AetherError if the node cannot be queried.
  */
 export async function findUnusedNodeStopper(
   node: SetUpOptions,
 ): Promise<(() => Promise<void>) | undefined> {
   const { config } = new SettingsFile(node)
-  const isStandalone = node.unitUser !== undefined && config.cluster === undefined
-  if (!isStandalone || !holdsData(config)) return undefined
+  const isStandaloneUnit = node.unitUser !== undefined && config.cluster === undefined
+  if (!isStandaloneUnit || !holdsData(config)) return undefined
   const stop = () => systemctl('stop')
   const wasActive = await systemctl('is-active').then(
     () => true,

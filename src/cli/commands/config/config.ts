@@ -127,18 +127,18 @@ export async function planFile(
   const options = { prune: prune && areSectionsValid, needsSecrets, variables: environment.env }
   const changes = planChanges(file, state.value, options)
   const faults = [...file.faults, ...new PlanCheck(file, state.value, options).findFaults(changes)]
-  const warnings = formatErrors(path, toml.value, file.warnings).map((line) => line.trim())
+  const warnings = formatWithLineNumbers(path, toml.value, file.warnings).map((line) => line.trim())
   if (faults.length === 0) return ok({ file, state: state.value, changes, warnings })
-  const lines = formatErrors(path, toml.value, faults)
+  const lines = formatWithLineNumbers(path, toml.value, faults)
   return err({ ...refused(`${path} has ${showCount(lines.length, 'error')}`, UNCHANGED), lines })
 }
 
 const UNCHANGED = 'Nothing was changed.'
 
-/** Line number of an error that belongs to no line. Such errors are listed first. */
+/** Line number of an error or warning that belongs to no line. These are listed first. */
 const NO_LINE = 0
 
-function formatErrors(
+function formatWithLineNumbers(
   path: string,
   toml: TomlFile,
   faults: readonly FileFault[],

@@ -23,8 +23,8 @@ const VERSIONS_SHOWN_MAX = 10
 type DetailLines = Promise<Result<readonly string[], Failure>>
 
 /**
- * Returns the changes to display, each with its side effects. Fails if the server would reject a
- * change.
+ * Returns the changes to display, each with its side effects. Repository changes are previewed on
+ * the server, and this fails if the server rejects a preview.
  */
 export async function showChanges(
   plan: Plan,

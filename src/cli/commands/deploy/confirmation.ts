@@ -12,8 +12,8 @@ import { warn } from '../../output/warn.ts'
 import type { Session } from '../../session/session.ts'
 
 /**
- * A file that is about to be uploaded. `bytes` is its POM, unless the POM is generated or already
- * on the server.
+ * A file that is about to be uploaded. `bytes` is the content of its POM. It is undefined if no POM
+ * is uploaded, or only a generated POM.
  */
 export type NewUpload = Omit<NewPom, 'bytes'> & { readonly bytes: Uint8Array | undefined }
 

@@ -55,8 +55,9 @@ export type DeployFlags = CoordinateFlags & {
 type ConfirmUpload = (upload: NewUpload) => Promise<Result<void, Failure>>
 
 /**
- * Uploads a file with its POM and checksums, and returns dependency snippets for it. An
- * infrastructure service goes to the repository `infra`.
+ * Uploads a file with its POM and checksums, and returns a report. Without flags, a slice jar is
+ * deployed under the coordinates in its manifest, and `confirm` is not called. If that slice is a
+ * service, it goes to the repository `infra` by default.
  */
 export async function deploy(
   file: string,
@@ -118,15 +119,15 @@ async function store(
   if (!usable.ok) return err(withDeployPermission(usable.error))
   const ownPom = target.value.project?.pom
   const deployed = { coordinates, hasOwnPom: ownPom !== undefined }
-  const missing = await findMissing(parts.value, deployed, repository, session)
-  if (!missing.ok) return err(withDeployPermission(missing.error))
-  if (confirm && missing.value.length > 0) {
-    const isPomNew = missing.value.some(({ path }) => path === pomPathOf(coordinates))
+  const toUpload = await findPartsToUpload(parts.value, deployed, repository, session)
+  if (!toUpload.ok) return err(withDeployPermission(toUpload.error))
+  if (confirm && toUpload.value.length > 0) {
+    const isPomNew = toUpload.value.some(({ path }) => path === pomPathOf(coordinates))
     const bytes = isPomNew ? ownPom : undefined
     const confirmed = await confirm({ file, gav: coordinates, bytes, repository })
     if (!confirmed.ok) return confirmed
   }
-  const stored = await storeParts(parts.value, missing.value, repository, session)
+  const stored = await storeParts(parts.value, toUpload.value, repository, session)
   if (!stored.ok) return stored
   const hasPom = await versionHasPom(parts.value, coordinates, repository, session)
   if (!hasPom.ok) return hasPom
@@ -227,15 +228,15 @@ async function checkMainFile(
   const { classifier, extension } = coordinates
   const isPom = extension === 'pom' && classifier === undefined
   if (!isPom || project?.pom === undefined) return ok(undefined)
-  const packaging = requiredExtension(project.pom)
-  if (packaging === undefined) return ok(undefined)
-  const path = artifactPath({ ...coordinates, extension: packaging })
+  const mainExtension = requiredExtension(project.pom)
+  if (mainExtension === undefined) return ok(undefined)
+  const path = artifactPath({ ...coordinates, extension: mainExtension })
   const stat = await server.stat(server.urlOf(repository, path))
   if (!stat.ok) return stat
   if (stat.value !== undefined) return ok(undefined)
   return err(
     refused(
-      missingMainFile(file, packaging, repository),
+      missingMainFile(file, mainExtension, repository),
       `Deploy the file together with its POM: aether deploy ${shellWord(basename(path))} --pom ${shellWord(file)}. If the project consists only of a POM, set its packaging to pom.`,
     ),
   )
@@ -245,18 +246,21 @@ function pomPathOf({ groupId, artifactId, version }: Coordinates): string {
   return artifactPath({ groupId, artifactId, version, extension: 'pom' })
 }
 
-/** Uploads the missing parts in the same order as Maven. */
+/**
+ * Uploads `toUpload` in the same order as Maven: the main file, and then its POM. Returns all
+ * `parts`, each marked with whether it was uploaded.
+ */
 async function storeParts(
   parts: readonly Part[],
-  missing: readonly Part[],
+  toUpload: readonly Part[],
   repository: string,
   session: Session,
 ): Promise<Result<readonly StoredPart[], Failure>> {
-  for (const part of missing) {
+  for (const part of toUpload) {
     const stored = await storePart(part, repository, session)
     if (!stored.ok) return stored
   }
-  return ok(parts.map((part) => ({ ...part, uploaded: missing.includes(part) })))
+  return ok(parts.map((part) => ({ ...part, uploaded: toUpload.includes(part) })))
 }
 
 /** The artifact being deployed. `hasOwnPom` is true if its POM was supplied, not generated. */
@@ -296,15 +300,18 @@ async function completeVersion(
   return server.put(server.urlOf(repository, `${directory}/maven-metadata.xml`), metadata)
 }
 
-/** Returns the parts to upload: parts that are missing on the server or have different content. */
-async function findMissing(
+/**
+ * Returns the parts that are missing on the server or have different content there. For a snapshot
+ * with such a part, it also returns the unchanged parts.
+ */
+async function findPartsToUpload(
   parts: readonly Part[],
   { coordinates: { version, classifier }, hasOwnPom }: DeployedArtifact,
   repository: string,
   session: Session,
 ): Promise<Result<readonly Part[], Failure>> {
   const [mainFile] = parts
-  const missing: Part[] = []
+  const toUpload: Part[] = []
   const keptOnServer = new Set<Part>()
   for (const part of parts) {
     const stat = await session.server.stat(session.server.urlOf(repository, part.path))
@@ -316,11 +323,11 @@ async function findMissing(
     // classified file.
     const isFallbackPom = part !== mainFile && (classifier !== undefined || !hasOwnPom)
     if (isFallbackPom && stat.value !== undefined) keptOnServer.add(part)
-    else if (stat.value?.sha256 !== part.sha256) missing.push(part)
+    else if (stat.value?.sha256 !== part.sha256) toUpload.push(part)
   }
   // The files of a snapshot build belong together, so if any has changed, upload them all.
-  const needsFullUpload = isSnapshot(version) && missing.length > 0
-  return ok(needsFullUpload ? parts.filter((part) => !keptOnServer.has(part)) : missing)
+  const needsFullUpload = isSnapshot(version) && toUpload.length > 0
+  return ok(needsFullUpload ? parts.filter((part) => !keptOnServer.has(part)) : toUpload)
 }
 
 async function storePart(

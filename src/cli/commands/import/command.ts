@@ -23,8 +23,9 @@ import { ImportReport } from './report.ts'
 
 /**
  * Implements `aether import`. Copies the repositories of another server, or a local Maven
- * repository, with their history. Only new files are transferred. A final comparison of both
- * servers fails the command if any file is missing.
+ * repository, with their history. Only new files are transferred. If the source is a running
+ * server, both servers are then compared where possible. The command fails if a file is missing or
+ * differs.
  */
 export async function importFrom(
   from: string,
@@ -112,22 +113,28 @@ export async function importSource(
     let failure = await run.copy(flags.dryRun === true)
     const canCompare = findAgain !== undefined && stored !== undefined && !flags.dryRun
     if (failure === undefined && canCompare) failure = await run.compare(findAgain())
-    for (const { name, keepAge, keepUsed } of serverRepositories.value) {
-      const hasAgeRule = Boolean(keepAge ?? keepUsed)
-      if (stored && hasAgeRule && report.hasNewFilesIn(name)) {
-        report.warn(originalDatesWarning(name))
-      }
-    }
-    const others = report.repositories().filter((name) => name !== repository)
-    if (repository !== undefined && others.length > 0) {
-      report.warn(otherTargetsWarning(repository, others))
-    }
+    if (stored !== undefined) warnOfAgeRules(serverRepositories.value, report)
+    if (repository !== undefined) warnOfOtherTargets(repository, report)
     const hidden = await copies.findHiddenArtifacts()
     const claimFailure = await copies.removeUnusedClaims()
     return report.end(failure ?? claimFailure, hidden, flags)
   } finally {
     smallUploads.close()
   }
+}
+
+/** Warns about each repository that received new files and has a cleanup rule based on age. */
+function warnOfAgeRules(repositories: readonly KnownRepository[], report: ImportReport): void {
+  for (const { name, keepAge, keepUsed } of repositories) {
+    const hasAgeRule = Boolean(keepAge ?? keepUsed)
+    if (hasAgeRule && report.hasNewFilesIn(name)) report.warn(originalDatesWarning(name))
+  }
+}
+
+/** Warns if files went to other repositories than the `requested` repository. */
+function warnOfOtherTargets(requested: string, report: ImportReport): void {
+  const others = report.repositories().filter((name) => name !== requested)
+  if (others.length > 0) report.warn(otherTargetsWarning(requested, others))
 }
 
 function otherTargetsWarning(requested: string, others: readonly string[]): string {

@@ -15,7 +15,7 @@ import { table } from '../../output/table.ts'
 import type { Report, Session } from '../../session/session.ts'
 import type { ImportProgress } from './progress.ts'
 
-/** Maximum number of missing files in the JSON output. The list on stderr is complete. */
+/** Maximum number of missing files that the JSON output lists by name. Stderr has no such limit. */
 const LISTED_MAX = 10_000
 
 type RepositoryCounts = { files: number; newFiles: number; bytes: number }
@@ -113,13 +113,14 @@ export class ImportReport implements Results {
       unchecked: hidden.unchecked,
       comparison: this.compared,
     }
-    const counts = this.#summaryLines(flags.dryRun ? 'to import' : 'are new')
+    const summary = this.#summaryLines(flags.dryRun ? 'to import' : 'are new')
     const details = [
       ...comparisonLines(this.compared),
-      // A migration already shows these warnings in its plan.
+      // Only `aether migrate` sets `flags.repositories`. Its plan already warns about hidden
+      // artifacts.
       ...(flags.repositories ? [] : hiddenArtifactWarnings(hidden, this.#command(), flags)),
     ]
-    const lines = [...counts, ...details.map(plain)]
+    const lines = [...summary, ...details.map(plain)]
     if (failure !== undefined) {
       const message = `the import stopped early: ${failure.message}`
       return err({ ...failure, message, lines, next: failure.next ?? RETRY_HINT, data })
@@ -134,7 +135,7 @@ export class ImportReport implements Results {
     return err({ kind: 'refused', cause: 'incomplete-import', message, lines, next, data })
   }
 
-  /** Returns the command line that repeats this import. */
+  /** Returns the `aether import` command with this import's source and `--repository` flag. */
   #command(): string {
     const { repository } = this.#session
     const command = `aether import ${shellWord(this.#from)}`
@@ -170,7 +171,7 @@ export class ImportReport implements Results {
       `${megabytes(bytes)} MB`,
     ])
     const overwriteHint = `  To import all of them anyway: ${this.#command()} --overwrite`
-    const groups = [...this.#missingByReason].flatMap(([why, { files, next }]) => [
+    const missingLines = [...this.#missingByReason].flatMap(([why, { files, next }]) => [
       `${showCount(files, 'file')} cannot be imported: ${why}`,
       `  ${next}`,
     ])
@@ -189,11 +190,11 @@ export class ImportReport implements Results {
       )
     }
     const warnings = this.#warnings.map((text) => `Warning: ${text}`)
-    return [...lines, ...groups, ...warnings].map(plain)
+    return [...lines, ...missingLines, ...warnings].map(plain)
   }
 }
 
-/** Maximum number of names in a printed list. The JSON output has the full list. */
+/** Maximum number of names in a printed list. The JSON output lists more. */
 const NAMES_MAX = 10
 
 function truncatedList(names: readonly string[], count = names.length): readonly string[] {

@@ -23,8 +23,8 @@ export async function fetchServices(
 }
 
 /**
- * Requests version `to` of a service. Waits until all of its processes run that version. For a
- * service inside the node, waits only until the nodes can be restarted.
+ * Requests version `to` of a service, and waits until all of its processes run that version. Does
+ * not wait for a service inside the node process: the caller must restart the nodes.
  */
 export async function changeVersion(
   { name, version: from, isInside }: Service,

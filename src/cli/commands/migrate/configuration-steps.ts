@@ -170,11 +170,17 @@ export class ConfigurationSteps {
 
   async #apply({ changes, record }: RunPlan): Promise<Result<void, Failure>> {
     const session = this.#session
-    // Users are created after grants, so a warning that one of their groups is empty is premature.
-    const groups = this.users.changes.flatMap((user) =>
+    // Users are created after the grants. Suppress the warning that a group has no members for the
+    // groups that these users will join.
+    const futureSubjects = this.users.changes.flatMap((user) =>
       user.groups.map((group) => `group:${group}`),
     )
-    const applied = await applyChanges(changes, session, (text) => warn(session, text), groups)
+    const applied = await applyChanges(
+      changes,
+      session,
+      (text) => warn(session, text),
+      futureSubjects,
+    )
     if (!applied.ok) return applied
     for (const warning of applied.value.warnings) warn(session, warning)
     printLines(session, signingSecretLines(applied.value.signingSecrets))

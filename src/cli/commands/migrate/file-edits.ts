@@ -16,7 +16,8 @@ type Translated = Pick<Configuration, 'repositories' | 'grants'>
 
 /**
  * Returns the source server's current configuration, merged with the user's edits to the file at
- * `path`. The edits are found by comparing the file with its saved original.
+ * `path`. The edits are found by comparing the file with its original, the unedited copy that was
+ * saved beside it.
  */
 export async function withEdits(
   translation: Translation,
@@ -36,7 +37,8 @@ export async function withEdits(
     const base = original.repositories.get(name)
     const edited = file.repositories.get(name)
     const current = repositoryEntry(sourceRepository)
-    // If only one of the two files has the repository, the user added or removed it.
+    // If only one of the original and the edited file has the repository, the user added or removed
+    // it, and that edit is kept.
     if (base === undefined && edited === undefined) merged.set(name, current)
     if (base && edited) merged.set(name, mergeEntry(base, current, edited).entry)
   }

@@ -65,7 +65,7 @@ export async function migrate(url: string, flags: MigrateFlags, session: Session
     promptLine(question, session.environment, { isSecret: true }),
   )
   if (flags.replay !== undefined) {
-    // A replay also works after Nexus has been shut down.
+    // Tolerate an unreachable source server, so that a replay works after Nexus has been shut down.
     const otherFormats = sourceServer.ok ? await listOtherFormats(sourceServer.value) : []
     return replay(flags.replay, otherFormats, session)
   }
@@ -111,7 +111,7 @@ type Survey = {
   readonly endpoints: readonly Endpoint[]
   /** Number of requests that it took to list the source's files. */
   readonly listings: number
-  /** One line of output for each configuration file. */
+  /** A status line for the configuration file, and for the token script if there is one. */
   readonly written: readonly string[]
 }
 
@@ -166,7 +166,8 @@ class Migration implements Disposable {
     if (copied.ok) {
       printLines(session, [copied.value.text])
     } else if (partialImportReport(copied.error).comparison === undefined) {
-      // The copy stopped early. A copy that finished with leftovers is still compared below.
+      // The copy failed without comparing the files. If it only left some files out, the responses
+      // are still compared below.
       return err({ ...copied.error, data })
     }
     const compared = await this.#compareResponses(survey.value)
@@ -336,8 +337,8 @@ class Migration implements Disposable {
   }
 
   /**
-   * Copies the files. Lists the files that could not be copied in a leftovers file, which the user
-   * can pass to `--accept-leftovers`.
+   * Copies the files. Unless `--accept-leftovers` was given, it lists the files that could not be
+   * copied in a leftovers file, which the user can pass to that option.
    */
   async #copy({ source, copied }: Survey): CommandOutcome {
     const { acceptLeftovers } = this.#flags
@@ -398,8 +399,9 @@ const DAILY_LIMIT_NOTE =
   'The migration counts toward the daily request limit of Nexus Community. Above the limit, Nexus rejects new components. See the Usage Center in Nexus. To send fewer requests, first import a copy of the Nexus blob store: aether import <directory>'
 
 /**
- * Estimates the number of requests that copying and comparing will send. Without the Nexus API, the
- * comparison lists the files twice more and requests their checksums.
+ * Estimates the number of requests that copying and comparing will send. Only a source that uses
+ * the Nexus asset API has `list`. For other sources, the comparison lists the files twice more and
+ * requests their checksums.
  */
 function estimateRequests({ source, copied, inventory, endpoints, listings }: Survey): number {
   const comparisonRequests = source.list ? copied.size : 2 * (listings + inventory.files)

@@ -154,12 +154,13 @@ class Replay {
       return
     }
     const reach = PREFIXES_FILE.test(path) ? 'safe' : await reads.reach(repository, path)
+    // A hosted repository serves the path, so the read passes. A request would leak it upstream.
     if (reach === 'hosted') return
     let why =
       'not found in any repository here. Upstreams were not queried, to avoid revealing an artifact name that may be internal.'
     if (reach === 'safe') {
-      // Request the checksum: it has the same lookup and access checks as its file, but avoids the
-      // download.
+      // For an ordinary file, request its checksum, which has the same lookup and access checks but
+      // avoids the download.
       const { kind } = parseLayout(path)
       const requestPath = kind === 'checksum' || kind === 'metadata' ? target : `${target}.sha1`
       const response = await reads.get(new URL(reads.server.url).origin + requestPath, isAnonymous)

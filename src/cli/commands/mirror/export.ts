@@ -180,7 +180,6 @@ async function writeEntries(
     doneBytes += file.sizeBytes
     progress.show(doneBytes)
   }
-  // The signature goes last, so that another signature can be appended after it.
   if (head.signature !== undefined) await writer.add(SIGNATURE, utf8(head.signature))
   progress.end()
 }

@@ -38,7 +38,8 @@ export async function fetchList(site: string, path: string, session: Session): C
   const bytes = await readFile(file).catch((cause: Error) => cause)
   if (bytes instanceof Error) return err(fileFailure(path, bytes))
   const notice = (line: string) => void environment.stderr.write(`aether: ${plain(line)}\n`)
-  // Maven writes its dependency list next to the POM, or into `target`.
+  // Look for the project's own POM. Maven writes its dependency list next to the POM, or into
+  // `target` below it.
   const projects = await readLocalProjects([environment.cwd, dirname(file), dirname(dirname(file))])
   const wanted = parseArtifactList(decodeUserText(bytes), { projects, notice })
   if (!wanted.ok) return err(refused(`${path}, ${plain(wanted.error.detail)}`, FORMATS_HINT))
@@ -113,17 +114,22 @@ class ArtifactFetcher {
         seen.add(key)
         return true
       })
-    let poms = takeUnseen(await this.#mapConcurrently(wanted, (each) => this.#fetchArtifact(each)))
+    let poms = takeUnseen(
+      await this.#flatMapConcurrently(wanted, (each) => this.#fetchArtifact(each)),
+    )
     while (poms.length > 0) {
-      poms = takeUnseen(await this.#mapConcurrently(poms, (gav) => this.#fetchPomExtras(gav)))
+      poms = takeUnseen(await this.#flatMapConcurrently(poms, (gav) => this.#fetchPomExtras(gav)))
     }
     this.#progress.end()
     if (this.#failure !== undefined) return err(this.#failure)
     return ok({ files: this.#files, missing: this.#missing.sort(), leftOut: this.#leftOut.sort() })
   }
 
-  /** Runs `work` on the items concurrently, and collects the results. Stops after a failure. */
-  async #mapConcurrently<T>(
+  /**
+   * Runs `work` on the items concurrently, and concatenates the results. Stops early after a
+   * failure.
+   */
+  async #flatMapConcurrently<T>(
     items: readonly T[],
     work: (item: T) => Promise<readonly Gav[]>,
   ): Promise<Gav[]> {

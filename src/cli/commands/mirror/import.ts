@@ -58,8 +58,7 @@ export async function importParts(
     const imported = await withPart(path, (part) => importPart(part, flags, session))
     if (imported.ok) parts.push(imported.value)
     else failures.push(imported.error)
-    // Only a rejection is specific to this part. Any other error would fail the remaining parts
-    // too.
+    // Continue only if this part was rejected. Any other error would also fail the remaining parts.
     if (!imported.ok && imported.error.kind !== 'refused') break
   }
   const rejectedFiles = parts.flatMap((part) => part.refused)
@@ -160,7 +159,10 @@ async function importPart(
   })
 }
 
-/** Adds the repositories that a part's files belong to, and returns the server's warnings. */
+/**
+ * Adds the repositories that a part's files belong to, and enables snapshots in the release-only
+ * proxies that will receive some. Returns the server's warnings.
+ */
 async function prepareRepositories(
   { repositories, hosted = [], forSnapshots = [] }: PartPreview,
   { server }: Session,
@@ -226,7 +228,10 @@ async function uploadPart(
 
 const BLOCK_BYTES = 256 * 1_024
 
-/** Returns a notice about files in parts that are not imported yet, or undefined if none are. */
+/**
+ * Returns a notice about the files whose parts have not been imported yet. Returns undefined if
+ * there are no such files, or if they cannot be listed.
+ */
 async function describeMissingFiles({ server }: Session): Promise<string | undefined> {
   const listed = await callRepository(server, listMissing, {})
   if (!listed.ok) return undefined
