@@ -121,7 +121,7 @@ export class ComponentUpload {
       if (!files.ok) return files
       checked.push(files.value)
     }
-    for (const { files } of checked) {
+    for (const files of checked.flatMap((each) => groupByPartition(each.files))) {
       for (const { content } of files) this.#unstored.delete(content)
       const stored = await this.#parts.deployer.storeAll(files)
       if (!stored.ok) return stored
@@ -340,6 +340,15 @@ const FIELDS_HELP =
 
 function isFileField(name: string): boolean {
   return MAVEN_FILE.test(name) || RAW_FILE.test(name)
+}
+
+/**
+ * Splits the files of one directory into those that can be written together. Files with Maven names
+ * have another partition key than the other files in their directory.
+ */
+function groupByPartition(files: readonly ReceivedFile[]): ReceivedFile[][] {
+  const groups = Map.groupBy(files, ({ request }) => parseLayout(request.path).artifactDirectory)
+  return [...groups.values()]
 }
 
 function duplicatePath(first: string, second: string, path: string): Result<never, Refusal> {

@@ -56,7 +56,7 @@ export class Deployer {
   /**
    * Stores bodies from `receiveBody` as the files of one version. If a rule rejects any file, none
    * is stored. Files with a literal SNAPSHOT name become one build. Bodies that are not stored are
-   * released.
+   * released. All files must have the same `artifactDirectory`.
    */
   async storeAll(files: readonly ReceivedFile[]): Promise<Result<readonly Stored[], Refusal>> {
     const pending: PendingFile[] = []

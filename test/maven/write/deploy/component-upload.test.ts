@@ -262,3 +262,22 @@ it('reports a large POM that cannot be read back as unavailable, not as missing 
   ]
   expect(await send(form)).toMatch(/^unavailable:/)
 })
+
+it.each(['README.txt', 'a-longer-name.txt'])(
+  'serves both a file with a Maven name and %s from one raw form',
+  async (other) => {
+    const names = ['cli-1.0.zip', other]
+    const files = names.flatMap((name, at): Part[] => [
+      [`raw.asset${at + 1}`, `@${name}`],
+      [`raw.asset${at + 1}.filename`, name],
+    ])
+    expect(await send([['raw.directory', 'tools/cli/1.0'], ...files])).toBe('stored')
+    for (const name of names) {
+      const found = await opened.reader.file(
+        opened.repository,
+        parseLayout(`tools/cli/1.0/${name}`),
+      )
+      expect(found.ok, name).toBe(true)
+    }
+  },
+)
