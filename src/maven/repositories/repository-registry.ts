@@ -170,7 +170,9 @@ export class RepositoryRegistry {
     const found = this.#parts.repositories.find(name)
     if (!found.ok) return found
     if (found.value.type === 'hosted') {
-      const merged = this.#mergeChanges(name, read.value.get(name), changes)
+      // A declaration overrides what earlier commands have stored.
+      const entry = this.#parts.repositories.isDeclared(name) ? undefined : read.value.get(name)
+      const merged = this.#mergeChanges(name, entry, changes)
       if (!merged.ok) return merged
       const settings = withDefaultSettings(merged.value)
       if (settings.type === 'hosted') return ok({ name, ...settings })

@@ -110,3 +110,15 @@ test('a repository that is added outside of public stays there when it is change
   expect((await registry.change('outside', { offline: true })).ok).toBe(true)
   expect(repositories.settings['public'].members).toEqual(['releases', 'snapshots', 'inside'])
 })
+
+test('cleans up a declared repository by its declared rules, not by stored ones', async () => {
+  const { registry } = await open()
+  await registry.add('libs', { type: 'hosted', keepVersions: 3 })
+  expect((await registry.preview('libs', {})).value.keepVersions).toBe(3)
+  const libs = { type: 'hosted', versions: 'any', adminOnly: false }
+  for (const rules of [{}, { keepVersions: 10 }]) {
+    const declared = await open({ libs: { ...libs, ...rules } })
+    const previewed = await declared.registry.preview('libs', {})
+    expect(previewed.value.keepVersions).toBe(rules.keepVersions)
+  }
+})
