@@ -202,10 +202,8 @@ export class Repositories {
   }
 
   isBuiltIn(name: string): boolean {
-    const builtIn = BUILT_IN[name]
-    return (
-      builtIn !== undefined && JSON.stringify(builtIn) === JSON.stringify(this.#configured[name])
-    )
+    if (!Object.hasOwn(BUILT_IN, name)) return false
+    return JSON.stringify(BUILT_IN[name]) === JSON.stringify(this.#configured[name])
   }
 
   /** The current settings of all repositories, including defaults. */

@@ -56,3 +56,10 @@ test('asks no remote while all are offline', () => {
   repositories.use([])
   expect(repositories.find('central')).toMatchObject({ value: { offline: false } })
 })
+
+test('a repository named like a property of all objects is not built in', () => {
+  const repositories = new Repositories(BUILT_IN)
+  repositories.use(added({ constructor: PROXY }))
+  expect(repositories.isBuiltIn('constructor')).toBe(false)
+  expect(repositories.isBuiltIn('releases')).toBe(true)
+})
