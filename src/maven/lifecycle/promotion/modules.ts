@@ -8,9 +8,11 @@ import { isUnknown } from '../../dependencies/needs.ts'
 import { POM_BYTES_MAX } from '../../model/pom.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { isPattern, parentOf, parseArtifactSelector } from '../../model/selector.ts'
+import { isSnapshot } from '../../model/version.ts'
 import { artifactDirectoryOf, idsOf } from '../../policy/access/scope.ts'
+import { fileOfKind, type PlacedFile, readVersion } from '../../read/stored-versions.ts'
 import { readContent } from '../../store/content.ts'
-import { partitionKeyOf } from '../../store/partition-key.ts'
+import { type ArtifactKey, partitionKeyOf } from '../../store/partition-key.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
 import { firstOf, streamVersions, walkDirectories } from '../../store/walk.ts'
@@ -140,13 +142,10 @@ async function readProject(
   version: string,
 ): Promise<Result<Project, Refusal>> {
   const standalone = ok({ artifactDirectory, parent: undefined, modules: [] })
-  const { artifactId } = idsOf(artifactDirectory)
-  const path = `${artifactDirectory}/${version}/${artifactId}-${version}.pom`
-  const key = { partitionKey: partitionKeyOf(repository, artifactDirectory), path }
-  const found = await store.file(key)
+  const found = await findPom(store, { repository, artifactDirectory }, version)
   if (!found.ok) return found
-  if (!found.value || found.value.record.sizeBytes > POM_BYTES_MAX) return standalone
-  const source = await store.readSource(key, found.value)
+  if (!found.value || found.value.stored.record.sizeBytes > POM_BYTES_MAX) return standalone
+  const source = await store.readSource(found.value.place, found.value.stored)
   if (!source.ok) return source
   const bytes = await readContent(store.blobs, source.value)
   if (!bytes.ok) return bytes
@@ -161,4 +160,22 @@ async function readProject(
     parent: isParentInBuild ? artifactDirectoryOf(parent) : undefined,
     modules: [...modules],
   })
+}
+
+/** Finds the POM of a release, or of a SNAPSHOT's newest build. */
+async function findPom(
+  store: ArtifactStore,
+  key: ArtifactKey,
+  version: string,
+): Promise<Result<PlacedFile | undefined, Refusal>> {
+  if (isSnapshot(version)) {
+    const files = await readVersion(store, key, version)
+    return files.ok ? ok(fileOfKind(files.value, 'pom')) : files
+  }
+  const { repository, artifactDirectory } = key
+  const { artifactId } = idsOf(artifactDirectory)
+  const path = `${artifactDirectory}/${version}/${artifactId}-${version}.pom`
+  const place = { partitionKey: partitionKeyOf(repository, artifactDirectory), path }
+  const found = await store.file(place)
+  return found.ok ? ok(found.value && { repository, place, stored: found.value }) : found
 }

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { openLifecycle } from '../../lifecycle-fixture.ts'
+import { findBuild, findRootOfBuild } from '../../../../src/maven/lifecycle/promotion/modules.ts'
+import { openLifecycle, unwrap } from '../../lifecycle-fixture.ts'
 
 const modulesOf = (...names) => ({
   packaging: 'pom',
@@ -76,4 +77,17 @@ test('warns when it cannot tell all that a version needs', async () => {
 test('does not name what the caller may not read', async () => {
   const { leftBehind } = await promoted(STAGED, {}, [{ action: 'deploy', groupId: 'g' }])
   expect(leftBehind.map(({ artifact }) => artifact)).toEqual(['g:lib:1.5', 'g:old:1', 'g:base:1'])
+})
+
+test('finds the modules and the parent of a SNAPSHOT in its newest build', async () => {
+  const opened = await openLifecycle()
+  await opened.deployProjects({ 'g:parent:1-SNAPSHOT': modulesOf('old'), 'g:old:1-SNAPSHOT': {} })
+  await opened.deployProjects({
+    'g:parent:1-SNAPSHOT': modulesOf('api', 'bom'),
+    'g:api:1-SNAPSHOT': { parent: 'g:parent:1-SNAPSHOT' },
+    'g:bom:1-SNAPSHOT': {},
+  })
+  const build = unwrap(await findBuild(opened, 'r', 'g:parent:1-SNAPSHOT', { withModules: true }))
+  expect(build.artifactDirectories).toEqual(['g/parent', 'g/api', 'g/bom'])
+  expect(unwrap(await findRootOfBuild(opened.store, 'r', 'g/api', '1-SNAPSHOT'))).toBe('g/parent')
 })
