@@ -15,7 +15,7 @@ export type NeedFilter = { readonly digest: string; readonly accepts: (need: Nee
  * hosted versions.
  */
 export function isFollowed({ role }: Need): boolean {
-  return role === 'dependency' || role === 'relocation' || role === 'variant'
+  return role !== 'managed dependency' && role !== 'plugin'
 }
 
 /**

@@ -105,3 +105,16 @@ test("keeps what only Gradle's module metadata names", async () => {
     { artifact: 'g:base:1', reason: 'dependency of g:lib:1 in r' },
   ])
 })
+
+test.each([
+  [{ parent: 'partner:base:1' }, { parent: 'g:root:1' }],
+  [{ parent: 'partner:base:1' }, { imports: ['g:root:1'] }],
+  [{ imports: ['partner:base:1'] }, { parent: 'g:root:1' }],
+])('keeps what is needed through an upstream parent or BOM: %j, %j', async (app, base) => {
+  const { deployProjects, runCleanup, repositories } = await openLifecycle()
+  await deployProjects({ 'g:root:1': POM, 'g:root:2': POM, 'g:root:3': POM, 'g:app:1': app })
+  await deployProjects({ 'partner:base:1': { ...POM, ...base } }, 'staging')
+  const settings = proxySettings({ url: 'https://partner.example' })
+  repositories.use([{ name: 'staging', settings, since: 1, revision: 1 }])
+  expect(namesOf(unwrap(await runCleanup(RULES)).listed)).toEqual(['g:root:2'])
+})
