@@ -2,6 +2,7 @@ import type { Exchange, HttpHandler } from '../../slice/index.ts'
 import type { Mirror } from '../bundles/mirror.ts'
 import { type ChecksumPath, type LayoutPath, parseLayout } from '../model/layout.ts'
 import { parseRequestUrl } from '../model/path.ts'
+import { repositoryNameFor } from '../model/repository-name.ts'
 import type { Middleware } from './middleware.ts'
 import { refuse } from './problem.http.ts'
 
@@ -84,7 +85,8 @@ function parseRequestedFile({ request }: Exchange): RequestedFile | undefined {
   if (request.method !== 'GET' && request.method !== 'HEAD') return undefined
   const target = parseRequestUrl(request.url ?? '')
   if (!target.ok || target.value.isDirectory) return undefined
-  const { repository, path } = target.value
+  const { path } = target.value
+  const repository = repositoryNameFor(target.value.repository)
   // Every server generates its own files under `.meta`.
   if (path === '' || path.startsWith('.meta/')) return undefined
   const layout = parseLayout(path)

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { err } from '../../../src/base/result.ts'
 import { Mirror } from '../../../src/maven/bundles/mirror.ts'
+import { recordDownloads } from '../../../src/maven/http/mirror-recorder.http.ts'
 import { parseLayout } from '../../../src/maven/model/layout.ts'
 import { openRepository } from '../fixture.ts'
 
@@ -17,4 +18,17 @@ test('recording a version list fails if it is unavailable, but not if it is miss
   const mirror = new Mirror(startCore({ map: { space: () => unavailableSpace } }))
   const noted = await mirror.noteVersions('site', 'r', METADATA)
   expect(noted).toMatchObject({ error: { kind: 'unavailable' } })
+})
+
+test('a request with a Nexus repository name is recorded under the name in Aether', async () => {
+  const { startCore, close } = await openRepository('release')
+  onTestFinished(close)
+  const mirror = new Mirror(startCore())
+  await mirror.sites.open('site')
+  await recordDownloads(mirror)(async () => {})({
+    request: { method: 'GET', url: '/repository/Maven.Public/g/a/1/a-1.jar' },
+    response: { statusCode: 200 },
+    principal: { name: 'recording', records: 'site' },
+  })
+  expect((await mirror.sites.read('site')).value.wanted).toEqual(['maven-public/g/a/1/a-1.jar'])
 })
