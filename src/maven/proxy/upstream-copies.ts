@@ -183,6 +183,8 @@ export class UpstreamCopies {
     const found = await this.#parts.store.file(placeOf(proxy, path))
     if (!found.ok) return found
     if (found.value === undefined) return undefined
+    // Another node may have stored the copy.
+    this.#passThroughSums.delete(fileKeyOf(proxy, path))
     if (this.isCurrent(proxy, path, found.value)) return COPIED
     const timeout = this.#parts.sleep(REFRESH_MS_MAX).then(() => COPIED)
     return Promise.race([this.#sharedFetch(proxy, path).outcome, timeout])
@@ -246,6 +248,7 @@ export class UpstreamCopies {
       return outcomeAfter(newMissCount)
     }
     this.#negativeCache.forget(key)
+    this.#passThroughSums.delete(key)
     return outcome === 'unchanged' ? this.#markChecked(placeOf(proxy, path), redirect?.url) : COPIED
   }
 
@@ -295,7 +298,10 @@ export class UpstreamCopies {
       existing,
       onReadable: offer,
       onFailure: fail,
-      onPassThrough: (sums: Sums) => this.#passThroughSums.set(fileKeyOf(proxy, layout), sums),
+      onPassThrough: (sums: Sums) => {
+        // If a copy exists, clients receive that copy.
+        if (existing === undefined) this.#passThroughSums.set(fileKeyOf(proxy, layout), sums)
+      },
     }
     return upstream.fetch(request, async ({ response, redirect }, earlySha1) => {
       const body = new InterruptibleBody(response.body)

@@ -103,3 +103,22 @@ test('a release that has changed since it was evicted is not served on a full di
   proxy.disk.capacityBytes = 0
   expect((await proxy.get(jarOf('a'))).slice(0, 10)).toBe('cut')
 })
+
+test('a mutable file has the checksum of what is served, during and after a full disk', async () => {
+  const path = 'notes.txt'
+  const { capacityBytes } = proxy.disk
+  const expectServed = async (upstream: string, served: string) => {
+    proxy.pass(48 * 60)
+    proxy.remotes.answer(path, file(upstream))
+    expect(await proxy.get(path)).toBe(served)
+    expect(await proxy.get(`${path}.sha1`)).toBe(hash('sha1', served))
+  }
+  proxy.disk.capacityBytes = 0
+  await expectServed('one', 'one')
+  // The file reaches the client before its write fails.
+  expect(await proxy.why(path)).toBeDefined()
+  proxy.disk.capacityBytes = capacityBytes
+  await expectServed('two', 'two')
+  proxy.disk.capacityBytes = 0
+  await expectServed('three', 'two')
+})
