@@ -4,6 +4,7 @@ import { ok, type Result } from '../../base/result.ts'
 import { compareText } from '../../base/text.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { Scope } from '../policy/access/scope.ts'
+import type { Stream } from '../store/walk.ts'
 import type { StoredCatalogEntry } from './catalog.ts'
 import { simpleNameOf } from './class-list.ts'
 import { checksumTerm, classTerm, type Posting, scanPostings } from './index-store.ts'
@@ -149,7 +150,7 @@ export async function matchClasses(
 ): Promise<Result<Match[], Refusal>> {
   const found = new Map<string, Match & { classes: { repository: string; names: string[] } }>()
   let count = 0
-  for await (const posting of scanPostings(space, classTerm(name))) {
+  for await (const posting of scanClasses(space, name)) {
     if (!posting.ok) return posting
     count += 1
     if (count > POSTINGS_MAX || found.size > limit) break
@@ -170,6 +171,21 @@ export async function matchClasses(
     found.set(artifactDirectory, { ...existing, rank: Math.min(rank, existing.rank) })
   }
   return ok([...found.values()])
+}
+
+/**
+ * Yields the postings of classes whose simple name starts with `name`, exact names first. In key
+ * order, `Log4j` precedes `Log`, because digits sort before the colon that ends a term.
+ */
+async function* scanClasses(space: MapSpace, name: string): Stream<Posting> {
+  let startsWithExact: boolean | undefined
+  for await (const posting of scanPostings(space, classTerm(name))) {
+    if (!posting.ok) return yield posting
+    const isExact = simpleNameOf(posting.value.detail).toLowerCase() === name
+    if (startsWithExact === undefined && !isExact) yield* scanPostings(space, `${classTerm(name)}:`)
+    startsWithExact ??= isExact
+    if (startsWithExact || !isExact) yield posting
+  }
 }
 
 /**

@@ -8,7 +8,7 @@ import { Catalog, withLines } from '../../../src/maven/search/catalog.ts'
 import { bucketOf, scanPostings, shardKey } from '../../../src/maven/search/index-store.ts'
 import { BUSY } from '../../../src/maven/search/index-writer.ts'
 import { PendingChanges } from '../../../src/maven/search/pending-changes.ts'
-import { rankByWords } from '../../../src/maven/search/ranking.ts'
+import { matchClasses, rankByWords } from '../../../src/maven/search/ranking.ts'
 import { streamPages } from '../../../src/maven/store/walk.ts'
 import { jarOf } from '../../support/fixture/jar.ts'
 import { openRepository } from '../fixture.ts'
@@ -140,4 +140,20 @@ test('a catalog line without a description does not match the digits of its time
   await store.write(space, bucketOf(KEY.artifactDirectory), [put])
   const lines = await new Catalog(space, () => new Promise(() => {})).select(() => true)
   expect(lines.value.map((line) => rankByWords(line, ['app', '7']))).toEqual([undefined])
+})
+
+test('a class search reads the exact name before names that continue with a digit', async () => {
+  const { partsFor, deploy, close } = await openIndex()
+  onTestFinished(close)
+  await deploy('1', ['Log', 'Log4j', 'Logger'])
+  const parts = partsFor('kept')
+  await updateArtifact(parts, KEY)
+  const namesFor = async (limit) => {
+    const wanted = { name: 'log', inPackage: '' }
+    const scope = { sees: () => true }
+    const found = await matchClasses(parts.space, scope, wanted, { kind: 'class', limit })
+    return found.value.flatMap(({ classes }) => classes.names)
+  }
+  expect(await namesFor(0)).toEqual(['com.acme.Log'])
+  expect(await namesFor(1)).toEqual(['com.acme.Log', 'com.acme.Log4j', 'com.acme.Logger'])
 })
