@@ -9,6 +9,7 @@ import { type AdminCall, type AdminMethod, defineAdminMethod } from '../../../sl
 import { formatGav } from '../../model/coordinates.ts'
 import { invalidValue, refusal } from '../../model/refusal.ts'
 import { isIndexable, parseGav } from '../contents/names.ts'
+import { blockingFindings } from './advisory-policy.ts'
 import {
   type DismissalOptions,
   filterVisibleDecisions,
@@ -119,10 +120,10 @@ function isSingleVersion(name: string): boolean {
  * Returns a warning if no advisory affects the version, which suggests a typo, or if the version is
  * malicious, which an exemption does not cover.
  */
-function checkEffect(matcher: Matcher, component: string): string[] {
-  const [worst] = matcher.findings([parseGav(component)])
-  if (worst === undefined) return [`No advisory affects ${component}.`]
-  return worst.advisory.severity === 'malicious'
+export function checkEffect(matcher: Matcher, component: string): string[] {
+  const library = parseGav(component)
+  if (matcher.findings([library]).length === 0) return [`No advisory affects ${component}.`]
+  return blockingFindings(matcher, library, 'malicious').length > 0
     ? [`${component} is malicious and remains blocked.`]
     : []
 }

@@ -4,6 +4,7 @@ import { nextAllowedVersion } from '../../../../src/maven/advisories/osv/advisor
 import { AdvisorySet } from '../../../../src/maven/advisories/osv/advisory-set.ts'
 import { cvssScore } from '../../../../src/maven/advisories/osv/cvss.ts'
 import { Dismissals } from '../../../../src/maven/advisories/osv/dismissals.ts'
+import { checkEffect } from '../../../../src/maven/advisories/osv/exemption-admin.ts'
 import { Matcher } from '../../../../src/maven/advisories/osv/matcher.ts'
 import { advisoryOf, parseOsvRecord } from '../../../../src/maven/advisories/osv/osv-record.ts'
 import { affected, LOG4J, LOG4SHELL, record } from './osv.ts'
@@ -193,4 +194,13 @@ test('a dismissal holds for its artifact until its end', () => {
   expect(isDismissed('c:shop:1', 'c:shop:2')).toBe(false)
   expect(isDismissed('c:shop', 'c:other:1')).toBe(false)
   expect(isDismissed(`${LOG4J}:2.14.1`, 'c:other:1')).toBe(true)
+})
+
+test('an exemption warns of a malicious version only if the advisory is not dismissed', () => {
+  const records = [record('MAL-1', undefined, ranged('introduced 0'))]
+  const matcher = matcherOf(records, [
+    { advisory: 'MAL-1', artifact: 'g:a:1', timeMs: 0, untilMs: 100 },
+  ])
+  expect(checkEffect(matcher, 'g:a:1')).toEqual([])
+  expect(checkEffect(matcher, 'g:a:2')).toEqual(['g:a:2 is malicious and remains blocked.'])
 })
