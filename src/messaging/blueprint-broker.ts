@@ -120,7 +120,8 @@ export class BlueprintBroker implements Broker {
     const loaded = this.#streamGroups.get(key)
     if (loaded !== undefined) return loaded.group
     const group = new StreamGroup(this.stores, this.namespace.offsets, topic, name)
-    // Hold the offsets, since offsets set by Kafka's tools could otherwise expire.
+    // The offsets that an HTTP group commits never expire, but offsets that Kafka's tools have set
+    // for it do. Hold them while the group is loaded.
     this.#streamGroups.set(key, { group, release: this.holdOffsets(name) })
     return group
   }

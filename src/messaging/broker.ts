@@ -25,8 +25,9 @@ export interface Broker {
   readonly sizeBytes: number
   readonly isClosed: boolean
   /**
-   * Calls `listener` once when this process loses ownership or cannot reach the map. The listener
-   * should close connections, so that clients reconnect. Returns an unsubscribe function.
+   * Calls `listener` once when the broker closes, for example because this process has lost
+   * ownership, cannot reach the map, or the topics shared with the blueprint have changed. The
+   * listener should close connections, so that clients reconnect. Returns an unsubscribe function.
    */
   onClose(listener: () => void): () => void
   /**
@@ -62,8 +63,8 @@ export interface Broker {
   /** Returns the groups that have committed offsets. */
   groups(): readonly string[]
   /**
-   * Returns a group's offsets. The list is empty only if the group has definitely committed
-   * nothing.
+   * Returns a group's offsets in the topics that still exist. Confirms ownership first, so that a
+   * replaced owner cannot report an offset as missing.
    */
   committedOffsets(group: string): Promise<BrokerResult<readonly CommittedOffset[]>>
   /**
@@ -84,7 +85,10 @@ export interface Broker {
   deleteOffsets(group: string, partitions: readonly TopicPartition[]): Promise<BrokerResult<void>>
   /** Returns the membership that a Kafka group's coordinator last saved for its successor. */
   groupMembership(group: string): Promise<BrokerResult<Uint8Array | undefined>>
-  /** Saves a membership of at most 190 KB. Undefined deletes it. The last call wins. */
+  /**
+   * Saves a membership. Undefined, or more than 190 KiB, deletes the saved membership instead. The
+   * last call wins.
+   */
   saveGroupMembership(group: string, bytes: Uint8Array | undefined): Promise<BrokerResult<void>>
   deleteGroup(group: string): Promise<BrokerResult<void>>
 
@@ -98,7 +102,10 @@ export interface Topic {
   /** Unique id of 32 hex digits. A recreated topic gets a new id. */
   readonly id: string
   readonly partitions: readonly Partition[]
-  /** Returns every setting that has an effect or was set explicitly, under its Kafka name. */
+  /**
+   * Returns the settings that were set explicitly, and the defaults of the main settings, under
+   * their Kafka names.
+   */
   config(): readonly ConfigEntry[]
   /** Returns the validation rules that the topic's settings impose on a batch arriving now. */
   batchRules(): BatchRules
@@ -169,7 +176,10 @@ export type CommittedOffset = TopicPartition & {
 
 export type BrokerResult<T> = Result<T, Refusal>
 
-/** A broker error. `detail` is shown to users. Only `outcome-unknown` may have had an effect. */
+/**
+ * A broker error. `detail` is shown to users. A failed append has had no effect, unless the kind is
+ * `outcome-unknown`. An operation that takes several writes may be partly done after any error.
+ */
 export type Refusal = { readonly kind: RefusalKind; readonly detail: string }
 
 export type RefusalKind =

@@ -7,7 +7,7 @@ import { type Disruption, Outages } from './outages.ts'
 import { NOT_OWNER } from './refusal.ts'
 import type { Share } from './shares.ts'
 
-/** The blueprints that this process owns. */
+/** The settings of the blueprints that this process owns, and the shares of all blueprints. */
 export type Assignment = {
   readonly settings: ReadonlyMap<string, BlueprintSettings>
   readonly shares: readonly Share[]

@@ -36,7 +36,7 @@ import { Warnings } from './warnings.ts'
 const MAINTENANCE_INTERVAL_MS = 1_000
 const NODE_CHECK_INTERVAL_MS = 100
 
-/** Load report interval. The autoscaler treats reports older than five seconds as stale. */
+/** Load report interval. The autoscaler ignores reports that are older than eight seconds. */
 const LOAD_REPORT_INTERVAL_MS = 2_000
 
 /** Grace period on stop, so that writes in progress get their responses. */
@@ -149,7 +149,8 @@ class Messaging {
     this.#status = {
       boot: this.#listener.boot,
       address: environment.listeners['api']?.address,
-      // All data is in the cluster's stores, so placement rows can move at any time.
+      // All data is in the cluster's stores. There is nothing to copy to other processes, so every
+      // placement epoch is settled immediately.
       settled: view.placement?.epoch,
       features: view.tls?.cluster ? [HANDSHAKE_FEATURE, TLS_FEATURE] : [HANDSHAKE_FEATURE],
     }

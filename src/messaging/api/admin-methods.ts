@@ -55,8 +55,9 @@ export function adminMethods(service: Administration): AdminMethod[] {
     return result.ok ? ok({ name: fullName(found.value), ...result.value }) : result
   }
   /**
-   * Runs an operation for every subscribing blueprint, or only for the given subscription. Each
-   * subscriber of a shared topic has its own dead letters.
+   * Runs an operation for the destination's blueprint and for every blueprint that subscribes to
+   * it, or only for the given subscription. Each subscriber of a shared topic has its own dead
+   * letters.
    */
   const callSubscribers = async <T>(
     query: DestinationQuery,
@@ -140,7 +141,8 @@ export function adminMethods(service: Administration): AdminMethod[] {
 
 /**
  * Returns the blueprints to call for a subscription, and the subscription's name within its
- * blueprint. Subscriptions of blueprints other than the owner are named `<blueprint>/<name>`.
+ * blueprint. `owner` is the topic's blueprint. Subscriptions of other blueprints are named
+ * `<blueprint>/<name>`.
  */
 function selectSubscribers(
   owner: string,
@@ -168,7 +170,7 @@ async function list(service: Administration, blueprints: readonly string[]) {
 
 /**
  * Resolves `<name>` or `<blueprint>/<name>` to one destination. With `mayBeNew`, the destination
- * need not exist if its blueprint and kind are unambiguous.
+ * need not exist if the query has a kind and only one blueprint is possible.
  */
 async function find(
   service: Administration,

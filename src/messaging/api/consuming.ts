@@ -105,7 +105,7 @@ export const deleteSubscription = operation({}, async (target) => {
 
 /**
  * Lists dead letters. On a topic without a subscription name, this operation and `redrive` cover
- * all of the blueprint's subscriptions.
+ * all of the calling blueprint's subscriptions to that topic.
  */
 export const deadLetters = operation(
   { max: intBetween(1, MESSAGES_MAX, 100) },

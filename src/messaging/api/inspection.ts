@@ -9,10 +9,16 @@ import { messageOf } from './message.ts'
 import { intBetween, MESSAGES_MAX, notFound, operation } from './operation.ts'
 import { detailsOf } from './statistics.ts'
 
-/** Long-poll time when following. It is short, so that an interrupted command stops soon. */
+/**
+ * Time for which `tail` waits for new messages after the offsets in `from`. It is short, so that an
+ * interrupted command stops soon.
+ */
 const FOLLOW_WAIT_MS = 5_000
 
-/** Size limit for a `tail` response, which may span many partitions. */
+/**
+ * Total size of message values beyond which a `tail` response stops growing. A response may span
+ * many partitions.
+ */
 const TAIL_BYTES = 4 * 1_024 ** 2
 
 type Message = ReturnType<typeof messageOf>
@@ -97,7 +103,10 @@ async function readNext(
   return ok(messages.sort(byTime))
 }
 
-/** Returns the newest `count` messages, oldest first, or fewer if they exceed `TAIL_BYTES`. */
+/**
+ * Returns the newest `count` messages, oldest first. Omits the older ones once the newer ones
+ * exceed `TAIL_BYTES`.
+ */
 function newest(messages: readonly Message[], count: number): Message[] {
   const newestFirst = messages.toSorted(byTime).slice(-count).reverse()
   const selected: Message[] = []

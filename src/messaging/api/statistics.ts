@@ -21,10 +21,11 @@ export function detailsOf({ namespace, neighbours }: BlueprintBroker): Details[]
         return { name, blueprint: subscription.consumer, ...subscription.counts }
       },
     )
-    const readers = [...(groups.get(id)?.values() ?? [])].map(({ offsets, ...group }): Consumer => {
+    const topicGroups = [...(groups.get(id)?.values() ?? [])]
+    const groupConsumers = topicGroups.map(({ offsets, ...group }): Consumer => {
       return { ...group, lag: lagOf(topic.logs, offsets), inFlight: 0, deadLetters: 0 }
     })
-    return detailsOfTopic(namespace.blueprint, topic, [...subscriptions, ...readers])
+    return detailsOfTopic(namespace.blueprint, topic, [...subscriptions, ...groupConsumers])
   })
   return all.sort(byName)
 }

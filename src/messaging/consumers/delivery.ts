@@ -4,7 +4,10 @@ import type { BrokerResult } from '../broker.ts'
 import type { StoredRecord } from '../records/index.ts'
 import type { Caller } from './long-poll.ts'
 
-/** Backoff cap, so that a message that keeps failing is still retried several times an hour. */
+/**
+ * Limit to which the backoff grows, so that a message that keeps failing is still retried several
+ * times an hour. A policy whose `backoffMs` is longer keeps that delay.
+ */
 const BACKOFF_MS_MAX = 300_000
 
 export type Delivery = {
@@ -38,7 +41,10 @@ export type ReceiveRequest = {
   readonly caller: Caller
 }
 
-/** A message source. It ignores stale or malformed receipts, so their messages are redelivered. */
+/**
+ * A subscription or consumer group from which messages are received. Receipts that are malformed or
+ * no longer valid are ignored without an error.
+ */
 export interface Consumable {
   receive(request: ReceiveRequest): Promise<BrokerResult<readonly Delivery[]>>
   ack(receipts: readonly string[]): Promise<BrokerResult<void>>

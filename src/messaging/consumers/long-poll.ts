@@ -1,17 +1,23 @@
 import type { MonotonicClock } from '../../base/clock.ts'
 import type { BrokerResult } from '../broker.ts'
 
-/** The client behind a request, which may disconnect while the request waits. */
+/**
+ * The client behind a request. It counts as gone once it disconnects, or once the broker that
+ * serves the request closes.
+ */
 export type Caller = {
   readonly isGone: boolean
-  /** Calls `listener` when the client disconnects. Returns an unsubscribe function. */
+  /** Calls `listener` when the client is gone. Returns an unsubscribe function. */
   onGone(listener: () => void): () => void
 }
 
 export type Poll<T> = {
   readonly caller: Caller
   readonly waitMs: number
-  /** Subscribes `wake` to every event that may change the result of `attempt`. */
+  /**
+   * Subscribes `wake` to every event that may change the result of `attempt`. Returns the
+   * unsubscribe functions.
+   */
   watch(wake: () => void): readonly (() => void)[]
   attempt(): Promise<BrokerResult<readonly T[]>>
   /**
@@ -20,7 +26,10 @@ export type Poll<T> = {
   dueMs?(attemptMs: number): number
 }
 
-/** Repeats `poll.attempt` until it returns items, fails, or the wait time expires. */
+/**
+ * Repeats `poll.attempt` until it returns items or fails, the wait time expires, or the caller is
+ * gone.
+ */
 export async function longPoll<T>(
   timers: MonotonicClock,
   poll: Poll<T>,
@@ -28,7 +37,7 @@ export async function longPoll<T>(
   const deadlineMs = timers.nowMs() + poll.waitMs
   let woken = Promise.withResolvers<void>()
   const wake = () => woken.resolve()
-  const subscriptions = [...poll.watch(wake), poll.caller.onGone(wake)]
+  const unsubscribers = [...poll.watch(wake), poll.caller.onGone(wake)]
   try {
     for (;;) {
       const attemptMs = timers.nowMs()
@@ -42,6 +51,6 @@ export async function longPoll<T>(
       woken = Promise.withResolvers()
     }
   } finally {
-    for (const unsubscribe of subscriptions) unsubscribe()
+    for (const unsubscribe of unsubscribers) unsubscribe()
   }
 }

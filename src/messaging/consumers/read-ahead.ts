@@ -2,8 +2,8 @@ import { boundedMap } from '../../base/bounded-map.ts'
 import type { StoredRecord } from '../records/index.ts'
 
 /**
- * Cache size limit. It fits two decoded batches of the largest size, or thirty of the clients'
- * default size.
+ * Cache size limit. It fits about two decoded batches of the largest size (16 MiB), or thirty of
+ * the largest that clients build by default (1 MiB).
  */
 const READ_AHEAD_BYTES_MAX = 32 * 1_024 ** 2
 

@@ -1,4 +1,8 @@
-/** A receipt identifies one delivery from a queue or subscription: `<id>.<attempt>.<instance>`. */
+/**
+ * A receipt identifies one delivery from a queue or subscription: `<id>.<attempt>.<instance>`.
+ * `instance` is a random id that distinguishes the subscription from earlier ones with the same
+ * name. Subscriptions created by 0.3.0 and earlier have none.
+ */
 
 type DeliveryId = { readonly id: number; readonly attempt: number }
 

@@ -7,7 +7,10 @@ import { ReadAhead, retainedBytesOf } from './read-ahead.ts'
 /** Size limit for one read. A single larger batch is still returned. */
 const READ_BYTES = 512 * 1_024
 
-/** Reads individual records. It caches the rest of a batch, so that no batch is decoded twice. */
+/**
+ * Reads individual records. It caches the rest of a decoded batch, so that consecutive reads need
+ * not decode the batch again.
+ */
 export class RecordReader {
   readonly #log: Partition
   readonly #readAhead: ReadAhead

@@ -33,7 +33,10 @@ export class Replies {
   }
 }
 
-/** Returns the reply-to id. Use it only on queue records, where clients cannot set this header. */
+/**
+ * Returns the reply-to id. Do not use it on the records of streams, where Kafka clients can set
+ * this header.
+ */
 export function replyToOf({ headers }: NewRecord): string | undefined {
   const id = headers.find(({ key }) => key === REPLY_TO)?.value
   return id ? text(id) : undefined

@@ -37,7 +37,7 @@ type Lease = {
 }
 
 export class StreamGroup implements Consumable {
-  /** Time of the last consumer request. */
+  /** Time at which a `receive` last looked for messages, or of the last `extend`. */
   usedMs: number
   readonly #timers: MonotonicClock
   readonly #newId: () => string

@@ -45,6 +45,7 @@ export type Progress = {
   readonly unacked: readonly (readonly [id: number, attempts: number])[]
   /** Retry policy of the most recent consumer. */
   readonly policy: RetryPolicy
+  /** Blueprint of the most recent consumer, or of the subscription's creator before that. */
   readonly consumer: string
   /**
    * Random id in receipts, which makes them invalid for a recreated subscription with the same
@@ -72,14 +73,18 @@ export type SubscriptionParts = {
 
 type Unacked = {
   attempts: number
-  /** A message is `delivered` until its ack timeout, and `waiting` during its backoff. */
+  /**
+   * A message is `delivered` until a nack or its ack timeout, and then `waiting` during its
+   * backoff. After its last attempt it is `dead` instead, until it has been moved to the
+   * dead-letter log.
+   */
   state: 'delivered' | 'waiting' | 'dead'
   dueMs: number
   error?: string
 }
 
 export class Subscription implements Consumable {
-  /** Time of the last consumer request. */
+  /** Time at which a `receive` last looked for messages, or of the last `extend`. */
   usedMs: number
   /**
    * True if the stored progress was past the end of a log and had to be moved back. This happens
@@ -115,7 +120,8 @@ export class Subscription implements Consumable {
     this.#consumer = progress.consumer
     this.#instance = progress.instance
     this.#isInOrder = progress.order !== undefined
-    // Consumers may still be processing restored messages, and can acknowledge them here.
+    // Restored messages count as delivered, since consumers may still process and acknowledge them.
+    // A message that was awaiting an in-order retry starts a new backoff instead.
     const state = progress.order === 'held-up' ? 'waiting' : 'delivered'
     const { ackTimeoutMs, backoffMs } = progress.policy
     const dueMs = this.usedMs + (state === 'waiting' ? backoffMs : ackTimeoutMs)
@@ -190,7 +196,7 @@ export class Subscription implements Consumable {
     return this.#mutex.run(() => this.#expire())
   }
 
-  /** Returns the oldest dead letters. */
+  /** Returns the oldest dead letters that have not been redriven. */
   async deadLetters(max: number): Promise<BrokerResult<readonly StoredRecord[]>> {
     const dead = this.#parts.deadLog()
     if (dead === undefined) return ok([])

@@ -38,7 +38,10 @@ type Topics = {
 export type SubscriptionId = {
   /** `queue:<name>` or `topic:<name>`. */
   readonly source: string
-  /** Subscription name. Empty for a queue, and `<blueprint>/<name>` for another blueprint. */
+  /**
+   * Subscription name. It is empty for a queue, and `<blueprint>/<name>` if another blueprint
+   * subscribes to a shared topic.
+   */
   readonly name: string
   readonly isTemporary?: boolean | undefined
 }
@@ -149,7 +152,10 @@ export class Subscriptions {
     return this.deleteAll((subscribed) => this.#isOrphan(subscribed))
   }
 
-  /** Handles timeouts, and deletes the messages that no subscription needs. */
+  /**
+   * Deletes idle temporary subscriptions, handles ack timeouts, and deletes the messages that no
+   * subscription needs.
+   */
   async maintain(): Promise<void> {
     const nowMs = this.#stores.timers.nowMs()
     const isExpired = ({ isTemporary, subscription }: SubscriptionEntry) =>

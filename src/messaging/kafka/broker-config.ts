@@ -8,7 +8,7 @@ import { INITIAL_DELAY_MS, SESSION_TIMEOUT_MS } from './group/group.ts'
 /** Java's largest `long`. */
 const NO_LIMIT = '9223372036854775807'
 
-/** Topic defaults that `Topic.config` omits because they impose no limit. */
+/** Topic defaults that `Topic.config` omits, because they impose no limit or have no effect. */
 const EXTRA_DEFAULTS = {
   'compression.type': 'producer',
   'max.compaction.lag.ms': NO_LIMIT,

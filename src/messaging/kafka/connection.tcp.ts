@@ -15,7 +15,10 @@ type QueuedRequest = { readonly request: RequestFrame; readonly sizeBytes: numbe
 type StartedRequest = QueuedRequest & { response?: SessionResponse }
 
 type Events = {
-  /** Called when the connection is closed because of a client error. */
+  /**
+   * Called when the connection is closed because of an invalid request, or a failed Produce request
+   * with `acks=0`.
+   */
   refused(reason: string): void
   failed(error: unknown): void
 }

@@ -79,8 +79,8 @@ export type Failure = { readonly errorCode: number; readonly errorMessage: strin
 export const SUCCESS = { errorCode: ERROR.none, errorMessage: null }
 
 /**
- * Converts a broker error to a Kafka error. Each request type has its own retryable code, and
- * clients give up on other codes, so callers pass that code as `transientCode`.
+ * Converts a broker error to a Kafka error. If `transientCode` is given, it replaces the code of a
+ * transient error, because the codes that clients retry differ between request types.
  */
 export function failureOf(refusal: Refusal, transientCode?: number): Failure {
   const usesTransientCode = isTransient(refusal) && transientCode !== undefined

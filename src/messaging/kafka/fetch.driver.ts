@@ -137,7 +137,10 @@ function offsetAfter(pieces: readonly Uint8Array[]): number {
   return last === undefined ? 0 : batchHeader(last).lastOffset + 1
 }
 
-/** Resolves when a partition grows past its given offset, `waitMs` elapses, or `signal` aborts. */
+/**
+ * Resolves when a partition grows past its given offset or closes, `waitMs` elapses, or `signal`
+ * aborts.
+ */
 function nextAppend(
   endOffsets: ReadonlyMap<Partition, number>,
   waitMs: number,

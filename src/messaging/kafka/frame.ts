@@ -104,7 +104,7 @@ export function decodeRequest(frame: Uint8Array): Result<RequestFrame, string> {
   }
 }
 
-/** Encodes the response frame for a request, in pieces. Records are not copied. */
+/** Encodes the response frame for a request, in pieces. Large byte fields are not copied. */
 export function encodeResponse<Name extends ApiName>(
   { name, version, correlationId }: RequestHeader & { readonly name: Name },
   response: Response<Name>,

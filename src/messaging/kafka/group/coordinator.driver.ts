@@ -17,14 +17,14 @@ type LoadedGroup = {
   readonly group: Group
   sizeBytes: number
   timer?: NodeJS.Timeout
-  /** Releases the hold on the group's offsets. Absent until the group has had a member. */
+  /** Releases the hold that keeps the group's offsets from expiring while the group is loaded. */
   release?: () => void
 }
 
 /** Runs one blueprint's consumer groups: manages their timers, pending requests and saved state. */
 export class Coordinator {
   readonly #broker: Broker
-  /** The groups in memory. Groups without members are unloaded. */
+  /** The groups in memory. A group is unloaded once it has no members and expects none to join. */
   readonly #loadedGroups = new Map<string, LoadedGroup>()
   /** Number of times that a group has become empty. Used to detect a stale read of saved state. */
   #emptiedCount = 0
@@ -41,7 +41,7 @@ export class Coordinator {
     })
   }
 
-  /** Returns the groups that have members. */
+  /** Returns the groups in memory. A saved group is loaded only by the first request for it. */
   groups(): Map<string, Group> {
     return new Map(Array.from(this.#loadedGroups, ([groupId, { group }]) => [groupId, group]))
   }

@@ -54,7 +54,10 @@ export type GroupEffect =
   /** Saves the membership. Undefined means that the group has become empty. */
   | { readonly kind: 'save'; readonly membership: Membership | undefined }
 
-/** Delay before the first rebalance, so that consumers that start together share a rebalance. */
+/**
+ * Time for which an empty group waits after the first join, so that consumers that start together
+ * share a rebalance.
+ */
 export const INITIAL_DELAY_MS = 300
 
 /** Kafka's defaults for `group.min.session.timeout.ms` and `group.max.session.timeout.ms`. */
@@ -204,7 +207,10 @@ export class Group {
     return this.#joinReply(member)
   }
 
-  /** Replaces a restarted static member. In a stable group it keeps its partitions (KIP-345). */
+  /**
+   * Replaces a restarted static member. In a stable group it keeps its partitions (KIP-345).
+   * Returns undefined if the group must rebalance instead.
+   */
   #replace(old: MemberSession, { member, version }: Join): GroupReply | undefined {
     const oldLeader = this.#leader
     this.#reply(old, { errorCode: ERROR.fencedInstanceId })
@@ -314,18 +320,20 @@ export class Group {
     if (this.#isInitialDelay) this.#phaseEndsAtMs = this.#nowMs + INITIAL_DELAY_MS
   }
 
+  /** Ends the join phase once no member is awaited any more, or the phase's time is up. */
   #completeJoinIfDue(): void {
-    const isAbsent = (session: MemberSession) => session.ticket === undefined
+    const hasJoined = (session: MemberSession) => session.ticket !== undefined
     const expectsMoreMembers = this.#isInitialDelay || this.#pendingIds.size > 0
-    const isIncomplete = expectsMoreMembers || [...this.#sessions.values()].some(isAbsent)
+    const isIncomplete = expectsMoreMembers || ![...this.#sessions.values()].every(hasJoined)
     const canWait = this.#sessions.size > 0 && this.#nowMs < this.#phaseEndsAtMs
     if (isIncomplete && canWait) return
-    // Static members stay until their session expires.
-    this.#remove((session) => isAbsent(session) && session.member.groupInstanceId === null)
-    const present = [...this.#sessions]
-      .filter(([, session]) => !isAbsent(session))
+    // Remove the members that have not joined in time. Static members stay until their session
+    // expires.
+    this.#remove((session) => !hasJoined(session) && session.member.groupInstanceId === null)
+    const joinedIds = [...this.#sessions]
+      .filter(([, session]) => hasJoined(session))
       .map(([id]) => id)
-    const leader = present.includes(this.#leader) ? this.#leader : present[0]
+    const leader = joinedIds.includes(this.#leader) ? this.#leader : joinedIds[0]
     this.#isInitialDelay = false
     if (leader !== undefined) {
       this.#beginGeneration(leader)
