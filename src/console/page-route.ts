@@ -16,8 +16,8 @@ export type PageRoute = {
   /** Imports the page component. Its code is downloaded on the first visit. */
   readonly load: () => Promise<ComponentType<PageProps<string>>>
   /**
-   * Reports whether the session may view the page. If not, the link is hidden and the user is
-   * prompted to sign in.
+   * Reports whether the session may view the page. If not, the link is hidden, and the page is
+   * replaced by the sign-in form or, for a signed-in user, by a "Not allowed" page.
    */
   readonly isAllowed: (session: Session) => boolean
   /** The page's navigation entry. It stays highlighted on all pages below `href`. */

@@ -35,7 +35,10 @@ const NOT_PUBLIC = refuse(
     'or not public. Upload the object with that ACL, or sign the request.',
 )
 
-/** Looks up the bucket that is published under `name`. */
+/**
+ * Looks up the bucket that is published under `name`. Denies access if there is none, or if its
+ * blueprint no longer requires the service.
+ */
 export async function findPublicBucket(
   directory: BucketDirectory,
   name: string,
@@ -70,9 +73,9 @@ export async function publicDownload(
 
 /**
  * Handles a CORS preflight. Only the preflight for a presigned URL identifies a blueprint. Any
- * other preflight succeeds if some bucket with the requested name allows it. This grants no access:
- * the actual request still needs its signature, and its own bucket's rules decide whether the page
- * can read the response.
+ * other preflight succeeds if some bucket that has the requested name, or is published under it,
+ * allows it. This grants no access: the actual request must still pass the access checks, and its
+ * own bucket's rules decide whether the page can read the response.
  */
 export async function preflight(
   directory: BucketDirectory,

@@ -82,14 +82,14 @@ export class Exchange {
     try {
       yield* this.#request.iterator({ destroyOnReturn: false })
     } catch {
-      // `Payload` detects the truncated body.
+      // The body's reader detects that the body is incomplete.
     } finally {
       this.#request.socket?.setTimeout(0)
     }
   }
 
   /**
-   * Sends the response, and adds `extraHeaders` even if it is an error. Resolves with the error
+   * Sends the reply or the error, and adds `extraHeaders` in both cases. Resolves with the error
    * that was sent or that interrupted the download, if any.
    */
   async send(outcome: S3Result<Reply>, extraHeaders?: ReplyHeaders): Promise<Refusal | undefined> {

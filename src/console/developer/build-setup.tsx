@@ -47,13 +47,16 @@ export function BuildSetup({ token }: { readonly token?: string }) {
 /** Loads the proxies that this user's builds can reach through the `public` group. */
 function loadProxies(signal: AbortSignal) {
   return callRepository<typeof listPublicProxies>('public-proxies', {}, signal).catch((cause) => {
-    // Older versions of `artifact-repo` do not have this method.
+    // `callRepository` reports 501 if `artifact-repo` is too old to have this method.
     if (problemOf(cause).status === 501) return NO_PROXIES
     throw cause
   })
 }
 
-/** Local storage key of the selected build tool, which users rarely change. */
+/**
+ * Local storage key of the selected build tool. The dependency snippets on artifact pages use the
+ * same key, so the choice applies to both.
+ */
 const SELECTED_TOOL_KEY = 'aether-tab:Build tool'
 
 function BuildFiles({ access }: { readonly access: BuildAccess }) {

@@ -52,8 +52,8 @@ export function DeleteButton(props: DeleteProps) {
 }
 
 /**
- * Prompts for confirmation, with a dry-run preview of the deletion. If the item is in several
- * repositories and the URL names none of them, the user must choose one.
+ * Prompts for the repository and scope, and for confirmation, with a dry-run preview of the
+ * deletion.
  */
 function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
   const { title, scopes, repositories, onDeleted, onClose, children } = props
@@ -113,7 +113,10 @@ function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
   )
 }
 
-/** Returns the repository in the URL or the only candidate, or '' if the user must choose. */
+/**
+ * Returns the repository in the URL if it is a candidate, or the only candidate if the URL names no
+ * repository. Otherwise returns '', so that the user must choose.
+ */
 function initialRepository(candidates: readonly string[], browsedRepository: string): string {
   if (candidates.includes(browsedRepository)) return browsedRepository
   const [first = '', ...others] = candidates

@@ -61,7 +61,8 @@ async function loadDependents(
   const deleted = new Set(versions)
   const results = await Promise.all(
     [...byArtifact].slice(0, ARTIFACTS_MAX).map(([artifact, deletedVersions]) => {
-      // Several versions are only ever deleted as a whole artifact, so query all its versions.
+      // The console deletes several versions of an artifact only by deleting all of them, so query
+      // the whole artifact in that case.
       const version = deletedVersions.length === 1 ? deletedVersions[0] : undefined
       return loadArtifactDependents(artifact, version, deleted, signal)
     }),
@@ -84,25 +85,35 @@ async function loadArtifactDependents(
     callRepository<typeof listDependents>('dependents', { artifact, version }, signal),
   ])
   const running = affected.running.map(({ blueprint }) => `The running application ${blueprint}`)
-  const hosted = new Map<string, Set<string>>()
-  const dependentArtifacts = [
+  const hosted = [
     ...affected.hosted.filter(({ library }) => library.evidence !== 'itself'),
     // Declared dependents include the children of a parent POM and the importers of a BOM.
     ...declared.dependents.map((dependent) => ({ ...dependent, versions: [dependent.version] })),
   ]
-  for (const { groupId, artifactId, versions } of dependentArtifacts) {
-    const name = `${groupId}:${artifactId}`
-    for (const dependentVersion of versions) {
-      if (deleted.has(`${name}:${dependentVersion}`)) continue
-      const keptVersions = hosted.get(name) ?? new Set<string>()
-      keptVersions.add(dependentVersion)
-      hosted.set(name, keptVersions)
-    }
-  }
   const isPartial = affected.isIndexing || affected.isLimited || affected.coverage.notIndexed > 0
-  const hostedNames = [...hosted].map(([name, kept]) => `${name} ${abbreviateList([...kept])}`)
   return {
-    names: [...running, ...hostedNames],
+    names: [...running, ...describeKept(hosted, deleted)],
     isComplete: !isPartial && affected.next === undefined && declared.next === undefined,
   }
+}
+
+type HostedDependent = {
+  readonly groupId: string
+  readonly artifactId: string
+  readonly versions: readonly string[]
+}
+
+/** Returns one line per artifact, with its dependent versions that are not deleted too. */
+function describeKept(hosted: readonly HostedDependent[], deleted: ReadonlySet<string>): string[] {
+  const keptByArtifact = new Map<string, Set<string>>()
+  for (const { groupId, artifactId, versions } of hosted) {
+    const name = `${groupId}:${artifactId}`
+    for (const version of versions) {
+      if (deleted.has(`${name}:${version}`)) continue
+      const kept = keptByArtifact.get(name) ?? new Set<string>()
+      kept.add(version)
+      keptByArtifact.set(name, kept)
+    }
+  }
+  return [...keptByArtifact].map(([name, kept]) => `${name} ${abbreviateList([...kept])}`)
 }

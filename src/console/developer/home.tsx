@@ -19,8 +19,8 @@ const REFRESH_MS = 10_000
 
 export function Home() {
   const { may, isAnonymous } = useSession()
-  // Counts the changes made on this page. Each reloads the build settings, which need credentials
-  // once sign-in is required.
+  // Counts the changes made on this page. Each reloads the admin sections, and the build settings,
+  // which need credentials once sign-in is required.
   const [changeCount, setChangeCount] = useState(0)
   const isAdministrator = may('administer')
   const admin = useLoad(

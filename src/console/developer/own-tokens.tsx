@@ -208,7 +208,7 @@ function CreatedToken({
   readonly onClose: () => void
 }) {
   const { publicUrl, may } = useSession()
-  const isAdministrator = role === 'admin' && may('administer')
+  const isAdminToken = role === 'admin' && may('administer')
   const variables = [
     `export AETHER_SERVER=${shellWord(publicUrl)}`,
     `export AETHER_TOKEN=${shellWord(token)}`,
@@ -216,7 +216,7 @@ function CreatedToken({
   const instructions = (
     <>
       <CodeBlock text={variables} label="the shell variables" />
-      <WarningList warnings={[warning, isAdministrator ? ADMIN_TOKEN_IN_BUILDS : undefined]} />
+      <WarningList warnings={[warning, isAdminToken ? ADMIN_TOKEN_IN_BUILDS : undefined]} />
       <BuildSetup token={token} />
     </>
   )

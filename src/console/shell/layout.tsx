@@ -21,7 +21,8 @@ export function Layout({ routes, children }: LayoutProps) {
   const main = useRef<HTMLElement>(null)
   const links = routes.flatMap(({ link, isAllowed }) => (link && isAllowed(session) ? [link] : []))
 
-  // The effect skips the initial page load. Clearing the path lets it run on a return to that page.
+  // Holds the path of the initial page load, which the effect skips. The first navigation clears
+  // it, so that a return to that page is not skipped.
   const firstPath = useRef<string | undefined>(path)
   useEffect(() => {
     if (path === firstPath.current) return
@@ -100,6 +101,7 @@ function Navigation({ links, path, isOpen }: NavigationProps) {
 function Account() {
   const session = useSession()
   const [path] = useLocation()
+  // Without an argument, `announceWarnings` clears the warnings that the user was shown.
   const signOutAction = useAction(() => signOut(session).finally(announceWarnings))
   if (session.isAnonymous) {
     if (path === '/sign-in' || !session.maySomewhere('read')) return null

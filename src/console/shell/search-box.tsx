@@ -4,7 +4,10 @@ import type { QUERY_LENGTH_MAX } from '../../api-types/catalog.ts'
 import { Icon } from '../components/icon.tsx'
 import { href, useQueryParameter } from '../location.ts'
 
-/** Copy of the API's limit, which keeps the API's schemas out of the bundle. The type checks it. */
+/**
+ * The API's query length limit. Importing it would add the API's schemas to the bundle, so it is
+ * copied, and the type annotation keeps the two values equal.
+ */
 const QUERY_MAX: typeof QUERY_LENGTH_MAX = 4_096
 
 /** Renders the search box on every page. Typing shows the results, and `/` focuses the box. */

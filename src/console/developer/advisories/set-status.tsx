@@ -1,4 +1,4 @@
-/** Notices about the loaded advisory set, shown on every page that has findings. */
+/** Notices about the loaded advisory set, and about what could not be checked against it. */
 import { Link, useLocation } from 'wouter-preact'
 import type { AdvisorySetStatus } from '../../../api-types/advisories.ts'
 import { stalenessWarning } from '../../../api-types/advisories-text.ts'

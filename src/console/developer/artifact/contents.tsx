@@ -7,7 +7,10 @@ import { Loaded } from '../../components/feedback.tsx'
 import { href } from '../../location.ts'
 import { checksOwnFilesOnly, type ShownArtifact } from './shown-artifact.ts'
 
-/** Lists a version's bundled libraries and runtime dependencies. */
+/**
+ * Lists a version's bundled libraries and, unless it comes from an upstream, its runtime
+ * dependencies.
+ */
 export function Contents({ shown }: { readonly shown: ShownArtifact }) {
   const { artifactId, version } = shown.version
   const input = { artifact: shown.name, version, ownOnly: checksOwnFilesOnly(shown) }

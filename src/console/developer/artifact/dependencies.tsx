@@ -14,7 +14,9 @@ import type { ShownArtifact } from './shown-artifact.ts'
 
 type Props = { readonly shown: ShownArtifact }
 
-/** Number of dependents requested at a time, including the dependents that are filtered out. */
+/**
+ * Number of dependents requested at a time. Only the build-time dependents among them are shown.
+ */
 const DEPENDENTS_PAGE_SIZE = 500
 
 export function Dependencies({ shown: { pom, version } }: Props) {

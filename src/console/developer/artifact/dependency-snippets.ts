@@ -15,7 +15,7 @@ type Coordinates = {
 type File = Pick<VersionFile, 'extension' | 'classifier'>
 
 export type Dependency = Coordinates & {
-  /** The POM's packaging. Defaults to `jar`. */
+  /** The packaging to use if `pom` gives none. Defaults to `jar`. */
   readonly packaging?: string | undefined
   readonly pom?: Pick<PomDetails, 'packaging' | 'managesVersions' | 'dependencies'>
   readonly files?: readonly File[]
@@ -23,7 +23,10 @@ export type Dependency = Coordinates & {
 
 type Snippet = { readonly label: string; readonly text: string; readonly note?: string }
 
-/** Packagings whose main file is not a jar. Other packagings, such as `bundle`, need no `type`. */
+/**
+ * Packagings whose main file is an archive other than a jar, so a dependency needs a `type`.
+ * Unknown packagings, such as `bundle`, are assumed to produce a jar.
+ */
 const NON_JAR_PACKAGINGS: ReadonlySet<string> = new Set([
   'war',
   'ear',

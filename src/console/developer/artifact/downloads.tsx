@@ -62,6 +62,6 @@ export function Downloads({ artifact }: { readonly artifact: string }) {
 function lastDays(): string[] {
   const firstMs = Date.now() - (DAYS_SHOWN - 1) * DAY_MS
   return Array.from({ length: DAYS_SHOWN }, (_, index) =>
-    new Date(firstMs + index * DAY_MS).toISOString().slice(0, 10),
+    new Date(firstMs + index * DAY_MS).toISOString().slice(0, 'YYYY-MM-DD'.length),
   )
 }

@@ -52,7 +52,8 @@ export function Files({ version }: { readonly version: VersionDetails }) {
         ),
     },
   ]
-  // List a release's main file first. A SNAPSHOT's files stay in build order.
+  // List a release's files without a classifier first. A SNAPSHOT's files keep the node's order,
+  // which starts with the newest build.
   const isSnapshot = version.version.endsWith('SNAPSHOT')
   const rows = isSnapshot
     ? files

@@ -8,7 +8,8 @@ import { checksOwnFilesOnly, type ShownArtifact } from './shown-artifact.ts'
 
 /**
  * Checks a version against the advisories. Returns the result, and the count and content of the
- * Findings tab. The result is undefined while loading, or if no advisories are loaded.
+ * Findings tab. The result is undefined until the check succeeds, or if the server has no
+ * advisories.
  */
 export function useFindings(shown: ShownArtifact) {
   const artifact = shown.name

@@ -33,7 +33,7 @@ export function VersionActions({ shown, onChange }: ActionsProps) {
   const isAllowedTo = (action: 'deploy' | 'delete') => (repository: string) =>
     may(action, { repository, groupId, artifactId })
   const deletableRepositories = version.repositories.filter(isAllowedTo('delete'))
-  const isFetched = repositories.some(
+  const isCachedInProxy = repositories.some(
     ({ name, type }) => type === 'proxy' && shown.artifact.repositories.includes(name),
   )
   const targets = hosted
@@ -43,7 +43,7 @@ export function VersionActions({ shown, onChange }: ActionsProps) {
   const canPromote = isRelease && sourceRepositories.length > 0 && targets.length > 0
   return (
     <>
-      {isFetched && maySomewhere('deploy') && <RefreshButton artifact={shown.name} />}
+      {isCachedInProxy && maySomewhere('deploy') && <RefreshButton artifact={shown.name} />}
       {canPromote && <Button onClick={() => setPromoting(true)}>Promote</Button>}
       {isPromoting && (
         <PromoteDialog

@@ -23,6 +23,7 @@ export async function loadFile(path: string, signal: AbortSignal): Promise<FileC
   if (!ARCHIVE.test(path)) {
     const bytes = await readSmallBody(response)
     if (bytes === undefined) return { sizeBytes }
+    // `decodeXml` also suits other text, since it defaults to UTF-8.
     const text = decodeXml(bytes)
     const isBinary = text?.includes('\0')
     return { sizeBytes: bytes.length, text: isBinary ? undefined : text }

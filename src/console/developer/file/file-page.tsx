@@ -14,8 +14,8 @@ import { WhyForPath } from '../why/why-card.tsx'
 import { type FileContent, loadFile } from './file-content.ts'
 
 /**
- * Shows a stored file. Links to private files lead to this page. HTML is shown as text and is never
- * executed.
+ * Shows a stored file. The node sends a browser here if it opens a file URL that requires signing
+ * in. HTML is shown as text and is never executed.
  */
 export function FilePage({ params: { repository, rest } }: PageProps<'repository' | 'rest'>) {
   // Drop empty segments, and `.` and `..`, which would send the token to other routes of the node.

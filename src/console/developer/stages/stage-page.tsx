@@ -183,6 +183,9 @@ function PublishableNotice({ hasWarnings }: { readonly hasWarnings: boolean }) {
   return <Notice tone="neutral">The stage can be published, but read the warnings first.</Notice>
 }
 
+/** Number of modules shown initially. */
+const MODULE_ROWS_MAX = 50
+
 function Modules({ stage }: StageProps) {
   return (
     <Card title="Modules">
@@ -191,7 +194,7 @@ function Modules({ stage }: StageProps) {
         columns={COLUMNS}
         rows={stage.artifacts}
         keyOf={({ artifact }) => artifact}
-        rowsMax={50}
+        rowsMax={MODULE_ROWS_MAX}
         empty={<Empty title="Nothing has been deployed yet" />}
       />
     </Card>

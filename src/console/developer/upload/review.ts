@@ -30,7 +30,7 @@ export async function reviewUpload(upload: PlannedUpload): Promise<Warnings> {
   const { gav, repository, assets, addsPom } = upload
   const pom = await checkedPom(upload)
   const pomProblem = pom && (await pomWarning(pom, readFile))
-  const hasPom = addsPom || assets.some(isPom) || (await isStored(repository, gav, 'pom'))
+  const hasPom = addsPom || assets.some(isPom) || (await mayBeStored(repository, gav, 'pom'))
   // Ignore failures: a user who may deploy does not always have read access to `public`.
   const origin = await attempt(
     callRepository<typeof explainArtifact>('explain', { artifact: formatGav(gav) }),
@@ -46,7 +46,8 @@ export async function reviewUpload(upload: PlannedUpload): Promise<Warnings> {
 
 /**
  * Returns the POM that would be stored, or undefined if there is none or it would be generated.
- * Throws if it does not match the upload.
+ * Throws if it does not match the entered coordinates, or if the main file that it requires is
+ * missing.
  */
 async function checkedPom({
   gav,
@@ -68,7 +69,7 @@ async function checkedPom({
   const uploadsPom = source.isPom || addsPom
   if (project.pom === undefined || !uploadsPom) return undefined
   const required = assets.every(isPom) ? requiredExtension(project.pom) : undefined
-  if (required !== undefined && !(await isStored(repository, gav, required))) {
+  if (required !== undefined && !(await mayBeStored(repository, gav, required))) {
     throw new Error(`${missingMainFile(source.name, required, repository)}. Add that file.`)
   }
   return { file: source.name, gav, bytes: project.pom, repository }
@@ -83,10 +84,10 @@ const readFile: ReadFile = async (repository, path) => {
 }
 
 /**
- * Reports whether a file is stored. Errors other than 404 count as stored, so that the upload
- * continues and its own response explains them.
+ * Returns false only if the node responds with 404 for the file. After any other error the upload
+ * continues, and its own response explains the error.
  */
-async function isStored(repository: string, gav: Gav, extension: string): Promise<boolean> {
+async function mayBeStored(repository: string, gav: Gav, extension: string): Promise<boolean> {
   const path = filePath(repository, artifactPath({ ...gav, extension }))
   const found = await attempt(request(path, { method: 'HEAD' }))
   return found.ok || found.error.statusCode !== 404

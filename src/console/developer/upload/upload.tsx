@@ -206,7 +206,8 @@ function TargetForm({ project, repositories, rows, source, onChange }: TargetFor
         <Checkbox
           name="pom"
           label={embeddedPom ? 'Add the POM that is in the jar' : 'Add a POM without dependencies'}
-          // Default to off for sources or Javadoc alone, whose version already has a POM.
+          // Default to off if all files have a classifier, such as `sources`: their version usually
+          // has a POM already.
           defaultChecked={rows.some(({ classifier }) => classifier === '')}
         />
       )}

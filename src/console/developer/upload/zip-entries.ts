@@ -11,10 +11,13 @@ type ZippedFile = {
 /** Maximum ZIP directory size. It fits about 600,000 entries, more than the largest fat jars. */
 export const DIRECTORY_BYTES_MAX = 64 * 1_024 ** 2
 
-/** Maximum size of an extracted entry. It is larger than any POM. */
+/** Maximum size of an extracted entry. It exceeds the repository's size limit for a POM. */
 const CONTENT_BYTES_MAX = 4 * 1_024 ** 2
 
-/** Returns the entries whose names match `pattern`, or undefined if `archive` is not a ZIP file. */
+/**
+ * Returns the entries whose names match `pattern`, or undefined if the ZIP directory is missing,
+ * damaged or too large.
+ */
 export async function zipEntries(
   archive: Blob,
   pattern: RegExp,

@@ -27,6 +27,7 @@ export function DownloadCheck({ request, reachesUpstream, onServed }: CheckProps
   const check = useAction(async () => {
     setServed(false)
     if (reachesUpstream && mayRefresh) {
+      // Refresh first, so that a cached "not found" does not keep the request from the upstream.
       const artifact = `${groupId}:${artifactId}`
       await callRepository<typeof refreshArtifact>('refresh', { artifact })
     }

@@ -1,4 +1,4 @@
-/** Cards that explain why a build cannot get an artifact. Shown by pages that find nothing. */
+/** Cards that explain why a build cannot download or deploy an artifact. */
 import type { ComponentChildren } from 'preact'
 import { Link } from 'wouter-preact'
 import {
@@ -24,7 +24,10 @@ type ChangeProps = {
 
 type WhyProps = ChangeProps & {
   readonly request: FailedRequest
-  /** Content shown below the card, unless the artifact is in the trash. */
+  /**
+   * Content shown below the card, once the explanation has shown that the artifact is not in the
+   * trash.
+   */
   readonly children?: ComponentChildren
 }
 

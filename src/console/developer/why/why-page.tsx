@@ -9,8 +9,8 @@ const NO_ARTIFACT =
   'This text names no artifact. Paste the lines with “Could not find” or “Could not transfer”, the URL of a file in a repository, or group:artifact:version.'
 
 /**
- * Renders a form that explains a pasted build error. The text is never sent to the server or put in
- * the browser history, because a log may contain secrets.
+ * Renders a form that explains a pasted build error. A log may contain secrets, so the text is
+ * parsed in the browser, and is neither sent to the server nor put in the browser history.
  */
 export function WhyPage() {
   // The count is the card's key, so that submitting the same text again reloads the explanation.
