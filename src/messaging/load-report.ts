@@ -8,8 +8,11 @@ import type { BlueprintBroker } from './blueprint-broker.ts'
  */
 const METRICS_MAX = 1_000
 
-/** Valid metric names. Kafka group names are unrestricted, so some do not match. */
-const PRINTABLE = /^[ -~]{0,249}$/
+/**
+ * The consumer names that can be part of a metric name. Kafka group names are unrestricted, so some
+ * do not match, and their lag gets no metric of its own.
+ */
+const REPORTABLE_NAME = /^[ -~]{0,249}$/
 
 /** Reports the blueprints' consumer lag and storage use to the autoscaler and `/metrics`. */
 export function reportLoad(
@@ -18,7 +21,7 @@ export function reportLoad(
 ): void {
   const details = brokers.flatMap(detailsOf)
   const blueprints = brokers.map(({ blueprint }) => blueprint)
-  const lags = lagsOf(details, blueprints).filter(({ name }) => PRINTABLE.test(name))
+  const lags = lagsOf(details, blueprints).filter(({ name }) => REPORTABLE_NAME.test(name))
   const totals = brokers.flatMap(({ blueprint, namespace }) => {
     const own = details.filter((destination) => destination.blueprint === blueprint)
     const deadLetters = own.reduce((sum, destination) => sum + destination.deadLetters, 0)

@@ -100,7 +100,7 @@ export class Namespace implements TopicOwner {
         return offset < record.offset ? { ...record, offset } : []
       })
     if (clampedRecords().length === 0) return ok(undefined)
-    // A replaced owner would clamp to stale end offsets.
+    // If another process has taken over the topics, the end offsets in this process are stale.
     const confirmed = await this.confirm()
     return confirmed.ok ? offsets.commit(clampedRecords()) : confirmed
   }
@@ -118,7 +118,8 @@ export class Namespace implements TopicOwner {
     const { quota } = this.settings
     const usedRatio = this.sizeBytes / quota
     if (Number.isNaN(usedRatio) || usedRatio < QUOTA_WARNING_RATIO) return undefined
-    // Each step changes the text, so that the warning is logged again immediately.
+    // Repeats of the same warning are suppressed. With rounding, the text changes, and is logged
+    // early, only when the usage reaches another step.
     const steps = Math.floor(usedRatio * (100 / QUOTA_STEP_PERCENT))
     const share = `${steps * QUOTA_STEP_PERCENT} % of its quota of ${showBytes(quota)}`
     const state = `The blueprint '${this.blueprint}' uses ${share} for message storage`
@@ -217,7 +218,7 @@ export class Namespace implements TopicOwner {
     })
   }
 
-  /** Deletes a topic immediately. `sweep` frees its space later. */
+  /** Makes a topic disappear immediately. `sweep` deletes its data later. */
   delete(name: string): Promise<BrokerResult<void>> {
     return this.#changes.run(async () => {
       const topic = this.#topics.get(name)

@@ -10,12 +10,14 @@ const EMPTIED_PREFIX = 'emptied/'
 export const OFFSET_RETENTION_DEFAULT_MS = 7 * 86_400_000
 
 /**
- * Expiry check interval. It also gives members time to find their new coordinator after a takeover.
+ * Expiry check interval. The first check after a takeover waits this long too, which gives members
+ * time to find their new coordinator.
  */
 const CHECK_INTERVAL_MS = 60_000
 
 /**
- * Kafka's longest session timeout. Saved members that have not reconnected by then count as gone.
+ * Kafka's longest session timeout. A group's saved members count as gone if they have not
+ * reconnected this long after a takeover.
  */
 export const SESSION_MS_MAX = 1_800_000
 
@@ -58,7 +60,10 @@ export class OffsetExpiry {
     }
   }
 
-  /** Deletes expired offsets, and returns the affected groups. Call it about once a second. */
+  /**
+   * Deletes expired offsets, and returns the affected groups. Does nothing if the last check was
+   * less than `CHECK_INTERVAL_MS` ago.
+   */
   async expire(retentionMs: number): Promise<readonly string[]> {
     const nowMs = this.#stores.timers.nowMs()
     if (nowMs - this.#checkedMs < CHECK_INTERVAL_MS) return []

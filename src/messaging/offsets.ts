@@ -9,7 +9,8 @@ const MEMBERSHIP_PREFIX = 'membership/'
 const MEMBERSHIP_BYTES_MAX = 190 * 1_024
 
 /**
- * Offset limit per blueprint: fifty groups on all allowed partitions. A takeover reads them all.
+ * Offset limit per blueprint, since a takeover reads all offsets. It is enough for fifty groups
+ * that each read 1,000 partitions, the most that a blueprint can have.
  */
 const OFFSETS_MAX = 50_000
 
@@ -29,8 +30,8 @@ export type OffsetRecord = {
   readonly offset: number
   readonly metadata?: string | undefined
   /**
-   * Commit time on the deletion clock. Absent for HTTP groups and 0.3.0, whose offsets never
-   * expire.
+   * Commit time on the deletion clock. Absent if an HTTP consumer or release 0.3.0 committed the
+   * offset; such an offset never expires.
    */
   readonly committedMs?: number | undefined
   /** Retention requested by the client, which overrides the blueprint's `offset_retention`. */
@@ -69,7 +70,7 @@ export class Offsets {
   }
 
   async saveMembership(group: string, bytes: Uint8Array | undefined): Promise<BrokerResult<void>> {
-    if (!isGroupName(group)) return INVALID_GROUP
+    if (!isValidGroupName(group)) return INVALID_GROUP
     const key = MEMBERSHIP_PREFIX + JSON.stringify(group)
     // An oversized membership is not stored, so its members rejoin after a takeover.
     const base64 = bytes && bytes.length <= MEMBERSHIP_BYTES_MAX ? bytes.toBase64() : undefined
@@ -116,7 +117,7 @@ export class Offsets {
   }
 
   async commit(records: readonly OffsetRecord[]): Promise<BrokerResult<void>> {
-    if (!records.every(({ group }) => isGroupName(group))) return INVALID_GROUP
+    if (!records.every(({ group }) => isValidGroupName(group))) return INVALID_GROUP
     if (records.some(({ metadata = '' }) => metadata.length > METADATA_LENGTH_MAX)) {
       return refuse(
         'too-large',
@@ -163,7 +164,7 @@ export class Offsets {
   }
 }
 
-function isGroupName(group: string): boolean {
+function isValidGroupName(group: string): boolean {
   return group.length <= GROUP_LENGTH_MAX
 }
 

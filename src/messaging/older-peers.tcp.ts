@@ -15,7 +15,7 @@ export const TLS_FEATURE = 'tls'
 /** Feature flag of processes that accept `connectToPeer`. */
 export const HANDSHAKE_FEATURE = 'peer-handshake'
 
-/** Reports whether a process may only support the peer protocol of 0.3.0. */
+/** Reports whether a process needs the peer protocol of 0.3.0. True if its status is unknown. */
 export function isOlder(status: ServiceStatus | undefined): boolean {
   return !status?.features?.includes(HANDSHAKE_FEATURE)
 }
@@ -40,7 +40,7 @@ export function olderAuthorization(view: ServiceView, boot: string, blueprint: s
 
 /**
  * Verifies an older peer's authorization header, and returns its blueprint. Such headers are
- * rejected once every member supports the handshake.
+ * rejected once every node has a link key, or every member supports the handshake.
  */
 export function authenticateOlderPeer(view: ServiceView, boot: string, authorization = '') {
   const blueprint = /^Peer (\S+) [0-9a-f]{64}$/.exec(authorization)?.[1]

@@ -12,7 +12,7 @@ const PROBLEM_LENGTH_MAX = 300
  */
 export type Disruption = { readonly sinceMs: number; readonly reason: string }
 
-/** Tracks which of this process's blueprints have been unavailable for some time. */
+/** Tracks which of this process's blueprints have been disrupted for at least `TOLERATED_MS`. */
 export class Outages {
   readonly #log: Log
   readonly #timers: MonotonicClock

@@ -27,8 +27,8 @@ export class Ownership {
 
   /**
    * Returns a blueprint's owner, or undefined if it has none. While this process is disconnected
-   * from its node, it gets no placement updates, and assumes that the row's next holder has taken
-   * over.
+   * from its node, it gets no placement updates. It then assumes that the row's next holder has
+   * taken over each blueprint that it owned.
    */
   ownerOf(blueprint: string, isNodeDisconnected: boolean): 'here' | Peer | undefined {
     if (this.view.isAlone) return 'here'

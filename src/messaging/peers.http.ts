@@ -59,7 +59,10 @@ export class Peers {
     return this.#view && authenticateOlderPeer(this.#view, this.#boot, headers.authorization)
   }
 
-  /** Sends a request to a peer. Fails with `unavailable` only if the peer did not receive it. */
+  /**
+   * Sends a request to a peer. Fails with `unavailable` only if the request was not executed, and
+   * with `outcome-unknown` if it may have been.
+   */
   post(peer: Peer, call: PeerCall, signal: AbortSignal): Promise<BrokerResult<Reply>> {
     return new Promise((resolve) => {
       const outgoing = this.#request(peer, call, {}, signal)

@@ -5,5 +5,5 @@ export function refuse(kind: RefusalKind, detail: string): BrokerResult<never> {
   return err({ kind, detail })
 }
 
-/** Error returned by a process that has just lost ownership of a blueprint. */
+/** Error for a request that does not reach the blueprint's current owner. */
 export const NOT_OWNER = refuse('unavailable', 'The topics are moving to another node: try again.')

@@ -29,18 +29,24 @@ const OWNER_WAIT_MS = 8_000
  */
 const BACK_OFF = { firstMs: 50, maxMs: 250 }
 
-/** Grace period in which the previous owner can respond to writes in progress. */
+/**
+ * Delay between an owner change and cancelling the pending requests, in which the previous owner
+ * can still respond to writes in progress.
+ */
 const HANDOVER_MS = 500
 
-/** Time without a node connection after which the cluster has reassigned this process's rows. */
+/**
+ * Time without a node connection after which this process assumes that the cluster has moved its
+ * blueprints to other processes.
+ */
 const NODE_DISCONNECTED_MS = 500
 
 /** HTTP status that a peer returns when it has no open broker for the blueprint. */
 export const MISDIRECTED = 421
 
 /**
- * Period in which one process owns a blueprint. `ended` is aborted when another process takes over,
- * which cancels the pending requests.
+ * Period in which one process owns a blueprint. `ended` is aborted `HANDOVER_MS` after the owner
+ * changes, which cancels the pending requests.
  */
 type Tenure = { readonly owner: string; readonly ended: AbortController }
 
@@ -68,7 +74,7 @@ export class Router {
     const owned = all.filter(([name]) => this.#ownerOf(name) === 'here')
     this.#brokers.assign({ settings: new Map(owned), shares: ownership?.shares ?? [] })
     for (const [blueprint, { owner, ended }] of this.#tenures) {
-      if (owner === ownerName(this.#ownerOf(blueprint))) continue
+      if (owner === ownerId(this.#ownerOf(blueprint))) continue
       this.#tenures.delete(blueprint)
       setTimeout(() => ended.abort(), HANDOVER_MS).unref()
     }
@@ -157,18 +163,18 @@ export class Router {
     if (tenure !== undefined) return tenure.ended.signal
     const ended = new AbortController()
     setMaxListeners(0, ended.signal)
-    this.#tenures.set(blueprint, { owner: ownerName(this.#ownerOf(blueprint)), ended })
+    this.#tenures.set(blueprint, { owner: ownerId(this.#ownerOf(blueprint)), ended })
     return ended.signal
   }
 }
 
-function ownerName(owner: 'here' | Peer | undefined): string {
+function ownerId(owner: 'here' | Peer | undefined): string {
   return typeof owner === 'object' ? owner.boot : `${owner}`
 }
 
 /**
- * Resolves with the result of `work`, or with `fallback` once `ended` aborts. A write blocks while
- * the node is disconnected, but its client should retry with the next owner.
+ * Resolves with the result of `work`, or with `fallback` once `ended` aborts. Without this, a write
+ * that blocks while the node is disconnected would keep its client from trying the next owner.
  */
 async function raceAbort<T>(ended: AbortSignal, work: Promise<T>, fallback: T): Promise<T> {
   const { promise, resolve, reject } = Promise.withResolvers<T>()

@@ -5,7 +5,10 @@
 
 export type Share = { readonly owner: string; readonly name: string; readonly user: string }
 
-/** Parses the `share` settings of these blueprints into valid shares and malformed entries. */
+/**
+ * Parses the `share` settings of these blueprints into valid shares and malformed entries. Ignores
+ * an entry whose user is the owner itself, or is not among these blueprints.
+ */
 export function parseShares(
   settings: ReadonlyMap<string, { readonly share?: string | undefined }>,
 ) {

@@ -29,7 +29,7 @@ const TEXT: Rule = {
   isValid: (value) => value.length <= TEXT_LENGTH_MAX,
 }
 
-/** Settings that behave as Kafka documents them. */
+/** Settings that take effect in Aether. */
 export const SUPPORTED: Readonly<Record<string, Rule>> = {
   'cleanup.policy': {
     type: 'list',

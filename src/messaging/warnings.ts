@@ -10,7 +10,10 @@ const REPEAT_MS = 60_000
 /** Repeat interval for conditions that persist until an operator acts. */
 export const HOURLY_MS = 3_600_000
 
-/** Maximum number of muted warnings. New warnings are dropped until a muted one expires. */
+/**
+ * Maximum number of warnings whose repeats are being suppressed. At the limit, new warnings are
+ * dropped.
+ */
 const MUTED_MAX = 1_000
 
 /** Length at which log fields are truncated. They contain client-chosen names of up to 32 KB. */

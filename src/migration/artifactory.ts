@@ -62,7 +62,10 @@ export async function withArtifactorySettings(
   return ok([...storesWithPolicy, ...groups])
 }
 
-/** Warns if deploys to a virtual repository will fail: a group needs exactly one hosted member. */
+/**
+ * Warns if deploys to a virtual repository will not reach its default deployment repository. In
+ * Aether, that repository must be the group's only hosted member.
+ */
 function remarksOnDeploys(
   virtual: string,
   settings: ReadonlyMap<string, Settings>,

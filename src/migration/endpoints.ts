@@ -8,6 +8,7 @@ import type { Translation } from './translation.ts'
 /** A repository's name on the source server (`there`) and in Aether (`here`). */
 type RepositoryNames = { readonly there: string; readonly here: string }
 
+/** A hosted or proxy repository, with a summary of what it holds on the source server. */
 export type Store = RepositoryNames & { readonly isProxy: boolean; readonly holdings: Holdings }
 
 /** A group, or a repository that belongs to no group. `stores` are in resolution order. */

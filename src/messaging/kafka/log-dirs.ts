@@ -12,7 +12,7 @@ export async function describeLogDirs(
   const logDir = `/aether/${broker.blueprint}`
   const confirmed = await broker.confirm()
   if (!confirmed.ok) return { results: [{ logDir, errorCode: ERROR.requestTimedOut }] }
-  // Null requests all partitions of all topics.
+  // A request with `topics: null` covers all partitions of all topics.
   const requested =
     request.topics && new Map(request.topics.map(({ topic, partitions }) => [topic, partitions]))
   const topics = broker.topics().flatMap(({ name, partitions: logs }) => {

@@ -15,7 +15,7 @@ export async function listOffsets(
   broker: Broker,
   request: Request<'ListOffsets'>,
 ): Promise<Response<'ListOffsets'>> {
-  // A replaced owner would report stale end offsets.
+  // If another process has taken over the topics, the end offsets in this process are stale.
   const confirmed = await broker.confirm()
   const ownershipCheck = new OwnershipCheck(broker)
   const find = async (name: string, index: number, timestampMs: number) => {
@@ -27,7 +27,7 @@ export async function listOffsets(
   const topics = await mapSequentially(request.topics, async ({ name, partitions }) => ({
     name,
     partitions: await mapSequentially(partitions, async ({ partitionIndex, timestamp }) => {
-      // Other special values, such as the one for the largest timestamp, need later versions.
+      // Other special values, such as -3 for the largest timestamp, need later request versions.
       if (timestamp < EARLIEST) return { partitionIndex, errorCode: ERROR.unsupportedVersion }
       const found = await find(name, partitionIndex, timestamp)
       if (!found.ok) return { partitionIndex, ...failureOf(found.error, ERROR.notLeaderOrFollower) }

@@ -16,7 +16,9 @@ import {
 /** Frame size limit before login, far above the size of a token. */
 const FRAME_BYTES_MAX = 16 * 1024
 
-/** Request limit before login. Clients need four: ApiVersions twice, handshake and password. */
+/**
+ * Request limit before login. Clients need up to four: ApiVersions twice, handshake and password.
+ */
 const REQUESTS_MAX = 8
 
 const MECHANISM = 'PLAIN'

@@ -1,5 +1,6 @@
 /**
- * Client permissions as bit sets of Kafka's `AclOperation`. Tools offer only the listed operations.
+ * Client permissions as bit sets of Kafka's `AclOperation`. Admin tools read them to decide which
+ * actions to offer.
  */
 
 const READ = 1 << 3

@@ -14,8 +14,8 @@ type Batch = Request<'Produce'>['topicData'][number]['partitionData'][number]
 type Appended = { readonly baseOffset: number; readonly logStartOffset: number }
 
 /**
- * Handles a Produce request. Batches are appended in call order, so calls may overlap. The response
- * is sent once a majority has synced, regardless of `acks`.
+ * Handles a Produce request. Batches are appended in call order, so calls may overlap. A batch
+ * succeeds only once a majority has synced it, regardless of `acks`.
  */
 export async function produce(
   broker: Broker,

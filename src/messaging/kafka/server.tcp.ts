@@ -10,7 +10,7 @@ import { GroupRequests } from './group/requests.driver.ts'
 import { logIn } from './login.tcp.ts'
 import { type Origin, Session } from './session.driver.ts'
 
-/** Time limit for a login, which takes three round trips. */
+/** Time limit for a login, which takes only a few round trips. */
 const LOGIN_TIMEOUT_MS = 10_000
 
 /**

@@ -15,8 +15,8 @@ const DUPLICATE_TOPIC = {
 }
 
 /**
- * Creates topics. Replication factors and broker assignments are ignored, as the cluster decides
- * both.
+ * Creates topics. Replication factors and the brokers in assignments have no effect, as the cluster
+ * places the replicas. Assignments only determine the partition count.
  */
 export async function createTopics(
   broker: Broker,

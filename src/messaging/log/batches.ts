@@ -10,7 +10,10 @@ export function* batchesOf(bytes: Uint8Array): Generator<[batch: Uint8Array, hea
   }
 }
 
-/** Returns the batches from `offset` on: at most `maxBytes`, but always the first batch. */
+/**
+ * Returns whole batches, starting with the first that ends at or after `offset`. The result is
+ * limited to `maxBytes`, except that its first batch may have any size.
+ */
 export function batchesFrom(bytes: Uint8Array, offset: number, maxBytes: number): Uint8Array {
   let start = 0
   while (start < bytes.length) {

@@ -19,9 +19,10 @@ const TAKEN_OVER = 'another process has taken over the topics'
 
 /**
  * A partition key of the map with a single writer. Claiming the key rewrites its `head` entry, and
- * every write is conditional on that entry's version, so a previous owner's next write fails. Calls
- * are retried while the map is slow. A failed call closes the term, unless the disk is full.
- * Callers must make one write at a time.
+ * every write is conditional on that entry's version, so a previous owner's next write fails and
+ * closes that owner's `Term`. Except in `confirm`, map calls are retried until they succeed or the
+ * term closes. A write also gives up if a disk is full and nothing was written. Callers must make
+ * one write at a time.
  */
 export class FencedKey {
   readonly #stores: Stores
@@ -76,7 +77,8 @@ export class FencedKey {
   }
 
   /**
-   * Confirms that no other process has claimed the key. Valid only if the head is never replaced.
+   * Confirms that no other process has claimed the key. Use it only if the owner does not rewrite
+   * the head after the claim, since such a write could be mistaken for a takeover.
    */
   async confirm(): Promise<BrokerResult<void>> {
     const found = await this.#stores.space.get(this.#key, HEAD)

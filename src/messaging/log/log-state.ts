@@ -42,10 +42,10 @@ export class LogState {
     const head = await key.claim(EMPTY_HEAD)
     if (!head.ok) return head
     const { firstSlot } = head.value
-    const lastSealed = firstSlot === 0 ? undefined : numberedKey(SLOT_PREFIX, firstSlot - 1)
+    const slotKeyBeforeTail = firstSlot === 0 ? undefined : numberedKey(SLOT_PREFIX, firstSlot - 1)
     const [segments, slots] = await Promise.all([
       key.scan(SEGMENT_PREFIX),
-      key.scan(SLOT_PREFIX, lastSealed),
+      key.scan(SLOT_PREFIX, slotKeyBeforeTail),
     ])
     if (!segments.ok) return segments
     if (!slots.ok) return slots
@@ -113,7 +113,10 @@ export class LogState {
   }
 }
 
-/** Returns the index of the first sorted part that ends after `offset`, or `parts.length`. */
+/**
+ * Returns the index of the first part that ends after `offset`, or `parts.length`. The parts must
+ * be sorted.
+ */
 export function indexAfter(parts: readonly { readonly endOffset: number }[], offset: number) {
   let low = 0
   let high = parts.length

@@ -57,7 +57,7 @@ export class Log implements Partition {
   readonly #writes = new Mutex()
   readonly #appendListeners = new Listeners()
   readonly #queued: Append[] = []
-  /** For each idempotent producer, the sequence number of a rejected batch that it will retry. */
+  /** For each idempotent producer, the sequence number of a batch that was rejected as overload. */
   readonly #rejectedSequences = new Map<number, number>()
   #unwrittenBytes = 0
   #isDraining = false
@@ -125,8 +125,8 @@ export class Log implements Partition {
 
   async read(offset: number, maxBytes: number): Promise<BrokerResult<readonly Uint8Array[]>> {
     if (offset > this.endOffset) {
-      // The client may have read further from a newer owner. An out-of-range error would make it
-      // start over.
+      // The client may have got this offset from a process that has since taken over the log. An
+      // out-of-range error would make the client start over.
       const confirmed = await this.#owner.confirm()
       if (!confirmed.ok) return confirmed
     }
@@ -144,9 +144,10 @@ export class Log implements Partition {
   async deleteBefore(offset: number): Promise<BrokerResult<number>> {
     if (offset > this.endOffset) return outOfRange(offset, this)
     for (;;) {
-      const isDone = await this.#writes.run(() => this.#deleteSome(offset))
-      if (!isDone.ok) return isDone
-      if (isDone.value) return ok(this.startOffset)
+      const step = await this.#writes.run(() => this.#deleteSome(offset))
+      if (!step.ok) return step
+      const isDone = step.value
+      if (isDone) return ok(this.startOffset)
     }
   }
 
@@ -199,9 +200,9 @@ export class Log implements Partition {
       const sizes = `${sizeBytes} bytes, but the limit is ${batchBytesMax}`
       return refuse('too-large', `The message batch is ${sizes} (max.message.bytes).`)
     }
-    // After a rejection, reject the producer's later batches too until it retries. The log accepts
-    // any first sequence number from a new producer, so they could otherwise overtake the rejected
-    // batch.
+    // After an overload, reject the producer's later batches too until it retries the rejected
+    // batch. The log accepts any first sequence number from a new producer, so a later batch could
+    // otherwise overtake it.
     const awaitedSequence = this.#rejectedSequences.get(producerId)
     if (awaitedSequence !== undefined && baseSequence > awaitedSequence) return OVERLOADED
     this.#rejectedSequences.delete(producerId)
@@ -228,6 +229,10 @@ export class Log implements Partition {
     this.#isDraining = false
   }
 
+  /**
+   * Writes the next group of appends as one chunk, and resolves them. Batches that are duplicates,
+   * stale or out of sequence are left out of the chunk.
+   */
   async #commit(): Promise<void> {
     const group = this.#takeGroup()
     const { producers } = this.state
@@ -302,7 +307,8 @@ export class Log implements Partition {
   }
 
   /**
-   * Deletes as many segments before `offset` as fit into one write. Reports whether none are left.
+   * Moves the start of the log to `offset`, and deletes as many of the segments before it as fit
+   * into one write. Reports whether all of them are now deleted.
    */
   async #deleteSome(offset: number): Promise<BrokerResult<boolean>> {
     const { segments, startOffset } = this.state
@@ -351,6 +357,7 @@ export class Log implements Partition {
     await deleteEntries(this.#stores, this.#name, sortKeys)
   }
 
+  /** Deletes the slots before the tail that an earlier owner left behind. */
   async #deleteLeftoverSlots(): Promise<void> {
     const { firstSlot } = this.state
     const page = await this.#stores.space.scan(this.#name, SLOT_PREFIX, { limit: 1 })

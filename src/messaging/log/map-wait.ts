@@ -11,7 +11,7 @@ const BACK_OFF = { firstMs: 50, maxMs: 500 }
 const LONG_WAIT_MS = 1_000
 
 /**
- * Time without a successful read after which the term is closed and clients try another node. It is
+ * Time for which reads may fail before the term is closed and clients try another node. It is
  * longer than the map takes to replace a lost primary.
  */
 const UNREACHABLE_MS = 10_000
@@ -23,8 +23,8 @@ const UNREACHABLE_MS = 10_000
 const WAIT_MS_MAX = 300_000
 
 /**
- * Retry state of one map call. Closing the term adds the load of reopening all topics, so it
- * happens only if even reads fail, or after `WAIT_MS_MAX`.
+ * Retry state of one map call. It gives up by closing the `Term`, which adds the load of reopening
+ * all topics. It therefore gives up only if even reads keep failing, or after `WAIT_MS_MAX`.
  */
 export class MapWait implements PendingCall {
   readonly sinceMs: number

@@ -10,8 +10,8 @@ import { numberedKey } from './entry.ts'
 export const SEGMENT_PREFIX = 's/'
 
 /**
- * Target segment size. It bounds the tail that a takeover reads from the map, and is the unit in
- * which retention deletes.
+ * Target segment size, at which a log's tail is sealed. It limits how much a takeover reads from
+ * the map. Retention deletes only whole segments.
  */
 export const SEGMENT_BYTES = 8 * 1_024 ** 2
 

@@ -10,7 +10,10 @@ const THROTTLE_BYTES = 64 * 1_024 ** 2
 /** Total tail size above which appends are rejected. */
 const REJECT_BYTES = 2 * THROTTLE_BYTES
 
-/** Limit on queued appends, equal to two Java producer buffers. Further appends are rejected. */
+/**
+ * Size limit for queued appends: twice a Java producer's default buffer. Further appends are
+ * rejected.
+ */
 const WAITING_BYTES_MAX = 64 * 1_024 ** 2
 
 /** Limit on concurrent early seals. It keeps the disk busy without starving Maven uploads. */

@@ -31,7 +31,7 @@ export function compress(compression: Compression, bytes: Uint8Array): Uint8Arra
 
 /**
  * Decompresses `bytes`. Throws a `MalformedError` for invalid input, and an `OutputLimitError` if
- * the output exceeds `UNPACKED_BYTES_MAX`.
+ * compressed input expands to more than `UNPACKED_BYTES_MAX`.
  */
 export function decompress(compression: Compression, bytes: Uint8Array): Uint8Array {
   switch (compression) {

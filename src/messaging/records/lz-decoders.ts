@@ -92,7 +92,8 @@ function decodeSnappyBlock(input: WireReader, output: OutputBuffer): void {
     if (kind === SNAPPY_ELEMENT.literal) {
       output.literal(input.bytes(readSnappyLiteralLength(input, upperBits)))
     } else if (kind === SNAPPY_ELEMENT.copy1) {
-      // The high three bits extend the distance, and the low three bits are the length minus 4.
+      // Of the six `upperBits`, the high three extend the distance, and the low three are the
+      // length minus 4.
       const distance = (upperBits >> 3) * 256 + readLittleEndian(input, 1)
       output.repeat(distance, 4 + (upperBits & 7))
     } else {

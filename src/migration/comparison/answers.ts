@@ -69,7 +69,7 @@ export class ResponseComparison {
     different: [],
   }
   readonly #parts: ComparisonParts
-  /** Groups with a reported difference in anonymous access. One report per group is enough. */
+  /** Repositories with a reported difference in anonymous access. Each is reported only once. */
   readonly #anonymousDifferences = new Set<string>()
 
   constructor(parts: ComparisonParts) {
@@ -81,14 +81,14 @@ export class ResponseComparison {
       endpoint,
       ...comparisonPathsFor(endpoint),
     }))
-    const byPath = (kind: keyof ComparisonPaths) =>
+    const requestsByPath = (kind: keyof ComparisonPaths) =>
       Map.groupBy(
         endpointPaths.flatMap((each) =>
           each[kind].map((path) => ({ path, endpoint: each.endpoint })),
         ),
         ({ path }) => path,
       )
-    await concurrently(byPath('metadata'), COMPARISONS_MAX, async ([path, requests]) => {
+    await concurrently(requestsByPath('metadata'), COMPARISONS_MAX, async ([path, requests]) => {
       // Groups can share members, so cache each member's metadata to read it only once.
       const documents = new Map<string, readonly Metadata[]>()
       for (const { endpoint } of requests) {
@@ -98,13 +98,13 @@ export class ResponseComparison {
       }
     })
     await concurrently(
-      [...byPath('files').values()].flat(),
+      [...requestsByPath('files').values()].flat(),
       COMPARISONS_MAX,
       ({ endpoint, path }) =>
         this.#runComparison('files', endpoint, path, () => this.#compareFile(endpoint, path)),
     )
     await concurrently(
-      [...byPath('anonymous').values()].flat(),
+      [...requestsByPath('anonymous').values()].flat(),
       REQUESTS_MAX,
       ({ endpoint, path }) =>
         this.#runComparison('anonymous', endpoint, path, () =>
@@ -174,7 +174,7 @@ export class ResponseComparison {
 
   /**
    * Compares a file's SHA-1 in Aether with the source's. The source listing usually includes the
-   * checksum, so the source server needs no request.
+   * checksum, which saves a request to the source server.
    */
   async #compareFile(endpoint: Endpoint, path: string): Promise<void> {
     const [first] = endpoint.stores.flatMap(({ there, holdings }) => {
@@ -187,7 +187,7 @@ export class ResponseComparison {
     const { sha1: sourceSha1 } = await readSha1(first.file)
     if (sourceSha1 === String(response.body)) return
     const why = `the file in Aether differs from the file in ${first.there} on the source server`
-    this.#report(endpoint.here, path, why, whyCommand(endpoint, path))
+    this.#report(endpoint.here, path, why, diagnosisCommand(endpoint, path))
   }
 
   async #compareAnonymous(endpoint: Endpoint, path: string): Promise<void> {
@@ -256,8 +256,9 @@ export class ResponseComparison {
     if (!explanation.ok) return fallback
     const { blocked, spared } = explanation.value
     if (blocked) return `aether unblock ${shellWord(blocked.target)}`
-    // Suggest only a proxy that has the artifact. Sharing it with any other upstream could leak an
-    // internal name.
+    // `spared` lists the proxies that Aether does not query for the artifact. Suggest enabling a
+    // proxy only if it has the artifact on the source server, since any other upstream could learn
+    // an internal name.
     const supplier = spared.find(({ repository }) =>
       stores.some((store) => store.here === repository && holdsArtifact(store, directory)),
     )
@@ -282,7 +283,7 @@ export class ResponseComparison {
       endpoint.here,
       path,
       `it returns ${status} here. ${why}`.trim(),
-      whyCommand(endpoint, path),
+      diagnosisCommand(endpoint, path),
     )
   }
 
@@ -303,7 +304,7 @@ function parseOwnMetadata({ status, body }: OwnResponse): Metadata | undefined {
   return metadata.ok ? metadata.value : undefined
 }
 
-function whyCommand({ here }: Endpoint, path: string): string {
+function diagnosisCommand({ here }: Endpoint, path: string): string {
   const layout = parseLayout(path)
   if (layout.kind !== 'artifact') return 'aether repo list'
   const artifact = `${artifactAt(layout.artifactDirectory)}:${layout.baseVersion}`
@@ -313,6 +314,7 @@ function whyCommand({ here }: Endpoint, path: string): string {
 /** Maximum names listed, so that they fit on one line. */
 const NAMES_MAX = 5
 
+/** Lists the last `NAMES_MAX` names, and counts the others. */
 function abbreviateNames(names: readonly string[]): string {
   const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : ''
   return names.slice(-NAMES_MAX).join(', ') + more

@@ -21,7 +21,7 @@ export type OwnResponse = { readonly status: number; readonly body: Buffer; read
  * Whether a path can be requested from a repository without leaking its name to an upstream.
  * - `safe`: the request leaks nothing.
  * - `hosted`: a hosted member serves the path, but the group would also query its upstreams.
- * - `unknown`: no member has the name, so an upstream would learn it.
+ * - `unknown`: no member is known to serve the path, so an upstream could learn the name.
  */
 export type Reach = 'safe' | 'hosted' | 'unknown'
 
@@ -74,8 +74,9 @@ export class OwnReads {
   }
 
   /**
-   * Determines whether a request would leak the path to an upstream. Hosted artifacts are safe
-   * because they are claimed, and cached artifacts because the upstream already knows them.
+   * Determines whether a request would leak the path to an upstream. A hosted artifact is safe
+   * because a group does not query its upstreams for it. A cached artifact is safe because the
+   * upstream already knows it.
    */
   async reach(repository: string, path: string): Promise<Reach> {
     const stores = leafRepositories(this.#repositories, repository)
@@ -96,8 +97,8 @@ export class OwnReads {
   }
 
   /**
-   * Determines the reach from the hosted repositories' metadata. A directory is a claimed artifact
-   * only if its metadata lists versions.
+   * Determines the reach from the hosted repositories' metadata. A directory counts as a hosted
+   * artifact only if its metadata lists versions.
    */
   async #reachByMetadata(
     hosted: readonly string[],

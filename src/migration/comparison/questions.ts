@@ -16,8 +16,8 @@ import { sampleOf } from '../inventory.ts'
 const PROXY_METADATA_MAX = 100
 
 /**
- * Sample size for anonymous requests per group. Permissions cover whole repositories or groupIds,
- * so a few requests reveal a difference.
+ * Number of artifacts, and of metadata files, that are requested anonymously from each endpoint.
+ * Permissions cover whole repositories or groupIds, so a few requests reveal a difference.
  */
 const ANONYMOUS_MAX = 10
 
@@ -28,7 +28,10 @@ export type ComparisonPaths = {
   readonly anonymous: readonly string[]
 }
 
-/** Returns an upper bound on the number of requests to the source server. */
+/**
+ * Estimates the number of requests to the source server. It excludes file comparisons, which
+ * usually take the checksum from the listing.
+ */
 export function estimateSourceRequests(endpoints: readonly Endpoint[]): number {
   const urls = new Set<string>()
   for (const endpoint of endpoints) {
@@ -52,7 +55,8 @@ export function comparisonPathsFor(endpoint: Endpoint): ComparisonPaths {
     ...sampleOf([...metadataPaths].filter(isOnlyInOneProxy), PROXY_METADATA_MAX),
   ]
   const files = [...new Set(stores.flatMap(({ holdings }) => [...holdings.sample.keys()]))]
-  // A group searches its members in order, and stops at the first member that has the file.
+  // A group searches its members in order, and stops at the first member that has the file. No
+  // upstream learns the name if no proxy comes before that member.
   const isSafeToRequest = (path: string) => {
     const first = stores.find((store) => store.isProxy || store.holdings.sample.has(path))
     return first?.holdings.sample.has(path) || isPublic(endpoint, path)
@@ -60,12 +64,12 @@ export function comparisonPathsFor(endpoint: Endpoint): ComparisonPaths {
   const artifacts = files.filter(
     (path) => parseLayout(path).kind === 'artifact' && isSafeToRequest(path),
   )
-  const publicMetadata = metadata.filter(
+  const metadataFromEndpoint = metadata.filter(
     (path) => repositoriesToQuery(endpoint, path)[0] === endpoint.there,
   )
   const anonymous = [
     ...sampleOf(artifacts, ANONYMOUS_MAX),
-    ...sampleOf(publicMetadata, ANONYMOUS_MAX),
+    ...sampleOf(metadataFromEndpoint, ANONYMOUS_MAX),
   ]
   return { metadata, files, anonymous }
 }

@@ -18,7 +18,9 @@ export type Compared = {
   /** Number of source files that are missing from Aether or have different content. */
   differentFiles: number
   readonly different: Difference[]
-  /** Number of differing files that were changed in Aether or accepted as leftovers. */
+  /**
+   * Number of differing files that were changed in Aether, or are listed in `--accept-leftovers`.
+   */
   excusedFiles: number
   /** Number of files in Aether's hosted repositories that are missing from the source server. */
   extraFiles: number
@@ -77,6 +79,7 @@ export class Comparison {
         const response = await server.request('GET', `/service/rest/v1/assets?${query}`)
         if (!response.ok) return response
         const { items, continuationToken } = Page.parse(response.value)
+        // Each path begins with a slash.
         for (const { path } of items) this.#recordIfExtra(repository + path)
         query.set('continuationToken', continuationToken ?? '')
         hasMore = continuationToken !== null
