@@ -8,7 +8,7 @@
 
 /** A program to keep running. Equal specs describe the same instance. */
 export type InstanceSpec = {
-  /** Dot-separated segments of `[a-z0-9-]{1,63}`, such as `shop.web.3`. Ids are never reused. */
+  /** Dot-separated segments of `[a-z0-9-]{1,63}`, such as `shop.web.3`. */
   readonly id: string
   /**
    * Digest of everything that affects the program. A new revision with the same id replaces the
@@ -98,8 +98,8 @@ export type InstanceState =
   /** Not running: backing off after a crash, or stopped because its lease has expired. */
   | 'waiting'
   /**
-   * Crashing repeatedly, or listening on the wrong port. The instance is still retried every
-   * minute, and stays `failed` until it is healthy.
+   * Crashing repeatedly, or listening on the wrong port. The instance is still retried, with a
+   * back-off of up to a minute.
    */
   | 'failed'
 
@@ -168,7 +168,8 @@ export type RunnerMessage = {
 }
 
 /**
- * Interval of a node's heartbeats. Several fit into the shortest `outlivesNodeMs`, which is 3 s.
+ * Interval of a node's heartbeats. Several fit into the shortest `outlivesNodeMs`, which is a
+ * singleton's 5 s.
  */
 export const ALIVE_MS = 500
 

@@ -23,7 +23,7 @@ export type Unhealthy = {
   readonly isHealthy: false
   /** Whether the program did not respond at all, as opposed to reporting that it is unhealthy. */
   readonly isSilent: boolean
-  /** Whether the connection was refused. */
+  /** Whether no connection could be opened. */
   readonly isClosed?: boolean
   readonly reason: string
   /** Suggested fix. If set, `reason` is shown even while the instance is still starting. */

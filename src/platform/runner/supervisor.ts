@@ -96,8 +96,8 @@ export class Supervisor {
   }
 
   #exitIfIdle(nowMs: number, effects: RunnerEffect[]): void {
-    // Keep running while a node is connected, even if all leases have expired. A frozen node would
-    // send its stale list to the next runner.
+    // Instances whose lease has expired keep the runner alive while a node is connected. If the
+    // runner exited, a frozen node would later send its stale list to a new runner.
     const isNeeded = [...this.#instances.values()].some(({ isAway }) => this.#hasNode || !isAway)
     if (isNeeded) {
       this.#idleSinceMs = undefined

@@ -4,8 +4,8 @@ import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 type Status = ReturnType<ClusterAdmin['status']>
 
 /**
- * Returns the leader: the voter with the lowest id that is not down. Two concurrent leaders are
- * harmless, since all voters would decide the same and every write has preconditions.
+ * Returns the leader: the voter with the lowest id that is not down. Two nodes may briefly both act
+ * as the leader. Their writes have preconditions, so a write based on outdated records fails.
  */
 export function leaderAmong(members: Status['members']): NodeId | undefined {
   return members.find(({ role, state }) => role === 'voter' && state !== 'down')?.id

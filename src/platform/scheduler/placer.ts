@@ -16,8 +16,8 @@ export class Placer {
 
   /**
    * Reserves room for one more instance, and returns the node, or undefined if no node has room.
-   * Prefers the zone with the fewest instances of the slice, then the node with the fewest, then
-   * the node with the most free memory.
+   * Prefers the zone with the fewest instances of the same slice and build, then the node with the
+   * fewest, then the node with the most free memory.
    */
   reserve(wanted: Wanted): NodeId | undefined {
     const [best] = this.#hosts
@@ -85,7 +85,7 @@ export class Placer {
     const zoneOf = ({ id, zone }: Host) => zone ?? id
     const inZone = this.#hosts.filter((other) => zoneOf(other) === zoneOf(host))
     const sameBuild = this.#occupants.filter((it) => it.slice === slice && it.build === build)
-    // Only the same build is counted, since instances of other builds are about to be stopped.
+    // Only the same build is counted, since a rollout is about to stop the other builds.
     const count = ({ id }: Host) => sameBuild.filter(({ node }) => node === id).length
     const zoneCount = inZone.reduce((sum, other) => sum + count(other), 0)
     return [zoneCount, count(host), -this.#freeBytesOf(host)]

@@ -28,7 +28,10 @@ export type ReconcilerOptions = {
   readonly statusReports: StatusReports
   readonly isActive: World['isActive']
   readonly isKnownByAll: (feature: 'data-directories') => boolean
-  /** Deletes control state entries that only earlier blueprint versions needed. */
+  /**
+   * Does housekeeping after each step, such as deleting the control state entries that only earlier
+   * blueprint versions needed.
+   */
   readonly tidy: () => Promise<void>
   readonly lastLines: (instance: string, reason: string) => Promise<readonly string[]>
   readonly newRequestId: () => RequestId
@@ -38,8 +41,8 @@ export type ReconcilerOptions = {
 }
 
 /**
- * Assigns the instances of blueprints to nodes, one step at a time. All voters would decide the
- * same, but only the leader writes. A write fails if the records have changed since the decision.
+ * Assigns the instances of blueprints to nodes, one step at a time. It acts only on the leader. A
+ * write fails if the blueprint's records have changed since the decision.
  */
 export class Reconciler {
   readonly #options: ReconcilerOptions
@@ -123,8 +126,8 @@ export class Reconciler {
   }
 
   /**
-   * Reports whether this node may schedule now. A new leader first waits until all nodes have
-   * reported their instances, which takes a while after a full restart.
+   * Reports whether this node may schedule now. A new leader first waits up to `SETTLE_MS` until
+   * all nodes have reported their instances, which takes a while after a full restart.
    */
   #mayDecide(): boolean {
     const { blueprints, assignments } = this.#options.state.records

@@ -1,6 +1,8 @@
 /**
  * Schedules the instances of slices that the desired revision has removed. Any new slice may be a
- * renamed version of them, so they keep serving until all desired slices are healthy.
+ * renamed version of them, so they normally keep serving until all desired slices are healthy. They
+ * stop earlier if they are singletons or have data, if their memory is needed, or if they are
+ * unhealthy and cannot be started again.
  */
 import type { Instance, Wanted } from '../blueprint/index.ts'
 import {

@@ -47,8 +47,9 @@ export function nextRecord(
 }
 
 /**
- * Returns the record after a canary's progress, or undefined if it does not change. A crash always
- * rolls the canary back. A placement failure does so only if the canary has not started yet.
+ * Returns the record after a canary's progress, or undefined if it does not change. A failed
+ * instance rolls the canary back. A placement failure does so only if the canary has not started
+ * yet.
  */
 function nextCanaryRecord(
   record: BlueprintRecord & { readonly canary: Canary },

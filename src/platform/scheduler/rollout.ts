@@ -33,8 +33,9 @@ export type SchedulingContext = {
  * Returns a slice's instances after one step towards `wanted`. Call it again after each change.
  *
  * New instances start alongside the old instances, which stop once the new instances have stayed
- * healthy, so capacity never drops. Singletons and instances with data are instead replaced in
- * place, one at a time. An instance on a draining node is replaced too, unless it has data.
+ * healthy. If there is no room for both, old instances stop first, one at a time. Singletons and
+ * instances with data are instead replaced in place, one at a time. An instance on a draining node
+ * is replaced too, unless it has data.
  */
 export function nextInstances(
   wanted: Wanted,
@@ -174,7 +175,9 @@ function replaceRolling(
   return [...kept.map((instance) => markLeavingIf(instance, surplus.has(instance))), ...started]
 }
 
-/** Number of batches in a rolling update, so that only a third of the memory is needed twice. */
+/**
+ * Number of batches in a rolling update, so that only about a third of the memory is needed twice.
+ */
 const BATCHES = 3
 
 /** Places up to `count` new instances, as long as there is room. */

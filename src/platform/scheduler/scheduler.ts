@@ -64,8 +64,8 @@ export type Decision = {
 }
 
 /**
- * Downtime after which other nodes take over a node's instances. A restart is faster than this, so
- * a restarting node keeps its instances.
+ * Downtime after which other nodes take over a node's instances. A restart is normally faster than
+ * this, so a restarting node keeps its instances.
  */
 export const TAKEOVER_MS = 8_000
 
@@ -96,17 +96,9 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
   const directories = withAttached(directoriesOf(name, world), assigned.instances.filter(hasData))
   let nextNumber = Math.max(assigned.next, firstUnusedNumber(directories))
   const context: SchedulingContext = {
+    ...instanceQueries(name, world, assigned.instances, slices),
     directories,
-    healthOf: (id) => healthOf(world, assigned.instances, id),
-    hasEnded: (instance) => hasEnded(instance, world, name),
-    isLost: ({ node }) => isLost(node, world),
-    isDraining: ({ node }) => world.hosts.some((it) => it.id === node && it.isDraining),
     placer,
-    hasVersion: ({ build }) => sliceOf(record, build) !== undefined,
-    mustStopFirst: ({ build }) => {
-      const slice = slices.find((it) => it.build === build)
-      return slice === undefined || slice.isSingleton || slice.hasData
-    },
     newId: (slice) => `${name}.${slice}.${nextNumber++}`,
   }
   const canaries = desiredCanarySlices(record)
@@ -118,9 +110,9 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
   // Until the desired version's task has succeeded, the last healthy version is kept running.
   const isAwaitingTask = task !== undefined && record?.canary === undefined
   const active = isAwaitingTask ? withLastHealthyVersion(record) : record
-  const waitsForTask = isAwaitingTask && active === undefined
+  const hasNoVersionToRun = isAwaitingTask && active === undefined
   const waitsForService = hasWork && isServiceMissing(active?.desired, world)
-  const mustWait = waitsForTask || waitsForService
+  const mustWait = hasNoVersionToRun || waitsForService
   const steps = mustWait ? [waiting(regular)] : desiredSteps(active, regular, context)
   const staying = steps.flatMap((step) => step.instances).filter(({ isLeaving }) => !isLeaving)
   const canarySteps = canaries.map((canary) => {
@@ -138,6 +130,27 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
     assignment: isDeleted ? undefined : { next: nextNumber, instances },
     directories: withAttached(directories, instances.filter(hasData)),
     progress: task ? progressOfTask(task) : progressOfAll(rolloutSteps),
+  }
+}
+
+/** Returns the functions of a blueprint's `SchedulingContext` that describe its instances. */
+function instanceQueries(
+  name: string,
+  world: World,
+  assigned: readonly Instance[],
+  slicesInUse: readonly Pick<DeployedSlice, 'build' | 'isSingleton' | 'hasData'>[],
+): Omit<SchedulingContext, 'directories' | 'placer' | 'newId'> {
+  const record = world.blueprints.get(name)?.record
+  return {
+    healthOf: (id) => healthOf(world, assigned, id),
+    hasEnded: (instance) => hasEnded(instance, world, name),
+    isLost: ({ node }) => isLost(node, world),
+    isDraining: ({ node }) => world.hosts.some((it) => it.id === node && it.isDraining),
+    hasVersion: ({ build }) => sliceOf(record, build) !== undefined,
+    mustStopFirst: ({ build }) => {
+      const slice = slicesInUse.find((it) => it.build === build)
+      return slice === undefined || slice.isSingleton || slice.hasData
+    },
   }
 }
 

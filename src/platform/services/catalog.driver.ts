@@ -118,7 +118,9 @@ export class ServiceCatalog {
     return err({ kind: path.ok ? 'invalid' : 'unavailable', detail })
   }
 
-  /** Reads a version like `load`, but stores nothing and keeps no blob reference. */
+  /**
+   * Reads a version like `load`, but adds nothing to the repository and keeps no blob reference.
+   */
   async inspect(name: string, version: string): Promise<Result<ServiceVersion, PlatformRefusal>> {
     const loaded = await this.load(name, version, true)
     if (loaded.ok) await this.release(loaded.value.jar)

@@ -1,6 +1,7 @@
 /**
  * Stores the minimum version of a service. A service sets it while it has state that older versions
- * would ignore. The key is separate from the service's record, so that backups include it.
+ * would ignore. The key is separate from the service's record, since a restore skips the record of
+ * the in-process service.
  */
 
 import type { RequestId } from '../../base/ids.ts'

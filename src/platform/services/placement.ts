@@ -13,8 +13,9 @@ export type LiveProcess = PlacedProcess & {
 
 /**
  * Returns the next placement for the live processes, or undefined if the current placement is still
- * right. Holders keep their rows at first, since new processes have no data yet. When all processes
- * have settled, the rows move to their planned holders.
+ * right. Holders keep their rows at first, since new processes have no data yet. The rows move to
+ * their planned holders once `isSettled`, which means that all processes have caught up with the
+ * current placement.
  */
 export function nextPlacement(
   current: Placement | undefined,

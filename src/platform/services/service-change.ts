@@ -1,10 +1,10 @@
 /**
  * State transitions for upgrading an infrastructure service.
  *
- * Nodes switch to the next version one at a time, and it becomes the current version when all run
- * it. If it fails to start on a node, that node returns to the current version, and the upgrade
- * pauses until it is requested again. Each step is one write to the record, so an interrupted
- * upgrade resumes where it stopped.
+ * Nodes switch to the next version one at a time, and it becomes the current version when all nodes
+ * that are up run it. If it fails to start on a node, that node returns to the current version, and
+ * the upgrade pauses until it is requested again. Each step is one write to the record, so an
+ * interrupted upgrade resumes where it stopped.
  */
 
 import type { Digest, NodeId } from '../../base/ids.ts'
@@ -97,8 +97,9 @@ export function nextUpgradeStep(
   // If no node is up, no node would test the next version before it becomes current.
   if (next === undefined || !members.some(({ isUp }) => isUp)) return undefined
   const notUpgraded = members.filter(({ id }) => !next.nodes.includes(id))
-  // A node that is down starts the current version when it returns. The in-process service is
-  // upgraded by node restarts, and always waits for all nodes.
+  // The in-process service is upgraded by node restarts, and always waits for all nodes. Other
+  // services wait only where they run: on nodes that are up, while a blueprint requires them. A
+  // node that is down starts whichever version is current when it returns.
   const pending = isInside ? notUpgraded : notUpgraded.filter(({ isUp }) => isUp && isRequired)
   if (pending.length === 0) return completeUpgrade(record)
   if (isInside || failure !== undefined) return undefined
@@ -135,8 +136,8 @@ const MIN_HEALTHY_MS = 3_000
 const CRASHES_MAX = 2
 
 /**
- * Abandoned versions to remember. The `infra` repository is unlikely to hold more abandoned
- * versions that are newer than the current version.
+ * Number of abandoned versions to remember, so that they are not chosen again automatically. The
+ * `infra` repository is unlikely to hold more of them that are newer than the current version.
  */
 const ABANDONED_MAX = 20
 

@@ -57,7 +57,8 @@ export class ServiceLinks {
       const { services, router } = reports().find(({ node }) => node === id)?.host ?? {}
       const descriptors = this.#descriptorsOn(id, service)
       const status = services?.[service]
-      // Routers up to 0.4.0 report no status.
+      // A router's address comes from its node's report, since routers up to 0.4.0 report no
+      // status.
       const isRouter = descriptors.some(({ subscribe }) => subscribe.includes('routes'))
       const address = isRouter ? router?.replace('http://', '') : status?.address
       const isRunning = processesOf(service, id, reports()).some((it) => it.state === 'healthy')

@@ -20,7 +20,9 @@ export class ServiceStore {
     this.#options = options
   }
 
-  /** Returns a service's committed record, or undefined if there is none. */
+  /**
+   * Returns a service's committed record, or undefined if there is none or it has a newer format.
+   */
   async read(name: string): Promise<Result<ServiceRecord | undefined, Unavailable>> {
     const found = await this.#options.control.get(SERVICES + name)
     if (!found.ok) return found

@@ -91,9 +91,9 @@ export class Services {
   }
 
   /**
-   * Lists all services that a blueprint can require, sorted by name: those in the `infra`
-   * repository, and the preinstalled services. If the repository is unavailable, its versions are
-   * omitted, so that the repository itself can still be replaced.
+   * Lists all services that a blueprint can require, sorted by name: the services that are in the
+   * `infra` repository, are preinstalled, or have a record. If the repository is unavailable, its
+   * versions are omitted, so that the repository itself can still be replaced.
    */
   async list(): Promise<Result<readonly Service[], PlatformRefusal>> {
     const { catalog, state } = this.#options
@@ -369,7 +369,10 @@ export class Services {
     return written.ok ? ok(chosen) : written
   }
 
-  /** Updates the record, and releases the version's jar unless the record references it. */
+  /**
+   * Updates the record. If that succeeds, releases the version's jar unless the record references
+   * it.
+   */
   async #write(
     name: string,
     { jar }: ServiceVersion,

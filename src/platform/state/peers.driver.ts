@@ -86,10 +86,7 @@ export class PlatformPeers {
   }
 }
 
-/**
- * Default request timeout. Responses take milliseconds, and a node that needs longer than this is
- * about to be marked down.
- */
+/** Default request timeout. Most responses take milliseconds. */
 const REQUEST_TIMEOUT_MS = 2_000
 
 function toJson(value: unknown): Uint8Array {

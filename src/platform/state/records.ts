@@ -16,6 +16,11 @@
  *     route/<blueprint>/<slice>/<build>  the routes that a build's instances have registered
  *     routes                             rewritten whenever a route or slice name changes owner,
  *                                        so that concurrent changes conflict
+ *
+ * Two more keys hold plain values without a format number:
+ *
+ *     key                                the key from which instance tokens are derived
+ *     min-version/<name>                 the oldest version of a service that may run
  */
 
 import type { BlobReference, Digest, NodeId } from '../../base/ids.ts'

@@ -76,8 +76,9 @@ function outlineOf({ requires, routes, slices }: Deployment): RevisionOutline {
 }
 
 /**
- * Returns the name that a slice of `from` has in `to`. A slice counts as renamed when a new slice
- * takes over one of its routes, or when exactly one slice is removed and one is added.
+ * Returns the name that a slice of `from` has in `to`, or undefined if the slice was removed. A
+ * slice counts as renamed when a new slice takes over one of its routes, or when exactly one slice
+ * is removed and one is added.
  */
 export function successorOf(
   slice: string,

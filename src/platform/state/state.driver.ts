@@ -45,7 +45,10 @@ const EMPTY_RECORDS: Records = {
   key: undefined,
 }
 
-/** This node's copy of the platform's control state. It is read once, then updated by a watch. */
+/**
+ * This node's copy of the platform's control state. It is reloaded whenever a watch reports a
+ * change, and by each `read`.
+ */
 export class PlatformState {
   readonly #control: ControlStore
   readonly #clock: MonotonicClock

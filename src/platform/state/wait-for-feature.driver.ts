@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
  * start, members have not exchanged their feature levels yet.
  */
 export async function waitForFeature(isKnownByAll: () => boolean): Promise<boolean> {
-  const deadlineMs = performance.now() + REPORT_WAIT_MS
+  const deadlineMs = performance.now() + WAIT_MAX_MS
   while (!isKnownByAll()) {
     if (performance.now() > deadlineMs) return false
     await sleep(POLL_INTERVAL_MS)
@@ -14,5 +14,5 @@ export async function waitForFeature(isKnownByAll: () => boolean): Promise<boole
 }
 
 /** Maximum wait. New nodes exchange feature levels within 1 s, and clients time out after 5 s. */
-const REPORT_WAIT_MS = 3_000
+const WAIT_MAX_MS = 3_000
 const POLL_INTERVAL_MS = 50

@@ -5,8 +5,9 @@ import type { Deployment, Records } from '../state/records.ts'
 import type { TaskRecord } from '../state/task-record.ts'
 
 /**
- * Returns the task of a revision unless it has succeeded. A task without a record has succeeded,
- * since `expiredTasks` keeps the tasks of all revisions that could still need to be held back.
+ * Returns the task of a revision unless it has succeeded. A task without a record counts as
+ * succeeded, since `expiredTasks` does not delete the task of a revision that could still need to
+ * be held back.
  */
 export function awaitedTask(
   version: Pick<Deployment, 'taskId'> | undefined,

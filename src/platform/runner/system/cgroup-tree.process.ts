@@ -28,8 +28,9 @@ export class CgroupTree {
   }
 
   /**
-   * Finds the tree that this process may manage. Returns undefined without cgroup v2, or if the
-   * cgroup is not delegated.
+   * Finds the tree that this process may manage: the machine's root cgroup if the process is in it,
+   * or else the cgroup of its unit if that is delegated. Returns undefined otherwise, and without
+   * cgroup v2.
    */
   static find(host: CgroupHost = THIS_HOST): CgroupTree | undefined {
     const ownGroup = host.ownGroup()

@@ -84,7 +84,10 @@ export class Cgroup {
     return Math.round(parseCounter(this.#read('cpu.stat'), 'usage_usec') / 1_000)
   }
 
-  /** Whether the kernel has killed a process for exceeding the memory limit. */
+  /**
+   * Whether the OOM killer has killed a process in the cgroup, normally for exceeding the memory
+   * limit.
+   */
   get hasOverrun(): boolean {
     return this.#oomKills > this.#initialOomKills
   }

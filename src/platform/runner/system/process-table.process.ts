@@ -13,8 +13,8 @@ export async function listProcesses(): Promise<readonly ProcessEntry[]> {
 }
 
 /**
- * Returns the memory usage of a process tree. Shared pages, such as program code or a database's
- * buffers, are counted once.
+ * Estimates the memory usage of a process tree. Shared pages, such as program code or a database's
+ * buffers, are counted only for the process that has the most of them.
  */
 export function measureMemory(family: readonly ProcessEntry[]): number {
   let privateBytes = 0
