@@ -59,7 +59,7 @@ export class TunnelAgent extends Agent {
   ): Duplex {
     const finish = (error: Error | null, tunnel: Duplex) => {
       clearTimeout(deadline)
-      callback?.(error && describeRejection(error), tunnel)
+      callback?.(error && toTunnelError(error), tunnel)
       // Node leaves the connection open after a proxy has rejected the tunnel.
       if (error) socket.destroy()
     }
@@ -72,7 +72,7 @@ export class TunnelAgent extends Agent {
   }
 }
 
-/** Error code for a tunnel that the proxy denied with a 4xx. */
+/** Error code for a tunnel that the proxy denied with a status below 500. */
 export const TUNNEL_DENIED = 'ERR_TUNNEL_DENIED'
 
 /** Error code for a 502, 503 or 504, which mean that the proxy could not reach the server. */
@@ -80,7 +80,7 @@ export const TUNNEL_UNREACHABLE = 'ERR_TUNNEL_UNREACHABLE'
 
 export const TUNNEL_TIMEOUT = 'ERR_TUNNEL_TIMEOUT'
 
-function describeRejection(error: Error & { readonly statusCode?: number }): Error {
+function toTunnelError(error: Error & { readonly statusCode?: number }): Error {
   const { statusCode } = error
   if (statusCode === undefined) return error
   const rejection = new Error(

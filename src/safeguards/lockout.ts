@@ -38,6 +38,7 @@ export async function lockoutWarning(
     case 'set-groups': {
       if (userSubject(change.name) !== caller) return undefined
       const lists = await readLists()
+      // Only the caller's entry is read afterwards, so changing all users does no harm.
       const users = lists.users.map((user) => ({ ...user, groups: change.groups }))
       return lostPermissionWarning(caller, lists, { ...lists, users })
     }

@@ -2,7 +2,7 @@
 import type { Deployed } from '../api-types/repositories.ts'
 import { shellWord } from '../base/shell-word.ts'
 
-/** Conventional name of the Maven Central proxy. The local Maven installation knows its URL. */
+/** Conventional name of the Maven Central proxy. A proxy with this name gets a default URL. */
 export const CENTRAL = 'central'
 
 /** Returns the command that lets every signed-in user read a repository. */

@@ -41,7 +41,8 @@ export function reasonsFor({ source, deletions, files }: WhyFacts): readonly Rea
     const text = `${repository} failed on ${showUtc(timeMs)}: ${reason}`
     return { kind: 'failed', repository, text }
   })
-  // Do not suggest an upstream for a version that is hosted here or can be restored.
+  // Do not suggest an upstream for a version that is hosted here, is in another repository, or can
+  // be restored.
   const isHosted = found !== undefined && found.url === undefined
   const needsUpstream = !isHosted && !isDeletedOrElsewhere
   return [...reasons, originReason(source), ...failures, ...skipReasons(source, needsUpstream)]

@@ -29,7 +29,7 @@ export function requestNode(
 ): Promise<NodeResponse> {
   const send = url.startsWith('https:') ? secureRequest : request
   return new Promise((resolve, reject) => {
-    // Pass the path separately, because URL parsing would remove the keys `.` and `..`.
+    // Pass the path separately, because URL parsing would remove `.` and `..` segments from it.
     const outgoing = send(url, {
       method,
       path,

@@ -1,11 +1,16 @@
 import type { Unavailable } from '../base/port.ts'
 import type { Result } from '../base/result.ts'
 
-/** A service's access to the audit log. Events about artifacts also trigger webhooks. */
+/**
+ * A service's access to the audit log. Events with an `artifact` or `alert` also trigger webhooks.
+ */
 export type AuditRecorder = {
   /** Stores the event. Also resolves if the first attempt fails; the event is then retried. */
   record(event: AuditEvent): Promise<void>
-  /** Queues the event for the next batch, which is stored within a second. Use it on hot paths. */
+  /**
+   * Queues the event for the next batch, which is normally stored within a second. Use it on hot
+   * paths.
+   */
   enqueue(event: AuditEvent, stamp?: EventStamp): void
   /**
    * Tries to store all queued events. Returns `dropped` if an event queued since the previous call

@@ -93,7 +93,8 @@ export class NodeLink {
     const hasInternalRoutes = this.routes.some(({ host }) => isInternalHost(host))
     const { version, busy } = router
     this.#reportedBusy = busy.join()
-    // The router's keys have the form `<instance>:<port>`, but the node expects only the instance.
+    // The key of a local instance has the form `<instance>:<port>`, but the node expects only the
+    // instance.
     const busyInstances = busy.map((key) => key.replace(/:\d+$/, ''))
     feed.report({
       routing: { url, version, busy: busyInstances },

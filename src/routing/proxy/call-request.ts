@@ -26,7 +26,7 @@ export type ClientBody = {
   readonly isEncoded: boolean
 }
 
-/** Default call deadline, equal to the router's timeout for any response. */
+/** Default call deadline. It equals the router's inactivity timeout for any request. */
 const DEADLINE_MS = 300_000
 
 /** Reason why a client's request cannot be turned into method input. */

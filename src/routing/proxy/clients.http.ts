@@ -36,10 +36,7 @@ type Connection = {
   pipelined: number
 }
 
-/**
- * Tracks client connections. Serves one request at a time on each, and closes idle connections
- * between requests.
- */
+/** Tracks client connections. Serves one request at a time on each, and closes idle connections. */
 export class ClientConnections {
   readonly #connections = new Map<Socket, Connection>()
   readonly #sweeper = setInterval(() => {

@@ -42,7 +42,7 @@ export class Forwarder {
     this.#random = random
   }
 
-  /** Instances with requests in flight. */
+  /** Programs with requests in flight: `<instance>:<port>`, or the URL of another node's router. */
   get busy(): readonly string[] {
     return this.#balancer.busy
   }

@@ -1,8 +1,8 @@
 import { isHost } from './request-fault.ts'
 
 /**
- * Details of the original request, as reported by a front proxy. A field is undefined if its header
- * is missing or invalid.
+ * Details of the original request, as reported by a front proxy. A field is undefined or empty if
+ * its header is missing or invalid.
  */
 export type ProxyHeaders = {
   /**
@@ -19,9 +19,10 @@ export type ProxyHeaders = {
 type Headers = Readonly<Record<string, string | string[] | undefined>>
 
 /**
- * Reads the `X-Forwarded-…` headers, or `Forwarded` (RFC 7239) if they are missing. The two formats
- * are never mixed: a proxy sets only one format, and passes on the client's headers in the other
- * format unchecked.
+ * Reads the `X-Forwarded-…` headers, or `Forwarded` (RFC 7239) if they give neither an address nor
+ * a scheme. The two formats are not mixed: a proxy sets only one format, and passes on the client's
+ * headers in the other format unchecked. The exception is the prefix, which `Forwarded` cannot
+ * express.
  */
 export function readProxyHeaders(headers: Headers): ProxyHeaders {
   const addresses = headers['x-forwarded-for'] || headers['x-real-ip']

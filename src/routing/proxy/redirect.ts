@@ -19,8 +19,8 @@ export function httpsRedirectOf(
   ports: { readonly http: number; readonly https: number },
 ): string | undefined {
   if (path.startsWith(ACME_CHALLENGE_PREFIX)) return undefined
-  // If the client used another port, it came through port forwarding. Assume that port 443 is
-  // forwarded too.
+  // If the client did not use the router's HTTP port, it came through port forwarding. Assume that
+  // port 443 is forwarded too.
   const port = Number(publicPort) === ports.http ? ports.https : 443
   const portSuffix = port === 443 ? '' : `:${port}`
   return `https://${withoutPort(publicHost)}${portSuffix}${prefix}${path}${query}`

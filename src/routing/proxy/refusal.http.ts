@@ -46,7 +46,7 @@ export function problemOf(status: keyof typeof TITLES, detail: string): string {
   return JSON.stringify({ type: 'about:blank', title: TITLES[status], status, detail })
 }
 
-/** Sends the error response for invalid call input or a failed program. */
+/** Sends the error response for invalid call input, an oversized body or a failed program. */
 export function refuseFor(
   outcome: Exclude<ForwardOutcome, 'answered' | 'not-taken' | 'refused'> | CallRefusal,
   response: ServerResponse,

@@ -20,8 +20,9 @@ export function isHost(text: string): boolean {
 export type RequestFault = readonly [status: 400 | 417 | 431, detail: string]
 
 /**
- * Checks for requests that Node's parser accepts, but that a program might interpret differently
- * from the router. Returns the error to send, or undefined if the request is unambiguous.
+ * Checks for requests that Node's parser accepts, but that the router does not support or that a
+ * program might interpret differently. Returns the error to send, or undefined if the request is
+ * acceptable.
  */
 export function findRequestFault(
   httpVersion: string,

@@ -48,7 +48,7 @@ export type Expectation = 'continue' | 'upgrade'
  */
 export type ResponseProgress = 'more' | 'whole' | 'surplus' | 'nonsense' | 'refused'
 
-/** Maximum size of a response head, the same as in Node's own client. */
+/** Maximum size of a response head. It bounds the bytes that are buffered until the head ends. */
 const HEAD_BYTES_MAX = 64 * 1_024
 
 /** Size up to which pieces are written as strings, which Node sends in one write with the head. */

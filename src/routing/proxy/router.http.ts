@@ -33,8 +33,8 @@ const HEADERS_TIMEOUT_MS = 60_000
 /** TLS handshake timeout, so that stalled clients do not hold connections. */
 const HANDSHAKE_TIMEOUT_MS = 10_000
 /**
- * Connection limit. Each client connection, with its upstream connection, uses tens of kilobytes,
- * and the router may use 512 MB.
+ * Connection limit of each listener. A client connection, with its upstream connection, uses tens
+ * of kilobytes, and the router may use 512 MB.
  */
 const CONNECTIONS_MAX = 10_000
 
@@ -89,11 +89,11 @@ export class HttpRouter {
   #queued: (() => void)[] | undefined
 
   /** `random` returns numbers from 0 to 1, and is used to choose versions and instances. */
-  constructor(log?: Log, random: () => number = Math.random, reports: LinksOptions = {}) {
+  constructor(log?: Log, random: () => number = Math.random, linksOptions: LinksOptions = {}) {
     this.links = new RouterLinks((socket) => {
       this.#routerSockets.add(socket)
       this.#server.emit('connection', socket)
-    }, reports)
+    }, linksOptions)
     this.#forwarder = new Forwarder(log, random, this.links)
   }
 
@@ -105,7 +105,7 @@ export class HttpRouter {
     return this.#edge.version
   }
 
-  /** Instances with requests in flight. */
+  /** Programs with requests in flight: `<instance>:<port>`, or the URL of another node's router. */
   get busy(): readonly string[] {
     return this.#forwarder.busy
   }
@@ -306,8 +306,8 @@ export class HttpRouter {
       socket.destroy()
       return
     }
-    const isRefused = this.#clients.refuse(socket, unparsable.response)
-    if (isRefused) this.#stats.recordUnparsable(unparsable, socket)
+    const isNewRequest = this.#clients.refuse(socket, unparsable.response)
+    if (isNewRequest) this.#stats.recordUnparsable(unparsable, socket)
   }
 
   /** Finds the route for a request. ACME challenges take precedence over the host's routes. */
@@ -373,8 +373,8 @@ function listen(
  * cleartext HTTP/2, are offers that a server may ignore.
  */
 function isWebSocketUpgrade(request: IncomingMessage): boolean {
-  // Java 11 to 18 send `Content-Length: 0` with the handshake.
   const isOffered = /(?:^|,)\s*websocket\s*(?:,|$)/i.test(request.headers.upgrade ?? '')
+  // `Content-Length: 0`, which Java 11 to 18 send with the handshake, does not count as a body.
   return isOffered && bodyFramingOf(request) === undefined
 }
 

@@ -93,8 +93,9 @@ export class Balancer {
   }
 
   /**
-   * Returns the next program to try, skipping the upstreams in `tried`. The order of preference is:
-   * 1. The instance named in the sticky cookie.
+   * Returns the next program to try, skipping the upstreams in `tried`. An ejected program is
+   * chosen only if there is no other. Apart from that, the order of preference is:
+   * 1. The instance named in the sticky cookie, unless it is shutting down.
    * 2. An instance on this node.
    * 3. An instance on another node, unless the request came from another router.
    * 4. An instance of the other version (canary or stable).
@@ -181,6 +182,7 @@ export class Balancer {
     return upstream
   }
 
+  /** Ejects an upstream if at least one of its routes may lose another program. */
   #ejectIfAllowed(name: string): void {
     const upstream = this.#upstreams.get(name)
     const isAllowed = [...this.#programs.values()].some(({ local, remote, canary }) => {

@@ -18,13 +18,13 @@ export type ForwardOutcome =
   | 'no-answer'
   /** The program's response is not valid HTTP. */
   | 'nonsense'
-  /** The program sent nothing for `SILENCE_MS`, or the route's deadline passed. */
+  /** The connection was inactive for `SILENCE_MS`, or the route's deadline passed. */
   | 'silence'
   /** The program responded with 503, and the request is to be retried on another program. */
   | 'refused'
   /**
    * The request body is not valid input for the method (`no-json`), or exceeds the route's limit
-   * (`too-large`). The program received only part of it.
+   * (`too-large`). The program did not receive a complete request.
    */
   | 'no-json'
   | 'too-large'
@@ -234,8 +234,9 @@ export class Connection {
   }
 
   /**
-   * Reports whether the connection closed without an error. A reset is tolerated after a status of
-   * 300 or more, because a program that rejects a body without reading it always causes a reset.
+   * Reports whether the connection closed without an error. An error is tolerated if the request
+   * had a body and the status is 300 or more, because a program that rejects a body without reading
+   * it causes a reset.
    */
   #hasEndedCleanly({ status }: ResponseHead): boolean {
     if (status >= 300 && this.#upstreamRequest?.body !== undefined) return true

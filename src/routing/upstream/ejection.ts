@@ -3,10 +3,10 @@
 const FAILURE_THRESHOLD = 5
 const EJECTED_MS = 30_000
 const EJECTED_MS_MAX = 300_000
-/** Fraction of the programs that may be ejected at the same time. One is always allowed. */
+/** Fraction of the programs that may be ejected at the same time. The quota is at least one. */
 const EJECTED_RATIO_MAX = 0.1
 
-/** The ejection state of one program. Each ejection lasts longer than the previous one. */
+/** The ejection state of one program. Repeated ejections last longer, up to `EJECTED_MS_MAX`. */
 export class Ejection {
   #failures = 0
   #ejections = 0
@@ -42,10 +42,10 @@ export class Ejection {
 }
 
 /**
- * Reports whether one more of `programs` may be ejected. The last program is never ejected: when
- * all programs fail, the cause is elsewhere.
+ * Reports whether one more program may be ejected. The last program may not: when all programs
+ * fail, the cause is elsewhere.
  */
-export function mayEject(programs: number, ejected: number): boolean {
-  const quota = Math.max(1, Math.floor(programs * EJECTED_RATIO_MAX))
-  return ejected < Math.min(programs - 1, quota)
+export function mayEject(programCount: number, ejectedCount: number): boolean {
+  const quota = Math.max(1, Math.floor(programCount * EJECTED_RATIO_MAX))
+  return ejectedCount < Math.min(programCount - 1, quota)
 }

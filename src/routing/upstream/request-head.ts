@@ -23,8 +23,9 @@ export type RequestHead = {
 
 /**
  * Builds the request head for a program: the client's headers without hop-by-hop headers, plus the
- * proxy headers. Proxy headers and `Aether-*` headers from the client are dropped, since they could
- * be forged. Names are compared with `_` read as `-`, as many programs do.
+ * router's forwarding headers. Incoming `Aether-*` and forwarding headers are dropped, since they
+ * could be forged, but a trusted proxy may add other headers such as `X-Forwarded-User`. Names are
+ * compared with `_` read as `-`, as many programs do.
  */
 export function requestHead({ method, target, rawHeaders, client, added }: RequestHead): string {
   const hopByHop = findHopByHopHeaders(rawHeaders)

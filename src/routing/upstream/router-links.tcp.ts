@@ -12,8 +12,8 @@ import { UpstreamSocket } from './upstream-socket.tcp.ts'
 
 /**
  * The connections between this router and the routers of other nodes, made on the plain HTTP port.
- * They always use pre-shared keys, so that an internet-facing process never holds a private key of
- * the cluster.
+ * Their encryption uses pre-shared keys and never certificates, so that an internet-facing process
+ * does not hold a private key of the cluster.
  */
 export class RouterLinks {
   readonly #links: PeerLinks
@@ -72,7 +72,7 @@ export function routerAddressOf(url: string): string {
   return `${hostname}:${port || 80}`
 }
 
-/** Connects without a handshake, which routers up to 0.4.0 do not support. */
+/** Connects without encryption, because routers up to 0.4.0 do not support the handshake. */
 async function connectToOlder({ address }: PeerAddress): Promise<PeerConnection> {
   const { hostname, port } = new URL(`tcp://${address}`)
   const socket = new UpstreamSocket({ noDelay: true })

@@ -30,7 +30,7 @@ export class Upstream {
   #idle: Connection[] = []
   #inFlight = 0
   readonly #stats = { requests: 0, failures: 0, underWay: 0 }
-  /** Undefined if the program does not offer multiplexing, or is shutting down. */
+  /** Undefined until the program has offered multiplexing, and again once it is shutting down. */
   #multiplexer: Multiplexer | undefined
   #isOpeningMultiplexer = false
 

@@ -3,7 +3,7 @@ import { shareCommand, shareOneArtifactCommand } from '../../api-types/claims-te
 import type { Facts } from './facts.ts'
 import { type Finding, notChecked, orGood, warning, withResponse } from './finding.ts'
 
-/** Maximum claims reported. More would bury the findings of other checks. */
+/** Maximum warnings about individual claims. More would bury the findings of other checks. */
 const REPORTED_MAX = 5
 
 const LIST_COMMAND = 'aether claim list'
@@ -22,7 +22,7 @@ export function checkClaims(facts: Facts): Finding[] {
         .filter(({ kind, sharedWith }) => kind === 'artifact' && sharedWith.length > 0)
         .flatMap(({ target }) => target.split(':', 1)),
     )
-    const hiding = claims
+    const claimWarnings = claims
       .filter(({ target }) => !sharedGroups.has(target))
       .flatMap(({ target, kind, hides }) => {
         const commandFor = kind === 'group' ? shareOneArtifactCommand : shareCommand
@@ -33,8 +33,8 @@ export function checkClaims(facts: Facts): Finding[] {
           ),
         )
       })
-    const findings = hiding.slice(0, REPORTED_MAX)
-    if (hiding.length > REPORTED_MAX)
+    const findings = claimWarnings.slice(0, REPORTED_MAX)
+    if (claimWarnings.length > REPORTED_MAX)
       findings.push(
         warning(
           'more claims hide upstream versions from builds; only the first ones are shown',

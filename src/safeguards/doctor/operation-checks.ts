@@ -51,31 +51,31 @@ export function checkClocks({ cluster }: Facts): Finding[] {
 }
 
 export function checkLimits(facts: Facts): Finding[] {
-  const files = onEachNode(facts, ({ openFilesMax = Infinity }) => {
+  const openFileFindings = onEachNode(facts, ({ openFilesMax = Infinity }) => {
     if (openFilesMax >= OPEN_FILES_MIN) return []
     const next =
       'under systemd, set LimitNOFILE=65536 with: systemctl edit aether. Without systemd, run this before you start the node: ulimit -n 65536'
     return warning(`the open file limit is only ${openFilesMax}, which limits connections`, next)
   })
-  const growth = withResponse(facts.repositories, ({ repositories }) => {
-    const hosted = repositories.filter(
+  const sizeFindings = withResponse(facts.repositories, ({ repositories }) => {
+    const unlimitedHosted = repositories.filter(
       ({ type, adminOnly, quota }) => type === 'hosted' && !adminOnly && !quota,
     )
-    const proxies = repositories.filter(
+    const unlimitedProxies = repositories.filter(
       ({ type, storageBytesMax }) => type === 'proxy' && !storageBytesMax,
     )
     return [
-      ...warnIfUnlimited(hosted, '--quota'),
-      ...warnIfUnlimited(proxies, '--storage-bytes-max'),
+      ...warnAboutUnlimited(unlimitedHosted, '--quota'),
+      ...warnAboutUnlimited(unlimitedProxies, '--storage-bytes-max'),
     ]
   })
   return orGood(
-    [...files, ...growth],
+    [...openFileFindings, ...sizeFindings],
     'the open file limit is sufficient, and repositories have size limits',
   )
 }
 
-function warnIfUnlimited(
+function warnAboutUnlimited(
   repositories: readonly { readonly name: string }[],
   flag: string,
 ): Finding[] {

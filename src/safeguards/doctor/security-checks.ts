@@ -1,4 +1,4 @@
-/** Security checks: TLS, keys, anonymous access and tokens. */
+/** Security checks: TLS, encryption at rest, keys, anonymous access, tokens and private groups. */
 import { roughDuration } from '../../base/duration.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { Facts } from './facts.ts'

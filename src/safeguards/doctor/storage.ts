@@ -1,6 +1,6 @@
 import type { StorageStatus } from '../../api-types/storage.ts'
 
-/** Lists a node's object store failures. */
+/** Returns one message if a node has an object store failure, and otherwise an empty list. */
 export function failuresOf({
   node,
   storage,

@@ -30,6 +30,7 @@ const LISTED_MAX = 10
 
 /**
  * Chooses the embedded project that describes the file itself, not a library bundled in a fat jar.
+ * `stem` is the file name without its extension. The value is undefined if no project applies.
  */
 export function chooseProject(
   stem: string,
@@ -41,8 +42,6 @@ export function chooseProject(
       (flags.group === undefined || flags.group === project.groupId) &&
       (flags.artifact === undefined || flags.artifact === project.artifactId),
   )
-  // If the flags give the coordinates, the jar may bundle libraries without a project of its own.
-  const hasCoordinateFlags = flags.group !== undefined && flags.artifact !== undefined
   if (candidates.length === 0) return ok(undefined)
   if (candidates.length === 1) {
     const [only] = candidates as [EmbeddedProject]
@@ -61,6 +60,8 @@ export function chooseProject(
     const versionedName = `${artifactId}-${version}`
     return stem === artifactId || stem === versionedName || stem.startsWith(`${versionedName}-`)
   })
+  // If the flags give the coordinates, the jar may bundle libraries without a project of its own.
+  const hasCoordinateFlags = flags.group !== undefined && flags.artifact !== undefined
   if (matching.length === 1 || hasCoordinateFlags) return ok(matching[0])
   const list = candidates
     .slice(0, LISTED_MAX)

@@ -40,7 +40,10 @@ export function missingMainFile(pomFile: string, extension: string, repository: 
   return `${pomFile} has packaging ${extension}, but the ${extension} file is missing from ${repository}`
 }
 
-/** Warns about a missing POM. Maven warns but uses the file, while Gradle does not look for it. */
+/**
+ * Warns about a missing POM. Without one, Maven warns but uses the main file, while Gradle does not
+ * look for the main file.
+ */
 export function missingPomWarning(gav: Gav): string {
   return `${formatGav(gav)} is not complete: it has no POM yet, and Gradle needs one.`
 }
