@@ -18,12 +18,12 @@ export class Holdings {
 }
 
 /**
- * Maximum sample size. The sample shrinks to half of this, which is still likely to reveal a
- * difference that affects one file in a hundred.
+ * Maximum sample size. A sample that exceeds it is cut to about half, which is still likely to
+ * reveal a difference that affects one file in a hundred.
  */
 const SAMPLE_MAX = 600
 
-/** Maximum leftovers listed. Further leftovers are only counted. */
+/** Maximum number of listed files that cannot be copied. Further files are only counted. */
 const LEFTOVERS_MAX = 10_000
 
 /** Returns the reason why the source server lists a file but will not serve it, if any. */

@@ -45,40 +45,35 @@ export async function planUsers(
   const listed = await callApi(server, listUsers)
   if (!listed.ok) return listed
   const existing = new Map(listed.value.users.map((user) => [user.name, user]))
-  const changes: UserChange[] = []
-  /** Users who have lost a role at the source, or were removed or disabled there. */
-  const demoted: string[] = []
+  const isLocalHere = (name: string) => existing.get(name)?.isLocal === true
+
   const remarks: string[] = []
-  const record = new Map(earlier)
+  const migrated: MigratedUser[] = []
   for (const user of users) {
     const current = existing.get(user.name)
-    const before = earlier.get(user.name)
-    if (before === undefined && current !== undefined && !isSameUser(current, user)) {
+    if (!earlier.has(user.name) && current !== undefined && !isSameUser(current, user)) {
       remarks.push(remarkOnNameConflict(current, user))
-      continue
+    } else {
+      migrated.push(user)
     }
-    record.set(user.name, user.groups.join('\n'))
-    if (before === undefined) {
-      if (current === undefined) changes.push({ action: 'add', ...user })
-      continue
-    }
-    if (!current?.isLocal) continue
-    const earlierGroups = before.split('\n')
-    const hasLostGroup = earlierGroups.some((group) => group !== '' && !user.groups.includes(group))
-    if (hasLostGroup) demoted.push(user.name)
-    const groups = mergeGroups(earlierGroups, user.groups, current.groups)
-    if (!isSameUser(current, { ...user, groups }))
-      changes.push({ action: 'change', ...user, groups })
   }
+  const changes = migrated.flatMap(
+    (user) => changeFor(user, earlier.get(user.name), existing.get(user.name)) ?? [],
+  )
+  const record = new Map(earlier)
+  for (const { name, groups } of migrated) record.set(name, groups.join('\n'))
+
   const active = new Set(users.map(({ name }) => name))
-  for (const name of earlier.keys()) {
-    if (active.has(name) || !existing.get(name)?.isLocal) continue
-    demoted.push(name)
+  const removed = [...earlier.keys()].filter((name) => !active.has(name) && isLocalHere(name))
+  for (const name of removed) {
     remarks.push(
       `The user ${name} was removed or disabled on the source server, but still exists here. To remove them: aether user remove ${shellWord(name)}`,
     )
   }
-  const tokenRemarks = await remarksOnTokens(demoted, server)
+  const demoted = migrated
+    .filter((user) => isLocalHere(user.name) && hasLostGroup(user, earlier.get(user.name)))
+    .map(({ name }) => name)
+  const tokenRemarks = await remarksOnTokens([...demoted, ...removed], server)
   if (!tokenRemarks.ok) return tokenRemarks
   remarks.push(...tokenRemarks.value)
   const lines = changes.map(({ action, name, groups }) =>
@@ -88,8 +83,30 @@ export async function planUsers(
 }
 
 /**
- * Warns about the tokens of demoted users. The token script copies a user's permissions once, and
- * later changes to the user do not affect the token.
+ * Returns the change that a user needs, if any. `earlierGroups` is undefined if the user has not
+ * been migrated before, and `current` if the user does not exist in Aether.
+ */
+function changeFor(
+  user: MigratedUser,
+  earlierGroups: string | undefined,
+  current: User | undefined,
+): UserChange | undefined {
+  if (earlierGroups === undefined) {
+    return current === undefined ? { action: 'add', ...user } : undefined
+  }
+  if (!current?.isLocal) return undefined
+  const groups = mergeGroups(earlierGroups.split('\n'), user.groups, current.groups)
+  if (isSameUser(current, { ...user, groups })) return undefined
+  return { action: 'change', ...user, groups }
+}
+
+function hasLostGroup({ groups }: MigratedUser, earlierGroups = ''): boolean {
+  return earlierGroups.split('\n').some((group) => group !== '' && !groups.includes(group))
+}
+
+/**
+ * Warns about the tokens of users who have lost permissions at the source. The token script copies
+ * a user's permissions once, and later changes to the user do not affect the token.
  */
 async function remarksOnTokens(
   users: readonly string[],
@@ -108,7 +125,10 @@ async function remarksOnTokens(
   )
 }
 
-/** Returns the preferred token name for a user. It gets a numeric suffix if it is already taken. */
+/**
+ * Returns the preferred token name for a user. The token script adds a numeric suffix if the name
+ * is already taken.
+ */
 export function tokenStemOf(userName: string): string {
   const valid = userName.toLowerCase().replace(/[^a-z0-9_-]/g, '-')
   return valid.replace(/^[_-]+/, '').slice(0, TOKEN_STEM_LENGTH_MAX) || 'user'

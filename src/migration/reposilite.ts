@@ -10,7 +10,10 @@ type Mirrors = ReadonlyMap<string, readonly string[]>
 const NEW_URLS_REMARK =
   'The URLs change: Reposilite serves /<name>/, and Aether serves /repository/<name>/. Update the URLs in builds, or rewrite them in your reverse proxy.'
 
-/** Turns each repository that mirrors local repositories and has no files into a group. */
+/**
+ * Turns each repository that mirrors local repositories and has no files into a group, unless
+ * Aether already has a hosted repository with its name.
+ */
 export async function withReposiliteMirrors(
   server: OtherServer,
   stores: readonly NamedEntry[],

@@ -138,9 +138,9 @@ class RunPlanner {
 
   /**
    * Returns the merge base for the first migration into an existing repository. With this base, the
-   * source's settings are applied and other settings are kept, with two exceptions. Cleanup rules
-   * are removed, because they could delete copied files. So are the empty hosted members of a
-   * group, as on a new server.
+   * merge applies the source's settings and keeps the others, with two exceptions. It removes
+   * cleanup rules, because they could delete copied files. It also removes a group's empty hosted
+   * members, such as the default repositories of a new server.
    */
   #firstBase(theirs: RepositoryEntry, ours: RepositoryEntry): Partial<RepositoryEntry> {
     const { wanted, state } = this.#input
@@ -175,7 +175,8 @@ class RunPlanner {
 
   /**
    * Resolves a proxy's credentials. Nexus does not reveal passwords, so the credentials stay
-   * unchanged unless the user provides the password. A changed password is sent again.
+   * unchanged unless the user provides the password. They also stay unchanged if the server reads
+   * the password from its own file or variable. A changed password is sent again.
    */
   #withLogin(
     name: string,
@@ -224,8 +225,9 @@ class RunPlanner {
   }
 
   /**
-   * Returns the revocations for migrated grants that the source has dropped. A repository that is
-   * only skipped in this run, such as an offline repository, keeps its grants.
+   * Returns the revocations for migrated grants that the source has dropped. Revoking anything but
+   * read access needs confirmation. A repository that is only skipped in this run, such as an
+   * offline repository, keeps its grants.
    */
   #planRevocations(repositories: Configuration['repositories']): readonly Change[] {
     const { wanted, state, record } = this.#input

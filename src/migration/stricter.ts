@@ -34,9 +34,9 @@ export function relaxVersionPolicies(translation: Translation, inventory: Invent
 }
 
 /**
- * Warns about hosted artifacts, which Aether never requests from upstreams. Third-party libraries
- * are detected from the proxies' cached files, because querying an upstream would leak internal
- * names.
+ * Warns about hosted artifacts, which Aether does not request from upstreams by default.
+ * Third-party libraries are detected from the proxies' cached files, because querying an upstream
+ * would leak internal names.
  */
 export async function remarksOnClaims(
   endpoints: readonly Endpoint[],
@@ -48,8 +48,8 @@ export async function remarksOnClaims(
   const hostedArtifacts = new Set(
     stores.filter(({ isProxy }) => !isProxy).flatMap(({ holdings }) => [...holdings.artifacts]),
   )
-  const fetchedGroups = new Set(
-    proxies.flatMap(({ holdings }) => [...holdings.artifacts].map(groupAt)),
+  const cachedGroupIds = new Set(
+    proxies.flatMap(({ holdings }) => [...holdings.artifacts].map(groupIdAt)),
   )
   const commands: string[] = []
   const claimed: string[] = []
@@ -57,13 +57,14 @@ export async function remarksOnClaims(
     const target = artifactAt(directory)
     const holders = proxies.filter((proxy) => holdsArtifact(proxy, directory))
     if (holders.length === 0) {
-      claimed.push(fetchedGroups.has(groupAt(directory)) ? target : groupAt(directory))
+      // List the whole groupId, unless a proxy has other artifacts in it.
+      claimed.push(cachedGroupIds.has(groupIdAt(directory)) ? target : groupIdAt(directory))
       continue
     }
     const claims = await callRepository(server, listClaims, { target })
     const shared = claims.ok ? claims.value.claims.flatMap(({ sharedWith }) => sharedWith) : []
-    const hidden = holders.filter(({ here }) => !shared.includes(here))
-    commands.push(...hidden.map(({ here }) => shareCommand(target, here)))
+    const unsharedProxies = holders.filter(({ here }) => !shared.includes(here))
+    commands.push(...unsharedProxies.map(({ here }) => shareCommand(target, here)))
   }
   const remark = (head: string, lines: readonly string[]) =>
     lines.length === 0 ? [] : [[head, ...lines].join('\n  ')]
@@ -79,7 +80,7 @@ const HIDDEN_VERSIONS_REMARK =
 const CLAIMED_REMARK =
   'These groupIds and artifacts were found only in hosted repositories, so Aether never requests them from upstreams. That protects your own names. If one belongs to a third party, see "A patched library" on the manual page "Proxy repositories".'
 
-function groupAt(directory: string): string {
+function groupIdAt(directory: string): string {
   return artifactAt(directory).replace(/:.*/, '')
 }
 

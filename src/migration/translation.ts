@@ -36,7 +36,8 @@ const NAME_LENGTH_MAX = 63
 /**
  * Chooses an Aether name for each source repository. Old URLs keep working if a name is only
  * lower-cased or has its dots replaced. A name that conflicts, such as with a repository of another
- * type, gets a numeric suffix that is the same in every run.
+ * type, gets a numeric suffix. Names are assigned in a fixed order, so that a repeated run chooses
+ * the same suffixes.
  */
 export function chooseNames(
   repositories: readonly { readonly name: string; readonly type: RepositoryType }[],

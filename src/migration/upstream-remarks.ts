@@ -31,7 +31,7 @@ const VERSION_POLICY_STATUSES = [400, 409]
 
 /**
  * Returns a remark with fix commands for each proxy whose upstream fails. The server probes the
- * proxies in `existing`, and this machine probes the others.
+ * proxies that are in `existing` with the same URL, and this machine probes the others.
  */
 export async function remarksOnUpstreams(
   endpoints: readonly Endpoint[],
@@ -47,7 +47,8 @@ export async function remarksOnUpstreams(
     const isOnServer = existing.get(here)?.url === entry.url
     const serverFailure = isOnServer ? await probeFromServer(server, here, path) : undefined
     if (isOnServer && serverFailure === undefined) return []
-    // Probe locally too, because the server's error does not include the kind of failure.
+    // Probe locally after a failure on the server too, because the server's error does not include
+    // the kind of failure.
     const localFailure = await probeLocally(remotes, entry, path)
     const why = serverFailure ?? localFailure?.why
     if (why === undefined) return []

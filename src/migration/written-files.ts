@@ -59,7 +59,7 @@ export async function writeFiles(
 
 /**
  * Writes a file unless the user has edited it, which is detected by a checksum in the first line.
- * Also writes the body to `copy`, if given.
+ * Along with the file, it writes the body to `copyPath`, if given. Returns a status line.
  */
 async function writeUnlessEdited(
   path: string,

@@ -45,7 +45,8 @@ const SKIP_CACHE = '-Dmaven.build.cache.skipCache=true'
 
 /**
  * Rewrites a build command so that it resolves everything through one repository, starting with
- * empty local caches. File-based repositories and the user's other settings still apply.
+ * empty local caches. Maven and Gradle still use file-based repositories, and the user's settings
+ * apply unless they would bypass the server.
  *
  * `directory` receives the generated files, which contain the token. `cwd` is the command's working
  * directory.
@@ -65,8 +66,8 @@ export async function redirectBuild(
   if (conflict !== undefined) return err(conflict)
   const environmentFlags = withoutOverriddenFlags(splitWords(env['MAVEN_ARGS']))
   const localRepository = join(directory, 'repository')
-  const settings = await writeSettingsCopies(parsed.value, target, directory)
-  const mavenFlags = [...settings, SKIP_CACHE, `-Dmaven.repo.local=${localRepository}`]
+  const settingsFlags = await writeSettingsCopies(parsed.value, target, directory)
+  const mavenFlags = [...settingsFlags, SKIP_CACHE, `-Dmaven.repo.local=${localRepository}`]
   const url = `${target.baseUrl}/repository/${target.repository}`
   const script = gradleScript(url, target.token)
   return ok({
@@ -98,9 +99,9 @@ async function writeSettingsCopies(
   const globalCopy = join(directory, 'global.xml')
   // `*` would replace `file:` repositories too.
   const mirror = mirrorLines({ id: MIRROR_ID, baseUrl }, ALL_EXTERNAL, repository).join('')
-  const mirrored = withEntry(withoutMirrors(userSettings.text), 'mirrors', mirror)
+  const mirrored = withEntry(withoutOverriddenSettings(userSettings.text), 'mirrors', mirror)
   await writeSecret(userCopy, withServer(mirrored, MIRROR_ID, token))
-  await writeSecret(globalCopy, withoutMirrors(globalSettings.text))
+  await writeSecret(globalCopy, withoutOverriddenSettings(globalSettings.text))
   return ['-s', userCopy, '-gs', globalCopy]
 }
 
@@ -127,10 +128,10 @@ function projectFlags(args: readonly string[]): readonly string[] {
 }
 
 /**
- * Removes mirrors from Maven settings. Also removes proxies, offline mode and the local repository,
- * which would keep requests from reaching the server.
+ * Removes mirrors, proxies, offline mode and the local repository from Maven settings, since each
+ * would keep requests from reaching the server.
  */
-function withoutMirrors(settings: string): string {
+function withoutOverriddenSettings(settings: string): string {
   return settings.replace(
     /<(mirrors|proxies|offline|localRepository)\b[^>]*?(?:\/>|>[\s\S]*?<\/\1\s*>)/g,
     '',

@@ -2,8 +2,8 @@ import { redirectWithToken } from '../base/build-settings/gradle-init-script.ts'
 
 /**
  * Returns a Gradle init script that redirects all of a build's remote Maven repositories to `url`,
- * wherever they are declared. Their order and filters are kept, and file-based repositories are
- * unchanged.
+ * wherever they are declared. Their order and filters are kept. `mavenLocal()` is replaced too, but
+ * other file-based repositories are unchanged.
  */
 export function gradleScript(url: string, token: string): string {
   return `${redirectWithToken(url, token)}

@@ -93,7 +93,9 @@ async function recordGradle(
   return `The Gradle distribution for gradlew was not recorded for export. The file ${plainUrl} is not in any repository. Repeat this command after you add a proxy for it: ${addCommand}`
 }
 
-/** Requests a file, which records it for the site, and reports whether the file exists. */
+/**
+ * Requests a file, so that the server records it for export, and reports whether that succeeded.
+ */
 export async function recordFile(
   server: Server,
   repository: string,

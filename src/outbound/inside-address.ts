@@ -1,8 +1,9 @@
 import { BlockList, isIP } from 'node:net'
 
 /**
- * Internal address ranges: this machine, private networks and cloud metadata services, from the
- * special-purpose address registries (RFC 6890). They also match IPv4 addresses in IPv6 notation.
+ * Internal address ranges: this machine, private networks, cloud metadata services and the NAT64
+ * prefix, from the special-purpose address registries (RFC 6890). The IPv4 ranges also match
+ * IPv4-mapped IPv6 addresses.
  */
 const INTERNAL_RANGES = new BlockList()
 for (const [network, prefix] of [

@@ -5,7 +5,8 @@ import { isExemptFromProxy } from './no-proxy.ts'
 const OPT_IN = 'AETHER_USE_ENV_PROXY'
 
 /**
- * Hosts that are never proxied, because a proxy would connect to its own machine instead of ours.
+ * Hosts to which the proxy variables never apply, because a proxy would connect to its own machine
+ * instead of ours.
  */
 const LOOPBACK = 'localhost, 127.0.0.0/8, 0.0.0.0, ::1, ::, ::ffff:127.0.0.0/104'
 

@@ -5,6 +5,7 @@ import { isInternalAddress } from './inside-address.ts'
 /**
  * Rejects unsafe redirects: from HTTPS to HTTP, and from a public server to an internal address
  * (SSRF). A host name is checked against the resolved address that the connection actually uses.
+ * That is not possible if an HTTP proxy resolves the name.
  */
 export class RedirectGate {
   readonly #remote: URL
@@ -26,6 +27,7 @@ export class RedirectGate {
     if (this.#remote.protocol === 'https:' && protocol !== 'https:') {
       throw new Error(`it redirects from HTTPS to ${origin}`)
     }
+    // A proxy's name counts as internal here, because `lookup` does not check its address.
     const isInternal = isInternalAddress(hostname) === true || this.#proxies.has(hostname)
     this.#rejectInternal(hostname, isInternal)
   }

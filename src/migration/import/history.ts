@@ -27,9 +27,9 @@ type DateOptions = {
 }
 
 /**
- * Returns the date to store for a file, or undefined if no date is plausible. A cached copy gets
- * the earlier of the two dates: the source server records the fetch time, but sets the modification
- * time to the upstream's date.
+ * Returns the date to store for a file, or undefined if no date is plausible. The deploy time is
+ * preferred to the modification time. A cached copy gets the earlier of the two: the source server
+ * records the fetch as the deploy, but sets the modification time to the upstream's date.
  */
 export function dateOf(
   { deployedMs }: FileHistory,

@@ -3,8 +3,8 @@ import type { Child, FileTree } from './file-tree.ts'
 import type { Origin } from './source.ts'
 
 /**
- * Reports whether a name is a bookkeeping file of a build tool, a repository server or a file
- * browser.
+ * Reports whether a name belongs to a bookkeeping file or directory of a build tool, a repository
+ * server or a file browser.
  */
 export function isHousekeepingFile(name: string): boolean {
   return HOUSEKEEPING_NAMES.has(name) || HOUSEKEEPING_PATTERN.test(name)
@@ -41,8 +41,9 @@ const TRACKER_BYTES_MAX = 4 * 1_024 * 1_024
 
 /**
  * Reads the origin of each file in a directory of a local Maven repository. Returns undefined if
- * the directory has no tracker file. A line is `app-1.0.jar>central=` for a downloaded file, and
- * `app-1.0.jar>=` for an installed file (see maven-resolver's EnhancedLocalRepositoryManager).
+ * the directory has no readable tracker file. A line is `app-1.0.jar>central=` for a downloaded
+ * file, and `app-1.0.jar>=` for an installed file (see maven-resolver's
+ * EnhancedLocalRepositoryManager).
  */
 export async function readOrigins<At>(
   tree: FileTree<At>,

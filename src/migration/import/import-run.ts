@@ -151,9 +151,9 @@ export class ImportRun {
 /**
  * Processes up to `filesMax` files concurrently, and returns the failure that stopped it, if any.
  *
- * A directory's metadata is processed after all files in that directory. A proxy's cached files are
- * finished before the next repository starts, because a deploy claims its groupId unless that
- * groupId has cached files.
+ * A directory's metadata waits for the files in and below that directory that were yielded before
+ * it. A proxy's cached files are finished before the next repository starts, because a deploy
+ * claims its groupId unless that groupId has cached files.
  */
 async function forEachFile(
   findings: AsyncIterable<Finding>,

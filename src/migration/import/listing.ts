@@ -35,7 +35,10 @@ type ListingAddress = {
 type Repositories = {
   readonly positions: readonly Position<ListingAddress>[]
   readonly leftOut: readonly LeftOut[]
-  /** URLs of the raw and generic repositories that were not requested. */
+  /**
+   * URLs of the raw and generic repositories, which are not copied by default. Empty if specific
+   * repositories were requested.
+   */
   readonly others: readonly string[]
 }
 
@@ -287,7 +290,8 @@ function parseLinks(page: Buffer, base: string): readonly string[] {
 }
 
 /**
- * Converts a link in a listing to a directory entry. Returns undefined if it is no direct child.
+ * Converts a link in a listing to a directory entry. Returns undefined if the link does not point
+ * to a direct child.
  */
 function linkToChild(
   link: string,

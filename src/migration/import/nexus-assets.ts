@@ -60,8 +60,8 @@ export class NexusAssets implements Pick<Source, 'findings' | 'list' | 'findAgai
   #count: Promise<number> | undefined
 
   constructor(remote: RemoteServer, repositories: readonly NexusRepository[]) {
-    const paths = new BloomFilter()
-    this.#lists = repositories.map((repository) => new AssetList(remote, repository, paths))
+    const urls = new BloomFilter()
+    this.#lists = repositories.map((repository) => new AssetList(remote, repository, urls))
   }
 
   readonly list = (onListed: (files: number) => void): Promise<number> => {
@@ -100,17 +100,20 @@ class AssetList {
   readonly #remote: RemoteServer
   readonly #repository: NexusRepository
   /** The URLs of all listed files outside Maven's layout. */
-  readonly #pathsOutsideLayout: BloomFilter
+  readonly #urlsOutsideLayout: BloomFilter
   readonly #files = new Spool<Asset>()
   readonly #metadata = new Spool<Asset>()
-  /** The paths of the checksum files outside Maven's layout. */
+  /**
+   * The paths of the checksum files outside Maven's layout, kept to report each checksum whose file
+   * is missing. Empty for a proxy.
+   */
   readonly #checksums = new Spool<string>()
   #lastPage: AssetPage | LeftOut = { assets: [], token: undefined }
 
-  constructor(remote: RemoteServer, repository: NexusRepository, pathsOutsideLayout: BloomFilter) {
+  constructor(remote: RemoteServer, repository: NexusRepository, urlsOutsideLayout: BloomFilter) {
     this.#remote = remote
     this.#repository = repository
-    this.#pathsOutsideLayout = pathsOutsideLayout
+    this.#urlsOutsideLayout = urlsOutsideLayout
   }
 
   async read(onListed: () => void): Promise<void> {
@@ -123,7 +126,7 @@ class AssetList {
         const path = pathOf(asset)
         const targetPath = checksumExtension(path)?.target ?? path
         const isOutsideLayout = parseLayout(targetPath).kind === 'other'
-        if (isOutsideLayout) this.#pathsOutsideLayout.add(url + path)
+        if (isOutsideLayout) this.#urlsOutsideLayout.add(url + path)
         if (isWanted(asset)) {
           const spool = path.endsWith(METADATA_FILE) ? this.#metadata : this.#files
           spool.add(asset)
@@ -143,7 +146,7 @@ class AssetList {
     }
     for await (const path of this.#checksums.values()) {
       const target = checksumExtension(path)?.target
-      if (this.#pathsOutsideLayout.has(url + target)) continue
+      if (this.#urlsOutsideLayout.has(url + target)) continue
       yield {
         place: url + encodePath(path),
         why: `it is a checksum for ${target}, which is missing`,

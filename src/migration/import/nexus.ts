@@ -94,9 +94,9 @@ async function readBlob<At>(
   files: ReadonlyMap<string, Child<At>>,
 ): Promise<Finding | undefined> {
   const { place, name } = propertiesFile
-  const text = await tree.read(propertiesFile, PROPERTIES_BYTES_MAX)
-  if (text === undefined) return { place, why: 'it cannot be read' }
-  const properties = parseProperties(text)
+  const bytes = await tree.read(propertiesFile, PROPERTIES_BYTES_MAX)
+  if (bytes === undefined) return { place, why: 'it cannot be read' }
+  const properties = parseProperties(bytes)
   const path = properties.get('@BlobStore.blob-name')?.replace(/^\/+/, '')
   const repository = properties.get('@Bucket.repo-name')
   if (properties.has('deleted')) return undefined

@@ -15,6 +15,6 @@ export type Results = {
   compared: Compared | undefined
   /** Number of files that have been imported or have failed so far. */
   readonly files: number
-  add(file: { readonly place: string }, taken: Exclude<ImportOutcome, { skipped: string }>): void
+  add(file: { readonly place: string }, outcome: Exclude<ImportOutcome, { skipped: string }>): void
   skip(skipped: Pick<Skipped, 'skipped'>): void
 }

@@ -9,7 +9,10 @@ import type { RemoteResponse } from '../../slice/index.ts'
 import { concurrencyLimit } from './concurrency-limit.ts'
 import type { KnownSum, Opened, Summary } from './source.ts'
 
-/** Maximum concurrent requests. It is low because the source server is still serving builds. */
+/**
+ * Maximum concurrent requests, not counting the downloads of `bytes`. It is low because the source
+ * server is still serving builds.
+ */
 export const REQUESTS_MAX = 6
 
 /** Request timeout. Nexus is slow to list the users of a large LDAP directory. */
@@ -27,10 +30,16 @@ const PAUSE_MS_MAX = 2 * 60_000
  */
 const BUSY_STATUSES: ReadonlySet<number> = new Set([502, 503, 504])
 
-/** Maximum size of a file that `open` downloads with its first request. */
+/**
+ * Maximum size of a file that `open` downloads with its first request. A file of unknown size is
+ * downloaded then too.
+ */
 export const WHOLE_BYTES_MAX = 256 * 1_024
 
-/** Maximum document size. Enough for a listing of 100,000 entries or a large Nexus's privileges. */
+/**
+ * Maximum size of a response that is read into memory. Enough for a listing of 100,000 entries, or
+ * the privileges of a large Nexus.
+ */
 const DOCUMENT_BYTES_MAX = 128 * 1_024 * 1_024
 
 /** Consecutive requests without a response after which the server is considered down. */

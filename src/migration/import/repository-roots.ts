@@ -6,7 +6,9 @@ import type { Position } from './tree.ts'
 /** Maximum POM size. Larger POMs are skipped, since any one POM is enough. */
 const POM_BYTES_MAX = 1_024 * 1_024
 
-/** Maximum POMs examined. Some POMs do not match their path, so the first match decides. */
+/**
+ * Maximum POMs examined. Some POMs do not match their path, so the search continues until one does.
+ */
 const POMS_MAX = 50
 
 /** Maximum directories searched. If so many contain no POM, the tree probably has none. */
@@ -41,8 +43,8 @@ export async function findRepositoryRoots<At>(tree: FileTree<At>): Promise<Repos
 }
 
 /**
- * Returns a POM's expected path in its repository. Returns undefined if a coordinate is missing or
- * contains a property.
+ * Returns a POM's expected path in its repository, or undefined if a coordinate is unknown. The
+ * version is taken from the POM's directory, unless that is the tree's root.
  */
 function expectedPathOf(path: readonly string[], facts: PomFacts): readonly string[] | undefined {
   const { groupId, artifactId } = facts

@@ -26,7 +26,10 @@ export type Source = {
   readonly warning?: string | undefined
   /** Repositories that cannot be read at all. */
   readonly leftOut?: readonly LeftOut[]
-  /** Files and directories beside the repositories that belong to none of them. */
+  /**
+   * Places that are not imported: files and directories beside the repositories, or a server's raw
+   * and generic repositories.
+   */
   readonly others?: readonly string[]
 }
 
@@ -66,7 +69,7 @@ export type Summary = {
 }
 
 export type Opened = Summary & {
-  /** The file's modification time. Used if its history has no date. */
+  /** The file's modification time, which `dateOf` considers along with the file's history. */
   readonly modifiedMs?: number | undefined
   /** Streams the content. May be called more than once. */
   readonly bytes: () => AsyncIterable<Uint8Array>

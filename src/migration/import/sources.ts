@@ -91,9 +91,9 @@ async function openDirectory(from: string, directory: string): Promise<Result<So
 
 async function openRepositories<At>(tree: FileTree<At>, from: string): Promise<Source> {
   const { positions, others } = await findRepositoryRoots(tree)
-  const [only] = positions
-  const isSingle = only !== undefined && only.repository === undefined
-  const named = isSingle ? [{ ...only, repository: basename(from) }] : proxiesFirst(positions)
+  const [first] = positions
+  const isSingle = first !== undefined && first.repository === undefined
+  const named = isSingle ? [{ ...first, repository: basename(from) }] : proxiesFirst(positions)
   return {
     kind: describeRepositories(positions),
     isSingle,

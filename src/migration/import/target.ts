@@ -17,7 +17,10 @@ export type Target =
   | { readonly repository: string; readonly origin?: string }
   | { readonly missing: string; readonly next: string }
 
-/** Repositories that exist on every server. Only administrators can list the others. */
+/**
+ * The default repositories. They are assumed to exist if the user is not an administrator, and so
+ * cannot list the server's repositories.
+ */
 export const DEFAULT_REPOSITORIES: readonly KnownRepository[] = [
   { name: 'releases', type: 'hosted', versions: 'release' },
   { name: 'snapshots', type: 'hosted', versions: 'snapshot' },
@@ -76,7 +79,10 @@ export class Targets {
   }
 
   /**
-   * Returns the target of a file. For a metadata file, `versions` are the versions that it lists.
+   * Returns the target of a file. An explicit mapping comes first, and a cached copy goes to a
+   * proxy. Any other file goes to the repository with the same name, to the requested repository,
+   * or else to a default hosted repository. For a metadata file, `versions` are the versions that
+   * it lists.
    */
   of({ path, repository, origin }: SourceFile, versions: readonly string[] = []): Target {
     const explicitName = this.#targetBySource.get(repository ?? '')

@@ -25,6 +25,7 @@ export class NexusAccounts {
   readonly #anonymousRoles: readonly string[]
   /** Active local users, excluding the anonymous user. */
   readonly #localUsers: readonly { readonly userId: string; readonly roles: readonly string[] }[]
+  /** Whether a role's name can serve as a group name. See `#groupOf`. */
   readonly #areRolesGroups: boolean
   /** Users and roles whose grants do not cover repositories that are added later. */
   readonly #notCoveringFuture: string[] = []
@@ -61,7 +62,8 @@ export class NexusAccounts {
       const { group, permissions } = this.#combinationOf(user.roles)
       return permissions.map((permission) => ({ subject: `group:${group}`, ...permission }))
     })
-    // Skip roles that come from LDAP groups: those permissions must stop when the user leaves.
+    // Skip roles that come from LDAP groups: a grant to the user would remain after the user leaves
+    // the group.
     const userGrants = ldapUsers.filter(isActive).flatMap(({ userId, roles, externalRoles }) => {
       const directRoles = (roles ?? []).filter((role) => !externalRoles?.includes(role))
       return grantsTo(
@@ -107,7 +109,10 @@ export class NexusAccounts {
     })
   }
 
-  /** Returns idempotent shell commands that create a token with each local user's permissions. */
+  /**
+   * Returns idempotent shell commands that create a token with each local user's permissions. An
+   * administrator's token gets only the deploy permission.
+   */
   tokenCommands(): readonly string[] {
     const taken = new Set(['admin', 'anonymous'])
     const commands = this.#localUsers.flatMap(({ userId, roles }) => {
@@ -171,15 +176,15 @@ export class NexusAccounts {
     for (const { name, expression } of selectors) {
       const { directories, fit } = parseSelector(expression)
       if (fit === 'exact' || !used.some((each) => each.contentSelector === name)) continue
-      // The root directory has an empty name.
+      // The root directory has an empty name, and is shown as "all".
       const allowed = directories.join(', ') || 'all'
       const effect = directories.length === 0 ? 'nothing' : `only ${allowed}`
       this.#remarks.push(
         `The content selector ${name} cannot be converted exactly to a list of groupIds: ${expression}\nIn Aether, the converted selector allows ${effect}. If users need other groupIds or artifacts, add grants for them.`,
       )
     }
-    const patterns = used.filter(({ pattern }) => pattern?.includes('content-selector'))
-    for (const { name } of patterns) {
+    const selectorWildcards = used.filter(({ pattern }) => pattern?.includes('content-selector'))
+    for (const { name } of selectorWildcards) {
       this.#remarks.push(
         `The privilege ${name} refers to content selectors by a pattern, so it is not migrated. Add equivalent grants.`,
       )
@@ -228,9 +233,10 @@ function reserveTokenName(userId: string, taken: Set<string>): string {
 }
 
 /**
- * Returns the commands that create a token and grant it the permissions. A token needs a role, so
- * the role is scoped to the first permission. The grants still cover every permission, because a
- * token from an earlier run may have a different scope.
+ * Returns the commands that create a token and grant it the permissions. A token needs a role,
+ * which is scoped to the first permission that is not limited to an artifact. Without such a
+ * permission, no token is created. The grants still cover every permission, because a token from an
+ * earlier run may have a different scope.
  */
 function commandsFor(token: string, permissions: readonly Permission[]): readonly string[] {
   const command = (words: readonly string[], permission: Permission) => {

@@ -111,7 +111,10 @@ export type NexusCleanupPolicy = z.output<typeof CleanupPolicy>
 export type NexusPrivilege = z.output<typeof Privilege>
 export type NexusLdapServer = z.output<typeof LdapServer>
 
-/** API paths relative to `service/rest`. Only the paid edition has cleanup policies under `v1`. */
+/**
+ * API paths relative to `service/rest`. Cleanup policies are read from the internal API, because
+ * only the paid edition has them under `v1`.
+ */
 export const NEXUS_PATHS: Readonly<Record<keyof Nexus, string>> = {
   repositories: 'v1/repositorySettings',
   routingRules: 'v1/routing-rules',

@@ -9,7 +9,7 @@ type Versions = NonNullable<SettingValues['versions']>
 /**
  * Returns the cleanup settings for a repository. Nexus deletes a version if it meets all criteria
  * of any one policy. Aether's rules can express only a single policy, so only the first supported
- * policy is migrated. That policy deletes no more than all policies together.
+ * policy in name order is migrated. That policy deletes no more than all policies together.
  */
 export function translateCleanupPolicies(
   policyNames: readonly string[],

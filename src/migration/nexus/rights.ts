@@ -1,4 +1,7 @@
-/** Translates Nexus roles into Aether permissions that never allow more than Nexus does. */
+/**
+ * Translates Nexus roles into Aether permissions. A permission is left out if it would include an
+ * action that Nexus denies.
+ */
 import {
   type Action,
   describePermission,
@@ -31,7 +34,7 @@ export type Rights = {
    */
   readonly withheld: readonly string[]
   /**
-   * Whether a privilege on a group or on all Maven repositories became grants on the current
+   * Whether a read privilege on a group or on all Maven repositories became grants on the current
    * repositories only.
    */
   readonly excludesFutureRepositories: boolean
@@ -164,8 +167,8 @@ export class NexusRights {
   }
 
   /**
-   * Returns the Aether names of the stores behind a repository. Read access to a Nexus group covers
-   * the files of its members.
+   * Returns the Aether names of the hosted and proxy repositories behind a repository. Read access
+   * to a Nexus group covers the files of its members.
    */
   #storesBehind(name: string): readonly string[] {
     const reached = new Set([name])

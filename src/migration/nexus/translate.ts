@@ -1,6 +1,6 @@
 /**
- * Translates a Nexus configuration. Where there is no exact equivalent, the result allows less and
- * deletes less. Does no I/O.
+ * Translates a Nexus configuration. Where there is no exact equivalent, it prefers to allow less
+ * and delete less, and adds remarks on the differences. Does no I/O.
  */
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Failure, refused } from '../../client/failure.ts'
