@@ -6,8 +6,8 @@ import type { Result } from '../base/result.ts'
 /** The functions that the node and the platform provide to a service that they run. */
 export type Hosting = {
   /**
-   * Returns the disk space on which to base deletions that free space. A majority of the members
-   * has at most this much. Nodes up to 0.3.0 return their own disk space.
+   * Returns the disk space on which to base deletions that free space. A majority of the members is
+   * at least this short of space. Nodes up to 0.3.0 return their own disk space.
    */
   freeSpace(): Promise<DiskSpace>
   /** Returns each member's disk space as of its last heartbeat. Absent on nodes up to 0.6.0. */

@@ -20,7 +20,10 @@ export type SliceJar = {
   readonly module: Uint8Array
 }
 
-/** The metadata in a service's jar. `manifest` is undefined for a Java program. */
+/**
+ * The metadata in a service's jar. `manifest` is undefined if the jar has no valid slice manifest,
+ * as is the case for a Java program.
+ */
 export type ServiceJar = {
   readonly manifest: SliceManifest | undefined
   readonly descriptor: ServiceDescriptor | undefined
@@ -143,6 +146,7 @@ async function readEntries(zip: ZipFile): Promise<Map<string, Entry>> {
   return entries
 }
 
+/** Reads and verifies an entry. Returns no bytes for a missing entry. */
 async function readEntry(
   zip: ZipFile,
   entry: Entry | undefined,

@@ -41,7 +41,10 @@ export function targetOf({
 
 /** The authenticated sender of a request. Handlers authorize it with `may`. */
 export type Principal = {
-  /** A token name, `user:<name>`, `trust:<rule>` or `anonymous`. Never the token itself. */
+  /**
+   * A token name, or a name such as `user:<name>`, `trust:<rule>`, `instance of <blueprint>` or
+   * `anonymous`. Never the token itself.
+   */
   readonly name: string
   readonly isAnonymous: boolean
   /**

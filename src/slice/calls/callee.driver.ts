@@ -65,9 +65,9 @@ export class Callee {
       respond(outcome)
     }
     const fail = (cause: unknown) => {
-      const refusal = deliberateFailure(cause)
-      if (refusal === undefined) failed(name, cause)
-      const error = refusal ?? FAILED
+      const deliberate = deliberateFailure(cause)
+      if (deliberate === undefined) failed(name, cause)
+      const error = deliberate ?? FAILED
       end({ ok: false, error, mayRepeat: mayRepeat || error.kind === 'overloaded' })
     }
     CURRENT_CALL.run(call, invoke, method, parsed, call).then((result) => {

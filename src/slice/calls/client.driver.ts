@@ -132,18 +132,18 @@ class NodeLink {
     endMs: number,
     respond: OutcomeCallback,
   ): Promise<void> {
-    let refusal: CallOutcome = unsent('timeout', 'the deadline had already passed')
+    let lastFailure: CallOutcome = unsent('timeout', 'the deadline had already passed')
     while (performance.now() < endMs) {
       this.#connecting ??= this.#connect()
-      refusal = (await this.#connecting) ?? refusal
+      lastFailure = (await this.#connecting) ?? lastFailure
       if (this.#link?.isOpen) {
         this.#link.call(name, body, endMs - cachedNowMs(), respond)
         return
       }
-      if (!refusal.mayRepeat) break
+      if (!lastFailure.mayRepeat) break
       await sleep(RETRY_MS)
     }
-    respond(refusal)
+    respond(lastFailure)
   }
 
   /** Connects to the node. Resolves with the failure, or with undefined on success. */

@@ -41,7 +41,10 @@ export function linkOver(socket: Socket, head: Buffer, options: SocketLinkOption
   return link
 }
 
-/** Accepts a caller's request to upgrade to the frame protocol. */
+/**
+ * Accepts a caller's request to upgrade to the frame protocol. Here `options.idempotent` lists this
+ * side's own methods, which are announced to the caller.
+ */
 export function acceptLink(socket: Socket, head: Buffer, options: SocketLinkOptions): CallLink {
   const names = options.idempotent?.join(', ')
   const idempotent = names ? `${IDEMPOTENT_HEADER}: ${names}\r\n` : ''

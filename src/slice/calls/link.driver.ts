@@ -77,7 +77,10 @@ export class CallLink {
     return this.#serving
   }
 
-  /** Reports whether the link accepts calls, which it does until the peer is stopping or gone. */
+  /**
+   * Reports whether new calls should be sent: until `finish` is called, or the peer is stopping or
+   * gone.
+   */
   get isOpen(): boolean {
     return !this.#isLeaving && !this.#isClosed
   }
@@ -275,7 +278,9 @@ export const TIMED_OUT: CallOutcome<never> = {
  * Limit of pending calls per direction. Each takes a few kilobytes, and more would only queue up.
  */
 const CALLS_MAX = 8_192
-/** Range of the sequence, large enough that a late response never matches a reused call number. */
+/**
+ * Range of the sequence. It fills the 48-bit call number, so a number is not reused in practice.
+ */
 const SEQUENCE_RANGE = 2 ** 48 / CALLS_MAX
 
 /** Send buffer limit. It fits several of the largest messages, or a few milliseconds of traffic. */

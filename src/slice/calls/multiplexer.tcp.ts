@@ -21,6 +21,9 @@ const KIND = {
 /** Flow-control window of a stream, about the size of a local socket's buffer. */
 const WINDOW_BYTES = 256 * 1_024
 
+/** Bytes that a stream buffers in each direction before it signals backpressure. */
+const STREAM_BUFFER_BYTES = 64 * 1_024
+
 type MultiplexerEvents = {
   /** Called with each stream that the peer opens. */
   readonly opened?: (stream: MultiplexedStream) => void
@@ -61,7 +64,8 @@ export class Multiplexer {
   }
 
   /**
-   * Reports whether new streams can be opened, which they can until the peer is stopping or gone.
+   * Reports whether new streams can be opened: until `close` is called, or the peer is stopping or
+   * gone.
    */
   get isOpen(): boolean {
     return this.#isOpen
@@ -167,7 +171,7 @@ export class MultiplexedStream extends Duplex {
   #resumeWrite: (() => void) | undefined
 
   constructor(send: Send) {
-    super({ decodeStrings: false, highWaterMark: 64 * 1_024 })
+    super({ decodeStrings: false, highWaterMark: STREAM_BUFFER_BYTES })
     this.#send = send
     this.on('error', () => {})
   }

@@ -58,7 +58,9 @@ function failed(kind: CallFailure['kind'], detail: string): CallOutcome<never> {
 }
 
 /**
- * Keep-alive agent. It closes idle connections before programs usually do, because a call is lost
- * if the program closes its connection at the same moment.
+ * Idle timeout. It closes connections before programs usually do, because a call is lost if the
+ * program closes its connection just as the call is sent.
  */
-const AGENT = new Agent({ keepAlive: true, timeout: 2_000 })
+const IDLE_MS = 2_000
+
+const AGENT = new Agent({ keepAlive: true, timeout: IDLE_MS })

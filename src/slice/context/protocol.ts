@@ -23,7 +23,10 @@ export const PIECE_BYTES = 1_024 ** 2
 /** Size limit of one read from an upload in progress, which equals the chunk size. */
 export const PARTIAL_BYTES_MAX = 4 * 1_024 ** 2
 
-/** Limit of a service's keys and values in the control state, which every node holds in memory. */
+/**
+ * Limit of the total size of a service's entries in the control state, which every node holds in
+ * memory.
+ */
 export const CONTROL_BYTES_MAX = 1_024 ** 2
 
 /** Heartbeat interval. The node sends a view at least this often, even if nothing changed. */
@@ -42,8 +45,9 @@ export type MethodTraits = {
   /** The method changes data, so its outcome is unknown if the reply is lost. */
   readonly isWrite?: true
   /**
-   * The request is not retried if the reply is lost. The cluster remembers a request id only for a
-   * limited number of later writes, which other nodes may have made in the meantime.
+   * The request is not retried if the reply is lost, because it could take effect twice. Even a
+   * request id does not prevent that: the cluster remembers it only for a limited number of later
+   * writes, which other nodes may have made in the meantime.
    */
   readonly isSentOnce?: true
   /**
@@ -51,7 +55,7 @@ export type MethodTraits = {
    * count instead of by the window.
    */
   readonly isLongLived?: true
-  /** Maximum reply size. Absent if the reply is only a few numbers. */
+  /** Maximum reply size. Absent if the reply is small, or the request is long-lived. */
   readonly replyBytes?: number
 }
 
@@ -80,7 +84,10 @@ export const METHODS = {
 
 export type Method = keyof typeof METHODS
 
-/** Returns how much of the node's memory a call can occupy until its reply is sent. */
+/**
+ * Returns a call's share of the window: an estimate of the node's memory that it occupies until its
+ * reply is sent. Long-lived calls cost nothing, because they are limited by count.
+ */
 export function costOf({ isLongLived, replyBytes = 0 }: MethodTraits, sizeBytes: number): number {
   return isLongLived ? 0 : Math.max(CALL_BYTES_MIN, sizeBytes + replyBytes)
 }

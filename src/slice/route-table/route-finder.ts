@@ -53,7 +53,7 @@ export class RouteFinder {
     return finder
   }
 
-  /** Returns the methods that have a route for the path. */
+  /** Returns the common HTTP methods that have a route for the path. */
   methodsOf(path: string, host?: string): readonly string[] {
     return METHODS.filter((method) => this.find(method, path, host) !== undefined)
   }

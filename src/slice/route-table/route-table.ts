@@ -61,7 +61,8 @@ export type RoutedCall = { readonly method: string; readonly parameters: readonl
 
 export type Target =
   /**
-   * An instance on this node. While leaving, it gets only requests that other routers still send.
+   * An instance on this node. While leaving, it gets a request only as a last resort, such as one
+   * that another router still forwards to this node.
    */
   | { readonly instance: string; readonly port: number; readonly isLeaving: boolean }
   /** An instance on another node, reached through that node's router. */

@@ -44,7 +44,7 @@ export type TrafficReport = {
 /** Histogram bucket limits, which are the Prometheus defaults. */
 export const DURATIONS_S = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
 
-/** Length of `requests`, which is indexed by the first digit of a status, at most 5. */
+/** Initial length of `requests`, which is indexed by the first digit of a status, up to 5xx. */
 const STATUS_CLASS_COUNT = 6
 
 export function newTraffic(route: string, blueprint = '', slice = ''): RouteTraffic {

@@ -5,8 +5,9 @@ import type { Clock, MonotonicClock } from '../../base/clock.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 
 /**
- * How long cached tokens are trusted while the node is disconnected. It covers a node restart.
- * After that, other nodes may have revoked tokens.
+ * How long the tokens in the view are trusted while the node is disconnected. It covers a node
+ * restart. After that, other nodes may have revoked them. The limit does not apply on a single
+ * node, or to the tokens of applications.
  */
 const DISCONNECTED_MS_MAX = 60_000
 

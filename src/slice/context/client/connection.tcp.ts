@@ -21,7 +21,10 @@ export type ConnectionOptions = {
   readonly url: string
   readonly token: string
   readonly log: Log
-  /** How long a call waits for the node. Defaults to `WAIT_MS`. */
+  /**
+   * How long a call waits for the node. For a long-lived call, only the time in the queue is
+   * limited. Defaults to `WAIT_MS`.
+   */
   readonly waitMs?: number
 }
 
@@ -64,7 +67,7 @@ const NO_BYTES = new Uint8Array(0)
 
 /**
  * A service's connection to its node. Calls are sent in order as the flow-control window allows,
- * and are queued while the node restarts.
+ * and are queued while the node restarts. A call that is retried joins the end of the queue.
  */
 export class NodeConnection {
   readonly #options: ConnectionOptions
@@ -78,6 +81,7 @@ export class NodeConnection {
   #inFlightBytes = 0
   #channel: Channel | undefined
   #connecting: Promise<void> | undefined
+  /** True once the node has announced that it stops. Calls are queued for the next connection. */
   #isEnding = false
   #isClosed = false
 

@@ -47,7 +47,10 @@ const READERS_MAX = 256
 
 const MISSING = err({ kind: 'missing' } as const)
 
-/** Handles the blob requests of one connection, limited to blobs that its service references. */
+/**
+ * Handles the blob requests of one connection. Blobs that only other owners reference appear to be
+ * missing.
+ */
 export class BlobHandlers {
   readonly #options: BlobHandlersOptions
   /** Uploads by id. The value is undefined until the store has started the upload. */

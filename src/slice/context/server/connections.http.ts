@@ -87,8 +87,9 @@ export class ServiceConnections {
   }
 
   /**
-   * Runs a blueprint's call in the service's newest process on this node. Retries until the
-   * deadline as long as the method has not run, or is idempotent.
+   * Runs a blueprint's call in the service's newest process on this node. If the process is
+   * overloaded, not running or disconnected, retries until shortly before the deadline, provided
+   * that the method has not run or is idempotent.
    */
   async callMethod(service: string, request: MethodRequest): Promise<CallOutcome> {
     const usedBytes = () => this.#callBytes.get(service) ?? 0

@@ -87,10 +87,9 @@ export class ControlHandlers {
     if (this.#waiting.size >= WATCHES_MAX)
       return unavailable(`too many open watches (limit: ${WATCHES_MAX})`)
     const prefix = this.#prefix + request.prefix
-    let revision = request.after
     // Watch all keys, or a burst of other writes could push an idle watch's revision out of the
     // history.
-    const watch = this.#control.watch('', revision)[Symbol.asyncIterator]()
+    const watch = this.#control.watch('', request.after)[Symbol.asyncIterator]()
     const wake = () => void watch.return?.()
     const timer = setTimeout(wake, this.#isEnding ? 0 : POLL_MS)
     this.#waiting.add(wake)
@@ -101,6 +100,15 @@ export class ControlHandlers {
       clearTimeout(timer)
       this.#waiting.delete(wake)
     }
+    return this.#collectChanges(prefix, request.after)
+  }
+
+  /**
+   * Reads the changes to keys under `prefix` from the history, in whole writes, until they reach
+   * `CONTROL_BYTES_MAX`. The reply has the revision of the last write that was read.
+   */
+  #collectChanges(prefix: string, after: Revision): Replies['control.changes'] {
+    let revision = after
     const writes = this.#control.writesAfter(revision)
     if (writes === undefined) {
       throw new Error(
