@@ -1,3 +1,4 @@
+export { callReleasedAdmin } from './released-admin.ts'
 export {
   fromReleasedPlacement,
   placementKeyOf,

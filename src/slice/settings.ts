@@ -53,7 +53,7 @@ function messageFor(issue: z.core.$ZodRawIssue): string | undefined {
     case 'unrecognized_keys':
       return Object.keys((issue.inst as z.ZodMiniObject)._zod.def.shape)
         .map(snakeCase)
-        .join(KEY_SEPARATOR)
+        .join(', ')
     case 'invalid_value':
     case 'invalid_union':
       return `must be ${formatAlternatives(valuesOf(issue))}`
@@ -68,14 +68,12 @@ function messageFor(issue: z.core.$ZodRawIssue): string | undefined {
   }
 }
 
-const KEY_SEPARATOR = ', '
-
 /**
  * Returns the keys that the table's schema allows. zod removes the schema from a finished issue, so
  * `messageFor` stores the keys in the issue's `message` field.
  */
 function validKeysOf(issue: z.core.$ZodIssueUnrecognizedKeys): readonly string[] {
-  return issue.message.split(KEY_SEPARATOR)
+  return issue.message.split(', ')
 }
 
 const TYPES: Readonly<Record<string, string>> = {

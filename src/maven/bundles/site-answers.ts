@@ -60,7 +60,7 @@ export class SiteAnswers {
     const common =
       stored.value?.split('\n').filter((version) => listedVersions.has(version)) ?? versions
     const value = common.join('\n')
-    // // An oversized list is not stored. The site then derives the list from the files that it
+    // An oversized list is not stored. The site then derives the list from the files that it
     // has.
     if (value === stored.value || utf8(value).length > VALUE_BYTES_MAX) return ok(undefined)
     return this.#put(site, LISTED + directory, value)
@@ -182,7 +182,7 @@ function versionLists(
       },
     )
     const exportedVersions = new Set(facts.map(({ baseVersion }) => baseVersion))
-    // // A file with an `origin` comes from a proxy. The site's offline proxy selects the
+    // A file with an `origin` comes from a proxy. The site's offline proxy selects the
     // resolvable versions itself, while a hosted repository lists the versions that it is given.
     const versions = record.origin
       ? listedVersions.filter((version) => exportedVersions.has(version))

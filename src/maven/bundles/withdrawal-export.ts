@@ -41,7 +41,7 @@ export async function withdrawalsFor(
     const file = { ...parseName(name), sha256: record.sha256 }
     const decided = await mustWithdraw(parts, file)
     if (!decided.ok) return decided
-    // // If the cause of the removal is unknown, withdraw the file again if an earlier round did.
+    // If the cause of the removal is unknown, withdraw the file again if an earlier round did.
     const shouldWithdraw = decided.value ?? record.isWithdrawn
     if (shouldWithdraw === undefined) unexplained.push(file)
     else if (shouldWithdraw) withdrawn.push(file)
@@ -67,7 +67,7 @@ async function mustWithdraw(
   const exportedSums = sums?.sha256 === sha256 ? sums : { sha256 }
   if (policy.checkBlocks(layout, exportedSums)) return ok(true)
   const isSnapshot = layout.kind === 'artifact' && layout.snapshot !== undefined
-  // // If an immutable file has other content, the exported file was removed and has been replaced.
+  // If an immutable file has other content, the exported file was removed and has been replaced.
   const stillExists = sums !== undefined && (sums.sha256 === sha256 || !isImmutable(layout))
   if (stillExists || isSnapshot || !repositories.findHosted(repository).ok) return ok(false)
   return wasRemovedDeliberately(store, recordKey)

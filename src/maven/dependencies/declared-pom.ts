@@ -66,7 +66,7 @@ export function parseDeclaredPom(bytes: Uint8Array): Result<DeclaredPom, XmlRefu
   const project = document.value
   const parent = childAt(project, 'parent')
   const relocation = childAt(project, 'distributionManagement', 'relocation')
-  // // Parse `<build>` only for a POM that can be a parent. Parse it separately, so that a
+  // Parse `<build>` only for a POM that can be a parent. Parse it separately, so that a
   // malformed plugin configuration does not invalidate the rest of the POM.
   const canBeParent = textOf(project, 'packaging') === 'pom'
   const build = canBeParent

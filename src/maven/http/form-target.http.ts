@@ -22,7 +22,7 @@ export async function findFormTarget(
   const stage = found.value?.stage
   if (stage === undefined) {
     if (stageIdInUrl) return noSuchStage(stageIdInUrl)
-    // // A stage id in the user agent or token is ignored if it is unknown, because a build sends
+    // A stage id in the user agent or token is ignored if it is unknown, because a build sends
     // it to every server.
     const writable = findWritable(repositories, principal, name, 'deploy')
     return writable.ok ? ok({ repository: writable.value }) : writable

@@ -1,6 +1,6 @@
 import { err } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import { callReleasedAdmin } from '../../compat/released-admin.ts'
+import { callReleasedAdmin } from '../../compat/index.ts'
 import type { PlatformCalls } from '../../platform/calls/calls.driver.ts'
 import type { Platform } from '../../platform/platform.driver.ts'
 import type { Bundled } from '../../platform/services/catalog.driver.ts'

@@ -40,12 +40,11 @@ const RETRY_MS = 100
 function formatLine({ instance, text }: LogLine, projects: readonly Project[]): string {
   const slice = instance.split('.')[1] ?? instance
   const folder = projects.find(({ artifactId }) => artifactId === slice)?.folder
-  const message = formatMessage(text)
-  const withSourcePaths =
-    folder === undefined ? message : message.replace(UNPACKED_JAR_PATH, sourceFolder(folder))
-  return withSourcePaths
+  const withSourcePaths = (line: string) =>
+    folder === undefined ? line : line.replace(UNPACKED_JAR_PATH, sourceFolder(folder))
+  return formatMessage(text)
     .split('\n')
-    .map((line) => `${slice} | ${plain(line)}`)
+    .map((line) => `${slice} | ${plain(withSourcePaths(line))}`)
     .join('\n')
 }
 

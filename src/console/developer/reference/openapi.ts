@@ -117,8 +117,8 @@ export function curlCommand(
   const pathWithPlaceholders = path.replace(/\{(\w+)\}/g, '<$1>')
   const url = baseUrl + pathWithPlaceholders + (query === '' ? '' : `?${query}`)
   const [mediaType] = Object.keys(requestBody?.content ?? {})
-  const methodFlag = method === 'GET' ? '' : `-X ${shellWord(method)} `
-  const lines = [`curl ${methodFlag}${shellWord(url)}`, '-H "Authorization: Bearer $AETHER_TOKEN"']
+  const words = method === 'GET' ? ['curl', url] : ['curl', '-X', method, url]
+  const lines = [words.map((word) => shellWord(word)).join(' '), '-H "Authorization: Bearer $AETHER_TOKEN"']
   if (mediaType) lines.push(`-H ${shellWord(`Content-Type: ${mediaType}`)} --data-binary @request`)
   return lines.join(' \\\n  ')
 }

@@ -119,7 +119,7 @@ function findProxyToShareWith(
   const isAllowed = proxy.allow.length === 0 || coveringGroup(proxy.allow, artifactDirectory)
   if (isAllowed && !coveringGroup(proxy.deny, artifactDirectory)) return ok(proxy)
   const flag = isAllowed ? '--deny' : '--allow'
-  const command = `aether repo set ${shellWord(upstream)} ${flag} <groups>`
+  const command = `aether repo set ${shellWord(upstream)} ${shellWord(flag)} <groups>`
   return err(
     refusal('policy', `The settings of '${upstream}' exclude ${name}. First run: ${command}`),
   )

@@ -8,7 +8,7 @@ import { type Route, route } from '../route.ts'
 /** Name of the service that implements the S3 protocol. */
 export const FILES = 'files'
 
-/** Released versions of the `files` service that accept only one secret per blueprint. */
+/** Released versions of `FILES` that accept only one secret per blueprint. */
 const SINGLE_SECRET_VERSIONS = /^0\.[1-3]\./
 
 export function s3KeyRoutes({ clientKeys, state }: Platform): Route[] {
