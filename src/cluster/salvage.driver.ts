@@ -25,7 +25,7 @@ import {
   entryKeyOf,
   PARTITIONS_MAX,
   partitionOf,
-  repairHistory,
+  planHistoryRepair,
   type StoredEntry,
   storedValue,
   tryParseEntryKey,
@@ -156,7 +156,7 @@ async function repairHistories(engine: Engine, from: string) {
   let lostWrites = 0
   for (let index = 0; index < PARTITIONS_MAX; index++) {
     const partition = index as PartitionId
-    const repair = await repairHistory(engine, partition, marks?.get(partition))
+    const repair = await planHistoryRepair(engine, partition, marks?.get(partition))
     await commitSalvaged(engine, repair.operations)
     lostKeys.push(...repair.lostKeys)
     outdatedKeys.push(...repair.outdatedKeys)

@@ -44,7 +44,7 @@ const FORMAT = 1
 const FORMAT_OFFLOADED = 2
 
 /** Reports whether the replicas of the chunk's partition must keep the chunk on disk. */
-export function isOnDisks({ references }: ReferencedChunk): boolean {
+export function belongsOnDisks({ references }: ReferencedChunk): boolean {
   return references.length === 0 || references.some(({ isOffloaded }) => !isOffloaded)
 }
 

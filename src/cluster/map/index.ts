@@ -3,7 +3,7 @@ export { tryParseEntryKey } from './key.ts'
 export { PARTITIONS_MAX, partitionOf } from './partitioning.ts'
 export {
   inspectReplica,
-  repairHistory,
+  planHistoryRepair,
   salvageOperations,
   upgradeRecords,
 } from './replica/index.ts'

@@ -1,7 +1,7 @@
 import { ok, type Result } from '../../base/result.ts'
 import type { Log } from '../../slice/index.ts'
 import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
-import { checkLimits } from '../lifecycle/cleanup/rule-limits.ts'
+import { warnOfUnmatchedPatterns } from '../lifecycle/cleanup/rule-limits.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { exclusiveProposal, isImplicitlyExclusive } from '../proxy/exclusive-proposal.ts'
 import type { Proxies } from '../proxy/proxies.ts'
@@ -82,7 +82,7 @@ function settingsHooks(
     },
     check: async (name) => {
       const repository = findHosted(name)
-      return repository === undefined ? [] : checkLimits(store, tree, repository)
+      return repository === undefined ? [] : warnOfUnmatchedPatterns(store, tree, repository)
     },
     warnings: (settings) => warningsOn(settings, advisories.records.set !== undefined),
     proposedExclusive: async (name) => {

@@ -17,9 +17,9 @@ import {
   PUBLIC,
   type Repositories,
 } from '../repositories/repository.ts'
-import type { VersionParts } from '../store/whole-versions.ts'
+import type { VersionSources } from '../store/whole-versions.ts'
 
-export type ResolverParts = VersionParts & {
+export type ResolverParts = VersionSources & {
   readonly repositories: Repositories
   readonly policy: DownloadPolicy
   readonly reader: Reader

@@ -16,7 +16,7 @@ import {
 import { isQuarantined } from '../store/record.ts'
 import type { ArtifactStore, Entry, StoredFile } from '../store/store.ts'
 import { firstOf, streamVersions } from '../store/walk.ts'
-import { readWholeVersion, type VersionParts } from '../store/whole-versions.ts'
+import { readWholeVersion, type VersionSources } from '../store/whole-versions.ts'
 
 /** A readable (not quarantined) file whose name has coordinates. */
 export type VersionFile = {
@@ -77,7 +77,7 @@ export function contentOf(
 
 /** Reads the files of a version that builds request by coordinates. */
 export async function readNamedFiles(
-  parts: VersionParts,
+  parts: VersionSources,
   key: ArtifactKey,
   version: string,
 ): Promise<Result<readonly VersionFile[], Refusal>> {

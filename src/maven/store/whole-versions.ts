@@ -26,7 +26,7 @@ import {
   walkDirectories,
 } from './walk.ts'
 
-export type VersionParts = { readonly store: ArtifactStore; readonly tree: Tree }
+export type VersionSources = { readonly store: ArtifactStore; readonly tree: Tree }
 
 /** All files of a version. Files with Maven names come first. */
 export type WholeVersion = { readonly version: string; readonly files: readonly Entry[] }
@@ -39,7 +39,7 @@ type VersionPart = VersionFiles & { readonly artifactDirectory: string }
  * only if it has a file in the layout of Maven, sbt or Ivy, so `reports/2024` does not.
  */
 export async function* streamWholeVersions(
-  parts: VersionParts,
+  parts: VersionSources,
   key: ArtifactKey | ListedDirectory,
   only?: string,
 ): Stream<WholeVersion> {
@@ -72,7 +72,7 @@ export async function* streamWholeVersions(
  * Reads the files of one version. The list is empty if the repository does not have the version.
  */
 export async function readWholeVersion(
-  parts: VersionParts,
+  parts: VersionSources,
   key: ArtifactKey,
   version: string,
 ): Promise<Result<readonly Entry[], Refusal>> {
@@ -82,7 +82,7 @@ export async function readWholeVersion(
 
 /** Reads the files of a version that have no Maven names. */
 export async function readOtherFiles(
-  parts: VersionParts,
+  parts: VersionSources,
   key: ArtifactKey,
   version: string,
 ): Promise<Result<readonly Entry[], Refusal>> {
@@ -165,7 +165,7 @@ async function isSbtOrIvyVersion(
 }
 
 async function scanOtherFiles(
-  { store, tree }: VersionParts,
+  { store, tree }: VersionSources,
   { repository, artifactDirectory }: ArtifactKey,
   version: string,
 ): Promise<Result<readonly Entry[], Refusal>> {

@@ -6,7 +6,12 @@ import { checkCopies, checkDisks, checkObjectStore } from './data-checks.ts'
 import type { Facts } from './facts.ts'
 import type { Check, Finding } from './finding.ts'
 import { checkLinkEncryption, checkLinks } from './link-checks.ts'
-import { checkClocks, checkJobs, checkLimits, checkVersions } from './operation-checks.ts'
+import {
+  checkClocks,
+  checkJobs,
+  checkVersions,
+  warnOfUnmatchedPatterns,
+} from './operation-checks.ts'
 import {
   checkAnonymousAccess,
   checkClusterTls,
@@ -41,7 +46,7 @@ const CHECKLIST: Readonly<Record<string, Check>> = {
   cpu: checkCpu,
   disks: checkDisks,
   'object-store': checkObjectStore,
-  limits: checkLimits,
+  limits: warnOfUnmatchedPatterns,
   jobs: checkJobs,
   versions: checkVersions,
 }

@@ -3,10 +3,10 @@ import type { StoredEntry } from '../../map/index.ts'
 import type { BlobMap } from '../blob-map.ts'
 import { type ChunkPlacement, partitionOfChunk } from '../chunk-placement.ts'
 import {
+  belongsOnDisks,
   decodeReference,
   groupByChunk,
   isOffloadedValue,
-  isOnDisks,
   REFERENCE_SPACE,
   type ReferencedChunk,
 } from '../chunk-reference.ts'
@@ -48,7 +48,7 @@ export class ChunkCatalog {
   /** Yields the partition's chunks that belong on disk, which excludes offloaded chunks. */
   async *chunksIn(partition: PartitionId): AsyncGenerator<ReferencedChunk> {
     for await (const chunk of this.referencesIn(partition)) {
-      if (isOnDisks(chunk)) yield chunk
+      if (belongsOnDisks(chunk)) yield chunk
     }
   }
 

@@ -1,6 +1,6 @@
 import type { PartitionId } from '../../../base/ids.ts'
 import type { ChunkPlacement } from '../chunk-placement.ts'
-import { isOnDisks } from '../chunk-reference.ts'
+import { belongsOnDisks } from '../chunk-reference.ts'
 import type { ChunkIndex } from '../references/chunk-index.driver.ts'
 import type { IndexBackfill } from '../references/index-backfill.driver.ts'
 import type { ChunkCatalog } from './chunk-catalog.ts'
@@ -43,7 +43,7 @@ export class ChunkScrubber {
         signal.throwIfAborted()
         // Called for its side effect: it removes orphaned references.
         if (isPrimary) await index.pruneAndListBlobs(chunk)
-        if (!isOnDisks(chunk)) continue
+        if (!belongsOnDisks(chunk)) continue
         const condition = await repair.verify(chunk.entry)
         if (condition !== 'intact') hasBadChunks = true
         await afterChunk(chunk.entry.sizeBytes)

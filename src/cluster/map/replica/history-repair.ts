@@ -36,7 +36,7 @@ const SEQ_GAP = 1_000_000
 const SCAN_ENTRIES = 64
 
 /** Plans the repair of a partition's history. `mark` is a version known to have been durable. */
-export async function repairHistory(
+export async function planHistoryRepair(
   engine: Engine,
   partition: PartitionId,
   mark: Version = VERSION_NONE,

@@ -17,7 +17,7 @@ export type {
 } from './effect.ts'
 export { readsBeforeChanging, WHOLE_PARTITION } from './effect.ts'
 export { RECORDS_RETAINED } from './history.ts'
-export { repairHistory } from './history-repair.ts'
+export { planHistoryRepair } from './history-repair.ts'
 export type { Run } from './log.ts'
 export {
   type Append,

@@ -64,7 +64,7 @@ export class RuleLimits {
  * Returns a warning for each pattern that matches no artifact. Reads nothing if there are no
  * patterns.
  */
-export async function checkLimits(
+export async function warnOfUnmatchedPatterns(
   store: ArtifactStore,
   tree: Tree,
   repository: HostedRepository,

@@ -18,7 +18,7 @@ import {
   streamVersions,
   type VersionFiles,
 } from '../../store/walk.ts'
-import { streamWholeVersions, type VersionParts } from '../../store/whole-versions.ts'
+import { streamWholeVersions, type VersionSources } from '../../store/whole-versions.ts'
 import type { Reservations } from '../reservations.ts'
 
 export type DeleteParts = {
@@ -159,7 +159,7 @@ async function containsSelection(
  * files outside them.
  */
 export async function* streamSelectedFiles(
-  parts: VersionParts,
+  parts: VersionSources,
   key: ArtifactKey,
   version: string | undefined,
 ): Stream<VersionFiles> {
