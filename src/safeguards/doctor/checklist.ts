@@ -6,12 +6,7 @@ import { checkCopies, checkDisks, checkObjectStore } from './data-checks.ts'
 import type { Facts } from './facts.ts'
 import type { Check, Finding } from './finding.ts'
 import { checkLinkEncryption, checkLinks } from './link-checks.ts'
-import {
-  checkClocks,
-  checkJobs,
-  checkVersions,
-  warnOfUnmatchedPatterns,
-} from './operation-checks.ts'
+import { checkClocks, checkJobs, checkLimits, checkVersions } from './operation-checks.ts'
 import {
   checkAnonymousAccess,
   checkClusterTls,
@@ -46,7 +41,7 @@ const CHECKLIST: Readonly<Record<string, Check>> = {
   cpu: checkCpu,
   disks: checkDisks,
   'object-store': checkObjectStore,
-  limits: warnOfUnmatchedPatterns,
+  limits: checkLimits,
   jobs: checkJobs,
   versions: checkVersions,
 }

@@ -50,7 +50,7 @@ export function checkClocks({ cluster }: Facts): Finding[] {
   })
 }
 
-export function warnOfUnmatchedPatterns(facts: Facts): Finding[] {
+export function checkLimits(facts: Facts): Finding[] {
   const openFileFindings = onEachNode(facts, ({ openFilesMax = Infinity }) => {
     if (openFilesMax >= OPEN_FILES_MIN) return []
     const next =
