@@ -99,7 +99,8 @@ export function eachNode(
   return (frame) => {
     const { run } = frame
     const [iterator, state, first] = values(frame)
-    if (iterator === nextEntry && state instanceof Table && first === undefined) {
+    const startsAtFirstEntry = iterator === nextEntry && first === undefined
+    if (startsAtFirstEntry && state instanceof Table && setters.length <= 2) {
       return eachEntry(frame, state, setters, body)
     }
     for (let control = first; ; ) {

@@ -188,6 +188,10 @@ expectAnswers([
   ],
   ['return {1e3, 0x1F, 1E+2, 3e-0}', '*4 :1000 :31 :100 :3'],
   ['return 08', ':8'],
+  [
+    "local s = '' for k, v, x in pairs({1, 2}) do s = s .. tostring(x) x = v end return s",
+    '$6 nilnil',
+  ],
   ['return 1 ..2', '$2 12'],
   ["for i = '1', '3' do return i end", ':1'],
   ["return {assert(1, 'x')}", '*2 :1 $1 x'],
