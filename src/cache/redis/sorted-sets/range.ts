@@ -71,6 +71,7 @@ function parseNameBound(
   bound: Span,
   side: 'low' | 'high',
 ): ((set: SortedSet) => number) | undefined {
+  if (bound.start === bound.end) return undefined
   const prefix = bound.bytes[bound.start]
   const name = withoutPrefix(bound)
   const beforeName = (set: SortedSet) => set.countBefore(name)
