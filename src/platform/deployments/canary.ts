@@ -53,7 +53,10 @@ export function withVersion(
     return err(refusal(`${name} ${reason}, so two versions of it cannot run side by side`))
   }
   // If the same canary is applied again, keep its version and change only its share.
-  const isSameCanary = canary !== undefined && isEquivalent(canary.version, version)
+  const isSameCanary =
+    canary !== undefined &&
+    isEquivalent(canary.version, version) &&
+    canary.version.minHealthyMs === version.minHealthyMs
   const canaryVersion = isSameCanary ? canary.version : version
   const next: BlueprintRecord = {
     desired,

@@ -120,3 +120,12 @@ test('what cannot run in two versions is refused', () => {
   expect(refusalOf({}, { instances: 5 })).toMatch(/^no slice of shop has changed/)
   expect(refusalOf({}, { build: 'v2' }, 'changing')).toMatch(/^shop is not healthy/)
 })
+
+test('a canary that is applied again takes a changed min_healthy_time', () => {
+  const { record } = trying('v2').blueprint
+  const again = { ...record.canary.version, revision: 3 }
+  expect(withVersion(record, again, 20).value.canary.version.revision).toBe(2)
+  const changed = withVersion(record, { ...again, minHealthyMs: 90_000 }, 20).value
+  expect(changed.canary.version).toMatchObject({ revision: 3, minHealthyMs: 90_000 })
+  expect(changed.failed ?? []).toEqual([])
+})
