@@ -89,7 +89,9 @@ export class Cgroup {
    * limit.
    */
   get hasOverrun(): boolean {
-    return this.#oomKills > this.#initialOomKills
+    if (this.#oomKills <= this.#initialOomKills) return false
+    // `oom_kill` also counts kills when the machine runs out of memory, but `oom` does not.
+    return parseCounter(this.#read('memory.events'), 'oom') > 0
   }
 
   /** Whether the cgroup contains a live process. */

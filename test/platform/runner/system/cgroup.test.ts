@@ -113,3 +113,13 @@ test('the memory limit of a unit or a slice counts for a node in a group below i
   expect(cgroupMemoryLimitBytes(hostWith(own, [], lower))).toBe(2_048)
   expect(cgroupMemoryLimitBytes(hostWith(own, []))).toBe(Number.POSITIVE_INFINITY)
 })
+
+test('an OOM kill is an overrun only if the group has reached its own limit', () => {
+  const { tree } = delegatedUnit()
+  const group = Cgroup.make(tree, 'one', 2 ** 20)
+  const events = join(tree.directory, 'one', 'memory.events')
+  writeFileSync(events, 'oom 0\noom_kill 1\n')
+  expect(group.hasOverrun).toBe(false)
+  writeFileSync(events, 'oom 1\noom_kill 1\n')
+  expect(group.hasOverrun).toBe(true)
+})
