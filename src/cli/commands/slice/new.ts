@@ -1,5 +1,14 @@
 import { createHash } from 'node:crypto'
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
@@ -49,8 +58,11 @@ export async function newProject(
     }
     project = await prepare(name, folder)
     for (const [file, text] of Object.entries(project.files)) {
-      mkdirSync(dirname(join(folder, file)), { recursive: true })
-      writeFileSync(join(folder, file), text, { flag: 'wx' })
+      const target = join(folder, file)
+      mkdirSync(dirname(target), { recursive: true })
+      // A fresh clone often has a .gitignore, which may lack a final newline.
+      if (file === '.gitignore' && existsSync(target)) appendFileSync(target, `\n${text}`)
+      else writeFileSync(target, text, { flag: 'wx' })
     }
   } catch (error) {
     // Remove the vendored package, which would make a retry fail because the folder is not empty.
