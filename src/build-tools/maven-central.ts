@@ -42,9 +42,12 @@ export async function findCentral(
     // central. The property that the entry refers to is still defined.
     const property = properties.get('maven.repo.central')?.trim() ?? ''
     const maven4Url = interpolate(property, properties)
-    if (maven4Url) return ok(maven4Url)
+    if (maven4Url && !isSameServer(maven4Url, server)) return ok(maven4Url)
     const defaultUrl = mavenDirectory && (await readSuperPomUrl(join(mavenDirectory, 'lib')))
     if (defaultUrl) return ok(defaultUrl)
+    if (maven4Url) {
+      return err(refused("Maven's maven.repo.central points to this server", SPECIFY_URL_ADVICE))
+    }
     return err(await noMavenFailure(env))
   }
   const { url, file, serverId } = found

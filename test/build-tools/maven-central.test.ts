@@ -117,6 +117,12 @@ test.each(['maven.properties', 'maven-system.properties'])(
   },
 )
 
+test('the server is not its own upstream when Maven 4 uses it as central', async () => {
+  installMaven4()
+  const answer = await found({ MAVEN_REPO_CENTRAL: `${NODE}/maven` })
+  expect(answer).toMatch(/points to this server. Specify the URL/)
+})
+
 describe('in the settings', () => {
   beforeEach(() => installMaven4())
   const settings = (body: string) => write('.m2/settings.xml', `<settings>${body}</settings>`)
