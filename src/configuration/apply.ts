@@ -3,7 +3,7 @@ import { addBlock, removeBlock } from '../api-types/lifecycle.ts'
 import { addRepository, changeRepository, removeRepository } from '../api-types/repositories.ts'
 import { addTrustRule, removeTrustRule } from '../api-types/trust.ts'
 import { addWebhook, removeWebhook } from '../api-types/webhooks.ts'
-import { isReleasedNoMatchWarning } from '../base/released-wording.ts'
+import { isReleasedNoMatchWarning, splitReleasedWarning } from '../base/released-wording.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { callApi, callRepository } from '../client/api.ts'
 import type { Caller } from '../client/caller.ts'
@@ -38,7 +38,7 @@ export async function applyChanges(
   futureSubjects: readonly string[] = [],
 ): Promise<Result<ApplyResult, Failure>> {
   const warnings = new Set<string>()
-  const prematureWarnings = new Set<string | undefined>()
+  const prematureWarnings = new Set<string>()
   const signingSecrets: Record<string, string> = {}
   for (const change of changes) {
     const { name } = change
@@ -52,11 +52,13 @@ export async function applyChanges(
       }
       const body = response.value
       if ('secret' in body) signingSecrets[name] = String(body.secret)
-      if (body.warning !== undefined) warnings.add(body.warning)
       const subject = call.kind === 'grant' ? call.grant.subject : ''
-      if (futureSubjects.includes(subject) && warnsOfSubject(body, subject)) {
-        prematureWarnings.add(body.warning)
-      }
+      if (futureSubjects.includes(subject)) {
+        for (const { kind, text } of partsOf(body, subject)) {
+          warnings.add(text)
+          if (kind === 'subject') prematureWarnings.add(text)
+        }
+      } else if (body.warning !== undefined) warnings.add(body.warning)
       for (const warning of body.warnings ?? []) warnings.add(`${name}: ${warning}`)
     }
   }
@@ -64,9 +66,16 @@ export async function applyChanges(
   return ok({ warnings: remaining, signingSecrets })
 }
 
-function warnsOfSubject({ warning = '', warningParts }: JoinedWarnings, subject: string): boolean {
-  if (warningParts === undefined) return isReleasedNoMatchWarning(warning, subject)
-  return warningParts.some(({ kind }) => kind === 'subject')
+/** Returns a grant's warnings separately. Releases up to 0.6.0 send no `warningParts`. */
+function partsOf(
+  { warning, warningParts }: JoinedWarnings,
+  subject: string,
+): readonly { readonly kind: string; readonly text: string }[] {
+  if (warning === undefined) return []
+  if (warningParts !== undefined) return warningParts
+  return splitReleasedWarning(warning).map((text) => {
+    return { kind: isReleasedNoMatchWarning(text, subject) ? 'subject' : 'other', text }
+  })
 }
 
 export function signingSecretLines(secrets: ApplyResult['signingSecrets']): readonly string[] {

@@ -1,4 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { Server } from '../../../src/client/server.ts'
+import { applyChanges } from '../../../src/configuration/apply.ts'
 import { freePort } from '../../support/fixture/port.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
 import { type Actor, pomPath, startCompany } from '../access/fixture.ts'
@@ -68,6 +70,15 @@ test('a call with a token that may not call names the missing permission', async
 test('a grant tells its warnings apart', async () => {
   const { warning, warningParts } = await admin.json('grant group:nobody read')
   expect(warningParts).toEqual([{ kind: 'subject', text: warning }])
+})
+
+test('a grant to a future group loses only the warning about its subject', async () => {
+  const grant = { subject: 'group:later', action: 'deploy', groupId: 'missing' }
+  const changes = [{ name: 'grant', calls: [{ kind: 'grant', grant }] }]
+  const caller = { server: new Server(admin.url, admin.token), environment: { env: {} } }
+  const applied = await applyChanges(changes, caller, () => {}, [grant.subject])
+  expect(applied).toMatchObject({ value: { warnings: [expect.stringContaining('missing')] } })
+  expect(applied.value.warnings[0]).not.toContain('matches nobody')
 })
 
 test('a preview says which command revokes the permission that it warns about', async () => {
