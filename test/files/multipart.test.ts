@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import type { S3 } from '@aws-sdk/client-s3'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import { abortAbandoned } from '../../src/files/store/collector.ts'
@@ -160,4 +161,15 @@ test('removes an upload that has got no part for a week', async () => {
   expect((await s3.listParts(upload)).Parts).toHaveLength(1)
   await files.cleanUpAfter(8 * DAY_MS)
   expect(await outcomeOf(s3.completeMultipartUpload(upload))).toBe('404 NoSuchUpload')
+})
+
+test('a SHA checksum is composite, also if the upload was created without one', async () => {
+  const { UploadId } = await s3.createMultipartUpload({ Bucket, Key })
+  const upload = { Bucket, Key, UploadId }
+  const part = { ...upload, PartNumber: 1, Body: 'one', ChecksumAlgorithm: 'SHA256' }
+  const { ETag } = await s3.uploadPart(part)
+  const ChecksumSHA256 = `${hash('sha256', hash('sha256', 'one', 'buffer'), 'base64')}-1`
+  const MultipartUpload = { Parts: [{ PartNumber: 1, ETag }] }
+  const completed = await s3.completeMultipartUpload({ ...upload, MultipartUpload, ChecksumSHA256 })
+  expect(completed).toMatchObject({ ChecksumSHA256, ChecksumType: 'COMPOSITE' })
 })

@@ -5,6 +5,7 @@ import {
   type Checksum,
   checksumHeader,
   combineChecksums,
+  isCrc,
   multipartEtag,
 } from '../protocol/checksum.ts'
 import { unquote } from '../protocol/conditions.ts'
@@ -100,7 +101,12 @@ function computeChecksum(
   parts: readonly PartRecord[],
 ): S3Result<Checksum | undefined> {
   const sentAlgorithm = ALGORITHMS.find((each) => headers.has(checksumHeader(each)))
-  const sentMethod = sentAlgorithm && ({ algorithm: sentAlgorithm, type: 'FULL_OBJECT' } as const)
+  const sentMethod =
+    sentAlgorithm &&
+    ({
+      algorithm: sentAlgorithm,
+      type: isCrc(sentAlgorithm) ? 'FULL_OBJECT' : 'COMPOSITE',
+    } as const)
   const method = checksumMethod ?? sentMethod
   if (method === undefined) return ok(undefined)
   const { algorithm } = method
