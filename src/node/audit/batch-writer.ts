@@ -1,7 +1,14 @@
 import type { RequestId } from '../../base/ids.ts'
 import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
 import { Mutex } from '../../base/mutex.ts'
-import { type MapOperation, type MapSpace, OPERATIONS_MAX } from '../../base/port.ts'
+import {
+  KEY_BYTES_MAX,
+  type MapOperation,
+  type MapSpace,
+  OPERATIONS_MAX,
+  VALUE_BYTES_MAX,
+  WRITE_BYTES_MAX,
+} from '../../base/port.ts'
 import { err } from '../../base/result.ts'
 
 /** An immutable map entry. Writing it again is harmless, so writes can be retried. */
@@ -88,19 +95,37 @@ export class BatchWriter {
    * Writes the entries of one partition key in order. Returns the entries that were not written.
    */
   async #writeGroup(entries: readonly NewEntry[]): Promise<readonly NewEntry[]> {
-    for (let start = 0; start < entries.length; start += OPERATIONS_MAX) {
-      const { space, partitionKey } = entries[start] as NewEntry
-      const operations = entries.slice(start, start + OPERATIONS_MAX).map(toPutOperation)
+    // An outbox recovery can add an entry that is still queued, and a write must not repeat a key.
+    const unwritten = new Map(entries.map((entry) => [entry.sortKey, entry]))
+    const { space, partitionKey } = entries[0] as NewEntry
+    while (unwritten.size > 0) {
+      const operations = this.#nextOperations(unwritten)
+      if (operations.length === 0) break
       const requestId = this.#options.newRequestId()
       const written = await space.write(partitionKey, operations, { requestId })
-      if (!written.ok) return entries.slice(start)
+      if (!written.ok) break
+      for (const { sortKey } of operations) unwritten.delete(sortKey)
     }
-    return []
+    return [...unwritten.values()]
   }
-}
 
-function toPutOperation({ sortKey, value }: NewEntry): MapOperation {
-  return { kind: 'put', sortKey, value: encodeEntry(value) }
+  /** Returns as many entries as fit in one write. Drops entries that are too large to store. */
+  #nextOperations(unwritten: Map<string, NewEntry>): readonly MapOperation[] {
+    const operations: MapOperation[] = []
+    let sizeBytes = 0
+    for (const [sortKey, entry] of unwritten) {
+      const value = encodeEntry(entry.value)
+      if (value.length > VALUE_BYTES_MAX) {
+        unwritten.delete(sortKey)
+        this.#options.onDropped(entry)
+        continue
+      }
+      sizeBytes += KEY_BYTES_MAX + value.length
+      if (sizeBytes > WRITE_BYTES_MAX || operations.length === OPERATIONS_MAX) break
+      operations.push({ kind: 'put', sortKey, value })
+    }
+    return operations
+  }
 }
 
 export function encodeEntry(value: object): Uint8Array {
