@@ -93,7 +93,7 @@ async function makeArchive(
   const isDone = await archiveBuilds.run(async () => {
     const signal = AbortSignal.timeout(ARCHIVE_TIMEOUT_MS)
     const child = spawn(java.path, args, { cwd: work, env: {}, stdio: 'ignore', signal, ...user })
-    child.on('spawn', () => setPriority(child.pid ?? 0, constants.priority.PRIORITY_LOW))
+    child.on('spawn', () => lowerPriority(child.pid ?? 0))
     // A stopping node does not wait for the archive. It is built again after the next start.
     const kill = () => child.kill('SIGKILL')
     child.unref()
@@ -109,6 +109,14 @@ async function makeArchive(
   await using handle = await open(archive, flags.O_RDONLY | flags.O_NOFOLLOW | flags.O_NONBLOCK)
   await handle.sync()
   return true
+}
+
+function lowerPriority(pid: number): void {
+  try {
+    setPriority(pid, constants.priority.PRIORITY_LOW)
+  } catch {
+    // Without CAP_SYS_NICE, even root cannot change the priority of another user's process.
+  }
 }
 
 /**
