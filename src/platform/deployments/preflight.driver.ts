@@ -27,6 +27,7 @@ import {
   type Author,
   invalidServiceSettings,
   placementFaults,
+  reservedName,
   sizeLimitViolation,
   unknownSecrets,
   usesProgramSettings,
@@ -140,6 +141,7 @@ export class Preflight {
     const clusterFaults = [
       ...(task.ok ? [] : [task.error]),
       ...results.flatMap((result) => (result.ok ? [] : result.error)),
+      ...reservedName(blueprint, records),
       ...unknownSecrets(blueprint, records),
       ...invalidServiceSettings(blueprint, descriptors),
       ...takenRoutes(deployment, records),

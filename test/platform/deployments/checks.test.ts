@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest'
 import type { Blueprint } from '../../../src/platform/blueprint/index.ts'
 import { changesOf } from '../../../src/platform/deployments/changes.ts'
-import { sizeLimitViolation, unknownSecrets } from '../../../src/platform/deployments/checks.ts'
+import {
+  reservedName,
+  sizeLimitViolation,
+  unknownSecrets,
+} from '../../../src/platform/deployments/checks.ts'
 import { releaseTokenViolation } from '../../../src/platform/deployments/release-token.ts'
 import { PlatformWorld, slice } from '../world.ts'
 
@@ -62,6 +66,17 @@ test('a token that releases a blueprint changes versions, and nothing else', () 
   )
   expect(releaseTokenViolation(shop(), ci, undefined)).toMatch(/administrator has to apply/)
   expect(releaseTokenViolation(blueprint(), { by: 'admin', from: '' }, undefined)).toBeUndefined()
+})
+
+test('only a new blueprint that requires caching cannot be named default', () => {
+  const named = blueprint({ name: 'default', requires: [{ service: 'caching' }] })
+  const empty = { blueprints: new Map(), retained: new Map() }
+  const existing = new Map([['default', { record, revision: 1 }]])
+  expect(reservedName(named, empty)).toMatchObject([{ path: ['blueprint', 'name'] }])
+  expect(reservedName(named, { ...empty, blueprints: existing })).toEqual([])
+  expect(reservedName(named, { ...empty, retained: existing })).toEqual([])
+  expect(reservedName({ ...named, requires: [] }, empty)).toEqual([])
+  expect(reservedName({ ...named, name: 'shop' }, empty)).toEqual([])
 })
 
 test('files may be secrets, and only they may be binary ones', () => {
