@@ -192,8 +192,12 @@ export type RemoveRefusal =
   | { readonly kind: 'would-lose-chunks'; readonly chunks: number }
   | ChangeRefusal
 
-/** `older-members`: a member runs a release that cannot move partitions. */
-export type MoveRefusal = { readonly kind: 'older-members' } | Unavailable
+export type MoveRefusal =
+  /** A member runs a release that cannot move partitions. */
+  | { readonly kind: 'older-members' }
+  /** The node has no cluster settings, so its partition table is fixed. */
+  | { readonly kind: 'single-node' }
+  | Unavailable
 
 export type DrainRefusal =
   | { readonly kind: 'not-a-member'; readonly members: readonly NodeId[] }

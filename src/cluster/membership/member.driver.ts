@@ -139,6 +139,7 @@ export class ClusterMember implements ClusterAdmin {
     })
     this.data = new PartitionAdmin({
       self,
+      isAlone: this.#isAlone,
       directory: this.roles.partitions,
       members: () => this.#members.members.map(({ id }) => id),
       canMove: () => this.roles.moves.isEnabled,

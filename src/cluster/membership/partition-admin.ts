@@ -13,6 +13,8 @@ import type { DataAdmin, DrainCheck, DrainRefusal, MoveRefusal } from './admin.t
 
 export type PartitionAdminOptions = {
   readonly self: NodeId
+  /** Whether this node runs without cluster settings. */
+  readonly isAlone: boolean
   readonly directory: {
     readonly table: PartitionTable | undefined
     /** Updates the table, and returns false if that failed. See `PartitionDirectory.change`. */
@@ -52,7 +54,8 @@ export class PartitionAdmin implements DataAdmin {
     return isLastMember ? { kind: 'last-member' } : refusal
   }
 
-  setReplicas(factor: ReplicationFactor): Promise<MoveRefusal | undefined> {
+  async setReplicas(factor: ReplicationFactor): Promise<MoveRefusal | undefined> {
+    if (this.#options.isAlone) return { kind: 'single-node' }
     return this.#changeWithMoves((table) =>
       table.factor === factor ? undefined : { ...table, factor },
     )

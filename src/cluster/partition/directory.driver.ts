@@ -158,11 +158,12 @@ export class PartitionDirectory {
    */
   async change(change: (table: PartitionTable) => PartitionTable | undefined): Promise<boolean> {
     return retryOnConflict(false, async () => {
-      const table = this.#table
+      const { table } = this
       if (table === undefined) return false
       const revision = this.#revision
       const next = change(table)
       if (next === undefined) return true
+      if (table === this.#singleNodeTable) return false
       const text = encodeTable({ ...next, version: table.version + 1 })
       const isWritten = await this.#put(TABLE_KEY, text, revision)
       this.refresh()

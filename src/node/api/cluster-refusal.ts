@@ -98,6 +98,10 @@ export function drainRefusal(id: NodeId, refusal: DrainRefusal): ApiRefusal {
 
 /** Returns the error response for a failed change that would move partitions. */
 export function moveRefusal(refusal: MoveRefusal): ApiRefusal {
+  if (refusal.kind === 'single-node') {
+    const detail = 'This node is not in a cluster, so it keeps one copy of its data.'
+    return conflict(refusal.kind, detail, 'Create a cluster first: aether cluster init')
+  }
   if (refusal.kind !== 'older-members') return changeRefusal(refusal)
   const detail =
     'Partitions cannot move until the upgrade is complete, which requires all members to be up and running this release.'
