@@ -91,7 +91,8 @@ function recordCompletion(traffic: RouteTraffic, { status, seconds, sentBytes }:
   const { requests, durations } = traffic
   traffic.seconds += seconds
   traffic.sentBytes += sentBytes
-  const statusClass = Math.floor(status / 100)
+  // A program can send a status up to 999. RFC 9110 treats those above 599 as 5xx.
+  const statusClass = Math.min(5, Math.floor(status / 100))
   requests[statusClass] = (requests[statusClass] ?? 0) + 1
   const bucket = durationBucketOf(seconds)
   durations[bucket] = (durations[bucket] ?? 0) + 1
