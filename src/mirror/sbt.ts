@@ -62,7 +62,7 @@ export async function recordSbtCache(directory: string, recorder: Recorder): Pro
     if (!file.isFile() || !folder.includes(root)) continue
     // Coursier marks a missing file as `.<name>.error`, and has its own files such as `…__sha1`.
     const name = file.name.replace(/^\.(.*)\.error$/, '$1')
-    if (name.includes('__')) continue
+    if (/^\..*__|__(?:sha\d*|md5)$/.test(name)) continue
     const path = folder.slice(folder.indexOf(root) + root.length) + name
     // Coursier percent-encodes some characters in its file names, such as the plus sign.
     await recordFile(server, repository, decodeURIComponent(path))
