@@ -25,6 +25,7 @@ import { foreignProfile, storedPasswordIn, withProfile, withToken } from './mave
 import { SettingsFile } from './settings-file.ts'
 import { ID_IS_TAKEN, mayStoreToken } from './stored-password.ts'
 import { type Changes, readUserFile, type WriteRequest } from './user-files.ts'
+import { withSettingsOptions } from './write-command.ts'
 import { commentOut } from './xml-edit.ts'
 
 export function mavenSettingsPath(env: Variables): string {
@@ -38,7 +39,7 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
   if (!file.ok) return file
   const parsed = SettingsFile.parse(file.value.text)
   if (!parsed.ok) {
-    const next = `Nothing was changed. Fix the file, then run: ${command}`
+    const next = `Nothing was changed. Fix the file, then run: ${withSettingsOptions(command, access)}`
     return err(refused(`${file.value.path} cannot be read: ${parsed.error}`, next))
   }
   const before = withoutForeignProfile(parsed.value, request)
@@ -62,11 +63,10 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
   const notes = [`Maven uses this server for repositories with <id>${id}</id>.`]
   if (mirror) notes.push(plain(`Maven uses this server as the mirror of: ${mirror.mirrorOf}`))
   if (proxies.hasCentral && mirror && !mirror.mirrorOf.includes('*')) {
-    notes.push(
-      `To mirror all other repositories too, run: ${command} --mirror-of '${ALL_EXTERNAL}'`,
-    )
+    const mirrorAll = withSettingsOptions(command, { ...access, mirrorOf: ALL_EXTERNAL })
+    notes.push(`To mirror all other repositories too, run: ${mirrorAll}`)
   }
-  notes.push(...describeParallel(settings).map(plain))
+  notes.push(...describeParallel(settings, access).map(plain))
   const files = (token: string | undefined) => {
     const needsNoLogin = token === undefined && access.mayDeploy
     const { text } = needsNoLogin ? settings : withToken(settings, id, token)
@@ -104,7 +104,7 @@ function withoutForeignProfile(
 async function chooseSettings(
   file: SettingsFile,
   plan: MirrorPlan,
-  { replaceMirror, command, environment }: WriteRequest,
+  { access, replaceMirror, command, environment }: WriteRequest,
 ): Promise<Result<SettingsFile, Failure>> {
   const added = withMirror(withProfile(file, plan), plan, [])
   const conflicting = conflictingMirrors(file, plan)
@@ -127,7 +127,7 @@ async function chooseSettings(
   for (const mirror of winningMirrors(changed, plan)) {
     const next = shouldReplace
       ? 'Remove the mirror from that file.'
-      : `To replace it: ${command} --replace-mirror`
+      : `To replace it: ${withSettingsOptions(command, access)} --replace-mirror`
     warn(
       { environment },
       `Maven still uses ${describeMirror(mirror)} instead of this server. ${next}`,

@@ -1,6 +1,7 @@
 /**
  * Applies `--parallel` to the user's `settings.xml`, and reports what prevents parallel downloads.
  */
+
 import { globSync } from 'node:fs'
 import {
   PARALLEL_PROFILE,
@@ -8,13 +9,19 @@ import {
   PARALLEL_REQUIREMENT,
   parallelProfileLines,
 } from '../../../base/build-settings/maven-parallel.ts'
+import type { BuildAccess } from '../../../base/build-settings/snippet.ts'
 import { findLauncher } from '../../../build-tools/maven-launcher.ts'
 import type { CliEnvironment } from '../../session/session.ts'
 import { isActivated, withActiveProfile } from './maven-settings.ts'
 import { type SettingsFile, textIn } from './settings-file.ts'
+import { withSettingsOptions } from './write-command.ts'
 import { childOf } from './xml-edit.ts'
 
-export const PARALLEL_OFFER = `For faster downloads with ${PARALLEL_REQUIREMENT}, run: aether setup maven --write --parallel`
+export function parallelOffer(access: BuildAccess): string {
+  const settings = { ...access, isParallel: true } as const
+  const command = withSettingsOptions('aether setup maven --write', settings)
+  return `For faster downloads with ${PARALLEL_REQUIREMENT}, run: ${command}`
+}
 
 /**
  * Adds and activates the profile. The user's own values take precedence: an existing profile is
@@ -30,9 +37,10 @@ export function withParallelProfile(file: SettingsFile): SettingsFile {
  * Describes the parallel profile and the values that the user has overridden. If the profile is not
  * active, returns a hint on how to enable it.
  */
-export function describeParallel(file: SettingsFile): readonly string[] {
+export function describeParallel(file: SettingsFile, access: BuildAccess): readonly string[] {
   const active = file.entries('profiles').filter((each) => isActivated(file, textIn(each, 'id')))
-  if (!active.some((each) => textIn(each, 'id') === PARALLEL_PROFILE)) return [PARALLEL_OFFER]
+  if (!active.some((each) => textIn(each, 'id') === PARALLEL_PROFILE))
+    return [parallelOffer(access)]
   const properties = active.flatMap((profile) => childOf(profile, 'properties')?.children ?? [])
   const values = new Map(properties.map(({ name, text }) => [name, text.trim()]))
   const overrides = Object.entries(PARALLEL_PROPERTIES)

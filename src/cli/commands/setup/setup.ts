@@ -15,9 +15,10 @@ import { ADMIN_TOKEN_IN_BUILDS } from '../../../safeguards/credentials.ts'
 import { warn } from '../../output/warn.ts'
 import { savedToken } from '../../session/kept-tokens.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
-import { checkMavenVersion, PARALLEL_OFFER } from './maven-parallel.ts'
+import { checkMavenVersion, parallelOffer } from './maven-parallel.ts'
 import { undoSetup } from './undo/undo.ts'
 import { NEW_TOKEN, type WriteRequest } from './user-files.ts'
+import { withSettingsOptions } from './write-command.ts'
 import { type BuildFlags, checkId, fetchBuildAccess, writeSettings } from './write-settings.ts'
 
 export type SetupFlags = BuildFlags & { readonly write?: true; readonly undo?: true }
@@ -34,13 +35,12 @@ export async function setup(tool: BuildTool, flags: SetupFlags, session: Session
     const versionWarning = await checkMavenVersion(session.environment)
     if (versionWarning) warn(session, versionWarning)
   }
-  const writeCommand = `aether setup ${shellWord(tool)} --write`
-  const command = flags.parallel ? `${writeCommand} --parallel` : writeCommand
+  const command = `aether setup ${shellWord(tool)} --write`
   if (!flags.write) {
     const closing = [
       ...(access.value.mayDeploy ? [] : [TOKEN_SOURCE_NOTE]),
-      `To merge these settings into your existing files, run: ${command}`,
-      ...(tool === 'maven' && !flags.parallel ? [PARALLEL_OFFER] : []),
+      `To merge these settings into your existing files, run: ${withSettingsOptions(command, access.value)}`,
+      ...(tool === 'maven' && !flags.parallel ? [parallelOffer(access.value)] : []),
     ]
     return ok({
       data: { tool, files: [], snippets },

@@ -16,7 +16,7 @@ export type WriteRequest = {
   readonly replaceMirror?: true | undefined
   readonly replacePassword?: true | undefined
   readonly token: string | typeof NEW_TOKEN | undefined
-  /** The command that the user ran, to quote in error advice. */
+  /** The command to quote in advice, without the options that `withSettingsOptions` adds. */
   readonly command: string
   readonly environment: CliEnvironment
 }
