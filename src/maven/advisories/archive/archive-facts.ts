@@ -35,8 +35,10 @@ const MANIFEST = 'META-INF/MANIFEST.MF'
 /** The location in which Spring Boot and the CycloneDX plugins put an SBOM. */
 const SBOM = /(?:^|\/)META-INF\/sbom\/[^/]+\.(?:json|xml)$/
 
-/** Matches an SBOM in JSON or SPDX tag-value format, or in XML with its closing root tag. */
-const COMPLETE_SBOM = /^\s*\{|^SPDXVersion:|<\/(?:\w+:)?(?:bom|RDF|Document|project)>/m
+/** A complete SBOM matches one of these. Truncated JSON is detected when it is parsed. */
+const JSON_START = /^\s*\{/
+const SPDX_VERSION_LINE = /^SPDXVersion:/m
+const XML_ROOT_END = /<\/(?:\w+:)?(?:bom|RDF|Document|project)>/
 
 type EmbeddedPom = Gav & { readonly text: string }
 
@@ -110,8 +112,8 @@ export class ArchiveFacts {
    */
   ownPom(fileName: string): Inventory['pom'] {
     const poms = [...this.#declared].map(parseGav).flatMap((gav) => {
-      const text = this.#poms.get(`${gav.groupId}/${gav.artifactId}`)
-      return text === undefined ? [] : { ...gav, text }
+      const pom = this.#poms.get(`${gav.groupId}/${gav.artifactId}`)
+      return pom === undefined ? [] : { ...gav, text: pom }
     })
     const own = this.#chooseOwnPom(poms, fileName)
     // Drop the XML declaration: the text is stored as UTF-8, whatever encoding it declares.
@@ -170,23 +172,24 @@ export class ArchiveFacts {
  * `fault` gives the reason.
  */
 export function parseSbomComponents(sbom: Uint8Array): { listed: Gav[]; fault?: string } {
-  let unusableCount = 0
   const content = decodeUserText(sbom)
-  const countUnusable = () => {
-    unusableCount += 1
+  let skippedPurlCount = 0
+  const countSkippedPurl = () => {
+    skippedPurlCount += 1
   }
   const isRuntimeOnly = true
-  const parsed = parseSbom(content, countUnusable, isRuntimeOnly)
-  const looksComplete = COMPLETE_SBOM.test(content)
+  const parsed = parseSbom(content, countSkippedPurl, isRuntimeOnly)
+  const looksComplete = [JSON_START, SPDX_VERSION_LINE, XML_ROOT_END].some((it) => it.test(content))
   const withoutPurl = unlistedComponentsOf(content)
-  // A groupId without a dot may be a vendor name, which matches no advisory.
-  unusableCount += withoutPurl.filter((it) => isIndexable(it) && !it.groupId.includes('.')).length
   const all = [...(parsed.ok ? parsed.value.wanted : []), ...withoutPurl]
   const listed = all
     .map(({ groupId, artifactId, version }) => ({ groupId, artifactId, version }))
     .filter(isIndexable)
   if (!parsed.ok || !looksComplete) return { listed, fault: 'is damaged or is not an SBOM' }
-  unusableCount += all.length - listed.length
+  // A groupId without a dot may be a vendor name, which matches no advisory.
+  const withVendorName = withoutPurl.filter((it) => isIndexable(it) && !it.groupId.includes('.'))
+  const unindexableCount = all.length - listed.length
+  const unusableCount = skippedPurlCount + withVendorName.length + unindexableCount
   if (unusableCount === 0) return { listed }
   return {
     listed,
@@ -213,9 +216,9 @@ function findArtifactIds(pom: string): string[] {
 
 /** Parses the coordinates in a `pom.properties` file. Maven writes these keys without escapes. */
 function parsePomProperties(properties: Uint8Array): Gav {
-  const text = decodeUserText(properties)
+  const content = decodeUserText(properties)
   const [groupId = '', artifactId = '', version = ''] = ['groupId', 'artifactId', 'version'].map(
-    (key) => new RegExp(`^[ \\t]*${key}[ \\t]*[=:](.*)$`, 'm').exec(text)?.[1]?.trim(),
+    (key) => new RegExp(`^[ \\t]*${key}[ \\t]*[=:](.*)$`, 'm').exec(content)?.[1]?.trim(),
   )
   const gav = { groupId, artifactId, version }
   if (!isIndexable(gav)) throw new Unreadable('does not specify a library version')

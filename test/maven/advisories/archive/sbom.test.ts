@@ -44,3 +44,20 @@ test.each([
 ])('what is no Maven library at run time leaves no gap in %s', (sbom) => {
   expect(parseSbomComponents(Buffer.from(sbom))).toEqual({ listed: [] })
 })
+
+test('a truncated XML SBOM is damaged even if one of its lines starts with a brace', () => {
+  const sbom = '<bom><components><component><description>\n{ "example": 1 }\n'
+  expect(parseSbomComponents(Buffer.from(sbom)).fault).toBe('is damaged or is not an SBOM')
+})
+
+test.each([`\n  ${spdx()}`, '# A comment\nSPDXVersion: SPDX-2.3\n'])(
+  'an SBOM may start after the first line in %j',
+  (sbom) => {
+    expect(parseSbomComponents(Buffer.from(sbom))).toEqual({ listed: [] })
+  },
+)
+
+test('an SBOM with a million blank lines is parsed without a timeout', () => {
+  const sbom = `<bom>${'\n'.repeat(1_000_000)}</bom>`
+  expect(parseSbomComponents(Buffer.from(sbom))).toEqual({ listed: [] })
+})
