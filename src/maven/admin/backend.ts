@@ -57,7 +57,7 @@ export function createBackend(parts: BackendParts, { registry, catalog, mirror }
     removeRepository: ({ name }: { name: string }) => registry.remove(name),
     previewRepository: (request: PreviewRequest) => previewRepository(parts, request),
     evictCopies: (request: EvictionRequest) => evictLeftovers(parts, request),
-    switchRemotes: ({ offline }: { offline: boolean }) => registry.switchRemotes(offline),
+    switchRemotes: ({ offline }: { offline: boolean }) => registry.setOffline(offline),
     remotes: () => proxies.status(),
     async testUpstream({ name }: { name: string }) {
       const proxy = await findProxy(registry, repositories, name)
@@ -65,7 +65,7 @@ export function createBackend(parts: BackendParts, { registry, catalog, mirror }
     },
     async resetUpstream({ name }: { name: string }) {
       const proxy = await findProxy(registry, repositories, name)
-      return proxy.ok ? registry.resetUpstream(name) : proxy
+      return proxy.ok ? registry.broadcasts.resetUpstream(name) : proxy
     },
     search: ({ text, caller }: { text: string; caller?: Principal }) =>
       catalog.searchPlainly(text, caller),
@@ -75,7 +75,9 @@ export function createBackend(parts: BackendParts, { registry, catalog, mirror }
         : sources.explainTo(caller, repository, artifact),
     async refresh({ artifact }: { artifact: string }) {
       const artifactDirectory = await sources.expireMetadata(artifact)
-      return artifactDirectory.ok ? registry.refresh(artifactDirectory.value) : artifactDirectory
+      return artifactDirectory.ok
+        ? registry.broadcasts.refresh(artifactDirectory.value)
+        : artifactDirectory
     },
     mirrorSites: () => mirror.list(),
     mirrorOpen: ({ site }: SiteRequest) => mirror.sites.open(site),

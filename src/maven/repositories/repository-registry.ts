@@ -24,8 +24,9 @@ import {
   type StoredRepositories,
   type StoredRepository,
 } from './stored-repository.ts'
+import { type BroadcastHandlers, UpstreamBroadcasts } from './upstream-broadcasts.ts'
 
-export type RepositoryRegistryParts = {
+export type RepositoryRegistryParts = BroadcastHandlers & {
   readonly control: ControlStore
   readonly repositories: Repositories
   readonly newRequestId: () => RequestId
@@ -34,15 +35,15 @@ export type RepositoryRegistryParts = {
    * Returns warnings about data that a change leaves behind or takes over, or rejects the change.
    */
   readonly checkLeftovers: (change: RepositoryChange) => Promise<Result<readonly string[], Refusal>>
-  /** Called on each node when an artifact must be looked up again at the upstreams. */
-  readonly refresh: (artifactDirectory: string) => void
-  readonly resetUpstream: (name: string) => void
   readonly hooks: SettingsHooks
 }
 
 /** Callbacks for the features that depend on repository settings. */
 export type SettingsHooks = ListingHooks & {
-  /** Runs `write`, which stores the settings or removes the repository, or rejects the change. */
+  /**
+   * Wraps `write`, which stores the settings or removes the repository. The hook may reject the
+   * change by returning a refusal instead of calling `write`.
+   */
   apply(
     name: string,
     settings: RepositorySettings[string] | undefined,
@@ -58,16 +59,7 @@ type RawSettings = Readonly<Record<string, unknown>>
 /** Control key that exists while all upstream requests are disabled. */
 const OFFLINE_KEY = 'repository-offline'
 
-/**
- * Control key that broadcasts a refresh to all nodes. Its value is the artifact directory to look
- * up again.
- */
-const REFRESH_KEY = 'repository-refresh'
-
-/** Control key that broadcasts an upstream reset to all nodes. Its value is the proxy's name. */
-const RESET_KEY = 'repository-reset'
-
-/** The common prefix of the keys above and of the stored repositories. */
+/** The common prefix of `OFFLINE_KEY`, the broadcast keys and the stored repositories. */
 const KEY_PREFIX = 'repository'
 
 /**
@@ -75,6 +67,8 @@ const KEY_PREFIX = 'repository'
  * state, so they are the same on all nodes.
  */
 export class RepositoryRegistry {
+  /** Shares the registry's watch of the control state, so it receives only after `open`. */
+  readonly broadcasts: UpstreamBroadcasts
   readonly #parts: RepositoryRegistryParts
   readonly #follower: ControlFollower
 
@@ -82,14 +76,14 @@ export class RepositoryRegistry {
     const { control, sleep } = parts
     this.#parts = parts
     this.#follower = new ControlFollower({ control, sleep })
+    this.broadcasts = new UpstreamBroadcasts(parts, (operation) => this.#write(operation))
   }
 
   /** Loads the repositories, and keeps them in sync with the control state until `close`. */
   async open(): Promise<void> {
     await this.#follower.follow(KEY_PREFIX, async (change) => {
-      if (change?.key === REFRESH_KEY) this.#parts.refresh(change.value ?? '')
-      else if (change?.key === RESET_KEY) this.#parts.resetUpstream(change.value ?? '')
-      else await this.#follower.requestWithRetry(() => this.#reload())
+      if (change !== undefined && this.broadcasts.receive(change)) return
+      await this.#follower.requestWithRetry(() => this.#reload())
     })
     // A failure is harmless: the members stay the same, and the next start or command stores them.
     await this.#writeWithPublic((stored) => {
@@ -213,24 +207,12 @@ export class RepositoryRegistry {
    * Disables or enables upstream requests on all nodes. The `offline` settings of a node and of a
    * single proxy still apply.
    */
-  async switchRemotes(offline: boolean): Promise<Result<void, Refusal>> {
+  async setOffline(isOffline: boolean): Promise<Result<void, Refusal>> {
     return this.#write(
-      offline
+      isOffline
         ? { kind: 'put', key: OFFLINE_KEY, value: 'true' }
         : { kind: 'delete', key: OFFLINE_KEY },
     )
-  }
-
-  /** Makes all nodes remove the artifact in `artifactDirectory` from their negative caches. */
-  async refresh(artifactDirectory: string): Promise<Result<void, Refusal>> {
-    this.#parts.refresh(artifactDirectory)
-    return this.#write({ kind: 'put', key: REFRESH_KEY, value: artifactDirectory })
-  }
-
-  /** Makes all nodes reset a proxy's circuit breaker and negative cache. */
-  async resetUpstream(name: string): Promise<Result<void, Refusal>> {
-    this.#parts.resetUpstream(name)
-    return this.#write({ kind: 'put', key: RESET_KEY, value: name })
   }
 
   #mergeChanges(

@@ -62,7 +62,7 @@ test('tells all nodes what to have, and what to look for anew', async () => {
   const [one, other] = [await open(), await open()]
   await one.registry.add('libs', { type: 'hosted' })
   await vi.waitFor(() => expect(other.repositories.findHosted('libs')).toMatchObject({ ok: true }))
-  await one.registry.refresh('com/acme/app')
+  await one.registry.broadcasts.refresh('com/acme/app')
   await vi.waitFor(() => expect(other.refresh).toHaveBeenCalledWith('com/acme/app'))
   await one.registry.remove('libs')
   await vi.waitFor(() => expect(other.repositories.find('libs').ok).toBe(false))
