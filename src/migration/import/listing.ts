@@ -11,7 +11,7 @@ import {
   REPOSILITE_SETTINGS,
 } from './catalog.ts'
 import type { Child, FileTree, Listed } from './file-tree.ts'
-import { hasAssets, type NexusRepository } from './nexus-assets.ts'
+import { hasAssetsOfFormat, type NexusRepository } from './nexus-assets.ts'
 import { RemoteServer } from './remote-server.ts'
 import type { LeftOut, Opened, Origin, Summary } from './source.ts'
 import type { Position } from './tree.ts'
@@ -245,7 +245,7 @@ async function findRootDirectory(
     page.ok && parseLinks(page.value, address).find((link) => NEXUS_LISTING.test(link))
   if (listing) return rootAt(address, { listing })
   const nexus = nexusRepositoryAt(address)
-  if (nexus !== undefined && (await hasAssets(remote, nexus, 'raw'))) {
+  if (nexus !== undefined && (await hasAssetsOfFormat(remote, nexus, 'raw'))) {
     return rootAt(address, { listing: browseUrl(nexus.rootUrl, nexus.name) })
   }
   if (!page.ok) throw page.error

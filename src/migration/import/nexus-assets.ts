@@ -37,17 +37,23 @@ const Page = z.object({ items: z.array(Asset), continuationToken: z.nullish(z.st
 /** One page of assets. `token` is the continuation token that requests this page again. */
 type AssetPage = { readonly assets: readonly Asset[]; readonly token: string | undefined }
 
-/**
- * Reports whether the assets API works for the repository. With `format`, the repository must also
- * contain assets of that format.
- */
-export async function hasAssets(
+/** Reports whether the assets API works for the repository, even if it is empty. */
+export async function supportsAssetsApi(
   remote: RemoteServer,
   repository: NexusRepository,
-  format?: string,
-) {
+): Promise<boolean> {
   const { value: first } = await fetchPages(remote, repository).next()
-  return 'assets' in first && (format === undefined || first.assets[0]?.format === format)
+  return 'assets' in first
+}
+
+/** Reports whether the assets API lists assets of `format` in the repository. */
+export async function hasAssetsOfFormat(
+  remote: RemoteServer,
+  repository: NexusRepository,
+  format: string,
+): Promise<boolean> {
+  const { value: first } = await fetchPages(remote, repository).next()
+  return 'assets' in first && first.assets[0]?.format === format
 }
 
 /**
@@ -127,11 +133,12 @@ class AssetList {
         const targetPath = checksumExtension(path)?.target ?? path
         const isOutsideLayout = parseLayout(targetPath).kind === 'other'
         if (isOutsideLayout) this.#urlsOutsideLayout.add(url + path)
+        const isChecksum = checksumExtension(path) !== undefined && !isNexusInternal(path)
         if (isWanted(asset)) {
           const spool = path.endsWith(METADATA_FILE) ? this.#metadata : this.#files
           spool.add(asset)
           onListed()
-        } else if (isOutsideLayout && !isProxy && !isNexusInternal(path)) {
+        } else if (isChecksum && isOutsideLayout && !isProxy) {
           this.#checksums.add(path)
         }
       }
@@ -241,8 +248,11 @@ function toSourceFile(remote: RemoteServer, repository: NexusRepository, asset: 
     history: async () => history,
     summary: async () => ({ sizeBytes, sum }),
     open: async () => {
+      // Without a listed checksum, only the response headers can provide one.
       if (sum === undefined) return remote.open(url)
+      // A file that is small, or whose size is not listed, is requested immediately.
       if (sizeBytes <= WHOLE_BYTES_MAX) return { ...(await remote.open(url)), sum }
+      // A large file is requested only when its bytes are needed: Aether may already have it.
       return { sizeBytes, sum, bytes: () => remote.bytes(url) }
     },
   }

@@ -11,7 +11,7 @@ import { findGradleCache, walkGradleCache } from './gradle-cache.ts'
 import { isIvyCache } from './ivy-cache.ts'
 import { ListingTree } from './listing.ts'
 import { findBlobStores, walkBlobStores } from './nexus.ts'
-import { hasAssets, NexusAssets } from './nexus-assets.ts'
+import { NexusAssets, supportsAssetsApi } from './nexus-assets.ts'
 import { findRepositoryRoots } from './repository-roots.ts'
 import type { Finding, Source } from './source.ts'
 import { mayBeCopy } from './target.ts'
@@ -46,7 +46,11 @@ async function openServer(
   const nexusRepositories = positions.flatMap((position) => tree.nexusRepositoryAt(position) ?? [])
   const [firstNexusRepository] = nexusRepositories
   const isAllNexus = nexusRepositories.length === positions.length
-  if (firstNexusRepository && isAllNexus && (await hasAssets(tree.remote, firstNexusRepository))) {
+  if (
+    firstNexusRepository &&
+    isAllNexus &&
+    (await supportsAssetsApi(tree.remote, firstNexusRepository))
+  ) {
     const { list, findings, findAgain, close } = new NexusAssets(tree.remote, nexusRepositories)
     return ok({ kind, isSingle, isWhole: true, leftOut, others, list, findings, findAgain, close })
   }
