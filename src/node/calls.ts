@@ -27,7 +27,7 @@ export function createPlatformCalls(
     network: cluster.network,
     isKnownByAll: cluster.isKnownByAll,
     self: cluster.members.status().self,
-    isKnown: () => platform.isKnown,
+    isViewComplete: () => platform.isKnown,
     view: () => ({ records: platform.state.records, reports: platform.statusReports.reports }),
     restarting: () => platform.statusReports.restartingNode(),
     changes: platform.changes,

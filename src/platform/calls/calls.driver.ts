@@ -33,7 +33,7 @@ export type CallsOptions = {
   readonly network: PeerNetwork
   readonly isKnownByAll: (feature: 'calls') => boolean
   /** Reports whether `view` includes all instances. False while this node is starting. */
-  readonly isKnown: () => boolean
+  readonly isViewComplete: () => boolean
   /**
    * Returns the current records and reports. The objects keep their identity until something
    * changes.
@@ -98,7 +98,7 @@ export class PlatformCalls {
 
   /** Whether this node accepts new connections from instances. */
   get isOpen(): boolean {
-    return !this.#isClosing && this.#options.isKnown()
+    return !this.#isClosing && this.#options.isViewComplete()
   }
 
   /**
@@ -114,7 +114,7 @@ export class PlatformCalls {
     respond: OutcomeCallback,
   ): void {
     const route = this.#resolveRoute(principal, name)
-    if ('ok' in route) {
+    if (isRoutingFailure(route)) {
       respond(route)
       return
     }
@@ -202,10 +202,10 @@ export class PlatformCalls {
     const [service, method] = [name.slice(0, slashAt), name.slice(slashAt + 1)]
     const inside = this.#options.inside(service, principal)
     if (inside !== undefined) return { method, groups: [[inside]] }
-    if (!this.#options.isKnown()) return unsent('no-instance', 'this node is starting')
+    if (!this.#options.isViewComplete()) return unsent('no-instance', 'this node is starting')
     const route =
       this.#serviceRoute(service, method, principal) ?? this.#sliceRoute(service, method, principal)
-    if ('ok' in route) return route
+    if (isRoutingFailure(route)) return route
     const routes = this.#routes.get(instanceOf) ?? new Map()
     // Bound the cache, since callers can send arbitrary method names.
     if (routes.size < ROUTES_MAX) {
@@ -319,6 +319,11 @@ export class PlatformCalls {
       caller.announcedPortsJson = portsJson
     }
   }
+}
+
+/** Reports whether routing produced the outcome of a failed call instead of a route. */
+function isRoutingFailure(route: Route | CallOutcome): route is CallOutcome {
+  return 'ok' in route
 }
 
 /** A connected instance, and what it was last sent. */
