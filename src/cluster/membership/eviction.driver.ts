@@ -54,14 +54,22 @@ export class Eviction {
     return this.#departure.unaware
   }
 
+  /**
+   * Records that this node has joined if the applied membership includes it. Starts the departure
+   * if the node had joined and the membership does not include it.
+   */
   membersChanged(): void {
     const { gate, directory, isDraining, stop } = this.#options
-    if (gate.ownEpoch > 0) {
-      // A killed node may have lost the slot in which it was added, and so may have wrongly started
-      // to depart.
+    const isMember = gate.ownEpoch > 0
+    const isMembershipKnown = directory.consensus.machine.membership.epoch > 0
+    const wasRemoved = !isMember && isMembershipKnown && directory.identity.hasJoined
+    if (isMember) {
+      // A killed node may lose the end of its log, including the slot that added it, while its
+      // identity file still says that it joined. That looks like a removal, and starts a departure,
+      // until the node learns the slot again.
       this.#departure.cancel()
       directory.identity.join().catch(stop)
-    } else if (directory.consensus.machine.membership.epoch > 0 && directory.identity.hasJoined) {
+    } else if (wasRemoved) {
       this.#wasDraining ||= isDraining()
       this.#departure.begin()
     }
