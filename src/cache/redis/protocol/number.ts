@@ -48,7 +48,8 @@ export function decimalText(number: number): string {
   if (!text.includes('e')) return text
   if (Math.abs(number) >= 1) return `${BigInt(number)}`
   // Round a tiny fraction to 20 places, and remove the trailing zeros.
-  return number.toFixed(20).replace(/\.?0+$/, '')
+  const rounded = number.toFixed(20).replace(/\.?0+$/, '')
+  return rounded === '-0' ? '0' : rounded
 }
 
 /**
@@ -61,7 +62,18 @@ export function doubleText(number: number): string {
   if (!Number.isFinite(number)) return number > 0 ? 'inf' : '-inf'
   // Redis prints all digits of an integer in the inner half of the 64-bit range.
   if (Number.isInteger(number) && Math.abs(number) < INT64_LIMIT / 2) return `${BigInt(number)}`
-  return usesExponent(number) ? number.toExponential() : `${number}`
+  if (usesExponent(number)) return number.toExponential()
+  return Number.isInteger(number) ? zeroPaddedText(number) : `${number}`
+}
+
+/**
+ * Formats an integer as its significant digits followed by zeros. JavaScript does so only below
+ * 1e21, and `BigInt` gives the exact digits instead of the zeros.
+ */
+function zeroPaddedText(integer: number): string {
+  const [mantissa = '', exponent = ''] = Math.abs(integer).toExponential().split('e')
+  const digits = mantissa.replace('.', '').padEnd(Number(exponent) + 1, '0')
+  return integer < 0 ? `-${digits}` : digits
 }
 
 /** Reports whether Redis 7.2 formats this double with an exponent. */
