@@ -7,9 +7,7 @@ import { pageMemory } from './file-system.ts'
  */
 export const SEGMENT_BYTES = 256 * 1_024
 
-/**
- * Memory kept for reuse: enough for 32 streams. Further buffers are left to the garbage collector.
- */
+/** Memory that each pool keeps for reuse. Further buffers are left to the garbage collector. */
 const IDLE_BYTES_MAX = 16 * 1_024 * 1_024
 
 /** Reuses buffers of one size, since allocating and clearing them costs as much as reading. */
