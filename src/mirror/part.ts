@@ -16,7 +16,7 @@ import {
   verifySigners,
 } from '../bundle-format/index.ts'
 import { type Failure, refused } from '../client/failure.ts'
-import { damaged, StoredZip } from './zip.ts'
+import { DamagedZipError, damaged, StoredZip } from './zip.ts'
 
 /** An open bundle part. Its manifest is valid, but its files have not been verified against it. */
 export type Part = {
@@ -40,8 +40,7 @@ export async function withPart<T>(
     const part = await readPart(path, zip.value)
     return part.ok ? await work(part.value) : part
   } catch (cause) {
-    // File system errors have a `code`. The errors that `StoredZip` throws for damage have none.
-    if (cause instanceof Error && !('code' in cause)) return damaged(path, cause.message)
+    if (cause instanceof DamagedZipError) return damaged(path, cause.message)
     throw cause
   } finally {
     await zip.value.close()

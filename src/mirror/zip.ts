@@ -20,6 +20,9 @@ const LOCAL_HEADER_SIGNATURE = 0x04034b50
 const NAME_LENGTH_OFFSET = 26
 const EXTRA_FIELD_LENGTH_OFFSET = 28
 
+/** Thrown when an entry cannot be read because the zip file is damaged or truncated. */
+export class DamagedZipError extends Error {}
+
 /** Reads a zip file with uncompressed (stored) entries, one entry at a time. */
 export class StoredZip {
   readonly entries: ReadonlyMap<string, ZipEntry>
@@ -37,15 +40,15 @@ export class StoredZip {
   }
 
   /**
-   * Streams an entry's content. The yielded buffers are never reused. Throws if the zip file is
-   * truncated or its headers are inconsistent.
+   * Streams an entry's content. The yielded buffers are never reused. Throws a `DamagedZipError` if
+   * the zip file is truncated or its headers are inconsistent.
    */
   async *streamEntry(name: string): AsyncGenerator<Buffer, undefined> {
     const entry = this.entries.get(name)
-    if (entry === undefined) throw new Error(`${name} is missing`)
+    if (entry === undefined) throw new DamagedZipError(`${name} is missing`)
     const header = await this.#readAt(entry.offset, LOCAL_HEADER_BYTES)
     if (header.readUInt32LE(0) !== LOCAL_HEADER_SIGNATURE) {
-      throw new Error(`${name} has an invalid ZIP header`)
+      throw new DamagedZipError(`${name} has an invalid ZIP header`)
     }
     const nameBytes = header.readUInt16LE(NAME_LENGTH_OFFSET)
     const extraFieldBytes = header.readUInt16LE(EXTRA_FIELD_LENGTH_OFFSET)
@@ -61,7 +64,8 @@ export class StoredZip {
   async readEntry(name: string, bytesMax: number): Promise<Buffer | undefined> {
     const entry = this.entries.get(name)
     if (entry === undefined) return undefined
-    if (entry.sizeBytes > bytesMax) throw new Error(`${name} has ${entry.sizeBytes} bytes`)
+    if (entry.sizeBytes > bytesMax)
+      throw new DamagedZipError(`${name} has ${entry.sizeBytes} bytes`)
     const pieces: Buffer[] = []
     for await (const piece of this.streamEntry(name)) pieces.push(piece)
     return Buffer.concat(pieces)
@@ -78,7 +82,7 @@ export class StoredZip {
     if (from < 0 || from + bytesMin > bytes.length) {
       const block = Buffer.allocUnsafe(BLOCK_BYTES)
       const { bytesRead } = await this.#file.read(block, 0, BLOCK_BYTES, offset)
-      if (bytesRead < bytesMin) throw new Error('it is truncated')
+      if (bytesRead < bytesMin) throw new DamagedZipError('it is truncated')
       this.#block = { start: offset, bytes: block.subarray(0, bytesRead) }
       return this.#block.bytes.subarray(0, bytesMax)
     }
@@ -110,7 +114,8 @@ async function readCentralDirectory(
       zip.close()
     }
   } catch (cause) {
-    if (cause instanceof Error && 'code' in cause) return err(fileFailure(path, cause))
+    // Only a failed system call is a file problem. The zip library's errors have no common type.
+    if (cause instanceof Error && 'syscall' in cause) return err(fileFailure(path, cause))
     return damaged(path, errorMessage(cause))
   }
 }
@@ -118,6 +123,9 @@ async function readCentralDirectory(
 function findDamage(entry: Entry, others: ReadonlyMap<string, ZipEntry>): string | undefined {
   const { fileName, compressionMethod, compressedSize, uncompressedSize } = entry
   if (others.has(fileName)) return `it contains two files named ${fileName}`
+  if (!Number.isSafeInteger(entry.relativeOffsetOfLocalHeader)) {
+    return `${fileName} has an invalid ZIP header`
+  }
   const isStored = compressionMethod === 0 && compressedSize === uncompressedSize
   return isStored
     ? undefined
