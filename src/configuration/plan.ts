@@ -81,10 +81,10 @@ export function planChanges(
     ...revocations.filter((change) => !revokesAdminGrant(change)),
     ...removals('trust', 'distrust'),
     ...removals('webhooks', 'remove-webhook'),
-    ...trust.filter(({ calls }) => calls[0]?.kind === 'distrust'),
+    ...trust.removals,
     ...repositories.filter((change) => !isCleanup(change)),
     ...repositoryRemovals,
-    ...trust.filter(({ calls }) => calls[0]?.kind === 'trust'),
+    ...trust.additions,
     ...grantAdditions(desired, state),
     ...webhookChanges(desired, state, variables),
     ...removals('blocks', 'unblock'),
@@ -140,34 +140,58 @@ export const CLEANUP_SETTINGS = new Set<string>(
 /** Placeholder for the old value of a secret, which the server does not return. */
 const STORED_SECRET = 'stored'
 
+/** Plans one repository. Cleanup settings are a separate change, since they are applied later. */
 function repositoryChanges(name: string, desired: Configuration, state: ServerState): Change[] {
-  const after = desired.repositories.get(name) as RepositoryEntry
-  const before = state.repositories.get(name)
-  // A stored password cannot be compared, so it is sent again only if the origin or username
-  // changes.
-  const keepsPassword =
-    before?.password !== undefined &&
-    after.password !== undefined &&
-    before.username === after.username &&
-    URL.parse(before.url ?? '')?.origin === URL.parse(after.url ?? '')?.origin
-  const storedPassword = before?.password && STORED_SECRET
-  const old = { ...before, password: keepsPassword ? after.password : storedPassword }
-  const changes = changedFields(old, after)
-  const cleanupSettings = Object.fromEntries(changes.filter(([key]) => CLEANUP_SETTINGS.has(key)))
-  const otherSettings = Object.fromEntries(changes.filter(([key]) => !CLEANUP_SETTINGS.has(key)))
-  const change = (kind: 'add-repository' | 'set-repository' | 'set-cleanup', settings: object) => {
-    const action = kind === 'add-repository' ? 'add' : 'change'
-    const details = describeFieldChanges(old, settings)
-    const isOmittedFromPublic =
-      desired.repositories.get('public')?.members?.includes(name) === false
-    const skipsPublic = action === 'add' && after.type !== 'group' && isOmittedFromPublic
-    const call = { kind, settings: { ...settings, ...(skipsPublic && { joinsPublic: false }) } }
-    return { action, section: 'repositories', name, details, calls: [call] } as const
+  const wanted = desired.repositories.get(name) as RepositoryEntry
+  const stored = state.repositories.get(name)
+  const baseline = { ...stored, password: passwordToCompare(stored, wanted) }
+  const fields = changedFields(baseline, wanted)
+  const cleanup = Object.fromEntries(fields.filter(([key]) => CLEANUP_SETTINGS.has(key)))
+  const settings = Object.fromEntries(fields.filter(([key]) => !CLEANUP_SETTINGS.has(key)))
+  const isNew = stored === undefined
+  const call: Call = isNew
+    ? { kind: 'add-repository', settings: { ...settings, ...publicMembership(name, desired) } }
+    : { kind: 'set-repository', settings }
+  const settingsChange: Change = {
+    action: isNew ? 'add' : 'change',
+    section: 'repositories',
+    name,
+    details: describeFieldChanges(baseline, settings),
+    calls: [call],
   }
-  return [
-    change(before === undefined ? 'add-repository' : 'set-repository', otherSettings),
-    change('set-cleanup', cleanupSettings),
-  ].filter(({ details }) => details.length > 0)
+  const cleanupChange: Change = {
+    action: 'change',
+    section: 'repositories',
+    name,
+    details: describeFieldChanges(baseline, cleanup),
+    calls: [{ kind: 'set-cleanup', settings: cleanup }],
+  }
+  return [settingsChange, cleanupChange].filter(({ details }) => details.length > 0)
+}
+
+/**
+ * Returns the value that stands for the stored password, which the server does not reveal. While
+ * the origin and username stay the same, this is the wanted password, so that it counts as
+ * unchanged. Otherwise it is a placeholder, so that the password is sent again or removed.
+ */
+function passwordToCompare(stored: RepositoryEntry | undefined, wanted: RepositoryEntry) {
+  if (stored?.password === undefined) return undefined
+  const isSameAccount =
+    stored.username === wanted.username &&
+    URL.parse(stored.url ?? '')?.origin === URL.parse(wanted.url ?? '')?.origin
+  if (isSameAccount && wanted.password !== undefined) return wanted.password
+  return stored.password && STORED_SECRET
+}
+
+/**
+ * Returns the setting that keeps a new repository out of `public`, if the file lists that group's
+ * members without it. By default, the server adds every new hosted or proxy repository to `public`.
+ */
+function publicMembership(name: string, { repositories }: Configuration): SettingChanges {
+  const members = repositories.get('public')?.members
+  const isOmitted = members !== undefined && !members.includes(name)
+  const isGroup = repositories.get(name)?.type === 'group'
+  return isOmitted && !isGroup ? { joinsPublic: false } : {}
 }
 
 function blockChanges(desired: Configuration, state: ServerState): readonly Change[] {
@@ -188,23 +212,26 @@ function trustChanges(
   desired: Configuration,
   state: ServerState,
   { prune }: Pick<PlanOptions, 'prune'>,
-): Change[] {
-  return [...desired.trust].flatMap(([name, rule]): Change[] => {
+): { readonly removals: readonly Change[]; readonly additions: readonly Change[] } {
+  const removals: Change[] = []
+  const additions: Change[] = []
+  for (const [name, rule] of desired.trust) {
     const before = state.trust.get(name)
     const { name: _, ...fields } = Object.fromEntries(changedFields(before ?? {}, rule))
     const details = describeFieldChanges(before ?? {}, fields)
-    if (details.length === 0) return []
+    if (details.length === 0) continue
     const keptGrants = [...state.grants]
       .filter(([, { subject }]) => subject === `trust:${name}`)
       .filter(([key]) => !prune || desired.grants.has(key))
       .map(([, grant]) => ({ kind: 'grant', grant }) as const)
     const calls = [{ kind: 'trust', rule } as const, ...keptGrants]
-    if (before === undefined) return [{ action: 'add', section: 'trust', name, details, calls }]
-    return [
-      { action: 'change', section: 'trust', name, details: [], calls: [{ kind: 'distrust' }] },
-      { action: 'change', section: 'trust', name, details, calls },
-    ]
-  })
+    const action = before === undefined ? 'add' : 'change'
+    if (action === 'change') {
+      removals.push({ action, section: 'trust', name, details: [], calls: [{ kind: 'distrust' }] })
+    }
+    additions.push({ action, section: 'trust', name, details, calls })
+  }
+  return { removals, additions }
 }
 
 function grantAdditions(desired: Configuration, state: ServerState): readonly Change[] {
