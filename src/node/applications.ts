@@ -11,18 +11,14 @@ import type { NodeTopic } from '../platform/state/peers.driver.ts'
 import type { Authenticator } from './access/authenticator.ts'
 import type { TokenStore } from './access/token-store.ts'
 import type { AdminService } from './api/admin/admin-routes.ts'
-import {
-  artifactsOf,
-  readRemotesReport,
-  refreshIndexerReport,
-  repositoryMethods,
-} from './artifacts.ts'
+import { artifactsOf, repositoryMethods } from './artifacts.ts'
 import type { Auditor } from './audit/auditor.ts'
 import { createPlatformCalls } from './calls.ts'
 import type { Config } from './config/config.ts'
 import { publicHostOf } from './config/public-url.ts'
 import type { HttpServer } from './http/server.ts'
 import { localUrl } from './local-url.ts'
+import { readRemotesReport, refreshIndexerReport } from './repository-reports.ts'
 import { serveContexts } from './service-contexts.ts'
 import { bundledServices, compareVersions, outdatedService } from './services/bundled.ts'
 import { listLocalData } from './services/local-data.ts'

@@ -1,11 +1,8 @@
-import { listPublicProxies } from '../api-types/repositories.ts'
-import { NO_PROXIES, type PublicProxies } from '../base/build-setup.ts'
 import { err, ok } from '../base/result.ts'
 import { shellWord } from '../base/shell-word.ts'
 import type { HostedSlice } from '../bootstrap/hosted-slice.driver.ts'
 import type { Artifacts } from '../platform/services/catalog.driver.ts'
-import { methodClient, type Principal, type RepositoryMethods } from '../slice/index.ts'
-import { readMethod } from './api/admin/read-method.ts'
+import { methodClient, type RepositoryMethods } from '../slice/index.ts'
 
 /** Returns a client for the node's repository service. Calls fail while the service is inactive. */
 export function repositoryMethods(repository: HostedSlice): RepositoryMethods {
@@ -48,34 +45,4 @@ export function artifactsOf(slice: HostedSlice): Artifacts {
       return ok(versions)
     },
   }
-}
-
-/** Returns this node's upstream report, or undefined if its repository is not running. */
-export async function readRemotesReport(slice: HostedSlice): Promise<unknown> {
-  const report = await repositoryMethods(slice).remotes()
-  return report.ok ? report.value : undefined
-}
-
-/**
- * Indexes this node's latest deploys, and returns the indexer report. Returns undefined if the
- * repository is not running or is too old.
- */
-export async function refreshIndexerReport(slice: HostedSlice): Promise<unknown> {
-  const report = await repositoryMethods(slice).indexer({})
-  return report.ok ? report.value : undefined
-}
-
-/**
- * Returns the public proxy repositories that `reader` may see. Returns none if this node's
- * repository is not running or is too old.
- */
-export async function readPublicProxies(
-  slice: HostedSlice,
-  reader?: Principal,
-): Promise<PublicProxies> {
-  if (reader?.may('read') === false) {
-    return (await readMethod(slice, listPublicProxies, {}, reader)) ?? NO_PROXIES
-  }
-  const found = await repositoryMethods(slice).publicProxies({})
-  return found.ok ? found.value : NO_PROXIES
 }
