@@ -4,16 +4,19 @@ import { adminSpec } from '../slice/index.ts'
 import type { Infer } from './endpoint.ts'
 
 const Texts = z.array(z.string())
-const Text = z.optional(z.string())
+const OptionalText = z.optional(z.string())
 
-/** Coordinates or a path. A path has at most 1,024 bytes. */
-const Name = z.string().check(z.minLength(1), z.maxLength(1_024))
+/** A stored path has at most 1,024 bytes, so a longer name cannot match anything. */
+const NAME_LENGTH_MAX = 1_024
+
+/** Coordinates or a path. */
+const Name = z.string().check(z.minLength(1), z.maxLength(NAME_LENGTH_MAX))
 
 /**
  * A filter for one repository of any type. The default is every repository that the caller may
  * read.
  */
-const InRepository = { repository: Text }
+const InRepository = { repository: OptionalText }
 
 const Ids = { groupId: z.string(), artifactId: z.string() }
 const FileTotals = { files: z.int(), bytes: z.int() }
@@ -21,13 +24,21 @@ const FileTotals = { files: z.int(), bytes: z.int() }
 /** The block that denies all downloads of a version or file, if there is one. */
 const Blocked = z.optional(z.object({ target: z.string(), reason: z.string() }))
 
+/** The default and the largest number of items in a response. */
+type PageSize = { readonly defaultLimit: number; readonly limitMax: number }
+
+const SEARCH_PAGE: PageSize = { defaultLimit: 30, limitMax: 200 }
+const BROWSE_PAGE: PageSize = { defaultLimit: 100, limitMax: 1_000 }
+const VERSIONS_PAGE: PageSize = { defaultLimit: 100, limitMax: 10_000 }
+const DEPENDENTS_PAGE: PageSize = { defaultLimit: 50, limitMax: 500 }
+
 /**
  * Returns the paging fields of a request. To get the next page, pass a response's `next` as
  * `after`.
  */
-function paging(defaultLimit: number, limitMax: number) {
+function paging({ defaultLimit, limitMax }: PageSize) {
   return {
-    after: Text,
+    after: OptionalText,
     limit: z._default(z.int().check(z.minimum(1), z.maximum(limitMax)), defaultLimit),
   }
 }
@@ -42,16 +53,16 @@ export const SearchHit = z.object({
   /** Number of versions of the artifact. */
   versions: z.int(),
   repositories: Texts,
-  name: Text,
-  description: Text,
+  name: OptionalText,
+  description: OptionalText,
   updatedMs: z.number(),
   blocked: Blocked,
   /** The requested version, if the server does not have it. */
-  missingVersion: Text,
+  missingVersion: OptionalText,
   /** Whether `version` is only the highest cached version. The upstream may have newer ones. */
   isHighestCached: z.optional(z.boolean()),
   /** Path of the file that matched a checksum query. */
-  path: Text,
+  path: OptionalText,
   /** The first few matching classes, fully qualified. */
   classes: z.optional(Texts),
 })
@@ -81,7 +92,7 @@ export const findArtifacts = adminSpec({
     ...InRepository,
     /** Excludes files cached by proxy repositories. */
     hostedOnly: z.optional(z.boolean()),
-    limit: paging(30, 200).limit,
+    limit: paging(SEARCH_PAGE).limit,
   }),
   output: SearchResponse,
   aliases: [{ method: 'GET', path: '/search' }],
@@ -107,9 +118,9 @@ export const BrowseEntry = z.object({
   updatedMs: z.number(),
   repositories: Texts,
   /** The `g:a` coordinates, if this is an artifact or version. */
-  artifact: Text,
+  artifact: OptionalText,
   /** The latest version, if this is an artifact. */
-  version: Text,
+  version: OptionalText,
   /** The number of artifacts below it, if this is a directory. */
   artifacts: z.optional(z.int()),
   blocked: Blocked,
@@ -122,7 +133,7 @@ export const BrowsePage = z.object({
   entries: z.array(BrowseEntry),
   /** Number of entries on all pages. */
   total: z.int(),
-  next: Text,
+  next: OptionalText,
   isIndexing: z.boolean(),
 })
 export type BrowsePage = Infer<typeof BrowsePage>
@@ -133,9 +144,9 @@ export const browse = adminSpec({
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({
-    path: z._default(z.string().check(z.maxLength(1_024)), ''),
+    path: z._default(z.string().check(z.maxLength(NAME_LENGTH_MAX)), ''),
     ...InRepository,
-    ...paging(100, 1_000),
+    ...paging(BROWSE_PAGE),
   }),
   output: BrowsePage,
   aliases: [{ method: 'GET', path: '/browse' }],
@@ -145,9 +156,9 @@ export const browse = adminSpec({
 const Provenance = {
   timeMs: z.number(),
   /** Who deployed the file. Absent for files fetched from an upstream. */
-  publisher: Text,
+  publisher: OptionalText,
   /** The file's URL on the upstream of a proxy repository. */
-  upstream: Text,
+  upstream: OptionalText,
 }
 
 export const VersionSummary = z.object({
@@ -163,7 +174,7 @@ export type VersionSummary = Infer<typeof VersionSummary>
 export const Deployment = z.object({
   kind: z.enum(['blueprint', 'service']),
   name: z.string(),
-  slice: Text,
+  slice: OptionalText,
   version: z.string(),
 })
 export type Deployment = Infer<typeof Deployment>
@@ -176,7 +187,7 @@ export const ArtifactDetails = z.object({
   /** The versions in descending Maven order. */
   versions: z.array(VersionSummary),
   total: z.int(),
-  next: Text,
+  next: OptionalText,
   /** Where the artifact runs. Empty for callers who may not deploy the artifact. */
   deployments: z.array(Deployment),
   /** Path of the SVG badge, relative to the server root. */
@@ -199,7 +210,7 @@ export const getArtifact = adminSpec({
   description: 'Show the versions of group:artifact, and where they run',
   right: 'read:somewhere',
   readOnly: true,
-  input: z.strictObject({ artifact: Name, ...InRepository, ...paging(100, 10_000) }),
+  input: z.strictObject({ artifact: Name, ...InRepository, ...paging(VERSIONS_PAGE) }),
   output: ArtifactDetails,
   aliases: [{ method: 'GET', path: '/artifacts/{artifact}' }],
 })
@@ -209,7 +220,7 @@ export const VersionFile = z.object({
   repository: z.string(),
   /** The file's path. It is served at `/repository/<repository>/<path>`. */
   path: z.string(),
-  classifier: Text,
+  classifier: OptionalText,
   extension: z.string(),
   bytes: z.int(),
   sha1: z.string(),
@@ -225,7 +236,7 @@ export const VersionDetails = z.object({
   repositories: Texts,
   ...Provenance,
   blocked: Blocked,
-  packaging: Text,
+  packaging: OptionalText,
   /** Up to 1,000 files out of `totalFiles`. For a SNAPSHOT, the newest build comes first. */
   files: z.array(VersionFile),
   totalFiles: z.int(),
@@ -235,8 +246,8 @@ export const VersionDetails = z.object({
    * exist. For an authenticated caller, each path contains a ticket that opens that jar for an
    * hour.
    */
-  javadocPath: Text,
-  sourcesPath: Text,
+  javadocPath: OptionalText,
+  sourcesPath: OptionalText,
 })
 export type VersionDetails = Infer<typeof VersionDetails>
 
@@ -255,10 +266,10 @@ export const getVersion = adminSpec({
 export const Dependency = z.object({
   ...Ids,
   /** The version or version range. Absent if the server does not have the POM that manages it. */
-  version: Text,
+  version: OptionalText,
   scope: z.string(),
-  classifier: Text,
-  type: Text,
+  classifier: OptionalText,
+  type: OptionalText,
   isOptional: z.optional(z.boolean()),
   /** Whether this server has the version, so the console can link to its page. */
   isHere: z.boolean(),
@@ -268,19 +279,19 @@ export type Dependency = Infer<typeof Dependency>
 
 /** Details from an effective POM. URLs other than `http:` and `https:` are omitted. */
 export const PomDetails = z.object({
-  name: Text,
-  description: Text,
-  url: Text,
-  scmUrl: Text,
-  packaging: Text,
+  name: OptionalText,
+  description: OptionalText,
+  url: OptionalText,
+  scmUrl: OptionalText,
+  packaging: OptionalText,
   /** Whether the POM has or inherits a `<dependencyManagement>` section. */
   managesVersions: z.optional(z.boolean()),
-  licenses: z.array(z.object({ name: z.string(), spdx: Text, url: Text })),
+  licenses: z.array(z.object({ name: z.string(), spdx: OptionalText, url: OptionalText })),
   /** The parent POM, as `g:a:v`. */
-  parent: Text,
+  parent: OptionalText,
   dependencies: z.array(Dependency),
   /** Why the details are incomplete: the POM is missing or malformed, or a parent is missing. */
-  problem: Text,
+  problem: OptionalText,
 })
 export type PomDetails = Infer<typeof PomDetails>
 
@@ -298,11 +309,12 @@ export const Dependent = z.object({
   ...Ids,
   repository: z.string(),
   /**
-   * The dependent's latest version or, if a version was queried, its highest version that requires
-   * that one. `requires` is the version that it declares.
+   * The dependent's latest version. If the request names a version of the dependency, this is the
+   * dependent's highest version that requires the named version.
    */
   version: z.string(),
-  requires: Text,
+  /** The version of the dependency that the dependent's POM declares. */
+  requires: OptionalText,
   /** The scope in the POM, `parent` for a parent POM, or `import` for a BOM. */
   scope: z.string(),
   blocked: Blocked,
@@ -311,7 +323,7 @@ export type Dependent = Infer<typeof Dependent>
 
 export const Dependents = z.object({
   dependents: z.array(Dependent),
-  next: Text,
+  next: OptionalText,
   isIndexing: z.boolean(),
 })
 export type Dependents = Infer<typeof Dependents>
@@ -325,7 +337,7 @@ export const listDependents = adminSpec({
     artifact: Name,
     version: z.optional(Name),
     ...InRepository,
-    ...paging(50, 500),
+    ...paging(DEPENDENTS_PAGE),
   }),
   output: Dependents,
   aliases: [{ method: 'GET', path: '/artifacts/{artifact}/dependents' }],
