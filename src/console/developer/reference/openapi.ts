@@ -118,7 +118,10 @@ export function curlCommand(
   const url = baseUrl + pathWithPlaceholders + (query === '' ? '' : `?${query}`)
   const [mediaType] = Object.keys(requestBody?.content ?? {})
   const words = method === 'GET' ? ['curl', url] : ['curl', '-X', method, url]
-  const lines = [words.map((word) => shellWord(word)).join(' '), '-H "Authorization: Bearer $AETHER_TOKEN"']
+  const lines = [
+    words.map((word) => shellWord(word)).join(' '),
+    '-H "Authorization: Bearer $AETHER_TOKEN"',
+  ]
   if (mediaType) lines.push(`-H ${shellWord(`Content-Type: ${mediaType}`)} --data-binary @request`)
   return lines.join(' \\\n  ')
 }
