@@ -15,6 +15,7 @@ export {
   sortByLine,
 } from './parse.ts'
 export { type RegisteredRoute, registeredRoutes } from './registered-route.ts'
+export { reservedName } from './reserved-name.ts'
 export { BUNDLED_ROUTER, type Route, type RoutedCall, routingKeyOf } from './route.ts'
 export { type RoutePattern, routeKey, routeText } from './route-pattern.ts'
 export { secretOf, secretsBelow } from './secret.ts'

@@ -6,6 +6,7 @@ import {
   type Blueprint,
   type FaultAt,
   type ParsedBlueprint,
+  reservedName,
   sortByLine,
 } from '../blueprint/index.ts'
 import {
@@ -27,7 +28,6 @@ import {
   type Author,
   invalidServiceSettings,
   placementFaults,
-  reservedName,
   sizeLimitViolation,
   unknownSecrets,
   usesProgramSettings,

@@ -63,7 +63,7 @@ const WITHOUT_FILE_DESCRIPTORS = `
   import { once } from 'node:events'
   import { closeSync, openSync } from 'node:fs'
   import { connect, createServer } from 'node:net'
-  import { ownerOfSocket } from '../../../src/platform/agent/socket-owner.disk.ts'
+  import { findSocketOwner } from '../../../src/platform/agent/socket-owner.disk.ts'
 
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -73,9 +73,9 @@ const WITHOUT_FILE_DESCRIPTORS = `
   try {
     for (;;) files.push(openSync('/dev/null'))
   } catch {
-    const during = await ownerOfSocket(accepted)
+    const during = await findSocketOwner(accepted)
     for (const file of files) closeSync(file)
-    console.log(JSON.stringify({ during, after: await ownerOfSocket(accepted) }))
+    console.log(JSON.stringify({ during, after: await findSocketOwner(accepted) }))
     process.exit()
   }
 `

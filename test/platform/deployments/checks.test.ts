@@ -1,11 +1,7 @@
 import { expect, test } from 'vitest'
-import type { Blueprint } from '../../../src/platform/blueprint/index.ts'
+import { type Blueprint, reservedName } from '../../../src/platform/blueprint/index.ts'
 import { changesOf } from '../../../src/platform/deployments/changes.ts'
-import {
-  reservedName,
-  sizeLimitViolation,
-  unknownSecrets,
-} from '../../../src/platform/deployments/checks.ts'
+import { sizeLimitViolation, unknownSecrets } from '../../../src/platform/deployments/checks.ts'
 import { releaseTokenViolation } from '../../../src/platform/deployments/release-token.ts'
 import { PlatformWorld, slice } from '../world.ts'
 
