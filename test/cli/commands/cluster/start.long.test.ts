@@ -226,7 +226,8 @@ describe('a trial does not start', () => {
     const ran = await start(['--data', data])
     expect(ran.exitCode).toBe(1)
     expect(ran.stderr).toContain('former/n1, which does not exist')
-    expect(ran.stderr).toContain(`${join(data, 'n1.toml')}: data = "${join(data, 'n1')}"`)
+    expect(ran.stderr).toContain(`data = "${join(data, 'n1')}"`)
+    expect(ran.stderr).toContain(join(data, 'n1.toml'))
   })
 
   test('from a plan that it does not understand', async () => {
