@@ -32,7 +32,7 @@ import type { FailStop } from './fail-stop.ts'
 import { type Disk, isNoSpace } from './file-system.ts'
 import type { SpaceGuard } from './free-space.ts'
 import type { LevelStore } from './level-store.ts'
-import { openSealed, sealValue, type ValuePointer } from './sealed-value.ts'
+import { openSealed, pointerIn, sealValue, type ValuePointer } from './sealed-value.ts'
 import { IDLE_CHECK_MS, type Move, ValueCollector } from './value-collector.ts'
 import { openValueFiles, type ValueFiles } from './value-files.ts'
 
@@ -118,7 +118,7 @@ class LevelEngine implements Engine {
       scansEnded: () => Promise.allSettled(this.#readers),
     })
     space.onNoSpace(() => this.#collector.onWriteRejected())
-    this.#idleTimer = clock?.every(IDLE_CHECK_MS, () => this.#collector.collectIfIdle())
+    this.#idleTimer = clock?.every(IDLE_CHECK_MS, () => this.#collector.check())
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
@@ -243,7 +243,9 @@ class LevelEngine implements Engine {
         this.#collector.collectWhenDue({ isFull: true })
         return sealed
       }
+      const discarded = sealed.value.flatMap(({ key }) => this.#storedPointer(key) ?? [])
       await this.#images.write(sealed.value)
+      for (const pointer of discarded) this.#collector.onValueDiscarded(pointer)
     } catch (error) {
       throw this.#failStop.fail(error)
     }
@@ -288,6 +290,17 @@ class LevelEngine implements Engine {
       else if (this.#isCurrent(operation)) moves.push({ ...operation, kind: 'put' })
     }
     return moves.length === 0 ? others : [...moves, ...others]
+  }
+
+  /** Returns the key's pointer, or undefined if its value is small, missing or unreadable. */
+  #storedPointer(key: Uint8Array): ValuePointer | undefined {
+    try {
+      const sealed = this.#store.get(key)
+      return sealed && pointerIn(key, sealed)
+    } catch {
+      // An unreadable value must not fail the write that replaces it.
+      return undefined
+    }
   }
 
   /** Reports whether the key still points to the value that is being moved. */

@@ -65,6 +65,13 @@ export function openSealed(key: Uint8Array, sealed: Uint8Array): Uint8Array | Va
   )
 }
 
+/** Returns the pointer in `sealed`, verified like `openSealed`. An inline value is not verified. */
+export function pointerIn(key: Uint8Array, sealed: Uint8Array): ValuePointer | undefined {
+  if (sealed[FORMAT_OFFSET] !== FORMAT_POINTER) return undefined
+  const opened = openSealed(key, sealed)
+  return opened instanceof Uint8Array ? undefined : opened
+}
+
 function sealPointer(key: Uint8Array, pointer: ValuePointer): Uint8Array {
   const sealed = new Uint8Array(SEAL_BYTES + POINTER_BYTES)
   sealed[FORMAT_OFFSET] = FORMAT_POINTER

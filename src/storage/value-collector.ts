@@ -8,6 +8,12 @@ import type { Result } from '../base/result.ts'
 import { ALL_KEYS, type EngineEntry, type EngineRange, keyAfter } from './engine.ts'
 import type { FailStop } from './fail-stop.ts'
 import type { SpaceGuard } from './free-space.ts'
+import {
+  type FileBytes,
+  GARBAGE_BYTES_MIN,
+  GarbageEstimate,
+  STEPS_PER_CHECK_MIN,
+} from './garbage-estimate.ts'
 import { openSealed, type ValuePointer } from './sealed-value.ts'
 import type { ValueFiles } from './value-files.ts'
 
@@ -67,63 +73,42 @@ export const IDLE_CHECK_MS = 10_000
  */
 const IDLE_GROUPS_MAX = 50
 
-/**
- * Collection steps that each idle check allows, so collections take under 1% of an idle node's
- * time.
- */
-const IDLE_STEPS = 20
-
-/**
- * Minimum number of checks after which an engine that stays busy collects anyway. An engine with
- * many keys waits longer.
- */
+/** Minimum number of checks between two collections of a busy engine: two minutes. */
 const BUSY_CHECKS_MIN = 12
 
 /**
- * Minimum garbage, as a share of the file and in bytes, for which an idle engine rewrites a file.
- * Less does not justify rewriting the file's live values.
+ * The key count is unknown after a start, so the steps of the first collection are estimated from
+ * the size of the value files. Its delay keeps it from reading every key while the node warms up.
+ * The first `START_BYTES_EXEMPT` cause no delay.
  */
-const IDLE_GARBAGE_SHARE = 0.1
-const IDLE_GARBAGE_BYTES = 256 * 1_024
-
-/**
- * Delay of the first idle collection, which would otherwise read every key while the node warms up.
- * The key count is not known yet, so the delay is one idle check per `START_BYTES_PER_CHECK` of
- * value files, which corresponds to about `IDLE_STEPS` steps of keys. The first
- * `START_BYTES_EXEMPT` cause no delay.
- */
-const START_BYTES_PER_CHECK = 2 * 1_024 * 1_024
+const START_BYTES_PER_STEP = 100 * 1_024
 const START_BYTES_EXEMPT = 32 * 1_024 * 1_024
 
-type LiveBytes = ReadonlyMap<number, number>
-
 /**
- * Schedules and runs collections. A collection reads every key, in steps. To limit that cost, the
- * next collection waits until one group has been written for each of those steps, or for a
- * corresponding idle time.
+ * Schedules and runs collections. A collection reads every key, in steps, so it runs only if there
+ * is garbage to free, and after a delay that is proportional to its steps.
  */
 export class ValueCollector {
   readonly #parts: ValueCollectorParts
+  readonly #garbage = new GarbageEstimate()
   #collecting: Promise<void> | undefined
   /**
-   * Steps that still delay the next collection. Each written group subtracts one, and each idle
-   * check subtracts `IDLE_STEPS`.
+   * Steps that still delay `collectWhenDue`. Each written group subtracts one, and each check
+   * subtracts `STEPS_PER_CHECK_MIN`.
    */
   #stepDebt = 0
-  /** Groups written since the last idle check. */
+  /** Groups written since the last check. */
   #recentGroups = 0
-  /**
-   * Whether there were writes since the last idle collection began, or that collection stopped
-   * early.
-   */
+  /** False if no file was worth rewriting at the last check, and no value was discarded since. */
   #mayHaveGarbage = true
   /** Number of the newest value file from earlier runs. */
   readonly #newestAtStart: number
-  #checksSinceStart = 0
-  /** Consecutive checks that were skipped because the engine was busy. */
-  #busyChecks = 0
-  /** Number of steps in the latest collection. */
-  #collectionSteps = 0
+  /** Whether the estimate includes the garbage of earlier runs. */
+  #hasCountedEarlier = false
+  /** Steps of the latest scan of all keys. */
+  #scanSteps: number | undefined
+  /** Checks since the latest scan step, or since the start. */
+  #checksSinceScan = 0
   #isClosed = false
 
   constructor(parts: ValueCollectorParts) {
@@ -131,10 +116,15 @@ export class ValueCollector {
     this.#newestAtStart = parts.values.newest
   }
 
+  /** Records a value that a write has replaced or deleted. */
+  onValueDiscarded(pointer: ValuePointer): void {
+    this.#garbage.add(pointer)
+    this.#mayHaveGarbage = true
+  }
+
   /** Records a written group, and starts a collection if one is due. */
   onGroupWritten(): void {
     this.#recentGroups++
-    this.#mayHaveGarbage = true
     if (this.#stepDebt > 0) this.#stepDebt--
     this.collectWhenDue({ isFull: false })
   }
@@ -154,7 +144,7 @@ export class ValueCollector {
    */
   collectWhenDue({ isFull }: { readonly isFull: boolean }): void {
     const { values } = this.#parts
-    if (!this.#mayCollect) return
+    if (!this.#mayCollect || this.#stepDebt > 0) return
     if (!isFull && !values.needsCollection) return
     this.#collecting = this.#collect(async () => {
       const isComplete = await this.#removeSparse()
@@ -163,21 +153,15 @@ export class ValueCollector {
   }
 
   /**
-   * Starts a collection if the engine is idle or has been busy for minutes, there may be garbage,
-   * and the delay after the previous collection has passed. Call it every `IDLE_CHECK_MS`.
+   * Frees the files that are worth rewriting, if the engine is idle or has not collected for
+   * minutes. Call it every `IDLE_CHECK_MS`.
    */
-  collectIfIdle(): void {
-    const isIdle = this.#recentGroups < IDLE_GROUPS_MAX
+  check(): void {
+    const isBusy = this.#recentGroups >= IDLE_GROUPS_MAX
     this.#recentGroups = 0
-    const busyChecksMax = Math.max(BUSY_CHECKS_MIN, this.#collectionSteps / IDLE_STEPS)
-    if (!isIdle) {
-      this.#busyChecks++
-      if (this.#busyChecks < busyChecksMax) return
-    }
-    // The checks that were skipped count towards the delay after the start too.
-    this.#checksSinceStart += Math.max(1, this.#busyChecks)
-    this.#busyChecks = 0
-    this.#stepDebt = Math.max(0, this.#stepDebt - IDLE_STEPS)
+    this.#checksSinceScan++
+    this.#stepDebt = Math.max(0, this.#stepDebt - STEPS_PER_CHECK_MIN)
+    if (isBusy && this.#checksSinceScan < BUSY_CHECKS_MIN) return
     if (!this.#mayCollect || !this.#mayHaveGarbage) return
     this.#mayHaveGarbage = false
     this.#collecting = this.#collect(async () => {
@@ -193,11 +177,10 @@ export class ValueCollector {
   }
 
   get #mayCollect(): boolean {
-    return this.#stepDebt <= 0 && !this.#isClosed && this.#collecting === undefined
+    return !this.#isClosed && this.#collecting === undefined
   }
 
   async #collect(work: () => Promise<void>): Promise<void> {
-    this.#collectionSteps = 0
     try {
       await work()
     } catch (error) {
@@ -218,34 +201,34 @@ export class ValueCollector {
   }
 
   /**
-   * Frees the files with significant garbage, including the newest. Returns false if it stopped
-   * early.
+   * Frees the files with significant garbage, including the newest. Returns false if it is too
+   * early for that, or if it stopped early.
    */
   async #removeWasteful(): Promise<boolean> {
     const { values, move } = this.#parts
-    const { newest } = values
     const sizes = await values.sizes()
-    const areAllSmall = [...sizes.values()].every((sizeBytes) => sizeBytes < IDLE_GARBAGE_BYTES)
-    if (areAllSmall) return true
-    if (this.#isSoonAfterStart(sizes)) return false
-    let liveBytes = await this.#countLiveBytes()
-    if (wastefulFiles(sizes, liveBytes).includes(newest)) {
-      // Finish the newest file and wait for pending commits, so that its live bytes can be counted.
-      values.endFile()
-      await move([])
-      liveBytes = await this.#countLiveBytes()
+    const earlier = new Map([...sizes].filter(([file]) => file <= this.#newestAtStart))
+    const needsCount =
+      !this.#hasCountedEarlier &&
+      [...earlier.values()].some((sizeBytes) => sizeBytes >= GARBAGE_BYTES_MIN)
+    let files = this.#garbage.wastefulFiles(sizes)
+    if (files.length === 0 && !needsCount) return true
+    const allowedSteps = this.#checksSinceScan * this.#garbage.stepsPerCheck(files)
+    if (allowedSteps < (this.#scanSteps ?? estimateSteps(earlier))) return false
+    if (needsCount) {
+      this.#hasCountedEarlier = true
+      this.#garbage.addCounted(earlier, await this.#countLiveBytes())
+      files = this.#garbage.wastefulFiles(sizes)
+      if (files.length === 0) return true
     }
-    return this.#free(wastefulFiles(sizes, liveBytes), liveBytes)
-  }
-
-  #isSoonAfterStart(sizes: ReadonlyMap<number, number>): boolean {
-    const earlier = [...sizes].filter(([file]) => file <= this.#newestAtStart)
-    const earlierBytes = earlier.reduce((sum, [, sizeBytes]) => sum + sizeBytes, 0)
-    return earlierBytes > START_BYTES_EXEMPT + this.#checksSinceStart * START_BYTES_PER_CHECK
+    // Finish the newest file and wait for pending commits, so that the scan finds all pointers.
+    if (files.includes(values.newest)) values.endFile()
+    await move([])
+    return this.#free(files, await values.sizes())
   }
 
   /** Returns the live bytes of each file, by file number. */
-  async #countLiveBytes(): Promise<LiveBytes> {
+  async #countLiveBytes(): Promise<FileBytes> {
     const liveBytes = new Map<number, number>()
     for await (const { pointer } of this.#scanPointers()) {
       liveBytes.set(pointer.file, (liveBytes.get(pointer.file) ?? 0) + pointer.sizeBytes)
@@ -255,9 +238,10 @@ export class ValueCollector {
 
   /**
    * Removes the files that have no live values, then evacuates the others. `files` must be sorted
-   * emptiest first. Returns false if there is no room, or the engine is closing.
+   * emptiest first. `liveBytes` may be too high, but never too low. Returns false if there is no
+   * room, or the engine is closing.
    */
-  async #free(files: readonly number[], liveBytes: LiveBytes): Promise<boolean> {
+  async #free(files: readonly number[], liveBytes: FileBytes): Promise<boolean> {
     if (this.#isClosed) return false
     const dead = files.filter((file) => !liveBytes.has(file))
     await this.#remove(dead)
@@ -267,6 +251,8 @@ export class ValueCollector {
       if (fitting.length === 0) return false
       const isComplete = await this.#evacuate(fitting, liveBytes)
       if (!isComplete) return false
+      // A file with a damaged value remains, and rewriting it again would free nothing.
+      this.#garbage.forget(fitting)
       rest = rest.slice(fitting.length)
     }
     return true
@@ -276,7 +262,7 @@ export class ValueCollector {
    * Returns a prefix of `files` whose live values fit in the free space. The files' own space is
    * only freed after the move.
    */
-  async #filesThatFit(files: readonly number[], liveBytes: LiveBytes): Promise<readonly number[]> {
+  async #filesThatFit(files: readonly number[], liveBytes: FileBytes): Promise<readonly number[]> {
     if (files.length === 0) return files
     const sizeBytes = files.reduce((sum, file) => sum + (liveBytes.get(file) ?? 0), 0)
     const neededBytes = MOVE_SPACE_FACTOR * sizeBytes
@@ -289,7 +275,7 @@ export class ValueCollector {
    * Moves the live values out of the files, and removes each file as soon as it is empty. Returns
    * false if it stopped early.
    */
-  async #evacuate(files: readonly number[], liveBytes: LiveBytes): Promise<boolean> {
+  async #evacuate(files: readonly number[], liveBytes: FileBytes): Promise<boolean> {
     const remainingBytes = new Map(files.map((file) => [file, liveBytes.get(file) ?? 0]))
     const batch: Move[] = []
     let batchBytes = 0
@@ -346,6 +332,7 @@ export class ValueCollector {
     if (files.length === 0) return
     await this.#parts.scansEnded()
     await this.#parts.values.remove(files)
+    this.#garbage.forget(files)
   }
 
   /**
@@ -354,11 +341,12 @@ export class ValueCollector {
    */
   async *#scanPointers(): AsyncGenerator<PointerEntry> {
     let gte: Uint8Array = new Uint8Array()
-    while (!this.#isClosed) {
+    for (let steps = 1; !this.#isClosed; steps++) {
       const range = { ...ALL_KEYS, gte, limit: STEP_ENTRIES }
       const entries = await this.#parts.scan(range)
       this.#stepDebt++
-      this.#collectionSteps++
+      this.#scanSteps = steps
+      this.#checksSinceScan = 0
       for (const { key, value: sealed } of entries) {
         const value = openSealed(key, sealed)
         if (!(value instanceof Uint8Array)) yield { key, sealed, pointer: value }
@@ -370,14 +358,8 @@ export class ValueCollector {
   }
 }
 
-/** Returns the files that an idle engine should free, emptiest first. */
-function wastefulFiles(sizes: ReadonlyMap<number, number>, liveBytes: LiveBytes): number[] {
-  const liveBytesOf = (file: number) => liveBytes.get(file) ?? 0
-  return [...sizes]
-    .filter(([file, sizeBytes]) => {
-      const garbageBytes = sizeBytes - liveBytesOf(file)
-      return garbageBytes >= Math.max(IDLE_GARBAGE_BYTES, IDLE_GARBAGE_SHARE * sizeBytes)
-    })
-    .map(([file]) => file)
-    .sort((a, b) => liveBytesOf(a) - liveBytesOf(b))
+/** Estimates the steps of a scan from the value files of earlier runs. */
+function estimateSteps(sizes: FileBytes): number {
+  const totalBytes = [...sizes.values()].reduce((sum, sizeBytes) => sum + sizeBytes, 0)
+  return (totalBytes - START_BYTES_EXEMPT) / START_BYTES_PER_STEP
 }

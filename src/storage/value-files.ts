@@ -13,10 +13,10 @@ import { type Disk, type DiskFile, errorCode } from './file-system.ts'
 import type { ValuePointer } from './sealed-value.ts'
 
 /**
- * Default file size. Large enough that a terabyte needs few files, and small enough that moving a
- * file's live values needs little space.
+ * Default file size. Every file stays open, and a million small artifacts need a few hundred files.
+ * Freeing deleted values rewrites a whole file, so a few megabytes of them must be worth that.
  */
-export const VALUE_FILE_BYTES = 128 * 1_024 * 1_024
+export const VALUE_FILE_BYTES = 32 * 1_024 * 1_024
 
 const FILE_NAME = /^([1-9][0-9]{0,14})-([0-9]{1,15})$/
 

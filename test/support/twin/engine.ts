@@ -1,7 +1,7 @@
 import type { Engine } from '../../../src/storage/engine.ts'
 import { FailStop } from '../../../src/storage/fail-stop.ts'
 import { SpaceGuard } from '../../../src/storage/free-space.ts'
-import { openLevelEngine } from '../../../src/storage/level-engine.ts'
+import { type LevelEngineOptions, openLevelEngine } from '../../../src/storage/level-engine.ts'
 import { DiskTwin } from './disk.ts'
 import { openLevelTwin } from './level.ts'
 
@@ -11,7 +11,7 @@ import { openLevelTwin } from './level.ts'
  */
 export async function openEngineTwin(
   disk = new DiskTwin(),
-  options: { readonly valueFileBytes?: number; readonly clock?: object } = {},
+  options: Partial<LevelEngineOptions> = {},
 ): Promise<EngineTwin> {
   const failStop = new FailStop()
   await disk.makeDirectory('/engine')
@@ -21,10 +21,10 @@ export async function openEngineTwin(
     disk,
     directory: '/engine',
     valueDirectory: '/values',
-    ...options,
     space: new SpaceGuard(disk, '/'),
     failStop,
     openStore: (directory) => openLevelTwin(disk, directory),
+    ...options,
   })
   return { engine, disk, failStop }
 }

@@ -1,9 +1,12 @@
 import { expect, test } from 'vitest'
 import { utf8 } from '../../src/base/bytes.ts'
 import { IDLE_CHECK_MS } from '../../src/storage/value-collector.ts'
+import { SEED } from '../support/fixture/seed.ts'
 import { VirtualClock } from '../support/twin/clock.ts'
 import { DiskTwin } from '../support/twin/disk.ts'
 import { openEngineTwin } from '../support/twin/engine.ts'
+import { openLevelTwin } from '../support/twin/level.ts'
+import { seededRandom } from '../support/twin/random.ts'
 
 const VALUE_BYTES = 20_000
 const keyOf = (number: number) => utf8(`key ${number}`)
@@ -115,4 +118,74 @@ test('an engine that stays busy gives back space after two minutes', async () =>
     await clock.advance(IDLE_CHECK_MS)
   }
   await expect.poll(() => valuesOnDisk(disk)).toBe(25)
+})
+
+/** An engine with 60,000 small entries, which has freed a file once and so knows its key count. */
+async function openWithManyKeys() {
+  const [clock, disk] = [new VirtualClock(), new DiskTwin()]
+  const scanned = { entries: 0 }
+  const openStore = async (directory: string) => {
+    const store = await openLevelTwin(disk, directory)
+    const scan = store.scan.bind(store)
+    store.scan = async (range) => {
+      const entries = await scan(range)
+      scanned.entries += entries.length
+      return entries
+    }
+    return store
+  }
+  const { engine } = await openEngineTwin(disk, { clock, openStore })
+  const small = (number: number) => ({ ...put(1e6 + number), value: utf8('small') })
+  await engine.commit(upTo(60_000).map(small))
+  await engine.commit(upTo(120).map(put))
+  await engine.commit(upTo(20).map((number) => remove(100 + number)))
+  await clock.advance(IDLE_CHECK_MS)
+  await expect.poll(() => valuesOnDisk(disk)).toBe(100)
+  return { engine, disk, clock, scanned }
+}
+
+test('a busy engine with many keys frees space in two minutes, and reads each key once', async () => {
+  const { engine, disk, clock, scanned } = await openWithManyKeys()
+  scanned.entries = 0
+  // The map deletes an entry by replacing it with a small tombstone.
+  await engine.commit(upTo(50).map((number) => ({ ...put(number), value: utf8('tombstone') })))
+  for (let check = 0; check < 12; check++) {
+    for (const _ of upTo(60)) await engine.commit([{ ...put(999), value: utf8('small') }])
+    await clock.advance(IDLE_CHECK_MS)
+  }
+  await expect.poll(() => valuesOnDisk(disk)).toBe(50)
+  expect(scanned.entries).toBe(60_101)
+})
+
+test('writes that leave no garbage cause no scan', async () => {
+  const { engine, clock, scanned } = await openWithManyKeys()
+  scanned.entries = 0
+  await engine.commit(upTo(40).map((number) => put(200 + number)))
+  await clock.advance(100 * IDLE_CHECK_MS)
+  await engine.close()
+  expect(scanned.entries).toBe(0)
+})
+
+test('random writes, deletes, collections and crashes lose no value', async () => {
+  const random = seededRandom(SEED)
+  const below = (count: number) => Math.floor(random() * count)
+  const model = new Map<number, number>()
+  let disk = new DiskTwin({ seed: SEED })
+  for (let life = 0; life < 6; life++) {
+    const clock = new VirtualClock()
+    const { engine } = await openEngineTwin(disk, { clock, valueFileBytes: 30 * VALUE_BYTES })
+    const write = async () => {
+      const [key, content] = [below(60), below(256)]
+      const isDelete = random() < 0.3
+      await engine.commit([isDelete ? remove(key) : { ...put(key), value: bytesOf(content) }])
+      if (isDelete) model.delete(key)
+      else model.set(key, content)
+    }
+    for (let round = 0; round < 20; round++) {
+      await Promise.all([clock.advance(IDLE_CHECK_MS), ...upTo(below(12)).map(write)])
+    }
+    const stored = upTo(60).map((key) => engine.get(keyOf(key))?.[0])
+    expect(stored, `seed ${SEED}`).toEqual(upTo(60).map((key) => model.get(key)))
+    disk = disk.crash()
+  }
 })
