@@ -106,6 +106,8 @@ export class Upstream {
   readonly #client: UpstreamClient
   readonly #knownFiles: KnownFiles
   readonly #failedAtMs = boundedMap<string, number>(FAILED_FILES.max)
+  /** Wakes the fetches that wait for a retry. New requests for the same files join those fetches. */
+  readonly #waiting = new Set<() => void>()
   #missingStatus: MissingStatus
   /** Whether nothing, one file or the whole server has failed since the last success. */
   #failureScope: FailureScope = { kind: 'none' }
@@ -151,6 +153,7 @@ export class Upstream {
     this.#missingStatus = new MissingStatus(this.#parts.clock)
     this.#isUnresponsive = false
     this.#hasFailedSkippably = false
+    for (const wake of this.#waiting) wake()
   }
 
   /** Fetches a file and passes its body to `receive`. */
@@ -192,8 +195,15 @@ export class Upstream {
         const pauseMs = state.kind === 'rate-limited' ? state.waitMs : 0
         return err(unavailable(this.#proxy, failureToReport ?? attempt.failure, pauseMs))
       }
-      if (delayMs > 0) await this.#parts.sleep(delayMs)
+      if (delayMs > 0) await this.#sleepUnlessReset(delayMs)
     }
+  }
+
+  async #sleepUnlessReset(delayMs: number): Promise<void> {
+    const reset = Promise.withResolvers<void>()
+    this.#waiting.add(reset.resolve)
+    await Promise.race([this.#parts.sleep(delayMs), reset.promise])
+    this.#waiting.delete(reset.resolve)
   }
 
   /**

@@ -17,6 +17,18 @@ test('a 429 stops the requests that are queued, until a reset', async () => {
   expect(await run(pom(LIB, '1'))).toBe('central')
 })
 
+test('a reset also wakes a request that waits for a short rate limit', async () => {
+  const { standIns, network, run, pom, core, clock } = await openGroup(['central'])
+  standIns.publish('central', LIB, '1')
+  network.faults.set('central', () => ({ status: 429, headers: { 'retry-after': '8' } }))
+  const waiting = pom(LIB, '1')
+  const withinSecond = () => run(Promise.race([waiting, clock.sleep(1_000)]))
+  expect(await withinSecond()).toBeUndefined()
+  network.faults.clear()
+  core().proxies.reset('central')
+  expect(await withinSecond()).toBe('central')
+})
+
 test('files that are rejected unread give their connections back', async () => {
   const { standIns, network, run, pom } = await openGroup(['central'])
   network.faults.set('central', () => ({ headers: { 'content-length': '9000000000' } }))
