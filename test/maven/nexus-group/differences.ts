@@ -18,17 +18,13 @@ export const DIFFERENCES = {
   'An earlier member gets a file that is already cached': ({ nexus, aether, cachedSource }) =>
     nexus.status === 200 && cachedSource !== undefined && aether.source === cachedSource,
 
-  "A release proxy's upstream lists a SNAPSHOT": ({
-    step,
-    nexus,
-    aether,
-    hasFetchableSnapshot,
-  }) => {
+  "A release proxy's upstream lists a SNAPSHOT": (situation) => {
+    const { step, nexus, aether, hasFetchableSnapshot, hasOutage } = situation
     if (step.kind !== 'versions' || nexus.status !== 200 || hasFetchableSnapshot) return false
     const versions = nexus.versions.filter((version) => !isSnapshot({ version }))
     return isDeepStrictEqual(
       aether,
-      versions.length > 0 ? { status: 200, versions } : { status: 404 },
+      versions.length > 0 ? { status: 200, versions } : { status: hasOutage ? 503 : 404 },
     )
   },
 
@@ -41,10 +37,11 @@ export const DIFFERENCES = {
     return aether.versions.every((version) => nexus.versions.includes(version))
   },
 
-  'An upstream responds with 401 or 403': ({ aether, finalMember }) => {
+  'An upstream responds with 401 or 403': ({ aether, finalMember, hasOutage }) => {
+    const isDenied = DENIALS.includes(finalMember?.state)
     const mayBeBanned = finalMember?.state === '403' && !finalMember.hasCredentials
-    if (aether.status === 503) return mayBeBanned
-    return aether.status === 403 && DENIALS.includes(finalMember?.state)
+    if (aether.status === 503) return mayBeBanned || (isDenied && hasOutage)
+    return aether.status === 403 && isDenied
   },
 
   "A file does not match the upstream's checksum": ({ aether, finalMember }) =>
@@ -53,8 +50,20 @@ export const DIFFERENCES = {
   'An upstream with credentials is down': ({ aether, finalMember }) =>
     aether.status === 503 && OUTAGES.includes(finalMember?.state),
 
-  'An upstream is down, and no other member has the file': ({ nexus, aether, hasOutage }) =>
-    hasOutage && nexus.status === 404 && aether.status === 503,
+  'An upstream is down, and no other member has the file': (situation) => {
+    const { step, nexus, aether, isAnyMemberDown, fetchableVersions } = situation
+    if (!isAnyMemberDown) return false
+    if (step.kind !== 'versions' || nexus.status !== 200) {
+      return nexus.status === 404 && aether.status === 503
+    }
+    if (aether.status === 503) return fetchableVersions.every((version) => isSnapshot({ version }))
+    // Nexus may have cached a list during a request that Aether had stopped at a denial.
+    return (
+      aether.status === 200 &&
+      fetchableVersions.every((version) => aether.versions.includes(version)) &&
+      aether.versions.every((version) => nexus.versions.includes(version))
+    )
+  },
 
   'An upstream fails, and a sources jar is missing': (situation) => {
     const { step, aether, isVersionCached, hasOutage, finalMember } = situation
@@ -102,17 +111,28 @@ class History {
     const members = PROXIES.filter((proxy) => !isKept || isSupplier(proxy))
       .filter((proxy) => proxy.hasSnapshots || !isSnapshot(step))
       .map((proxy) => ({ ...proxy, state: this.#upstreams.stateOf(proxy.name) }))
+    const fetchableVersions = this.#fetchableVersions(step)
     return {
       deployed: this.#deployed.filter(isOfArtifact),
       cachedSource: downloads.find((it) => requestPathOf(it) === requestPathOf(step))?.source,
       isVersionCached: downloads.some(({ version }) => version === step.version),
-      hasFetchableSnapshot: PROXIES.filter(({ hasSnapshots }) => hasSnapshots).some(({ name }) =>
-        this.#upstreams.fileOf(name, snapshotPathOf({ ...step, version: SNAPSHOT })),
-      ),
+      fetchableVersions,
+      hasFetchableSnapshot: fetchableVersions.includes(SNAPSHOT),
+      isAnyMemberDown: PROXIES.some(({ name }) => OUTAGES.includes(this.#upstreams.stateOf(name))),
       isKept,
       hasOutage: members.some(({ state }) => OUTAGES.includes(state)),
       finalMember: members.find((member) => endsSearch(member, step, this.#upstreams)),
     }
+  }
+
+  /** Returns the artifact's versions that an upstream lists now, and that its proxy accepts. */
+  #fetchableVersions({ artifact }): string[] {
+    const isListing = ({ name }) => ['up', WRONG_CHECKSUMS].includes(this.#upstreams.stateOf(name))
+    return PROXIES.filter(isListing).flatMap(({ name, hasSnapshots }) =>
+      this.#upstreams
+        .versionsOf(name, artifact)
+        .filter((version) => hasSnapshots || !isSnapshot({ version })),
+    )
   }
 }
 

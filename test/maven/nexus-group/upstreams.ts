@@ -27,6 +27,11 @@ export class Upstreams {
     return this.#files.get(`${upstream}/${path}`)
   }
 
+  versionsOf(upstream: string, artifact: string): string[] {
+    const published = this.#published.get(upstream).filter((step) => step.artifact === artifact)
+    return published.map(({ version }) => version)
+  }
+
   #publish(step): void {
     const published = this.#published.get(step.upstream)
     published.push(step)
