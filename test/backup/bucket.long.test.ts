@@ -8,12 +8,16 @@ const URL = 's3://bucket/out'
 test('pruning does not change its lock twice within a second', async () => {
   const provider = await startProvider()
   const node = await startNode()
-  for (let at = 0; at < 20; at++) await node.deploy(jarPath('old', `${at}`), bytesOf(`${at}`, 7e4))
+  const jars = Array.from({ length: 20 }, (_, at) => bytesOf(`${at}`, 7e4))
+  const countStored = () =>
+    jars.map(sha256).filter((sum) => provider.objects.has(`out/objects/${sum.slice(0, 2)}/${sum}`))
+      .length
+  for (const [at, bytes] of jars.entries()) await node.deploy(jarPath('old', `${at}`), bytes)
   await node.json('backup', 'create', URL)
-  const before = provider.objects.size
+  expect(countStored()).toBe(20)
   await node.json('delete', 'com.acme:old', '--purge')
   await node.json('backup', 'create', URL, '--keep', '1')
-  expect(provider.objects.size).toBeLessThan(before - 19)
+  expect(countStored()).toBe(0)
   expect([...provider.objects.keys()].filter((key) => key.includes('locks/'))).toEqual([])
   // The second backup may remove objects that the first has just written.
   expect(provider.tooFast.filter((key) => key.includes('locks/'))).toEqual([])
