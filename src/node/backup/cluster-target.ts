@@ -181,8 +181,8 @@ function restoredEntry(entry: Entry): Entry {
 
 /**
  * Reports whether nodes write the entry automatically. A new cluster stores its bundled services in
- * the repository `infra` and the Java library in `releases`, claims both, counts downloads, and
- * keeps an audit log.
+ * the repository `infra` and the Java library in `releases`, claims both, records that it has
+ * derived all claims, counts downloads, and keeps an audit log.
  */
 function isWrittenByNodes(entry: Entry): boolean {
   const { space, partitionKey } = entry
@@ -191,7 +191,7 @@ function isWrittenByNodes(entry: Entry): boolean {
     if (/^(?:event|removal):/.test(entry.sortKey)) return true
     return partitionKey.startsWith('infra/') || isBundledLibraryEntry(entry)
   }
-  if (space === 'claims') return isBuiltInClaim(entry)
+  if (space === 'claims') return partitionKey === 'derivation' || isBuiltInClaim(entry)
   if (space === LAST_USE_SPACE || space === 'downloads') return true
   return space === 'audit' || (space === 'platform' && partitionKey.startsWith('audit '))
 }
