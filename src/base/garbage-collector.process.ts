@@ -38,11 +38,11 @@ const QUIET_MS = 500
  */
 const YOUNG_BYTES_AT_REST = 4 * 1_024 ** 2
 
-/** Approximate heap size of a node that has served nothing. */
-const HEAP_BYTES_AT_START = 30 * 1_024 ** 2
+/** Approximate size of the heap and buffers of a node that has served nothing. */
+const BYTES_AT_START = 40 * 1_024 ** 2
 
-/** Heap growth above which an idle process runs a full collection. */
-const HEAP_GROWTH_BYTES_MAX = 16 * 1_024 ** 2
+/** Growth of the heap and buffers above which an idle process runs a full collection. */
+const GROWTH_BYTES_MAX = 8 * 1_024 ** 2
 
 /**
  * Makes an idle process release the young generation memory that V8 took during startup or a burst
@@ -50,11 +50,12 @@ const HEAP_GROWTH_BYTES_MAX = 16 * 1_024 ** 2
  * in an idle process. Such a collection takes about a millisecond, regardless of the heap size.
  * Free memory that `malloc` has kept is released too.
  *
- * With `isHeapSmall`, the whole heap is also collected once it has grown, which pauses the process
- * for about a millisecond per live megabyte. Heap growth under load is then limited too.
+ * With `isHeapSmall`, the whole heap is also collected once it or its buffers have grown, which
+ * pauses the process for about a millisecond per live megabyte. Heap growth under load is then
+ * limited too.
  */
 export function releaseMemoryWhenIdle({ isHeapSmall } = { isHeapSmall: false }): void {
-  let heapBytesAtRest = HEAP_BYTES_AT_START
+  let bytesAtRest = BYTES_AT_START
   let cpuMsBefore = 0
   let idleChecks = 0
   setInterval(() => {
@@ -65,10 +66,12 @@ export function releaseMemoryWhenIdle({ isHeapSmall } = { isHeapSmall: false }):
     cpuMsBefore = cpuMs
     if (isHeapSmall) limitHeapGrowth()
     if (idleChecks < IDLE_CHECKS_MIN) return
-    if (isHeapSmall && heapBytes() > heapBytesAtRest + HEAP_GROWTH_BYTES_MAX) {
+    if (isHeapSmall && heapAndBufferBytes() > bytesAtRest + GROWTH_BYTES_MAX) {
       runCollector('major', 'last-resort')
-      heapBytesAtRest = heapBytes()
+      bytesAtRest = heapAndBufferBytes()
     }
+    // V8 frees the collected buffers in the background.
+    bytesAtRest = Math.min(bytesAtRest, heapAndBufferBytes())
     if (idleChecks % CHECKS_PER_TRIM === 0) trimMalloc()
     if (youngBytes() <= YOUNG_BYTES_AT_REST) return
     runCollector('minor')
@@ -114,6 +117,11 @@ function limitHeapGrowth(): void {
 /** Returns the size of the heap without the young generation. */
 function heapBytes(): number {
   return getHeapStatistics().total_physical_size - youngBytes()
+}
+
+/** Includes buffers, because a few dead objects can hold many megabytes of them. */
+function heapAndBufferBytes(): number {
+  return heapBytes() + getHeapStatistics().external_memory
 }
 
 function youngBytes(): number {

@@ -39,6 +39,24 @@ test('an idle process with a small heap gives back what its old objects took', a
   expect(busyBytes).toBeGreaterThan(60e6)
 }, 30_000)
 
+test('an idle process with a small heap frees the buffers of dead objects', {
+  tags: ['ci'],
+}, async () => {
+  const busyBytes = await printedBy(`
+    const bufferBytes = () => process.memoryUsage().arrayBuffers
+    // V8 would collect by itself some time after a heap has grown.
+    v8.setFlagsFromString('--no-incremental-marking')
+    let kept = Array.from({ length: 60 }, () => Buffer.alloc(1e6))
+    collector.runCollector('major')
+    collector.runCollector('major')
+    const busyBytes = bufferBytes()
+    kept = undefined
+    collector.releaseMemoryWhenIdle({ isHeapSmall: true })
+    while (bufferBytes() > 10e6) await new Promise((resolve) => setTimeout(resolve, 200))
+    console.log(busyBytes)`)
+  expect(busyBytes).toBeGreaterThan(60e6)
+})
+
 test('garbage in a busy heap does not grow to several times what is live', async () => {
   const { liveBytes, peakBytes } = await printedBy(`
     const oldBytes = () =>
