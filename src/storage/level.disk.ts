@@ -31,10 +31,10 @@ const WRITE_BUFFER_BYTES = 8 * 1_024 * 1_024
 
 /**
  * Uncompressed size of a table's blocks. LevelDB keeps an index entry for each block in memory.
- * Compared with the default of 4 KiB, the index is a quarter as large and the audit log compresses
- * 30% better, and a read of an uncached block takes 3 µs longer.
+ * Compared with the default of 4 KiB, the index is half as large and the audit log takes 19% less
+ * space. With still larger blocks, a bad sector would destroy too many entries.
  */
-const BLOCK_BYTES = 16 * 1_024
+const BLOCK_BYTES = 8 * 1_024
 
 /** Size of LevelDB's cache of uncompressed blocks. */
 const BLOCK_CACHE_BYTES = 16 * 1_024 * 1_024

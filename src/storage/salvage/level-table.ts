@@ -37,7 +37,7 @@ const KEY_SUFFIX_BYTES = 8
 const SEQUENCE_BYTES = 7
 
 /**
- * Upper bound of a block's size. A block ends with the first entry beyond 16 KiB, and no entry is
+ * Upper bound of a block's size. A block ends with the first entry beyond 8 KiB, and no entry is
  * larger than a map value.
  */
 const BLOCK_BYTES_MAX = 512 * 1_024
