@@ -93,7 +93,7 @@ describe('npm run test:all', () => {
   test('runs all parts with all rounds, and with another seed each time', async () => {
     const [first, second] = await Promise.all([run(['.ci/all']), run(['.ci/all'])])
     expect(stepsOf(first.summary).join(' ')).toBe(
-      'tools compile test-repository-seeded test-repository-untagged test-sim-seeded rules sim nemesis-control nemesis-repository nemesis-services nemesis-hosts mutants-1 mutants-2 mutants-3 containers',
+      'tools compile test-maven-seeded test-maven-untagged test-sim-seeded rules sim nemesis-control nemesis-repository nemesis-services nemesis-hosts mutants-1 mutants-2 mutants-3 containers',
     )
     expect(first.summary.at(-1)).toBe('188 passed, 0 failed')
     expect(first.calls[1]).toMatch(/^SEED=(\d+) ALL=1 .*--sequence.seed \1 /)
@@ -101,7 +101,7 @@ describe('npm run test:all', () => {
   })
 
   test('repeats a test of CI only if it depends on the seed', async () => {
-    const { calls } = await run(['.ci/all', 'repository'])
+    const { calls } = await run(['.ci/all', 'maven'])
     expect(calls.slice(1)).toEqual([
       expect.stringMatching(/!containers test\/maven\/seeded.test.ts$/),
       expect.stringMatching(/--tags-filter !ci test\/maven\/fixed.long.test.ts$/),
@@ -134,7 +134,7 @@ describe('npm run test:all', () => {
 
   test('rejects a folder that does not exist, and names the parts', async () => {
     const ran = await run(['.ci/all', 'test/mavn'])
-    expect(ran).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('repository node') })
+    expect(ran).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('maven storage node') })
   })
 
   test('fails when a test with containers is skipped', async () => {
@@ -147,7 +147,7 @@ describe('npm run test:all', () => {
     [[], 1],
   ])('treats a skipped test with the tags %j as %i failures', async (tags, exitCode) => {
     const npm = { '*tags-filter*': { report: report({ passed: 1, skipped: 1, tags }) } }
-    expect(await run(['.ci/all', 'repository'], { npm })).toMatchObject({ exitCode })
+    expect(await run(['.ci/all', 'maven'], { npm })).toMatchObject({ exitCode })
   })
 
   test('fails when a test is skipped, and resumes with the steps that have not passed', async () => {
