@@ -79,10 +79,12 @@ const BUSY_CHECKS_MIN = 12
 /**
  * The key count is unknown after a start, so the steps of the first collection are estimated from
  * the size of the value files. Its delay keeps it from reading every key while the node warms up.
- * The first `START_BYTES_EXEMPT` cause no delay.
+ * The first `START_BYTES_EXEMPT` cause no delay, and `START_STEPS_MAX` limits it to two minutes for
+ * much garbage, or half an hour for little.
  */
 const START_BYTES_PER_STEP = 100 * 1_024
 const START_BYTES_EXEMPT = 32 * 1_024 * 1_024
+const START_STEPS_MAX = 3_600
 
 /**
  * Schedules and runs collections. A collection reads every key, in steps, so it runs only if there
@@ -109,6 +111,7 @@ export class ValueCollector {
   #scanSteps: number | undefined
   /** Checks since the latest scan step, or since the start. */
   #checksSinceScan = 0
+  #hasFoundDamage = false
   #isClosed = false
 
   constructor(parts: ValueCollectorParts) {
@@ -185,8 +188,12 @@ export class ValueCollector {
       await work()
     } catch (error) {
       // Damage is reported when the value is read, not here.
-      if (isDamage(error)) this.#parts.values.markCollected()
-      else this.#parts.failStop.fail(error)
+      if (isDamage(error)) {
+        this.#hasFoundDamage = true
+        this.#parts.values.markCollected()
+      } else {
+        this.#parts.failStop.fail(error)
+      }
     } finally {
       this.#collecting = undefined
     }
@@ -224,7 +231,23 @@ export class ValueCollector {
     // Finish the newest file and wait for pending commits, so that the scan finds all pointers.
     if (files.includes(values.newest)) values.endFile()
     await move([])
-    return this.#free(files, await values.sizes())
+    return this.#freeFinished(files)
+  }
+
+  /**
+   * Frees files that accept no more values. Their sizes stand in for their live bytes, which saves
+   * a scan. The live bytes are counted if space is short, or after damage: a scan stops at a
+   * damaged entry, and must then not have copied any values.
+   */
+  async #freeFinished(files: readonly number[]): Promise<boolean> {
+    const sizes = await this.#parts.values.sizes()
+    const fitting = await this.#filesThatFit(files, sizes)
+    if (fitting.length === files.length && !this.#hasFoundDamage) return this.#free(files, sizes)
+    const liveBytes = await this.#countLiveBytes()
+    const emptiestFirst = files.toSorted(
+      (a, b) => (liveBytes.get(a) ?? 0) - (liveBytes.get(b) ?? 0),
+    )
+    return this.#free(emptiestFirst, liveBytes)
   }
 
   /** Returns the live bytes of each file, by file number. */
@@ -272,8 +295,8 @@ export class ValueCollector {
   }
 
   /**
-   * Moves the live values out of the files, and removes each file as soon as it is empty. Returns
-   * false if it stopped early.
+   * Moves the live values out of the files, and removes each file once its `liveBytes` are moved,
+   * or at the end. Returns false if it stopped early.
    */
   async #evacuate(files: readonly number[], liveBytes: FileBytes): Promise<boolean> {
     const remainingBytes = new Map(files.map((file) => [file, liveBytes.get(file) ?? 0]))
@@ -361,5 +384,5 @@ export class ValueCollector {
 /** Estimates the steps of a scan from the value files of earlier runs. */
 function estimateSteps(sizes: FileBytes): number {
   const totalBytes = [...sizes.values()].reduce((sum, sizeBytes) => sum + sizeBytes, 0)
-  return (totalBytes - START_BYTES_EXEMPT) / START_BYTES_PER_STEP
+  return Math.min(START_STEPS_MAX, (totalBytes - START_BYTES_EXEMPT) / START_BYTES_PER_STEP)
 }

@@ -189,3 +189,32 @@ test('random writes, deletes, collections and crashes lose no value', async () =
     disk = disk.crash()
   }
 })
+
+test('a nearly full disk frees a file that is larger than the free space', async () => {
+  const { engine, disk, clock } = await open()
+  await engine.commit(upTo(38).map(remove))
+  const { freeBytes, totalBytes } = await disk.freeSpace()
+  disk.capacityBytes = Math.ceil(((totalBytes - freeBytes + 10 * VALUE_BYTES) * 8) / 7)
+  await clock.advance(IDLE_CHECK_MS)
+  await expect.poll(() => valuesOnDisk(disk)).toBe(2)
+})
+
+test('a damaged entry does not make every collection copy values in vain', async () => {
+  const [clock, disk] = [new VirtualClock(), new DiskTwin()]
+  const openStore = async (directory: string) => {
+    const store = await openLevelTwin(disk, directory)
+    await store.write([{ kind: 'put', key: utf8('last'), value: utf8('damaged') }], { sync: true })
+    return store
+  }
+  const { engine } = await openEngineTwin(disk, { clock, openStore })
+  const growth: number[] = []
+  for (const round of upTo(3)) {
+    const numbers = upTo(60).map((number) => 100 * round + number)
+    await engine.commit(numbers.map(put))
+    await engine.commit(numbers.slice(30).map(remove))
+    const before = await valuesOnDisk(disk)
+    await clock.advance(2 * IDLE_CHECK_MS)
+    growth.push((await valuesOnDisk(disk)) - before)
+  }
+  expect(growth.slice(1)).toEqual([0, 0])
+})
