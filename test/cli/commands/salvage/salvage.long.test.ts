@@ -99,8 +99,10 @@ test('an intact directory is copied whole', async () => {
 test('a bad sector in a table loses the files that are listed, and no others', async () => {
   const report = salvage(/\.ldb$/, (path) => zeroSector(path, 1))
   expect(report.unreadable).toHaveLength(1)
-  expect(report.lostFiles.length).toBeGreaterThan(0)
-  expect(await missingOn(report)).toEqual(report.lostFiles)
+  // The sector may also hold the record of a service that the node has stored itself.
+  const lostFiles = report.lostFiles.filter((path) => !path.startsWith('infra/'))
+  expect(lostFiles.length).toBeGreaterThan(0)
+  expect(await missingOn(report)).toEqual(lostFiles)
 })
 
 const CHUNK = new RegExp(hash('sha256', [...FILES.values()][2]))
