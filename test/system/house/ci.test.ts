@@ -134,7 +134,10 @@ describe('npm run test:all', () => {
 
   test('rejects a folder that does not exist, and names the parts', async () => {
     const ran = await run(['.ci/all', 'test/mavn'])
-    expect(ran).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('maven storage node') })
+    expect(ran).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('maven storage node'),
+    })
   })
 
   test('fails when a test with containers is skipped', async () => {
