@@ -1,5 +1,6 @@
 /** Takes one node through a year, and measures it after each month. */
 import { randomBytes } from 'node:crypto'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { concurrently } from '../../../src/base/concurrently.ts'
 import { anonymousBytesOf } from './process.ts'
@@ -135,14 +136,23 @@ export class Year {
   async freeWhileBusy(parts: readonly ('chunks' | 'values')[], limitMs: number): Promise<number[]> {
     const { node } = this
     const directory = '/repository/releases/com/acme/temporary'
-    const sizes = DELETED.flatMap(({ files, bytes }) => range(files).map(() => bytes))
-    await concurrently([...sizes.entries()], REQUESTS_AT_ONCE, async ([at, bytes]) => {
-      await node.send('PUT', `${directory}/1.${at}/temporary-1.${at}.bin`, randomBytes(bytes))
-    })
-    const goals = parts.map((part) => {
-      const { files, bytes } = DELETED[part === 'chunks' ? 0 : 1]
-      return node.stored(part).bytes - FREED_SHARE * files * bytes
-    })
+    const [large, small] = DELETED.map(({ files, bytes }) =>
+      range(files).map(() => randomBytes(bytes)),
+    )
+    const countStoredSmall = watchValueFiles(join(node.data, 'values'), small)
+    await concurrently(
+      [...[...large, ...small].entries()],
+      REQUESTS_AT_ONCE,
+      async ([at, bytes]) => {
+        await node.send('PUT', `${directory}/1.${at}/temporary-1.${at}.bin`, bytes)
+      },
+    )
+    if (countStoredSmall() < small.length) throw new Error('the small files are not in value files')
+    const chunkBytesMax = node.stored('chunks').bytes - FREED_SHARE * Buffer.concat(large).length
+    const isFreedIn = {
+      chunks: () => node.stored('chunks').bytes <= chunkBytesMax,
+      values: () => countStoredSmall() <= (1 - FREED_SHARE) * small.length,
+    }
     let isBusy = true
     const clients = range(REQUESTS_AT_ONCE).map(async (client) => {
       const path = `/repository/snapshots/com/acme/status/client${client}.txt`
@@ -154,8 +164,8 @@ export class Year {
     await node.send('DELETE', `${directory}/`)
     await node.api('POST', 'services/artifact-repo/purge', { target: 'com.acme:temporary' })
     const startMs = performance.now()
-    const times = parts.map(async (part, at) => {
-      const isFreed = await until(() => node.stored(part).bytes <= goals[at], limitMs)
+    const times = parts.map(async (part) => {
+      const isFreed = await until(isFreedIn[part], limitMs)
       return isFreed ? performance.now() - startMs : Infinity
     })
     try {
@@ -209,5 +219,28 @@ export class Year {
     const cache = repositories.find(({ name }) => name === 'build-cache')
     const others = remotes[0].stored.bytes + cache.usedBytes + total.bytes
     return hosted.reduce((sum, { bytes }) => sum + bytes, others)
+  }
+}
+
+/**
+ * Returns a function that counts the contents that are in value files written from now on. The
+ * directory's size cannot show that they were freed, because the busy clients add to it meanwhile.
+ */
+function watchValueFiles(directory: string, contents: readonly Buffer[]): () => number {
+  const numberOf = (name: string) => Number.parseInt(name, 10)
+  const newest = Math.max(0, ...readdirSync(directory).map(numberOf))
+  let searched = { names: '', count: 0 }
+  return () => {
+    const names = readdirSync(directory).filter((name) => numberOf(name) >= newest)
+    if (names.join() === searched.names) return searched.count
+    try {
+      const files = names.map((name) => readFileSync(join(directory, name)))
+      const stored = contents.filter((content) => files.some((file) => file.includes(content)))
+      searched = { names: names.join(), count: stored.length }
+    } catch (error) {
+      // A file was removed meanwhile, so the next call searches again.
+      if (error.code !== 'ENOENT') throw error
+    }
+    return searched.count
   }
 }
