@@ -6,6 +6,15 @@ import { temporaryDirectory } from '../support/fixture/server.ts'
 import { YearNode } from '../system/bench/year-node.ts'
 import { DAY_MS } from '../system/bench/year-team.ts'
 
+const REPORTS = [
+  'advisories list',
+  'claim list',
+  'cluster status',
+  'doctor',
+  'mirror key',
+  'storage',
+]
+
 // The node inherits the environment, and would reject the test run's variables.
 beforeAll(() => {
   const clean = cleanEnvironment()
@@ -17,9 +26,7 @@ test('a new node accepts a restore after its periodic jobs and reports have run'
   onTestFinished(() => node.close())
   const env = { AETHER_SERVER: node.server.origin, AETHER_TOKEN: node.server.adminToken() }
   await node.pass(2 * DAY_MS)
-  for (const command of ['doctor', 'storage', 'claim list', 'cluster status', 'advisories list']) {
-    await aether(command.split(' '), { env })
-  }
+  for (const command of REPORTS) await aether(command.split(' '), { env })
   await node.pass(2 * DAY_MS)
   const begin = node.send('PUT', '/api/v1/backup/restore?backup=20260101T000000000Z-5f1c0a9be247')
   await expect(begin).resolves.toBeDefined()

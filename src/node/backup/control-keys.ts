@@ -26,6 +26,12 @@ export const RESTORE = 'backup/restore'
  */
 const TICKET_KEY = 'tickets/key'
 
+/** Key of the bundle signing key. Reading its public key creates it, and a restore replaces it. */
+const MIRROR_KEY = 'mirror/signing-key'
+
+/** Markers that nodes write while they cannot store download counts. */
+const COUNT_GAPS = 'downloads/unwritten/'
+
 const TOKENS = 'tokens/'
 const REPOSITORIES = 'repository/'
 const PUBLIC = 'repository/public'
@@ -51,8 +57,8 @@ export function isBackedUp(key: string): boolean {
 
 /** Reports whether a cluster that has this key can still count as empty. */
 export function isAllowedInEmptyCluster(key: string): boolean {
-  if (key === ORIGIN || key === TOKENS_REQUIRED) return true
-  return !isBackedUp(key) || key.startsWith(TOKENS) || key.startsWith(SERVICES)
+  if (!isBackedUp(key) || [ORIGIN, TOKENS_REQUIRED, MIRROR_KEY].includes(key)) return true
+  return [TOKENS, SERVICES, COUNT_GAPS].some((prefix) => key.startsWith(prefix))
 }
 
 export type ControlPlan = RestoreEnd & {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { planControl } from '../../../src/node/backup/control-keys.ts'
+import { isAllowedInEmptyCluster, planControl } from '../../../src/node/backup/control-keys.ts'
 
 function records(values: Record<string, string | object>) {
   return Object.entries(values).map(([key, value], at) => {
@@ -37,6 +37,17 @@ test('writes repositories in the order in which they were added, and blueprints 
     'repository/b={}',
     'platform/blueprint/a=',
   ])
+})
+
+test('a cluster with only automatically created keys counts as empty', () => {
+  const automatic = ['mirror/signing-key', 'downloads/unwritten/1', 'tickets/key', 'tokens/admin']
+  const keys = [...automatic, 'mirror/trusted/abc', 'repository/central']
+  expect(keys.filter(isAllowedInEmptyCluster)).toEqual(automatic)
+})
+
+test("replaces the new cluster's signing key with the saved key", () => {
+  const key = 'mirror/signing-key'
+  expect(written({ [key]: 'saved' }, { [key]: 'new' })).toEqual([[`${key}=saved`]])
 })
 
 test('renames a token in the write that replaces it, and only once', () => {
