@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { text, utf8 } from '../../../src/base/bytes.ts'
 import { parseLayout } from '../../../src/maven/model/layout.ts'
 import { partitionKeyOf } from '../../../src/maven/store/partition-key.ts'
@@ -46,9 +46,9 @@ async function entriesScannedBy(work: () => Promise<unknown>) {
   return scanned - before
 }
 
-async function metadata(node, directory: string) {
+async function metadata(node, directory: string, repository = opened.repository) {
   const layout = parseLayout(`${directory}/maven-metadata.xml`)
-  const read = await node.reader.metadata(opened.repository, layout)
+  const read = await node.reader.metadata(repository, layout)
   return read.ok ? text(read.value.bytes) : '<metadata/>'
 }
 
@@ -119,6 +119,22 @@ describe('an artifact with 1,500 builds of one SNAPSHOT', { shuffle: false }, ()
     const served = await metadata(opened, `${HOME}/1.0-SNAPSHOT`)
     expect(served).toContain(`<buildNumber>${OLD_BUILDS - 50}<`)
   })
+})
+
+test('the first deploy after an import confirms the old releases without reading each', async () => {
+  const node = await openRepository('release')
+  onTestFinished(() => node.close())
+  const versions = Array.from({ length: 50 }, (_, at) => `1.${at}`)
+  for (const version of versions) {
+    await node.put(`${HOME}/${version}/app-${version}.jar`, 'jar')
+    await node.put(`${HOME}/${version}/app-${version}.pom`, '<project/>')
+  }
+  const sent = await metadata(node, HOME, node.repository)
+  const scan = vi.spyOn(node.store.artifacts, 'scan')
+  expect(await node.put(`${HOME}/maven-metadata.xml`, sent)).toBe('replaced')
+  expect(scan.mock.calls.length).toBeLessThan(5)
+  const summaries = [...(await node.facts.versions('r', HOME)).value.values()]
+  expect(summaries.filter(({ isNamed }) => isNamed)).toHaveLength(versions.length)
 })
 
 test('an old build of literal uploads still inherits the files of its time', async () => {

@@ -26,6 +26,8 @@ export type VersionSummary = {
   readonly isStored: boolean
   /** Whether a client's metadata upload has named the version since its first file arrived. */
   readonly isNamed: boolean
+  /** Whether the version is a release with a quarantined file. */
+  readonly isDamaged: boolean
   readonly updatedMs: number
   /**
    * The latest file with a declared kind, for each file name ending. Undefined if there is none.
@@ -43,9 +45,14 @@ export function summarizeVersion(version: string, { files, marks }: ArtifactFact
     isListed: listedVersions(files, ownMarks).length > 0,
     isStored: listableFiles(files, ownMarks).length > 0,
     isNamed: isNamed(files, mark),
+    isDamaged: files.some(isDamagedReleaseFile),
     updatedMs: newestTimeMs([...files.filter(({ quarantined }) => !quarantined), ...ownMarks]),
     statedKinds: declaringFiles.length > 0 ? declaringFiles : undefined,
   }
+}
+
+function isDamagedReleaseFile({ quarantined, snapshot }: FileFact): boolean {
+  return quarantined && !snapshot
 }
 
 /** Returns the metadata of an artifact directory, or undefined if no version is listed. */
@@ -89,9 +96,7 @@ export function listedVersions(
 ): readonly string[] {
   const markOf = marksByVersion(marks)
   const byVersion = Map.groupBy(listableFiles(facts, marks), ({ baseVersion }) => baseVersion)
-  const damaged = new Set(
-    facts.filter((fact) => fact.quarantined && !fact.snapshot).map((fact) => fact.baseVersion),
-  )
+  const damaged = new Set(facts.filter(isDamagedReleaseFile).map((fact) => fact.baseVersion))
   const listed = [...byVersion].filter(([version, files]) => {
     if (isNamed(files, markOf.get(version))) return true
     return isComplete(files) && !damaged.has(version)

@@ -5,7 +5,7 @@ import { endingOf } from '../../model/coordinates.ts'
 import type { FileFact, PluginPrefix } from '../../model/file-fact.ts'
 import type { MetadataPath } from '../../model/layout.ts'
 import { FileKinds } from '../../model/metadata/file-kind.ts'
-import { newestTimeMs } from '../../model/metadata/metadata.ts'
+import { newestTimeMs, type VersionSummary } from '../../model/metadata/metadata.ts'
 import { type MetadataHint, parseMetadataHint } from '../../model/metadata/metadata-hint.ts'
 import { isFinished, timestampedVersion } from '../../model/metadata/snapshot-builds.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
@@ -105,7 +105,7 @@ export class MetadataUpload implements Upload {
     const buildFiles = files.filter(({ fileVersion }) => fileVersion === version)
     const mark = marks.find((candidate) => candidate.version === version)
     if (buildFiles.length === 0 || isFinished(buildFiles, mark)) return ok(undefined)
-    return this.#writeMarks([version], buildFiles)
+    return this.#writeMarks([version], newestTimeMs(buildFiles))
   }
 
   /**
@@ -140,31 +140,35 @@ export class MetadataUpload implements Upload {
     const { repository, layout } = this.#request
     const unmarked = await this.#readUnmarkedVersions()
     if (!unmarked.ok) return unmarked
-    const versionsToMark = [...new Set(hint.versions)].filter((version) =>
-      unmarked.value.has(version),
-    )
-    const files: FileFact[] = []
-    for (const version of versionsToMark) {
+    const versionsToMark: string[] = []
+    let newestFileMs = 0
+    for (const version of new Set(hint.versions)) {
+      const summary = unmarked.value.get(version)
+      if (summary === undefined) continue
+      versionsToMark.push(version)
+      newestFileMs = Math.max(newestFileMs, summary.updatedMs)
+      // After an import, thousands of releases may be unmarked, so only damaged ones are read.
+      if (!summary.isDamaged && !isSnapshot(version)) continue
       const recentFacts = await this.#parts.facts.recent(
         repository.name,
         layout.artifactDirectory,
         version,
       )
       if (!recentFacts.ok) return recentFacts
-      files.push(...confirmedFilesOf(recentFacts.value.files, version, hint))
+      const checksumCheck = rejectQuarantined(
+        confirmedFilesOf(recentFacts.value.files, version, hint),
+      )
+      if (!checksumCheck.ok) return checksumCheck
     }
-    const checksumCheck = rejectQuarantined(files)
-    if (!checksumCheck.ok) return checksumCheck
-    return this.#writeMarks(versionsToMark, files)
+    return this.#writeMarks(versionsToMark, newestFileMs)
   }
 
   /** Returns the versions that have files and are not marked yet. */
-  async #readUnmarkedVersions(): Promise<Result<ReadonlySet<string>, Refusal>> {
+  async #readUnmarkedVersions(): Promise<Result<ReadonlyMap<string, VersionSummary>, Refusal>> {
     const { repository, layout } = this.#request
     const versions = await this.#parts.facts.versions(repository.name, layout.artifactDirectory)
     if (!versions.ok) return versions
-    const unmarked = [...versions.value.values()].filter(({ isNamed }) => !isNamed)
-    return ok(new Set(unmarked.map(({ version }) => version)))
+    return ok(new Map([...versions.value].filter(([, { isNamed }]) => !isNamed)))
   }
 
   /**
@@ -173,10 +177,10 @@ export class MetadataUpload implements Upload {
    */
   async #writeMarks(
     versions: readonly string[],
-    files: readonly FileFact[],
+    newestFileMs: number,
   ): Promise<Result<void, Refusal>> {
     const { store } = this.#parts
-    const value = encodeMark({ timeMs: Math.max(store.nowMs(), newestTimeMs(files)) })
+    const value = encodeMark({ timeMs: Math.max(store.nowMs(), newestFileMs) })
     const { artifactDirectory } = this.#request.layout
     const partitionKey = partitionKeyOf(this.#request.repository.name, artifactDirectory)
     for (let at = 0; at < versions.length; at += OPERATIONS_MAX) {
