@@ -89,6 +89,7 @@ export class BringUp {
         this.#versions.start(slice, slicePlatform),
       )
       await this.#slicesStart
+      readiness.areVersionsStored = true
     }
     await wait.until(
       () => cluster.catchUpReason() === undefined && slices.notReadyReason() === undefined,

@@ -7,6 +7,11 @@ export class NodeReadiness {
   isStopping = false
   /** Whether the node started without a quorum and has not read the current state yet. */
   isOutdated = false
+  /**
+   * Whether the versions that the slices run are stored. Until then, a crash would count as a failed
+   * start of a new version.
+   */
+  areVersionsStored = false
   readonly #cluster: Cluster
   readonly #slices: HostedSlices
 
@@ -29,7 +34,9 @@ export class NodeReadiness {
     const reason =
       cluster.unavailableReason() ?? cluster.catchUpReason() ?? this.#slices.notReadyReason()
     if (reason !== undefined) return reason
-    return this.isOutdated ? 'catching up with the other nodes' : cluster.readiness.newcomerReason()
+    if (this.isOutdated) return 'catching up with the other nodes'
+    if (!this.areVersionsStored) return 'the node is starting its services'
+    return cluster.readiness.newcomerReason()
   }
 
   /**

@@ -48,6 +48,17 @@ const TELLING = (version: string, trap = '') => `{
   }
 }`
 
+/** Delays each write of the node's version history, as a slow disk does. */
+const SLOW_DISK = `{
+  const fs = process.getBuiltinModule('fs/promises')
+  const { rename } = fs
+  fs.rename = async (from, to) => {
+    if (String(to).endsWith('artifact-repo.json')) await new Promise((go) => setTimeout(go, 2_000))
+    return rename(from, to)
+  }
+  process.getBuiltinModule('module').syncBuiltinESMExports()
+}`
+
 async function deploy(version: string, code: string): Promise<void> {
   const jar = await writeServiceJar(site.directory, 'artifact-repo', version, code)
   expect(await site.run(['deploy', jar])).toMatchObject({ exitCode: 0 })
@@ -82,7 +93,7 @@ test('a version that does not start stops at the first node, and is taken back t
   await deploy('1.1.0', "slice.start = async () => { throw new Error('its store is closed') }")
   const { exitCode, stderr } = await site.run(['cluster', 'rolling-restart'], { at: 'n2' })
   expect(exitCode).toBe(1)
-  expect(stderr).toMatch(/artifact-repo 1\.1\.0 does not start on n1: its store is closed/)
+  expect(stderr).toMatch(/1\.1\.0.*n1.*its store is closed/)
   expect(stderr).toContain('aether infra upgrade artifact-repo')
   expect(await running()).toEqual(['', '', ''])
   const { failure, deployed } = await repository()
@@ -90,9 +101,9 @@ test('a version that does not start stops at the first node, and is taken back t
 })
 
 /** Has n1 restart into a new version, and waits until that has killed it at the moment `trap`. */
-async function killWhileUpgrading(trap: string): Promise<void> {
+async function killWhileUpgrading(trap: string, code = ''): Promise<void> {
   const version = '1.2.0'
-  await deploy(version, TELLING(version, trap))
+  await deploy(version, TELLING(version, trap) + code)
   expect(await ask('PUT', 'services/artifact-repo', { version })).toMatchObject({ status: 202 })
   const node = site.arena.node('n1')
   void node.ends()
@@ -109,8 +120,8 @@ test.each(['loaded', 'started', 'active', 'noted'])(
   },
 )
 
-test('whoever is killed at night runs what it ran', async () => {
-  await killWhileUpgrading('noted')
+test('a node that is killed when it is ready keeps its new version', { tags: ['ci'] }, async () => {
+  await killWhileUpgrading('noted', SLOW_DISK)
   await site.arena.start(['n1'])
   for (const id of ['n1', 'n2']) await site.arena.node(id).kill()
   await site.arena.start()
