@@ -31,8 +31,10 @@ test('both keys work until the old one is retired, which waits for the instances
     )
   }
   const refusalOf = async (command: string) => (await site.run(command.split(' '))).stderr
-  expect(await refusalOf('files retire-key shop')).toContain('shop has no old key')
-  expect(await refusalOf('files rotate-key shoq')).toContain('no blueprint "shoq" requires files')
+  for (const command of ['retire-key shop', 'rotate-key shoq']) {
+    const { stdout } = await site.run(['files', ...command.split(' '), '--json'])
+    expect(JSON.parse(stdout).error.statusCode, command).toBe(404)
+  }
 
   const client = site.client('n2', { maxAttempts: 1 })
   await client.createBucket({ Bucket: 'box' })

@@ -172,7 +172,6 @@ test('a node on which the port of the caches is taken is named until it is free'
   try {
     await apply()
     await until(async () => /ACTIVE, not on n2\n.*EADDRINUSE/s.test(await printed('infra', 'list')))
-    expect(await printed('cluster', 'status')).toMatch(/^services: caching is unavailable on n2: /m)
     expect(JSON.parse(await printed('cluster', 'status', '--json')).serviceOutages).toEqual([
       { service: 'caching', node: 'n2', reason: expect.any(String) },
     ])

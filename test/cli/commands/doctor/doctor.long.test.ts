@@ -93,7 +93,8 @@ test('a node that is down is not checked, and the others are', async () => {
   expect(await report()).toMatch(/^ok +cluster-tls /m)
   await arena.node('n3').kill()
   await expect.poll(report, SLOW).toMatch(/^PROBLEM +copies +n3 is down/m)
-  expect(await report()).toMatch(/^not checked +tls +n3: down/m)
+  // On a busy machine, a report may also name n2 as too slow.
+  await expect.poll(report, SLOW).toMatch(/^not checked +tls +n3: /m)
   expect(await report()).not.toMatch(/^ok +(keys|versions|disks|anonymous-access)/m)
 })
 

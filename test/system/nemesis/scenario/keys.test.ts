@@ -150,7 +150,8 @@ test('a node that joins without the key stops and says why, and takes part once 
     const joiner = await arena.cluster.prepareJoiner('n2')
     await joiner.start()
     const ended = joiner.ends()
-    await status().toContain('is waiting to be added')
+    const waiting = async () => JSON.parse(await run('cluster status --json')).waiting
+    await expect.poll(waiting, SLOW).toMatchObject([{ id: 'n2' }])
     await run('cluster add n2')
     expect((await ended).code).toBe(1)
     expect(joiner.logTail()).toContain('but this node has none')
