@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Logger } from 'pino'
 import type { RequestId } from '../base/ids.ts'
 import type { SlicePlatform } from '../bootstrap/hosted-slice.driver.ts'
@@ -105,15 +106,17 @@ export class BringUp {
     return { freshToken }
   }
 
-  /** Aborts the startup. Resolves when no slice is being started and no service is being stored. */
+  /** Aborts the startup. Resolves when no slice is being started. */
   async stop(): Promise<void> {
-    const { wait, access, backups } = this.#parts
+    const { wait, access, backups, isAlone } = this.#parts
     wait.stop()
     const accessClosed = access.close()
     this.restarts.close()
     this.#versions.close()
     await this.#slicesStart?.catch(() => {})
-    await this.#servicesStored
+    if (isAlone) await this.#servicesStored
+    else
+      await Promise.race([this.#servicesStored, sleep(STORING_MS_MAX, undefined, { ref: false })])
     await accessClosed
     await backups.close()
   }
@@ -188,3 +191,9 @@ const NO_QUORUM =
 const NO_QUORUM_NO_RELEASES =
   'this node has no quorum: it serves its status and metrics, but no releases. ' +
   'Serving releases requires that the node had a quorum within the last day'
+
+/**
+ * Time for which a stopping cluster member waits while it stores the bundled services. If the other
+ * members stop too, those writes would wait for a failover. The next start stores what is missing.
+ */
+const STORING_MS_MAX = 3_000

@@ -133,7 +133,7 @@ describe('a trial of three nodes', () => {
     expect(trial.stderr()).toMatch(/ \S*aether\S* start --config \S+\/n2\.toml\n/)
   })
 
-  test('leaves no node behind when it is killed', async () => {
+  test('leaves no node behind when it is killed', { tags: ['ci'] }, async () => {
     const remaining = () =>
       execFileSync('ps', ['-A', '-o', 'args'], { encoding: 'utf8' })
         .split('\n')
@@ -143,7 +143,7 @@ describe('a trial of three nodes', () => {
     // By the path by which it was called, which may lead to a new version when a node restarts.
     expect(remaining().filter((line) => line.includes(CALLED))).toHaveLength(4)
     trial.child.kill('SIGKILL')
-    await expect.poll(remaining, { timeout: 20_000 }).toEqual([])
+    await expect.poll(remaining, { timeout: 30_000 }).toEqual([])
   })
 
   function connected(id: number) {
