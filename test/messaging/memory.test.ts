@@ -26,5 +26,7 @@ test('idle waits for the messages that handlers send, and skips the back-off', a
 })
 
 test('outside a unit test, a blueprint that does not require messaging is told so', async () => {
+  // Test files share this process, and another file may have left its slices running.
+  await (await startSlices({})).stop()
   await expect(queue('orders').send(1)).rejects.toThrow('requires = ["messaging"]')
 })
