@@ -153,7 +153,7 @@ test('a node that joins without the key stops and says why, and takes part once 
     const waiting = async () => JSON.parse(await run('cluster status --json')).waiting
     await expect.poll(waiting, SLOW).toMatchObject([{ id: 'n2' }])
     await run('cluster add n2')
-    expect((await ended).code).toBe(1)
+    expect((await ended).code).toBe(2)
     expect(joiner.logTail()).toContain('but this node has none')
     configure(['n2'], withKey)
     arena.members = ['n1', 'n2']
