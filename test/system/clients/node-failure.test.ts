@@ -20,6 +20,9 @@ const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
 const [MAVEN_3_8, MAVEN_3_9] = MAVEN_VERSIONS
 const GRADLE = 'gradle-current'
 
+/** By chance, a build may send no request to the failed node before its health check fails. */
+const ATTEMPTS_MAX = 5
+
 describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
   let bed: TestBed
   let builds: Builds
@@ -38,21 +41,16 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
 
   // Maven 3.8 retries the fewest errors, and this failure leaves the balancer without any signal.
   test('with Maven 3.8 when a machine vanishes', { tags: ['ci'] }, async () => {
-    const held = await startMaven(MAVEN_3_8)
-    await expectSuccess(held, NODE_FAILURES['loses its link without a reset'], 'c', ['Maven/3.8'])
+    const start = () => startMaven(MAVEN_3_8)
+    await expectSuccess(start, NODE_FAILURES['loses its link without a reset'], 'c', ['Maven/3.8'])
   })
 
   test.for(Object.keys(NODE_FAILURES))(
     'with Maven 3.8, Maven 3.9 and Gradle when a node %s',
     async (name, { skip }) => {
       skip(!isRequired && !isInstalled(GRADLE, '--version'), `${GRADLE} is not installed`)
-      const held = await Promise.all([
-        builds.downloadAndDeployWithGradle(GRADLE),
-        startMaven(MAVEN_3_9),
-        startMaven(MAVEN_3_8),
-      ])
       const victim = NODES[Object.keys(NODE_FAILURES).indexOf(name) % NODES.length]
-      await expectSuccess(held.flat(), NODE_FAILURES[name], victim, [
+      await expectSuccess(startAll, NODE_FAILURES[name], victim, [
         'Maven/3.8',
         'Maven/3.9',
         'Gradle',
@@ -60,19 +58,46 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
     },
   )
 
+  async function startAll(): Promise<HeldBuild[]> {
+    const held = await Promise.all([
+      builds.downloadAndDeployWithGradle(GRADLE),
+      startMaven(MAVEN_3_9),
+      startMaven(MAVEN_3_8),
+    ])
+    return held.flat()
+  }
+
   async function startMaven(version: string): Promise<HeldBuild[]> {
     const program = programs.get(version) ?? (await installMaven(version))
     programs.set(version, program)
     return Promise.all([builds.downloadWithMaven(program), builds.deployWithMaven(program)])
   }
 
+  /** Repeats an abrupt failure until it has affected a download and a deploy of every agent. */
   async function expectSuccess(
-    held: HeldBuild[],
+    start: () => Promise<HeldBuild[]>,
     failure: NodeFailure,
     victim: string,
     agents: string[],
   ) {
     onTestFailed(() => console.log(bed.complaints()))
+    let unaffected = (failure.isAbrupt ? agents : []).flatMap((agent) => [
+      { agent, kind: 'download' },
+      { agent, kind: 'deploy' },
+    ])
+    let attempts = 0
+    do {
+      const affected = await expectBuildsToSurvive(await start(), failure, victim)
+      unaffected = unaffected.filter(
+        ({ agent, kind }) =>
+          !affected.some((it) => it.agent.includes(agent) && kindOf(it) === kind),
+      )
+    } while (unaffected.length > 0 && ++attempts < ATTEMPTS_MAX)
+    expect(unaffected).toEqual([])
+  }
+
+  /** Returns the requests that the failure affected. */
+  async function expectBuildsToSurvive(held: HeldBuild[], failure: NodeFailure, victim: string) {
     await bed.untilFullStrength()
     await openIdleConnections()
     bed.takeRequests()
@@ -92,12 +117,8 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
       // Maven only warns if it cannot download a checksum.
       expect.soft(output).not.toContain('Could not validate integrity')
     }
-    for (const agent of failure.isAbrupt ? agents : []) {
-      const paths = affected.filter((it) => it.agent.includes(agent)).map(({ path }) => path)
-      const kinds = new Set(paths.map((path) => (path.includes('/bom') ? 'download' : 'deploy')))
-      expect.soft(kinds, `affected builds of ${agent}`).toEqual(new Set(['download', 'deploy']))
-    }
     await expectStored(held.flatMap(({ deploys }) => deploys))
+    return affected
   }
 
   /** Gives HAProxy idle connections to every node, as on a busy day. Requests get stuck in them. */
@@ -127,6 +148,10 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
     expect(output).toContain(expected.digest('hex'))
   }
 })
+
+function kindOf({ path }: BalancedRequest): string {
+  return path.includes('/bom') ? 'download' : 'deploy'
+}
 
 function isAffected({ status, retries, ending }: BalancedRequest): boolean {
   return status >= 429 || retries !== '0' || ending !== '--'
