@@ -127,6 +127,21 @@ describe('npm run test:all', () => {
     expect(calls[1]).toMatch(call)
   })
 
+  test('divides the files of a folder between its numbered parts', async () => {
+    const root = temporaryRoot()
+    mkdirSync(join(root, 'test/system/clients'), { recursive: true })
+    for (const name of 'abc') writeFileSync(join(root, `test/system/clients/${name}.test.ts`), '')
+    const { summary, calls } = await run(['.ci/all', 'clients'], { root })
+    expect(stepsOf(summary).slice(2)).toEqual([
+      'test-clients-1-untagged',
+      'test-clients-2-untagged',
+    ])
+    expect(calls.slice(1).map((call) => call.match(/\w\.test\.ts/g))).toEqual([
+      ['a.test.ts', 'c.test.ts'],
+      ['b.test.ts'],
+    ])
+  })
+
   test('rejects a second folder instead of ignoring it', async () => {
     const ran = await run(['.ci/all', 'test/maven', 'test/system/sim'])
     expect(ran).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('takes one part') })
