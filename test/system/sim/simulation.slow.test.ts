@@ -26,6 +26,12 @@ describe('seeds', () => {
     expect(faults['disk-lost']).toBeGreaterThan(0)
   })
 
+  test('a history continues if too many of its planned faults have no effect', () => {
+    const { violation, faultCount } = simulate({ seed: 51_234_614 })
+    expect(violation).toBeUndefined()
+    expect(faultCount).toBeGreaterThanOrEqual(FAULTS_MIN)
+  })
+
   test('leaving out a fault changes nothing before it', () => {
     const whole: string[] = []
     const without: string[] = []

@@ -50,13 +50,15 @@ export function simulate({ seed, keep = () => true, watch }: SimulationOptions):
   const spares = size.pick([0, 1, 1, 2, 2, 3])
   const limits = { decisions: size.pick([16, 32, 64]) }
   const plan = drawPlan(random.split('plan'), nodes, spares)
+  const reserve = drawPlan(random.split('reserve'), nodes, spares)
+  const keptReserve = reserve.filter((fault, place) => keep(fault, plan.length + place))
   const stage = new Stage(random, { nodes, spares, limits, ...(watch && { watch }) })
-  const violation = play(stage, plan.filter(keep))
+  const { violation, usedReserve } = play(stage, plan.filter(keep), keptReserve)
   const { world, checker, saboteur, workload } = stage
   return {
     seed,
     nodes,
-    plan,
+    plan: usedReserve ? [...plan, ...reserve] : plan,
     traceHash: world.traceHash(),
     events: world.events,
     slots: checker.slots,
@@ -74,18 +76,27 @@ export function simulate({ seed, keep = () => true, watch }: SimulationOptions):
   }
 }
 
-/** Also a bug that throws, in the code or in the simulator, is a violation with a seed that shows it again. */
-function play(stage: Stage, plan: readonly Fault[]): Error | undefined {
-  const { world, checker } = stage
+/**
+ * Runs the plan, and then the reserve if too many planned faults had no effect. An exception in the
+ * code or in the simulator also counts as a violation, so that its seed is reported.
+ */
+function play(stage: Stage, plan: readonly Fault[], reserve: readonly Fault[]) {
+  const { world, checker, saboteur } = stage
+  let usedReserve = false
   const isLong = () => world.now >= SECONDS_MIN * SECOND && checker.slots >= SLOTS_MIN
   try {
     stage.open()
-    stage.saboteur.schedule(plan)
+    saboteur.schedule(plan)
     stage.run(SECONDS_MAX, isLong)
     if (!isLong()) throw new PropertyViolation('progress', `only ${checker.slots} slots`)
+    usedReserve = saboteur.count < FAULTS_MIN && reserve.length > 0
+    if (usedReserve) {
+      saboteur.schedule(reserve)
+      stage.run(SECONDS_MIN)
+    }
     stage.close()
-    return undefined
+    return { violation: undefined, usedReserve }
   } catch (error) {
-    return error instanceof Error ? error : new Error(String(error))
+    return { violation: error instanceof Error ? error : new Error(String(error)), usedReserve }
   }
 }
