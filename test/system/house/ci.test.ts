@@ -197,6 +197,15 @@ describe('.ci/with-docker', () => {
     const ran = await run(['.ci/with-docker', 'sh', '-c', 'exit 7'], { engine: 'startable' })
     expect(ran).toMatchObject({ exitCode: 7, calls: ['started', 'stopped'] })
   })
+
+  test.runIf(process.getuid() === 0)('removes the mount that the engine leaves', async () => {
+    const script = `engine=$(dirname "\${DOCKER_HOST#unix://}")
+      mkdir -p $engine/exec/netns && touch $engine/exec/netns/default
+      mount --bind /proc/self/ns/net $engine/exec/netns/default && printf $engine >&2`
+    const ran = await run(['.ci/with-docker', 'sh', '-c', script], { engine: 'startable' })
+    expect(ran.exitCode, ran.stderr).toBe(0)
+    expect(existsSync(ran.stderr)).toBe(false)
+  })
 })
 
 function temporaryRoot(): string {
