@@ -108,17 +108,25 @@ test('a node without disk space for a snapshot lags until space is freed', () =>
     const slot = leaveBehind(play, n3)
     const { disk, root } = play.cluster.machine(n3)
     // Leave space for the log segment that every start creates, but not for the large value.
-    disk.capacityBytes = root.sizeBytes() + 50_000
+    const limitSpace = () => {
+      disk.capacityBytes = Math.min(disk.capacityBytes, root.sizeBytes() + 50_000)
+    }
+    limitSpace()
+    let isFull = true
     let tried = 0
     play.cluster.observers.push({
       effect(node, effect) {
-        if (node === n3 && effect.kind === 'save' && effect.snapshot.slot > slot) tried++
+        if (!isFull || node !== n3 || effect.kind !== 'save' || effect.snapshot.slot <= slot) return
+        tried++
+        // The node may have freed space by removing old log segments.
+        limitSpace()
       },
     })
     play.cluster.start(n3)
     play.run(3)
     expect(tried, 'the disk was asked, and asked again').toBeGreaterThan(1)
     expect(appliedBy(play, [n3])).toBeLessThanOrEqual(slot)
+    isFull = false
     disk.capacityBytes = Number.POSITIVE_INFINITY
     play.run(3)
     expect(appliedBy(play, [n3])).toBeGreaterThan(slot + 3 * DECISIONS)
