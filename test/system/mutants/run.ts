@@ -128,16 +128,16 @@ const OTHERS = [
     program: undefined,
     tests: ['scheduler/scheduler', 'platform/lease'],
   },
-  { mutants: TASK_MUTANTS, program: undefined, tests: ['platform/model-based/tasks'] },
 ] as const
 
-/** These run with the few seeds of CI, since the model's 300 seeds would exceed `TIMEOUT_MS`. */
+/** The platform's models run with the few seeds of CI, since all seeds would exceed `TIMEOUT_MS`. */
 const REVISION_TESTS = [
   'platform/routes/routes',
   'scheduler/renames-and-data',
   'platform/model-based/simulation',
   'platform/model-based/workers',
 ]
+const TASK_TESTS = ['platform/model-based/tasks']
 
 const { values: flags, positionals } = parseArgs({
   options: { shard: { type: 'string', default: '1/1' } },
@@ -152,6 +152,7 @@ const ALL = [
   ...STAGE_MUTANTS,
   ...BUILD_CACHE_MUTANTS,
   ...REVISION_MUTANTS,
+  ...TASK_MUTANTS,
   ...OTHERS.flatMap(({ mutants }) => mutants),
 ]
 for (const { name, edits } of ALL) {
@@ -251,6 +252,7 @@ function checksOf(mutant: Mutant): Check[] {
   if (STAGE_MUTANTS.includes(mutant)) return [clientCheck('clients/staged-release')]
   if (BUILD_CACHE_MUTANTS.includes(mutant)) return [clientCheck('clients/build-cache')]
   if (REVISION_MUTANTS.includes(mutant)) return [scenarios(REVISION_TESTS, { isThorough: false })]
+  if (TASK_MUTANTS.includes(mutant)) return [scenarios(TASK_TESTS, { isThorough: false })]
   const other = OTHERS.find(({ mutants }) => mutants.includes(mutant))
   if (other === undefined) {
     const scope = mutant.edits.some(({ file }) => /slot|voter-set/.test(file)) ? 'slot' : 'log'
