@@ -79,10 +79,17 @@ test('names what it cannot read, and reads the rest', async () => {
 
 test('a jar with any bytes changed has all its libraries, or a gap', async () => {
   const jar = await libraryOf('a:b:1', { 'lib/c.jar': await libraryOf('a:c:1') })
+  const name = 'META-INF/maven/a/b/pom.properties'
+  const nameOffsets = [jar.indexOf(name), jar.lastIndexOf(name)]
   const changes = fc.array(fc.tuple(fc.nat(jar.length - 1), fc.nat(255)), { maxLength: 6 })
   const check = async (changed) => {
     const bytes = Buffer.from(jar)
     for (const [at, byte] of changed) bytes[at] = byte
+    // The same change to both copies of a name gives an intact jar with a renamed entry.
+    const [inHeader, inDirectory] = nameOffsets.map((at) =>
+      bytes.toString('latin1', at, at + name.length),
+    )
+    fc.pre(inHeader === name || inHeader !== inDirectory)
     const { archives, gaps } = await inventoryOf(bytes)
     if (gaps.length === 0) expect(archives.flatMap((it) => it.declared)).toEqual(['a:b:1', 'a:c:1'])
   }
