@@ -4,7 +4,7 @@ import * as z from 'zod/mini'
 import { parseJson } from '../../base/json.ts'
 import type { Gav } from '../model/coordinates.ts'
 import type { Exclusion } from './dependency.ts'
-import type { Need } from './needs.ts'
+import { type Need, need, type Role } from './needs.ts'
 
 const ModuleName = { group: z.string(), module: z.string() }
 
@@ -49,24 +49,24 @@ export function needsOfModule(bytes: Uint8Array): readonly Need[] | undefined {
   return parsed.data?.variants.flatMap((variant) => {
     const availableAt = variant['available-at']
     return [
-      ...(availableAt ? [need(availableAt, availableAt.version, 'variant')] : []),
+      ...(availableAt ? [needOn(availableAt, availableAt.version, 'variant')] : []),
       ...needsIn(variant.dependencies, 'dependency'),
       ...needsIn(variant.dependencyConstraints, 'managed dependency'),
     ]
   })
 }
 
-function needsIn(all: z.output<typeof Dependencies>, role: Need['role']): readonly Need[] {
+function needsIn(all: z.output<typeof Dependencies>, role: Role): readonly Need[] {
   return all.flatMap((each) =>
     Object.values(each.version ?? {}).flatMap((version) =>
-      version ? need(each, version, role) : [],
+      version ? needOn(each, version, role) : [],
     ),
   )
 }
 
-function need(named: { group: string; module: string }, version: string, role: Need['role']): Need {
+function needOn(named: { group: string; module: string }, version: string, role: Role): Need {
   const isTransitive = role !== 'managed dependency'
-  return { groupId: named.group, artifactId: named.module, version, role, isTransitive }
+  return need({ groupId: named.group, artifactId: named.module, version }, role, isTransitive)
 }
 
 /** A module's version requirement for a library. `version` is empty if a platform supplies it. */

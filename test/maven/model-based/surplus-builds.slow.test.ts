@@ -1,6 +1,7 @@
 /** Which builds of a SNAPSHOT a cleanup takes: docs/repository/clean-up.md. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { rounds } from '../../support/fixture/seed.ts'
 import { pomOf } from '../dependencies/poms.ts'
 import { openLifecycle, unwrap } from '../lifecycle-fixture.ts'
 
@@ -61,8 +62,10 @@ async function openWorld() {
       const number = 1 + deployed.filter((it) => it.artifact === artifact).length
       const needs = artifact === 'lib' && coreBuild ? nameOf('core', coreBuild) : undefined
       const pom = pomOf(`g:${artifact}:1.0-SNAPSHOT`, { dependencies: needs ? [needs] : [] })
-      await put(`${stemOf(artifact, number)}.jar`, nameOf(artifact, number))
-      await put(`${stemOf(artifact, number)}.pom`, pom)
+      const outcome = model.blocked.has(nameOf(artifact, number)) ? 'blocked' : 'created'
+      expect(await put(`${stemOf(artifact, number)}.jar`, nameOf(artifact, number))).toBe(outcome)
+      expect(await put(`${stemOf(artifact, number)}.pom`, pom)).toBe(outcome)
+      if (outcome === 'blocked') return
       deployed.push({ artifact, number, name: nameOf(artifact, number), needs })
       model.stored.push(deployed.at(-1))
     },
@@ -119,10 +122,14 @@ const EACH_EXEMPTION = [
   ['release', 'lib', 1],
   ['run', 'core', 2],
   ['block', 'lib', 4],
+  ['cleanUp', 1, 'manual', ['lib']],
+  ['restore'],
   ['cleanUp', 1, 'manual', ['core']],
   ['cleanUp', 1, 'manual'],
   ['restore'],
 ]
+
+const BLOCK_BEFORE_DEPLOY = [['block', 'lib', 5], ['deploy', 'lib'], ['restore'], ['deploy', 'lib']]
 
 test('a manual cleanup moves exactly the surplus builds that nothing needs to the trash', async () => {
   const property = fc.asyncProperty(fc.array(anyStep, { minLength: 8 }), async (sequence) => {
@@ -132,7 +139,50 @@ test('a manual cleanup moves exactly the surplus builds that nothing needs to th
       await check()
     }
   })
-  await fc.assert(property, { numRuns: 6, examples: [[EACH_EXEMPTION]], endOnFailure: true })
+  const examples = [[EACH_EXEMPTION], [BLOCK_BEFORE_DEPLOY]]
+  await fc.assert(property, { numRuns: rounds(7, 150), examples, endOnFailure: true })
+})
+
+test.each(['r', 'staging'])(
+  'keeps the dependencies of an old build in %s that a release names',
+  async (repository) => {
+    const { put, deployProjects, cleanUp } = await openLifecycle()
+    await deployProjects({ 'g:core:1': {}, 'g:core:2': {}, 'g:core:3': {} })
+    for (const [number, needs] of [
+      [1, 'g:core:1'],
+      [2, 'g:core:3'],
+    ]) {
+      const pom = pomOf('g:lib:1.0-SNAPSHOT', { dependencies: [needs] })
+      await put(`${stemOf('lib', number)}.pom`, pom, repository)
+    }
+    await deployProjects({ 'g:app:1': { dependencies: [nameOf('lib', 1)] } })
+    expect(await cleanUp({ keepVersions: 1 }, { isScheduled: true })).toEqual(['2'])
+  },
+)
+
+test("keeps a build that Gradle's module metadata names, with or without the cache", async () => {
+  const { put, deployProjects, runCleanup } = await openLifecycle()
+  for (const number of [1, 2])
+    await put(`${stemOf('lib', number)}.pom`, pomOf('g:lib:1.0-SNAPSHOT', { packaging: 'pom' }))
+  await deployProjects({ 'g:lib:2.0-SNAPSHOT': {}, 'g:app:1': {} })
+  const requires = nameOf('lib', 1).split(':')[2]
+  const dependencies = [{ group: 'g', module: 'lib', version: { requires } }]
+  await put('g/app/1/app-1.module', JSON.stringify({ variants: [{ dependencies }] }))
+  for (const run of ['first run', 'second run']) {
+    const rules = { keepVersions: 1, snapshotBuildsMax: 1 }
+    const { needed } = unwrap(await runCleanup(rules, { isDryRun: true }))
+    expect(
+      needed.map(({ artifact }) => artifact),
+      run,
+    ).toEqual(['g:lib:1.0-SNAPSHOT', nameOf('lib', 1)])
+  }
+})
+
+test('a build with an impossible name does not stop a cleanup', async () => {
+  const { deployProjects, cleanUp } = await openLifecycle()
+  const dependencies = [nameOf('x'.repeat(5_000), 1), nameOf('..', 1)]
+  await deployProjects({ 'g:core:1': {}, 'g:core:2': { dependencies } })
+  expect(await cleanUp({ keepVersions: 1 })).toEqual(['1'])
 })
 
 test('a version without a POM stays listed, and an unfinished deploy keeps its files', async () => {

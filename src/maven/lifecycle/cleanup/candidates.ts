@@ -9,9 +9,9 @@ import {
   StoredNeeds,
   type StoredVersion,
 } from '../../dependencies/stored-needs.ts'
+import { checkPath } from '../../model/path.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
-import { baseVersionOf } from '../../model/version.ts'
 import { artifactDirectoryOf, idsOf, UNINDEXED_REPOSITORY } from '../../policy/access/scope.ts'
 import { listActiveStages, type StageStore } from '../../repositories/stage-store.ts'
 import type { Amount } from '../../store/entry-move.ts'
@@ -53,6 +53,7 @@ const VERSIONS_MAX = 500_000
 const VISITED_NEEDS_MAX = 100_000
 
 const NO_VERSIONS: Result<readonly StoredVersion[], never> = ok([])
+const NO_NEEDS: Result<Needs, never> = ok({ needs: [], fault: undefined })
 
 /**
  * The versions that a cleanup will remove from a repository. A candidate that a kept version needs
@@ -75,6 +76,8 @@ export class Candidates {
   readonly #appliedNeeds = new Set<string>()
   /** Needs that have already been looked up in the proxy caches. */
   readonly #followedNeeds = new Set<string>()
+  /** Builds whose own needs have already been read, by their timestamped `g:a:v`. */
+  readonly #followedBuilds = new Set<string>()
   #siteByVersion: ReadonlyMap<string, string> = new Map()
   /** The cache of parsed needs. It is set only while `keepNeeded` runs. */
   #cache: NeedsCache | undefined
@@ -230,6 +233,7 @@ export class Candidates {
   ): Promise<Result<Needs, Refusal>> {
     const { repository, artifactDirectory, version } = dependent
     const stem = `${artifactDirectory}/${version}/${idsOf(artifactDirectory).artifactId}-${build}.`
+    if (!checkPath(`${stem}pom`).ok) return NO_NEEDS
     const partitionKey = partitionKeyOf(repository, artifactDirectory)
     const buildFiles = await this.#parts.store.scan(partitionKey, stem, (entry) => entry)
     return buildFiles.ok ? this.#storedNeeds.of(dependent, buildFiles.value.entries) : buildFiles
@@ -247,7 +251,7 @@ export class Candidates {
 
   /** Keeps the candidates that `first` needs, directly or through other versions. */
   async #keepTransitively(first: StoredVersion, firstNeeds: Needs): Promise<Result<void, Refusal>> {
-    for (const visited of [this.#appliedNeeds, this.#followedNeeds]) {
+    for (const visited of [this.#appliedNeeds, this.#followedNeeds, this.#followedBuilds]) {
       if (visited.size > VISITED_NEEDS_MAX) visited.clear()
     }
     const proxies = this.#parts.repositories.proxies().map(({ name }) => name)
@@ -277,19 +281,22 @@ export class Candidates {
   }
 
   /**
-   * Keeps the SNAPSHOT build that a need refers to. Returns the build if it was not already kept.
+   * Keeps the SNAPSHOT build that a need refers to. An old build can have other needs than the
+   * newest, so the first call also returns its location in each hosted repository.
    */
   #keepBuild(need: Need, dependent: StoredVersion): readonly Dependent[] {
-    const build = need.build ?? need.version
-    if (this.#withSurplus.size === 0) return []
-    const isTimestamped = baseVersionOf(build) !== build
-    if (!isTimestamped) return []
+    const { version, build } = need
+    if (build === undefined) return []
     const artifactDirectory = artifactDirectoryOf(need)
-    const stored = this.#withSurplus.get(versionName(artifactDirectory, baseVersionOf(build)))
     const artifact = versionName(artifactDirectory, build)
-    if (stored === undefined || this.#neededBuilds.has(artifact)) return []
-    this.#neededBuilds.set(artifact, `${reasonOf(need, dependent)} in ${dependent.repository}`)
-    return [{ ...stored, build }]
+    const mayBeSurplus = this.#withSurplus.has(versionName(artifactDirectory, version))
+    if (mayBeSurplus && !this.#neededBuilds.has(artifact)) {
+      this.#neededBuilds.set(artifact, `${reasonOf(need, dependent)} in ${dependent.repository}`)
+    }
+    if (this.#followedBuilds.has(artifact)) return []
+    this.#followedBuilds.add(artifact)
+    const hosted = this.#parts.repositories.hosted()
+    return hosted.map(({ name }) => ({ repository: name, artifactDirectory, version, build }))
   }
 
   /** Keeps the candidates that satisfy a need, and returns them. */
