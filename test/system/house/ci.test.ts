@@ -93,7 +93,7 @@ describe('npm run test:all', () => {
   test('runs all parts with all rounds, and with another seed each time', async () => {
     const [first, second] = await Promise.all([run(['.ci/all']), run(['.ci/all'])])
     expect(stepsOf(first.summary).join(' ')).toBe(
-      'tools compile test-maven-seeded test-maven-untagged test-sim-seeded rules sim nemesis-control nemesis-repository nemesis-services nemesis-hosts mutants-1 mutants-2 mutants-3 containers',
+      'tools compile test-maven-1-untagged test-maven-2-seeded test-sim-seeded rules sim nemesis-control nemesis-repository nemesis-services nemesis-hosts mutants-1 mutants-2 mutants-3 containers',
     )
     expect(first.summary.at(-1)).toBe('188 passed, 0 failed')
     expect(first.calls[1]).toMatch(/^SEED=(\d+) ALL=1 .*--sequence.seed \1 /)
@@ -103,8 +103,8 @@ describe('npm run test:all', () => {
   test('repeats a test of CI only if it depends on the seed', async () => {
     const { calls } = await run(['.ci/all', 'maven'])
     expect(calls.slice(1)).toEqual([
-      expect.stringMatching(/!containers test\/maven\/seeded.test.ts$/),
       expect.stringMatching(/--tags-filter !ci test\/maven\/fixed.long.test.ts$/),
+      expect.stringMatching(/!containers test\/maven\/seeded.test.ts$/),
     ])
   })
 
@@ -151,7 +151,7 @@ describe('npm run test:all', () => {
     const ran = await run(['.ci/all', 'test/mavn'])
     expect(ran).toMatchObject({
       exitCode: 2,
-      stderr: expect.stringContaining('maven storage node'),
+      stderr: expect.stringContaining('maven-3 storage node'),
     })
   })
 
