@@ -154,7 +154,7 @@ export const REMOVAL_MUTANTS: readonly Mutant[] = [
     'answer an upload without confirming its chunks',
     COMMIT,
     'await upload.confirm(added.value)',
-    'ok(undefined)',
+    'ok(undefined) as Awaited<ReturnType<typeof upload.confirm>>',
   ),
   mutant(
     'use one generation for all uploads of a blob',
