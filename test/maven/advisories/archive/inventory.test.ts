@@ -87,7 +87,7 @@ test('a jar with any bytes changed has all its libraries, or a gap', async () =>
     for (const [at, byte] of changed) bytes[at] = byte
     // The same change to both copies of a name gives an intact jar with a renamed entry.
     const [inHeader, inDirectory] = nameOffsets.map((at) =>
-      bytes.toString('latin1', at, at + name.length),
+      bytes.toString('utf8', at, at + name.length),
     )
     fc.pre(inHeader === name || inHeader !== inDirectory)
     const { archives, gaps } = await inventoryOf(bytes)
