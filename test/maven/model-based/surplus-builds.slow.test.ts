@@ -146,7 +146,7 @@ test('a manual cleanup moves exactly the surplus builds that nothing needs to th
 test.each(['r', 'staging'])(
   'keeps the dependencies of an old build in %s that a release names',
   async (repository) => {
-    const { put, deployProjects, cleanUp } = await openLifecycle()
+    const { put, deployProjects, runCleanup } = await openLifecycle()
     await deployProjects({ 'g:core:1': {}, 'g:core:2': {}, 'g:core:3': {} })
     for (const [number, needs] of [
       [1, 'g:core:1'],
@@ -156,7 +156,8 @@ test.each(['r', 'staging'])(
       await put(`${stemOf('lib', number)}.pom`, pom, repository)
     }
     await deployProjects({ 'g:app:1': { dependencies: [nameOf('lib', 1)] } })
-    expect(await cleanUp({ keepVersions: 1 }, { isScheduled: true })).toEqual(['2'])
+    const report = unwrap(await runCleanup({ keepVersions: 1 }, { isScheduled: true }))
+    expect(report).toMatchObject({ listed: [{ artifact: 'g:core:2' }], warnings: [] })
   },
 )
 
