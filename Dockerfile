@@ -14,8 +14,9 @@ WORKDIR /source
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci
 COPY . .
-RUN npm run compile -- --release \
-  && node_modules/.bin/node scripts/image.ts --files /image
+RUN . scripts/use-node.sh \
+  && npm run compile -- --release \
+  && node scripts/image.ts --files /image
 
 # `npm run image` builds this stage too, from the files of the local machine.
 FROM scratch

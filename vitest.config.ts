@@ -37,6 +37,9 @@ const CLUSTER = 'test/system/nemesis/scenario'
 const PLATFORM = 'test/platform/cluster'
 const CONTAINERS = 'test/system/containers'
 
+/** Runs alone: it runs `npm test`, which occupies every core. */
+const LONG_SERIAL = ['test/system/package/first-commands.long.test.ts']
+
 /** Runs alone: its deploys succeed only if a node restarts before the client's retries end. */
 const CLUSTER_SERIAL = [`${CLUSTER}/rolling-restart.test.ts`]
 
@@ -88,7 +91,8 @@ export default defineConfig({
         exclude: [LONG],
         isolate: false,
       }),
-      project({ name: 'long', include: [LONG], testTimeout: 5 * MINUTE }),
+      project({ name: 'long', include: [LONG], exclude: LONG_SERIAL, testTimeout: 5 * MINUTE }),
+      project({ ...SERIAL, name: 'long-serial', include: LONG_SERIAL }),
       project({ name: 'clients', include: [testsIn(CLIENTS)], testTimeout: 10 * MINUTE }),
       project({
         name: 'cluster',

@@ -21,8 +21,8 @@ import { createRequire } from 'node:module'
 import { constants } from 'node:os'
 import { dirname, join } from 'node:path'
 
-/** Minimum Node version: the first that runs TypeScript directly and has every API Aether uses. */
-const NODE_MAJOR_NEEDED = 26
+/** Minimum Node version: the first with every API that Aether uses, such as `net.BoundSocket`. */
+const NODE_NEEDED = '26.4'
 
 /** Packages that contain the bundled Node, by platform. They are optional dependencies. */
 const BUNDLED_NODE_PACKAGES = {
@@ -42,19 +42,16 @@ const THREAD_POOL_SIZE = 16
 /** Signals that request termination. */
 const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP']
 
-// The names of the three private variables below avoid the prefix `AETHER_`, which is for settings.
+// The names of the two private variables below avoid the prefix `AETHER_`, which is for settings.
 
 /** Environment variable that gives the child Node the PID of the launcher that waits for it. */
 const LAUNCHER_PID_VARIABLE = 'LAUNCHER_OF_AETHER'
 
-/** Environment variable set by the shell script above: print the path of the Node to start. */
-const PRINT_NODE_VARIABLE = 'NAME_NODE_OF_AETHER'
-
 /**
- * Environment variable set before an npm build: only check that the bundled Node starts. npm
- * scripts find the bundled Node first on their PATH, even if the system's Node is new enough.
+ * Environment variable set by the shell script above and by `scripts/use-node.sh`: only print the
+ * path of the bundled Node.
  */
-const CHECK_ONLY_VARIABLE = 'CHECK_NODE_OF_AETHER'
+const PRINT_NODE_VARIABLE = 'NAME_NODE_OF_AETHER'
 
 /**
  * Poll interval for parent processes. It must stay under one second, the window in which a node
@@ -66,7 +63,7 @@ const ANCESTRY_CHECK_MS = 250
 const SIGNAL_EXIT_CODE_BASE = 128
 
 const platform = `${process.platform}-${process.arch}`
-const nodeMajor = Number.parseInt(process.versions.node, 10)
+const isSupportedNode = !isOlderThan(NODE_NEEDED)
 const isWindows = process.platform === 'win32'
 
 await main()
@@ -75,14 +72,23 @@ async function main() {
   const isChildOfLauncher = process.env[LAUNCHER_PID_VARIABLE] === `${process.ppid}`
   if (isChildOfLauncher || isAwaitedByNpm()) exitWithAncestors()
 
-  if (process.env[CHECK_ONLY_VARIABLE] !== undefined) checkBundledNode()
-  else if (nodeMajor < NODE_MAJOR_NEEDED || prefersBundledNode()) relaunchOnBundledNode()
+  if (process.env[PRINT_NODE_VARIABLE] !== undefined) printBundledNode()
+  else if (!isSupportedNode || prefersBundledNode()) relaunchOnBundledNode()
   else await runInThisProcess()
 }
 
-function checkBundledNode() {
-  const node = findBundledNode()
-  if (node !== undefined) checkStart(node)
+/** Reports whether this Node is older than `version`. */
+function isOlderThan(version) {
+  const own = process.versions.node.split('.').map(Number)
+  const differences = version.split('.').map((part, index) => Number(part) - own[index])
+  return differences.find((difference) => difference !== 0) > 0
+}
+
+/** Prints the path of the bundled Node, or nothing if there is none and this Node is supported. */
+function printBundledNode() {
+  if (isSupportedNode && findBundledNode() === undefined) return
+  const node = requireBundledNode()
+  if (node !== undefined) process.stdout.write(node)
 }
 
 async function runInThisProcess() {
@@ -120,48 +126,53 @@ async function findEntryPoint() {
   return new URL('cli/main.ts', source).href
 }
 
+/** Returns the `path` and the `version` of the bundled Node, if it is installed. */
 function findBundledNode() {
   const name = BUNDLED_NODE_PACKAGES[platform]
   if (name === undefined) return undefined
   try {
     // Use module resolution, because npm may have hoisted the package to a parent directory.
     const manifest = createRequire(import.meta.url).resolve(`${name}/package.json`)
-    return join(dirname(manifest), 'bin', isWindows ? 'node.exe' : 'node')
+    const { version } = JSON.parse(readFileSync(manifest, 'utf8'))
+    return { path: join(dirname(manifest), 'bin', isWindows ? 'node.exe' : 'node'), version }
   } catch {
     return undefined
   }
 }
 
-/** Reports whether this Node is a newer, untested major version and the bundled Node starts. */
+/**
+ * Reports whether this Node is untested and the bundled Node starts. A later release of the bundled
+ * Node's major version is kept, because it may have security fixes.
+ */
 function prefersBundledNode() {
-  if (nodeMajor <= NODE_MAJOR_NEEDED) return false
-  const node = findBundledNode()
-  if (node === undefined) return false
-  const { stdout } = spawnSync(node, ['--version'], { encoding: 'utf8' })
-  return stdout?.startsWith(`v${NODE_MAJOR_NEEDED}.`) === true
+  const bundled = findBundledNode()
+  if (bundled === undefined) return false
+  const nextMajor = `${Number.parseInt(bundled.version, 10) + 1}`
+  if (!isOlderThan(bundled.version) && isOlderThan(nextMajor)) return false
+  const { stdout } = spawnSync(bundled.path, ['--version'], { encoding: 'utf8' })
+  return stdout?.trim() === `v${bundled.version}`
 }
 
 /** Runs the current command on the bundled Node, replacing this process where possible. */
 function relaunchOnBundledNode() {
-  const node = findBundledNode()
-  if (node === undefined) return fail('and the installation has no bundled Node')
   // Check first, because a failed exec kills the process without an error message.
-  if (!checkStart(node)) return
+  const node = requireBundledNode()
+  if (node === undefined) return
   // Keep the script path unresolved: a symlink in it may point to a new version by the next
   // restart.
   const args = [...process.execArgv, ...process.argv.slice(1)]
-  if (process.env[PRINT_NODE_VARIABLE] !== undefined) process.stdout.write(node)
-  else if (isWindows || process.execve === undefined) runAsChild(node, args)
+  if (isWindows || process.execve === undefined) runAsChild(node, args)
   else process.execve(node, [node, ...args], process.env)
 }
 
-/** Reports whether the `node` binary starts. Prints an error if it does not. */
-function checkStart(node) {
+/** Returns the path of the bundled Node if it starts. Otherwise prints an error. */
+function requireBundledNode() {
+  const node = findBundledNode()?.path
+  if (node === undefined) return fail('and the installation has no bundled Node')
   const { status, error, stderr } = spawnSync(node, ['--version'], { encoding: 'utf8' })
-  if (status === 0) return true
+  if (status === 0) return node
   const reason = error?.message ?? stderr.trim()
-  fail(`and the bundled Node does not start: ${reason}`, loaderAdvice(node, reason))
-  return false
+  return fail(`and the bundled Node does not start: ${reason}`, loaderAdvice(node, reason))
 }
 
 /** Returns the fix for a dynamic loader error in `reason`, or undefined for any other error. */
@@ -180,7 +191,7 @@ function loaderAdvice(node, reason) {
   const folder = dirname(dirname(node)).replace(/'/g, "'\\''")
   return (
     '  The bundled Node requires glibc 2.28 or newer, which Alpine and Red Hat 7 do not have. Install a Node\n' +
-    `  ${NODE_MAJOR_NEEDED} that was built for this system, and remove the bundled Node: rm -r '${folder}'\n`
+    `  ${NODE_NEEDED} or newer that was built for this system, and remove the bundled Node: rm -r '${folder}'\n`
   )
 }
 
@@ -266,7 +277,7 @@ function exitOnSignals() {
 
 function installAdvice() {
   return (
-    `  Aether needs Node ${NODE_MAJOR_NEEDED} or newer. Install it from https://nodejs.org, or run npm install\n` +
+    `  Aether needs Node ${NODE_NEEDED} or newer. Install it from https://nodejs.org, or run npm install\n` +
     `  without --omit=optional to get a bundled Node for ${Object.keys(BUNDLED_NODE_PACKAGES).join(', ')}.\n`
   )
 }

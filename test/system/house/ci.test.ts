@@ -45,7 +45,7 @@ describe('.ci/run', () => {
 
   test('runs all steps after a failure, and names every failure', async () => {
     const npm = {
-      '*biome*': { exitCode: 1 },
+      '*lint': { exitCode: 1 },
       test: { report: report({ passed: 38, failed: 2 }), exitCode: 1 },
     }
     const { exitCode, summary } = await run(['.ci/run'], { npm })
