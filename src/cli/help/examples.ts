@@ -181,6 +181,7 @@ export const EXAMPLES: readonly string[] = [
   'aether route test GET /api/orders/7 --host shop.example.com',
   'aether slice new place-order --java',
   'aether slice update',
+  'aether slice test -- --watch',
   'aether slice build',
   'aether slice dev --debug',
   `aether call place-order placeOrder '{"item":"book"}'`,

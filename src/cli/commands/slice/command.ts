@@ -41,6 +41,11 @@ export function defineSliceCommands(
         (await import('./new.ts')).updateSlice(folder, environment),
       ),
     )
+  withoutServer(slice.command('test [arguments...]'))
+    .description("run a TypeScript project's tests with node --test; put its options after --")
+    .action((args: readonly string[]) =>
+      runLocally(async (context) => (await import('./run-tests.ts')).testSlices(args, context)),
+    )
   withoutServer(slice.command('build [folder]'))
     .description('build a jar for the slice in a folder, or for each slice in its subfolders')
     .action((folder = '.') =>

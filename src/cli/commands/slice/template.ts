@@ -16,7 +16,7 @@ export function projectFiles(name: string, program: string): Readonly<Record<str
     type: 'module',
     main: 'src/slice.ts',
     scripts: {
-      test: 'node --test',
+      test: 'aether slice test --',
       dev: 'aether slice dev',
       build: 'aether slice build',
       aether: 'aether',

@@ -46,6 +46,30 @@ const TEXTS = {
   'texts/hello.txt': 'hello ',
 }
 
+describe('aether slice test', () => {
+  const launcher = join(ROOT, 'bin/aether.mjs')
+  const runTests = (cwd: string, ...args: string[]) =>
+    promisify(execFile)(process.execPath, [launcher, 'slice', 'test', ...args], { cwd })
+
+  test('exits as the tests do, and passes options on', async () => {
+    const cwd = project({
+      'src/slice.test.ts': `import { test } from 'node:test'
+        test('good', (): void => {})
+        test('bad', (): void => { throw new Error('wrong') })`,
+    })
+    const failure = { code: 1, stdout: expect.stringContaining('fail 1') }
+    await expect(runTests(cwd)).rejects.toMatchObject(failure)
+    const { stdout } = await runTests(cwd, '--', '--test-name-pattern=good', '--test-reporter=tap')
+    expect(stdout).toContain('# pass 1')
+  })
+
+  test('rejects a Java project instead of passing without tests', async () => {
+    const cwd = temporaryDirectory()
+    writeFileSync(join(cwd, 'pom.xml'), '<project/>')
+    await expect(runTests(cwd)).rejects.toMatchObject({ code: 2 })
+  })
+})
+
 describe('aether slice build', () => {
   test('makes a jar that runs, with all that the module needs', async () => {
     const cwd = project(TEXTS)
