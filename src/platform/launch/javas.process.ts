@@ -29,10 +29,14 @@ export async function findInstallations(
   env: Readonly<Record<string, string | undefined>>,
   isForOtherUsers: boolean,
 ): Promise<readonly Java[]> {
-  const { JAVA_HOME, PATH = '', HOME } = env
+  const { JAVA_HOME, PATH = '', HOME, HOMEBREW_PREFIX } = env
   const userFolders =
     HOME === undefined ? [] : [join(HOME, '.sdkman/candidates/java'), join(HOME, '.jdks')]
-  const installed = await Promise.all([...SYSTEM_FOLDERS, ...userFolders].map(listHomes))
+  // Homebrew keeps its JDKs off the PATH, and links each package into `opt`.
+  const brewPrefixes = HOMEBREW_PREFIX ? [HOMEBREW_PREFIX] : DEFAULT_HOMEBREW_PREFIXES
+  const brewFolders = brewPrefixes.map((prefix) => join(prefix, 'opt'))
+  const folders = [...SYSTEM_FOLDERS, ...userFolders, ...brewFolders]
+  const installed = await Promise.all(folders.map(listHomes))
   const candidates = [
     ...(JAVA_HOME ? [join(JAVA_HOME, 'bin/java')] : []),
     ...PATH.split(':').flatMap((folder) => (folder === '' ? [] : join(folder, 'java'))),
@@ -71,6 +75,9 @@ const SYSTEM_FOLDERS = [
   '/opt/java',
   '/Library/Java/JavaVirtualMachines',
 ]
+
+/** Where Homebrew is installed on Macs with Apple's CPUs, and on those with Intel's. */
+const DEFAULT_HOMEBREW_PREFIXES = ['/opt/homebrew', '/usr/local']
 
 async function listHomes(folder: string): Promise<string[]> {
   const names = await readdir(folder).catch(() => [])

@@ -213,8 +213,15 @@ function describeMissingJava(
   }
   const needed = wanted === undefined ? `Java ${minVersion} or newer` : `Java ${wanted}`
   const installed = javas.map(({ version }) => version).join(', ') || 'none'
-  const install = `apt-get install openjdk-${wanted ?? minVersion}-jre-headless`
+  const install = javaInstallCommand(minVersion, wanted)
   return `it needs ${needed}, but this node has ${installed}. Install the required version (${install}), or set JAVA_HOME to its directory when starting the node`
+}
+
+function javaInstallCommand(minVersion: number, wanted: number | undefined): string {
+  if (process.platform !== 'darwin') {
+    return `apt-get install openjdk-${wanted ?? minVersion}-jre-headless`
+  }
+  return wanted === undefined ? 'brew install openjdk' : `brew install openjdk@${wanted}`
 }
 
 async function prepareModuleCommand(

@@ -1,6 +1,15 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import {
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { fromBufferPromise } from 'yauzl'
 import {
   extractAll,
@@ -10,9 +19,10 @@ import {
 } from '../../../src/platform/launch/extraction.disk.ts'
 import { inspectJar } from '../../../src/platform/launch/jar.disk.ts'
 import { findJavas } from '../../../src/platform/launch/javas.process.ts'
+import { prepareLaunch } from '../../../src/platform/launch/launch.driver.ts'
 import { type Files, jarOf } from '../../support/fixture/jar.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
-import { classFor, moduleJar, prepared, writeJar } from './jars.ts'
+import { classFor, moduleJar, optionsFor, prepared, writeJar } from './jars.ts'
 
 const NESTED = {
   mainClass: 'com.example.Main',
@@ -171,6 +181,33 @@ it('finds a Java by its release file, of each version the one of JAVA_HOME first
   // Directories for tests are open to their user alone.
   const forOthers = await findJavas({ JAVA_HOME: mine, PATH }, true)
   expect(forOthers.map(({ version }) => version)).not.toContain(99)
+})
+
+it('finds a JDK that Homebrew has installed', async () => {
+  const prefix = realpathSync(temporaryDirectory())
+  const keg = join(prefix, 'Cellar/openjdk/99.0.1')
+  const home = join(keg, 'libexec/openjdk.jdk/Contents/Home')
+  for (const folder of [join(home, 'bin'), join(keg, 'bin'), join(prefix, 'opt')]) {
+    mkdirSync(folder, { recursive: true })
+  }
+  writeFileSync(join(home, 'bin/java'), '')
+  writeFileSync(join(home, 'release'), 'JAVA_VERSION="99.0.1"\n')
+  symlinkSync(join(home, 'bin/java'), join(keg, 'bin/java'))
+  symlinkSync(keg, join(prefix, 'opt/openjdk'))
+  const [newest] = await findJavas({ HOMEBREW_PREFIX: prefix })
+  expect(newest).toEqual({ version: 99, path: join(home, 'bin/java') })
+})
+
+it.each([
+  ['linux', undefined, '(apt-get install openjdk-98-jre-headless)'],
+  ['darwin', undefined, '(brew install openjdk)'],
+  ['darwin', 99, '(brew install openjdk@99)'],
+])('says how to install a missing Java on %s, with java = %s', async (platform, java, command) => {
+  const jar = await writeJar(['Main-Class: Main'], [['Main.class', classFor(98)]])
+  const spy = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform)
+  onTestFinished(() => spy.mockRestore())
+  const launch = await prepareLaunch(optionsFor(jar, { java }))
+  expect(launch.error.detail).toContain(command)
 })
 
 it.each([
