@@ -38,7 +38,7 @@ const PLATFORM = 'test/platform/cluster'
 const CONTAINERS = 'test/system/containers'
 
 /** Runs alone: it runs `npm test`, which occupies every core. */
-const LONG_SERIAL = ['test/system/package/first-commands.long.test.ts']
+const LONG_SERIAL = ['test/system/first-commands/fresh-clone.long.test.ts']
 
 /** Runs alone: its deploys succeed only if a node restarts before the client's retries end. */
 const CLUSTER_SERIAL = [`${CLUSTER}/rolling-restart.test.ts`]

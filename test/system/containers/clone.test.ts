@@ -1,9 +1,10 @@
 /** `docker build` and `docker compose up` in a fresh clone. No image is pulled. */
 import { randomUUID } from 'node:crypto'
-import { cpSync, existsSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { sendRequest } from '../../support/fixture/cluster.ts'
+import { copyTrackedFiles, installNode, NODE_20 } from '../../support/fixture/fresh-machine.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { ROOT } from '../deploy/tools.ts'
 import { composeIn, docker, run, settingsWithExamples } from './docker.ts'
@@ -13,7 +14,7 @@ const PATIENCE = { timeout: 2 * MINUTE, interval: 1_000 }
 const FILE = '/repository/releases/com/acme/app/1.0/app-1.0.jar'
 const TOKEN = /aether_[\w-]{20,}/
 
-const BASE = 'aether-test-base'
+const BASE = `aether-test-base:${NODE_20.node}`
 const BUILT = `aether-test-${randomUUID()}`
 
 /** The test's engine has no default bridge, so the build uses the machine's network. */
@@ -97,31 +98,16 @@ async function statusOf(url: string, options = {}): Promise<number> {
   return (await sendRequest(url, options)).status
 }
 
-async function copyTrackedFiles(): Promise<string> {
-  const directory = join(temporaryDirectory(), 'aether')
-  const paths = (await run('git', ['ls-files', '-z'], { cwd: ROOT })).split('\0')
-  for (const path of paths.filter((it) => it !== '' && existsSync(join(ROOT, it)))) {
-    cpSync(join(ROOT, path), join(directory, path))
-  }
-  return directory
-}
-
-/** Builds a stand-in for Node's official image: a minimal Debian, with this Node and this npm. */
+/** Builds a stand-in for Node's official image: a minimal Debian, with Node 20 and its npm. */
 async function buildBase(): Promise<void> {
   const cwd = temporaryDirectory()
-  const npm = dirname(dirname(realpathSync(await run('which', ['npm']))))
-  await run('mmdebstrap', ['--variant=apt', '--include=libatomic1', 'bookworm', 'debian.tar'], {
-    cwd,
-  })
-  cpSync(process.execPath, join(cwd, 'node'))
-  cpSync(npm, join(cwd, 'npm'), { recursive: true, dereference: true })
+  await run('mmdebstrap', ['--variant=apt', 'bookworm', 'debian.tar'], { cwd })
+  cpSync(await installNode(NODE_20), join(cwd, 'node'), { recursive: true, verbatimSymlinks: true })
   cpSync('/etc/ssl/certs/ca-certificates.crt', join(cwd, 'authorities.crt'))
   const dockerfile = `FROM scratch
 ADD debian.tar /
-COPY node /usr/local/bin/
-COPY npm /usr/local/lib/node_modules/npm
+COPY node /usr/local/
 COPY authorities.crt /usr/local/share/
-RUN ln -s ../lib/node_modules/npm/bin/npm-cli.js /usr/local/bin/npm
 ENV NODE_EXTRA_CA_CERTS=/usr/local/share/authorities.crt
 ENV npm_config_registry=${await run('npm', ['config', 'get', 'registry'])}
 `
