@@ -2,6 +2,7 @@ import { chmod, realpath } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { javaInstallAdvice } from '../../base/java-advice.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { errorMessage } from '../../base/text.ts'
 import { extractAll, extractNested, linkClassPath, linkJar } from './extraction.disk.ts'
@@ -213,15 +214,8 @@ function describeMissingJava(
   }
   const needed = wanted === undefined ? `Java ${minVersion} or newer` : `Java ${wanted}`
   const installed = javas.map(({ version }) => version).join(', ') || 'none'
-  const install = javaInstallCommand(minVersion, wanted)
-  return `it needs ${needed}, but this node has ${installed}. Install the required version (${install}), or set JAVA_HOME to its directory when starting the node`
-}
-
-function javaInstallCommand(minVersion: number, wanted: number | undefined): string {
-  if (process.platform !== 'darwin') {
-    return `apt-get install openjdk-${wanted ?? minVersion}-jre-headless`
-  }
-  return wanted === undefined ? 'brew install openjdk' : `brew install openjdk@${wanted}`
+  const advice = javaInstallAdvice(wanted ?? minVersion, wanted !== undefined)
+  return `it needs ${needed}, but this node has ${installed}. ${advice}, or set JAVA_HOME to its directory when starting the node`
 }
 
 async function prepareModuleCommand(

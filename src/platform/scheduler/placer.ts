@@ -1,4 +1,5 @@
 import type { NodeId } from '../../base/ids.ts'
+import { javaInstallAdvice } from '../../base/java-advice.ts'
 import type { Host, Instance, Wanted } from '../blueprint/index.ts'
 
 /** A placed instance and its memory reservation. */
@@ -59,14 +60,15 @@ export class Placer {
     const available = this.#hosts.filter(acceptsInstances)
     if (available.length === 0) return 'no node can currently run instances'
     const withJava = available.filter((host) => hasJava(host, wanted))
-    if (withJava.length === 0) {
+    const { java, isJavaExact = false } = wanted
+    if (java !== undefined && withJava.length === 0) {
       const versions = [...new Set(available.flatMap(({ javas }) => javas))].sort((a, b) => a - b)
       const installed =
         versions.length === 0
           ? 'no node has Java installed'
           : `nodes have Java ${versions.join(', ')}`
-      const required = wanted.isJavaExact ? `Java ${wanted.java}` : `Java ${wanted.java} or newer`
-      return `it needs ${required}, but ${installed}`
+      const required = isJavaExact ? `Java ${java}` : `Java ${java} or newer`
+      return `it needs ${required}, but ${installed}. ${javaInstallAdvice(java, isJavaExact)}`
     }
     const free = withJava.map((host) => `${host.id} ${inMegabytes(this.#freeBytesOf(host))}`)
     return `it needs ${inMegabytes(wanted.memoryBytes)} of memory, but the free memory per node is: ${free.join(', ')}`

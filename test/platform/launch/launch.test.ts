@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { fromBufferPromise } from 'yauzl'
 import {
   extractAll,
@@ -198,16 +198,10 @@ it('finds a JDK that Homebrew has installed', async () => {
   expect(newest).toEqual({ version: 99, path: join(home, 'bin/java') })
 })
 
-it.each([
-  ['linux', undefined, '(apt-get install openjdk-98-jre-headless)'],
-  ['darwin', undefined, '(brew install openjdk)'],
-  ['darwin', 99, '(brew install openjdk@99)'],
-])('says how to install a missing Java on %s, with java = %s', async (platform, java, command) => {
+it('says how to install a Java that has disappeared from the node', async () => {
   const jar = await writeJar(['Main-Class: Main'], [['Main.class', classFor(98)]])
-  const spy = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform)
-  onTestFinished(() => spy.mockRestore())
-  const launch = await prepareLaunch(optionsFor(jar, { java }))
-  expect(launch.error.detail).toContain(command)
+  const launch = await prepareLaunch(optionsFor(jar))
+  expect(launch.error.detail).toContain('openjdk-98-jre-headless; macOS: brew install openjdk)')
 })
 
 it.each([

@@ -13,6 +13,9 @@ test('a newer Java will do, unless the blueprint names its version', () => {
   expect(placer.reserve({ ...WANTED, java: 21 })).toBe('n1')
   const exactly = { ...WANTED, java: 21, isJavaExact: true }
   expect(placer.reserve(exactly)).toBeUndefined()
-  expect(placer.explain(exactly)).toBe('it needs Java 21, but nodes have Java 17, 25')
+  expect(placer.explain(exactly)).toBe(
+    'it needs Java 21, but nodes have Java 17, 25. Install it (Debian and Ubuntu: ' +
+      'apt-get install openjdk-21-jre-headless; macOS: brew install openjdk@21)',
+  )
   expect(placer.reserve({ ...exactly, java: 17 })).toBe('n1')
 })
