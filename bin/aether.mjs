@@ -63,7 +63,8 @@ const ANCESTRY_CHECK_MS = 250
 const SIGNAL_EXIT_CODE_BASE = 128
 
 const platform = `${process.platform}-${process.arch}`
-const isSupportedNode = !isOlderThan(NODE_NEEDED)
+const nodeVersion = process.versions.node
+const isSupportedNode = !isOlder(nodeVersion, NODE_NEEDED)
 const isWindows = process.platform === 'win32'
 
 await main()
@@ -77,11 +78,11 @@ async function main() {
   else await runInThisProcess()
 }
 
-/** Reports whether this Node is older than `version`. */
-function isOlderThan(version) {
-  const own = process.versions.node.split('.').map(Number)
-  const differences = version.split('.').map((part, index) => Number(part) - own[index])
-  return differences.find((difference) => difference !== 0) > 0
+/** Reports whether `version` is older than `other`, which may omit its last numbers. */
+function isOlder(version, other) {
+  const numbers = version.split('.').map(Number)
+  const differences = other.split('.').map((part, index) => numbers[index] - Number(part))
+  return differences.find((difference) => difference !== 0) < 0
 }
 
 /** Prints the path of the bundled Node, or nothing if there is none and this Node is supported. */
@@ -134,6 +135,8 @@ function findBundledNode() {
     // Use module resolution, because npm may have hoisted the package to a parent directory.
     const manifest = createRequire(import.meta.url).resolve(`${name}/package.json`)
     const { version } = JSON.parse(readFileSync(manifest, 'utf8'))
+    // A parent directory may have another project's Node.
+    if (isOlder(version, NODE_NEEDED)) return undefined
     return { path: join(dirname(manifest), 'bin', isWindows ? 'node.exe' : 'node'), version }
   } catch {
     return undefined
@@ -148,7 +151,7 @@ function prefersBundledNode() {
   const bundled = findBundledNode()
   if (bundled === undefined) return false
   const nextMajor = `${Number.parseInt(bundled.version, 10) + 1}`
-  if (!isOlderThan(bundled.version) && isOlderThan(nextMajor)) return false
+  if (!isOlder(nodeVersion, bundled.version) && isOlder(nodeVersion, nextMajor)) return false
   const { stdout } = spawnSync(bundled.path, ['--version'], { encoding: 'utf8' })
   return stdout?.trim() === `v${bundled.version}`
 }
@@ -283,8 +286,6 @@ function installAdvice() {
 }
 
 function fail(reason, advice = installAdvice()) {
-  process.stderr.write(
-    `aether: this is Node ${process.versions.node} on ${platform}, ${reason}\n${advice}`,
-  )
+  process.stderr.write(`aether: this is Node ${nodeVersion} on ${platform}, ${reason}\n${advice}`)
   process.exitCode = 1
 }

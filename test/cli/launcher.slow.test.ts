@@ -7,6 +7,7 @@ import {
   openSync,
   readFileSync,
   realpathSync,
+  rmSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs'
@@ -153,7 +154,8 @@ test.each([
   ['26.4.0', 'fails', 'system'],
   ['27.0.0', 'fails', 'system'],
   ['26.4.0', 'is missing', 'system'],
-])('Node %s with a bundled 26.10.0 that %s uses the %s Node', async (version, state, expected) => {
+  ['26.11.1', 'is too old', 'system'],
+])('Node %s with a bundled Node that %s uses the %s Node', async (version, state, expected) => {
   const ran = await run(plantForNode(version, state), [])
   expect(ran).toMatchObject({ exitCode: 0, stdout: `${expected}\n`, stderr: '' })
 })
@@ -183,6 +185,13 @@ describe('an npm script', () => {
     expect(ran).toMatchObject({ stdout: `${PATH}\n`, stderr: '' })
   })
 
+  test('advises npm ci if nothing is installed', async () => {
+    const launcher = plantForNode('26.11.1', 'is missing')
+    rmSync(join(launcher, '../../node_modules'), { recursive: true })
+    const ran = await runScript(launcher)
+    expect(ran).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('npm ci') })
+  })
+
   test.each(['fails', 'is missing'])('stops on Node 20 if the bundled Node %s', async (state) => {
     const ran = await runScript(plantForNode('20.0.0', state))
     expect(ran).toMatchObject({ exitCode: 1, stdout: '', stderr: expect.stringMatching(/^aether/) })
@@ -208,7 +217,7 @@ function plantForOldNode(way: 'shell' | 'execve' | 'child', script: string | und
   const plantNode = (path: string, version: string, rest: string) =>
     plant(root, path, `#!/bin/sh\n[ "$1" = --version ] && exec echo ${version}\n${rest}\n`)
   if (script !== undefined) {
-    plant(root, `node_modules/${PACKAGE}/package.json`, '{}')
+    plant(root, `node_modules/${PACKAGE}/package.json`, '{ "version": "99.0.0" }')
     const node = plantNode(`node_modules/${PACKAGE}/bin/node`, 'v99.0.0', script)
     if (script !== '') chmodSync(node, 0o755)
   }
@@ -224,9 +233,11 @@ function plantForNode(version: string, state: string): string {
   const root = temporaryDirectory()
   const text = readFileSync(LAUNCHER, 'utf8').replaceAll('process.versions.node', `'${version}'`)
   plant(root, 'dist/cli/main.js', "console.log('system')")
+  mkdirSync(join(root, 'node_modules'))
   if (state !== 'is missing') {
-    plant(root, `node_modules/${PACKAGE}/package.json`, '{ "version": "26.10.0" }')
-    const check = state === 'starts' ? 'echo v26.10.0' : 'exit 127'
+    const bundled = state === 'is too old' ? '22.0.0' : '26.10.0'
+    plant(root, `node_modules/${PACKAGE}/package.json`, `{ "version": "${bundled}" }`)
+    const check = state === 'fails' ? 'exit 127' : `echo v${bundled}`
     const node = `#!/bin/sh\nif [ "$1" = --version ]; then ${check}; else echo bundled; fi\n`
     chmodSync(plant(root, `node_modules/${PACKAGE}/bin/node`, node), 0o755)
   }

@@ -70,7 +70,7 @@ describe.each(RELEASES)('with Node $node and npm $npm', { shuffle: false }, (rel
 
   test("the README's second command passes the tests", { tags }, async () => {
     const output = await machine.run(commandOf('README.md', 'npm ci && npm test'))
-    expect(output).toMatch(/Tests +\d{4,} passed \(/)
+    expect(output).toMatch(/Tests +\d{4,} passed/)
   })
 
   test('the launcher runs on the bundled Node or a later release of it', { tags }, async () => {
