@@ -9,8 +9,8 @@ class CountingFiles {
   openCountMax = 0
 
   readonly open = async (path: string): Promise<DiskFile> => {
-    if (path === 'missing') throw failure('ENOENT', path)
     this.opened.push(path)
+    if (path === 'missing') throw failure('ENOENT', path)
     this.openCount++
     this.openCountMax = Math.max(this.openCountMax, this.openCount)
     const close = async () => {
@@ -56,4 +56,5 @@ test('does not remember a file that could not be opened', async () => {
   const handles = new FileHandles(files.open, 2)
   await expect(handles.use('missing', async () => {})).rejects.toMatchObject({ code: 'ENOENT' })
   await expect(handles.use('missing', async () => {})).rejects.toMatchObject({ code: 'ENOENT' })
+  expect(files.opened).toEqual(['missing', 'missing'])
 })
