@@ -12,9 +12,29 @@ permissions:
   contents: read
 
 jobs:
-  test:
+  # A change runs `.ci/run`. The night and a release also run each part of `test:all`.
+  plan:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ github.event_name == 'schedule' && 360 || 90 }}
+    timeout-minutes: 5
+    outputs:
+      parts: ${{ steps.list.outputs.parts || '["ci"]' }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - id: list
+        if: github.event_name == 'schedule' || github.ref_type == 'tag'
+        shell: bash
+        run: .ci/all --parts | jq --raw-output '"parts=\(["ci"] + .)"' >>"$GITHUB_OUTPUT"
+
+  test:
+    needs: plan
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.plan.outputs.parts) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
     # The tests need Debian 12's old Maven and Gradle, and a checkout that other users can enter.
     # The runner itself has newer tools, and a private home directory.
     container:
@@ -35,13 +55,15 @@ jobs:
           path: |
             /tmp/aether-test-maven-*
             /root/.m2/repository
-          key: maven-${{ github.event_name }}-${{ hashFiles('test/system/clients/**', 'examples/**/pom.xml') }}
+          key: maven-${{ matrix.part }}-${{ hashFiles('test/system/clients/**', 'examples/**/pom.xml') }}
           restore-keys: |
-            maven-${{ github.event_name }}-
+            maven-${{ matrix.part }}-
             maven-
       - name: Test the change
-        if: github.event_name != 'schedule'
+        if: matrix.part == 'ci'
         run: .ci/run
-      - name: Run all tests
-        if: github.event_name == 'schedule'
-        run: npm ci && npm run test:all
+      - name: Run a part of all tests
+        if: matrix.part != 'ci'
+        env:
+          PART: ${{ matrix.part }}
+        run: npm ci && npm run test:all -- "$PART"

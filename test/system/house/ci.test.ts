@@ -100,6 +100,20 @@ describe('npm run test:all', () => {
     expect(first.calls[1]).not.toBe(second.calls[1])
   })
 
+  test('lists parts that together run every step', async () => {
+    const parts = JSON.parse((await run(['.ci/all', '--parts'])).stdout)
+    const steps = []
+    for (const part of parts) steps.push(...stepsOf((await run(['.ci/all', part])).summary))
+    expect(new Set(steps)).toEqual(new Set(stepsOf((await run(['.ci/all'])).summary)))
+  })
+
+  test.each([
+    ['all', /mutants -- --changed --shard 1\/3$/],
+    ['mutants', /mutants -- --shard 1\/3$/],
+  ])('runs unchanged mutants only if their part is named: %s', async (target, call) => {
+    expect((await run(['.ci/all', target])).calls).toContainEqual(expect.stringMatching(call))
+  })
+
   test('repeats a test of CI only if it depends on the seed', async () => {
     const { calls } = await run(['.ci/all', 'maven'])
     expect(calls.slice(1)).toEqual([

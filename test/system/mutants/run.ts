@@ -3,13 +3,16 @@
  * Each copy has to pass the type checker. Fails unless every mutant is killed: a run that times out is
  * inconclusive.
  *
- * npm run mutants -- [pattern of names] [--shard 1/3]
+ * npm run mutants -- [pattern of names] [--shard 1/3] [--changed]
+ *
+ * `--changed` selects the mutants whose source, tests or definition changed since the last release.
  */
 
 import { spawn } from 'node:child_process'
 import {
   cpSync,
   existsSync,
+  globSync,
   mkdtempSync,
   readFileSync,
   rmSync,
@@ -19,6 +22,7 @@ import {
 import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { changedSinceRelease, withTestImports } from './changes.ts'
 import { BUILD_CACHE_MUTANTS, STAGE_MUTANTS } from './client-list.ts'
 import { BLOB_MUTANTS, REMOVAL_MUTANTS, ROUTING_MUTANTS } from './cluster-list.ts'
 import { MUTANTS } from './list.ts'
@@ -32,6 +36,7 @@ import { TASK_MUTANTS } from './task-list.ts'
 import { judge, SURVIVED, type Verdict, verdictOfProperties, verdictOfTests } from './verdict.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
+const TEST_FILES = globSync('test/**/*.test.ts', { cwd: ROOT })
 const COPIED = [
   ...['src', 'lib/slice', 'test', 'types', 'bin', 'scripts', 'lib/java', 'LICENSE'],
   ...['package.json', 'tsconfig.json', 'vitest.config.ts'],
@@ -140,7 +145,7 @@ const REVISION_TESTS = [
 const TASK_TESTS = ['platform/model-based/tasks']
 
 const { values: flags, positionals } = parseArgs({
-  options: { shard: { type: 'string', default: '1/1' } },
+  options: { shard: { type: 'string', default: '1/1' }, changed: { type: 'boolean' } },
   allowPositionals: true,
 })
 const pattern = new RegExp(positionals[0] ?? '')
@@ -161,7 +166,10 @@ for (const { name, edits } of ALL) {
     if (occurrences !== 1) throw new Error(`${name}: ${occurrences} times in ${file}: ${find}`)
   }
 }
-const wanted = ALL.filter(({ name }, at) => pattern.test(name) && at % shards === shard - 1)
+const named = ALL.filter(({ name }, at) => pattern.test(name) && at % shards === shard - 1)
+const changed = flags.changed ? changedSinceRelease(ROOT) : undefined
+const wanted = changed === undefined ? named : await selectChanged(named, changed)
+console.log(`trying ${wanted.length} of ${named.length} mutants`)
 
 // A check that fails without a mutant would count as the death of every mutant.
 const checks = new Map(wanted.flatMap(checksOf).map((check) => [check.name, check]))
@@ -184,7 +192,21 @@ await inCopies([...wanted.entries()], async ([i, mutant], directory) => {
 console.log(
   `${counts.killed} killed, ${counts.survived} survived, ${counts.inconclusive} inconclusive`,
 )
-if (counts.killed < wanted.length || wanted.length === 0) process.exitCode = 1
+if (counts.killed < wanted.length || named.length === 0) process.exitCode = 1
+
+async function selectChanged(mutants: Mutant[], changed: Set<string>): Promise<Mutant[]> {
+  const lists = globSync('test/system/mutants/*list.ts', { cwd: ROOT })
+  const changedLists = await Promise.all(
+    lists.filter((list) => changed.has(list)).map((list) => import(join(ROOT, list))),
+  )
+  const redefined = changedLists.flatMap((list) => Object.values(list).flat())
+  return mutants.filter((mutant) => {
+    if (redefined.includes(mutant) || mutant.edits.some(({ file }) => changed.has(file)))
+      return true
+    const tests = checksOf(mutant).flatMap(({ files }) => files)
+    return !withTestImports(ROOT, tests).isDisjointFrom(changed)
+  })
+}
 
 /** Works through the items on every core, each core in its own copy of the sources. */
 async function inCopies<T>(
@@ -244,11 +266,17 @@ async function tryMutant(mutant: Mutant, directory: string): Promise<Verdict> {
   }
 }
 
-type Check = { readonly name: string; readonly run: (directory: string) => Promise<Verdict> }
+type Check = {
+  readonly name: string
+  readonly files: readonly string[]
+  readonly run: (directory: string) => Promise<Verdict>
+}
 
 /** The cheap ones first. */
 function checksOf(mutant: Mutant): Check[] {
-  if (REPOSITORY_MUTANTS.includes(mutant)) return [{ name: REPOSITORY, run: tryModel }]
+  if (REPOSITORY_MUTANTS.includes(mutant)) {
+    return [{ name: REPOSITORY, files: [REPOSITORY], run: tryModel }]
+  }
   if (STAGE_MUTANTS.includes(mutant)) return [clientCheck('clients/staged-release')]
   if (BUILD_CACHE_MUTANTS.includes(mutant)) return [clientCheck('clients/build-cache')]
   if (REVISION_MUTANTS.includes(mutant)) return [scenarios(REVISION_TESTS, { isThorough: false })]
@@ -263,11 +291,29 @@ function checksOf(mutant: Mutant): Check[] {
 }
 
 function properties(...command: string[]): Check {
-  return { name: command.join(' '), run: (directory) => tryProperties(directory, command) }
+  return {
+    name: command.join(' '),
+    files: [command[0]],
+    run: (directory) => tryProperties(directory, command),
+  }
 }
 
 function scenarios(names: readonly string[], options?: ScenarioOptions): Check {
-  return { name: names.join(', '), run: (directory) => tryScenarios(names, directory, options) }
+  return {
+    name: names.join(', '),
+    files: findTestFiles(names),
+    run: (directory) => tryScenarios(names, directory, options),
+  }
+}
+
+/** Throws for a name without a file, since vitest would silently run only the other names. */
+function findTestFiles(names: readonly string[]): string[] {
+  return names.flatMap((name) => {
+    const endings = [`/${name}.test.ts`, `/${name}.slow.test.ts`]
+    const files = TEST_FILES.filter((file) => endings.some((ending) => file.endsWith(ending)))
+    if (files.length === 0) throw new Error(`no test file is called ${name}`)
+    return files
+  })
 }
 
 /** A node loads the repository from its jar, so that is built first. */
@@ -287,7 +333,7 @@ function clientCheck(name: string) {
     await build(directory)
     return tryScenarios([name], directory, { selection: ['--project=clients', '--tags-filter=ci'] })
   }
-  return { name, run }
+  return { name, files: findTestFiles([name]), run }
 }
 
 async function tryProperties(directory: string, command: readonly string[]): Promise<Verdict> {
@@ -306,7 +352,7 @@ async function tryScenarios(
   }: ScenarioOptions = {},
 ): Promise<Verdict> {
   const report = join(directory, 'report.json')
-  const files = names.flatMap((name) => [`/${name}.test.ts`, `/${name}.slow.test.ts`])
+  const files = findTestFiles(names)
   // Another mutant's may be there still.
   rmSync(report, { force: true })
   const options = [
