@@ -65,7 +65,7 @@ function credentialsVariable({ id }: Server): SetupSnippet {
 function buildSbt({ id, baseUrl }: Server): SetupSnippet {
   const insecure = baseUrl.startsWith('https:') ? '' : '.withAllowInsecureProtocol(true)'
   const lines = block('ThisBuild / publishTo :=', [
-    'val target = if (isSnapshot.value) "snapshots" else "releases"',
+    'val target = if (version.value.endsWith("SNAPSHOT")) "snapshots" else "releases"',
     `val url = sys.env.getOrElse("AETHER_STAGE_URL", ${urlLiteral(`${baseUrl}/repository/`)} + target)`,
     `Some(MavenRepository("${id}-deploy", url)${insecure})`,
   ])
