@@ -9,7 +9,7 @@ export const T0 = Date.UTC(2024, 0, 2, 3, 4, 5, 678)
 
 /** The fact of a file of `APP` with the name `a-<rest>`. */
 export function fact(rest: string, more: Partial<FileFact> = {}): FileFact {
-  const [version = ''] = /^.*?(?=-sources|\.(?![0-9])|$)/.exec(rest) ?? []
+  const [version = ''] = /^.*?(?=-sources|-linux|\.(?![0-9])|$)/.exec(rest) ?? []
   return factOf(`g/a/${baseVersionOf(version)}/a-${rest}`, more)
 }
 

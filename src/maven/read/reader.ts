@@ -262,9 +262,7 @@ export class Reader {
       upstreamBuilds?.value.facts ?? [],
     )
     if (!builds.ok) return builds
-    const file = isLiteral
-      ? builds.value.newest(coordinates)
-      : builds.value.inherited(fileVersion, coordinates)
+    const file = builds.value.resolve(fileVersion, coordinates)
     if (file === undefined) return ok({ kind: 'lacking', layout })
     const found = await this.#members.find(repository, { ...layout, path: file.path })
     if (!found.ok) return found

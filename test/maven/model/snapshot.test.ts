@@ -188,8 +188,44 @@ describe('a build of the server', () => {
     const builds = buildsOf([...whole, half, damaged, later])
     expect(builds.inherited('1-20240104.000000-3', jar)).toBe(firstJar)
   })
+})
 
-  it('is the only kind of build that has what it was not given', () => {
+describe('a build of a client', () => {
+  const [FIRST, SECOND, THIRD] = [
+    '1-20240102.030405-1',
+    '1-20240103.000000-2',
+    '1-20240104.000000-3',
+  ]
+  const whole = ['.jar', '.pom', '.jar.asc', '.pom.asc'].map((ending) => came(FIRST + ending))
+  const marks = [SECOND, THIRD].map((version) => ({ version, timeMs: CAME_MS }))
+  const signature = { extension: 'jar.asc' }
+
+  it.each([
+    ['-linux.jar', [FIRST, FIRST, FIRST, FIRST]],
+    ['-linux.jar .pom', [FIRST, SECOND, FIRST, undefined]],
+    ['.jar', [SECOND, FIRST, undefined, FIRST]],
+    ['.jar .pom', [SECOND, SECOND, undefined, undefined]],
+  ])('with %s inherits what it lacks, but no signature of another file', (endings, expected) => {
+    const own = endings.split(' ').map((ending) => came(SECOND + ending))
+    const builds = buildsOf([...whole, ...own], marks)
+    expect(whole.map((file) => builds.resolve(SECOND, file)?.fileVersion)).toEqual(expected)
+  })
+
+  it('inherits nothing if it is complete, and passes on no older signature', () => {
+    const sources = came(`${FIRST}-sources.jar`)
+    const later = [came(`${SECOND}.jar`), came(`${SECOND}.pom`), came(`${THIRD}-linux.jar`)]
+    const builds = buildsOf([...whole, sources, ...later], marks)
+    expect(builds.resolve(SECOND, sources)).toBeUndefined()
+    expect(builds.resolve(THIRD, jar)).toBe(later[0])
+    expect(builds.resolve(THIRD, signature)).toBeUndefined()
+  })
+
+  it('inherits no substitute for its own quarantined file', () => {
+    const own = [came(`${SECOND}.pom`), came(`${SECOND}.jar`, { quarantined: true })]
+    expect(buildsOf([...whole, ...own], marks).resolve(SECOND, jar)).toBeUndefined()
+  })
+
+  it('inherits nothing until it is finished', () => {
     const builds = buildsOf([...whole, came('1-20240103.000000-2.jar')])
     expect(builds.inherited('1-20240103.000000-2', pom)).toBeUndefined()
     expect(builds.inherited('1-20240103.000000-9', pom)).toBeUndefined()

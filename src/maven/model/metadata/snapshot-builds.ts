@@ -4,7 +4,8 @@
  *
  * Usually a client names a build and deploys all its files. A file with a literal name such as
  * `app-1.0-SNAPSHOT.jar` instead gets its own server-assigned build. That build inherits all other
- * files from earlier builds, as if the file were replaced in a directory.
+ * files from earlier builds, as if the file were replaced in a directory. So does a client's
+ * finished build without a POM or main file, such as one that only adds a classifier.
  *
  * Builds are ordered by timestamp. A future timestamp, from a client whose clock is ahead, is
  * replaced by the arrival time. Build numbers cannot define the order, because they restart for
@@ -45,6 +46,8 @@ export class SnapshotBuilds {
   readonly #newest: Build | undefined
   /** Files stored under their literal names. */
   readonly #literalFiles: readonly FileFact[]
+  /** A build does not inherit a substitute for these files. */
+  readonly #quarantinedFiles: readonly FileFact[]
   readonly #kinds: FileKinds
   #metadata: Metadata | undefined
 
@@ -55,6 +58,7 @@ export class SnapshotBuilds {
     this.#directory = directory
     this.#kinds = new FileKinds(files)
     this.#literalFiles = readable.filter(({ snapshot }) => snapshot?.kind === 'literal')
+    this.#quarantinedFiles = files.filter(({ quarantined }) => quarantined)
     this.#builds = buildsOf(readable)
     this.#finished = this.#builds.filter(
       (build) => build.isServerAssigned || isFinished(build.files, markOf.get(build.version)),
@@ -87,6 +91,17 @@ export class SnapshotBuilds {
   }
 
   /**
+   * Returns the file that a name resolves to. `version` is the `-SNAPSHOT` version, or the
+   * timestamped version of a build.
+   */
+  resolve(version: string, file: FileKind): FileFact | undefined {
+    if (version === this.#directory.baseVersion) return this.newest(file)
+    const ownFiles = this.#builds.find((build) => build.version === version)?.files
+    const own = ownFiles?.find((fact) => endingOf(fact) === endingOf(file))
+    return own ?? this.inherited(version, file)
+  }
+
+  /**
    * Returns the file that a literal `-SNAPSHOT` name resolves to: the file in the metadata, or a
    * newer file that is stored under the literal name.
    */
@@ -98,7 +113,7 @@ export class SnapshotBuilds {
   }
 
   /**
-   * Returns one file of a server-assigned build, either its own or inherited from an earlier build.
+   * Returns one file of a build that inherits, either its own or inherited from an earlier build.
    * `version` is the build's timestamped version.
    */
   inherited(version: string, file: FileKind): FileFact | undefined {
@@ -106,16 +121,20 @@ export class SnapshotBuilds {
   }
 
   /**
-   * Returns all files of a server-assigned build, both its own and the inherited files. Returns no
+   * Returns all files of a build that inherits, both its own and the inherited files. Returns no
    * files for any other build.
    */
   inheritedBy(version: string): readonly FileFact[] {
-    const at = this.#finished.findIndex(
-      (build) => build.isServerAssigned && build.version === version,
-    )
-    if (at < 0) return []
+    const at = this.#finished.findIndex((each) => each.version === version)
+    const build = this.#finished[at]
+    if (build === undefined || !inherits(build)) return []
     const files = newestFilesByEnding(this.#finished.slice(0, at + 1))
-    return Array.from(files.values(), ({ fact }) => fact)
+    const quarantined = this.#quarantinedFiles
+      .filter(({ fileVersion }) => fileVersion === version)
+      .map(endingOf)
+    return [...files]
+      .filter(([ending, file]) => !quarantined.includes(ending) && !isStaleSignature(file, files))
+      .map(([, { fact }]) => fact)
   }
 
   /**
@@ -259,6 +278,22 @@ function publicationsOf(builds: readonly Build[]): readonly (readonly Build[])[]
     for (const ending of buildEndings) endings.add(ending)
   }
   return publications
+}
+
+function inherits({ isServerAssigned, files }: Build): boolean {
+  return isServerAssigned || !isComplete(files)
+}
+
+const SIGNATURE_SUFFIX = /\.(?:asc|sigstore|sigstore\.json)$/
+
+/**
+ * Reports whether the file is a signature, and a client's later build has replaced the signed file.
+ * Files with literal names arrive in any order, so their signatures may be older.
+ */
+function isStaleSignature(file: CurrentFile, files: ReadonlyMap<string, CurrentFile>): boolean {
+  const signed = files.get(endingOf(file.fact).replace(SIGNATURE_SUFFIX, ''))
+  if (signed === undefined || signed.build.isServerAssigned) return false
+  return compareBuilds(file.build, signed.build) < 0
 }
 
 function compareBuilds(a: Build, b: Build): number {
