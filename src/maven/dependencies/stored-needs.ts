@@ -6,7 +6,7 @@ import type { Refusal } from '../model/refusal.ts'
 import { versionName } from '../model/selector.ts'
 import { sbtSuffixOf } from '../model/version-membership.ts'
 import { idsOf } from '../policy/access/scope.ts'
-import { contentOf, fileOfKind, readNamedFiles, type VersionFile } from '../read/stored-versions.ts'
+import { contentOf, fileOfKind, readNamedFiles } from '../read/stored-versions.ts'
 import type { HostedRepository } from '../repositories/repository.ts'
 import { type ArtifactKey, partitionKeyOf } from '../store/partition-key.ts'
 import type { Entry } from '../store/store.ts'
@@ -15,6 +15,7 @@ import type { PomFault } from './effective-poms.ts'
 import { needsOfModule } from './gradle-module.ts'
 import { type Need, needsOf } from './needs.ts'
 import { type ResolverParts, searchOrderOf } from './resolver.ts'
+import { type Descriptors, readDescriptors, selectDescriptors } from './stored-descriptors.ts'
 import { type PomInputs, readDescriptor, StoredPoms } from './stored-poms.ts'
 import { VersionChoice } from './version-choice.ts'
 
@@ -84,17 +85,37 @@ export class StoredNeeds {
 
   /** Returns the needs of a version. Pass its records as `entries` if they have just been read. */
   async of(stored: StoredVersion, entries?: readonly Entry[]): Promise<Result<Needs, Refusal>> {
-    if (entries !== undefined) {
-      const descriptors = entries.filter(mayBeDescriptor)
-      const { files } = contentOf(this.#parts.store, stored.repository, descriptors)
-      const fromEntries = await this.#needsFromFiles(stored, files)
-      // On failure, read the records again: the files may have been replaced or deleted in the
-      // meantime.
-      if (fromEntries.ok) return fromEntries
-    }
-    const current = await readNamedFiles(this.#parts, stored, stored.version)
+    if (entries === undefined) return this.ofBuild(stored, stored.version)
+    const descriptors = await this.descriptorsOf(stored, entries)
+    return descriptors.ok ? this.ofDescriptors(stored, descriptors.value) : descriptors
+  }
+
+  /** Selects the files that determine a version's needs from its records. */
+  descriptorsOf(
+    stored: StoredVersion,
+    entries: readonly Entry[],
+  ): Promise<Result<Descriptors, Refusal>> {
+    return selectDescriptors(this.#parts, stored, stored.version, entries)
+  }
+
+  /** Returns the needs of a version, given the result of `descriptorsOf`. */
+  async ofDescriptors(
+    stored: StoredVersion,
+    descriptors: Descriptors,
+  ): Promise<Result<Needs, Refusal>> {
+    const found = await this.#needsFromDescriptors(stored, descriptors)
+    // On failure, read the records again: the files may have been replaced or deleted in the
+    // meantime.
+    return found.ok ? found : this.of(stored)
+  }
+
+  /** Returns the needs of the build that `name` resolves to: a timestamped or a base version. */
+  async ofBuild(stored: StoredVersion, name: string): Promise<Result<Needs, Refusal>> {
+    const current = await readDescriptors(this.#parts, stored, name)
     if (!current.ok) return current
-    const found = await this.#needsFromFiles(stored, current.value)
+    const isMissingBuild = name !== stored.version && current.value.served.length === 0
+    if (isMissingBuild) return ok({ needs: [], fault: undefined })
+    const found = await this.#needsFromDescriptors(stored, current.value)
     return found.ok ? ok({ ...found.value, inputs: undefined }) : found
   }
 
@@ -103,12 +124,25 @@ export class StoredNeeds {
     return this.#pomCacheFor(repository).digestsOf(names)
   }
 
+  async #needsFromDescriptors(
+    stored: StoredVersion,
+    { served, blocked }: Descriptors,
+  ): Promise<Result<Needs, Refusal>> {
+    const now = await this.#needsFromFiles(stored, served)
+    if (!now.ok || blocked === undefined) return now
+    const later = await this.#needsFromFiles(stored, blocked)
+    if (!later.ok) return later
+    const needs = [...now.value.needs, ...later.value.needs]
+    return ok({ needs, fault: now.value.fault ?? later.value.fault })
+  }
+
   async #needsFromFiles(
     stored: StoredVersion,
-    files: readonly VersionFile[],
+    entries: readonly Entry[],
   ): Promise<Result<Needs, Refusal>> {
     const { repository, artifactDirectory, version } = stored
     const { store } = this.#parts
+    const { files } = contentOf(store, repository, entries)
     const variants = await this.#pomCacheFor(repository).variants(artifactDirectory, version, files)
     if (!variants.ok) return variants
     const module = fileOfKind(files, 'module')
@@ -190,18 +224,17 @@ export class StoredNeeds {
     const order = searchOrderOf(repositories, origin)
       .flat()
       .map(({ name }) => name)
-    const poms = new StoredPoms(store, () => order)
+    const poms = new StoredPoms(
+      store,
+      () => order,
+      async (key, _version, requested) => {
+        const found = await readDescriptors(this.#parts, key, requested)
+        return found.ok ? ok(contentOf(store, key.repository, found.value.served).files) : found
+      },
+    )
     this.#poms.set(repository, poms)
     return poms
   }
-}
-
-/**
- * Reports whether the entry may be a POM or `.module` file. Checks only the key, to avoid decoding
- * jar records.
- */
-export function mayBeDescriptor({ sortKey }: Entry): boolean {
-  return sortKey.endsWith('.pom') || sortKey.endsWith('.module')
 }
 
 /**

@@ -28,10 +28,14 @@ export type PomInputs = ReadonlyMap<string, string | undefined>
  */
 type Variants = { readonly poms: readonly EffectivePom[]; readonly inputs: PomInputs | undefined }
 
-/** Reads the files of a version. The result may omit files, but not the newest POM. */
+/**
+ * Reads the files of a version. The result may omit files, and its newest POM is used. `requested`
+ * differs from `version` if it names a SNAPSHOT build by its timestamp.
+ */
 type ReadFiles = (
   key: ArtifactKey,
   version: string,
+  requested: string,
 ) => Promise<Result<readonly VersionFile[], Refusal>>
 
 /** Estimated memory of a cache entry in addition to the POM's text. Missing POMs are cached too. */
@@ -57,10 +61,7 @@ export class StoredPoms {
       const artifactDirectory = artifactDirectoryOf(gav)
       this.#rememberedBytes += OVERHEAD_BYTES
       for (const repository of this.#repositoriesOf(artifactDirectory)) {
-        const bytes = await this.#read(
-          { repository, artifactDirectory },
-          baseVersionOf(gav.version),
-        )
+        const bytes = await this.#read({ repository, artifactDirectory }, gav.version)
         if (!bytes.ok) throw new ReadFailure(bytes.error)
         if (bytes.value === undefined) continue
         this.#places.set(formatGav(gav), { repository, groupId: idsOf(artifactDirectory).groupId })
@@ -169,7 +170,7 @@ export class StoredPoms {
     this.#rememberedBytes += OVERHEAD_BYTES
     for (const repository of this.#repositoriesOf(artifactDirectory)) {
       const key = { repository, artifactDirectory }
-      const files = orThrow(await this.#readFiles(key, baseVersionOf(version)))
+      const files = orThrow(await this.#readFiles(key, baseVersionOf(version), version))
       const pom = fileOfKind(files, 'pom')
       if (pom !== undefined) return pom.stored.record.sums.sha256
     }
@@ -177,7 +178,7 @@ export class StoredPoms {
   }
 
   async #read(key: ArtifactKey, version: string): Promise<Result<Uint8Array | undefined, Refusal>> {
-    const files = await this.#readFiles(key, version)
+    const files = await this.#readFiles(key, baseVersionOf(version), version)
     return files.ok ? this.#readPom(files.value) : files
   }
 

@@ -33,7 +33,8 @@ type Build = { artifact: string; number: number; name: string; needs?: string }
 /** Returns the builds that the manual says a cleanup takes. */
 function surplusIn({ stored, released, running, blocked }, buildsMax: number, excluded: string[]) {
   const of = (artifact) => stored.filter((it) => it.artifact === artifact)
-  const needed = new Set([...released, of('lib').at(-1).needs])
+  const servedLib = of('lib').findLast(({ name }) => !blocked.has(name))
+  const needed = new Set([...released, of('lib').at(-1).needs, servedLib?.needs])
   for (const { name, needs } of of('lib')) if (needed.has(name)) needed.add(needs)
   return ARTIFACTS.filter((it) => !excluded.includes(it)).flatMap((artifact) => {
     const unblocked = of(artifact).filter(({ name }) => !blocked.has(name))

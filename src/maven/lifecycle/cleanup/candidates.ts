@@ -9,13 +9,11 @@ import {
   StoredNeeds,
   type StoredVersion,
 } from '../../dependencies/stored-needs.ts'
-import { checkPath } from '../../model/path.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
-import { artifactDirectoryOf, idsOf, UNINDEXED_REPOSITORY } from '../../policy/access/scope.ts'
+import { artifactDirectoryOf, UNINDEXED_REPOSITORY } from '../../policy/access/scope.ts'
 import { listActiveStages, type StageStore } from '../../repositories/stage-store.ts'
 import type { Amount } from '../../store/entry-move.ts'
-import { partitionKeyOf } from '../../store/partition-key.ts'
 import {
   flatMapAhead,
   type ListedDirectory,
@@ -53,7 +51,6 @@ const VERSIONS_MAX = 500_000
 const VISITED_NEEDS_MAX = 100_000
 
 const NO_VERSIONS: Result<readonly StoredVersion[], never> = ok([])
-const NO_NEEDS: Result<Needs, never> = ok({ needs: [], fault: undefined })
 
 /**
  * The versions that a cleanup will remove from a repository. A candidate that a kept version needs
@@ -216,7 +213,7 @@ export class Candidates {
   ): Promise<Result<Needs, Refusal>> {
     await this.#parts.pace.pause()
     const { repository, artifactDirectory, version, build } = dependent
-    if (build !== undefined) return this.#readNeedsOfBuild(dependent, build)
+    if (build !== undefined) return this.#storedNeeds.ofBuild(dependent, build)
     // Cache only indexed versions: the search index deletes a version's cache entry with the
     // version, and it does not cover stages.
     const isIndexed =
@@ -225,18 +222,6 @@ export class Candidates {
     const key = { repository, artifactDirectory }
     const records = entries ? ok(entries) : await readWholeVersion(this.#parts, key, version)
     return records.ok ? this.#cache.of(dependent, records.value) : records
-  }
-
-  async #readNeedsOfBuild(
-    dependent: StoredVersion,
-    build: string,
-  ): Promise<Result<Needs, Refusal>> {
-    const { repository, artifactDirectory, version } = dependent
-    const stem = `${artifactDirectory}/${version}/${idsOf(artifactDirectory).artifactId}-${build}.`
-    if (!checkPath(`${stem}pom`).ok) return NO_NEEDS
-    const partitionKey = partitionKeyOf(repository, artifactDirectory)
-    const buildFiles = await this.#parts.store.scan(partitionKey, stem, (entry) => entry)
-    return buildFiles.ok ? this.#storedNeeds.of(dependent, buildFiles.value.entries) : buildFiles
   }
 
   async *#readKeptVersions(directory: ListedDirectory): Stream<KeptVersion> {

@@ -15,12 +15,8 @@ import { type DistributedMap, type MapSpace, OPERATIONS_MAX } from '../../../bas
 import { ok, type Result } from '../../../base/result.ts'
 import type { Hosting, InlineContext } from '../../../slice/index.ts'
 import { type Need, need, type Role } from '../../dependencies/needs.ts'
-import {
-  mayBeDescriptor,
-  type Needs,
-  type StoredNeeds,
-  type StoredVersion,
-} from '../../dependencies/stored-needs.ts'
+import type { Descriptors } from '../../dependencies/stored-descriptors.ts'
+import type { Needs, StoredNeeds, StoredVersion } from '../../dependencies/stored-needs.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { bucketOf, cleanupNeedsKey, SEARCH_SPACE } from '../../search/index-store.ts'
 import { decodeRecord, isQuarantined } from '../../store/record.ts'
@@ -83,13 +79,15 @@ export class NeedsCache {
 
   /** Returns at least the needs that pass the filter. `entries` are the version's records. */
   async of(dependent: StoredVersion, entries: readonly Entry[]): Promise<Result<Needs, Refusal>> {
-    const cached = await this.#readIfCurrent(dependent, entries)
+    const descriptors = await this.#storedNeeds.descriptorsOf(dependent, entries)
+    if (!descriptors.ok) return descriptors
+    const cached = await this.#readIfCurrent(dependent, descriptors.value)
     if (cached !== undefined) return ok({ needs: cached, fault: undefined })
-    const parsed = await this.#storedNeeds.of(dependent, entries)
+    const parsed = await this.#storedNeeds.ofDescriptors(dependent, descriptors.value)
     if (!parsed.ok || parsed.value.inputs === undefined) return parsed
     const { inputs } = parsed.value
     const needs = parsed.value.needs.filter(this.#filter.accepts)
-    const digest = this.#digestOf(entries, [...inputs.values()])
+    const digest = this.#digestOf(descriptors.value, [...inputs.values()])
     await this.#add(dependent, pack({ digest, poms: [...inputs.keys()], rows: rowsOf(needs) }))
     return ok({ needs, fault: undefined })
   }
@@ -102,7 +100,7 @@ export class NeedsCache {
 
   async #readIfCurrent(
     dependent: StoredVersion,
-    entries: readonly Entry[],
+    descriptors: Descriptors,
   ): Promise<readonly Need[] | undefined> {
     try {
       const bucket = bucketOf(dependent.artifactDirectory)
@@ -110,7 +108,7 @@ export class NeedsCache {
       if (!found.ok || found.value === undefined) return undefined
       const { digest, poms, rows } = unpack(found.value.value)
       const current = await this.#storedNeeds.pomDigests(dependent.repository, poms)
-      if (!current.ok || this.#digestOf(entries, current.value) !== digest) return undefined
+      if (!current.ok || this.#digestOf(descriptors, current.value) !== digest) return undefined
       return rows.map(needOf)
     } catch {
       // A damaged entry, or an entry in a later format, counts as missing.
@@ -118,8 +116,11 @@ export class NeedsCache {
     }
   }
 
-  #digestOf(entries: readonly Entry[], pomDigests: readonly (string | undefined)[]): string {
-    const files = entries.filter(mayBeDescriptor).map(({ sortKey, value }) => {
+  #digestOf(
+    { served, blocked = [] }: Descriptors,
+    pomDigests: readonly (string | undefined)[],
+  ): string {
+    const files = [...served, ...blocked].map(({ sortKey, value }) => {
       const record = decodeRecord(value)
       return [sortKey, record.sums.sha256, isQuarantined(record)]
     })
