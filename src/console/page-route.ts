@@ -1,6 +1,5 @@
 import type { ComponentType } from 'preact'
 import type { Session } from './api/session.ts'
-import type { IconName } from './components/icon.tsx'
 
 /** Props of a page. Path parameters are decoded, and a missing optional parameter is empty. */
 export type PageProps<Name extends string = never> = {
@@ -20,11 +19,4 @@ export type PageRoute = {
    * replaced by the sign-in form or, for a signed-in user, by a "Not allowed" page.
    */
   readonly isAllowed: (session: Session) => boolean
-  /** The page's navigation entry. It stays highlighted on all pages below `href`. */
-  readonly link?: {
-    readonly section: string
-    readonly label: string
-    readonly href: string
-    readonly icon: IconName
-  }
 }

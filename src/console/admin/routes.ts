@@ -10,22 +10,17 @@ const isAdministrator = (session: Session) => session.may('administer')
 const mayRelease = (session: Session) =>
   isAdministrator(session) || session.me.releases !== undefined
 
-const PLATFORM = 'Platform'
-const ADMINISTRATION = 'Administration'
-
-/** The admin pages, in navigation order. */
+/** The admin pages. */
 export const ADMIN_ROUTES: readonly PageRoute[] = [
   {
     path: '/cluster',
     load: async () => (await import('./pages.ts')).ClusterPage,
     isAllowed: (session) => session.may('read'),
-    link: { section: PLATFORM, label: 'Cluster', href: '/cluster', icon: 'server' },
   },
   {
     path: '/applications',
     load: async () => (await import('./pages.ts')).ApplicationsPage,
     isAllowed: mayRelease,
-    link: { section: PLATFORM, label: 'Applications', href: '/applications', icon: 'grid' },
   },
   {
     path: '/applications/:name/:tab?',
@@ -36,7 +31,6 @@ export const ADMIN_ROUTES: readonly PageRoute[] = [
     path: '/services',
     load: async () => (await import('./pages.ts')).ServicesPage,
     isAllowed: isAdministrator,
-    link: { section: PLATFORM, label: 'Services', href: '/services', icon: 'layers' },
   },
   {
     path: '/services/:name',
@@ -47,12 +41,6 @@ export const ADMIN_ROUTES: readonly PageRoute[] = [
     path: '/repositories',
     load: async () => (await import('./pages.ts')).RepositoriesPage,
     isAllowed: isAdministrator,
-    link: {
-      section: ADMINISTRATION,
-      label: 'Repositories',
-      href: '/repositories',
-      icon: 'database',
-    },
   },
   {
     path: '/repositories/:name',
@@ -63,36 +51,30 @@ export const ADMIN_ROUTES: readonly PageRoute[] = [
     path: '/storage',
     load: async () => (await import('./pages.ts')).StoragePage,
     isAllowed: isAdministrator,
-    link: { section: ADMINISTRATION, label: 'Storage', href: '/storage', icon: 'pie' },
   },
   {
     path: '/trash',
     load: async () => (await import('./pages.ts')).TrashPage,
     isAllowed: (session) => session.maySomewhere('delete'),
-    link: { section: ADMINISTRATION, label: 'Trash', href: '/trash', icon: 'trash' },
   },
   {
     path: '/blocks',
     load: async () => (await import('./pages.ts')).BlocksPage,
     isAllowed: (session) => session.maySomewhere('read'),
-    link: { section: ADMINISTRATION, label: 'Blocks', href: '/blocks', icon: 'block' },
   },
   {
     path: '/access/:tab?',
     load: async () => (await import('./pages.ts')).AccessPage,
     isAllowed: isAdministrator,
-    link: { section: ADMINISTRATION, label: 'Access', href: '/access', icon: 'shield' },
   },
   {
     path: '/audit/:tab?',
     load: async () => (await import('./pages.ts')).AuditPage,
     isAllowed: isAdministrator,
-    link: { section: ADMINISTRATION, label: 'Audit', href: '/audit', icon: 'list' },
   },
   {
     path: '/backups',
     load: async () => (await import('./pages.ts')).BackupsPage,
     isAllowed: isAdministrator,
-    link: { section: ADMINISTRATION, label: 'Backups', href: '/backups', icon: 'archive' },
   },
 ]

@@ -1,9 +1,14 @@
 /** Layout components for page content. */
-import type { ComponentChildren } from 'preact'
-import { useEffect } from 'preact/hooks'
+
+import { type ComponentChildren, createContext } from 'preact'
+import { useContext, useEffect } from 'preact/hooks'
 import { Link } from 'wouter-preact'
+import { type TabLink, TabLinks } from './tabs.tsx'
 
 export type Crumb = { readonly label: string; readonly href: string }
+
+/** The pages that share the current page's sidebar entry. They appear below its heading. */
+export const PageTabs = createContext<readonly TabLink[]>([])
 
 type PageProps = {
   /** The page heading, also used as the document title. */
@@ -18,6 +23,7 @@ type PageProps = {
 }
 
 export function Page({ title, status, description, crumbs = [], actions, children }: PageProps) {
+  const tabs = useContext(PageTabs)
   useEffect(() => {
     document.title = `${title} – Aether`
   }, [title])
@@ -42,6 +48,7 @@ export function Page({ title, status, description, crumbs = [], actions, childre
         </div>
         {actions && <div class="row">{actions}</div>}
       </div>
+      {tabs.length > 0 && <TabLinks label="Related pages" tabs={tabs} />}
       {children}
     </div>
   )

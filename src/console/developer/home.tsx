@@ -49,7 +49,7 @@ export function Home() {
           {pages && overview && (
             <pages.HealthChecks facts={overview.facts} steps={overview.steps} onChange={onChange} />
           )}
-          <Card title="Use this server in your builds">
+          <Card title="Use this server in your builds" actions={<Link href="/api">HTTP API</Link>}>
             <BuildSetup key={changeCount} />
           </Card>
         </div>

@@ -4,13 +4,12 @@ import type { PageRoute } from '../page-route.ts'
 const mayRead = (session: Session) => session.maySomewhere('read')
 const mayDeploy = (session: Session) => session.maySomewhere('deploy')
 
-/** The developer pages, in navigation order. */
+/** The developer pages. */
 export const DEVELOPER_ROUTES: readonly PageRoute[] = [
   {
     path: '/',
     load: async () => (await import('./pages.ts')).Home,
     isAllowed: mayRead,
-    link: { section: '', label: 'Home', href: '/', icon: 'home' },
   },
   {
     path: '/search',
@@ -26,7 +25,6 @@ export const DEVELOPER_ROUTES: readonly PageRoute[] = [
     path: '/browse/*?',
     load: async () => (await import('./pages.ts')).Browse,
     isAllowed: mayRead,
-    link: { section: '', label: 'Browse', href: '/browse', icon: 'folder' },
   },
   {
     path: '/files/:repository/*?',
@@ -37,7 +35,6 @@ export const DEVELOPER_ROUTES: readonly PageRoute[] = [
     path: '/findings/:tab?',
     load: async () => (await import('./pages.ts')).FindingsPage,
     isAllowed: mayRead,
-    link: { section: '', label: 'Findings', href: '/findings', icon: 'alert' },
   },
   {
     path: '/advisories/:name',
@@ -49,19 +46,16 @@ export const DEVELOPER_ROUTES: readonly PageRoute[] = [
     load: async () => (await import('./pages.ts')).WhyPage,
     // Also open to signed-in users without any grant, who need this page the most.
     isAllowed: (session) => mayRead(session) || !session.isAnonymous,
-    link: { section: '', label: 'Build errors', href: '/why', icon: 'search' },
   },
   {
     path: '/upload',
     load: async () => (await import('./pages.ts')).Upload,
     isAllowed: mayDeploy,
-    link: { section: '', label: 'Upload', href: '/upload', icon: 'upload' },
   },
   {
     path: '/stages',
     load: async () => (await import('./pages.ts')).StagesPage,
     isAllowed: mayDeploy,
-    link: { section: '', label: 'Stages', href: '/stages', icon: 'package' },
   },
   {
     path: '/stages/:id',
@@ -72,12 +66,10 @@ export const DEVELOPER_ROUTES: readonly PageRoute[] = [
     path: '/tokens',
     load: async () => (await import('./pages.ts')).OwnTokens,
     isAllowed: (session) => !session.isAnonymous,
-    link: { section: '', label: 'My tokens', href: '/tokens', icon: 'key' },
   },
   {
     path: '/api',
     load: async () => (await import('./pages.ts')).Reference,
     isAllowed: mayRead,
-    link: { section: '', label: 'API', href: '/api', icon: 'code' },
   },
 ]

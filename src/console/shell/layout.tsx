@@ -1,14 +1,16 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { Link, useLocation } from 'wouter-preact'
+import { Link, matchRoute, useLocation, useRouter } from 'wouter-preact'
 import { signOut, useSession } from '../api/session.ts'
 import { useAction } from '../api/use-action.ts'
 import { Button } from '../components/button.tsx'
 import { Icon } from '../components/icon.tsx'
+import { PageTabs } from '../components/page.tsx'
 import { Toasts } from '../components/toast.tsx'
 import { AnnouncedWarnings, announceWarnings } from '../components/warning-list.tsx'
 import { CONSOLE_PATH } from '../location.ts'
 import type { PageRoute } from '../page-route.ts'
+import { isWithin, type NavigationEntry, navigationEntries, tabsAt } from './navigation.ts'
 import { SearchBox } from './search-box.tsx'
 
 type LayoutProps = { readonly routes: readonly PageRoute[]; readonly children: ComponentChildren }
@@ -19,7 +21,9 @@ export function Layout({ routes, children }: LayoutProps) {
   const [path] = useLocation()
   const [isMenuOpen, setMenuOpen] = useState(false)
   const main = useRef<HTMLElement>(null)
-  const links = routes.flatMap(({ link, isAllowed }) => (link && isAllowed(session) ? [link] : []))
+  const { parser } = useRouter()
+  const routeOf = (href: string) => routes.find((route) => matchRoute(parser, route.path, href)[0])
+  const links = navigationEntries((href) => routeOf(href)?.isAllowed(session) === true)
 
   // Holds the path of the initial page load, which the effect skips. The first navigation clears
   // it, so that a return to that page is not skipped.
@@ -59,7 +63,7 @@ export function Layout({ routes, children }: LayoutProps) {
       {links.length > 0 && <Navigation links={links} path={path} isOpen={isMenuOpen} />}
       <main ref={main} tabIndex={-1}>
         <AnnouncedWarnings />
-        {children}
+        <PageTabs.Provider value={tabsAt(links, path)}>{children}</PageTabs.Provider>
       </main>
       <Toasts />
     </div>
@@ -67,23 +71,26 @@ export function Layout({ routes, children }: LayoutProps) {
 }
 
 type NavigationProps = {
-  readonly links: readonly NonNullable<PageRoute['link']>[]
+  readonly links: readonly NavigationEntry[]
   readonly path: string
   /** Whether the menu is open. Only small screens collapse it. */
   readonly isOpen: boolean
 }
 
 function Navigation({ links, path, isOpen }: NavigationProps) {
-  const isCurrent = (href: string) => path === href || path.startsWith(`${href}/`)
   return (
     <nav class={isOpen ? 'side-bar open' : 'side-bar'} aria-label="Pages">
       {[...Map.groupBy(links, ({ section }) => section)].map(([section, members]) => (
         <div key={section}>
           {section !== '' && <p>{section}</p>}
-          {members.map(({ href, icon, label }) => (
-            <Link key={href} href={href} aria-current={isCurrent(href) ? 'page' : undefined}>
-              <Icon name={icon} />
-              {label}
+          {members.map((entry) => (
+            <Link
+              key={entry.href}
+              href={entry.href}
+              aria-current={isWithin(entry, path) ? 'page' : undefined}
+            >
+              <Icon name={entry.icon} />
+              {entry.label}
             </Link>
           ))}
         </div>

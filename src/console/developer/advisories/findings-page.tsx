@@ -11,7 +11,6 @@ import { useLoad } from '../../api/use-load.ts'
 import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
 import { Card, Page } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { TabLinks } from '../../components/tabs.tsx'
 import { showDateTime, showNumber } from '../../format.ts'
 import type { PageProps } from '../../page-route.ts'
 import { AdvisoryLink } from './columns.tsx'
@@ -24,37 +23,22 @@ import { AdvisorySetAge, Doubts, NoAdvisories } from './set-status.tsx'
 /** Maximum number of findings requested, most severe first. Nobody would read a longer list. */
 const FINDINGS_MAX = 2_000
 
-const TABS = [
-  { id: '', label: 'All' },
-  { id: 'running', label: 'Running' },
-  { id: 'gaps', label: 'Gaps' },
-  { id: 'dismissed', label: 'Dismissed' },
-  { id: 'exempt', label: 'Exempt' },
-]
+const OTHER_TABS = new Map([
+  ['gaps', Gaps],
+  ['dismissed', Dismissals],
+  ['exempt', Exemptions],
+])
 
 export function FindingsPage({ params: { tab } }: PageProps<'tab'>) {
   const [loadCount, setLoadCount] = useState(0)
-  const currentTab = TABS.find(({ id }) => id === tab)?.id ?? ''
-  const tabs = TABS.map(({ id, label }) => {
-    return {
-      label,
-      href: id === '' ? '/findings' : `/findings/${id}`,
-      isCurrent: id === currentTab,
-    }
-  })
+  const Content = OTHER_TABS.get(tab)
   return (
     <Page
       title="Findings"
       description="Vulnerable libraries in running and hosted artifacts, and the lowest version that fixes each."
       actions={<LoadAdvisoriesButton onLoaded={() => setLoadCount(loadCount + 1)} />}
     >
-      <TabLinks label="Findings" tabs={tabs} />
-      {(currentTab === '' || currentTab === 'running') && (
-        <Findings key={loadCount} running={currentTab === 'running'} />
-      )}
-      {currentTab === 'gaps' && <Gaps />}
-      {currentTab === 'dismissed' && <Dismissals />}
-      {currentTab === 'exempt' && <Exemptions />}
+      {Content ? <Content /> : <Findings key={loadCount} running={tab === 'running'} />}
     </Page>
   )
 }
