@@ -33,31 +33,15 @@ create_directories() {
   [ -d $DATA ] || install -d -m 700 -o aether -g aether $DATA
 }
 
-# Settings, data or a unit that were there before the package are never changed.
-is_first_installation() {
-  [ ! -e $SETTINGS/aether.toml ] && [ ! -e $DATA/engine ] && [ ! -e $DATA/consensus ] &&
-    [ ! -e $LOCAL_UNIT ] && ! grep -qsr '^Environment' $LOCAL_UNIT.d
-}
+has_data() { [ -e $DATA/engine ] || [ -e $DATA/consensus ]; }
 
-# create_secret FILE PREFIX
-create_secret() {
-  [ ! -s "$1" ] || return 0
-  random=$(od -An -N32 -tx1 /dev/urandom | tr -d ' \n')
-  install -m 600 -o aether -g aether /dev/null "$1"
-  echo "$2$random" >"$1"
-}
-
-# The settings appear last and whole. After a full disk, the next attempt is a first installation.
+# The file has only comments: the node itself applies the safe defaults, and creates its secrets.
 create_settings() {
-  create_secret $SETTINGS/encryption.key ''
-  create_secret $SETTINGS/admin.token aether_
+  [ ! -e $SETTINGS/aether.toml ] && [ ! -L $SETTINGS/aether.toml ] || return 0
   install -m 640 -g aether /dev/null $SETTINGS/aether.toml.new
   cat >$SETTINGS/aether.toml.new <<END
 # All settings: /usr/lib/aether/docs/reference/settings.md
 # After a change, run: sudo aether start --check && sudo systemctl restart aether
-require_tokens = true
-admin_token_file = "$SETTINGS/admin.token"
-encryption_key_file = "$SETTINGS/encryption.key"
 
 # To accept requests from other machines:
 # host = "0.0.0.0"
@@ -65,7 +49,7 @@ encryption_key_file = "$SETTINGS/encryption.key"
 # tls_certificate = "$SETTINGS/fullchain.pem"
 # tls_key = "$SETTINGS/privkey.pem"
 END
-  sync $SETTINGS/encryption.key $SETTINGS/admin.token $SETTINGS/aether.toml.new
+  sync $SETTINGS/aether.toml.new
   mv $SETTINGS/aether.toml.new $SETTINGS/aether.toml
   sync $SETTINGS
 }
@@ -77,13 +61,19 @@ run_unit() {
   return 1
 }
 
+# Fails unless the node runs afterwards.
 start_node() {
+  if systemctl is-enabled aether 2>/dev/null | grep -q masked; then
+    echo 'Aether was not started, because its unit is masked. To start it, run:'
+    echo '    sudo systemctl unmask aether && sudo systemctl enable --now aether'
+    return 1
+  fi
   ! command -v systemctl >/dev/null || systemctl --quiet enable aether || true
   if ! may_run start; then
     echo 'Aether was not started. To start it, run: sudo systemctl start aether'
-  elif run_unit start; then
-    echo 'Aether is running.'
+    return 1
   fi
+  run_unit start && echo "Aether is running. $(systemctl show --property StatusText --value aether)"
 }
 
 upgrade_node() {
@@ -105,12 +95,10 @@ upgrade_node() {
 }
 
 explain_sign_in() {
-  cat <<END
-The console is at http://127.0.0.1:8080, for this machine only. Every request needs a token.
-To sign in, use the administrator's token: sudo cat $SETTINGS/admin.token
-Commands need no token with sudo, for example: sudo aether repo add central
-The settings are in $SETTINGS/aether.toml. Keep a copy of $SETTINGS/encryption.key elsewhere.
-END
+  [ ! -e $SETTINGS/admin.token ] ||
+    echo "To sign in to the console, use the administrator's token: sudo cat $SETTINGS/admin.token"
+  echo 'Commands need no token with sudo, for example: sudo aether repo add central'
+  [ ! -e $SETTINGS/encryption.key ] || echo "Keep a copy of $SETTINGS/encryption.key elsewhere."
 }
 
 explain_move() {
@@ -134,14 +122,14 @@ if grep -qs '^ExecStart=.*/opt/aether' $LOCAL_UNIT; then
   explain_move
 elif [ -e $INSTALLED ]; then
   upgrade_node
-elif is_first_installation; then
-  create_settings
-  start_node
-  explain_sign_in
 elif has_systemd && systemctl --quiet is-active aether; then
   upgrade_node
-else
+elif has_data; then
   echo "The existing settings in $SETTINGS and the existing data were kept."
-  start_node
+  start_node || true
+else
+  create_settings
+  if start_node; then explain_sign_in; fi
+  echo "The settings are in $SETTINGS/aether.toml. Next steps: /usr/lib/aether/docs/operate/install.md"
 fi
 touch $INSTALLED

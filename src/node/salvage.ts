@@ -15,6 +15,7 @@ import { localDisk } from '../storage/disk.ts'
 import { namesIn } from '../storage/salvage/file-copy.disk.ts'
 import { readConfig } from './config/config.ts'
 import type { Flags, Variables } from './config/given.ts'
+import { hasPackageDefaults, setPackageDefaults } from './config/package-defaults.ts'
 
 export type NodeSalvageOptions = Pick<SalvageOptions, 'onStep' | 'check'> & {
   readonly flags: Flags
@@ -51,6 +52,7 @@ export async function salvageNode(
     await mkdir(staging, { recursive: true })
     const peering = config.value.cluster
     const salvage = await salvageDirectory({ from, to: staging, peering, onStep, check })
+    setPackageDefaults(staging, hasPackageDefaults(from))
     for (const name of await namesIn(staging)) {
       await rename(join(staging, name), join(to, name))
     }

@@ -18,7 +18,7 @@ const PERMANENT_FAULTS: readonly FaultCode[] = [
   'data-format-newer',
   'tls-refused',
 ]
-const PERMANENT_SYSTEM_ERRORS = ['EADDRNOTAVAIL', 'EEXIST', 'EISDIR', 'ENOENT', 'ENOTDIR']
+const PERMANENT_SYSTEM_ERRORS = ['EEXIST', 'EISDIR', 'ENOENT', 'ENOTDIR']
 
 /** Returns the exit code of a node that could not start. */
 export function exitCodeOfStart(cause: unknown, env: Variables): number {

@@ -19,6 +19,7 @@ import {
 import { RUNTIME_DIRECTORY } from './access/local-access.ts'
 import { type Config, readConfig } from './config/config.ts'
 import type { Flags } from './config/given.ts'
+import { prepareFirstStart } from './config/package-defaults.ts'
 import { withReachableListener } from './joining/addresses.ts'
 import { awaitsEnrollment, waitUntilEnrolled } from './joining/await-enrollment.ts'
 import { localUrl } from './local-url.ts'
@@ -34,6 +35,7 @@ import {
   exitCodeOfStart,
   explain,
 } from './start-failure.ts'
+import { chooseStopSignals, stopSignal } from './stop-signals.ts'
 import { SystemdNotifier } from './systemd-notifier.ts'
 import { greeting } from './ui/greeting.ts'
 
@@ -89,11 +91,6 @@ const CLUSTER_WAIT_MS = 10_000
  */
 const CLOSE_MS = 90_000
 
-/**
- * Window in which a repeated signal counts as a duplicate, not as a request to exit immediately.
- */
-const SAME_SIGNAL_MS = 1_000
-
 /** Time allowed for writing the final message, since standard error may have no reader. */
 const FINAL_MESSAGE_TIMEOUT_MS = 1_000
 
@@ -112,9 +109,10 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
   }
   const slices = env['AETHER_INFRA']
   if (options.check) return { stopped: check(config.value, slices, options) }
+  const signals = chooseStopSignals(env)
   retainModules(import.meta.url)
   if (await awaitsEnrollment(config.value)) {
-    return { stopped: startOnceEnrolled(config.value, systemd, options) }
+    return { stopped: startOnceEnrolled(config.value, signals, systemd, options) }
   }
   countBuffersAsHeap()
   limitMallocReserve()
@@ -125,9 +123,10 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
   const log = openLogFor(config.value, options)
   for (const warning of settingsWarnings(config.value)) log.logger.warn(warning)
   try {
+    const prepared = withGeneratedFiles(config.value, options)
     const request = Promise.withResolvers<StopCause>()
     const node = await openNode({
-      config: await withReachableListener(config.value),
+      config: await withReachableListener(prepared),
       logger: log.logger,
       requestLog: log.requests,
       recentLog: log.recentLines,
@@ -139,8 +138,8 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
       restart: successor && { program: successor, flags, env },
       ...(slices === undefined ? {} : { slices }),
     })
-    const stop = Promise.race([stopSignal(), request.promise])
-    const running = { node, log, stop, systemd, data: config.value.data, config: config.value }
+    const stop = Promise.race([stopSignal(signals), request.promise])
+    const running = { node, log, stop, systemd, data: prepared.data, config: prepared }
     void recordProcess(running)
     return { stopped: run(running, options).finally(() => log.close()) }
   } catch (cause) {
@@ -149,6 +148,15 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
     stderr.write(`aether: ${explain(diagnosed)}\n`)
     return { stopped: systemd.show(explain(diagnosed)).then(() => exitCodeOfStart(diagnosed, env)) }
   }
+}
+
+/** Creates the package's key and token at the first start, and returns the settings with them. */
+function withGeneratedFiles(config: Config, { flags, env }: StartOptions): Config {
+  prepareFirstStart(config.data, config.packageDefaults)
+  if (config.packageDefaults === undefined) return config
+  const reread = readConfig(flags, env)
+  if (!reread.ok) throw new AetherError('settings-refused', reread.error.detail, '')
+  return reread.value
 }
 
 function warn(text: string, { stderr }: StartOptions): void {
@@ -166,10 +174,11 @@ function openLogFor({ logLevel, given }: Config, { terminalLine }: StartOptions)
  */
 async function startOnceEnrolled(
   config: Config,
+  signals: readonly NodeJS.Signals[],
   systemd: SystemdNotifier,
   options: StartOptions,
 ): Promise<number> {
-  const enrolled = waitUntilEnrolled(config)
+  const enrolled = waitUntilEnrolled(config, signals)
   const reason = notEnrolled(config.data)
   options.stderr.write(`aether: waiting, since ${explain(reason)}\n`)
   systemd.started(() => `Not ready: ${reason.message}`)
@@ -239,26 +248,6 @@ async function greet(
     const next =
       freshToken === undefined ? '' : '; start with --new-admin-token to print a new token'
     logger.warn({ reason: error.message }, `the startup message could not be written${next}`)
-  })
-}
-
-/**
- * Resolves with the first stop signal. The terminal, npm and the launcher may each forward that
- * signal, so duplicates are ignored briefly. A later signal terminates the process immediately.
- */
-function stopSignal(): Promise<StopCause> {
-  return new Promise((resolve) => {
-    let firstSignalMs: number | undefined
-    for (const name of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) {
-      const listener = () => {
-        firstSignalMs ??= performance.now()
-        resolve({ signal: name })
-        if (performance.now() - firstSignalMs < SAME_SIGNAL_MS) return
-        process.off(name, listener)
-        process.kill(process.pid, name)
-      }
-      process.on(name, listener)
-    }
   })
 }
 

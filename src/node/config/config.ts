@@ -13,6 +13,7 @@ import { type ClusterConfig, ClusterSection, readClusterConfig } from './cluster
 import { DEFAULT_DATA } from './data-directory.ts'
 import { readEncryptionKeys } from './encryption-keys.ts'
 import { type ConfigRefusal, type Flags, GivenSettings, refuse, type Variables } from './given.ts'
+import { findPackageDefaults, PACKAGE_LAYOUT, type PackageDefaults } from './package-defaults.ts'
 import { PathPrefix } from './path-prefix.ts'
 import { PublicUrl, publicHostOf } from './public-url.ts'
 import { StorageSection } from './storage-section.ts'
@@ -27,6 +28,8 @@ export type Config = Omit<z.output<typeof Settings>, 'cluster'> & {
   readonly cluster: ClusterConfig | undefined
   /** Keys for encryption at rest. Undefined if no key is set. */
   readonly encryptionKeys: EncryptionKeys | undefined
+  /** The Linux package's defaults, if they apply. The other fields include them. */
+  readonly packageDefaults: PackageDefaults | undefined
   /** The raw settings, including slice settings, which `configureSlices` validates. */
   readonly given: GivenSettings
 }
@@ -96,7 +99,7 @@ export const Settings = z.strictObject({
   trustedProxies: StringList.pipe(z.array(Network)).default([]),
   /** The node's URL path prefix, if the reverse proxy does not strip it. */
   pathPrefix: PathPrefix,
-  /** Requires a token for requests on loopback too. */
+  /** Requires a token for requests on loopback too. The Linux package's default is `true`. */
   requireTokens: z._default(boolean(), false),
   /** Allows anonymous reads on a node that otherwise requires tokens. */
   anonymousRead: z._default(boolean(), false),
@@ -107,7 +110,8 @@ export const Settings = z.strictObject({
   realm: Realm.default('aether'),
   /**
    * A file with the initial admin token, which is otherwise generated and printed. It applies only
-   * while the cluster has no administrator.
+   * while the cluster has no administrator. The Linux package's default is
+   * `/etc/aether/admin.token`.
    */
   adminTokenFile: AdminTokenFile.optional(),
   /**
@@ -141,7 +145,8 @@ export const Settings = z.strictObject({
   tlsKey: z.string().optional(),
   /**
    * A file with the key that encrypts secrets at rest: at least 32 characters, the same on all
-   * nodes, and outside the data directory.
+   * nodes, and outside the data directory. The Linux package's default is
+   * `/etc/aether/encryption.key`.
    */
   encryptionKeyFile: z.string().min(1).optional(),
   /** The encryption key itself instead of a file, intended for `AETHER_ENCRYPTION_KEY`. */
@@ -178,11 +183,18 @@ export const SETTING_NAMES = Object.keys(Settings.shape).map(snakeCase)
  * Reads the settings from all four sources. An error names the source, the key, the given value and
  * the expected value.
  */
-export function readConfig(flags: Flags, env: Variables): Result<Config, ConfigRefusal> {
+export function readConfig(
+  flags: Flags,
+  env: Variables,
+  layout = PACKAGE_LAYOUT,
+): Result<Config, ConfigRefusal> {
   const sources = GivenSettings.read(flags, env)
   if (!sources.ok) return sources
-  const given = sources.value
-  const read = readSettings(Settings, given.pick(SETTING_NAMES))
+  const packageDefaults = findPackageDefaults(sources.value, env, layout)
+  const { values = {}, missingFiles = {} } = packageDefaults ?? {}
+  const given = sources.value.withDefaults(values, "the package's default")
+  const names = SETTING_NAMES.filter((name) => !(name in missingFiles))
+  const read = readSettings(Settings, given.pick(names))
   if (read.issues !== undefined) {
     return refuse(...read.issues.map((issue) => given.explain(issue, 'aether', SETTING_NAMES)))
   }
@@ -190,7 +202,7 @@ export function readConfig(flags: Flags, env: Variables): Result<Config, ConfigR
   const hosts = new Set(nodeSettings.hosts)
   const publicHost = publicHostOf(nodeSettings)
   if (publicHost !== undefined) hosts.add(publicHost)
-  const settings = { ...nodeSettings, hosts: [...hosts] }
+  const settings = { ...nodeSettings, hosts: [...hosts], packageDefaults }
   const { tlsCertificate, tlsKey } = settings
   if ((tlsCertificate === undefined) !== (tlsKey === undefined)) {
     const presentSetting = tlsKey === undefined ? 'tls_certificate' : 'tls_key'

@@ -70,6 +70,13 @@ export class GivenSettings {
     return ok(new GivenSettings(path ?? CONFIG_FILE, all, dataWarning))
   }
 
+  /** Adds default values, which messages attribute to `source`. */
+  withDefaults(values: Readonly<Record<string, unknown>>, source: string): GivenSettings {
+    const placeOf = () => source
+    const defaults = Object.entries(values).map(([key, value]) => ({ key, value, placeOf }))
+    return new GivenSettings(this.path, withOverrides(defaults, this.#all), this.dataWarning)
+  }
+
   /** Returns the settings with the given names. */
   pick(names: readonly string[]): Readonly<Record<string, unknown>> {
     const picked = this.#all.filter(({ key }) => names.some((name) => isSameName(name, key)))

@@ -7,8 +7,6 @@ import type { Config } from '../config/config.ts'
 /** Poll interval, short enough that the operator notices no delay after running the command. */
 const POLL_MS = 250
 
-const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const
-
 /**
  * Reports whether the node must wait for enrollment. Returns false for an unreadable directory, so
  * that startup continues and reports the error.
@@ -26,13 +24,16 @@ export async function awaitsEnrollment({ cluster, data }: Config): Promise<boole
  * Waits for enrollment without opening the directory or a port, so that `cluster init` and `join`
  * can run and a disk can be mounted. Resolves with false if a stop signal arrives.
  */
-export async function waitUntilEnrolled(config: Config): Promise<boolean> {
+export async function waitUntilEnrolled(
+  config: Config,
+  stopSignals: readonly NodeJS.Signals[],
+): Promise<boolean> {
   let isStopped = false
   const stop = () => {
     isStopped = true
   }
-  for (const signal of STOP_SIGNALS) process.on(signal, stop)
+  for (const signal of stopSignals) process.on(signal, stop)
   while (!isStopped && (await awaitsEnrollment(config))) await sleep(POLL_MS)
-  for (const signal of STOP_SIGNALS) process.off(signal, stop)
+  for (const signal of stopSignals) process.off(signal, stop)
   return !isStopped
 }

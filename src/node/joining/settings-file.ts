@@ -20,6 +20,7 @@ import { localDisk } from '../../storage/disk.ts'
 import { isLoopback } from '../access/guard.ts'
 import { type Config, readConfig } from '../config/config.ts'
 import { asOwner, findNonRootOwner, makeOwnedDirectory, type Owner } from '../config/file-owner.ts'
+import { generateSecret, setPackageDefaults } from '../config/package-defaults.ts'
 import { isTable, type SettingValues } from '../config/shared-settings.ts'
 import { type LocalNode, settingsPathOf } from '../config/systemd-unit.ts'
 import type { Keys } from './messages.ts'
@@ -104,7 +105,8 @@ export class SettingsFile {
    */
   get hasReplaceableKey(): boolean {
     const isGenerated = this.config.cluster !== undefined || this.#node.unitUser !== undefined
-    return isGenerated && 'encryption_key_file' in this.#file.table
+    const settings = { ...this.config.packageDefaults?.values, ...this.#file.table }
+    return isGenerated && 'encryption_key_file' in settings
   }
 
   /** Reads the current settings. */
@@ -135,11 +137,14 @@ export class SettingsFile {
       return path
     }
     const isOpened = this.#opensToNetwork(membership)
+    const isFounder = membership.enrollment.kind === 'found'
     try {
+      if (isFounder) keyFiles.push(...this.#createPackageFiles(create))
       const text = this.#render(membership, writeKeyFile)
       if (this.#originalContent === undefined) create(this.path, text)
       else replaceContent(this.path, text)
       const { data } = this.read()
+      if (!isFounder) setPackageDefaults(data, false)
       // Enroll last, because a waiting node starts as soon as it finds the enrollment.
       makeOwnedDirectory(data, this.#owner)
       await asOwner(findNonRootOwner(data), () => enroll(localDisk, data, membership.enrollment))
@@ -150,6 +155,20 @@ export class SettingsFile {
       if (this.#originalContent !== undefined) replaceContent(this.path, this.#originalContent)
       throw cause
     }
+  }
+
+  /**
+   * Creates the files that the package's node would create at its first start. Returns the path of
+   * its encryption key, if it has one.
+   */
+  #createPackageFiles(create: (path: string, content: string) => void): string[] {
+    const { packageDefaults, encryptionKeyFile } = this.config
+    if (packageDefaults === undefined) return []
+    const { missingFiles } = packageDefaults
+    for (const [name, path] of Object.entries(missingFiles))
+      create(path, `${generateSecret(name)}\n`)
+    const keyFile = encryptionKeyFile ?? missingFiles['encryption_key_file']
+    return keyFile === undefined ? [] : [keyFile]
   }
 
   /** Reports whether `host` must be set, because its default accepts only local connections. */
@@ -205,10 +224,18 @@ export class SettingsFile {
     const flags = Object.entries(this.#flags).filter(([name]) => !(name in this.#file.table))
     const copied = Object.entries(membership.settings ?? {}).filter(([name]) => !this.has(name))
     const replacesKey = enrollment.kind === 'join' && this.hasReplaceableKey
-    const writesKey = replacesKey || this.config.encryptionKeys === undefined
+    const writesKey =
+      replacesKey || !(this.has('encryption_key_file') || this.has('encryption_key'))
+    const replaced = ['cluster', ...(replacesKey ? ENCRYPTION_KEY_FILES : [])]
+    // The cluster already has an administrator, so the token that the package generated is unused.
+    if (replacesKey && this.config.cluster === undefined) replaced.push('admin_token_file')
+    // A member with an empty data directory gets no defaults, so they become explicit.
+    const defaults = Object.entries(this.config.packageDefaults?.values ?? {}).filter(
+      ([name]) => enrollment.kind === 'found' || name === 'require_tokens',
+    )
     // Top-level keys go first: in TOML, a key after a section header belongs to that section.
     const topLevel = formatLines({
-      ...Object.fromEntries(flags),
+      ...Object.fromEntries([...flags, ...defaults]),
       host: this.#opensToNetwork(membership) ? listen.host : undefined,
       hosts: this.has('hosts') || hosts.length === 0 ? undefined : hosts,
       ...Object.fromEntries(copied.filter(([, value]) => !isTable(value))),
@@ -217,9 +244,6 @@ export class SettingsFile {
         previous_encryption_key_file: writeKeyFile('previous.key', keys.previousEncryptionKey),
       }),
     })
-    const replaced = ['cluster', ...(replacesKey ? ENCRYPTION_KEY_FILES : [])]
-    // The cluster already has an administrator, so the token that the package generated is unused.
-    if (replacesKey && this.config.cluster === undefined) replaced.push('admin_token_file')
     const preserved = this.#file.textWithout((key) => isAmong(replaced, key)).trim()
     const sections = formatToml({
       ...Object.fromEntries(copied.filter(([, value]) => isTable(value))),

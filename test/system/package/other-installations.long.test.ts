@@ -161,7 +161,7 @@ describe("the .rpm, with Debian's rpm", SUITE, () => {
     expect(await install('rpm')).toContain('Aether is running.')
     expect(await rpm('--query --requires aether')).toMatch(/^libatomic$/m)
     expect(await rpm('--verify --nodeps aether')).toBe('')
-    expect(readSettings(machine())).toContain('require_tokens = true')
+    expect(await machine().run('curl -si 127.0.0.1:8080/repository/releases/')).toContain(' 401 ')
     await machine().run(DEPLOY)
   })
 
