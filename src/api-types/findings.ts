@@ -56,6 +56,8 @@ export const listFindings = adminSpec({
   input: z.strictObject({
     /** Limits the findings to running applications. */
     running: z.optional(z.boolean()),
+    /** Limits the hosted versions to each artifact's latest. Rejected up to 0.7.0. */
+    latest: z.optional(z.boolean()),
     repository: z.optional(Name),
     limit: z._default(z.int().check(z.minimum(1), z.maximum(10_000)), 100),
   }),
@@ -70,6 +72,30 @@ export const listFindings = adminSpec({
     /** Sentences that describe what was not checked. */
     doubts: Texts,
     coverage: z.optional(Coverage),
+    advisories: z.optional(AdvisorySetStatus),
+  }),
+})
+
+export const FindingSummary = z.object({
+  /** Number of libraries with open findings, and the severity of the worst finding. */
+  libraries: z.int(),
+  severity: z.optional(Severity),
+  /** Whether everything was checked. The method `findings` describes what was not. */
+  isComplete: z.boolean(),
+  /** When the findings were counted. A count that took long is reused for a while. */
+  countedMs: z.number(),
+})
+export type FindingSummary = Infer<typeof FindingSummary>
+
+export const summarizeFindings = adminSpec({
+  name: 'finding-summary',
+  description: 'Count the vulnerable libraries in running applications and latest releases',
+  right: 'read:somewhere',
+  readOnly: true,
+  input: z.strictObject({}),
+  /** Both fields are absent if no advisories are loaded. */
+  output: z.object({
+    summary: z.optional(FindingSummary),
     advisories: z.optional(AdvisorySetStatus),
   }),
 })

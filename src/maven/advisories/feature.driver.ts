@@ -54,10 +54,11 @@ export function advisoriesFeature(parts: Parts, catalog: ArtifactCatalog) {
   })
   catalog.follower = contents.index
   const findings = { store, reader, policy, repositories, advisories, contents, search, sleep }
+  const closed = new AbortController()
   return {
     updates,
     contents,
-    findings,
+    findings: { ...findings, closed: closed.signal },
     warnings: new FindingWarnings(findings),
     open() {
       updates.open()
@@ -75,6 +76,9 @@ export function advisoriesFeature(parts: Parts, catalog: ArtifactCatalog) {
       })
       alerts.open()
     },
-    close: () => contents.index.close(),
+    close() {
+      closed.abort()
+      return contents.index.close()
+    },
   }
 }

@@ -42,9 +42,18 @@ function defineFindings(advisories: Command, run: Run): void {
     .command('list')
     .addOption(repositoryOption())
     .description(
-      'list findings and fixes for running applications and hosted artifacts, most severe first',
+      'list findings and fixes for running applications and latest releases, most severe first',
     )
     .option('--running', 'only in running applications')
+    .addOption(
+      new Option('--all', 'include older versions (default with --json)').conflicts('running'),
+    )
+    .addOption(
+      new Option('--latest', 'omit older versions (default without --json)').conflicts([
+        'all',
+        'running',
+      ]),
+    )
     .option('--limit <number>', 'maximum number of results (default: 100)', numberFlag(1, 10_000))
     .action((flags: ListFlags) => run(async (session) => (await findings()).list(flags, session)))
   advisories

@@ -33,7 +33,12 @@ import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { describeSet } from './set-status.ts'
 
-export type ListFlags = { readonly running?: true; readonly limit?: number }
+export type ListFlags = {
+  readonly running?: true
+  readonly all?: true
+  readonly latest?: true
+  readonly limit?: number
+}
 export type CheckFlags = {
   readonly failOn?: Severity
   readonly strict?: true
@@ -49,10 +54,12 @@ const GAPS_SHOWN_MAX = 10
 const LIBRARY_HEADINGS = ['severity', 'library', 'upgrade', 'advisories', 'running']
 const FINDING_HEADINGS = ['severity', 'advisory', 'library', 'fixed in', 'where']
 
+const OLDER_VERSIONS_OMITTED =
+  "Only each artifact's latest release is listed. For older versions, add --all."
+
 /** Runs `aether advisories list`. */
 export async function list(flags: ListFlags, session: Session): CommandOutcome {
-  const { repository } = session
-  const listed = await callAdmin(session, ARTIFACT_REPO, listFindings, { ...flags, repository })
+  const { listed, isLatestOnly } = await requestList(flags, session)
   if (!listed.ok) return listed
   const { findings, total, dismissed, doubts, advisories } = listed.value
   if (advisories === undefined) return err(refused(NO_ADVISORIES))
@@ -66,6 +73,7 @@ export async function list(flags: ListFlags, session: Session): CommandOutcome {
   }
   lines.push(
     `${countsText(total, dismissed)}.`,
+    ...(isLatestOnly ? [OLDER_VERSIONS_OMITTED] : []),
     ...doubts.map(plain),
     describeSet(advisories, Date.now()),
   )
@@ -74,6 +82,19 @@ export async function list(flags: ListFlags, session: Session): CommandOutcome {
     lines.push(`See how the artifacts are affected: aether affected ${shellWord(name)}`)
   }
   return ok({ data: listed.value, text: lines.join('\n') })
+}
+
+async function requestList({ all, latest, ...filters }: ListFlags, session: Session) {
+  const input = { ...filters, repository: session.repository }
+  const isLatestByDefault = !all && !filters.running && !session.json
+  if (latest || isLatestByDefault) {
+    const listed = await callAdmin(session, ARTIFACT_REPO, listFindings, { ...input, latest: true })
+    // `artifact-repo` up to 0.7.0 rejects the filter.
+    const isRejected = !listed.ok && listed.error.statusCode === 400
+    if (latest || !isRejected) return { listed, isLatestOnly: true }
+  }
+  const listed = await callAdmin(session, ARTIFACT_REPO, listFindings, input)
+  return { listed, isLatestOnly: false }
 }
 
 /** Runs `aether advisories check` on a stored version or a local archive. */

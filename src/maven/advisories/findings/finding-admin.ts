@@ -25,9 +25,13 @@ import { isIndexable, parseGav } from '../contents/names.ts'
 import { describeLibrary, type LibraryParts } from '../library/library-versions.ts'
 import type { Matcher } from '../osv/matcher.ts'
 import { checkContents } from './checked.ts'
-import { findAll } from './finding-list.ts'
+import { type FindingList, type FindingQuery, findAll } from './finding-list.ts'
+import { FindingSummaries } from './finding-summaries.ts'
 
 export type FindingsOptions = Pick<LibraryParts, 'advisories' | 'contents' | 'repositories'>
+
+/** `closed` is aborted when the service stops. */
+export type FindingParts = LibraryParts & { readonly closed: AbortSignal }
 
 type AsyncResult<T> = Promise<Result<T, Refusal>>
 
@@ -48,8 +52,9 @@ const BUSY = refusal('unavailable', 'Too many concurrent requests to list findin
 const NOT_CHECKED = { findings: [], components: 0, doubts: [] }
 
 /** Defines the methods. `options` is called for each request, because the service may restart. */
-export function findingMethods(options: () => LibraryParts): AdminMethod[] {
+export function findingMethods(options: () => FindingParts): AdminMethod[] {
   const listings = new Semaphore(CONCURRENT_LISTINGS_MAX, LISTINGS_WAITING_MAX)
+  const summaries = new FindingSummaries(() => options().store.nowMs())
 
   /**
    * Runs `work` with the matcher and the caller's scope. Returns `unchecked` instead if no
@@ -69,18 +74,23 @@ export function findingMethods(options: () => LibraryParts): AdminMethod[] {
     return result.ok ? ok({ ...result.value, advisories: status }) : result
   }
 
+  async function list(matcher: Matcher, query: FindingQuery): AsyncResult<FindingList> {
+    const find = () => orRefusal(findAll(options().contents, matcher, query))
+    const found = await (query.parts.includes('hosted') ? listings.run(find) : find())
+    if (query.signal.aborted) return err(refusal('unavailable', 'The node is stopping. Try again.'))
+    return found ?? err(BUSY)
+  }
+
   return [
-    defineAdminMethod(api.listFindings, ({ running, repository, limit }, { principal, signal }) => {
+    defineAdminMethod(api.listFindings, (input, { principal, signal }) => {
+      const { running, latest, repository, limit } = input
       const emptyListing: Listing = { findings: [], total: 0, dismissed: 0, doubts: [] }
       const requester = { principal, repository }
       return withMatcher<Listing>(requester, emptyListing, async (matcher, scope) => {
         if (running && repository !== undefined) return err(CONFLICTING_FILTERS)
         const defaultParts = repository === undefined ? BOTH : HOSTED
         const parts = running ? RUNNING : defaultParts
-        const find = () => orRefusal(findAll(options().contents, matcher, { scope, parts, signal }))
-        const pending = running ? find() : listings.run(find)
-        const found = (await pending) ?? err(BUSY)
-        if (signal.aborted) return err(refusal('unavailable', 'The node is stopping. Try again.'))
+        const found = await list(matcher, { scope, parts, isLatestOnly: latest, signal })
         if (!found.ok) return found
         const { findings, libraries } = found.value
         return ok({
@@ -92,6 +102,15 @@ export function findingMethods(options: () => LibraryParts): AdminMethod[] {
         })
       })
     }),
+
+    defineAdminMethod(api.summarizeFindings, (_, { principal }) =>
+      withMatcher<{ summary?: api.FindingSummary }>({ principal }, {}, async (matcher, scope) => {
+        // Visitors share the listing, so it continues when the first one leaves the page.
+        const query = { scope, parts: BOTH, isLatestOnly: true, signal: options().closed }
+        const summary = await summaries.of(principal, () => list(matcher, query))
+        return summary.ok ? ok({ summary: summary.value }) : summary
+      }),
+    ),
 
     defineAdminMethod(listGaps, async ({ repository, limit }, { principal }) => {
       const scope = scopeOf(options().repositories, principal, repository)

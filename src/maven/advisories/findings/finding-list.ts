@@ -2,6 +2,7 @@
  * Lists the findings in running applications and hosted versions, one per advisory and library
  * version.
  */
+
 import type { Finding } from '../../../api-types/advisories.ts'
 import { allFindings, compareSeverities } from '../../../api-types/advisories-text.ts'
 import type { Coverage } from '../../../api-types/contents.ts'
@@ -16,11 +17,14 @@ import { compareAdvisories } from '../osv/advisory-set.ts'
 import type { Matcher } from '../osv/matcher.ts'
 import { checkContents, isOpen } from './checked.ts'
 import { hostedHolders } from './hosted-holders.ts'
+import { latestVersionFilter } from './latest-versions.ts'
 import { ARTIFACTS_SHOWN, LibraryTally, runningFirst } from './library-tally.ts'
 
 export type FindingQuery = {
   readonly scope: Scope
   readonly parts: readonly ('running' | 'hosted')[]
+  /** Whether to check only the latest version of each hosted artifact. */
+  readonly isLatestOnly?: boolean | undefined
   readonly signal: AbortSignal
 }
 
@@ -40,7 +44,7 @@ export type FindingList = {
 export async function findAll(
   contents: ContentsService,
   matcher: Matcher,
-  { scope, parts, signal }: FindingQuery,
+  { scope, parts, isLatestOnly = false, signal }: FindingQuery,
 ): Promise<FindingList> {
   const tally = new FindingTally()
   const byLibrary = new LibraryTally()
@@ -54,12 +58,14 @@ export async function findAll(
     if (checked.doubts.length > 0) runningIncomplete.add(name)
   }
 
-  const hosted = parts.includes('hosted') ? await readIndexState(contents, scope) : undefined
+  const hosted = parts.includes('hosted')
+    ? await readIndexState(contents, scope, isLatestOnly)
+    : undefined
   if (hosted !== undefined) {
     const isWanted = (library: Gav) => matcher.findings([library]).length > 0
     const query = { scope, set: matcher.set, isWanted, signal }
     for await (const groups of hostedHolders(contents, query)) {
-      addHolders({ tally, byLibrary }, matcher, groups)
+      addHolders({ tally, byLibrary }, matcher, hosted.keepLatest?.(groups) ?? groups)
     }
   }
   const doubts = describeCoverage({
@@ -82,9 +88,10 @@ export async function findAll(
  * Returns the index coverage without the artifact lists, which would otherwise stay in memory
  * during the scan.
  */
-async function readIndexState(contents: ContentsService, scope: Scope) {
-  const { coverage, isIndexing } = orThrow(await contents.catchUp(scope))
-  return { coverage, isIndexing }
+async function readIndexState(contents: ContentsService, scope: Scope, isLatestOnly: boolean) {
+  const { coverage, isIndexing, current } = orThrow(await contents.catchUp(scope))
+  const keepLatest = isLatestOnly ? latestVersionFilter(current) : undefined
+  return { coverage, isIndexing, keepLatest }
 }
 
 const NO_VERSIONS = { versions: 0, notIndexed: 0, incomplete: 0, incompleteArtifacts: [] }

@@ -47,7 +47,7 @@ test('without advisories a check fails, and apply says nothing', () => {
 })
 
 test('lists libraries worst first, with their upgrades and with what has them', async () => {
-  const listed = await node.run('advisories', 'list')
+  const listed = await node.run('advisories', 'list', '--all')
   expect(rowsOf(listed)).toEqual([
     `critical | ${LOG4J} | 2.11.0 → 2.12.2; 2.14.1 → 2.15.0 | CVE-2021-44228 | shop.shop | 3 versions of com.acme:shop, org.other:tool`,
     'moderate | org.y:yaml | 1 (no fix is known) | X-yaml | shop.shop | 3 versions of com.acme:next, com.acme:shop and 1 more',
@@ -92,7 +92,7 @@ test('a dismissal for one version leaves the others reported', async () => {
     ),
   })
   expect((await check('com.acme:shop:1.0')).exitCode).toBe(1)
-  expect(rowsOf(await node.run('advisories', 'list'))).toContain(
+  expect(rowsOf(await node.run('advisories', 'list', '--all'))).toContain(
     `critical | ${LOG4J} | 2.11.0 → 2.12.2; 2.14.1 → 2.15.0 | CVE-2021-44228 | 2 versions of com.acme:shop, org.other:tool`,
   )
 })

@@ -61,7 +61,7 @@ test('a match by file name is a probable finding, and a webhook names each relea
     probable: [hit],
   })
   expect(await check('com.vendor:web:2.0', '--strict')).toMatchObject({ exitCode: 1, failing: 1 })
-  expect((await node.run('advisories', 'list')).stdout).toMatch(
+  expect((await node.run('advisories', 'list', '--all')).stdout).toMatch(
     /log4j-core \(probable\) +2.13.0 →.*2 versions/,
   )
 

@@ -17,7 +17,7 @@ beforeAll(async () => {
 afterAll(() => node.close())
 
 test('a library takes one row, with the upgrade that fixes all its advisories', async () => {
-  const { stdout } = await node.run('advisories', 'list')
+  const { stdout } = await node.run('advisories', 'list', '--all')
   const rows = stdout.split('\n').filter((line) => line.includes(LOG4J))
   expect(rows.map((row) => row.split(/ {2,}/).join(' | '))).toEqual([
     `critical | ${LOG4J} | 2.13.0, 2.14.1 → 2.17.1 | CVE-2021-44228 and 1 more | 2 versions of com.acme:shop`,
