@@ -5,8 +5,10 @@
  *     audit      2026-12           <TIME_MS_MAX - time> <id>     newest first
  *     platform   audit 2026-12     <time> <id>                   while a member runs 0.2.0
  */
+
 import { concernsRepository } from '../../api-types/audit.ts'
 import type { AuditEvent } from '../../slice/index.ts'
+import { normalizeUserName } from '../access/users/identity-provider.ts'
 
 export type AuditEntry = AuditEvent & {
   readonly timeMs: number
@@ -16,6 +18,7 @@ export type AuditEntry = AuditEvent & {
 
 /** Filter for audit entries. All given fields must match. */
 export type AuditFilter = {
+  /** A token or user name. The prefix `user:` is optional, and excludes a token of that name. */
   readonly by?: string | undefined
   readonly action?: string | undefined
   /** Case-insensitive substring of the subject, the detail or the artifact's coordinates. */
@@ -51,7 +54,7 @@ export function entryOf(event: AuditEvent, timeMs: number): AuditEntry {
 export function matches(entry: AuditEntry, filter: AuditFilter): boolean {
   const { by, action, subject, repository } = filter
   if (repository !== undefined && !concernsRepository(entry, repository)) return false
-  if (by !== undefined && entry.by !== by) return false
+  if (by !== undefined && !isBy(entry, by)) return false
   if (action !== undefined && entry.action !== action) return false
   if (subject === undefined) return true
   const { groupId, artifactId, version } = entry.artifact ?? {}
@@ -59,6 +62,10 @@ export function matches(entry: AuditEntry, filter: AuditFilter): boolean {
   const searchText = subject.toLowerCase()
   const texts = [entry.subject, entry.detail, coordinates]
   return texts.some((text) => text?.toLowerCase().includes(searchText))
+}
+
+function isBy({ by }: AuditEntry, name: string): boolean {
+  return by === name || by === `user:${normalizeUserName(name.replace(/^user:/, ''))}`
 }
 
 /** Returns a key that sorts older entries first. */
