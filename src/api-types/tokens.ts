@@ -175,6 +175,15 @@ export const revokeToken = endpoint({
   response: Token,
 })
 
+export const rotateToken = endpoint({
+  method: 'POST',
+  path: '/tokens/{name}/rotate',
+  summary: "Replace a token's secret and restart its lifetime; its role and grants are kept",
+  right: 'administer',
+  audit: { action: 'rotate', subject: 'token {name}' },
+  response: NewToken,
+})
+
 export const listOwnTokens = endpoint({
   method: 'GET',
   path: '/me/tokens',
@@ -202,6 +211,15 @@ export const revokeOwnToken = endpoint({
   right: 'user',
   audit: { action: 'revoke', subject: 'personal token {name}' },
   response: Token,
+})
+
+export const rotateOwnToken = endpoint({
+  method: 'POST',
+  path: '/me/tokens/{name}/rotate',
+  summary: 'Replace the secret of one of your personal tokens, and restart its lifetime',
+  right: 'user',
+  audit: { action: 'rotate', subject: 'personal token {name}' },
+  response: NewToken,
 })
 
 /** Describes a role, such as `deploy com.acme, com.example in releases` or `release shop`. */

@@ -115,6 +115,7 @@ export const EXAMPLES: readonly string[] = [
   'aether user remove ann --revoke-tokens',
   'aether token create ci --role deploy --group com.acme --expires 90d',
   'aether token list',
+  'aether token rotate ci',
   'aether token revoke ci',
   'aether token exchange',
   'aether grant group:developers deploy --repository releases --group com.acme',

@@ -5,11 +5,13 @@ import type {
   listOwnTokens,
   Role,
   revokeOwnToken,
+  rotateOwnToken,
   Token,
 } from '../../api-types/tokens.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { ADMIN_TOKEN_IN_BUILDS } from '../../safeguards/credentials.ts'
 import { describePermission } from '../../slice/principal.ts'
+import { RotateButton } from '../admin/components/rotate-button.tsx'
 import { SecretDialog } from '../admin/components/secret-dialog.tsx'
 import { TokenUse } from '../admin/components/token-use.tsx'
 import { type ApiResponse, call } from '../api/client.ts'
@@ -79,7 +81,7 @@ function PersonalTokens({ current }: { readonly current: string }) {
           <Card>
             <Table
               label="Tokens"
-              columns={tokenColumns(current, tokenList.reload)}
+              columns={tokenColumns(current, tokenList.reload, showCreated)}
               rows={tokens}
               isStacked
               keyOf={({ name }) => name}
@@ -93,7 +95,15 @@ function PersonalTokens({ current }: { readonly current: string }) {
   )
 }
 
-function tokenColumns(current: string, onRevoked: () => void): readonly Column<Token>[] {
+function tokenColumns(
+  current: string,
+  onRevoked: () => void,
+  onRotated: (token: CreatedTokenResponse) => void,
+): readonly Column<Token>[] {
+  const rotate = (name: string) =>
+    call<typeof rotateOwnToken>('POST', '/me/tokens/{name}/rotate', { params: { name } }).then(
+      onRotated,
+    )
   const revoke = async (name: string) => {
     await call<typeof revokeOwnToken>('DELETE', '/me/tokens/{name}', { params: { name } })
     toast(`Revoked ${name}`)
@@ -114,22 +124,28 @@ function tokenColumns(current: string, onRevoked: () => void): readonly Column<T
     {
       title: 'Actions',
       kind: 'actions',
-      cell: ({ name, lastUsedMs }) =>
-        name !== current && (
-          <DialogButton
-            text="Revoke"
-            label={`Revoke ${name}`}
-            kind="quiet"
-            title={`Revoke ${name}?`}
-            submit="Revoke"
-            isDangerous
-            onSubmit={() => revoke(name)}
-          >
-            <p>
-              The token stops working immediately. <TokenUse lastUsedMs={lastUsedMs} />
-            </p>
-          </DialogButton>
-        ),
+      cell: (token) => {
+        const { name, isLogin, lastUsedMs } = token
+        if (name === current) return null
+        return (
+          <>
+            {!isLogin && <RotateButton token={token} onConfirm={() => rotate(name)} />}
+            <DialogButton
+              text="Revoke"
+              label={`Revoke ${name}`}
+              kind="quiet"
+              title={`Revoke ${name}?`}
+              submit="Revoke"
+              isDangerous
+              onSubmit={() => revoke(name)}
+            >
+              <p>
+                The token stops working immediately. <TokenUse lastUsedMs={lastUsedMs} />
+              </p>
+            </DialogButton>
+          </>
+        )
+      },
     },
   ]
 }

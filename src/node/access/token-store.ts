@@ -4,7 +4,14 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { CONTENDED, retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { type ControlAccess, ControlTable, type Row, type Unconfirmed } from './control-table.ts'
 import { digestOf } from './credential.ts'
-import { formatToken, makeTokenText, parseToken, type TokenRecord } from './token.ts'
+import {
+  formatToken,
+  makeTokenText,
+  parseToken,
+  showToken,
+  type TokenRecord,
+  withNewSecret,
+} from './token.ts'
 
 const PREFIX = 'tokens/'
 const ADMIN = 'admin'
@@ -14,8 +21,13 @@ export type NameTaken = { readonly kind: 'name-taken' }
 /** No token has the given name. `names` lists the existing tokens. */
 export type UnknownToken = { readonly kind: 'unknown-token'; readonly names: readonly string[] }
 
-/** The token cannot be revoked, because no other administrator token without expiry exists. */
+/** The token cannot be revoked or rotated: it is the only administrator token without expiry. */
 export type LastAdministrator = { readonly kind: 'last-administrator' }
+
+/** The token stands for an imported password, so it has no secret that could be replaced. */
+export type ImportedPassword = { readonly kind: 'imported-password' }
+
+type Rotated = { readonly before: TokenRecord; readonly after: Token & { readonly token: string } }
 
 /** Stores the cluster tokens in the control state. Personal tokens are stored with their users. */
 export class TokenStore {
@@ -95,25 +107,66 @@ export class TokenStore {
     name: string,
   ): Promise<Result<TokenRecord, UnknownToken | LastAdministrator | Unconfirmed>> {
     return retryOnConflict(CONTENDED, async () => {
-      const rows = await this.#table.read()
-      if (!rows.ok) return rows
-      const found = rows.value.find(({ value }) => value.name === name)
-      if (found === undefined) {
-        return err({ kind: 'unknown-token', names: rows.value.map(({ value }) => value.name) })
-      }
-      const otherAdministrator = rows.value.find(
-        (row) => row !== found && isPermanentAdministrator(row),
-      )
-      if (otherAdministrator === undefined) return err({ kind: 'last-administrator' })
-      // If two administrators revoke each other's tokens concurrently, only one may succeed.
-      const preconditions = [found, otherAdministrator].map(({ key, revision }) => ({
-        key,
-        revision,
-      }))
+      const read = await this.#readToInvalidate(name)
+      if (!read.ok) return read
+      const { found, preconditions } = read.value
       const written = await this.#table.write([{ kind: 'delete', key: found.key }], preconditions)
       if (written.ok) return ok(found.value)
       return written.error.kind === 'conflict' ? 'conflict' : err(written.error)
     })
+  }
+
+  /**
+   * Replaces a token's secret. `withCreator` records who receives it. As with a revocation, another
+   * administrator token must remain, because the response with the new secret may be lost.
+   */
+  async rotate(
+    name: string,
+    withCreator: (token: TokenRecord) => TokenRecord,
+  ): Promise<Result<Rotated, UnknownToken | LastAdministrator | ImportedPassword | Unconfirmed>> {
+    return retryOnConflict(CONTENDED, async () => {
+      const read = await this.#readToInvalidate(name)
+      if (!read.ok) return read
+      const { found, rows, preconditions } = read.value
+      const before = found.value
+      if (before.passwordHash !== undefined) return err({ kind: 'imported-password' })
+      const text = makeTokenText()
+      const after = withCreator(withNewSecret(before, digestOf(text), Date.now()))
+      const { createdBy } = before
+      // Tokens created with the old secret pass to its creator, so that offboarding still finds them.
+      const children =
+        createdBy === undefined ? [] : rows.filter(({ value }) => isCreatedWith(value, before))
+      const changed = [after, ...children.map(({ value }) => ({ ...value, createdBy }))]
+      const written = await this.#table.write(
+        changed.map((token) => ({
+          kind: 'put',
+          key: PREFIX + token.name,
+          value: formatToken(token),
+        })),
+        [...preconditions, ...children.map(unchanged)],
+      )
+      if (written.ok) return ok({ before, after: { ...showToken(after), token: text } })
+      return written.error.kind === 'conflict' ? 'conflict' : err(written.error)
+    })
+  }
+
+  /** Finds a token whose secret is about to stop working, and the preconditions of that write. */
+  async #readToInvalidate(name: string) {
+    const rows = await this.#table.read()
+    if (!rows.ok) return rows
+    const found = rows.value.find(({ value }) => value.name === name)
+    if (found === undefined) {
+      const names = rows.value.map(({ value }) => value.name)
+      return err<UnknownToken>({ kind: 'unknown-token', names })
+    }
+    const otherAdministrator = rows.value.find(
+      (row) => row !== found && isPermanentAdministrator(row),
+    )
+    if (otherAdministrator === undefined)
+      return err<LastAdministrator>({ kind: 'last-administrator' })
+    // If two administrators revoke each other's tokens concurrently, only one may succeed.
+    const preconditions = [found, otherAdministrator].map(unchanged)
+    return ok({ found, rows: rows.value, preconditions })
   }
 
   async #createAdministrator(
@@ -134,4 +187,14 @@ export class TokenStore {
  */
 function isPermanentAdministrator({ value }: Row<TokenRecord>): boolean {
   return value.role === 'admin' && value.expiresMs === undefined
+}
+
+function isCreatedWith({ name, createdBy, createdMs = 0 }: Token, creator: Token): boolean {
+  return (
+    name !== creator.name && createdBy === creator.name && createdMs >= (creator.createdMs ?? 0)
+  )
+}
+
+function unchanged({ key, revision }: Row<TokenRecord>): ControlPrecondition {
+  return { key, revision }
 }

@@ -23,6 +23,17 @@ export function isExpired({ expiresMs }: Token, nowMs: number): boolean {
   return expiresMs !== undefined && expiresMs <= nowMs
 }
 
+/** Returns the token with a new secret's digest. Its lifetime starts again at `nowMs`. */
+export function withNewSecret(token: TokenRecord, sha256: string, nowMs: number): TokenRecord {
+  const { createdMs = nowMs, expiresMs } = token
+  return {
+    ...token,
+    sha256,
+    createdMs: nowMs,
+    expiresMs: expiresMs && nowMs + (expiresMs - createdMs),
+  }
+}
+
 /** Reports whether the token has a restriction that 0.2.0 nodes would ignore. */
 export function isRestricted(
   token: Pick<Token, 'repositories' | 'groupIds' | 'expiresMs'>,

@@ -52,6 +52,13 @@ function defineToken(program: Command, run: Run): void {
       run(async (session) => (await tokens()).tokenList(flags, session)),
     )
   token
+    .command('rotate <name>')
+    .description("replace a token's secret and restart its lifetime; its role and grants are kept")
+    .option(...personal)
+    .action((name: string, flags: TokenFlags) =>
+      run(async (session) => (await tokens()).tokenRotate(name, flags, session)),
+    )
+  token
     .command('revoke <name>')
     .alias('remove')
     .description('revoke a token')

@@ -9,6 +9,8 @@ import {
   PERSONAL_TOKEN,
   revokeOwnToken,
   revokeToken,
+  rotateOwnToken,
+  rotateToken,
   type Token,
   TokenRequest,
 } from '../../../api-types/tokens.ts'
@@ -124,6 +126,24 @@ async function listUserTokens(user: string, { server }: Session): CommandOutcome
   const tokens = listed.value.users.find(({ name }) => name === user.toLowerCase())?.tokens
   if (tokens === undefined) return err(refused(`there is no user ${user}`, 'See aether user list'))
   return ok({ data: { tokens }, text: plainTable(HEADINGS, tokens.map(rowOf)) })
+}
+
+/** Runs `aether token rotate`. Only the new secret goes to stdout, so that scripts can capture it. */
+export async function tokenRotate(
+  name: string,
+  flags: TokenFlags,
+  session: Session,
+): CommandOutcome {
+  if (!isTokenName(name)) return err(invalidTokenName(name))
+  const isPersonal = await usesPersonalTokens(flags, session)
+  const endpoint = isPersonal ? rotateOwnToken : rotateToken
+  const rotated = await callApi(session.server, endpoint, { params: { name } })
+  if (!rotated.ok) return isPersonal ? err(withSignInAdvice(rotated.error)) : rotated
+  const { expiresMs, token } = rotated.value
+  const until = expiresMs === undefined ? '' : `, until ${showDay(expiresMs, '')}`
+  const heading = `The old secret no longer works. The new secret of ${name} (${describeRole(rotated.value)}${until}), shown only once:`
+  if (!session.json) session.environment.stderr.write(`${plain(heading)}\n`)
+  return ok({ data: rotated.value, text: token })
 }
 
 /** Runs `aether token revoke`. Revocation is permanent, but the name can be reused. */

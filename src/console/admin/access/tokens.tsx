@@ -1,7 +1,14 @@
 import { useState } from 'preact/hooks'
-import type { createToken, listTokens, revokeToken, Token } from '../../../api-types/tokens.ts'
+import type {
+  createToken,
+  listTokens,
+  revokeToken,
+  rotateToken,
+  Token,
+} from '../../../api-types/tokens.ts'
 import { CLUSTER_TOKEN_NOTE, limitedReadingNote } from '../../../safeguards/credentials.ts'
 import { type ApiResponse, call } from '../../api/client.ts'
+import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { DialogButton } from '../../components/dialog.tsx'
 import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
@@ -11,6 +18,7 @@ import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
 import { WarningList } from '../../components/warning-list.tsx'
 import { ConfirmButton } from '../components/confirm-button.tsx'
+import { RotateButton } from '../components/rotate-button.tsx'
 import { SecretDialog } from '../components/secret-dialog.tsx'
 import { TokenUse } from '../components/token-use.tsx'
 import { useLockoutReview } from './lockout.ts'
@@ -24,33 +32,62 @@ const LIFETIMES = [
   })),
 ]
 
+/**
+ * Returns the table column that rotates and revokes cluster tokens, and the dialog that shows a
+ * rotated token's new secret.
+ */
+export function useTokenActions(onChange: () => void) {
+  const review = useLockoutReview()
+  const session = useSession()
+  const [rotated, setRotated] = useState<ApiResponse<typeof rotateToken>>()
+  const rotate = async (name: string) => {
+    setRotated(
+      await call<typeof rotateToken>('POST', '/tokens/{name}/rotate', { params: { name } }),
+    )
+    onChange()
+  }
+  const revoke = (name: string) =>
+    call<typeof revokeToken>('DELETE', '/tokens/{name}', { params: { name } }).then(onChange)
+  // Rotating this browser's token would end the session, and close the dialog with the new secret.
+  const canRotate = ({ name, userName }: Token) => name !== session.name && userName === undefined
+  const column: Column<Token> = {
+    title: 'Actions',
+    kind: 'actions',
+    cell: (token) => (
+      <>
+        {canRotate(token) && <RotateButton token={token} onConfirm={() => rotate(token.name)} />}
+        <ConfirmButton
+          verb="Revoke"
+          subject={`token ${token.name}`}
+          review={() => review({ kind: 'revoke-token', name: token.name })}
+          onConfirm={() => revoke(token.name)}
+        >
+          The token stops working immediately, and its grants are removed.{' '}
+          <TokenUse lastUsedMs={token.lastUsedMs} />
+        </ConfirmButton>
+      </>
+    ),
+  }
+  const dialog = rotated && (
+    <SecretDialog
+      title={`Token ${rotated.name}`}
+      secret={rotated.token}
+      onClose={() => setRotated(undefined)}
+    />
+  )
+  return { column, dialog }
+}
+
 /** Lists and manages cluster tokens. Personal tokens are listed with their users. */
 export function Tokens() {
-  const review = useLockoutReview()
   const listed = useLoad((signal) => call<typeof listTokens>('GET', '/tokens', { signal }), [])
+  const actions = useTokenActions(listed.reload)
   const [created, setCreated] = useState<ApiResponse<typeof createToken>>()
   const create = async (values: FormValues) => {
     const lifetimeMs = Number(values.text('lifetimeMs')) || undefined
     const body = { name: values.text('name'), lifetimeMs, ...roleOf(values) }
     setCreated(await call<typeof createToken>('POST', '/tokens', { body }))
     listed.reload()
-  }
-  const revoke = (name: string) =>
-    call<typeof revokeToken>('DELETE', '/tokens/{name}', { params: { name } }).then(listed.reload)
-  const actions: Column<Token> = {
-    title: 'Actions',
-    kind: 'actions',
-    cell: ({ name, lastUsedMs }) => (
-      <ConfirmButton
-        verb="Revoke"
-        subject={`token ${name}`}
-        review={() => review({ kind: 'revoke-token', name })}
-        onConfirm={() => revoke(name)}
-      >
-        The token stops working immediately, and its grants are removed.{' '}
-        <TokenUse lastUsedMs={lastUsedMs} />
-      </ConfirmButton>
-    ),
   }
   const createButton = (
     <DialogButton
@@ -68,6 +105,7 @@ export function Tokens() {
   )
   return (
     <Card title="Tokens" actions={createButton}>
+      {actions.dialog}
       {created && (
         <SecretDialog
           title={`Token ${created.name}`}
@@ -82,7 +120,7 @@ export function Tokens() {
         {({ tokens }) => (
           <Table
             label="Tokens"
-            columns={[...COLUMNS, actions]}
+            columns={[...COLUMNS, actions.column]}
             rows={tokens}
             keyOf={({ name }) => name}
             empty={
@@ -122,7 +160,7 @@ const COLUMNS: readonly Column<Token>[] = [
   { title: 'Expires', isOptional: true, cell: renderExpiry },
 ]
 
-function renderExpiry({ expiresMs }: Token) {
+export function renderExpiry({ expiresMs }: Token) {
   if (expiresMs === undefined) return <span class="faint">never</span>
   return expiresMs < Date.now() ? <Badge tone="bad">expired</Badge> : <Time ms={expiresMs} />
 }

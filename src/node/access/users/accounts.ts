@@ -4,7 +4,7 @@ import { assert } from '../../../base/assert.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { Log } from '../../../slice/index.ts'
 import { digestOf } from '../credential.ts'
-import { showToken } from '../token.ts'
+import { showToken, withNewSecret } from '../token.ts'
 import type { TokenCipher } from '../token-cipher.ts'
 import type { ClientAddress } from './client-address.ts'
 import {
@@ -39,7 +39,7 @@ export type AccountsOptions = {
 export type AccountRefusal =
   | UserRefusal
   | LocalRefusal
-  | { readonly kind: 'wrong-method' | 'no-identity-provider' }
+  | { readonly kind: 'wrong-method' | 'no-identity-provider' | 'login-token' }
   | { readonly kind: 'provider-unavailable'; readonly reason: string }
   | { readonly kind: 'too-long'; readonly lifetimeMsMax: number }
 
@@ -130,12 +130,48 @@ export class Accounts {
     name: string,
     { lifetimeMs, ...fields }: TokenRequest,
   ): Promise<Result<Token & { readonly token: string }, AccountRefusal>> {
-    const { users, settings } = this.#options
-    const provider = this.method === 'none' ? undefined : await this.provider()
     const text = makePersonalTokenText(name)
     const nowMs = Date.now()
     let token: Token = fields
-    const changed = await users.change<AccountRefusal>(name, (user) => {
+    const changed = await this.#changeTokens(name, nowMs, (user, lifetimeMsMax) => {
+      if ((lifetimeMs ?? 0) > lifetimeMsMax) return err({ kind: 'too-long', lifetimeMsMax })
+      token = { ...fields, createdMs: nowMs, expiresMs: nowMs + (lifetimeMs ?? lifetimeMsMax) }
+      return withToken(user, { ...token, sha256: digestOf(text) }, this.#options.reachedMs())
+    })
+    return changed.ok ? ok({ ...token, token: text }) : changed
+  }
+
+  /** Replaces a personal token's secret, and restarts its lifetime as far as the limit allows. */
+  async rotateToken(
+    name: string,
+    tokenName: string,
+  ): Promise<Result<Token & { readonly token: string }, AccountRefusal>> {
+    const text = makePersonalTokenText(name)
+    const nowMs = Date.now()
+    const changed = await this.#changeTokens(name, nowMs, (user, lifetimeMsMax) => {
+      const before = user.tokens.find((each) => each.name === tokenName)
+      if (before === undefined) return err({ kind: 'unknown-token' })
+      if (before.isLogin) return err({ kind: 'login-token' })
+      const renewed = withNewSecret(before, digestOf(text), nowMs)
+      const expiresMs = Math.min(renewed.expiresMs ?? Infinity, nowMs + lifetimeMsMax)
+      const tokens = user.tokens.with(user.tokens.indexOf(before), { ...renewed, expiresMs })
+      return ok({ ...user, tokens })
+    })
+    if (!changed.ok) return changed
+    const token = changed.value.after?.tokens.find((each) => each.name === tokenName)
+    assert(token !== undefined, 'a rotated token is missing')
+    return ok({ ...showToken(token), token: text })
+  }
+
+  /** Changes the record of an active user. `change` receives the longest lifetime of a new token. */
+  async #changeTokens(
+    name: string,
+    nowMs: number,
+    change: (user: UserRecord, lifetimeMsMax: number) => Result<UserRecord, AccountRefusal>,
+  ) {
+    const { users, settings } = this.#options
+    const provider = this.method === 'none' ? undefined : await this.provider()
+    return users.change<AccountRefusal>(name, (user) => {
       if (user === undefined || user.leftMs !== undefined) return err({ kind: 'signed-out' })
       if (user.disabledMs !== undefined) return err({ kind: 'disabled' })
       // If the provider cannot recheck the user, tokens expire within the grace period of the last
@@ -146,11 +182,8 @@ export class Accounts {
         settings.tokenLifetime,
         user.signedInMs + unconfirmedMsMax - nowMs,
       )
-      if ((lifetimeMs ?? 0) > lifetimeMsMax) return err({ kind: 'too-long', lifetimeMsMax })
-      token = { ...fields, createdMs: nowMs, expiresMs: nowMs + (lifetimeMs ?? lifetimeMsMax) }
-      return withToken(user, { ...token, sha256: digestOf(text) }, this.#options.reachedMs())
+      return change(user, lifetimeMsMax)
     })
-    return changed.ok ? ok({ ...token, token: text }) : changed
   }
 
   async revokeToken(name: string, tokenName: string): Promise<Result<Token, AccountRefusal>> {

@@ -98,6 +98,7 @@ export function clusterTokensOf(
   user: UserRecord,
   all: readonly TokenRecord[],
   nowMs: number,
+  lastUses?: ReadonlyMap<string, number>,
 ): Token[] {
   const createdBy = (creator: string, sinceMs = 0) =>
     all.filter((token) => token.createdBy === creator && (token.createdMs ?? 0) >= sinceMs)
@@ -106,7 +107,9 @@ export function clusterTokensOf(
   for (const { name, createdMs } of found) {
     for (const token of createdBy(name, createdMs)) found.add(token)
   }
-  return [...found].filter((token) => !isExpired(token, nowMs)).map((token) => showToken(token))
+  return [...found]
+    .filter((token) => !isExpired(token, nowMs))
+    .map((token) => showToken(token, lastUses))
 }
 
 /** Sorts and deduplicates group names, and drops names that are not valid in a grant. */

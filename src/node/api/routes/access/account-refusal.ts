@@ -82,6 +82,8 @@ export function accountRefusal(refusal: AccountRefusal): ApiRefusal {
       return conflict(kind, 'Your sign-in has ended.', 'Sign in again: aether login')
     case 'name-taken':
       return conflict(kind, 'You already have a token with this name.', SEE_TOKENS)
+    case 'login-token':
+      return conflict(kind, 'A sign-in token cannot be rotated.', 'Sign in again: aether login')
     case 'too-many':
       return conflict(kind, `You have reached the limit of ${OWN_TOKENS_MAX} tokens.`, SEE_TOKENS)
     case 'too-long': {

@@ -4,6 +4,7 @@ import {
   describeRole,
   listOwnTokens,
   revokeOwnToken,
+  rotateOwnToken,
   type ScopedRole,
 } from '../../../../api-types/tokens.ts'
 import { whoAmI } from '../../../../api-types/users.ts'
@@ -58,6 +59,12 @@ export function ownAccountRoutes(parts: AccessRouteParts): Route[] {
       if (!created.ok) return err(accountRefusal(created.error))
       await audit(`personal token ${body.name} (${describeRole(body)})`)
       return ok({ ...created.value, warning: await noAccessWarning(parts, principal, body) })
+    }),
+
+    route(rotateOwnToken, async ({ principal: { login }, params: { name } }) => {
+      if (login === undefined) return err(NO_PROVIDER)
+      const rotated = await accounts.rotateToken(login.user, name)
+      return rotated.ok ? rotated : err(accountRefusal(rotated.error))
     }),
 
     route(revokeOwnToken, async ({ principal: { login }, params: { name } }) => {

@@ -4,6 +4,7 @@ import {
   keepPassword,
   listTokens,
   revokeToken,
+  rotateToken,
   type Token,
 } from '../../../../api-types/tokens.ts'
 import { err, ok } from '../../../../base/result.ts'
@@ -22,7 +23,7 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
   const { access } = parts
   const { tokens, grants, lastUse } = access
   // Older nodes reject a restricted token that has an unknown field, such as `createdBy`.
-  const withCreator = (token: Token, { name }: Principal): Token => {
+  const withCreator = <T extends Token>(token: T, { name }: Principal): T => {
     if (isRestricted(token) && !access.isKnownByAll('offboarding')) return token
     return { ...token, createdBy: name }
   }
@@ -73,6 +74,19 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
       return ok(withoutText)
     }),
 
+    route(rotateToken, async ({ params: { name }, principal }) => {
+      // A token that rotates itself stays with the same people, so it keeps its creator.
+      const rotated = await tokens.rotate(name, (token) =>
+        principal.name === name ? token : withCreator(token, principal),
+      )
+      if (!rotated.ok) {
+        const { error } = rotated
+        return err(error.kind === 'imported-password' ? NO_SECRET : revocationRefusal(name, error))
+      }
+      lastUse.forget(rotated.value.before.sha256)
+      return ok(rotated.value.after)
+    }),
+
     route(revokeToken, async ({ params: { name }, audit }) => {
       const revoked = await tokens.revoke(name)
       if (!revoked.ok) return err(revocationRefusal(name, revoked.error))
@@ -104,10 +118,16 @@ function revocationRefusal(
 function creationRefusal(name: string, error: NameTaken | Unconfirmed): ApiRefusal {
   if (error.kind !== 'name-taken') return clusterFailure(error, SEE_TOKENS)
   const next =
-    'Choose another name, or revoke the existing token first: ' +
-    `aether token revoke ${shellWord(name)}`
+    'Choose another name, or give the existing token a new secret: ' +
+    `aether token rotate ${shellWord(name)}`
   return conflict(error.kind, `The token '${name}' already exists.`, next)
 }
+
+const NO_SECRET = conflict(
+  'imported-password',
+  'An imported password cannot be rotated.',
+  'Replace it with a token: aether token create <name> --role <role>',
+)
 
 const SEE_TOKENS = 'See the current tokens: aether token list'
 const SEE_GRANTS = 'The token is revoked. See whether it still has grants: aether access list'

@@ -86,7 +86,7 @@ export function describeUser(
   user: UserRecord,
   lastUses?: ReadonlyMap<string, number>,
 ): User {
-  const clusterTokens = clusterTokensOf(user, tokens.all, Date.now())
+  const clusterTokens = clusterTokensOf(user, tokens.all, Date.now(), lastUses)
   return { ...showUser(accounts.current(user), lastUses), clusterTokens }
 }
 
