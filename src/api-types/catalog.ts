@@ -287,6 +287,8 @@ export const PomDetails = z.object({
   /** Whether the POM has or inherits a `<dependencyManagement>` section. */
   managesVersions: z.optional(z.boolean()),
   licenses: z.array(z.object({ name: z.string(), spdx: OptionalText, url: OptionalText })),
+  /** Which of `description`, `url`, `scmUrl` and `licenses` come from a parent POM. */
+  inherited: z.optional(Texts),
   /** The parent POM, as `g:a:v`. */
   parent: OptionalText,
   dependencies: z.array(Dependency),

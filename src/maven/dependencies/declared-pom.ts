@@ -22,6 +22,8 @@ export type DeclaredPom = Sections & {
    */
   readonly appendsToUrl: boolean | undefined
   readonly appendsToScmUrl: boolean | undefined
+  /** The descriptive fields whose values come from a parent. `withParent` sets it. */
+  readonly inherited?: readonly ('description' | 'url' | 'scmUrl' | 'licenses')[]
   readonly licences: readonly Licence[]
   /** The relocation target. Coordinates that do not change are empty strings. */
   readonly relocation: Gav | undefined

@@ -18,6 +18,7 @@ export type EffectivePom = Gav & {
   readonly url: string | undefined
   readonly scmUrl: string | undefined
   readonly licences: readonly Licence[]
+  readonly inherited: DeclaredPom['inherited']
   readonly parent: Gav | undefined
   /** The BOMs that this POM and its parents import. */
   readonly imports: readonly Gav[]
@@ -196,6 +197,7 @@ export class EffectivePoms {
         name: interpolate(name),
         url: interpolate(url),
       })),
+      inherited: pom.inherited,
       parent: pom.parent,
       imports,
       relocation: relocated && {

@@ -34,6 +34,7 @@ export function withParent(child: DeclaredPom, parent: DeclaredPom): DeclaredPom
   }
   return {
     ...child,
+    inherited: inheritedFields(child, parent),
     description: child.description ?? parent.description,
     url: child.url ?? inheritUrl(parent.url, parent.appendsToUrl),
     scmUrl: child.scmUrl ?? inheritUrl(parent.scmUrl, parent.appendsToScmUrl),
@@ -47,6 +48,14 @@ export function withParent(child: DeclaredPom, parent: DeclaredPom): DeclaredPom
     plugins: [...child.plugins, ...parent.plugins],
     profiles: [...child.profiles, ...parent.profiles],
   }
+}
+
+function inheritedFields(child: DeclaredPom, parent: DeclaredPom) {
+  const texts = (['description', 'url', 'scmUrl'] as const).filter(
+    (field) => child[field] === undefined && parent[field] !== undefined,
+  )
+  const inheritsLicences = child.licences.length === 0 && parent.licences.length > 0
+  return inheritsLicences ? [...texts, 'licenses' as const] : texts
 }
 
 /**

@@ -47,7 +47,10 @@ export function About({
 }: Props & { readonly title?: string }) {
   const isFetched = version.upstream !== undefined
   const licences = pom.licenses.map(({ name, spdx = name, url }) => (
-    <div key={name}>{url === undefined ? spdx : <ExternalLink url={url} text={spdx} />}</div>
+    <div key={name}>
+      {url === undefined ? spdx : <ExternalLink url={url} text={spdx} />}
+      {pom.inherited?.includes('licenses') && <span class="faint"> (inherited)</span>}
+    </div>
   ))
   return (
     <Card title={title}>

@@ -52,7 +52,7 @@ export async function loadArtifact(
   const [artifact, version, pom] = await Promise.all([
     loading,
     callRepository<typeof getVersion>('version', input, signal),
-    callRepository<typeof getPom>('pom', input, signal).catch(unreadablePom),
+    callRepository<typeof getPom>('pom', input, signal).then(withoutInheritedTexts, unreadablePom),
   ])
   return { name, isOneVersion: requestedVersion !== '', artifact, version, pom }
 }
@@ -66,6 +66,16 @@ export function checksOwnFilesOnly({ artifact, version }: ShownArtifact): true |
   if (artifact.isProxied === undefined) return undefined
   const isFetched = version.upstream !== undefined
   return artifact.isProxied || isFetched ? true : undefined
+}
+
+/**
+ * Removes the description and addresses that a POM inherits. They describe the parent, such as
+ * Spring Boot, and Maven appends the artifactId to the addresses, which rarely gives a real page.
+ */
+function withoutInheritedTexts(pom: PomDetails): PomDetails {
+  const own = (field: 'description' | 'url' | 'scmUrl') =>
+    pom.inherited?.includes(field) ? undefined : pom[field]
+  return { ...pom, description: own('description'), url: own('url'), scmUrl: own('scmUrl') }
 }
 
 /** Returns empty POM details with the error, so that the rest of the page can still be shown. */

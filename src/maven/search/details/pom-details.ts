@@ -55,6 +55,8 @@ export async function describePom(
       dependencies.push(dependency.value)
     }
   }
+  // Spring Initializr declares an empty licence, so that the parent's is not inherited.
+  const licences = pom.licences.filter(({ name, url }) => name || url)
   return ok({
     name: toShortLine(pom.name),
     description: toShortLine(pom.description),
@@ -62,11 +64,12 @@ export async function describePom(
     scmUrl: webUrlOf(pom.scmUrl),
     packaging: toShortLine(pom.packaging),
     managesVersions: pom.managed.length + pom.imports.length > 0,
-    licenses: pom.licences.slice(0, LICENCES_MAX).map(({ name, url }) => ({
+    licenses: licences.slice(0, LICENCES_MAX).map(({ name, url }) => ({
       name: toShortLine(name ?? url) ?? 'unnamed',
       spdx: spdxOf(name, url),
       url: webUrlOf(url),
     })),
+    inherited: pom.inherited,
     parent: pom.parent && formatGav(pom.parent),
     dependencies,
     problem: problemOf(pom),
