@@ -63,3 +63,8 @@ export function filePath(repository: string, path: string): string {
 export function fileHref(repository: string, path: string): string {
   return `/files/${encodeURIComponent(repository)}/${encodePath(path)}`
 }
+
+/** Returns the permanent URL path at which the node serves a version's Javadoc. */
+export function javadocPath({ groupId, artifactId }: ArtifactId, version: string): string {
+  return href`/javadoc/${groupId}/${artifactId}/${version}/`
+}

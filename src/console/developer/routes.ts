@@ -32,6 +32,11 @@ export const DEVELOPER_ROUTES: readonly PageRoute[] = [
     isAllowed: mayRead,
   },
   {
+    path: '/javadoc/:groupId/:artifactId/:version/*?',
+    load: async () => (await import('./pages.ts')).JavadocPage,
+    isAllowed: mayRead,
+  },
+  {
     path: '/findings/:tab?',
     load: async () => (await import('./pages.ts')).FindingsPage,
     isAllowed: mayRead,

@@ -39,7 +39,8 @@ export function SignIn() {
     [],
   )
   const previousPage: string = history.state?.from ?? `${CONSOLE_PATH}/`
-  const returnTo = path === '/sign-in' ? previousPage : location.pathname + location.search
+  const returnTo =
+    path === '/sign-in' ? previousPage : location.pathname + location.search + location.hash
 
   const completeSignIn = (token: string, target = returnTo) => {
     navigate(`~${target}`, { replace: true })

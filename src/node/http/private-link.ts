@@ -6,6 +6,9 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 const STORED_PATH =
   /^(?:\/nexus)?\/(?:repository|artifactory|content\/(?:repositories|groups))\/([\x21-\x7e]+)$/
 
+/** Matches a page of a Javadoc or sources jar. The captures omit the ticket, which has expired. */
+const JAR_PAGE = /^\/((?:javadoc|sources)(?:\/[^/]+){3})(?:\/~[^/]*)?(\/.*)?$/
+
 /**
  * Returns the console URL for a file that a user opened in a browser without credentials, since
  * only the console has their token. The URL is relative, so it works under any path prefix.
@@ -15,10 +18,18 @@ export function consolePageFor({ method, url = '', headers }: IncomingMessage): 
     return undefined
   }
   const [path = ''] = url.split('?', 1)
-  const [, file] = STORED_PATH.exec(path) ?? []
-  if (!file) return undefined
+  const page = pageOf(path, url.slice(path.length))
+  if (page === undefined) return undefined
   const directories = path.split('/').slice(1, -1)
-  return `${'../'.repeat(directories.length)}console/files/${file}`
+  return `${'../'.repeat(directories.length)}console/${page}`
+}
+
+function pageOf(path: string, query: string): string | undefined {
+  const [, file] = STORED_PATH.exec(path) ?? []
+  if (file !== undefined) return `files/${file}`
+  const [, jar, entry = '/'] = JAR_PAGE.exec(path) ?? []
+  // Javadoc has the search text in the query, and with JDK 8 the page of the main frame.
+  return jar && jar + entry + query
 }
 
 /**

@@ -2,10 +2,9 @@ import { Link } from 'wouter-preact'
 import { queryOf } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Badge, Empty, Loaded, Notice } from '../../components/feedback.tsx'
-import { Icon } from '../../components/icon.tsx'
 import { Card, Page } from '../../components/page.tsx'
 import { TabLinks } from '../../components/tabs.tsx'
-import { href, NODE_URL, useQueryParameter } from '../../location.ts'
+import { href, useQueryParameter } from '../../location.ts'
 import type { PageProps } from '../../page-route.ts'
 import { FindingsNotice } from '../advisories/findings-card.tsx'
 import { LibraryPage, NewestBadge } from '../library/library-page.tsx'
@@ -16,11 +15,12 @@ import { Contents } from './contents.tsx'
 import { Dependencies, Dependents } from './dependencies.tsx'
 import { useFindings } from './findings.tsx'
 import { Overview } from './overview.tsx'
+import { ReadingLinks } from './reading-links.tsx'
 import { loadArtifact, type ShownArtifact } from './shown-artifact.ts'
 import { VersionActions } from './version-actions.tsx'
 import { Versions } from './versions.tsx'
 
-/** Refresh interval. Refreshing renews the Javadoc and source links, which expire after an hour. */
+/** Refresh interval. New versions and blocks appear within this time. */
 const REFRESH_MS = 60_000
 
 /** Shows the page of an artifact, or of one of its versions. */
@@ -87,8 +87,7 @@ function Details({ shown, onChange }: DetailsProps) {
       description={pom.description && <span class="clipped-lines">{pom.description}</span>}
       actions={
         <>
-          <ArchiveLink path={version.javadocPath} label="Javadoc" />
-          <ArchiveLink path={version.sourcesPath} label="Sources" />
+          <ReadingLinks shown={shown} />
           <VersionActions shown={shown} onChange={onChange} />
         </>
       }
@@ -118,22 +117,6 @@ function LatestBadge({ shown }: { readonly shown: ShownArtifact }) {
     <Link href={artifactHref(artifact, artifact.latest)}>
       <Badge tone="info">latest is {artifact.latest}</Badge>
     </Link>
-  )
-}
-
-/** Links to a jar's contents, which open in a new tab. The node serves them in a sandbox. */
-function ArchiveLink({
-  path,
-  label,
-}: {
-  readonly path: string | undefined
-  readonly label: string
-}) {
-  if (path === undefined) return null
-  return (
-    <a class="button" href={`${NODE_URL}/${path}`} target="_blank" rel="noreferrer">
-      {label} <Icon name="external" />
-    </a>
   )
 }
 

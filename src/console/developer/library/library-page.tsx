@@ -1,4 +1,5 @@
 /** The page of a library that exists only in proxies. Each cached version has its own page. */
+
 import { Link } from 'wouter-preact'
 import type { Library } from '../../../api-types/library.ts'
 import { queryOf } from '../../api/client.ts'
@@ -12,6 +13,7 @@ import { Dependents } from '../artifact/dependencies.tsx'
 import { dependencySnippets } from '../artifact/dependency-snippets.ts'
 import { Downloads } from '../artifact/downloads.tsx'
 import { About } from '../artifact/overview.tsx'
+import { ReadingLinks } from '../artifact/reading-links.tsx'
 import type { ShownArtifact } from '../artifact/shown-artifact.ts'
 import { VersionActions } from '../artifact/version-actions.tsx'
 import { artifactHref, browseCrumbs } from '../links.ts'
@@ -56,7 +58,12 @@ export function LibraryPage({ shown, onChange }: PageProps) {
       }
       crumbs={browseCrumbs(artifact.groupId.split('.'), repository)}
       description={pom.description && <span class="clipped-lines">{pom.description}</span>}
-      actions={<VersionActions shown={shown} onChange={reload} />}
+      actions={
+        <>
+          <ReadingLinks shown={shown} />
+          <VersionActions shown={shown} onChange={reload} />
+        </>
+      }
     >
       <UpstreamNotice library={library} />
       <TabLinks label="Library details" tabs={links} />

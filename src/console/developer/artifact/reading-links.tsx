@@ -1,0 +1,37 @@
+import { Link } from 'wouter-preact'
+import { Icon } from '../../components/icon.tsx'
+import { href, NODE_URL } from '../../location.ts'
+import { javadocPath } from '../links.ts'
+import type { ShownArtifact } from './shown-artifact.ts'
+
+/** Renders permanent links to a version's Javadoc and sources, and to its comparison. */
+export function ReadingLinks({ shown: { artifact, version } }: { readonly shown: ShownArtifact }) {
+  const { groupId, artifactId } = artifact
+  const isFetched = version.upstream !== undefined
+  // Builds rarely download these jars, so a proxy fetches them when the link is opened.
+  const mayFetchJars = isFetched && version.packaging !== 'pom' && !version.blocked
+  return (
+    <>
+      {(version.javadocPath || mayFetchJars) && (
+        <a
+          class="button"
+          href={NODE_URL + javadocPath(artifact, version.version)}
+          target="_blank"
+          rel="noreferrer"
+        >
+          Javadoc <Icon name="external" />
+        </a>
+      )}
+      {(version.sourcesPath || mayFetchJars) && (
+        <Link class="button" href={href`/sources/${groupId}/${artifactId}/${version.version}/`}>
+          Sources
+        </Link>
+      )}
+      {(artifact.total > 1 || isFetched) && (
+        <Link class="button" href={href`/compare/${groupId}/${artifactId}?to=${version.version}`}>
+          Compare
+        </Link>
+      )}
+    </>
+  )
+}
