@@ -13,6 +13,15 @@ export type FailedRequest = {
   readonly host?: string | undefined
   readonly isDeploy: boolean
   readonly status?: number | undefined
+  /** Who was denied, if the text includes the server's reason for a 403. */
+  readonly denied?: DeniedSender | undefined
+}
+
+export type DeniedSender = {
+  /** A cluster token's name, `user:<name>` or `trust:<rule>`. */
+  readonly name: string
+  /** The user's personal token and its limit, if that limit was the cause. */
+  readonly token?: { readonly name: string; readonly limit: string } | undefined
 }
 
 type Subject = Pick<FailedRequest, 'groupId' | 'artifactId' | 'version' | 'path'>
@@ -48,6 +57,10 @@ const REPOSITORY_PATH = /\/repository\/([\w-]+)\/?(.*)/
 const DEPLOY = /Failed to deploy|Failed to publish|Could not PUT/
 const STATUS = /(?:status(?: code)?|return code is):? ([45]\d\d)\b|\(([45]\d\d)\)/i
 
+/** Match the server's reasons for a 403. A build's log has only their text. */
+const DENIED_TOKEN = /the token '(\S{1,262})' (?:has no permission|may not|is not allowed)/i
+const LIMITED_TOKEN = /the token '([\w-]{1,63})' ([\w ]{1,50}), although (\S{1,256}) may /
+
 /** Matches ANSI colour codes, as found in CI logs. */
 const COLOUR = /\p{Cc}\[[\d;]*m/gu
 
@@ -73,7 +86,15 @@ export function readFailedRequest(pasted: string): FailedRequest | undefined {
       : parseCoordinatesSubject(failedCoordinates)
   if (subject === undefined) return undefined
   const status = findStatus(rest)
-  return { ...subject, repository, host: url?.host, isDeploy: DEPLOY.test(text), status }
+  const denied = status === undefined || status === 403 ? findDenied(rest) : undefined
+  return { ...subject, repository, host: url?.host, isDeploy: DEPLOY.test(text), status, denied }
+}
+
+function findDenied(text: string): DeniedSender | undefined {
+  const [, tokenName, limit = '', user] = LIMITED_TOKEN.exec(text) ?? []
+  if (tokenName !== undefined) return { name: `user:${user}`, token: { name: tokenName, limit } }
+  const [, name] = DENIED_TOKEN.exec(text) ?? []
+  return name === undefined ? undefined : { name }
 }
 
 function findStatus(text: string): number | undefined {

@@ -3,5 +3,5 @@ export { artifactPath, formatGav, type Gav, parseCoordinates } from './coordinat
 export { METADATA_FILE, readLayout } from './layout.ts'
 export { parseMetadataHint } from './metadata/metadata-hint.ts'
 export { POM_BYTES_MAX, parsePom } from './pom.ts'
-export { baseVersionOf, isSnapshot } from './version.ts'
+export { baseVersionOf, isSnapshot, sortVersions } from './version.ts'
 export { childrenOf, decodeXml, parseXml, textOf } from './xml.ts'

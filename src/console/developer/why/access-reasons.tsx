@@ -1,4 +1,5 @@
 /** Explains a failed request in terms of the user's permissions and their tokens' scopes. */
+
 import { Link } from 'wouter-preact'
 import { describeTokenLimit } from '../../../api-types/token-limit.ts'
 import type { listOwnTokens } from '../../../api-types/tokens.ts'
@@ -9,12 +10,21 @@ import { call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { ProblemNotice } from '../../components/feedback.tsx'
+import { DeniedSenderReasons } from './denied-sender.tsx'
+import { DeployFailure } from './deploy-failure.tsx'
 
 type Props = { readonly request: FailedRequest }
 
 export function AccessReasons({ request }: Props) {
   if (request.status === 401) return <NotSignedIn />
+  if (request.denied !== undefined) {
+    return <DeniedSenderReasons denied={request.denied} needed={neededFor(request)} />
+  }
   return request.isDeploy ? <DeployAccess request={request} /> : <ReadAccess request={request} />
+}
+
+function neededFor({ isDeploy, repository, groupId, artifactId }: FailedRequest): Permission {
+  return { action: isDeploy ? 'deploy' : 'read', repository, groupId: `${groupId}:${artifactId}` }
 }
 
 function NotSignedIn() {
@@ -34,14 +44,7 @@ function DeployAccess({ request }: Props) {
   const { repository = isSnapshot(version) ? 'snapshots' : 'releases' } = request
   const { name, may } = useSession()
   const needed = { action: 'deploy', repository, groupId } as const
-  if (status !== undefined && status !== 403) {
-    return (
-      <strong>
-        The deploy failed with {status}, which is not a matter of permissions. The text after the
-        status in the build's error names the cause.
-      </strong>
-    )
-  }
+  if (status !== undefined && status !== 403) return <DeployFailure request={request} />
   if (!may('deploy', { repository, groupId, artifactId })) {
     return (
       <strong>

@@ -1,5 +1,6 @@
 /** Loads the data needed to explain a failed download, as `aether why` does. */
-import type { browse } from '../../../api-types/catalog.ts'
+
+import type { browse, getArtifact } from '../../../api-types/catalog.ts'
 import type { listTrash } from '../../../api-types/lifecycle.ts'
 import type { explainArtifact } from '../../../api-types/repositories.ts'
 import type { FailedRequest } from '../../../safeguards/failed-request.ts'
@@ -14,6 +15,7 @@ import {
 } from '../../../safeguards/why.ts'
 import { problemOf } from '../../api/api-error.ts'
 import { callRepository } from '../../api/client.ts'
+import { nearbyVersions } from './nearby-versions.ts'
 
 /** Maximum deletions shown. The latest are the likely cause, and the trash lists the rest. */
 const DELETIONS_MAX = 3
@@ -24,10 +26,15 @@ const DELETIONS_MAX = 3
  */
 const ANY_VERSION = '0'
 
+/** Number of an artifact's highest versions that are searched for nearby ones. Few have more. */
+const VERSIONS_MAX = 1_000
+
 export type Explanation = {
   readonly reasons: readonly Reason[]
   /** Whether a request for the artifact would be forwarded to an upstream. */
   readonly reachesUpstream: boolean
+  /** Stored versions that resemble the requested version, if that is missing. */
+  readonly nearby?: readonly string[]
 }
 
 export async function loadExplanation(
@@ -46,7 +53,8 @@ export async function loadExplanation(
   if (version !== undefined) {
     // A version that was deleted several times is restored from its latest deletion.
     const reasons = reasonsFor({ source, deletions: deletions.slice(0, 1), files })
-    return { reasons, reachesUpstream }
+    const versions = source.found ? [] : await loadVersions(name, repository, signal)
+    return { reasons, reachesUpstream, nearby: nearbyVersions(version, versions) }
   }
   const text = `If ${repository} is missing a version of ${name}, ${describeUpstreams(source)}.`
   const withRemedies = deletions.length === 0
@@ -69,6 +77,18 @@ export async function loadDeletions(
 async function loadFiles(path: string, signal: AbortSignal) {
   try {
     return (await callRepository<typeof browse>('browse', { path }, signal)).entries
+  } catch (cause) {
+    if (problemOf(cause).status === 404) return []
+    throw cause
+  }
+}
+
+/** Returns the artifact's stored versions that are not blocked. */
+async function loadVersions(artifact: string, repository: string, signal: AbortSignal) {
+  try {
+    const input = { artifact, repository, limit: VERSIONS_MAX }
+    const { versions } = await callRepository<typeof getArtifact>('artifact', input, signal)
+    return versions.filter(({ blocked }) => !blocked).map(({ version }) => version)
   } catch (cause) {
     if (problemOf(cause).status === 404) return []
     throw cause

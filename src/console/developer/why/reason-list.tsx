@@ -1,4 +1,5 @@
 /** Renders the reasons that `aether why` reports, each with a matching action. */
+import { type ComponentChildren, Fragment } from 'preact'
 import { Link } from 'wouter-preact'
 import type { restoreFromTrash } from '../../../api-types/lifecycle.ts'
 import type { Deletion, Reason } from '../../../safeguards/why.ts'
@@ -16,22 +17,27 @@ type ListProps = {
   /** Link to the artifact version's page. */
   readonly versionHref?: string | undefined
   readonly onRestored: () => void
+  /** Content shown after the first, decisive reason. */
+  readonly children?: ComponentChildren
 }
 
-export function ReasonList({ reasons, versionHref, onRestored }: ListProps) {
+export function ReasonList({ reasons, versionHref, onRestored, children }: ListProps) {
   return (
     <>
       {reasons.map((reason, index) => (
-        <div key={`${index} ${reason.text}`} class="advice">
-          {index === 0 ? <strong>{reason.text}</strong> : <span>{reason.text}</span>}
-          <Remedy reason={reason} versionHref={versionHref} onRestored={onRestored} />
-        </div>
+        <Fragment key={`${index} ${reason.text}`}>
+          <div class="advice">
+            {index === 0 ? <strong>{reason.text}</strong> : <span>{reason.text}</span>}
+            <Remedy reason={reason} versionHref={versionHref} onRestored={onRestored} />
+          </div>
+          {index === 0 && children}
+        </Fragment>
       ))}
     </>
   )
 }
 
-type RemedyProps = Omit<ListProps, 'reasons'> & { readonly reason: Reason }
+type RemedyProps = Omit<ListProps, 'reasons' | 'children'> & { readonly reason: Reason }
 
 function Remedy({ reason, versionHref, onRestored }: RemedyProps) {
   const isAdministrator = useSession().may('administer')

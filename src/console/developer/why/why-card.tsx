@@ -34,7 +34,7 @@ type WhyProps = ChangeProps & {
 export function WhyCard({ request, onChange, children }: WhyProps) {
   const { groupId, artifactId, version, isDeploy } = request
   const mayRead = useSession().maySomewhere('read', { groupId, artifactId })
-  const hasDownloadReasons = mayRead && !isDeploy && request.status !== 401
+  const hasDownloadReasons = mayRead && !isDeploy && request.status !== 401 && !request.denied
   const explanation = useLoad(
     async (signal) => (hasDownloadReasons ? loadExplanation(request, signal) : undefined),
     [request],
@@ -45,13 +45,24 @@ export function WhyCard({ request, onChange, children }: WhyProps) {
   }
   const isDeleted = explanation.value?.reasons.some(({ kind }) => kind === 'deleted')
   const coordinates = [groupId, artifactId, version].filter((part) => part !== undefined).join(':')
-  const renderExplanation = ({ reasons, reachesUpstream }: Explanation) => (
+  const renderExplanation = ({ reasons, reachesUpstream, nearby = [] }: Explanation) => (
     <>
       <ReasonList
         reasons={reasons}
         versionHref={artifactHref(request, version)}
         onRestored={reload}
-      />
+      >
+        {nearby.length > 0 && (
+          <p class="row">
+            Nearby versions on this server:
+            {nearby.map((each) => (
+              <Link key={each} href={artifactHref(request, each)}>
+                {each}
+              </Link>
+            ))}
+          </p>
+        )}
+      </ReasonList>
       {(!isDeleted || reachesUpstream) && (
         <DownloadCheck
           key={JSON.stringify(request)}

@@ -22,7 +22,7 @@ export function WhyPage() {
     if (request === undefined) throw new FieldError('error', NO_ARTIFACT)
   }
   return (
-    <Page title="Build errors" description="Find out why a build got 404 or 403.">
+    <Page title="Build errors" description="Find out why a build cannot download or deploy.">
       <Card>
         <Form submit="Explain" onSubmit={explain}>
           <TextArea
