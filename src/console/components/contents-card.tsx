@@ -3,7 +3,7 @@ import { Link } from 'wouter-preact'
 import type { LicensedComponent, LicensedContents } from '../../api-types/contents.ts'
 import { describeChain, describeDoubts } from '../../api-types/contents-text.ts'
 import { href } from '../location.ts'
-import { Empty, Notice } from './feedback.tsx'
+import { Caveats } from './caveats.tsx'
 import { Card } from './page.tsx'
 import { type Column, Table } from './table.tsx'
 
@@ -22,39 +22,23 @@ export function ContentsCard({ title, contents, actions }: Props) {
   const libraries = contents.components.filter(({ evidence }) => evidence !== 'itself')
   return (
     <>
-      {doubts.length > 0 && (
-        <Notice tone="warning">
-          <details open={doubts.length <= EXPANDED_DOUBTS_MAX}>
-            <summary>
-              This list is incomplete. Libraries that are not listed are not checked.
-            </summary>
-            <ul class="anywhere">
-              {doubts.map((doubt) => (
-                <li key={doubt}>{doubt}</li>
-              ))}
-            </ul>
-          </details>
-        </Notice>
-      )}
       <Card title={title} actions={actions}>
         <Table
           label={title}
           columns={COLUMNS}
           rows={libraries}
           keyOf={coordinatesOf}
-          empty={<Empty title="No bundled libraries or dependencies were found" />}
+          empty={<p>No bundled libraries or dependencies were found.</p>}
           isStacked
         />
       </Card>
+      <Caveats
+        summary="This list is incomplete. Libraries that are not listed are not checked."
+        notes={doubts}
+      />
     </>
   )
 }
-
-/**
- * Maximum number of reasons that the "incomplete" warning shows expanded. With more, it starts
- * collapsed.
- */
-const EXPANDED_DOUBTS_MAX = 5
 
 const COLUMNS: readonly Column<LicensedComponent>[] = [
   {

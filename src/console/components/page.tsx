@@ -48,7 +48,7 @@ export function Page({ title, status, description, crumbs = [], actions, childre
         </div>
         {actions && <div class="row">{actions}</div>}
       </div>
-      {tabs.length > 0 && <TabLinks label="Related pages" tabs={tabs} />}
+      {tabs.length > 0 && <TabLinks label="Section" tabs={tabs} />}
       {children}
     </div>
   )

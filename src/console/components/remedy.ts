@@ -78,7 +78,11 @@ function remedyFor(command: string): Remedy | undefined {
     return { kind: 'grant', grant: { subject, action: 'read', repository } }
   const [, group, artifact] = /^claim share ([\w.-]+):([\w.-]+) /.exec(command) ?? []
   if (artifact !== undefined) {
-    return { kind: 'page', label: 'Share it', href: `/artifacts/${group}/${artifact}?tab=versions` }
+    return {
+      kind: 'page',
+      label: 'Allow upstream versions',
+      href: `/artifacts/${group}/${artifact}?tab=versions`,
+    }
   }
   for (const [pattern, label, href] of PAGES) {
     if (pattern.test(command)) return { kind: 'page', label, href }

@@ -18,7 +18,7 @@ export type Column<Row> = {
   readonly sortBy?: (row: Row) => number | string
 }
 
-type TableProps<Row> = {
+export type TableProps<Row> = {
   /** The table's name for screen readers. */
   readonly label: string
   readonly columns: readonly Column<Row>[]

@@ -1,4 +1,5 @@
 /** Shows where a library is used: running applications, hosted artifacts and recent downloads. */
+
 import { Link } from 'wouter-preact'
 import { abbreviateList } from '../../api-types/advisories-text.ts'
 import type {
@@ -19,14 +20,16 @@ import {
 import { callRepository } from '../api/client.ts'
 import { useSession } from '../api/session.ts'
 import { usePages } from '../api/use-pages.ts'
-import { Empty, Loaded } from '../components/feedback.tsx'
+import { Loaded } from '../components/feedback.tsx'
 import { MoreButton } from '../components/more-button.tsx'
 import { Card } from '../components/page.tsx'
 import { type Column, Table } from '../components/table.tsx'
+import { TableCard } from '../components/table-card.tsx'
 import { Time } from '../components/time.tsx'
 import { showNumber } from '../format.ts'
 import { href } from '../location.ts'
-import { Doubts } from './advisories/set-status.tsx'
+import { CheckCaveats } from './advisories/set-status.tsx'
+import { describeUses } from './affected-verdict.ts'
 import { artifactHref } from './links.ts'
 
 type Props = {
@@ -44,46 +47,41 @@ export function Affected({ target, isOthersOnly = false }: Props) {
   const isShown = ({ library }: AffectedVersions) => !isOthersOnly || library.evidence !== 'itself'
   return (
     <Loaded from={listing}>
-      {(pages) => (
-        <>
-          <Doubts doubts={describeCoverage(pages[0])} />
-          <Card title="Running">
-            <Table
-              label="Running"
+      {(pages) => {
+        const [first] = pages
+        const hosted = pages.flatMap((page) => page.hosted).filter(isShown)
+        const hasMore = pages.at(-1)?.next !== undefined
+        return (
+          <>
+            <div>
+              <p class="verdict">{describeUses({ ...first, hosted, hasMore })}</p>
+              <CheckCaveats status={first.advisories} doubts={describeCoverage(first)} />
+            </div>
+            <TableCard
+              title="Running"
               columns={RUNNING_COLUMNS}
-              rows={pages[0].running}
+              rows={first.running}
               keyOf={(row) => JSON.stringify(row)}
-              empty={<Empty title="No running application is known to use this library" />}
-              isStacked
             />
-          </Card>
-          <Card title="Hosted">
-            <Table
-              label="Hosted"
+            <TableCard
+              title="Hosted"
               columns={HOSTED_COLUMNS}
-              rows={pages.flatMap(({ hosted }) => hosted).filter(isShown)}
+              rows={hosted}
               keyOf={(row) => JSON.stringify({ ...row, versions: row.versions[0] })}
               rowsMax={Infinity}
-              empty={
-                <Empty title="No hosted version is known to contain or depend on this library" />
-              }
-              isStacked
             />
-          </Card>
-          <MoreButton more={listing.more} />
-          <Suspects response={pages[0]} />
-          <Card title={`Downloaded in the last ${RECENT_DAYS} days`}>
-            <Table
+            <MoreButton more={listing.more} />
+            <Suspects response={first} />
+            <TableCard
+              title={`Downloaded in the last ${RECENT_DAYS} days`}
               label="Downloaded"
               columns={DOWNLOAD_COLUMNS}
-              rows={pages[0].downloads}
+              rows={first.downloads}
               keyOf={({ library, repository }) => `${library} ${repository}`}
-              empty={<Empty title="No downloads were recorded" />}
-              isStacked
             />
-          </Card>
-        </>
-      )}
+          </>
+        )
+      }}
     </Loaded>
   )
 }

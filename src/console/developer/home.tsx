@@ -9,6 +9,7 @@ import { CopyButton } from '../components/code.tsx'
 import { Empty, Loaded, Notice, ProblemNotice, Spinner } from '../components/feedback.tsx'
 import { Card, Page } from '../components/page.tsx'
 import { type Column, Table } from '../components/table.tsx'
+import { FindingsLine } from './advisories/findings-line.tsx'
 import { BuildSetup } from './build-setup.tsx'
 import { HitList } from './hit-list.tsx'
 import { browseHref } from './links.ts'
@@ -33,6 +34,7 @@ export function Home() {
   const isLoadingAdmin = isAdministrator && admin.value === undefined && !admin.problem
   return (
     <Page title="Home">
+      <FindingsLine />
       <ProblemNotice problem={admin.problem} onRetry={admin.reload} />
       {pages && overview && <pages.FirstSteps steps={overview.steps} onChange={onChange} />}
       {isAnonymous && may('delete') && (

@@ -4,7 +4,7 @@ import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Loaded } from '../../components/feedback.tsx'
 import { FindingsCard, findingCount } from '../../developer/advisories/findings-card.tsx'
-import { AdvisorySetAge, NoAdvisories } from '../../developer/advisories/set-status.tsx'
+import { NoAdvisories } from '../../developer/advisories/set-status.tsx'
 import { parseSliceCoordinates } from './slice-coordinates.ts'
 
 /**
@@ -23,22 +23,20 @@ export function useFindings({ name: blueprint, revision, state, canary }: Bluepr
         advisories === undefined ? (
           <NoAdvisories />
         ) : (
-          <>
-            <AdvisorySetAge status={advisories} />
-            {slices.map((checked) => {
-              const { slice, role, artifact } = checked
-              const roleSuffix = role === 'desired' ? '' : ` (${role})`
-              return (
-                <FindingsCard
-                  key={`${slice} ${role}`}
-                  title={`${slice}: ${artifact}${roleSuffix}`}
-                  artifact={dismissalTarget(artifact)}
-                  checked={checked}
-                  onChange={loading.reload}
-                />
-              )
-            })}
-          </>
+          slices.map((checked) => {
+            const { slice, role, artifact } = checked
+            const roleSuffix = role === 'desired' ? '' : ` (${role})`
+            return (
+              <FindingsCard
+                key={`${slice} ${role}`}
+                title={`${slice}: ${artifact}${roleSuffix}`}
+                artifact={dismissalTarget(artifact)}
+                checked={checked}
+                status={advisories}
+                onChange={loading.reload}
+              />
+            )
+          })
         )
       }
     </Loaded>

@@ -6,6 +6,7 @@ import { Badge, Loaded, Notice } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
+import { showCount } from '../../format.ts'
 import { REGULARLY } from '../refresh.ts'
 
 type Job = Infer<typeof getJobs.response>['jobs'][number]
@@ -23,16 +24,31 @@ export function JobsCard() {
             {silent.length > 0 && (
               <Notice tone="warning">No response from {silent.join(', ')}.</Notice>
             )}
-            <Table
-              label="Background jobs"
-              columns={COLUMNS}
-              rows={groupByName(jobs)}
-              keyOf={([name]) => name}
-            />
+            <JobTables rows={groupByName(jobs)} />
           </>
         )}
       </Loaded>
     </Card>
+  )
+}
+
+/** Shows the failing jobs, and collapses the others. */
+function JobTables({ rows }: { readonly rows: readonly Row[] }) {
+  const isFailing = ([, onNodes]: Row) => onNodes.some((job) => job.consecutiveFailures > 0)
+  const others = rows.filter((row) => !isFailing(row))
+  return (
+    <>
+      <Table
+        label="Failing jobs"
+        columns={COLUMNS}
+        rows={rows.filter(isFailing)}
+        keyOf={([name]) => name}
+      />
+      <details>
+        <summary>{showCount(others.length, 'job')} with no current failure</summary>
+        <Table label="Background jobs" columns={COLUMNS} rows={others} keyOf={([name]) => name} />
+      </details>
+    </>
   )
 }
 

@@ -8,7 +8,6 @@ import { Time } from '../../components/time.tsx'
 import type { PageProps } from '../../page-route.ts'
 import { Affected } from '../affected.tsx'
 import { SeverityBadge } from './columns.tsx'
-import { AdvisorySetAge } from './set-status.tsx'
 
 const CRUMBS = [{ label: 'Findings', href: '/findings' }]
 
@@ -32,9 +31,8 @@ export function AdvisoryPage({ params: { name } }: PageProps<'name'>) {
         </Card>
       ) : (
         <Loaded from={loading}>
-          {({ records, advisories }) => (
+          {({ records }) => (
             <>
-              {advisories && <AdvisorySetAge status={advisories} />}
               <Affected target={name} />
               {records.map((record) => (
                 <OsvRecord key={record.id} record={record} />

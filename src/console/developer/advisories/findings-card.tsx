@@ -1,5 +1,7 @@
 /** Components that show the findings of one version or slice. */
+
 import { Link } from 'wouter-preact'
+import type { AdvisorySetStatus } from '../../../api-types/advisories.ts'
 import {
   allFindings,
   commonName,
@@ -13,26 +15,26 @@ import { showCount } from '../../../base/text.ts'
 import { callRepository } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { DialogButton } from '../../components/dialog.tsx'
-import { Empty, Notice } from '../../components/feedback.tsx'
+import { Notice } from '../../components/feedback.tsx'
 import { Field, type FormValues, Select } from '../../components/form.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
+import { TableCard } from '../../components/table-card.tsx'
 import { announceWarnings } from '../../components/warning-list.tsx'
 import { showDateTime } from '../../format.ts'
 import { FINDING_COLUMNS, keyOfFinding } from './columns.tsx'
 import { Advisories, LIBRARY_COLUMNS, type VulnerableLibrary } from './library-columns.tsx'
-import { Doubts } from './set-status.tsx'
+import { CheckCaveats } from './set-status.tsx'
 
 type Props = {
   readonly title: string
   /** The `group:artifact:version` that dismissals apply to. */
   readonly artifact: string
   readonly checked: AdvisoryCheck
+  readonly status: AdvisorySetStatus
+  readonly remark?: string | undefined
   readonly onChange: () => void
 }
-
-/** Maximum number of "Not checked" notes shown. The Contents tab lists them all. */
-const SHOWN_DOUBTS_MAX = 3
 
 export function openFindings(checked: AdvisoryCheck): readonly LocatedFinding[] {
   return allFindings(checked).filter(({ dismissal }) => dismissal === undefined)
@@ -73,7 +75,7 @@ function groupByLibrary(checked: AdvisoryCheck): LibraryFindings[] {
   })
 }
 
-export function FindingsCard({ title, artifact, checked, onChange }: Props) {
+export function FindingsCard({ title, artifact, checked, status, remark, onChange }: Props) {
   const mayDismiss = useSession().may('administer')
   const { components, doubts } = checked
   const dismissed = allFindings(checked).filter(({ dismissal }) => dismissal !== undefined)
@@ -91,24 +93,27 @@ export function FindingsCard({ title, artifact, checked, onChange }: Props) {
       />
     ),
   }
-  const uncheckedNotes = doubts.slice(0, SHOWN_DOUBTS_MAX).map((doubt) => `Not checked: ${doubt}.`)
-  if (doubts.length > SHOWN_DOUBTS_MAX)
-    uncheckedNotes.push('See the Contents tab for everything else that was not checked.')
+  const libraries = groupByLibrary(checked)
   return (
     <>
-      <Doubts doubts={uncheckedNotes} />
-      <Card title={title}>
-        <Table
-          label={title}
-          columns={[...LIBRARY_COLUMNS, advisoriesColumn, WHERE_COLUMN]}
-          rows={groupByLibrary(checked)}
-          keyOf={({ library, isProbable }) => `${library} ${isProbable}`}
-          empty={
-            <Empty title={`No open findings in ${showCount(components, 'known component')}`} />
-          }
-          isStacked
+      <TableCard
+        title={title}
+        columns={[...LIBRARY_COLUMNS, advisoriesColumn, WHERE_COLUMN]}
+        rows={libraries}
+        keyOf={({ library, isProbable }) => `${library} ${isProbable}`}
+      />
+      <div>
+        {libraries.length === 0 && (
+          <p class="verdict anywhere">
+            No open findings in {showCount(components, 'known component')} of {artifact}.
+          </p>
+        )}
+        <CheckCaveats
+          status={status}
+          doubts={doubts.map((doubt) => `Not checked: ${doubt}.`)}
+          remark={remark}
         />
-      </Card>
+      </div>
       {dismissed.length > 0 && (
         <Card title="Dismissed">
           <Table

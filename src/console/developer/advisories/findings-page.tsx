@@ -5,6 +5,7 @@ import type { listDismissals, undismissFinding } from '../../../api-types/adviso
 import type { ListedLibrary, listFindings } from '../../../api-types/findings.ts'
 import { librariesIn } from '../../../api-types/upgrades-text.ts'
 import { ConfirmButton } from '../../admin/components/confirm-button.tsx'
+import { problemOf } from '../../api/api-error.ts'
 import { callRepository } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
@@ -16,9 +17,9 @@ import type { PageProps } from '../../page-route.ts'
 import { AdvisoryLink } from './columns.tsx'
 import { Exemptions } from './exemptions.tsx'
 import { Gaps } from './gaps.tsx'
-import { Advisories, LIBRARY_COLUMNS } from './library-columns.tsx'
+import { Advisories, describeVulnerable, LIBRARY_COLUMNS } from './library-columns.tsx'
 import { LoadAdvisoriesButton } from './load-button.tsx'
-import { AdvisorySetAge, Doubts, NoAdvisories } from './set-status.tsx'
+import { CheckCaveats, NoAdvisories } from './set-status.tsx'
 
 /** Maximum number of findings requested, most severe first. Nobody would read a longer list. */
 const FINDINGS_MAX = 2_000
@@ -35,34 +36,59 @@ export function FindingsPage({ params: { tab } }: PageProps<'tab'>) {
   return (
     <Page
       title="Findings"
-      description="Vulnerable libraries in running and hosted artifacts, and the lowest version that fixes each."
+      description="Vulnerable libraries, and the lowest version that fixes each."
       actions={<LoadAdvisoriesButton onLoaded={() => setLoadCount(loadCount + 1)} />}
     >
-      {Content ? <Content /> : <Findings key={loadCount} running={tab === 'running'} />}
+      {Content ? (
+        <Content />
+      ) : (
+        <Findings key={loadCount} scope={tab === 'running' || tab === 'all' ? tab : 'open'} />
+      )}
     </Page>
   )
 }
 
-function Findings({ running }: { readonly running: boolean }) {
-  const loading = useLoad(
-    (signal) =>
-      callRepository<typeof listFindings>('findings', { running, limit: FINDINGS_MAX }, signal),
-    [running],
-  )
+const SCOPE_NAMES = {
+  open: 'running applications and latest releases',
+  running: 'running applications',
+  all: 'running applications and all hosted versions',
+}
+
+type Scope = keyof typeof SCOPE_NAMES
+
+/** Lists the findings, and returns them with the scope that the server applied. */
+async function loadFindings(scope: Scope, signal: AbortSignal) {
+  const list = async (scope: Scope) => {
+    const filters = { running: scope === 'running', latest: scope === 'open' || undefined }
+    const input = { ...filters, limit: FINDINGS_MAX }
+    return { scope, ...(await callRepository<typeof listFindings>('findings', input, signal)) }
+  }
+  return list(scope).catch((cause) => {
+    // `artifact-repo` up to 0.7.0 rejects the filter `latest`.
+    if (scope === 'open' && problemOf(cause).status === 400) return list('all')
+    throw cause
+  })
+}
+
+function Findings({ scope: requested }: { readonly scope: Scope }) {
+  const loading = useLoad((signal) => loadFindings(requested, signal), [requested])
   return (
     <Loaded from={loading}>
-      {({ doubts, advisories, ...listing }) =>
-        advisories === undefined ? (
-          <NoAdvisories />
-        ) : (
+      {({ scope, doubts, advisories, ...listing }) => {
+        if (advisories === undefined) return <NoAdvisories />
+        const { libraries, total } = librariesIn(listing)
+        return (
           <>
-            <AdvisorySetAge status={advisories} />
-            <Doubts doubts={doubts} />
-            <Libraries {...librariesIn(listing)} />
-            <p class="faint small anywhere">{advisories.attribution.join(' ')}</p>
+            <div>
+              <p class="verdict">
+                {describeVulnerable(total)} in {SCOPE_NAMES[scope]}.
+              </p>
+              <CheckCaveats status={advisories} doubts={doubts} />
+            </div>
+            {total > 0 && <Libraries libraries={libraries} total={total} />}
           </>
         )
-      }
+      }}
     </Loaded>
   )
 }
@@ -78,7 +104,6 @@ function Libraries({ libraries, total }: ReturnType<typeof librariesIn>) {
           keyOf={(row) =>
             `${row.upgrades[0]?.component} ${row.advisories[0]?.id} ${row.isProbable}`
           }
-          empty={<Empty title="No open findings in the components that could be identified" />}
           isStacked
         />
       </Card>

@@ -1,10 +1,12 @@
 /** Columns and cells for tables that have one row per vulnerable library. */
+
 import type { ComponentChildren } from 'preact'
 import { Link } from 'wouter-preact'
 import type { AdvisorySummary } from '../../../api-types/advisories.ts'
 import { commonName, SEVERITIES } from '../../../api-types/advisories-text.ts'
 import type { ListedLibrary } from '../../../api-types/findings.ts'
 import { upgradeSteps } from '../../../api-types/upgrades-text.ts'
+import { showCount } from '../../../base/text.ts'
 import { Badge } from '../../components/feedback.tsx'
 import type { Column } from '../../components/table.tsx'
 import { href } from '../../location.ts'
@@ -14,6 +16,12 @@ export type VulnerableLibrary = Pick<
   ListedLibrary,
   'library' | 'isProbable' | 'severity' | 'advisories' | 'upgrades'
 >
+
+/** Returns the start of a verdict, such as `2 vulnerable libraries`. */
+export function describeVulnerable(count: number): string {
+  if (count === 0) return 'No open findings are known'
+  return showCount(count, 'vulnerable library', 'vulnerable libraries')
+}
 
 export const LIBRARY_COLUMNS: readonly Column<VulnerableLibrary>[] = [
   {

@@ -1,25 +1,46 @@
 /** Notices about the loaded advisory set, and about what could not be checked against it. */
+
 import { Link, useLocation } from 'wouter-preact'
 import type { AdvisorySetStatus } from '../../../api-types/advisories.ts'
 import { stalenessWarning } from '../../../api-types/advisories-text.ts'
 import { showCount } from '../../../base/text.ts'
-import { Advice } from '../../components/advice.tsx'
-import { Empty, Notice } from '../../components/feedback.tsx'
+import { Caveats } from '../../components/caveats.tsx'
+import { Empty } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { Time } from '../../components/time.tsx'
 
-export function AdvisorySetAge({ status }: { readonly status: AdvisorySetStatus }) {
-  const { records, source, checkedMs, newestMs } = status
-  const staleWarning = stalenessWarning(status, Date.now())
+type CaveatProps = {
+  /** The advisories that the result is based on, if any. */
+  readonly status: AdvisorySetStatus | undefined
+  /** Sentences that describe what was not checked. */
+  readonly doubts: readonly string[]
+  /** A sentence on the intended scope of the check. */
+  readonly remark?: string | undefined
+}
+
+/** Returns the reasons why a check may have missed findings, or an empty string. */
+export function describeLimits(isComplete: boolean, status: AdvisorySetStatus | undefined): string {
+  const isStale = status !== undefined && stalenessWarning(status, Date.now()) !== undefined
+  const sentences = [
+    !isComplete && 'Not everything was checked.',
+    isStale && 'The advisories may be out of date.',
+  ]
+  return sentences.filter(Boolean).join(' ')
+}
+
+/** Shows in one line what a check is based on, and whether it may have missed findings. */
+export function CheckCaveats({ status, doubts, remark }: CaveatProps) {
+  const summary = describeLimits(doubts.length === 0, status)
+  if (status === undefined) return <Caveats summary={summary} notes={doubts} />
+  const { records, source, checkedMs, newestMs, attribution } = status
   const newestDate = new Date(newestMs).toISOString().slice(0, 'YYYY-MM-DD'.length)
-  const age = (
-    <>
-      {showCount(records, 'advisory', 'advisories')} from {source}, as of <Time ms={checkedMs} />.
-      The newest is dated {newestDate}. {staleWarning}
-    </>
+  const age = `The newest advisory is dated ${newestDate}. ${stalenessWarning(status, Date.now()) ?? ''}`
+  return (
+    <Caveats summary={summary} notes={[...doubts, age, ...attribution]}>
+      {remark} {showCount(records, 'advisory', 'advisories')} from {source}, as of{' '}
+      <Time ms={checkedMs} />.
+    </Caveats>
   )
-  if (staleWarning === undefined) return <p class="faint small anywhere">{age}</p>
-  return <Notice tone="warning">{age}</Notice>
 }
 
 export function NoAdvisories() {
@@ -36,17 +57,5 @@ export function NoAdvisories() {
         .
       </Empty>
     </Card>
-  )
-}
-
-/** Shows the reasons why the findings may be incomplete. */
-export function Doubts({ doubts }: { readonly doubts: readonly string[] }) {
-  if (doubts.length === 0) return null
-  return (
-    <Notice>
-      {doubts.map((doubt) => (
-        <Advice key={doubt} text={doubt} />
-      ))}
-    </Notice>
   )
 }

@@ -35,17 +35,17 @@ export function ClaimCard({ name }: { readonly name: string }) {
     callRepository<typeof unshareClaim>('unshare-claim', { target, upstream }).then(reload)
   const shareButton = (
     <DialogButton
-      text="Share"
-      title={`Share ${name} with an upstream`}
-      submit="Share"
+      text="Allow upstream versions"
+      title={`Allow upstream versions of ${name}?`}
+      submit="Allow"
       onSubmit={share}
     >
       <p>
-        Anyone who can publish under this name on the upstream can then supply versions to your
-        builds.{' '}
+        This lifts the protection from dependency confusion. Anyone who can publish under this name
+        on the upstream can then supply versions to your builds.{' '}
       </p>
       <p>
-        After sharing, run Maven with <code>-U</code>, because Maven caches failed lookups.
+        Afterwards, run Maven with <code>-U</code>, because Maven caches failed lookups.
       </p>
       <Select
         name="upstream"
@@ -68,10 +68,10 @@ export function ClaimCard({ name }: { readonly name: string }) {
         claims.flatMap(({ target, sharedWith }) =>
           sharedWith.map((upstream) => (
             <div key={`${target} ${upstream}`} class="row anywhere">
-              {target} is shared with {upstream}{' '}
+              {target} may come from {upstream}{' '}
               <ConfirmButton
-                verb="Stop sharing"
-                subject={`${target} with ${upstream}`}
+                verb="Disallow"
+                subject={`${target} from ${upstream}`}
                 onConfirm={() => unshare(target, upstream)}
               >
                 Builds that request an already cached version can still download that version,

@@ -1,12 +1,15 @@
 /** The tabs that list a version's dependencies and dependents. */
+
 import { Link } from 'wouter-preact'
 import type { Dependency, Dependent, listDependents } from '../../../api-types/catalog.ts'
 import { callRepository } from '../../api/client.ts'
 import { usePages } from '../../api/use-pages.ts'
-import { Empty, Loaded, Notice } from '../../components/feedback.tsx'
+import { Caveats } from '../../components/caveats.tsx'
+import { Loaded } from '../../components/feedback.tsx'
 import { MoreButton } from '../../components/more-button.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
+import { TableCard } from '../../components/table-card.tsx'
 import { Affected } from '../affected.tsx'
 import { artifactHref } from '../links.ts'
 import { BlockedBadge } from '../marks.tsx'
@@ -20,23 +23,24 @@ type Props = { readonly shown: ShownArtifact }
 const DEPENDENTS_PAGE_SIZE = 500
 
 export function Dependencies({ shown: { pom, version } }: Props) {
-  const emptyState = (
-    <Empty
-      title={pom.problem ? 'No dependencies are known' : `${version.version} has no dependencies`}
-    />
-  )
+  const emptyText = pom.problem
+    ? 'No dependencies are known.'
+    : `${version.version} has no dependencies.`
   return (
     <>
-      {pom.problem && <Notice tone="warning">{pom.problem}</Notice>}
-      <Card>
-        <Table
-          label="Dependencies"
-          columns={DEPENDENCY_COLUMNS}
-          rows={pom.dependencies}
-          keyOf={(row) => [row.groupId, row.artifactId, row.classifier, row.type].join(':')}
-          empty={emptyState}
-        />
-      </Card>
+      {pom.dependencies.length === 0 ? (
+        <p class="verdict">{emptyText}</p>
+      ) : (
+        <Card>
+          <Table
+            label="Dependencies"
+            columns={DEPENDENCY_COLUMNS}
+            rows={pom.dependencies}
+            keyOf={(row) => [row.groupId, row.artifactId, row.classifier, row.type].join(':')}
+          />
+        </Card>
+      )}
+      {pom.problem && <Caveats summary="This list is incomplete." notes={[pom.problem]} />}
     </>
   )
 }
@@ -58,6 +62,11 @@ export function Dependents({ shown: { name, artifact, version, isOneVersion } }:
   const selectedVersion = isOneVersion ? version.version : undefined
   return (
     <>
+      <Affected
+        target={selectedVersion === undefined ? name : `${name}:${selectedVersion}`}
+        isOthersOnly
+      />
+      <BuildDependents artifact={name} version={selectedVersion} />
       {isOneVersion && (
         <p>
           <Link href={`${artifactHref(artifact)}?tab=used-by`}>
@@ -65,11 +74,6 @@ export function Dependents({ shown: { name, artifact, version, isOneVersion } }:
           </Link>
         </p>
       )}
-      <Affected
-        target={selectedVersion === undefined ? name : `${name}:${selectedVersion}`}
-        isOthersOnly
-      />
-      <BuildDependents artifact={name} version={selectedVersion} />
     </>
   )
 }
@@ -97,18 +101,13 @@ function BuildDependents(input: {
     <>
       <Loaded from={listing}>
         {(pages) => (
-          <Card title="Needed only to build">
-            <Table
-              label="Needed only to build"
-              columns={DEPENDENT_COLUMNS}
-              rows={pages.flatMap(({ dependents }) => dependents).filter(isBuildOnly)}
-              keyOf={(row) => [row.repository, row.groupId, row.artifactId, row.scope].join(':')}
-              rowsMax={Infinity}
-              empty={
-                <Empty title="No POM was found that uses this artifact as a parent, BOM or test dependency" />
-              }
-            />
-          </Card>
+          <TableCard
+            title="Needed only to build"
+            columns={DEPENDENT_COLUMNS}
+            rows={pages.flatMap(({ dependents }) => dependents).filter(isBuildOnly)}
+            keyOf={(row) => [row.repository, row.groupId, row.artifactId, row.scope].join(':')}
+            rowsMax={Infinity}
+          />
         )}
       </Loaded>
       <MoreButton more={listing.more} />

@@ -34,22 +34,22 @@ export function Downloads({ artifact }: { readonly artifact: string }) {
   )
   const total = usage.value?.values.reduce((sum, count) => sum + count, 0) ?? 0
   const summary = `${showNumber(total)} in ${DAYS_SHOWN} days`
+  if (usage.isPending) return null
+  if (usage.value !== undefined && total === 0) {
+    return <p class="faint small">No downloads in the last {DAYS_SHOWN} days.</p>
+  }
   return (
     <Card title="Downloads" actions={total > 0 && <span class="faint">{summary}</span>}>
       <Loaded from={usage}>
-        {({ label, timesMs, values }) =>
-          total === 0 ? (
-            <p class="faint">None in the last {DAYS_SHOWN} days.</p>
-          ) : (
-            <Plot
-              label={`${label} by day: ${summary}`}
-              timesMs={timesMs}
-              series={[{ label, values }]}
-              isDaily
-              heightPx={120}
-            />
-          )
-        }
+        {({ label, timesMs, values }) => (
+          <Plot
+            label={`${label} by day: ${summary}`}
+            timesMs={timesMs}
+            series={[{ label, values }]}
+            isDaily
+            heightPx={120}
+          />
+        )}
       </Loaded>
     </Card>
   )

@@ -3,8 +3,10 @@ import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Loaded } from '../../components/feedback.tsx'
 import { FindingsCard, findingCount } from '../advisories/findings-card.tsx'
-import { AdvisorySetAge, NoAdvisories } from '../advisories/set-status.tsx'
+import { NoAdvisories } from '../advisories/set-status.tsx'
 import { checksOwnFilesOnly, type ShownArtifact } from './shown-artifact.ts'
+
+const OWN_FILES_ONLY = "Only the library's own files are checked here, not its dependencies."
 
 /**
  * Checks a version against the advisories. Returns the result, and the count and content of the
@@ -25,21 +27,14 @@ export function useFindings(shown: ShownArtifact) {
         checked.advisories === undefined ? (
           <NoAdvisories />
         ) : (
-          <>
-            <AdvisorySetAge status={checked.advisories} />
-            {input.ownOnly && (
-              <p class="faint small">
-                These findings are in the library's own files. Findings in its dependencies are
-                shown on the pages of your artifacts that use it.
-              </p>
-            )}
-            <FindingsCard
-              title={`Findings in ${version}`}
-              artifact={`${artifact}:${version}`}
-              checked={checked}
-              onChange={loading.reload}
-            />
-          </>
+          <FindingsCard
+            title={`Findings in ${version}`}
+            artifact={`${artifact}:${version}`}
+            checked={checked}
+            status={checked.advisories}
+            remark={input.ownOnly && OWN_FILES_ONLY}
+            onChange={loading.reload}
+          />
         )
       }
     </Loaded>

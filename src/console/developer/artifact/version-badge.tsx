@@ -13,18 +13,16 @@ export function VersionBadge({ artifact }: { readonly artifact: ArtifactDetails 
   const { publicUrl } = useSession()
   const badge = useLoad(
     async (signal) => {
-      // Fetch the image by script, since an `<img>` cannot send the token.
-      const [response, anonymous] = await Promise.all([
-        request(`/${badgePath}`, { signal }),
-        loadSession(null),
-      ])
-      const source = `data:image/svg+xml,${encodeURIComponent(await response.text())}`
-      return { source, isPublic: anonymous.maySomewhere('read', { groupId, artifactId }) }
+      const anonymous = await loadSession(null)
+      // A README loads the badge without a token.
+      if (!anonymous.maySomewhere('read', { groupId, artifactId })) return null
+      const response = await request(`/${badgePath}`, { signal })
+      return `data:image/svg+xml,${encodeURIComponent(await response.text())}`
     },
     [badgePath, latest],
   )
   // `artifact-repo` up to 0.3.0 has no `hasBadge`, so a missing badge shows only as a 404.
-  if (badge.isPending || badge.problem?.status === 404) return null
+  if (badge.isPending || badge.value === null || badge.problem?.status === 404) return null
   const imageUrl = `${publicUrl}/${badgePath}`
   const pageUrl = `${publicUrl}/console${artifactHref(artifact)}`
   const markdown = `[![Latest version](<${imageUrl}>)](<${pageUrl}>)`
@@ -34,16 +32,9 @@ export function VersionBadge({ artifact }: { readonly artifact: ArtifactDetails 
       actions={<CopyButton text={markdown} label="the badge as Markdown" />}
     >
       <Loaded from={badge}>
-        {({ source, isPublic }) => (
-          <>
-            <img class="version-badge" src={source} alt={`Latest version: ${latest}`} />
-            {!isPublic && (
-              <p class="faint small">
-                The badge is visible to others only if anonymous users can read this artifact.
-              </p>
-            )}
-          </>
-        )}
+        {(source) =>
+          source && <img class="version-badge" src={source} alt={`Latest version: ${latest}`} />
+        }
       </Loaded>
     </Card>
   )
