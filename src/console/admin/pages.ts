@@ -1,6 +1,7 @@
 /** All admin pages in one bundle, which compresses much better than one bundle per page. */
 
 export { AccessPage } from './access/access-page.tsx'
+export { UserPage } from './access/user-page.tsx'
 export { ApplicationPage } from './applications/application-page.tsx'
 export { ApplicationsPage } from './applications/applications-page.tsx'
 export { AuditPage } from './audit/audit-page.tsx'

@@ -68,6 +68,11 @@ export const ADMIN_ROUTES: readonly PageRoute[] = [
     isAllowed: isAdministrator,
   },
   {
+    path: '/access/users/:name',
+    load: async () => (await import('./pages.ts')).UserPage,
+    isAllowed: isAdministrator,
+  },
+  {
     path: '/audit/:tab?',
     load: async () => (await import('./pages.ts')).AuditPage,
     isAllowed: isAdministrator,

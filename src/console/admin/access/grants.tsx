@@ -14,7 +14,13 @@ import { ConfirmButton } from '../components/confirm-button.tsx'
 import { useLockoutReview } from './lockout.ts'
 import { GrantFields, grantOf } from './rights-fields.tsx'
 
-export function Grants() {
+type Props = {
+  /** Limits the list to these subjects. New grants go to the first. */
+  readonly subjects?: readonly string[]
+}
+
+export function Grants({ subjects }: Props) {
+  const isShown = ({ subject }: Grant) => subjects?.includes(subject) ?? true
   const listed = useLoad((signal) => call<typeof listGrants>('GET', '/grants', { signal }), [])
   const [warnings, setWarnings] = useState<Warnings>()
   const review = useLockoutReview()
@@ -52,7 +58,7 @@ export function Grants() {
       submit="Grant"
       onSubmit={add}
     >
-      <GrantFields />
+      <GrantFields subject={subjects?.[0]} />
       <p class="faint small">
         If you limit a grant to specific artifacts, builds need a separate read grant to download
         any other artifacts.
@@ -67,7 +73,7 @@ export function Grants() {
           <Table
             label="Grants"
             columns={[...COLUMNS, actions]}
-            rows={[...grants, ...artifactGrants]}
+            rows={[...grants, ...artifactGrants].filter(isShown)}
             keyOf={(grant) => `${grant.subject} ${describePermission(grant)}`}
             empty={
               <Empty title="No grants yet">

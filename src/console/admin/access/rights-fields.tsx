@@ -12,7 +12,7 @@ type GrantProps = {
   /** Also lists group repositories. An access check accepts them, but a grant does not. */
   readonly withGroups?: boolean
   /** A fixed subject, which replaces the subject selector. */
-  readonly subject?: string
+  readonly subject?: string | undefined
   /** The initially selected action. */
   readonly action?: Action
 }

@@ -1,16 +1,13 @@
 /** Admin controls for all users, whether local or from an identity provider. */
 import type { ComponentChildren } from 'preact'
-import { useState } from 'preact/hooks'
-import type { revokeToken, Token } from '../../../api-types/tokens.ts'
+import type { revokeToken } from '../../../api-types/tokens.ts'
 import type {
   disableUser,
   enableUser,
   removeUser,
-  revokeUserToken,
   User,
   unlockUser,
 } from '../../../api-types/users.ts'
-import { showCount } from '../../../base/text.ts'
 import { remainingTokensWarning } from '../../../safeguards/credentials.ts'
 import type { AccessChange } from '../../../safeguards/lockout.ts'
 import { attempt } from '../../api/api-error.ts'
@@ -18,15 +15,11 @@ import { call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useAction } from '../../api/use-action.ts'
 import { Button } from '../../components/button.tsx'
-import { Dialog, DialogButton } from '../../components/dialog.tsx'
-import { Empty, ProblemNotice } from '../../components/feedback.tsx'
+import { DialogButton } from '../../components/dialog.tsx'
+import { ProblemNotice } from '../../components/feedback.tsx'
 import { Checkbox, type FormValues } from '../../components/form.tsx'
-import { type Column, Table } from '../../components/table.tsx'
-import { Time } from '../../components/time.tsx'
 import { announceWarnings, WarningList } from '../../components/warning-list.tsx'
-import { ConfirmButton } from '../components/confirm-button.tsx'
 import { useLockoutReview } from './lockout.ts'
-import { RoleSummary } from './rights-fields.tsx'
 
 type UserProps = { readonly user: User; readonly onChange: () => void }
 
@@ -126,50 +119,6 @@ export function UserActions({ user, onChange }: UserProps) {
           'The user can still sign in again, unless the identity provider denies access.'}
       </RevokeAccessButton>
       <ProblemNotice problem={unlock.problem ?? enable.problem} />
-    </>
-  )
-}
-
-/** Shows a user's personal token count as a button that opens the token list. */
-export function UserTokens({ user, onChange }: UserProps) {
-  const [isOpen, setOpen] = useState(false)
-  const count = showCount(user.tokens.length, 'token')
-  const title = `Tokens of ${user.name}`
-  const revoke = (token: string) =>
-    call<typeof revokeUserToken>('DELETE', '/users/{name}/tokens/{token}', {
-      params: { name: user.name, token },
-    }).then(onChange)
-  const columns: readonly Column<Token>[] = [
-    { title: 'Name', cell: ({ name }) => name },
-    { title: 'Role', cell: (token) => (token.isLogin ? 'sign-in' : <RoleSummary of={token} />) },
-    { title: 'Last used', cell: ({ lastUsedMs }) => <Time ms={lastUsedMs} /> },
-    {
-      title: 'Actions',
-      kind: 'actions',
-      cell: ({ name }) => (
-        <ConfirmButton verb="Revoke" subject={`token ${name}`} onConfirm={() => revoke(name)}>
-          The token stops working immediately.
-        </ConfirmButton>
-      ),
-    },
-  ]
-  return (
-    <>
-      <Button kind="link" label={`${count} of ${user.name}`} onClick={() => setOpen(true)}>
-        {count}
-      </Button>
-      {isOpen && (
-        <Dialog title={title} isWide onClose={() => setOpen(false)}>
-          <Table
-            label={title}
-            columns={columns}
-            rows={user.tokens}
-            keyOf={({ name }) => name}
-            empty={<Empty title="No personal tokens" />}
-            isStacked
-          />
-        </Dialog>
-      )}
     </>
   )
 }

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { Link } from 'wouter-preact'
 import type { listUsers, User } from '../../../api-types/users.ts'
 import { call } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
@@ -7,10 +8,12 @@ import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
 import { WarningList } from '../../components/warning-list.tsx'
+import { showCount } from '../../format.ts'
+import { href } from '../../location.ts'
 import { REGULARLY } from '../refresh.ts'
 import { FirstGrantDialog } from './first-grant.tsx'
 import { AddUser, LinkDialog, LocalUserActions, type UserChange } from './local-users.tsx'
-import { UserActions, UserTokens } from './user-actions.tsx'
+import { UserActions } from './user-actions.tsx'
 
 export function Users() {
   const listed = useLoad(
@@ -22,10 +25,6 @@ export function Users() {
   const onChange = (change: UserChange) => {
     setChange(change)
     listed.reload()
-  }
-  const tokens: Column<User> = {
-    title: 'Tokens',
-    cell: (user) => <UserTokens user={user} onChange={listed.reload} />,
   }
   const actions: Column<User> = {
     title: 'Actions',
@@ -48,14 +47,15 @@ export function Users() {
         <FirstGrantDialog
           subject={ungranted}
           onGranted={(warnings) => setChange({ warnings })}
-          onClose={() => setChange({ warnings })}
+          // The dialog also closes after a grant, which has replaced the warnings by then.
+          onClose={() => setChange((change) => ({ warnings: change.warnings }))}
         />
       )}
       <Loaded from={listed}>
         {({ users }) => (
           <Table
             label="Users"
-            columns={[...COLUMNS, tokens, actions]}
+            columns={[...COLUMNS, actions]}
             isStacked
             rows={users}
             keyOf={({ name }) => name}
@@ -74,30 +74,31 @@ const NO_USERS = (
   </Empty>
 )
 
+export function UserStatus({ user }: { readonly user: User }) {
+  const { isLocal, linkExpiresMs, leftMs, suspendedBecause, disabledMs, lockedUntilMs } = user
+  return (
+    <>
+      {isLocal && <Badge>local</Badge>}
+      {disabledMs !== undefined && <Badge tone="bad">disabled</Badge>}
+      {lockedUntilMs !== undefined && <Badge tone="warning">locked</Badge>}
+      {leftMs !== undefined && <Badge tone="warning">suspended</Badge>}
+      {linkExpiresMs !== undefined && (
+        <div class="faint small">
+          No password yet{linkExpiresMs <= Date.now() && ', and the link has expired'}.
+        </div>
+      )}
+      {suspendedBecause && <div class="faint small">Because {suspendedBecause}.</div>}
+    </>
+  )
+}
+
 const COLUMNS: readonly Column<User>[] = [
   {
     title: 'Name',
     sortBy: ({ name }) => name,
-    cell: ({
-      name,
-      isLocal,
-      linkExpiresMs,
-      leftMs,
-      suspendedBecause,
-      disabledMs,
-      lockedUntilMs,
-    }) => (
-      <div class="breakable">
-        {name} {isLocal && <Badge>local</Badge>}
-        {disabledMs !== undefined && <Badge tone="bad">disabled</Badge>}
-        {lockedUntilMs !== undefined && <Badge tone="warning">locked</Badge>}
-        {leftMs !== undefined && <Badge tone="warning">suspended</Badge>}
-        {linkExpiresMs !== undefined && (
-          <div class="faint small">
-            No password yet{linkExpiresMs <= Date.now() && ', and the link has expired'}.
-          </div>
-        )}
-        {suspendedBecause && <div class="faint small">Because {suspendedBecause}.</div>}
+    cell: (user) => (
+      <div class="row breakable">
+        <Link href={href`/access/users/${user.name}`}>{user.name}</Link> <UserStatus user={user} />
       </div>
     ),
   },
@@ -122,4 +123,5 @@ const COLUMNS: readonly Column<User>[] = [
     isOptional: true,
     cell: (user) => <Time ms={user.isLocal ? undefined : user.confirmedMs} />,
   },
+  { title: 'Tokens', cell: ({ tokens }) => showCount(tokens.length, 'token') },
 ]

@@ -17,7 +17,7 @@ type Query = Sent<typeof listAudit, 'query'>
 
 const FILTERS: readonly Filter[] = [
   { name: 'subject', label: 'What', placeholder: 'Contains text' },
-  { name: 'by', label: 'Who' },
+  { name: 'by', label: 'Who', placeholder: 'User or token' },
   { name: 'action', label: 'Action', placeholder: 'deploy' },
   { name: 'since', label: 'From', type: 'date' },
   { name: 'until', label: 'To', type: 'date' },
@@ -88,7 +88,7 @@ function Entries({
       <Card>
         <Table
           label="Audit log"
-          columns={COLUMNS}
+          columns={AUDIT_COLUMNS}
           rows={entries.map((entry, index) => ({ ...entry, index }))}
           keyOf={({ index }) => `${index}`}
           rowsMax={Number.POSITIVE_INFINITY}
@@ -107,7 +107,7 @@ function Entries({
   )
 }
 
-const COLUMNS: readonly Column<AuditEntry>[] = [
+export const AUDIT_COLUMNS: readonly Column<AuditEntry>[] = [
   { title: 'Time', cell: ({ timeMs }) => <span class="timestamp">{showDateTime(timeMs)}</span> },
   { title: 'Who', isOptional: true, cell: ({ by }) => by },
   {
