@@ -42,6 +42,7 @@ test('any node has the requests of all nodes, and shows when one is lost', async
   await see(page, '3 of 3')
   await see(page, 'healthy')
   await page.locator('.legend').getByText('n3').first().waitFor()
+  await page.getByText(/\d+ jobs with no current failure/).click()
   await rows(page, 'Background jobs', 'chunk-repair', 'now').waitFor()
   await checkPage(page, 'cluster-three')
 

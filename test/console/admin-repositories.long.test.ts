@@ -42,19 +42,20 @@ test('every page of a new node says what to do next', async () => {
     ['Services', 'aether infra install'],
     ['http-routing', 'This service is not running'],
     ['Repositories', 'aether repo add central'],
-    ['Trash', 'The trash is empty'],
-    ['Blocks', 'Nothing is blocked'],
+    ['Storage > Trash', 'The trash is empty'],
+    ['Findings > Blocks', 'Nothing is blocked'],
     ['Access', 'No grants yet'],
     ['Users', 'There are no users'],
     ['CI jobs', 'No trust rules yet'],
     ['Audit', 'The log of all changes'],
     ['Webhooks', 'No webhooks yet'],
-    ['Backups', 'No backups are scheduled'],
+    ['Storage > Backups', 'No backups are scheduled'],
   ]
-  for (const [link, text] of steps) {
-    await follow(page, link)
+  for (const [path, text] of steps) {
+    const links = path.split(' > ')
+    for (const link of links) await follow(page, link)
     await see(page, text)
-    await checkPage(page, `new-${link.toLowerCase().replace(' ', '-')}`)
+    await checkPage(page, `new-${links.at(-1).toLowerCase().replace(' ', '-')}`)
   }
 })
 

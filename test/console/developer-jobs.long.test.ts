@@ -48,15 +48,16 @@ test('reads versions, deployer, downloads, Javadoc, sources, dependencies and us
   const page = await company.open(LEDGER_PAGE)
   await see(page, /in (the last )?30 days/)
   await checkPage(page, 'artifact-proxied')
-  for (const [link, text] of [
-    ['Javadoc', 'Class LedgerClient'],
-    ['Sources', 'com/'],
-  ]) {
-    const [opened] = await Promise.all([page.context().waitForEvent('page'), follow(page, link)])
-    await see(opened, text)
-    expect(await opened.evaluate(() => origin)).toBe('null')
-    await opened.close()
-  }
+  const [javadoc] = await Promise.all([
+    page.context().waitForEvent('page'),
+    follow(page, 'Javadoc'),
+  ])
+  await see(javadoc, 'Class LedgerClient')
+  expect(await javadoc.evaluate(() => origin)).toBe('null')
+  await javadoc.close()
+  await follow(page, 'Sources')
+  await see(page, 'LedgerClient')
+  await page.goBack()
   for (const [tab, table, text] of [
     ['Versions', 'Versions', /1\.9\.3.*admin/],
     ['Dependencies', 'Dependencies', 'money'],
@@ -136,6 +137,7 @@ test('browses staging, promotes a version, deletes it there and restores it', as
   await see(page, 'releases, staging')
   await submit(page, 'Delete')
   expect(await statuses()).toEqual([404, 200])
+  await follow(page, 'Storage')
   await follow(page, 'Trash')
   await press(page, 'Restore org.team:lib:1')
   await expect.poll(statuses).toEqual([200, 200])

@@ -71,7 +71,6 @@ test('shows a version with its snippets, files, origin and downloads', {
   const page = await open(developer, LEDGER_PAGE)
   for (const text of ['Apache-2.0', 'Books payments', /^builds$/, /^\d+ in 30 days/])
     await see(page, text)
-  await page.getByRole('img', { name: 'Latest version: 2.1.0' }).evaluate((it) => it.decode())
   await checkPage(page, 'artifact')
 
   await page.getByRole('tab', { name: 'Maven' }).press('ArrowRight')
@@ -113,23 +112,33 @@ test('lists versions in order, and follows dependencies both ways', async () => 
   await see(page, 'Amounts, currencies and rounding.')
 })
 
-test('opens Javadoc and sources where they cannot reach the token', { tags: ['ci'] }, async () => {
+test('offers a badge only if a README could load it', { tags: ['ci'] }, async () => {
   const page = await open(developer, LEDGER_PAGE)
-  for (const [name, text] of [
-    ['Javadoc', 'Class LedgerClient'],
-    ['Sources', /LedgerClient|com\//],
-  ]) {
-    const opening = page.context().waitForEvent('page')
-    await page.getByRole('link', { name, exact: true }).click()
-    const opened = await opening
-    await see(opened, text)
-    const reach = () => {
-      const frame = document.body.appendChild(document.createElement('iframe'))
-      return frame.contentWindow.localStorage.length
-    }
-    await expect(opened.evaluate(reach)).rejects.toThrow('SecurityError')
-    expect(await opened.evaluate(() => origin)).toBe('null')
+  await see(page, 'Books payments')
+  await page.waitForLoadState('networkidle')
+  expect(await page.getByText('Badge for a README').count()).toBe(0)
+  await admin.ok('grant anonymous read --group com.acme.payments')
+  onTestFinished(() => admin.ok('access revoke anonymous read --group com.acme.payments'))
+  await page.reload()
+  await page.getByRole('img', { name: 'Latest version: 2.1.0' }).evaluate((it) => it.decode())
+})
+
+test('opens Javadoc where it cannot reach the token, and sources in the viewer', {
+  tags: ['ci'],
+}, async () => {
+  const page = await open(developer, LEDGER_PAGE)
+  const opening = page.context().waitForEvent('page')
+  await page.getByRole('link', { name: 'Javadoc', exact: true }).click()
+  const opened = await opening
+  await see(opened, 'Class LedgerClient')
+  const reach = () => {
+    const frame = document.body.appendChild(document.createElement('iframe'))
+    return frame.contentWindow.localStorage.length
   }
+  await expect(opened.evaluate(reach)).rejects.toThrow('SecurityError')
+  expect(await opened.evaluate(() => origin)).toBe('null')
+  await page.getByRole('link', { name: 'Sources', exact: true }).click()
+  await see(page, 'LedgerClient')
 })
 
 test('promotes a version and deletes it, for those who may', async () => {
@@ -208,16 +217,7 @@ test('shows and offers a reader only what the token allows', { tags: ['ci'] }, a
     .getByRole('navigation', { name: 'Pages' })
     .getByRole('link')
     .allTextContents()
-  expect(links).toEqual([
-    'Home',
-    'Browse',
-    'Findings',
-    'Build errors',
-    'My tokens',
-    'API',
-    'Blocks',
-    'Manual',
-  ])
+  expect(links).toEqual(['Home', 'Browse', 'Findings', 'Build errors', 'My tokens', 'Manual'])
   await page.goto(`${admin.url}/console${LEDGER_PAGE}`)
   await see(page, 'This artifact was not found')
   await page.goto(`${admin.url}/console/upload`)

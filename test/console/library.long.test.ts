@@ -37,7 +37,9 @@ test('a cached version names the newest, and has only its own findings', async (
   const page = await open('/artifacts/org.lib/text/2.0?tab=findings')
   await see(page, 'newest is 2.1')
   await rows(page, 'Findings in 2.0', '2.0 → 2.1', 'X-own').waitFor()
-  expect(await page.locator('main').innerText()).not.toMatch(/X-optional|Not checked/)
+  expect(await page.locator('main').innerText()).not.toMatch(
+    /X-optional|Not everything was checked/,
+  )
   await checkPage(page, 'library-findings')
 })
 

@@ -23,6 +23,7 @@ test('lists stages with their checks, and publishes or drops them', async () => 
   const clean = await staged(chainOf('com.shop', '1.0', 2))
   const faulty = await staged({ 'com.shop:app:2.0': { dependencies: ['org.x:lib:1-SNAPSHOT'] } })
   const page = await openConsole(ci.url, '/', { token: ci.token })
+  await follow(page, 'Upload')
   await follow(page, 'Stages')
   await rows(page, 'Stages', clean, 'no errors').waitFor()
   await rows(page, 'Stages', faulty, '1 error').waitFor()
