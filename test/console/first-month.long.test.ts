@@ -129,6 +129,7 @@ test("a user's page has her grants, tokens and activity", async () => {
   await rows(page, 'Grants', 'user:dana', 'org.fw').waitFor()
   await rows(page, 'Grants', 'group:devs').waitFor()
   expect(await textOf(page)).not.toContain('group:others')
+  expect(await rows(page, 'Grants', 'group:devs').getByRole('button').count()).toBe(0)
   await checkPage(page, 'user')
 })
 

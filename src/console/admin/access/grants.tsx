@@ -15,12 +15,14 @@ import { useLockoutReview } from './lockout.ts'
 import { GrantFields, grantOf } from './rights-fields.tsx'
 
 type Props = {
-  /** Limits the list to these subjects. New grants go to the first. */
+  /** Limits the list to these subjects. Only grants to the first can be added and revoked. */
   readonly subjects?: readonly string[]
 }
 
 export function Grants({ subjects }: Props) {
   const isShown = ({ subject }: Grant) => subjects?.includes(subject) ?? true
+  const isEditable = ({ subject }: Pick<Grant, 'subject'>) =>
+    subjects === undefined || subject === subjects[0]
   const listed = useLoad((signal) => call<typeof listGrants>('GET', '/grants', { signal }), [])
   const [warnings, setWarnings] = useState<Warnings>()
   const review = useLockoutReview()
@@ -37,17 +39,18 @@ export function Grants({ subjects }: Props) {
   const actions: Column<Grant> = {
     title: 'Actions',
     kind: 'actions',
-    cell: (grant) => (
-      <ConfirmButton
-        verb="Revoke"
-        subject={`the grant to ${grant.subject}`}
-        review={() => review({ kind: 'revoke-grants', grants: [grant] })}
-        onConfirm={() => revoke(grant)}
-      >
-        {grant.subject} will no longer be able to {describePermission(grant)}, unless another grant
-        or role allows it.
-      </ConfirmButton>
-    ),
+    cell: (grant) =>
+      isEditable(grant) && (
+        <ConfirmButton
+          verb="Revoke"
+          subject={`the grant to ${grant.subject}`}
+          review={() => review({ kind: 'revoke-grants', grants: [grant] })}
+          onConfirm={() => revoke(grant)}
+        >
+          {grant.subject} will no longer be able to {describePermission(grant)}, unless another
+          grant or role allows it.
+        </ConfirmButton>
+      ),
   }
   const addButton = (
     <DialogButton

@@ -98,7 +98,10 @@ const COLUMNS: readonly Column<User>[] = [
     sortBy: ({ name }) => name,
     cell: (user) => (
       <div class="row breakable">
-        <Link href={href`/access/users/${user.name}`}>{user.name}</Link> <UserStatus user={user} />
+        <p>
+          <Link href={href`/access/users/${user.name}`}>{user.name}</Link>
+        </p>
+        <UserStatus user={user} />
       </div>
     ),
   },

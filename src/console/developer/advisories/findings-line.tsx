@@ -7,8 +7,8 @@ import { SeverityBadge } from './columns.tsx'
 import { describeVulnerable } from './library-columns.tsx'
 import { describeLimits } from './set-status.tsx'
 
-/** Age from which a summary is shown with its time. Only large servers reuse one for this long. */
-const NOTABLE_AGE_MS = 60_000
+/** Age from which a summary is shown with its time. The server reuses a slow count. */
+const NOTABLE_AGE_MS = 10_000
 
 /** Summarizes the open findings in one line. */
 export function FindingsLine() {
