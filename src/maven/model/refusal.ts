@@ -34,6 +34,11 @@ export type Refusal = {
    * rate limiting.
    */
   readonly maySkip?: boolean
+  /**
+   * Whether an upstream is down, rate limiting or rejecting its password, which says nothing about
+   * the file. A group ignores this error if the upstream is known to lack the file.
+   */
+  readonly isUpstreamDown?: boolean
 }
 
 export type RefusalKind =

@@ -15,9 +15,24 @@ type CachedMiss = {
   readonly excludedUrl: string | undefined
 }
 
+/** `withheld`: the upstream denied the file or did not deliver it intact, so it may have it. */
+export type LastResponse = 'missing' | 'withheld'
+
 /** An in-memory cache of missing files. Each node has its own. */
 export class NegativeCache {
   readonly #entries = boundedMap<string, CachedMiss>(ENTRIES_MAX)
+  readonly #withheld = boundedMap<string, true>(ENTRIES_MAX)
+
+  /** Returns the upstream's last response for a file that it has not supplied, however old. */
+  lastResponse(key: string): LastResponse | undefined {
+    if (this.#withheld.has(key)) return 'withheld'
+    const entry = this.#entries.get(key)
+    return entry === undefined || entry.excludedUrl !== undefined ? undefined : 'missing'
+  }
+
+  addWithheld(key: string): void {
+    this.#withheld.set(key, true)
+  }
 
   /** Returns the number of consecutive misses for the file, or 0 if the entry has expired. */
   consecutiveMisses(key: string, nowMs: number): number {
@@ -32,6 +47,7 @@ export class NegativeCache {
   add(key: string, nowMs: number, excludedUrl?: string): number {
     const misses = (this.#entries.get(key)?.misses ?? 0) + 1
     this.#entries.set(key, { sinceMs: nowMs, misses, excludedUrl })
+    this.#withheld.delete(key)
     return misses
   }
 
@@ -46,6 +62,7 @@ export class NegativeCache {
   }
 
   forget(key: string): void {
+    this.#withheld.delete(key)
     this.#entries.delete(key)
   }
 

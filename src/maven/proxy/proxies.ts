@@ -179,7 +179,7 @@ export class Proxies {
     repository: Repository,
     layout: MetadataPath,
   ): Promise<Result<readonly Metadata[], Refusal>> {
-    return this.#lists.listUpstreams(proxiesOf(repository), layout)
+    return this.#lists.listUpstreams(repository, layout)
   }
 
   /** Returns metadata with only the cached versions, without querying any upstream. */
@@ -219,7 +219,8 @@ export class Proxies {
     if (!mayBeFile.value) return ABSENT
     const verdict = await this.#parts.ownership.judge(proxies, layout)
     if (!verdict.ok) return verdict
-    const parts = { facts: this.#parts.facts, copies: this.#copies, offline: this.#offline }
+    const { store, tree, repositories, facts } = this.#parts
+    const parts = { store, tree, repositories, facts, copies: this.#copies, offline: this.#offline }
     const request = { repository, layout, upstreams: verdict.value.queried, fetch }
     const found = await new UpstreamSearch(parts, request).run()
     if (!found.ok || found.value.kind !== 'absent') return found

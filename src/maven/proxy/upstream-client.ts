@@ -13,7 +13,7 @@ import {
   retryAfterMsOf,
 } from './classification.ts'
 import { readExplanation } from './explanation.ts'
-import { type Ticket, UpstreamHealth } from './upstream-health.ts'
+import { HANGING_MS, type Ticket, UpstreamHealth } from './upstream-health.ts'
 
 /**
  * The transport's connection limit. Further requests wait in this client's queue, so that the
@@ -74,6 +74,9 @@ type Route = {
   readonly admission?: { readonly breaker: UpstreamHealth; readonly ticket: Ticket }
 }
 
+/** Reports a trial that may hang, with the result to use if it does. */
+type OnTrial = (paused: Paused) => void
+
 export type RequestHeaders = Readonly<Record<string, string>>
 
 const BUSY: Exchange = {
@@ -102,16 +105,31 @@ export class UpstreamClient {
     this.#proxy = proxy
   }
 
-  /** Requests a file. The circuit breaker is checked when the request leaves the queue. */
-  request(path: string, headers: RequestHeaders): Promise<Exchange> {
+  /**
+   * Requests a file. If the request is a trial that hangs, the result is `paused`, and the trial
+   * continues in the background until the circuit breaker has its outcome.
+   */
+  async request(path: string, headers: RequestHeaders): Promise<Exchange> {
+    const hanging = Promise.withResolvers<Paused>()
+    const sent = this.#sendIfAdmitted(path, headers, (paused) => {
+      hanging.resolve(this.#parts.sleep(HANGING_MS).then(() => paused))
+    })
+    const exchange = await Promise.race([sent, hanging.promise])
+    if (exchange.kind === 'paused') void sent.then(discardBody, () => {})
+    return exchange
+  }
+
+  /** Sends a request, and checks the circuit breaker when the request leaves the queue. */
+  #sendIfAdmitted(path: string, headers: RequestHeaders, onTrial: OnTrial): Promise<Exchange> {
     const { clock, healthOf } = this.#parts
     return this.#enqueue(async () => {
       const health = healthOf(this.#proxy)
       const ticket = health.admit(clock.nowMs())
-      if (ticket === undefined) {
-        return { kind: 'paused', reason: 'requests to the upstream are paused', by: health }
-      }
-      const exchange = await this.#send(path, headers)
+      const reason = 'requests to the upstream are paused'
+      const paused: Paused = { kind: 'paused', reason, by: health }
+      if (ticket === undefined) return paused
+      if (ticket.mayHang) onTrial(paused)
+      const exchange = await this.#send(path, headers, onTrial)
       // A redirect shows that this upstream works, even if the redirect's target fails.
       if (indicatesOutage(exchange) && !exchange.redirect) {
         const isDenied = exchange.kind === 'no-response' && exchange.cause === 'denied'
@@ -165,14 +183,14 @@ export class UpstreamClient {
     return promise
   }
 
-  async #send(path: string, headers: RequestHeaders): Promise<Exchange> {
+  async #send(path: string, headers: RequestHeaders, onTrial?: OnTrial): Promise<Exchange> {
     const { remotes, repositories, clock } = this.#parts
     let route: Route = {}
     const mayRedirect = (url: string) => {
       const target = redirectTarget(repositories, this.#proxy, url)
       if (target === undefined) return true
       const { origin, pathname } = new URL(url)
-      route = this.#checkRedirect({ ...target, url: origin + pathname }, route)
+      route = this.#checkRedirect({ ...target, url: origin + pathname }, route, onTrial)
       return route.stop === undefined
     }
     const sent = await remotes.get({ ...this.#proxy, mayRedirect }, path, headers)
@@ -193,7 +211,7 @@ export class UpstreamClient {
   }
 
   /** Returns the route after a redirect, with `stop` set if the redirect must not be followed. */
-  #checkRedirect(redirect: Redirect, route: Route): Route {
+  #checkRedirect(redirect: Redirect, route: Route, onTrial?: OnTrial): Route {
     const { proxy, exclusion } = redirect
     if (exclusion !== undefined) return { stop: { kind: 'excluded', reason: exclusion, redirect } }
     const rateLimit = this.#rateLimitOf(proxy)
@@ -205,9 +223,11 @@ export class UpstreamClient {
     const breaker = this.#redirectBreakers.get(proxy.url) ?? new UpstreamHealth()
     this.#redirectBreakers.set(proxy.url, breaker)
     const ticket = breaker.admit(this.#parts.clock.nowMs())
-    if (ticket !== undefined) return { redirect, admission: { breaker, ticket } }
     const reason = 'it redirects to a server that does not respond'
-    return { stop: { kind: 'paused', reason, by: breaker, redirect } }
+    const paused: Paused = { kind: 'paused', reason, by: breaker, redirect }
+    if (ticket === undefined) return { stop: paused }
+    if (ticket.mayHang) onTrial?.(paused)
+    return { redirect, admission: { breaker, ticket } }
   }
 
   async #classify(
@@ -246,6 +266,10 @@ export class UpstreamClient {
 export function indicatesOutage(exchange: Exchange): boolean {
   if (exchange.kind === 'no-response') return true
   return exchange.kind === 'failed' && isOutage(exchange.response)
+}
+
+function discardBody(exchange: Exchange): void {
+  if (exchange.kind === 'found') exchange.response.discard()
 }
 
 /** Wraps a response, so that `onEnd` is called when its body has been read or discarded. */

@@ -18,7 +18,7 @@ import { DownloadReceiver } from './download-receiver.ts'
 import { FetchLeases } from './fetch-lease.ts'
 import { ABSENT, COPIED, type FetchOutcome } from './fetch-outcome.ts'
 import { InterruptibleBody } from './interruptible-body.ts'
-import { NegativeCache } from './negative-cache.ts'
+import { type LastResponse, NegativeCache } from './negative-cache.ts'
 import type { ProxyStorage } from './proxy-storage.ts'
 import { SharedFetch } from './shared-fetch.ts'
 import { type FetchResult, Upstream, type UpstreamParts } from './upstream.ts'
@@ -112,10 +112,10 @@ export class UpstreamCopies {
     return this.#inFlight.size > 0 && this.#inFlight.has(fetchKeyOf(proxy, path))
   }
 
-  /** Reports whether a request for the file would wait for an upstream that a group may skip. */
+  /** Reports whether a request for the file would wait for an upstream that keeps failing. */
   isPaused(proxy: ProxyRepository, path: UpstreamPath): boolean {
     const nowMs = this.#clock.nowMs()
-    if (!isSkippable(proxy)) return false
+    if (proxy.offline) return false
     if (!this.upstreamOf(proxy).health.isPausedByFailure(nowMs)) return false
     const isKnownMiss = this.#negativeCache.consecutiveMisses(fileKeyOf(proxy, path), nowMs) > 0
     return !isKnownMiss && !this.isInFlight(proxy, path)
@@ -124,6 +124,10 @@ export class UpstreamCopies {
   /** Reports whether a group would skip the upstream, based on its latest response to this node. */
   isDown(proxy: ProxyRepository): boolean {
     return isSkippable(proxy) && this.upstreamOf(proxy).isDown
+  }
+
+  lastResponse(proxy: ProxyRepository, path: UpstreamPath): LastResponse | undefined {
+    return this.#negativeCache.lastResponse(fileKeyOf(proxy, path))
   }
 
   /** Returns the file if this node has verified it and is still writing its record. */
@@ -233,6 +237,7 @@ export class UpstreamCopies {
       : await download()
     if (fetched === 'may-be-here') return this.#update(proxy, path, fetch, { hasWaited: true })
     if (!fetched.ok) {
+      if (!fetched.error.isUpstreamDown) this.#negativeCache.addWithheld(key)
       if (copy === undefined) return fetched
       this.upstreamOf(proxy).history.count('outdated')
       return COPIED
@@ -309,7 +314,10 @@ export class UpstreamCopies {
       this.#bodies.add(body)
       try {
         const file = { ...incoming, earlySha1, redirectedTo: redirect?.url }
-        return await this.#receiver.receive(file, { ...response, body })
+        const received = await this.#receiver.receive(file, { ...response, body })
+        const isInterrupted = !received.ok && received.error.by === 'upstream'
+        if (isInterrupted) this.#negativeCache.addWithheld(fileKeyOf(proxy, layout))
+        return received
       } finally {
         this.#bodies.delete(body)
       }

@@ -9,6 +9,13 @@ const INCIDENTS_MAX = 3
 /** A request without an older copy to fall back on waits out an outage shorter than this. */
 export const SHORT_OUTAGE_MS = 4_000
 
+/**
+ * An upstream that takes this long to fail, with a timeout or a 504, is hanging. Requests wait
+ * only this long for its trials: an upstream that has recovered is usually faster, and must not be
+ * skipped because of an old failure.
+ */
+export const HANGING_MS = 1_000
+
 /** The pause between the trial requests to a blocked upstream, which bounds the recovery time. */
 const BLOCK_BACKOFF = { firstMs: SHORT_OUTAGE_MS, maxMs: 10_000 }
 
@@ -38,11 +45,19 @@ const RATE_LIMIT_MS_MAX = 60 * 60_000
 export type Availability =
   | { readonly kind: 'open' }
   | { readonly kind: 'rate-limited'; readonly waitMs: number }
-  /** `mayEndSoon` is true during the first pause, and just after a trial request was sent. */
+  /**
+   * `mayEndSoon` is true just after a trial request was sent, and during the first pause unless the
+   * upstream hangs.
+   */
   | { readonly kind: 'blocked'; readonly waitMs: number; readonly mayEndSoon: boolean }
 
-/** The permit for a request. Concurrent requests have equal tickets, and fail as one incident. */
-export type Ticket = { readonly round: number }
+/** The permit for a request. Concurrent requests have the same round, and fail as one incident. */
+export type Ticket = {
+  readonly round: number
+  readonly issuedMs: number
+  /** Whether the request is a trial of an upstream that hangs. */
+  readonly mayHang: boolean
+}
 
 /**
  * A circuit breaker, which decides from an upstream's responses when to send it requests. All times
@@ -58,6 +73,8 @@ export class UpstreamHealth {
   /** Number of rate-limit pauses since the last success. */
   #rateLimitCount = 0
   #isDenied = false
+  /** Whether the upstream is blocked, and its latest failure took `HANGING_MS` or longer. */
+  #isHanging = false
 
   /** Whether the latest pause or incident came from a denial, such as a ban with status 403. */
   get isDenied(): boolean {
@@ -79,9 +96,9 @@ export class UpstreamHealth {
     }
     if (this.#blocked !== undefined) {
       this.#blocked = { ...this.#blocked, sinceMs: nowMs }
-      this.#trial = { sinceMs: nowMs, ms: SHORT_OUTAGE_MS }
+      this.#trial = { sinceMs: nowMs, ms: this.#isHanging ? HANGING_MS : SHORT_OUTAGE_MS }
     }
-    return { round: this.#round }
+    return { round: this.#round, issuedMs: nowMs, mayHang: this.#isHanging }
   }
 
   /**
@@ -92,17 +109,22 @@ export class UpstreamHealth {
     const rateLimitMs = remainingMsOf(this.#rateLimit, nowMs)
     if (rateLimitMs > 0) return { kind: 'rate-limited', waitMs: rateLimitMs }
     if (this.#blocked === undefined) return { kind: 'open' }
-    const mayEndSoon = this.#incidents === INCIDENTS_MAX || remainingMsOf(this.#trial, nowMs) > 0
+    const mayEndSoon = !this.#isLongOutage || remainingMsOf(this.#trial, nowMs) > 0
     return { kind: 'blocked', waitMs: remainingMsOf(this.#blocked, nowMs), mayEndSoon }
   }
 
   /**
-   * Reports whether requests are paused by a rate limit, or by an outage that has outlasted a
-   * trial. A pause that came from a denial does not count.
+   * Reports whether requests are paused by a rate limit, or by a long outage. A pause that came
+   * from a denial does not count.
    */
   isPausedByFailure(nowMs: number): boolean {
-    const isBlocked = this.#incidents > INCIDENTS_MAX && remainingMsOf(this.#blocked, nowMs) > 0
+    const isBlocked = this.#isLongOutage && remainingMsOf(this.#blocked, nowMs) > 0
     return !this.#isDenied && (isBlocked || remainingMsOf(this.#rateLimit, nowMs) > 0)
+  }
+
+  /** Whether the upstream hangs, or its outage has outlasted a trial. */
+  get #isLongOutage(): boolean {
+    return this.#isHanging || this.#incidents > INCIDENTS_MAX
   }
 
   /** Records that the server works, even if it rejects a request. */
@@ -110,6 +132,7 @@ export class UpstreamHealth {
     this.#round += 1
     this.#incidents = 0
     this.#blocked = undefined
+    this.#isHanging = false
   }
 
   /** Records that the server has handled a request, which resets the rate-limit backoff. */
@@ -119,7 +142,7 @@ export class UpstreamHealth {
   }
 
   /** Records an incident, unless another result has been recorded since the ticket was issued. */
-  fail({ round }: Ticket, nowMs: number, { isDenied = false } = {}): void {
+  fail({ round, issuedMs }: Ticket, nowMs: number, { isDenied = false } = {}): void {
     if (round !== this.#round) return
     this.#isDenied = isDenied
     this.#round += 1
@@ -127,6 +150,7 @@ export class UpstreamHealth {
     this.#trial = undefined
     const failedTrials = this.#incidents - INCIDENTS_MAX
     if (failedTrials < 0) return
+    this.#isHanging = nowMs - issuedMs >= HANGING_MS
     this.#blocked = { sinceMs: this.#blocked?.sinceMs ?? nowMs, ms: blockMsOf(failedTrials) }
   }
 

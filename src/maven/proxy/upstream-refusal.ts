@@ -29,7 +29,10 @@ export type Failure = {
   readonly cause?: RemoteCause | undefined
   readonly explanation?: string | undefined
   readonly remedy?: string | undefined
-  /** Whether a group may skip the upstream: true for a connection error, timeout, 5xx or 429. */
+  /**
+   * Whether a group may skip the upstream: true for a connection error, timeout, 5xx or 429, and
+   * for an empty response or a web page instead of the file.
+   */
   readonly maySkip?: boolean | undefined
 }
 
@@ -75,6 +78,7 @@ export function unavailable(proxy: ProxyRepository, failure: Failure, pauseMs = 
   return {
     ...withExplanation(refusal('unavailable', problem), proxy, explanation, [remedy]),
     retryAfterS: Math.min(retryAfterS, RETRY_AFTER_S_MAX),
+    ...(failure.maySkip && { isUpstreamDown: true }),
     ...(failure.maySkip && isSkippable(proxy) && { maySkip: true }),
   }
 }
@@ -90,7 +94,11 @@ export function withheld(
 ): Refusal {
   const problem = `${proxy.url} denied access to this file when the proxy '${proxy.name}' requested it (${response.status}).`
   const advice = adviceOn(proxy, response, missingStatus)
-  return withExplanation(refusal('withheld', problem), proxy, response.explanation, advice)
+  const rejectsPassword = [401, SIGN_IN_PAGE].includes(response.status)
+  return {
+    ...withExplanation(refusal('withheld', problem), proxy, response.explanation, advice),
+    ...(rejectsPassword && { isUpstreamDown: true }),
+  }
 }
 
 /**

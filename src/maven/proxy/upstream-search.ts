@@ -11,13 +11,13 @@ import {
 } from '../repositories/repository.ts'
 import type { FactSource } from '../store/facts.ts'
 import type { ArrivingFile } from './arriving-file.ts'
+import { isSkippable } from './classification.ts'
 import { ABSENT, type FetchOutcome } from './fetch-outcome.ts'
+import { isKnownToLack, type KnownAbsenceParts } from './known-absence.ts'
 import type { OfflineAnswers } from './offline-answers.ts'
-import type { UpstreamCopies } from './upstream-copies.ts'
 
-export type UpstreamSearchParts = {
+export type UpstreamSearchParts = KnownAbsenceParts & {
   readonly facts: FactSource
-  readonly copies: UpstreamCopies
   readonly offline: OfflineAnswers
 }
 
@@ -36,6 +36,8 @@ type Miss =
   | { readonly kind: 'absent' }
   /** The file was not requested yet, because the request would have to wait. */
   | { readonly kind: 'paused' }
+  /** The upstream is down or rejects its password, but is known to lack the file. */
+  | { readonly kind: 'ignored' }
   /**
    * `failed` stops the search unless its error has `maySkip`. `unknown`: the proxy is offline, or
    * the request has looped. `excluded`: another proxy's rule stopped a redirect.
@@ -62,7 +64,9 @@ export class UpstreamSearch<Found extends ArrivingFile> {
   async run(): Promise<SearchResult<Found>> {
     const { upstreams, layout } = this.#request
     for (const proxy of upstreams) {
-      if (this.#parts.copies.isPaused(proxy, layout)) this.#misses.set(proxy, { kind: 'paused' })
+      if (!this.#parts.copies.isPaused(proxy, layout)) continue
+      if (await this.#isKnownToLack(proxy)) this.#misses.set(proxy, { kind: 'ignored' })
+      else if (isSkippable(proxy)) this.#misses.set(proxy, { kind: 'paused' })
     }
     const found = await this.#findIn(upstreams.filter((proxy) => !this.#misses.has(proxy)))
     if (found !== undefined) return found
@@ -100,9 +104,14 @@ export class UpstreamSearch<Found extends ArrivingFile> {
       if (found.value.kind !== 'absent') return found
       return err(await this.#classifyAbsence(proxy))
     }
-    const { kind } = found.error
+    const { kind, isUpstreamDown } = found.error
+    if (isUpstreamDown && (await this.#isKnownToLack(proxy))) return err({ kind: 'ignored' })
     const isUnknown = proxy.offline ? kind === 'withheld' : kind === 'looped'
     return err({ kind: isUnknown ? 'unknown' : 'failed', refusal: found.error })
+  }
+
+  #isKnownToLack(proxy: ProxyRepository): Promise<boolean> {
+    return isKnownToLack(this.#parts, this.#request, proxy)
   }
 
   /** Distinguishes a missing file from a redirect that another proxy's rules have stopped. */
@@ -116,14 +125,16 @@ export class UpstreamSearch<Found extends ArrivingFile> {
   }
 
   /**
-   * Returns the upstreams whose responses decide the result. Normally these are all upstreams. For
-   * an optional file, such as a sources jar, they are those that have supplied its version, if any
-   * have, so that one failing member does not fail every build that merely looks for such a file.
+   * Returns the upstreams whose responses decide the result. Normally these are all that are not
+   * ignored. For an optional file, such as a sources jar, they are those that have supplied its
+   * version, if any have, so that one failing member does not fail every build that merely looks
+   * for such a file.
    */
   async #decidingUpstreams(): Promise<Result<readonly ProxyRepository[], Refusal>> {
     const { upstreams, layout } = this.#request
+    const isDeciding = (proxy: ProxyRepository) => this.#misses.get(proxy)?.kind !== 'ignored'
     if (upstreams.length < 2 || layout.kind !== 'artifact' || !isOptional(layout)) {
-      return ok(upstreams)
+      return ok(upstreams.filter(isDeciding))
     }
     const { facts, copies } = this.#parts
     const { directory, coordinates, fileVersion, baseVersion } = layout
@@ -137,7 +148,7 @@ export class UpstreamSearch<Found extends ArrivingFile> {
       const isStored = artifactFacts.value.files.some((file) => file.baseVersion === baseVersion)
       if (isArriving || isStored) suppliers.push(proxy)
     }
-    return ok(suppliers.length > 0 ? suppliers : upstreams)
+    return ok((suppliers.length > 0 ? suppliers : upstreams).filter(isDeciding))
   }
 
   #responseFor(upstreams: readonly ProxyRepository[]): SearchResult<never> {
@@ -152,7 +163,7 @@ export class UpstreamSearch<Found extends ArrivingFile> {
 }
 
 function isSkipped(miss: Miss | undefined): boolean {
-  return miss?.kind === 'paused' || miss?.kind === 'failed'
+  return miss?.kind === 'paused' || miss?.kind === 'failed' || miss?.kind === 'ignored'
 }
 
 function isOptional({ coordinates: { classifier, extension } }: ArtifactPath): boolean {

@@ -59,8 +59,8 @@ export type UpstreamParts = KnownFilesParts &
 export type ReceiveResult = Result<void, Fault>
 export type Fault =
   | UpstreamFault
-  /** The server works, but it sent something other than the file. `remedy` is a full sentence. */
-  | { readonly by: 'file'; readonly reason: string; readonly remedy?: string }
+  /** The server responds, but it sent something other than the file. */
+  | (Failure & { readonly by: 'file' })
   | { readonly by: 'us'; readonly refusal: Refusal }
 
 export type UpstreamRequest = {

@@ -107,8 +107,8 @@ type ReceivedFile = {
 }
 
 /**
- * Verifies a received file. Except for metadata, the error names the command with which an
- * administrator can accept the file anyway.
+ * Verifies a received file. A placeholder is a failure of the upstream. For other defects, except
+ * in metadata, the error names the command with which an administrator can accept the file anyway.
  */
 export async function verify(
   blobs: BlobStore,
@@ -119,11 +119,35 @@ export async function verify(
   const defect = await findDefect(blobs, requested, received)
   if (!defect.ok) return err({ by: 'us', refusal: defect.error })
   if (defect.value === undefined) return ok(undefined)
+  const placeholder = await describePlaceholder(blobs, requested, received)
+  if (!placeholder.ok) return err({ by: 'us', refusal: placeholder.error })
+  if (placeholder.value !== undefined) {
+    const remedy = `If this continues, check the upstream's URL: aether repo test ${shellWord(proxy.name)}`
+    return err({ by: 'file', reason: placeholder.value, remedy, maySkip: true })
+  }
   if (layout.kind === 'metadata') return err({ by: 'file', reason: defect.value })
   const override = `${layout.path}=${received.content.sums.sha256}`
   const command = `aether repo set ${shellWord(proxy.name)} --checksum-overrides ${shellWord(override)}`
   const remedy = `To accept the file after you have verified it: ${command}`
   return err({ by: 'file', reason: defect.value, remedy })
+}
+
+/**
+ * Describes an invalid file that is empty or a web page, as from a parked domain. Returns undefined
+ * for anything else, which may be the real file, damaged or altered.
+ */
+async function describePlaceholder(
+  blobs: BlobStore,
+  { layout: { path } }: RequestedFile,
+  received: ReceivedFile,
+): Promise<Result<string | undefined, Refusal>> {
+  const { source, sizeBytes } = received.content
+  if (sizeBytes === 0) return ok('it sent an empty response instead of the file')
+  const range = { start: 0, end: Math.min(START_BYTES, sizeBytes) }
+  const start = await readContent(blobs, source, range)
+  if (!start.ok) return start
+  const isPage = isErrorPage(path, start.value) || isServedAsErrorPage(path, start.value, received)
+  return ok(isPage ? 'it sent a web page or an error page instead of the file' : undefined)
 }
 
 /** Returns the reason why the file is invalid, or undefined if it is valid. */

@@ -10,12 +10,17 @@ import type { DownloadPolicy } from '../policy/download-policy.ts'
 import { redirectTarget } from '../repositories/redirect-target.ts'
 import {
   type ProxyRepository,
+  proxiesOf,
   type Repositories,
+  type Repository,
   standingInFor,
 } from '../repositories/repository.ts'
 import type { FactSource } from '../store/facts.ts'
 import { recordKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+import { isSkippable } from './classification.ts'
+import { ListReads } from './list-reads.ts'
 import { collectMetadata, SLOW_UPSTREAM } from './metadata-sources.ts'
 import type { Ownership, Verdict } from './ownership.ts'
 import { placeOf, REFRESH_MS_MAX, type UpstreamCopies } from './upstream-copies.ts'
@@ -23,6 +28,7 @@ import type { Listing, UpstreamMetadata } from './upstream-metadata.ts'
 
 export type VersionListsParts = {
   readonly store: ArtifactStore
+  readonly tree: Tree
   readonly facts: FactSource
   readonly repositories: Repositories
   readonly ownership: Ownership
@@ -52,16 +58,22 @@ export class VersionLists {
     this.#copies = copies
   }
 
-  async listUpstreams(proxies: readonly ProxyRepository[], layout: MetadataPath): Promise<Lists> {
+  async listUpstreams(repository: Repository, layout: MetadataPath): Promise<Lists> {
+    const { store, tree, repositories } = this.#parts
+    const parts = { store, tree, repositories, copies: this.#copies, metadata: this.#metadata }
+    const reads = new ListReads(parts, { repository, layout })
+    const proxies = proxiesOf(repository)
     const verdicts = await this.#judge(proxies, layout)
     if (!verdicts.ok) return verdicts
     const { release, snapshot } = verdicts.value
     if (release.queried.length + snapshot.queried.length === 0) {
-      return this.#listPluginPrefixes(proxies, layout)
+      return this.#listPluginPrefixes(proxies, layout, reads)
     }
-    const listings = await this.#collect(verdicts.value, layout)
+    const listings = await this.#collect(verdicts.value, layout, reads)
     if (!listings.ok) return listings
-    const down = release.queried.filter((proxy) => this.#copies.isDown(proxy))
+    const down = release.queried.filter(
+      (proxy) => this.#copies.isDown(proxy) || reads.isIgnored(proxy),
+    )
     const ordered = proxies.flatMap((proxy, index) => {
       const listing = listings.value.find((each) => each.proxy === proxy)
       const skipped = down.filter((each) => proxies.indexOf(each) < index)
@@ -92,11 +104,16 @@ export class VersionLists {
   async #listPluginPrefixes(
     proxies: readonly ProxyRepository[],
     layout: MetadataPath,
+    reads: ListReads,
   ): Promise<Lists> {
     const verdict = await this.#parts.ownership.judgeAsGroup(proxies, layout)
     if (!verdict.ok) return verdict
     if (verdict.value === undefined) return ok([])
-    const listings = await this.#collect({ release: verdict.value, snapshot: NO_UPSTREAMS }, layout)
+    const listings = await this.#collect(
+      { release: verdict.value, snapshot: NO_UPSTREAMS },
+      layout,
+      reads,
+    )
     if (!listings.ok) return listings
     return ok(listings.value.flatMap(({ metadata }) => groupMetadata(metadata.plugins) ?? []))
   }
@@ -123,9 +140,9 @@ export class VersionLists {
   async #collect(
     { release, snapshot }: Verdicts,
     layout: MetadataPath,
+    reads: ListReads,
   ): Promise<Result<readonly Listing[], Refusal>> {
     const { sleep } = this.#parts
-    const reads = new Map<ProxyRepository, ReturnType<UpstreamMetadata['read']>>()
     const deadline = () => sleep(REFRESH_MS_MAX)
     const sourcesFor = (kindVerdicts: Verdicts) => ({
       hasCopy: async (proxy: ProxyRepository) => {
@@ -133,12 +150,11 @@ export class VersionLists {
         if (!copy.ok || copy.value === undefined) return false
         return this.#filterOffered(copy.value, [], kindVerdicts) !== undefined
       },
-      isPaused: (proxy: ProxyRepository) => this.#copies.isPaused(proxy, layout),
+      isPaused: (proxy: ProxyRepository) =>
+        isSkippable(proxy) && this.#copies.isPaused(proxy, layout),
       deadline,
       read: async (proxy: ProxyRepository) => {
-        const reading = reads.get(proxy) ?? this.#metadata.read(proxy, layout)
-        reads.set(proxy, reading)
-        const read = await reading
+        const read = await reads.read(proxy)
         if (!read.ok || read.value === undefined) return read
         // A list without this kind of version must not hide the failure of another upstream.
         const offered = this.#filterOffered(read.value, [], kindVerdicts)

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { rounds, seeds } from '../../support/fixture/seed.ts'
 import { ORDER_INVARIANT, runDownloadOrder } from './upstreams/download-order.ts'
 import { openGroup } from './upstreams/group.ts'
+import { ABSENCE_INVARIANT, MEMBER_FAULTS, runKnownAbsence } from './upstreams/known-absence.ts'
 import { INVARIANTS, runScenario } from './upstreams/scenario.ts'
 
 test.each(seeds(rounds(6, 60)))(
@@ -19,6 +20,16 @@ test.each(seeds(rounds(6, 60)))(
 test.each(seeds(rounds(4, 60)))(`${ORDER_INVARIANT}, seed %i`, async (seed) => {
   const { served, expected } = await runDownloadOrder(seed)
   expect(served).toEqual(expected)
+})
+
+test.each(seeds(rounds(3, 40)))(`${ABSENCE_INVARIANT}, seed %i`, async (seed) => {
+  for (const evidence of ['exclusive', '404']) {
+    const healthy = await runKnownAbsence(seed, evidence)
+    for (const [state, fault] of Object.entries(MEMBER_FAULTS)) {
+      const responses = await runKnownAbsence(seed, evidence, fault)
+      expect(responses, `${state}, known by ${evidence}`).toEqual(healthy)
+    }
+  }
 })
 
 const FIVE = ['central', 'portal', 'mixed', 'vendor', 'snapshots']

@@ -67,8 +67,10 @@ describe('exclusive', () => {
     expect(await group.why(pathOf('1.99'))).toContain("org.lib is exclusive to 'second'")
     expect(await group.get(pathOf('1.99'), 'first')).toBe('withheld')
     group.respond('second', pathOf('1.99'), { status: 503 })
+    group.respond('second', pathOf('2.0'), { status: 503 })
     group.pass(60)
-    expect(await group.get(pathOf('1.99'))).toBe('unavailable')
+    expect(await group.get(pathOf('1.99'))).toBe('not-found')
+    expect(await group.get(pathOf('2.0'))).toBe('unavailable')
     expect(group.requestsTo('first')).toEqual([])
   })
 

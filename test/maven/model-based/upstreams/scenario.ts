@@ -4,7 +4,8 @@ import { DENIED_GROUP, openGroup, TODAY_MS } from './group.ts'
 import { SERVERS } from './stand-ins.ts'
 
 export const INVARIANTS = {
-  failure: 'a failure never becomes a 404, and only a long outage or a 429 skips an upstream',
+  failure:
+    'a failure never becomes a 404, and only a long outage, a 429 or a page skips an upstream',
   lists: 'version lists and files agree',
   rules: 'rules hold on every route',
   recovery: 'an upstream is used again within 15 seconds',
@@ -108,7 +109,8 @@ class Scenario {
     this.#number = number
     this.#supplier = undefined
     const isLongOutage = round.fault in OUTAGES && round.durationMs > 3_000
-    this.#maySkipCentral = round.server === 'central' && (isLongOutage || round.fault === 'limit')
+    this.#maySkipCentral =
+      round.server === 'central' && (isLongOutage || ['limit', 'page'].includes(round.fault))
     this.#situation = `${round.fault} at ${round.server} for ${round.durationMs} ms`
     for (const [shape, servers] of Object.entries(SHAPES)) {
       for (const [server, versions] of Object.entries(servers)) {
