@@ -10,6 +10,7 @@ import { Upstream } from '../../support/fixture/upstream.ts'
 import { Developer } from './developer.ts'
 import { GRADLE_OPTS, tinyDistribution } from './gradle.ts'
 import { isInstalled, Maven, missingMaven, PLUGIN_CACHE, run } from './maven.ts'
+import { deploySplitSnapshot } from './split-snapshot.ts'
 
 const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
 const lacks = (program: string) => !isRequired && !isInstalled('which', program)
@@ -148,18 +149,27 @@ describe.skipIf(lacks('sbt'))('sbt', () => {
     central.serve(fetched())
   }, 600_000)
 
-  test('gets itself, a plugin and a snapshot, and publishes a snapshot', async () => {
+  test('gets itself, a plugin and snapshots, and publishes by the suffix', async () => {
     await admin.deploy('com.acme:sbt-tool:1')
+    await deploySplitSnapshot(admin)
     const user = await developer('sbt')
     const cwd = maven.project({
       ...BUILD,
       'project/plugins.sbt': 'libraryDependencies += "com.acme" % "sbt-tool" % "1"',
       'build.sbt': `${BUILD['build.sbt']}name := "scala"\nThisBuild / version := "2-SNAPSHOT"
         libraryDependencies += "com.acme" % "base" % "1-SNAPSHOT"
+        libraryDependencies += "com.acme" % "split" % "1-SNAPSHOT"
+        libraryDependencies += ("com.acme" % "split" % "1-SNAPSHOT").classifier("linux")
         Compile / packageDoc / publishArtifact := false
         ${user.files['build.sbt']}`,
     })
-    await user.succeed(cwd, `${user.shell.join('\n')}\nsbt -batch update publish`)
+    // sbt-dynver sets these for a commit without a tag.
+    const untagged = `'set Seq(ThisBuild / version := "2+1-5546a725", ThisBuild / isSnapshot := true)'`
+    await user.succeed(
+      cwd,
+      `${user.shell.join('\n')}\nsbt -batch update publish ${untagged} publish`,
+    )
+    expect(await versionsOf('scala', 'releases')).toBe('2+1-5546a725')
     expect(await versionsOf('scala', 'snapshots')).toBe('2-SNAPSHOT')
   })
 
