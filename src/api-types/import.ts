@@ -129,7 +129,11 @@ export const getMigrationRecord = adminSpec({
   right: 'administer',
   readOnly: true,
   input: z.strictObject({ source: MigrationSource }),
-  output: z.object({ entries: z.array(z.tuple([z.string(), z.string()])) }),
+  output: z.object({
+    /** Whether all nodes know the repository setting `raw`. */
+    supportsRaw: z.optional(z.boolean()),
+    entries: z.array(z.tuple([z.string(), z.string()])),
+  }),
 })
 
 export const updateMigrationRecord = adminSpec({

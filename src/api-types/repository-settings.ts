@@ -258,6 +258,12 @@ export const REPOSITORY_SETTINGS = {
     help: 'only administrators may deploy',
     field: { label: 'Only administrators may deploy', form: 'add' },
   },
+  raw: {
+    type: 'switch',
+    of: ['hosted', 'proxy'],
+    help: "list each file as a component in Nexus's API, as a raw repository of Nexus does",
+    feature: 'raw-repositories',
+  },
   snapshotBuildsMax: {
     type: 'integer',
     of: ['hosted'],
@@ -394,4 +400,12 @@ export function customSettings(
     if (Array.isArray(value)) return keepsEmpty || value.length > 0
     return Boolean(value)
   })
+}
+
+export function hasCredentials({
+  username,
+  bearer,
+  header,
+}: Pick<SettingValues, 'username' | 'bearer' | 'header'>): boolean {
+  return username !== undefined || bearer === true || header !== undefined
 }

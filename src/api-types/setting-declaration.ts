@@ -30,6 +30,7 @@ export const SETTING_FEATURES = [
   'build-caches',
   'group-challenges',
   'exclusive-groups',
+  'raw-repositories',
 ] as const
 
 export type SettingDeclaration = {

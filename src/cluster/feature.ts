@@ -135,6 +135,8 @@ export const FEATURES = {
   'build-caches': 6,
   /** Groups with `challengeAnonymous`, which older nodes would ignore. */
   'group-challenges': 7,
+  /** Repositories with `raw`, whose settings older nodes could not change. */
+  'raw-repositories': 10,
   /** Users with a local password, and the control key `access/local-users`. */
   'local-users': 7,
   /** Disabled and unlocked users, and the creator of a restricted token. */

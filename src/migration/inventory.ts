@@ -1,9 +1,16 @@
 /** Summarizes the source server's content for the migration plan and the response comparison. */
 import { hash } from 'node:crypto'
 import { LOOKUP_FILES_MAX } from '../api-types/import.ts'
-import { checkPath, isArchetypeCatalog, isSnapshot, parseLayout } from '../maven/index.ts'
+import {
+  checkPath,
+  isArchetypeCatalog,
+  isImmutable,
+  isSnapshot,
+  parseLayout,
+} from '../maven/index.ts'
 import type { LeftOut, Source, SourceFile } from './import/source.ts'
 import type { StoredFiles } from './import/stored-files.ts'
+import { SHOWN_MAX } from './some-lines.ts'
 
 /** The content of one repository. */
 export class Holdings {
@@ -13,8 +20,22 @@ export class Holdings {
   readonly metadata = new Set<string>()
   /** Path of one release file and of one SNAPSHOT file. */
   readonly examples: { release?: string; snapshot?: string } = {}
+  /**
+   * The number of files that Aether never replaces, and some of their paths. Versions such as
+   * `latest` come first, since those files are the likeliest to be overwritten.
+   */
+  readonly immutable = { count: 0, paths: [] as string[] }
   /** Sampled files, by path. */
   readonly sample = new Map<string, SourceFile>()
+
+  addImmutable(path: string): void {
+    const { paths } = this.immutable
+    const hasVersionNumber = /\d/.test(path.split('/').at(-2) ?? '')
+    if (hasVersionNumber) paths.push(path)
+    else paths.unshift(path)
+    paths.splice(SHOWN_MAX)
+    this.immutable.count += 1
+  }
 }
 
 /**
@@ -97,6 +118,7 @@ export class Inventory {
     const isGenerated = layout.kind === 'metadata' || isArchetypeCatalog(layout)
     if (!isGenerated) this.#offerToSample(holdings, file)
     if (layout.kind === 'metadata') holdings.metadata.add(path)
+    if (layout.kind !== 'checksum' && isImmutable(layout)) holdings.addImmutable(path)
     if (layout.kind === 'artifact') {
       holdings.artifacts.add(layout.artifactDirectory)
       const versionKind = isSnapshot(layout.baseVersion) ? 'snapshot' : 'release'

@@ -1,5 +1,5 @@
 /** Maximum lines shown, about one screen. */
-const SHOWN_MAX = 20
+export const SHOWN_MAX = 20
 
 /** Indents the first lines, and appends the number of omitted lines. `count` is the total. */
 export function someLines(lines: readonly string[], count = lines.length): readonly string[] {

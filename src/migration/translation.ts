@@ -14,6 +14,8 @@ export type Translation = Pick<Configuration, 'repositories' | 'grants'> & {
   readonly remarks: readonly string[]
   readonly users?: readonly MigratedUser[]
   readonly whyWithheld?: WhyWithheld
+  /** The source's raw repositories in which files may be replaced. */
+  readonly replaceableRaw?: readonly string[]
   /** Shell commands that create a token for each local user. */
   readonly tokenCommands?: readonly string[]
 }
@@ -22,7 +24,10 @@ export type Translation = Pick<Configuration, 'repositories' | 'grants'> & {
 export type NamedEntry = RepositoryEntry & { readonly name: string }
 
 /** Aether's existing repositories, whose names may conflict with migrated names. */
-export type Target = Pick<ServerState, 'repositories' | 'declared'>
+export type Target = Pick<ServerState, 'repositories' | 'declared'> & {
+  /** Whether all nodes know the setting `raw`. */
+  readonly supportsRaw?: boolean
+}
 
 /** Reserved repository name. Nodes run the artifacts in this repository. */
 const RESERVED = 'infra'

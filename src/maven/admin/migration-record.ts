@@ -20,7 +20,8 @@ export function migrationRecordMethods(parts: () => AdminParts): readonly AdminM
         sortKey,
         text(value),
       ])
-      return ok({ entries })
+      const supportsRaw = await parts().context.cluster.supports('raw-repositories')
+      return ok({ entries, supportsRaw })
     }),
     defineAdminMethod(updateMigrationRecord, async ({ source, entries }) => {
       const operations = [...new Map(entries)].map(

@@ -56,7 +56,10 @@ export async function listAsNexus(
   const start = parsePageStart(parameters.get('continuationToken'), names)
   if (start === undefined) return FOREIGN_TOKEN
   const scope = new Scope(principal, members)
-  const page = await readPage(filesOfAll(parts, scope, start), kind)
+  const isRaw = (file: RepositoryFile) =>
+    members.some((member) => member.raw && member.name === file.repository)
+  const isByVersion = (file: RepositoryFile) => kind === 'components' && !isRaw(file)
+  const page = await readPage(filesOfAll(parts, scope, start), isByVersion)
   if (!page.ok) return page.error
   const { files, hasMore } = page.value
   const formatter = await NexusItems.load(parts, exchange, files, '/')
@@ -64,12 +67,26 @@ export async function listAsNexus(
   const items =
     kind === 'assets'
       ? files.map((file) => formatter.value.asset(file))
-      : [...Map.groupBy(files, componentKeyOf).values()].map((group) =>
-          formatter.value.component(group),
-        )
+      : componentsOf(formatter.value, files, isRaw)
   const last = hasMore ? files.at(-1) : undefined
   const continuationToken = last ? encodeId(`${last.repository}:${last.layout.path}`) : null
   return sendJson(exchange, { items, continuationToken })
+}
+
+/** Describes each file of a raw repository, and each version of any other, as a component. */
+function componentsOf(
+  formatter: NexusItems,
+  files: readonly RepositoryFile[],
+  isRaw: (file: RepositoryFile) => boolean,
+) {
+  const versions = Map.groupBy(
+    files.filter((file) => !isRaw(file)),
+    componentKeyOf,
+  )
+  return [
+    ...Array.from(versions.values(), (version) => formatter.component(version)),
+    ...files.filter(isRaw).map((file) => formatter.rawComponent(file)),
+  ]
 }
 
 /** The repositories that remain to be listed, and the last listed path in the first of them. */
@@ -118,16 +135,16 @@ async function* filesOfAll(
 
 async function readPage(
   all: Stream<RepositoryFile>,
-  kind: ItemKind,
+  isByVersion: (file: RepositoryFile) => boolean,
 ): Promise<Result<{ files: readonly RepositoryFile[]; hasMore: boolean }, Refusal>> {
   const files: RepositoryFile[] = []
   for await (const found of all) {
     if (!found.ok) return found
     const file = found.value
-    if (kind === 'components' && file.layout.kind !== 'artifact') continue
+    if (isByVersion(file) && file.layout.kind !== 'artifact') continue
     const last = files.at(-1)
     if (last !== undefined && files.length >= PAGE_FILES) {
-      const continuesVersion = kind === 'components' && directoryOf(last) === directoryOf(file)
+      const continuesVersion = isByVersion(file) && directoryOf(last) === directoryOf(file)
       if (!continuesVersion) return ok({ files, hasMore: true })
     }
     files.push(file)

@@ -56,7 +56,9 @@ export function translateNexus(
   const accounts = new NexusAccounts(nexus, rights, remarks)
   const repositories = new Map(
     migrated.map((each) => {
-      const entry = translateRepository(each, nexus, names, remarks)
+      const settings = translateRepository(each, nexus, names, remarks)
+      const isRaw = each.format === 'raw' && each.type !== 'group' && target.supportsRaw
+      const entry = isRaw ? { ...settings, raw: true } : settings
       const deniesAnonymous = each.type === 'group' && !accounts.anonymousReads(each.name)
       return [
         names.get(each.name) ?? '',
@@ -69,7 +71,21 @@ export function translateNexus(
   const tokenCommands = accounts.tokenCommands()
   remarks.push(PERMISSIONS_REMARK, ...remarksOnLdap(nexus.ldapServers))
   const whyWithheld = withheldByPolicy(migrated)
-  return ok({ repositories, grants, names, remarks, users, whyWithheld, tokenCommands })
+  // A repository may be read-only just for the cutover.
+  const replaceableRaw = migrated
+    .filter(({ format, type }) => format === 'raw' && type === 'hosted')
+    .filter(({ storage }) => storage?.writePolicy !== 'ALLOW_ONCE')
+    .map(({ name }) => name)
+  return ok({
+    repositories,
+    grants,
+    names,
+    remarks,
+    users,
+    whyWithheld,
+    replaceableRaw,
+    tokenCommands,
+  })
 }
 
 /**

@@ -29,6 +29,7 @@ import { readNexus } from '../../../migration/nexus/api.ts'
 import { listOtherFormats } from '../../../migration/nexus/other-formats.ts'
 import { translateNexus } from '../../../migration/nexus/translate.ts'
 import { OtherServer } from '../../../migration/other-server.ts'
+import { acceptsRaw, remarksOnRawPaths } from '../../../migration/raw-repositories.ts'
 import { someLines } from '../../../migration/some-lines.ts'
 import {
   relaxVersionPolicies,
@@ -92,7 +93,12 @@ async function translate(
   }
   const nexus = await readNexus(sourceServer)
   if (!nexus.ok) return nexus
-  const translation = translateNexus(nexus.value, target.value, sourceServer.user)
+  const supportsRaw = await acceptsRaw(session.server, sourceServer.url)
+  const translation = translateNexus(
+    nexus.value,
+    { ...target.value, supportsRaw },
+    sourceServer.user,
+  )
   if (!translation.ok) return translation
   if (translation.value.repositories.size > 0) {
     return ok({ product: 'Nexus', translation: translation.value })
@@ -298,6 +304,7 @@ class Migration implements Disposable {
       .map(([name]) => `${name} is skipped, because it is not in ${this.#path}.`)
     return ok([
       ...translation.remarks,
+      ...remarksOnRawPaths(translation, inventory),
       ...uncopied,
       ...steps.remarks,
       ...(await remarksOnClaims(endpoints, server)),

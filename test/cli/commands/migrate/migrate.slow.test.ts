@@ -245,6 +245,22 @@ describe('a repeated run', () => {
     expect(await node.get(pom)).toBe(files.get(`releases/${pom}`))
   })
 
+  test("names raw files that cannot be replaced, and lists a raw repository's files", async () => {
+    const latest = 'tools/app/latest/app-latest.zip'
+    const pages = Array.from({ length: 101 }, (_, at) => `docs/${at}.txt`)
+    for (const path of [latest, ...pages]) files.set(`sites/${path}`, path)
+    const plan = await migrate()
+    expect(plan).toMatch(/sites: Aether does not replace.*1\s+file:\s+tools\/app\/latest\/app-/s)
+    await node.client.put('third-party/docs/loose.txt', 'text')
+    const list = async (query) =>
+      (await fetch(`${node.server.url}/service/rest/v1/components?repository=${query}`)).json()
+    const first = await list('sites')
+    const second = await list(`sites&continuationToken=${first.continuationToken}`)
+    const items = [...first.items, ...second.items].map(({ format, name }) => `${format} ${name}`)
+    expect(items.sort()).toEqual([latest, ...pages].map((path) => `raw /${path}`).sort())
+    expect((await list('third-party')).items).toEqual([])
+  })
+
   test('does not bring back what was deleted or replaced here', async () => {
     const [deleted, kept] = ['1', '2'].map((it) => publish('releases', `com.acme:app:${it}`))
     files.set('sites/docs/index.html', 'old')
