@@ -7,6 +7,9 @@ import { shellWord } from '../base/shell-word.ts'
 export const WITHOUT_EXCLUSIVE =
   'exclusive is not set, so an artifact that this proxy has supplied with its credentials is not requested from other upstreams'
 
+export const ALLOW_WITHOUT_EXCLUSIVE =
+  'allow is set without exclusive, so other upstreams can add versions to these groupIds'
+
 /**
  * A hint on how to set an empty list on the command line. The console replaces it with its own
  * hint.

@@ -52,7 +52,8 @@ export const Repository = z.looseObject({
   /** Whether the proxy is offline only because all proxies were set offline. */
   isOfflineWithAll: z.optional(z.boolean()),
   /**
-   * Suggested groupIds for `exclusive`. Present for a proxy that has credentials but no such list.
+   * Suggested groupIds for `exclusive`. Present for a proxy that has credentials or `allow`, but no
+   * such list.
    */
   proposedExclusive: z.optional(Strings),
   usedBytes: z.optional(z.number()),

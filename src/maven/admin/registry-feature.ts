@@ -3,7 +3,11 @@ import type { Log } from '../../slice/index.ts'
 import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
 import { warnOfUnmatchedPatterns } from '../lifecycle/cleanup/rule-limits.ts'
 import type { Refusal } from '../model/refusal.ts'
-import { exclusiveProposal, isImplicitlyExclusive } from '../proxy/exclusive-proposal.ts'
+import {
+  exclusiveProposal,
+  isAllowedButShared,
+  isImplicitlyExclusive,
+} from '../proxy/exclusive-proposal.ts'
 import type { Proxies } from '../proxy/proxies.ts'
 import type { Quotas } from '../repositories/quotas.ts'
 import {
@@ -87,7 +91,10 @@ function settingsHooks(
     warnings: (settings) => warningsOn(settings, advisories.records.set !== undefined),
     proposedExclusive: async (name) => {
       const proxy = repositories.proxies().find((each) => each.name === name)
-      if (proxy === undefined || !isImplicitlyExclusive(proxy)) return undefined
+      if (proxy === undefined) return undefined
+      const needsList =
+        isImplicitlyExclusive(proxy) || isAllowedButShared(proxy, repositories.proxies())
+      if (!needsList) return undefined
       const proposed = await exclusiveProposal({ repositories, store, tree }, proxy)
       return proposed.ok ? proposed.value : []
     },

@@ -2,7 +2,7 @@ import { ok, type Result } from '../../base/result.ts'
 import type { Principal } from '../../slice/index.ts'
 import { artifactPath, parseCoordinates } from '../model/coordinates.ts'
 import type { ArtifactFacts } from '../model/file-fact.ts'
-import { type ArtifactPath, METADATA_FILE, parseLayout } from '../model/layout.ts'
+import { type ArtifactPath, isRelease, METADATA_FILE, parseLayout } from '../model/layout.ts'
 import { invalidValue, type Refusal } from '../model/refusal.ts'
 import { mayUseFile } from '../policy/access/group-id.ts'
 import { maySeeBlockOn } from '../policy/access/hidden-blocks.ts'
@@ -18,7 +18,7 @@ import {
   type Repository,
 } from '../repositories/repository.ts'
 import type { FactSource } from '../store/facts.ts'
-import { partitionKeyOf } from '../store/partition-key.ts'
+import { partitionKeyOf, recordKeyOf } from '../store/partition-key.ts'
 import { isFileKey, type Origin } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
@@ -136,7 +136,10 @@ export class ArtifactSources {
       ...describeUpstreams(verdict.value.queried, excluded),
     }
     let restrictedCopyMessage: string | undefined
-    for (const member of membersOf(repository)) {
+    const substitute = await this.#findSubstitute(repository, layout)
+    if (!substitute.ok) return substitute
+    const replaced = substitute.value?.standsInFor ?? []
+    for (const member of membersOf(repository).filter(({ name }) => !replaced.includes(name))) {
       const versionFacts = await facts.ofVersion(
         member.name,
         layout.artifactDirectory,
@@ -172,6 +175,34 @@ export class ArtifactSources {
       ...source,
       refused: restrictedCopyMessage ?? policy.checkBeforeFetch(repository, jar)?.detail,
     })
+  }
+
+  /**
+   * Returns the origin of a copy that a member supplied while earlier members were failing. The
+   * group serves that copy even if they have the file by now. If no proxy has the file, its POM
+   * decides.
+   */
+  async #findSubstitute(
+    repository: Repository,
+    layout: ArtifactPath,
+  ): Promise<Result<Origin | undefined, Refusal>> {
+    const { store, policy } = this.#parts
+    const { groupId, artifactId, version } = layout.coordinates
+    const pom = parseLayout(artifactPath({ groupId, artifactId, version, extension: 'pom' }))
+    for (const file of isRelease(layout) ? [layout, pom] : []) {
+      const copies: { readonly name: string; readonly origin: Origin | undefined }[] = []
+      for (const { name } of proxiesOf(repository)) {
+        const copy = await store.file(recordKeyOf(name, file))
+        if (!copy.ok) return copy
+        if (copy.value === undefined || policy.restrictionOnCopy(file, copy.value.record)) continue
+        copies.push({ name, origin: copy.value.record.origin })
+      }
+      const [first] = copies
+      if (first === undefined) continue
+      const served = copies.find(({ origin }) => origin?.standsInFor?.includes(first.name)) ?? first
+      return ok(served.origin)
+    }
+    return ok(undefined)
   }
 
   /**

@@ -9,6 +9,7 @@ import { shellWord } from '../../base/shell-word.ts'
 import { type FileFact, isMainFile } from '../model/file-fact.ts'
 import type { ArtifactPath, OtherPath } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
+import { parentOf } from '../model/selector.ts'
 import { isSnapshot } from '../model/version.ts'
 import { type EvidenceParts, hasCopies } from '../policy/claims/claim-evidence.ts'
 import { type ClaimTarget, targetAt, withGroup } from '../policy/claims/claim-target.ts'
@@ -41,6 +42,9 @@ export type ExcludedUpstream = {
 const UPLOADED_ARTIFACTS_MAX = 10
 const UPLOADED_VERSIONS_MAX = 3
 
+/** Limit on the modules of a fork in one repository, since a 404 waits until all are examined. */
+const FORK_MODULES_MAX = 200
+
 /** Size limit of a POM generated for an uploaded jar, which has little more than coordinates. */
 const GENERATED_POM_BYTES_MAX = 1_024
 /** Content that shows that a POM belongs to a project, and was not generated for an upload. */
@@ -48,7 +52,8 @@ const PROJECT_POM_CONTENT =
   /<(?:parent|dependencies|build|properties|distributionManagement|scm|name)>|gradle-metadata/
 
 /** A public version with an unusual suffix, such as `1.0-acme`. */
-const PATCHED_VERSION = /^[\d.]+[-.](?!(?:alpha|beta|m|rc|final|release|snapshot)(?![a-z]))[a-z]/i
+export const PATCHED_VERSION =
+  /^[\d.]+[-.](?!(?:alpha|beta|m|rc|final|release|snapshot)(?![a-z]))[a-z]/i
 const PLAIN_VERSION = /^[\d.]+$/
 
 type Advice = { readonly reason?: string; readonly remedy: (proxy: string) => string }
@@ -61,9 +66,11 @@ export async function withClaimAdvice(
 ): Promise<readonly ExcludedUpstream[]> {
   const claim = excluded.find((each) => each.claim)?.claim
   if (claim === undefined || layout.kind !== 'artifact') return excluded
-  const advice = await (claim.target.kind === 'group'
+  const specific = await (claim.target.kind === 'group'
     ? adviceForSibling(parts, claim, layout)
     : adviceForClaimed(parts, claim.target, layout))
+  const hasNoAdvice = specific.ok && specific.value === undefined
+  const advice = hasNoAdvice ? await adviceForFork(parts, layout) : specific
   if (!advice.ok || advice.value === undefined) return excluded
   const { reason, remedy } = advice.value
   return excluded.map((each) =>
@@ -97,6 +104,44 @@ async function adviceForClaimed(
     remedy: (proxy) =>
       `If it is a third-party library, an administrator can allow its upstream versions: ${shareCommand(target.name, proxy)}`,
   })
+}
+
+/**
+ * Returns advice for a release whose groupId has only SNAPSHOTs here. That is the state after a
+ * fork's first deploy, but also of a new project, so the advice has a warning.
+ */
+async function adviceForFork(
+  parts: ClaimAdviceParts,
+  { baseVersion, artifactDirectory }: ArtifactPath,
+): Promise<Result<Advice | undefined, Refusal>> {
+  if (isSnapshot(baseVersion)) return ok(undefined)
+  const mayBeFork = await hasOnlySnapshots(parts, parentOf(artifactDirectory))
+  if (!mayBeFork.ok) return mayBeFork
+  if (!mayBeFork.value) return ok(undefined)
+  const { name } = targetAt('artifact', artifactDirectory)
+  return ok({
+    remedy: (proxy) =>
+      `This groupId has only SNAPSHOTs here. Never share your own library, since anyone could then publish its versions upstream. If this is a fork of someone else's library, an administrator can allow this one artifact: ${shareCommand(name, proxy)}`,
+  })
+}
+
+async function hasOnlySnapshots(
+  { repositories, tree, facts }: ClaimAdviceParts,
+  groupDirectory: string,
+): Promise<Result<boolean, Refusal>> {
+  let hasSnapshot = false
+  for (const { name: repository } of repositories.hosted()) {
+    const names = await tree.directories(repository, groupDirectory, FORK_MODULES_MAX + 1)
+    if (!names.ok) return names
+    if (names.value.length > FORK_MODULES_MAX) return ok(false)
+    for (const name of names.value) {
+      const versions = await facts.versions(repository, `${groupDirectory}/${name}`)
+      if (!versions.ok) return versions
+      if (![...versions.value.keys()].every(isSnapshot)) return ok(false)
+      hasSnapshot ||= versions.value.size > 0
+    }
+  }
+  return ok(hasSnapshot)
 }
 
 export const DEPLOY_THE_FILE = 'If you need this file, deploy it to this server.'

@@ -1,6 +1,9 @@
 /** Classifies the responses of upstreams. */
+import { hasCredentials } from '../../api-types/repository-settings.ts'
 import type { RemoteResponse } from '../../slice/index.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
+
+export { hasCredentials }
 
 export type Classification = 'found' | 'not-found' | 'denied' | 'rate-limited' | 'failed'
 
@@ -104,10 +107,6 @@ export const LOOP_DETECTED = 508
 /** Reports whether the status indicates a server outage, and not an error in this request alone. */
 export function isOutage({ status }: ResponseHead): boolean {
   return status === 408 || (status >= 500 && status !== LOOP_DETECTED)
-}
-
-export function hasCredentials({ username, bearer, header }: Login): boolean {
-  return username !== undefined || bearer === true || header !== undefined
 }
 
 /**

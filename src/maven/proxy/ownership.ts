@@ -158,10 +158,7 @@ export class Ownership {
     // An `exclusive` list with only this groupId would leave the upstream's other groupIds
     // unprotected, so the remedy does not propose that.
     const { groupId } = idsOf(layout.artifactDirectory)
-    const proposal =
-      owner.allow.length > 0
-        ? proposeExclusive(owner.name, owner.allow)
-        : `run aether doctor for a proposal, which may include ${groupId}, and ${proposeExclusive(owner.name, [])}`
+    const proposal = `run aether doctor for a proposal, which may include ${groupId}, and ${proposeExclusive(owner.name, [])}`
     return ok(
       verdictOf(proxies, allowed, {
         reason: `this artifact comes from '${owner.name}', which has credentials and no exclusive setting`,

@@ -1,5 +1,6 @@
 import { exclusiveWarning } from '../../api-types/exclusive-text.ts'
 import type { Repository as Listed } from '../../api-types/repositories.ts'
+import { hasCredentials } from '../../api-types/repository-settings.ts'
 import type { Repositories, RepositorySettings } from './repository.ts'
 import { shownSettings } from './shown-settings.ts'
 
@@ -35,7 +36,8 @@ export async function describeRepository(
   const figures = await hooks.figures(name)
   const proposed = await hooks.proposedExclusive(name)
   const warnings = [...hooks.warnings(settings)]
-  if (proposed) warnings.push(exclusiveWarning(name, proposed))
+  if (proposed && settings.type === 'proxy' && hasCredentials(settings))
+    warnings.push(exclusiveWarning(name, proposed))
   return {
     name,
     type,

@@ -1,5 +1,10 @@
-import { proposeExclusive, WITHOUT_EXCLUSIVE } from '../../api-types/exclusive-text.ts'
+import {
+  ALLOW_WITHOUT_EXCLUSIVE,
+  proposeExclusive,
+  WITHOUT_EXCLUSIVE,
+} from '../../api-types/exclusive-text.ts'
 import type { UpstreamSummary } from '../../api-types/repositories.ts'
+import { hasCredentials } from '../../api-types/repository-settings.ts'
 import { shownState } from '../../api-types/upstream-state.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { Facts } from './facts.ts'
@@ -11,9 +16,12 @@ export function checkUpstreams(facts: Facts): Finding[] {
 
 function checkExclusive({ repositories }: Facts): Finding[] {
   const all = repositories.ok ? repositories.value.repositories : []
-  return all.flatMap(({ name, proposedExclusive: groupIds }) =>
-    groupIds ? warning(`${name}: ${WITHOUT_EXCLUSIVE}`, proposeExclusive(name, groupIds)) : [],
-  )
+  return all.flatMap((repository) => {
+    const { name, proposedExclusive: groupIds } = repository
+    if (groupIds === undefined) return []
+    const problem = hasCredentials(repository) ? WITHOUT_EXCLUSIVE : ALLOW_WITHOUT_EXCLUSIVE
+    return warning(`${name}: ${problem}`, proposeExclusive(name, groupIds))
+  })
 }
 
 /**

@@ -77,3 +77,22 @@ test('no exclusive groupIds are proposed if the store cannot be read', async () 
   })
   expect(await exclusiveProposal(core, value)).toMatchObject({ ok: false })
 })
+
+test.each([
+  ['a groupId that Central has supplied too', '1.0', 'org/lib/core/other', ['com.vendor']],
+  ['a groupId whose parent came from Central', '1.0', 'org/lib/parent', []],
+  ['a patched library', '1.0-vendor', 'org/unrelated/other', []],
+])('%s is not proposed as exclusive', async (_, version, fromCentral, expected) => {
+  const repositories = {
+    vendor: proxySettings({ url: 'https://vendor.example' }),
+    central: proxySettings({ url: 'https://central.example' }),
+  }
+  proxy.restart(repositories)
+  proxy.remotes.missing = file(POM)
+  await proxy.get(pomOf('com/vendor/sdk', '1.0'), 'vendor')
+  await proxy.get(pomOf('org/lib/core/lib', version), 'vendor')
+  await proxy.get(pomOf(fromCentral, '1.0'), 'central')
+  const core = proxy.startCore({ configuration: { repositories } })
+  const proposal = await exclusiveProposal(core, core.repositories.find('vendor').value)
+  expect(proposal.value).toEqual(expected)
+})

@@ -147,15 +147,17 @@ test.each(['sha1', 'sha256'])(
   },
 )
 
-test.each([{ body: PAGE }, { body: '' }, { ...file('jar'), body: PAGE }, { ...file('jar'), body: '' }])(
-  'nobody is advised to accept a page or an empty response, case %#',
-  async (reply) => {
-    proxy.remotes.missing = reply
-    const why = await proxy.why('org/lib/parked/1/parked-1.jar')
-    expect(why).toMatch(/instead of the file.*aether repo test central$/)
-    expect(why).not.toContain('--checksum-overrides')
-  },
-)
+test.each([
+  { body: PAGE },
+  { body: '' },
+  { ...file('jar'), body: PAGE },
+  { ...file('jar'), body: '' },
+])('nobody is advised to accept a page or an empty response, case %#', async (reply) => {
+  proxy.remotes.missing = reply
+  const why = await proxy.why('org/lib/parked/1/parked-1.jar')
+  expect(why).toMatch(/instead of the file.*aether repo test central$/)
+  expect(why).not.toContain('--checksum-overrides')
+})
 
 test('the command in an error quotes the path', async () => {
   proxy.remotes.answer("$(it's).txt", { ...file('other'), body: 'text' })

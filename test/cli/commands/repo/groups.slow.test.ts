@@ -108,6 +108,44 @@ test('the 404 of a library that was patched before any download suggests sharing
   expect(await node.get(jar)).toBe('org.patched:lib:2.0')
 })
 
+test("the 404 and why offer to share one artifact after a fork's first SNAPSHOT", async () => {
+  await deploy('io.fork:root:2-SNAPSHOT')
+  for (const artifact of ['io.fork:api', 'io.fork:root']) {
+    const name = `${artifact}:1`
+    const { jar } = central.artifact(name)
+    const advice = await errorFor(name)
+    expect(advice).toMatch(/Never share your own library.*someone else's/)
+    expect((await node.run(['why', name])).stdout).toContain(`claim share ${artifact} --with`)
+    await follow(advice)
+    expect(await node.get(jar)).toBe(name)
+  }
+  expect(await errorFor('io.fork:impl:3-SNAPSHOT')).not.toContain('claim share')
+  await deploy('io.fork:root:2')
+  expect(await errorFor('io.fork:impl:1')).not.toContain('claim share')
+})
+
+test('why names the substitute that builds get, also once the first member has a copy', async () => {
+  const name = 'org.substituted:lib:1'
+  const { publisher } = await addUpstream('mirror')
+  const { jar } = publisher.artifact(name)
+  central.upstream.answer(jar, { body: '' })
+  expect(await node.get(jar)).toBe(name)
+  central.artifact(name)
+  for (const path of [`${stemOf(name)}.pom`, jar]) {
+    await node.get(path, 'central')
+    await expect.poll(async () => (await node.json('why', name)).found?.repository).toBe('mirror')
+  }
+})
+
+test('doctor warns of allow without exclusive, except for a proxy of SNAPSHOTs', async () => {
+  await addUpstream('nightly', '--allow', 'org.nightly', '--versions', 'snapshot')
+  await addUpstream('open', '--allow', 'com.open')
+  const { stdout } = await node.run(['doctor'])
+  expect(stdout).toMatch(/open: allow is set without exclusive.*set open --exclusive com\.open/s)
+  await node.json('repo', 'set', 'open', '--exclusive', 'com.open')
+  expect((await node.run(['doctor'])).stdout).not.toContain('exclusive')
+})
+
 test('a shared library lists its deployed versions while the upstream is skipped', async () => {
   await deploy('org.shared:lib:1.0-acme')
   await node.json('claim', 'share', 'org.shared:lib', '--with', 'central')
