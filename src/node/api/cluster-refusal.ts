@@ -49,7 +49,7 @@ export function addRefusal(id: NodeId, refusal: AddRefusal): ApiRefusal {
 }
 
 /** Returns the error response for a failed attempt to remove the node `id`. */
-export function removeRefusal(id: NodeId, refusal: RemoveRefusal): ApiRefusal {
+export function removeRefusal(id: NodeId, refusal: RemoveRefusal, isUp: boolean): ApiRefusal {
   switch (refusal.kind) {
     case 'not-a-member':
       return notAMember(id, refusal.members)
@@ -73,9 +73,11 @@ export function removeRefusal(id: NodeId, refusal: RemoveRefusal): ApiRefusal {
     }
     case 'would-lose-data': {
       const detail = `Without ${id}, ${showCount(refusal.partitions, 'partition')} would have too few good copies to stay available or be rebuilt.`
+      const drain = `Or first move the data off the node that you want to remove: aether cluster drain ${shellWord(id)}. `
       const next =
-        'Start the members that are down and let them catch up. Or first move the data off the node that you want to remove: ' +
-        `aether cluster drain ${shellWord(id)}. If the members that are down have permanently lost their disks: ` +
+        'Start the members that are down and let them catch up. ' +
+        (isUp ? drain : '') +
+        'If the members that are down have permanently lost their disks: ' +
         `aether cluster remove ${shellWord(id)} --force.`
       return conflict(refusal.kind, detail, next)
     }

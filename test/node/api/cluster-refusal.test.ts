@@ -91,3 +91,8 @@ test('a client is told to come back only when nothing has happened', () => {
   expect(addRefusal(n4, UNAVAILABLE).headers).toEqual({ 'Retry-After': '1' })
   expect(addRefusal(n4, UNKNOWN).headers).toBeUndefined()
 })
+
+test.each([true, false])('advises a drain only for a member that is up: %s', (isUp) => {
+  const { problem } = removeRefusal('n2', { kind: 'would-lose-data', partitions: 7 }, isUp)
+  expect(problem.next.includes('aether cluster drain n2')).toBe(isUp)
+})

@@ -28,10 +28,9 @@ export function withUnknownPathAdvice(
   const prefixOf = (name: string) => API_ROOT + adminMethodPath(name, '')
   const addressed = outdated.find(({ name }) => path.startsWith(prefixOf(name)))
   if (addressed !== undefined && problem.status === 404) {
-    const { name, running, bundled } = addressed
+    const { name, running } = addressed
     const detail = `${name} ${running} has no method ${path.slice(prefixOf(name).length)}.`
-    const next = `Version ${bundled} is bundled with the nodes. To upgrade to it: aether infra upgrade ${shellWord(name)}`
-    return { problem: { ...problem, detail, next } }
+    return { problem: { ...problem, detail, next: upgradeAdvice(addressed) } }
   }
   if (path.startsWith(`${API_ROOT}/services/`)) return refusal
   const inlineService = outdated.find(({ isInside }) => isInside)
@@ -50,8 +49,11 @@ function withAdvice(refusal: ApiRefusal, service: OutdatedService | undefined): 
   const { problem } = refusal
   if (service === undefined || problem.next !== undefined) return refusal
   const { name, running, bundled } = service
-  const next =
-    `${name} still runs ${running}, and the request may need ${bundled}. To upgrade, run: ` +
-    `aether infra upgrade ${shellWord(name)}`
+  const next = `${name} still runs ${running}, and the request may need ${bundled}. ${upgradeAdvice(service)}`
   return { ...refusal, problem: { ...problem, next } }
+}
+
+/** The nodes come first, because a new service still rejects what an older node would ignore. */
+function upgradeAdvice({ name, bundled }: OutdatedService): string {
+  return `Once every node runs ${bundled}, upgrade the service: aether infra upgrade ${shellWord(name)}`
 }

@@ -58,7 +58,9 @@ export function clusterRoutes(
     route(removeMember, async ({ params, query }) => {
       const id = params.id as NodeId
       const removed = await admin.remove(id, query.force)
-      return removed.ok ? statusResponse(removed.value) : reject(removeRefusal(id, removed.error))
+      if (removed.ok) return statusResponse(removed.value)
+      const isUp = admin.status().members.some((it) => it.id === id && it.state === 'up')
+      return reject(removeRefusal(id, removed.error, isUp))
     }),
 
     route(drainMember, ({ params }) => setDraining(params.id as NodeId, true)),
