@@ -34,7 +34,7 @@ export const Address = z.string().refine((text) => isAddress(text), 'must be hos
 /**
  * A zone name. Clouds use many formats, such as `PHX-AD-1`, so any Kubernetes label is accepted.
  */
-const Zone = z
+export const Zone = z
   .string()
   .transform((text) => text.toLowerCase().replace(/[_.]/g, '-'))
   .pipe(Name)

@@ -189,10 +189,18 @@ export function readConfig(
   layout = PACKAGE_LAYOUT,
 ): Result<Config, ConfigRefusal> {
   const sources = GivenSettings.read(flags, env)
-  if (!sources.ok) return sources
-  const packageDefaults = findPackageDefaults(sources.value, env, layout)
+  return sources.ok ? validateConfig(sources.value, env, layout) : sources
+}
+
+/** Adds the defaults to the given settings, validates them, and reads the files that they name. */
+export function validateConfig(
+  sources: GivenSettings,
+  env: Variables,
+  layout = PACKAGE_LAYOUT,
+): Result<Config, ConfigRefusal> {
+  const packageDefaults = findPackageDefaults(sources, env, layout)
   const { values = {}, missingFiles = {} } = packageDefaults ?? {}
-  const given = sources.value.withDefaults(values, "the package's default")
+  const given = sources.withDefaults(values, "the package's default")
   const names = SETTING_NAMES.filter((name) => !(name in missingFiles))
   const read = readSettings(Settings, given.pick(names))
   if (read.issues !== undefined) {

@@ -77,6 +77,11 @@ export class GivenSettings {
     return new GivenSettings(this.path, withOverrides(defaults, this.#all), this.dataWarning)
   }
 
+  without(name: string): GivenSettings {
+    const others = this.#all.filter(({ key }) => !isSameName(name, key))
+    return new GivenSettings(this.path, others, this.dataWarning)
+  }
+
   /** Returns the settings with the given names. */
   pick(names: readonly string[]): Readonly<Record<string, unknown>> {
     const picked = this.#all.filter(({ key }) => names.some((name) => isSameName(name, key)))

@@ -19,6 +19,7 @@ import { SettingsFile, type WrittenSettings } from './settings-file.ts'
 export type SetUpOptions = LocalNode & {
   readonly advertise: string | undefined
   readonly id: string | undefined
+  readonly zone?: string | undefined
   readonly warn: (text: string) => void
 }
 
@@ -74,6 +75,7 @@ export async function initCluster(
     id,
     address,
     listen,
+    zone: options.zone,
     enrollment: { kind: 'found' },
     hosts: isHostName(address.host) ? [address.host] : [],
     keys: { secret: newKey(), encryptionKey: newKey() },

@@ -124,7 +124,7 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
       previousData = await setDataAside(config.data)
     }
     const membership = { ...ownAddresses, cluster, id, keys, hosts, settings, enrollment }
-    const written = await file.write(membership)
+    const written = await file.write({ ...membership, zone: options.zone })
     for (const warning of settingWarnings(file.read(), offer, shared)) options.warn(warning)
     return {
       ...written,

@@ -18,8 +18,9 @@ import { type Address, formatAddress } from '../../cluster/wire/index.ts'
 import { isSameName } from '../../slice/index.ts'
 import { localDisk } from '../../storage/disk.ts'
 import { isLoopback } from '../access/guard.ts'
-import { type Config, readConfig } from '../config/config.ts'
+import { type Config, validateConfig } from '../config/config.ts'
 import { asOwner, findNonRootOwner, makeOwnedDirectory, type Owner } from '../config/file-owner.ts'
+import { GivenSettings } from '../config/given.ts'
 import { generateSecret, setPackageDefaults } from '../config/package-defaults.ts'
 import { isTable, type SettingValues } from '../config/shared-settings.ts'
 import { type LocalNode, settingsPathOf } from '../config/systemd-unit.ts'
@@ -31,6 +32,8 @@ export type ClusterMembership = {
   readonly id: string
   readonly address: Address
   readonly listen: Address
+  /** Replaces the zone in the file, if given. */
+  readonly zone?: string | undefined
   readonly enrollment: Enrollment
   /** Host names at which clients reach the node. Ignored if `hosts` is already set. */
   readonly hosts: readonly string[]
@@ -112,7 +115,9 @@ export class SettingsFile {
   /** Reads the current settings. */
   read(): Config {
     const path = existsSync(this.path) ? this.path : devNull
-    const config = readConfig({ ...this.#node.flags, config: path }, this.#node.env)
+    const { flags, env } = this.#node
+    const given = GivenSettings.read({ ...flags, config: path }, env)
+    const config = given.ok ? validateConfig(withoutIncompleteSection(given.value), env) : given
     if (!config.ok) throw new AetherError('settings-refused', config.error.detail, '')
     return config.value
   }
@@ -254,7 +259,7 @@ export class SettingsFile {
   }
 
   #clusterSection(
-    { cluster, id, address, listen, keys }: ClusterMembership,
+    { cluster, id, address, listen, zone, keys }: ClusterMembership,
     writeKeyFile: WriteKeyFile,
   ): SettingValues {
     const [, oldSection] =
@@ -269,8 +274,20 @@ export class SettingsFile {
       secret_file: writeKeyFile('cluster.secret', keys.secret),
       previous_secret_file: writeKeyFile('previous.secret', keys.previousSecret),
       ...Object.fromEntries(kept),
+      ...(zone !== undefined && { zone }),
     }
   }
+}
+
+/**
+ * Drops a `[cluster]` section that has only keys such as `zone`. It is validated once `write` has
+ * completed it.
+ */
+function withoutIncompleteSection(given: GivenSettings): GivenSettings {
+  const [section] = Object.values(given.pick(['cluster']))
+  const isIncomplete =
+    isTable(section) && !Object.keys(section).some((key) => isAmong(MANAGED_KEYS, key))
+  return isIncomplete ? given.without('cluster') : given
 }
 
 function isAmong(names: readonly string[], key: string): boolean {

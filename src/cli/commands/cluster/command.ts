@@ -142,6 +142,7 @@ function defineJoining(
   for (const command of [init, join]) {
     command
       .option('--id <name>', 'permanent node name (default: node-1, node-2 and so on)')
+      .option('--zone <name>', 'rack or site of this node; replicas are spread over the zones')
       .option('--config <file>', 'settings file to update (default: aether.toml)')
       .option('--data <directory>', 'node data directory')
       .option('--port <number>', 'node HTTP port', numberFlag(1, 65_535))

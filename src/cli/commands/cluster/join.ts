@@ -5,6 +5,7 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { callApi } from '../../../client/api.ts'
 import { badUsage } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
+import { Zone } from '../../../node/config/cluster-section.ts'
 import { CONFIG_FILE } from '../../../node/config/given.ts'
 import { adoptUnit } from '../../../node/config/systemd-unit.ts'
 import { initCluster, type SetUp, type SetUpOptions } from '../../../node/joining/init.ts'
@@ -21,6 +22,7 @@ import { findUnusedNodeStopper } from './unused-node.ts'
 export type SetUpFlags = SetUpOptions['flags'] & {
   readonly advertise?: string
   readonly id?: string
+  readonly zone?: string
 }
 
 /** Runs `aether cluster init`, which writes the first node's settings and keys. */
@@ -100,7 +102,7 @@ const INVITATION_NOTE =
   'Keep it secret, because it gives access to the cluster keys:'
 
 async function setUp(
-  { id, advertise, ...flags }: SetUpFlags,
+  { id, advertise, zone, ...flags }: SetUpFlags,
   session: Session,
   work: (options: SetUpOptions) => Promise<{ data: object; text: string }>,
 ): CommandOutcome {
@@ -108,10 +110,15 @@ async function setUp(
   if (idError !== undefined) {
     return err(badUsage(idError.message, 'Use up to 63 lowercase letters, digits and -.'))
   }
+  if (zone !== undefined && !Zone.safeParse(zone).success) {
+    return err(
+      badUsage(`'${zone}' is not a valid zone name`, 'Use up to 63 letters, digits and -.'),
+    )
+  }
   const { env, cwd } = session.environment
   try {
     const node = adoptUnit({ flags, env, cwd })
-    return ok(await work({ ...node, id, advertise, warn: (text) => warn(session, text) }))
+    return ok(await work({ ...node, id, advertise, zone, warn: (text) => warn(session, text) }))
   } catch (error) {
     return err(localFailure(error))
   }

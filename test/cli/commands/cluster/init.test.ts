@@ -44,6 +44,16 @@ test('init keeps what the operator has written, also in UTF-16, and overwrites n
   expect(config().encryptionKeys).toBeDefined()
 })
 
+test.each([
+  [undefined, ['--zone', 'West_1'], 'west-1'],
+  ['[cluster]\nzone = "west"', [], 'west'],
+  ['[cluster]\nzone = "west"', ['--zone', 'east'], 'east'],
+])('init with the settings %j and the flags %j sets the zone', async (settings, flags, zone) => {
+  const { init, config } = await machine(settings)
+  expect(await init(...flags)).toMatchObject({ exitCode: 0, stderr: '' })
+  expect(config().cluster.zone).toBe(zone)
+})
+
 test('a second init changes nothing', async () => {
   const { path, init } = await machine()
   await init()
@@ -73,6 +83,7 @@ test.each([
   [['--advertise', 'http://localhost'], 'cannot reach this node'],
   [['--advertise', 'localhost:8080'], 'is the HTTP port'],
   [['--id', 'Node 1'], 'is not a valid node name'],
+  [['--zone', 'far east'], 'is not a valid zone name'],
 ])('init %j is refused, and writes nothing', async (flags, message) => {
   const { cwd, init } = await machine()
   expect(await init(...flags)).toMatchObject({
