@@ -55,7 +55,13 @@ function adviceForCode(name: string): string | undefined {
   }
 }
 
-function adviceForStatusOrConnection({ name, code = '', $metadata }: S3Failure): string {
+/** Reports whether the connection could not be made, broke or timed out. */
+export function isConnectionFailure({ name, code = '' }: S3Failure): boolean {
+  return /^E[A-Z_]+$/.test(code) || name === 'TimeoutError' || name === 'AbortError'
+}
+
+function adviceForStatusOrConnection(failure: S3Failure): string {
+  const { code = '', $metadata } = failure
   const status = $metadata?.httpStatusCode ?? 0
   // A HEAD response has no body, and therefore no error code.
   if (status === 403) return `Check the access key and its secret. ${PERMISSIONS_ADVICE}`
@@ -63,7 +69,7 @@ function adviceForStatusOrConnection({ name, code = '', $metadata }: S3Failure):
   if (/CERT|UNABLE_TO_VERIFY/.test(code)) {
     return "Check the store's certificate. For a private CA, set NODE_EXTRA_CA_CERTS to its certificate file."
   }
-  if (/^E[A-Z_]+$/.test(code) || name === 'TimeoutError' || name === 'AbortError') {
+  if (isConnectionFailure(failure)) {
     return 'Check that the store is running and reachable, and that AWS_ENDPOINT_URL_S3 is correct.'
   }
   return 'Check AWS_REGION. If the store is not Amazon S3, also check AWS_ENDPOINT_URL_S3.'

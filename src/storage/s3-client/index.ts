@@ -41,6 +41,9 @@ export type Credentials = { readonly accessKeyId: string; readonly secretAccessK
  */
 export class ObjectArchived extends AetherError {}
 
+/** Error for a call that failed because of its connection. */
+export class StoreUnreachable extends AetherError {}
+
 export type StoredObject = {
   readonly key: string
   readonly sizeBytes: number

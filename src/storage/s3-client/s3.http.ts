@@ -13,7 +13,7 @@ import {
 } from '@aws-sdk/client-s3'
 import { AetherError } from '../../base/fault.ts'
 import { stepwiseHash } from '../../base/stepwise-hash.driver.ts'
-import { adviceFor, type S3Failure } from './advice.ts'
+import { adviceFor, isConnectionFailure, type S3Failure } from './advice.ts'
 import {
   type Credentials,
   formatS3Url,
@@ -21,6 +21,7 @@ import {
   type ObjectStore,
   type S3Location,
   type StoredObject,
+  StoreUnreachable,
 } from './index.ts'
 import { RequestHandler } from './request-handler.http.ts'
 
@@ -192,13 +193,18 @@ class S3Store implements ObjectStore {
         ? `no response within ${CALL_TIMEOUT_MS / 1_000} s`
         : describeFailure(failure)
       const text = `cannot ${verb} ${this.url}: ${reason}`
-      const ErrorClass = failure.name === 'InvalidObjectState' ? ObjectArchived : AetherError
+      const ErrorClass = errorClassOf(failure)
       throw new ErrorClass('object-store-failed', text, adviceFor(failure), cause)
     } finally {
       clearTimeout(timer)
       this.#calls.delete(call)
     }
   }
+}
+
+function errorClassOf(failure: S3Failure): typeof AetherError {
+  if (failure.name === 'InvalidObjectState') return ObjectArchived
+  return isConnectionFailure(failure) ? StoreUnreachable : AetherError
 }
 
 /**

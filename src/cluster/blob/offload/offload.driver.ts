@@ -13,6 +13,7 @@ import { OffloadedReads } from './offloaded-reads.driver.ts'
 import { Offloader, type OffloaderOptions } from './offloader.driver.ts'
 import { ReadProbe } from './read-probe.driver.ts'
 import { describeFailure } from './store-errors.ts'
+import { StoreOutage } from './store-outage.driver.ts'
 
 /** A node's external object store, with its cache and settings. */
 export type ExternalStore = {
@@ -93,7 +94,8 @@ export class Offload {
     const checkMs = tickMs === undefined ? CHECK_MS : TEST_TICKS_PER_CHECK * tickMs
     this.#options = options
     this.#objects = objects
-    this.reads = new OffloadedReads({ objects, cache, index, report })
+    const outage = new StoreOutage(store)
+    this.reads = new OffloadedReads({ objects, cache, index, outage, report })
     this.#offloader = new Offloader({
       objects,
       cache,
@@ -110,7 +112,15 @@ export class Offload {
     const { directoryId } = options
     this.#lease = new DeletionLease({ store, objects, control, directoryId, checkMs, report })
     const sample = () => this.#offloader.sample
-    this.#probe = new ReadProbe({ store, objects, reads: this.reads, sample, checkMs, report })
+    this.#probe = new ReadProbe({
+      store,
+      objects,
+      reads: this.reads,
+      outage,
+      sample,
+      checkMs,
+      report,
+    })
     const mayDelete = () => this.#lease.isHeld()
     this.#collector = new ObjectCollector({
       objects,
@@ -150,6 +160,10 @@ export class Offload {
     ]
   }
 
+  get isUnreadable(): boolean {
+    return this.#probe.readFailure !== undefined
+  }
+
   get status(): OffloadStatus {
     const { store, cache, isMovingBack } = this.#options
     return {
@@ -157,7 +171,7 @@ export class Offload {
       url: store.url,
       isMovingBack,
       cacheBytes: cache.bytes,
-      failure: this.#moveFailure ?? this.reads.failedRead?.reason ?? this.#probe.failure,
+      failure: this.#moveFailure ?? this.#probe.readFailure,
       deletionFailure: this.#lease.failure ?? this.#collectFailure,
       isChecked: this.#probe.isChecked,
     }

@@ -9,11 +9,13 @@ import type { ChunkIndex, ReferenceName } from '../references/chunk-index.driver
 import type { Salvaged } from '../repair/chunk-fetcher.driver.ts'
 import type { ChunkObjects } from './chunk-objects.driver.ts'
 import { describeFailure, valueOrThrow } from './store-errors.ts'
+import type { StoreOutage } from './store-outage.driver.ts'
 
 export type OffloadedReadsOptions = {
   readonly objects: ChunkObjects
   readonly cache: ChunkCache
   readonly index: ChunkIndex
+  readonly outage: StoreOutage
   readonly report: Report
 }
 
@@ -82,6 +84,8 @@ export class OffloadedReads {
 
   /** Downloads, verifies and caches a chunk of the blob. Concurrent callers share one download. */
   download(blob: Digest, digest: Digest): Promise<Download> {
+    const reason = this.#options.outage.check()
+    if (reason !== undefined) return Promise.resolve(err({ kind: 'unavailable', reason }))
     const key = `${blob}/${digest}`
     const inFlight = this.#downloads.get(key)
     if (inFlight !== undefined) return inFlight
@@ -170,14 +174,16 @@ export class OffloadedReads {
   }
 
   async #download(blob: Digest, chunk: Digest): Promise<Download> {
-    const { index, objects, cache } = this.#options
+    const { index, objects, cache, outage } = this.#options
+    // The outage may have begun while this download was queued.
+    if (outage.reason !== undefined) throw new Error(outage.reason)
     const references = valueOrThrow(await index.readReferences(chunk, blob))
     const reference = references.find(({ isOffloaded }) => isOffloaded) ?? references[0]
     const name = reference
       ? { blob, generation: reference.generation, chunk }
       : await this.#findLeftoverObject(blob, chunk)
     if (name === undefined) return ok(undefined)
-    const bytes = await objects.get(name)
+    const bytes = await outage.observe(objects.get(name))
     if (bytes !== undefined) {
       await cache.add(chunk, bytes)
       return ok(bytes)

@@ -5,22 +5,18 @@ import type { ChunkObjects } from './chunk-objects.driver.ts'
 import type { OffloadedReads } from './offloaded-reads.driver.ts'
 import type { Sample } from './offloader.driver.ts'
 import { describeFailure } from './store-errors.ts'
+import { ABSENT_KEY, type StoreOutage, TRIAL_PAUSE_MS } from './store-outage.driver.ts'
 
 export type ReadProbeOptions = {
   readonly store: ObjectStore
   readonly objects: ChunkObjects
   readonly reads: OffloadedReads
+  readonly outage: StoreOutage
   readonly sample: () => Sample | undefined
-  /** Interval between checks. */
+  /** Interval between checks while no read fails. */
   readonly checkMs: number
   readonly report: Report
 }
-
-/**
- * Key to probe when no chunk is offloaded. A "no such key" response shows that the store is
- * reachable and accepts the credentials.
- */
-const ABSENT_KEY = 'aether-probe'
 
 const UNREADABLE = 'the object store cannot be read'
 const READABLE = 'the object store is readable again'
@@ -44,6 +40,12 @@ export class ReadProbe {
     return this.#failure
   }
 
+  /** The reason why the store or one of its objects cannot be read, if any. */
+  get readFailure(): string | undefined {
+    const { reads, outage } = this.#options
+    return reads.failedRead?.reason ?? this.#failure ?? outage.reason
+  }
+
   /** True once a check has finished. */
   get isChecked(): boolean {
     return this.#checkedMs !== undefined
@@ -52,7 +54,9 @@ export class ReadProbe {
   /** Runs a check if it is due. Call it regularly. */
   async advance(): Promise<void> {
     const elapsedMs = performance.now() - (this.#checkedMs ?? Number.NEGATIVE_INFINITY)
-    if (elapsedMs >= this.#options.checkMs) await this.check()
+    const { checkMs } = this.#options
+    const pauseMs = this.readFailure === undefined ? checkMs : Math.min(checkMs, TRIAL_PAUSE_MS)
+    if (elapsedMs >= pauseMs) await this.check()
   }
 
   /** Probes the store, and logs when it becomes unreadable or recovers. Never rejects. */
@@ -70,6 +74,9 @@ export class ReadProbe {
 
   /** Reads from the store. Returns the reason for a failure, or undefined on success. */
   async #tryRead(): Promise<string | undefined> {
+    const { outage } = this.#options
+    if (outage.reason !== undefined) await outage.runTrial()
+    if (outage.reason !== undefined) return outage.reason
     try {
       await this.#read()
       return undefined
@@ -79,11 +86,11 @@ export class ReadProbe {
   }
 
   async #read(): Promise<void> {
-    const { store, objects, reads } = this.#options
+    const { store, objects, reads, outage } = this.#options
     await objects.checkStore()
     const sample = this.#options.sample()
-    if (sample === undefined) await store.probe(ABSENT_KEY)
-    else await reads.check(sample.name, sample.sizeBytes, false)
+    if (sample === undefined) await outage.observe(store.probe(ABSENT_KEY))
+    else await outage.observe(reads.check(sample.name, sample.sizeBytes, false))
     // Retry the last failed read too, since an error may affect a single object, such as an
     // archived object.
     const { failedRead } = reads
