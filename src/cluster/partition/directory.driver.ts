@@ -212,7 +212,7 @@ export class PartitionDirectory {
   #nextTransition(situation: MemberSituation): (() => Transition) | 'later' | undefined {
     const { conditions, progress, voters } = situation
     const table = this.#table
-    const members = voters.map((id) => this.#candidate(id))
+    const members = voters.map((id) => this.candidate(id))
     if (table === undefined) {
       const areZonesKnown = voters.every((id) => this.#zoneOf(id) !== undefined)
       if (!areZonesKnown) {
@@ -233,7 +233,7 @@ export class PartitionDirectory {
     const table = this.#table
     if (table === undefined || this.#tableAgeTicks % MOVE_TICKS !== 0) return
     const membersWithZone = [...conditions.keys()].filter((id) => this.#zoneOf(id) !== undefined)
-    const candidates = membersWithZone.map((id) => this.#candidate(id))
+    const candidates = membersWithZone.map((id) => this.candidate(id))
     const next = this.#options.nextMove?.(table, candidates, conditions)
     if (next === undefined) this.#moveDueTicks = 0
     else if (this.#moveDueTicks < rank * RANK_TICKS) this.#moveDueTicks += MOVE_TICKS
@@ -245,7 +245,8 @@ export class PartitionDirectory {
     return this.#fullTicks >= FULL_TICKS
   }
 
-  #candidate(id: NodeId): Candidate {
+  /** Returns a member with the zone that it has published. */
+  candidate(id: NodeId): Candidate {
     return { id, zone: this.#zoneOf(id) || undefined }
   }
 

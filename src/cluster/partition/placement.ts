@@ -17,7 +17,12 @@ import type { NodeId } from '../../base/ids.ts'
 import { PARTITION_COUNT, type Placement } from './table.ts'
 
 /** A node that may hold partitions. Nodes in the same zone are likely to fail together. */
-export type Candidate = { readonly id: NodeId; readonly zone: string | undefined }
+export type Candidate = {
+  readonly id: NodeId
+  readonly zone: string | undefined
+  /** Whether the voters survive the loss of the zone. Rebalancing makes the data survive it too. */
+  readonly isInMinorityZone?: boolean
+}
 
 export type PlanOptions = {
   /** Nodes to place the partitions on. Must not be empty. */

@@ -6,6 +6,7 @@ import type { NodeId } from '../../base/ids.ts'
 import {
   type Candidate,
   type MemberConditions,
+  markMinorityZones,
   type PartitionTable,
   ROLES_TICK_MS,
 } from '../partition/index.ts'
@@ -22,6 +23,8 @@ export type MovesOptions = {
   readonly replaceAfterMs: number | undefined
   /** Reports whether all members support moves. Until then nothing is sent or moved. */
   readonly isEnabled: () => boolean
+  /** Reports whether all members plan with minority zones. Defaults to false. */
+  readonly knowsMinorityZones?: (() => boolean) | undefined
   /** Reports whether builds are currently using any member. Defaults to false. */
   readonly isBusy?: () => boolean
   /** Sends a report, best effort. */
@@ -38,6 +41,7 @@ export class Moves {
   readonly #rebalancer: Rebalancer
   #reporter: MoveReporter | undefined
   #table: PartitionTable | undefined
+  #voters: readonly NodeId[] = []
   #ticks = 0
 
   constructor(options: MovesOptions) {
@@ -67,8 +71,9 @@ export class Moves {
     this.#reporter?.repeat()
   }
 
-  /** Updates the sole voter. Call it whenever the voters change. */
+  /** Updates the voters. Call it whenever they change. */
   setVoters(voters: readonly NodeId[]): void {
+    this.#voters = voters
     this.#rebalancer.soleVoter = voters.length === 1 ? voters[0] : undefined
   }
 
@@ -117,7 +122,11 @@ export class Moves {
     conditions: MemberConditions,
   ): PartitionTable | undefined {
     if (!this.isEnabled) return undefined
-    return this.#rebalancer.next(table, candidates, conditions, this.#options.isBusy?.() === true)
+    const { knowsMinorityZones, isBusy } = this.#options
+    const members = knowsMinorityZones?.()
+      ? markMinorityZones(candidates, this.#voters)
+      : candidates
+    return this.#rebalancer.next(table, members, conditions, isBusy?.() === true)
   }
 
   /** Returns the progress of the moves, or undefined if no partition is moving. */

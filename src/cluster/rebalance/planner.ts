@@ -2,7 +2,8 @@
  * Plans where the replicas should be. Pure. It avoids needless moves, and planning again from its
  * own result changes nothing.
  *
- * 1. Every partition gets its number of replicas, spread over as many zones as disk space permits.
+ * 1. Every partition gets its number of replicas. As far as disk space permits, it needs no
+ *    minority zone for its majority, and is spread over as many zones as possible.
  * 2. Replicas move from filling disks to nodes with room.
  * 3. Bytes are levelled across nodes, if the steps above have moved anything or the gain justifies
  *    the copying.
@@ -10,6 +11,7 @@
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { type Candidate, type Placement, withBalancedPrimaries } from '../partition/index.ts'
+import { majority } from '../rabia/index.ts'
 
 export type PlanMember = Candidate & {
   /** Partition bytes that the node's disk can hold, including the bytes that it already holds. */
@@ -90,6 +92,7 @@ class Draft {
   /** Members, sorted by id. */
   readonly #members: readonly PlanMember[]
   readonly #zones = new Map<NodeId, string>()
+  readonly #minorityZones = new Set<string | undefined>()
   /** Bytes that each node can still accept. Negative if the node is over its capacity. */
   readonly #roomBytes = new Map<NodeId, number>()
   readonly #sizes: readonly number[]
@@ -102,7 +105,8 @@ class Draft {
     this.#sizes = sizes
     this.#replicaCount = Math.min(factor, members.length)
     this.#partitions = [...current.keys()].sort((a, b) => this.#size(b) - this.#size(a))
-    for (const { id, zone, capacityBytes } of this.#members) {
+    for (const { id, zone, isInMinorityZone, capacityBytes } of this.#members) {
+      if (isInMinorityZone) this.#minorityZones.add(zone)
       // A node without a zone counts as a zone of its own.
       this.#zones.set(id, zone ?? `/${id}`)
       this.#roomBytes.set(id, capacityBytes)
@@ -119,43 +123,52 @@ class Draft {
     for (const partition of this.#partitions) {
       const replicas = this.#replicas(partition)
       while (replicas.length > this.#replicaCount) {
-        // Keep as many zones as possible, and then relieve the most loaded node.
-        const zonesWithout = (id: NodeId) =>
-          this.#zoneCount(replicas.filter((other) => other !== id))
+        // Keep the best spread, and then relieve the most loaded node.
+        const spreadWithout = (id: NodeId) => this.#spread(replicas.filter((other) => other !== id))
         const [surplus] = replicas.toSorted(
-          (a, b) => zonesWithout(b) - zonesWithout(a) || this.#load(b) - this.#load(a),
+          (a, b) => spreadWithout(b) - spreadWithout(a) || this.#load(b) - this.#load(a),
         )
         this.#remove(partition, surplus as NodeId)
       }
       while (replicas.length < this.#replicaCount) {
-        // Prefer a node with room, then a new zone, and then the least loaded node.
+        // Prefer a node with room, then a better spread, and then the least loaded node.
         const roomScore = (id: NodeId) => (this.#hasRoom(id, partition) ? 1 : 0)
-        const zonesWith = (id: NodeId) => this.#zoneCount([...replicas, id])
+        const spreadWith = (id: NodeId) => this.#spread([...replicas, id])
         const [best] = this.#nonReplicas(partition).sort(
-          (a, b) => roomScore(b) - roomScore(a) || zonesWith(b) - zonesWith(a),
+          (a, b) => roomScore(b) - roomScore(a) || spreadWith(b) - spreadWith(a),
         )
         this.#add(partition, best as NodeId)
       }
     }
   }
 
-  /** Moves replicas that share a zone to zones without a replica, such as a newly added zone. */
+  /** Moves replicas as long as that improves their spread, as after a zone was added. */
   spreadOverZones(): void {
     for (const partition of this.#partitions) {
-      const replicas = this.#replicas(partition)
-      for (const from of this.#heaviestFirst(partition)) {
-        const zones = this.#zoneCount(replicas)
-        if (zones < replicas.length) this.#moveOut(partition, from, zones + 1)
+      let hasMoved = true
+      while (hasMoved) {
+        const spread = this.#spread(this.#replicas(partition))
+        if (spread === this.#replicaCount) break
+        hasMoved = this.#heaviestFirst(partition).some((from) =>
+          this.#moveOut(partition, from, (next) => this.#spread(next) > spread),
+        )
       }
     }
   }
 
+  /** Prefers moves that keep the spread. Gives a minority zone a majority only as a last resort. */
   relieveFillingDisks(): void {
+    this.#relieveKeeping((replicas) => this.#spread(replicas))
+    this.#relieveKeeping((replicas) => this.#zoneCount(replicas))
+  }
+
+  #relieveKeeping(scoreOf: (replicas: readonly NodeId[]) => number): void {
     for (const { id } of this.#members.filter(({ isFilling }) => isFilling)) {
       for (const partition of this.#partitions) {
         if ((this.#roomBytes.get(id) ?? 0) >= 0) break
         const replicas = this.#replicas(partition)
-        if (replicas.includes(id)) this.#moveOut(partition, id, this.#zoneCount(replicas))
+        if (!replicas.includes(id)) continue
+        this.#moveOut(partition, id, (next) => scoreOf(next) >= scoreOf(replicas))
       }
     }
   }
@@ -184,10 +197,10 @@ class Draft {
   #moveWhile(isGain: (fromLoad: number, toLoad: number, weight: number) => boolean): void {
     const moveOne = (partition: number) => {
       const weight = this.#size(partition) + BASE_WEIGHT_BYTES
-      const zones = this.#zoneCount(this.#replicas(partition))
+      const spread = this.#spread(this.#replicas(partition))
       return this.#heaviestFirst(partition).some((from) => {
         const accepts = (to: NodeId) => isGain(this.#load(from), this.#load(to), weight)
-        return this.#moveOut(partition, from, zones, accepts)
+        return this.#moveOut(partition, from, (next) => this.#spread(next) >= spread, accepts)
       })
     }
     let hasMoved = true
@@ -200,21 +213,18 @@ class Draft {
   }
 
   /**
-   * Moves a replica to the least loaded node that `accepts` allows, that has room, and that keeps
-   * the partition in at least `zonesMin` zones. Reports whether it found such a node.
+   * Moves a replica to the least loaded node that `accepts` allows, that has room, and that gives
+   * replicas for which `isSpread` holds. Reports whether it found such a node.
    */
   #moveOut(
     partition: number,
     from: NodeId,
-    zonesMin: number,
+    isSpread: (replicas: readonly NodeId[]) => boolean,
     accepts: (to: NodeId) => boolean = () => true,
   ): boolean {
     const staying = this.#replicas(partition).filter((id) => id !== from)
     const to = this.#nonReplicas(partition).find(
-      (id) =>
-        accepts(id) &&
-        this.#hasRoom(id, partition) &&
-        this.#zoneCount([...staying, id]) >= zonesMin,
+      (id) => accepts(id) && this.#hasRoom(id, partition) && isSpread([...staying, id]),
     )
     if (to === undefined) return false
     this.#remove(partition, from)
@@ -254,6 +264,20 @@ class Draft {
 
   #hasRoom(id: NodeId, partition: number): boolean {
     return (this.#roomBytes.get(id) ?? 0) >= this.#size(partition)
+  }
+
+  /**
+   * Rates how well the replicas survive the loss of a zone. The rating is their zone count, less a
+   * penalty for each replica too many in a minority zone. One penalty outweighs any zone count.
+   */
+  #spread(replicas: readonly NodeId[]): number {
+    const dispensableCount = this.#replicaCount - majority(this.#replicaCount)
+    let excess = 0
+    for (const zone of this.#minorityZones) {
+      const inZone = replicas.filter((id) => this.#zones.get(id) === zone)
+      excess += Math.max(0, inZone.length - dispensableCount)
+    }
+    return this.#zoneCount(replicas) - excess * this.#replicaCount
   }
 
   #zoneCount(replicas: readonly NodeId[]): number {

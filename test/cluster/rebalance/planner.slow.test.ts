@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { plan } from '../../../src/cluster/partition/index.ts'
+import { markMinorityZones, plan } from '../../../src/cluster/partition/index.ts'
 import { diskCapacity } from '../../../src/cluster/rebalance/disk-capacity.ts'
 import { planRebalance } from '../../../src/cluster/rebalance/planner.ts'
 import { rounds, SEED } from '../../support/fixture/seed.ts'
@@ -131,4 +131,64 @@ test('when all disks are filling nothing moves, but lost copies are still rebuil
   expect(planRebalance({ ...options, current: formed(5) }).every((set) => set.length === 3)).toBe(
     true,
   )
+})
+
+/** Returns members in zones of the given sizes, and the five of them that vote. */
+function sitesOf(zoneSizes: number[], firstVoter = 0) {
+  const zones = zoneSizes.flatMap((size, zone) => Array(size).fill(`z${zone}`))
+  const members = membersOf(zones.length).map((member, at) => ({ ...member, zone: zones[at] }))
+  const voters = members.filter((_, at) => (at + firstVoter) % members.length < 5)
+  const voterIds = voters.map(({ id }) => id)
+  return { voters, members: markMinorityZones(members, voterIds) }
+}
+
+const keepsMajority = (nodes, lostZone) =>
+  nodes.filter(({ zone }) => zone !== lostZone).length > nodes.length / 2
+
+const countDependent = (placement, members, zone) =>
+  placement
+    .map((set) => members.filter(({ id }) => set.includes(id)))
+    .filter((replicas) => !keepsMajority(replicas, zone)).length
+
+test('every partition survives the loss of each zone that the voters survive', () => {
+  const property = fc.property(
+    fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 1, maxLength: 3 }),
+    fc.nat(14),
+    fc.constantFrom(3, 5),
+    fc.integer({ min: 1, max: 12 }),
+    (zoneSizes, firstVoter, factor, countBefore) => {
+      const { members, voters } = sitesOf(zoneSizes, firstVoter)
+      const options = { members, factor, sizes: sizesOf(2 * GB) }
+      const next = planRebalance({ ...options, current: formed(countBefore) })
+      for (const zone of ['z0', 'z1', 'z2'].filter((each) => keepsMajority(voters, each))) {
+        expect(countDependent(next, members, zone), zone).toBe(0)
+      }
+      expect(planRebalance({ ...options, current: next })).toEqual(next)
+    },
+  )
+  const examples = [
+    [[3, 2], 0, 3, 5],
+    [[3, 5], 0, 5, 8],
+  ]
+  fc.assert(property, { numRuns: rounds(15, 150), examples })
+})
+
+test('without zones, the voters do not affect the plan', () => {
+  expect(markMinorityZones(membersOf(6), ['n1', 'n2', 'n3'])).toEqual(membersOf(6))
+})
+
+test('a minority zone takes majorities only as far as the disks of the other zone are filling', () => {
+  const { members } = sitesOf([3, 2])
+  const sizes = sizesOf(20 * GB)
+  const current = planRebalance({ members, factor: 3, current: formed(5), sizes })
+  const withFilling = (...ids) =>
+    members.map((it) =>
+      ids.includes(it.id) ? { ...it, capacityBytes: 12 * GB, isFilling: true } : it,
+    )
+  const one = planRebalance({ members: withFilling('n1'), factor: 3, current, sizes })
+  expect(countDependent(one, members, 'z1')).toBe(0)
+  const options = { members: withFilling('n1', 'n2', 'n3'), factor: 3, sizes }
+  const all = planRebalance({ ...options, current })
+  for (const id of ['n1', 'n2', 'n3']) expect(bytesOn(all, sizes, id)).toBeLessThanOrEqual(12 * GB)
+  expect(countDependent(all, members, 'z1')).toBeLessThan(1_024 / 4)
 })

@@ -25,6 +25,8 @@ class Cluster {
   readonly stalled = new Set()
   readonly freeBytes = new Map()
   readonly tables = []
+  zones = {}
+  knowsMinorityZones = true
   isEnabled = true
   hasQuorum = true
   isBusy = false
@@ -40,7 +42,7 @@ class Cluster {
   }
 
   get candidates() {
-    return [...this.conditions.keys()].map((id) => ({ id, zone: undefined }))
+    return [...this.conditions.keys()].map((id) => ({ id, zone: this.zones[id] }))
   }
 
   add(self: string): void {
@@ -48,6 +50,7 @@ class Cluster {
       self,
       replaceAfterMs: REPLACE_AFTER_MS,
       isEnabled: () => this.isEnabled,
+      knowsMinorityZones: () => this.knowsMinorityZones,
       isBusy: () => this.isBusy,
       send: (to, report) => {
         this.sent++
@@ -258,3 +261,17 @@ function failOver(cluster: Cluster, from: string): void {
   })
   cluster.commit({ ...cluster.table, rows })
 }
+
+test('majorities leave the smaller zone once all members know that rule', () => {
+  const cluster = new Cluster(5)
+  cluster.zones = { n1: 'east', n2: 'east', n3: 'east', n4: 'west', n5: 'west' }
+  cluster.nodes.get('n1').setVoters([...cluster.nodes.keys()])
+  const inWest = () =>
+    cluster.table.rows.filter(({ replicas }) => replicas.includes('n4') && replicas.includes('n5'))
+  cluster.knowsMinorityZones = false
+  cluster.settle()
+  expect(inWest()).not.toEqual([])
+  cluster.knowsMinorityZones = true
+  cluster.settle()
+  expect(inWest()).toEqual([])
+})

@@ -90,8 +90,14 @@ export const MOVE_MUTANTS: readonly Mutant[] = [
   mutant(
     'level the bytes at the cost of zones',
     PLANNER,
-    'this.#moveOut(partition, from, zones, accepts)',
-    'this.#moveOut(partition, from, zones - 1, accepts)',
+    'this.#spread(next) >= spread, accepts',
+    'this.#spread(next) >= spread - 1, accepts',
+  ),
+  mutant(
+    'leave a majority in a minority zone',
+    PLANNER,
+    'inZone.length - dispensableCount',
+    'inZone.length - dispensableCount - 1',
   ),
   mutant(
     'replace a member that was down while there was no quorum',
