@@ -50,8 +50,8 @@ export function describeCountAge({ copies }: ClusterStatus): string {
 }
 
 /**
- * Returns why the cluster is not at full strength, or undefined if all data is fully replicated,
- * all services are available, and no member is waiting to become a voter.
+ * Returns why the cluster is not at full strength, or undefined if all data is fully replicated and
+ * readable, all services are available, and no member is waiting to become a voter.
  */
 export function describeWeakness(status: ClusterStatus): string | undefined {
   const reason = describeUnreadiness(status, NO_TOLERANCE)
@@ -59,6 +59,9 @@ export function describeWeakness(status: ClusterStatus): string | undefined {
   const { copies, members, partitions } = status
   if (copies?.damagedRecords)
     return `${showCount(copies.damagedRecords, 'record is', 'records are')} damaged`
+  const cutOff = members.find(({ vitals }) => vitals?.isStoreUnreadable)
+  if (cutOff !== undefined)
+    return `reads from the object store fail on ${cutOff.id}; see: aether storage`
   const learner = findLearnerToPromote(members)
   if (learner !== undefined) return `${learner.id} is not a voter yet`
   // Until chunk copies are counted, only a node that holds every partition can detect missing

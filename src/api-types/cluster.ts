@@ -18,6 +18,8 @@ const Vitals = z.object({
   diskWaitMs: z.optional(z.number()),
   /** Stalls of the process during the last minute. Absent if there are none, and up to 0.6.0. */
   stalls: z.optional(z.object({ count: z.number(), totalMs: z.number(), longestMs: z.number() })),
+  /** Whether reads from the object store fail. Absent without a store, and up to 0.7.0. */
+  isStoreUnreadable: z.optional(z.boolean()),
   missingChunks: z.number(),
   hasAllChunks: z.boolean(),
   /** Storage status. Absent if the member or the server is 0.2.0 or older. */
@@ -38,6 +40,7 @@ const Copies = z.object({
 const Member = z.object({
   id: z.string(),
   address: z.string(),
+  zone: z.optional(z.string()),
   role: z.enum(['voter', 'learner']),
   state: z.enum(['up', 'suspected', 'leaving', 'down']),
   isConnected: z.boolean(),
@@ -55,6 +58,12 @@ const Member = z.object({
   isDiskStalled: z.optional(z.boolean()),
   duplicateAt: z.optional(z.string()),
   vitals: z.optional(Vitals),
+})
+
+const Zone = z.object({
+  name: z.string(),
+  isNeededForQuorum: z.boolean(),
+  dependentPartitions: z.number(),
 })
 
 const Moves = z.object({
@@ -113,6 +122,8 @@ export const ClusterStatus = z.object({
   members: z.array(Member),
   waiting: z.array(z.object({ id: z.string(), address: z.string() })),
   partitions: z.optional(Partitions),
+  /** The effect of losing each zone. Absent without zones, and from servers up to 0.7.0. */
+  zones: z.optional(z.array(Zone)),
   copies: z.optional(Copies),
   clocks: z.optional(Clocks),
   /** Settings that differ between nodes but must be equal. Each group of nodes shares one value. */

@@ -175,6 +175,8 @@ export const FEATURES = {
   'partition-version': 8,
   /** Proxies with `exclusive`, which older nodes would ignore. */
   'exclusive-groups': 9,
+  /** Moves that take majorities out of minority zones. An older voter would undo them. */
+  'minority-zones': 10,
   /** Export updates that list deleted entries, which backups of format 2 depend on. */
   'export-deletions': 9,
   /** The field `onDisk` of data directories. Ungated: older nodes keep and ignore it. */

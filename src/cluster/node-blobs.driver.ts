@@ -103,6 +103,7 @@ export class NodeBlobs {
       repaired: fetcher.fetched,
       isCatchingUp,
       isIndexed,
+      isStoreUnreadable: this.maintenance.offload?.isUnreadable,
       isBusy: performance.now() - this.#lastUsedMs < BUSY_MS,
       byCopies,
       lastCopies,

@@ -37,6 +37,8 @@ export type ReplicationHealth = {
      * under-replicated chunks are incomplete.
      */
     readonly isIndexed: boolean
+    /** Whether reads from the object store fail. Undefined without a store. */
+    readonly isStoreUnreadable: boolean | undefined
     /** Whether clients have uploaded or downloaded a blob in the last few seconds. */
     readonly isBusy: boolean
     /**

@@ -51,6 +51,8 @@ export class VitalSigns {
       version: this.#options.version,
       settings: this.#options.settings,
       diskWaitMs: this.#options.diskWaitMs(),
+      hasClients: this.#options.hasClients?.(),
+      isStoreUnreadable: chunks.isStoreUnreadable,
       clockMs: Date.now(),
       censusAgeMs: chunks.censusAgeMs,
       storage: {
@@ -84,6 +86,7 @@ export type VitalSignsOptions = {
   readonly version: string
   readonly settings?: Vitals['settings']
   readonly isReady: () => boolean
+  readonly hasClients?: () => boolean
   readonly freeSpace: () => Promise<{ readonly freeBytes: number; readonly totalBytes: number }>
   readonly diskWaitMs: () => number
   readonly health: () => ReplicationHealth

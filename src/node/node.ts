@@ -19,6 +19,7 @@ import { cacheBudgetOf } from './cache-budget.ts'
 import { ClusterWait } from './cluster-wait.ts'
 import type { Config } from './config/config.ts'
 import { settingDigestsOf } from './config/shared-settings.ts'
+import { DrainDelay } from './drain-delay.ts'
 import { Certificates } from './http/certificates.ts'
 import type { HttpServer } from './http/server.ts'
 import { Invitations } from './joining/invitations.ts'
@@ -176,7 +177,7 @@ function wireNode(parts: NodeParts, options: NodeOptions): WiredParts {
   const backups = createBackups(parts, options, backupParts)
   applications.setQueryHandlers(createQueryHandlers(parts, options, { backups, access }))
 
-  const vitals = createVitalSigns(cluster, config, readiness)
+  const vitals = createVitalSigns(cluster, config, readiness, http)
   const host = repositoryHost({
     cluster,
     platform,
@@ -358,11 +359,24 @@ function createBackups(
   })
 }
 
-function createVitalSigns(cluster: Cluster, config: Config, readiness: NodeReadiness): VitalSigns {
+function createVitalSigns(
+  cluster: Cluster,
+  config: Config,
+  readiness: NodeReadiness,
+  http: HttpServer,
+): VitalSigns {
+  const drainDelay = new DrainDelay({
+    http,
+    stopDelayMs: () => stopDelaySeconds(config, cluster.members.status().members.length) * 1_000,
+  })
+  cluster.partitions.follow(() =>
+    drainDelay.setDraining(cluster.readiness.drainReason() !== undefined),
+  )
   return new VitalSigns({
     version: VERSION,
     settings: settingDigestsOf(config),
     isReady: () => readiness.isReady,
+    hasClients: () => drainDelay.hasClients,
     freeSpace: () => localDisk.freeSpace(config.data),
     diskWaitMs: () => cluster.disk.waitMs,
     health: () => cluster.health(),

@@ -40,8 +40,8 @@ export class NodeReadiness {
   }
 
   /**
-   * Returns why a load balancer should not send requests to the node. With `auto_join`, being
-   * drained is also such a reason, although other members still count a draining node as ready.
+   * Returns why a load balancer should not send requests to the node. Being drained is also such a
+   * reason, although other members still count a draining node as ready.
    */
   probeFailureReason(): string | undefined {
     return this.notReadyReason() ?? this.#cluster.readiness.drainReason()

@@ -66,10 +66,20 @@ export type ClusterStatus = {
   readonly waiting: readonly WaitingNode[]
   /** Undefined until the partitions are assigned to members. */
   readonly partitions: PartitionStatus | undefined
+  /** The zones, sorted by name; undefined if no member has a zone. */
+  readonly zones: readonly ZoneStatus[] | undefined
   /** The records and chunks that have too few copies. */
   readonly copies: CopyStatus
   /** Settings that must match but differ between running members; undefined if there are none. */
   readonly settingDifferences: readonly SettingDifference[] | undefined
+}
+
+/** The effect of losing a zone now, in addition to the members that are down. */
+export type ZoneStatus = {
+  readonly name: string
+  readonly isNeededForQuorum: boolean
+  /** Number of partitions that would be left without a majority of their replicas. */
+  readonly dependentPartitions: number
 }
 
 export type NodeLink = {
@@ -88,6 +98,7 @@ export type MemberStatus = {
   readonly id: NodeId
   /** `host:port` of the cluster listener; empty for a single node without a listener. */
   readonly address: string
+  readonly zone?: string
   readonly role: 'voter' | 'learner'
   /** The member's state as the responding node sees it. */
   readonly state: MemberState
@@ -140,6 +151,7 @@ export type MemberVitals = Omit<
   | 'level'
   | 'clockMs'
   | 'censusAgeMs'
+  | 'hasClients'
   | 'storage'
 > & { readonly storage?: Pick<StorageVitals, 'isCatchingUp' | 'lostChunks'> }
 

@@ -27,7 +27,6 @@ import {
   type Transport,
 } from '../wire/index.ts'
 import type { AddRefusal, ClusterAdmin, ClusterStatus, NodeLink, RemoveRefusal } from './admin.ts'
-import { AutoJoinReadiness } from './auto-join-readiness.ts'
 import type { TransportCallbacks } from './callbacks.ts'
 import { missingQuorum } from './change-rules.ts'
 import {
@@ -38,6 +37,7 @@ import {
 import { Eviction } from './eviction.driver.ts'
 import { Gate } from './gate.driver.ts'
 import { MemberChanges } from './member-changes.driver.ts'
+import { MemberReadiness } from './member-readiness.ts'
 import { nodeLinks } from './node-links.ts'
 import { PartitionAdmin } from './partition-admin.ts'
 import { PeerLinks } from './peer-links.driver.ts'
@@ -60,7 +60,7 @@ export class ClusterMember implements ClusterAdmin {
   readonly roles: Roles
   readonly data: PartitionAdmin
   readonly guard: RollbackGuard
-  readonly readiness: AutoJoinReadiness
+  readonly readiness: MemberReadiness
   /** The channels to other members. */
   readonly network: PeerNetwork
   /**
@@ -116,7 +116,7 @@ export class ClusterMember implements ClusterAdmin {
       report,
     })
     this.guard = this.#openGuard()
-    this.readiness = new AutoJoinReadiness({
+    this.readiness = new MemberReadiness({
       isAutoJoin: options.founding.kind === 'auto',
       hasJoined: consensusDirectory.identity.hasJoined,
       isMember: () => this.#gate.ownEpoch > 0,
@@ -135,6 +135,7 @@ export class ClusterMember implements ClusterAdmin {
       send: (to, heartbeat) => this.#links.send(to, HEARTBEAT_CHANNEL, heartbeat),
       replaceAfterMs: options.replaceAfterMs,
       canMove: () => this.control.isKnownByAll('moves'),
+      knowsMinorityZones: () => this.control.isKnownByAll('minority-zones'),
       sendMoveReport: (to, payload) => this.#links.send(to, MOVE_CHANNEL, payload),
     })
     this.data = new PartitionAdmin({
@@ -143,6 +144,7 @@ export class ClusterMember implements ClusterAdmin {
       directory: this.roles.partitions,
       members: () => this.#members.members.map(({ id }) => id),
       canMove: () => this.roles.moves.isEnabled,
+      health: () => this.roles.liveness.health(),
       unavailableReason: () => this.unavailableReason(),
       report,
     })
@@ -215,6 +217,7 @@ export class ClusterMember implements ClusterAdmin {
       moves: this.roles.moves,
       causeOf: (id) => this.#links.causeOf(id),
       conflictWith: (id) => this.guard.conflictWith(id),
+      zoneOf: (id) => this.roles.partitions.candidate(id).zone,
       remainsOn: (id) => this.data.remainsOn(id),
     })
   }

@@ -10,6 +10,7 @@ import {
 } from '../partition/index.ts'
 import type { Report } from '../report.ts'
 import type { DataAdmin, DrainCheck, DrainRefusal, MoveRefusal } from './admin.ts'
+import type { MemberHealth } from './member-health.ts'
 
 export type PartitionAdminOptions = {
   readonly self: NodeId
@@ -21,6 +22,7 @@ export type PartitionAdminOptions = {
     change(change: (table: PartitionTable) => PartitionTable | undefined): Promise<boolean>
   }
   readonly members: () => readonly NodeId[]
+  readonly health: () => readonly MemberHealth[]
   /** Reports whether all members support partition moves. */
   readonly canMove: () => boolean
   /** Returns the reason why the control state cannot be written, if any. */
@@ -83,7 +85,10 @@ export class PartitionAdmin implements DataAdmin {
    * Returns human-readable descriptions of what remains on a draining member, besides partitions.
    */
   remainsOn(id: NodeId): readonly string[] {
-    return this.#drainChecks.flatMap((check) => check(id) ?? [])
+    const remaining = this.#drainChecks.flatMap((check) => check(id) ?? [])
+    if (remaining.length > 0) return remaining
+    const member = this.#options.health().find((each) => each.id === id)
+    return member?.state !== 'down' && member?.vitals?.hasClients ? ['requests of clients'] : []
   }
 
   /** Returns a member whose drain is complete and that can be removed, if any. */

@@ -36,6 +36,7 @@ export class Roles {
       self,
       replaceAfterMs,
       isEnabled: canMove,
+      knowsMinorityZones: options.knowsMinorityZones,
       isBusy: () =>
         this.liveness
           .health()
@@ -191,6 +192,8 @@ export type RolesOptions = {
   readonly replaceAfterMs: number | undefined
   /** Reports whether all members support partition moves. */
   readonly canMove: () => boolean
+  /** Reports whether all members plan with minority zones. */
+  readonly knowsMinorityZones: () => boolean
   /** Sends a move report on a best-effort basis. */
   readonly sendMoveReport: (to: readonly NodeId[], report: Uint8Array) => void
   /** Sends a heartbeat on a best-effort basis. */

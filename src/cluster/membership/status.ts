@@ -26,6 +26,7 @@ import type { MemberHealth } from './member-health.ts'
 import { settingDifferences } from './setting-differences.ts'
 import type { Observations } from './view.ts'
 import type { Applicant } from './waiting-list.ts'
+import { zoneStatuses } from './zone-status.ts'
 
 /**
  * Returns the cluster status as seen by this node. The platform reads `members` many times a
@@ -33,16 +34,20 @@ import type { Applicant } from './waiting-list.ts'
  */
 export function clusterStatus(sources: StatusSources): ClusterStatus {
   const { cluster, committed, observed, table } = sources
+  const members = memberStatuses(sources)
   return {
     cluster,
     self: observed.self,
     epoch: committed.epoch,
     slot: observed.applied.get(observed.self) ?? 0,
     hasQuorum: missingQuorum(committed, observed) === undefined,
-    members: memberStatuses(sources),
+    members,
     waiting: sources.applicants.map(({ id, address }) => ({ id, address })),
     get partitions() {
       return table && partitionStatus(table, sources)
+    },
+    get zones() {
+      return table && zoneStatuses(members, table)
     },
     get settingDifferences() {
       return settingDifferences(sources.health)
@@ -64,6 +69,7 @@ export type StatusSources = {
   /** Returns why a running peer is unreachable. See `PeerLinks.causeOf`. */
   readonly causeOf?: (id: NodeId) => string | undefined
   readonly conflictWith?: (id: NodeId) => HistoryConflict | undefined
+  readonly zoneOf?: (id: NodeId) => string | undefined
   /** Lists what a draining member still holds besides partitions. */
   readonly remainsOn: (id: NodeId) => readonly string[]
 }
@@ -87,9 +93,11 @@ function memberStatuses(sources: StatusSources): readonly MemberStatus[] {
     const isEitherDiskStalled = withStalledDisk.includes(id) || withStalledDisk.includes(self)
     const conflict = sources.conflictWith?.(id)
     const cause = isEitherDiskStalled || conflict ? undefined : sources.causeOf?.(id)
+    const zone = sources.zoneOf?.(id)
     return {
       id,
       address,
+      ...(zone !== undefined && { zone }),
       role,
       // A node that is cut off from the majority sees itself as down, although it is responding.
       state: id === self && state === 'down' ? 'up' : state,
@@ -186,6 +194,7 @@ function publicVitals(vitals: Vitals): MemberVitals {
     level: _level,
     clockMs: _clock,
     censusAgeMs: _age,
+    hasClients: _clients,
     storage,
     ...rest
   } = vitals

@@ -73,6 +73,10 @@ export type Vitals = {
   readonly settings?: readonly SettingDigest[] | undefined
   /** The node's recent stalls. Absent if there are none, and not sent by nodes up to 0.6.0. */
   readonly stalls?: Stalls | undefined
+  /** Whether a drain must wait for the node's clients. Not sent by nodes up to 0.7.0. */
+  readonly hasClients?: boolean | undefined
+  /** Whether reads from the object store fail. Absent without a store, and up to 0.7.0. */
+  readonly isStoreUnreadable?: boolean | undefined
 }
 
 export type SettingDigest = { readonly name: string; readonly digest: string }
@@ -163,6 +167,8 @@ const FIELDS: Fields<Vitals> = {
     record<Stalls>({ count: whole(0), totalMs: whole(0), longestMs: whole(0) }),
     undefined,
   ),
+  hasClients: maybe(flag, undefined),
+  isStoreUnreadable: maybe(flag, undefined),
 }
 
 const knownFields = record(FIELDS)

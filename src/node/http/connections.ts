@@ -97,6 +97,11 @@ export class Connections {
     if (!hasResponded) socket.destroy()
   }
 
+  /** Returns the requests that are being handled. */
+  exchanges(): HttpExchange[] {
+    return [...this.#all.values()].flatMap(({ exchange }) => exchange ?? [])
+  }
+
   closeIdle(): void {
     for (const [socket, { pendingCount }] of this.#all) {
       if (pendingCount === 0) socket.destroy()

@@ -24,6 +24,12 @@ export function isFrameUpgrade({ headers }: IncomingMessage): boolean {
   return headers.upgrade === FRAME_PROTOCOL || headers.upgrade === CONTEXT_PROTOCOL
 }
 
+/** Reports whether the request may wait for events: a frame connection or a long poll. */
+export function mayStayOpen(request: IncomingMessage): boolean {
+  const isApiRead = request.method === 'GET' && request.url?.startsWith('/api/') === true
+  return isApiRead || isFrameUpgrade(request)
+}
+
 /**
  * Reports whether the console serves the request. Clients that do not accept HTML get the start
  * page as text.

@@ -23,7 +23,13 @@ import { type ExchangeSettings, HttpExchange } from './exchange.ts'
 import { retainHiddenClasses } from './hidden-classes.ts'
 import { Mounts, SliceMounts } from './mounts.ts'
 import { routedTarget } from './path-prefix.ts'
-import { isForConsole, isFrameUpgrade, isProbeRequest, PROBE_METHODS } from './request-class.ts'
+import {
+  isForConsole,
+  isFrameUpgrade,
+  isProbeRequest,
+  mayStayOpen,
+  PROBE_METHODS,
+} from './request-class.ts'
 import { findViolation, splitTarget } from './request-head.ts'
 import { logRequest, type RequestLog } from './request-log.ts'
 
@@ -35,7 +41,7 @@ const HEADERS_TIMEOUT_MS = 60_000
  */
 const HEADER_BYTES_MAX = 16 * 1_024
 /** Time that in-flight requests get to finish during shutdown. */
-const DRAIN_MS = 30_000
+export const DRAIN_MS = 30_000
 /**
  * Time that handlers get during shutdown to finish a few disk writes after their connections have
  * closed.
@@ -76,6 +82,7 @@ export class HttpServer {
   #console: HttpHandler | undefined
   #port = 0
   #isDraining = false
+  #isLeaving = false
   /** Number of running handlers, including those whose clients have disconnected. */
   #inFlight = 0
   #onIdle = () => {}
@@ -169,6 +176,19 @@ export class HttpServer {
     this.#isDraining = true
   }
 
+  /** Acts like `drain` while the node is leaving its cluster, which can be cancelled. */
+  setLeaving(isLeaving: boolean): void {
+    this.#isLeaving = isLeaving
+  }
+
+  /** Age of the oldest request that is expected to finish, or 0 if there is none. */
+  get oldestRequestMs(): number {
+    return this.#connections
+      .exchanges()
+      .filter(({ request }) => !mayStayOpen(request))
+      .reduce((oldestMs, { durationMs }) => Math.max(oldestMs, durationMs), 0)
+  }
+
   /**
    * Stops accepting connections, and gives in-flight requests `DRAIN_MS` to finish. Resolves when
    * all connections are closed, and their handlers have finished or `SETTLE_MS` has passed.
@@ -220,7 +240,7 @@ export class HttpServer {
     const exchange = new HttpExchange(request, response, awaitsContinue, this.#parts)
     this.#connections.onRequestStart(exchange)
     response.on('close', () => this.#onResponseClosed(exchange))
-    if (this.#isDraining) response.shouldKeepAlive = false
+    if (this.#isDraining || this.#isLeaving) response.shouldKeepAlive = false
     const { headers, method } = request
     // `*` means the server as a whole (RFC 9110 §9.3.7).
     if (method === 'OPTIONS' && request.url === '*') request.url = '/'

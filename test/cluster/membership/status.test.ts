@@ -4,6 +4,7 @@ import type { MemberHealth } from '../../../src/cluster/membership/member-health
 import { clusterStatus } from '../../../src/cluster/membership/status.ts'
 import { formTable, partitionSet, plan } from '../../../src/cluster/partition/index.ts'
 import { Moves } from '../../../src/cluster/rebalance/index.ts'
+import { describeZones } from '../../../src/safeguards/doctor/zones.ts'
 
 const ids = ['n1', 'n2', 'n3', 'n4'] as NodeId[]
 const [n1, n2] = ids as [NodeId, NodeId]
@@ -124,4 +125,23 @@ test('the slot in the vitals of a member counts where consensus messages have to
   const { members } = clusterStatus(known)
   expect(members.map(({ behindSlots }) => behindSlots)).toEqual([0, 0, 200, undefined])
   expect(members[1].vitals).not.toHaveProperty('slot')
+})
+
+test("says which zone's loss the cluster survives, given the members that are down", () => {
+  const rows = [
+    ['n1', 'n2', 'n4'],
+    ['n1', 'n3', 'n4'],
+  ].map((replicas) => ({ replicas, primary: 'n1' }))
+  const sources = knownWhen(undefined, rows)
+  expect(clusterStatus(sources).zones).toBeUndefined()
+  sources.zoneOf = (id) => (id === 'n4' ? 'west' : 'east')
+  const lines = () => describeZones(clusterStatus(sources))
+  expect(lines()).toEqual([
+    'zone east (n1, n2, n3): without it, the cluster has no quorum',
+    'zone west (n4): the cluster survives its loss',
+  ])
+  sources.health[1].state = 'down'
+  expect(lines()[1]).toBe('zone west (n4): without it, the cluster has no quorum')
+  sources.committed.members[3].role = 'learner'
+  expect(lines()[1]).toBe('zone west (n4): without it, 1 partition is unavailable')
 })

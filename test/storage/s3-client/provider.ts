@@ -20,6 +20,8 @@ export async function startProvider() {
     refusal: undefined as [number, string, string] | undefined,
     /** How many of the next downloads end after their first half. */
     brokenDownloads: 0,
+    /** Reports whether requests for the key get no response. */
+    isSilent: (_key: string) => false,
     /** The keys that were changed twice within a second. */
     tooFast: [] as string[],
     archive(key: string, storageClass = 'GLACIER') {
@@ -34,6 +36,7 @@ export async function startProvider() {
       response
         .writeHead(status)
         .end(`<Error><Code>${code}</Code><Message>${text}</Message></Error>`)
+    if (provider.isSilent(key)) return
     if (provider.refusal) return fail(...provider.refusal)
     if (request.method === 'PUT' || request.method === 'DELETE') {
       if (performance.now() - changedMs.get(key) < 1_000) provider.tooFast.push(key)

@@ -13,6 +13,7 @@ import { SLOW_SYNC_MS } from '../../../base/slow-sync.ts'
 import { describeClocks } from '../../../safeguards/doctor/clocks.ts'
 import { describeKeys } from '../../../safeguards/doctor/keys.ts'
 import { describeLinks } from '../../../safeguards/doctor/links.ts'
+import { describeZones } from '../../../safeguards/doctor/zones.ts'
 import { table } from '../../output/table.ts'
 import { describeCopies } from './copies.ts'
 import { describeMoves } from './moves.ts'
@@ -26,6 +27,7 @@ export function formatStatus(status: ClusterStatus): string {
   ]
   lines.push(describeQuorum(status), describePartitions(status))
   if (members.length > 0) lines.push(describeStrength(status), ...describeCopies(status))
+  lines.push(...describeZones(status))
   lines.push(...describeCauses(status), ...members.flatMap(describeSlowDisk))
   lines.push(...describeStalls(status).map((stalls) => `cpu: ${stalls}; ${STALL_ADVICE}`))
   lines.push(...describeConflicts(status).map((conflict) => `history: CONFLICT, ${conflict}`))

@@ -1,6 +1,6 @@
 import type { ClusterStatus } from './admin.ts'
 
-export type AutoJoinReadinessOptions = {
+export type MemberReadinessOptions = {
   readonly isAutoJoin: boolean
   /** Whether the node was a member when this process started. */
   readonly hasJoined: boolean
@@ -10,21 +10,21 @@ export type AutoJoinReadinessOptions = {
 }
 
 /**
- * Additional reasons why a node with `auto_join` reports not ready although it serves requests.
- * Orchestrators such as Kubernetes act on readiness alone.
+ * Additional reasons why a node reports not ready although it serves requests. Load balancers and
+ * orchestrators such as Kubernetes act on readiness alone.
  */
-export class AutoJoinReadiness {
-  readonly #options: AutoJoinReadinessOptions
+export class MemberReadiness {
+  readonly #options: MemberReadinessOptions
   #isNewcomer: boolean
 
-  constructor(options: AutoJoinReadinessOptions) {
+  constructor(options: MemberReadinessOptions) {
     this.#options = options
     this.#isNewcomer = options.isAutoJoin && !options.hasJoined
   }
 
   /**
-   * Returns a reason until a new member sees all partitions fully replicated. If it were ready
-   * earlier, the orchestrator could stop a node that still has the only copies.
+   * Returns a reason until a new member with `auto_join` sees all partitions fully replicated. If it
+   * were ready earlier, the orchestrator could stop a node that still has the only copies.
    */
   newcomerReason(): string | undefined {
     const { isMember, status } = this.#options
@@ -41,7 +41,6 @@ export class AutoJoinReadiness {
    * balancers would take seconds to notice.
    */
   drainReason(): string | undefined {
-    const { isAutoJoin, isDraining } = this.#options
-    return isAutoJoin && isDraining() ? 'is being drained' : undefined
+    return this.#options.isDraining() ? 'is being drained' : undefined
   }
 }
