@@ -179,6 +179,7 @@ function createWrites(stores: Stores, { claims, policy, counter }: Rules) {
   const removal = new Removal({
     store,
     tree,
+    hosting,
     claims,
     audit,
     accounting,
@@ -204,7 +205,7 @@ function createWrites(stores: Stores, { claims, policy, counter }: Rules) {
     removal,
     remover,
     storage,
-    trash: new Trash({ store, tree, repositories, admission }),
+    trash: new Trash({ store, tree, repositories, hosting, admission }),
     deployer: new Deployer({ store, tree, facts, uploadBytesMax, admission, remover }),
     cacheImport: new CacheImport({ store, repositories, policy, uploadBytesMax, admission }),
   }

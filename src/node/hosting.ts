@@ -52,6 +52,7 @@ export function hostingFor(
       const found = await control.get(RESTORE)
       return found.ok ? ok(found.value?.value) : found
     },
+    localRestoreState: () => control.applied.get(RESTORE)?.value,
     generation: createGenerationLookup(service, cluster),
     isBackupRunning: () => cluster.transfer.pause.isPaused(),
     async requireVersion(version) {

@@ -22,6 +22,8 @@ export type Hosting = {
   readonly runningBuilds?: () => Promise<Result<readonly RunningBuild[], Unavailable>>
   /** Returns a value that changes when a restore begins or ends, or undefined if none has run. */
   restoreState(): Promise<Result<string | undefined, Unavailable>>
+  /** Returns `restoreState` without contacting other nodes. Absent on nodes up to 0.7.0. */
+  readonly localRestoreState?: () => string | undefined
   /**
    * Returns an id for the period in which only this service, at `version` or later, has written the
    * stored data. A restore or an older version starts a new period. Returns undefined while either

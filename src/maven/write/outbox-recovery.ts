@@ -6,6 +6,7 @@ import type { AuditRecorder, InlineContext } from '../../slice/index.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import { type PartitionKey, partitionKeyOf } from '../store/partition-key.ts'
+import { isRestoreRunning } from '../store/restore-state.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { forEachConcurrently, streamPages, walkDirectories } from '../store/walk.ts'
@@ -145,7 +146,7 @@ export class OutboxRecovery {
     const restore = await context.hosting.restoreState()
     if (!restore.ok) return err(storeRefusal(restore.error))
     // The stored state is `<backup id> running` or `<backup id> finished`.
-    const isRestoring = restore.value?.endsWith('running')
+    const isRestoring = isRestoreRunning(restore.value)
     if (isRestoring) return ok(NO_SOURCES)
     const { reports, hasSilentNodes } = await context.cluster.indexerReports()
     const running = reports.map(({ serverId }) => sourceOfServer(serverId))

@@ -1,7 +1,7 @@
 import type { MapOperation } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
-import type { AuditEvent, AuditRecorder } from '../../slice/index.ts'
+import type { AuditEvent, AuditRecorder, Hosting } from '../../slice/index.ts'
 import { parseLayout } from '../model/layout.ts'
 import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
@@ -25,6 +25,7 @@ import {
 import { partitionKeyOf } from '../store/partition-key.ts'
 import { checkPrecondition, type Precondition } from '../store/precondition.ts'
 import { isFileKey, reservationKey } from '../store/record.ts'
+import { checkNotRestoring } from '../store/restore-state.ts'
 import type { ArtifactStore, Entry } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import type { Accounting } from './accounting.ts'
@@ -45,6 +46,7 @@ import {
 export type RemovalParts = {
   readonly store: ArtifactStore
   readonly tree: Tree
+  readonly hosting: Hosting | undefined
   readonly claims: Claims
   readonly accounting: Accounting
   readonly outbox: Outbox
@@ -124,6 +126,8 @@ export class Removal {
    * the removal frees space.
    */
   async remove(request: RemovalRequest): Promise<Result<Removed, Refusal>> {
+    const allowed = await checkNotRestoring(this.#parts.hosting)
+    if (!allowed.ok) return allowed
     await this.#storeClaims(request)
     const listed = await this.#listInTrash(request)
     if (!listed.ok) return listed

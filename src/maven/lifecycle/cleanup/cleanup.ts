@@ -12,6 +12,7 @@ import { warningsOn } from '../../repositories/warnings.ts'
 import { type Amount, addAmounts, NOTHING } from '../../store/entry-move.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { type ListedDirectory, mapAhead, walkAllDirectories } from '../../store/read-ahead.ts'
+import { checkNotRestoring } from '../../store/restore-state.ts'
 import type { Stream, VersionFiles } from '../../store/walk.ts'
 import { streamWholeVersions, type WholeVersion } from '../../store/whole-versions.ts'
 import type { RemovalCause } from '../../write/removal.ts'
@@ -115,6 +116,9 @@ export class Cleanup {
 
   async run(): Promise<Result<CleanupReport, Refusal>> {
     const { repository, cause } = this.#options
+    // `Removal` checks this too, but the restore may finish after the candidates are chosen.
+    const allowed = await checkNotRestoring(this.#parts.hosting)
+    if (!allowed.ok) return allowed
     const sites = await neededBySites(this.#parts, repository.name)
     if (!sites.ok) return sites
     this.#candidates.protect(sites.value)

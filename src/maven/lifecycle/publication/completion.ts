@@ -2,6 +2,7 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import type { Hosting } from '../../../slice/index.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import type { StageRecord, StageStore } from '../../repositories/stage-store.ts'
+import { isRestoreRunning } from '../../store/restore-state.ts'
 import type { Journal, Module, Publication } from '../../write/journal.ts'
 import type { Outbox } from '../../write/outbox.ts'
 import { mapModules } from './module-plan.ts'
@@ -87,7 +88,7 @@ export class Completion {
   async restoreState(): Promise<Result<string | undefined, Refusal>> {
     const state = (await this.#parts.hosting?.restoreState()) ?? ok(undefined)
     if (!state.ok) return err(storeRefusal(state.error))
-    return state.value?.endsWith('running') ? err(RESTORING) : state
+    return isRestoreRunning(state.value) ? err(RESTORING) : state
   }
 
   /**

@@ -7,9 +7,10 @@ import { parseLayout } from '../../model/layout.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
 import { JsonEntry } from '../../store/json-entry.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
+import { isRestoreRunning } from '../../store/restore-state.ts'
 import { walkDirectories } from '../../store/walk.ts'
 import { causeOf, type EvidenceParts, firstFile } from './claim-evidence.ts'
-import { type Claims, isRestoreRunning } from './claims.ts'
+import type { Claims } from './claims.ts'
 
 type DerivationParts = EvidenceParts & {
   readonly claims: Claims

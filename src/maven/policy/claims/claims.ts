@@ -3,6 +3,7 @@ import type { Hosting } from '../../../slice/index.ts'
 import type { LayoutPath } from '../../model/layout.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { isStageName } from '../../repositories/stage-store.ts'
+import { isRestoreRunning } from '../../store/restore-state.ts'
 import { type EvidenceParts, findDeploy, isGroupFetched } from './claim-evidence.ts'
 import { type ClaimCause, type ClaimEntry, type ClaimStore, claimsTarget } from './claim-store.ts'
 import { type ClaimTarget, targetsClaimedBy } from './claim-target.ts'
@@ -153,9 +154,4 @@ export class Claims {
     }
     return ok(holders)
   }
-}
-
-/** Reports whether a value of `Hosting.restoreState` belongs to an unfinished restore. */
-export function isRestoreRunning(state: string | undefined): boolean {
-  return state?.endsWith('running') === true
 }

@@ -1,6 +1,7 @@
 import type { Digest } from '../../../base/ids.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
+import type { Hosting } from '../../../slice/index.ts'
 import { parseLayout } from '../../model/layout.ts'
 import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import { parentOf, type Selector } from '../../model/selector.ts'
@@ -19,6 +20,7 @@ import {
   releaseRemoved,
 } from '../../store/entry-move.ts'
 import { type PartitionKey, partitionKeyOf } from '../../store/partition-key.ts'
+import { checkNotRestoring } from '../../store/restore-state.ts'
 import type { ArtifactStore, Entry } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
 import { forEachConcurrently, type Stream } from '../../store/walk.ts'
@@ -35,6 +37,7 @@ import {
 
 export type TrashParts = {
   readonly store: ArtifactStore
+  readonly hosting: Hosting | undefined
   readonly admission: Admission
   readonly tree: Tree
   readonly repositories: Repositories
@@ -109,6 +112,8 @@ export class Trash {
     actor: Actor<'restore'>,
     onRestored: () => void,
   ): Promise<Result<Restored | undefined, Refusal>> {
+    const allowed = await checkNotRestoring(this.#parts.hosting)
+    if (!allowed.ok) return allowed
     let deletionId: string | undefined
     let hasEarlier = false
     for await (const found of this.#matchingItems(matches)) {
@@ -217,6 +222,8 @@ export class Trash {
   ): Promise<Result<TrashTotal, Refusal>> {
     let total = NO_ITEMS
     const done = await forEachConcurrently(items, async (indexed) => {
+      const allowed = await checkNotRestoring(this.#parts.hosting)
+      if (!allowed.ok) return allowed
       const entries = await this.#readEntries(indexed.item)
       if (!entries.ok) return entries
       const moves = entries.value.map((entry) => ({ entry, to: undefined }))
