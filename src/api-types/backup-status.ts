@@ -14,10 +14,18 @@ const ScheduleStatus = z.object({
   keyId: z.optional(z.string()),
   /** Why the latest attempt failed, or why the directory cannot be read. */
   failure: z.optional(z.string()),
+  /** What to do about the failure, if that is known. */
+  advice: z.optional(z.string()),
+  /**
+   * Why the schedule takes no backups: the server is still `empty`, it was `restored` and has not
+   * been told to back up, or it is `superseded` by another copy that took the newest backup.
+   */
+  paused: z.optional(z.enum(['empty', 'restored', 'superseded'])),
   /** Whether a backup that an administrator requested is waiting or running. */
   isRequested: z.optional(z.boolean()),
 })
 export type ScheduleStatus = Infer<typeof ScheduleStatus>
+export type PauseReason = NonNullable<ScheduleStatus['paused']>
 
 export const getBackupStatus = endpoint({
   method: 'GET',

@@ -168,7 +168,10 @@ export const finishRestore = endpoint({
   query: RestoreQuery,
   body: z.object({ control: z.array(ControlRecord.refine(fitsControlState)) }),
   bodyBytesMax: JSON_BYTES_MAX,
-  response: z.object({ renamedTokens: z.array(z.object({ from: z.string(), to: z.string() })) }),
+  response: z.object({
+    renamedTokens: z.array(z.object({ from: z.string(), to: z.string() })),
+    isSchedulePaused: z.optional(z.boolean()),
+  }),
 })
 
 function fitsControlState({ key, value }: ControlRecord): boolean {

@@ -9,11 +9,12 @@ import { type Backup, type Contents, type ControlRecord, countUnreadable } from 
 import { BackupCopy } from './copy.driver.ts'
 import type { BackupDirectory } from './directory.driver.ts'
 import { backupFailure } from './failure.ts'
-import { isInside } from './files.disk.ts'
+import { isDiskFull, isInside } from './files.disk.ts'
 import { BackupKey } from './key.disk.ts'
 import { DirectoryLock } from './lock.disk.ts'
 import type { BackupSource, BackupStart, OnProgress } from './port.ts'
-import { type PruneResult, prune } from './prune.driver.ts'
+import { type PruneResult, Pruner } from './prune.driver.ts'
+import { belongsTo, writerOf } from './writer.ts'
 
 export type CreateOptions = {
   readonly source: BackupSource
@@ -33,6 +34,8 @@ export type CreateOptions = {
     store: ObjectStore,
     read: (key: string) => Promise<string | undefined>,
   ) => Promise<void>
+  /** Called for each pruned backup, even if this backup fails afterwards. */
+  readonly onRemoved?: (id: string) => void
   readonly onProgress?: OnProgress
   readonly signal?: AbortSignal
 }
@@ -80,8 +83,15 @@ export async function createBackup(options: CreateOptions): Promise<CreatedBacku
     if (directory.store !== undefined) await options.requireOutside(directory.store, read)
     await directory.prepare()
     lock = await DirectoryLock.acquire(directory.storage)
-    created = await writeBackup(directory, lock, { ...start, createdMs, control }, options)
+    created = await pruneAndWrite(lock, { ...start, createdMs, control }, options)
     return created
+  } catch (error) {
+    if (!isDiskFull(error)) throw error
+    throw backupFailure(
+      `the disk of ${directory.path} is full`,
+      'Free some space, or keep fewer backups with --keep or with keep in [backup]. The next backup first removes the backups beyond that number.',
+      error,
+    )
   } finally {
     clearInterval(timer)
     const backup = created?.backup
@@ -92,22 +102,14 @@ export async function createBackup(options: CreateOptions): Promise<CreatedBacku
   }
 }
 
-async function writeBackup(
-  directory: BackupDirectory,
+async function pruneAndWrite(
   lock: DirectoryLock,
-  { lease, origin, aetherVersion, createdMs, control, excluded, lastPartitions }: InitialState,
+  state: InitialState,
   options: CreateOptions,
 ): Promise<CreatedBackup> {
-  const { source, keyFile, keep } = options
-  const previous = await findNewestBackup(directory)
-  // Without this check, backups of a new, empty server would cause the lost server's backups to be
-  // pruned.
-  if (previous !== undefined && previous.origin !== origin) {
-    throw backupFailure(
-      `${directory.path} contains backups of another server`,
-      `Specify another directory. Or, if you are replacing the server that created these backups, restore the backup first: aether backup restore ${shellWord(directory.path)}`,
-    )
-  }
+  const { directory, keyFile, keep, onRemoved } = options
+  const server = { origin: state.origin, writer: writerOf(state.control) }
+  const previous = await findPreviousBackup(directory, server.origin)
   const existingKey = await BackupKey.read(keyFile)
   if (previous !== undefined && previous.keyId !== existingKey?.id) {
     const keyStatus = existingKey === undefined ? 'does not exist' : `has the key ${existingKey.id}`
@@ -117,9 +119,46 @@ async function writeBackup(
     )
   }
   const key = existingKey ?? (await BackupKey.create(keyFile))
+  const isOwn = (backup: Backup) => belongsTo(server, backup, key)
+  const pruner = new Pruner({ directory, lock, keep, isOwn, onRemoved })
   await directory.storage.removePartial()
-  const present = await directory.listObjects()
-  const copy = new BackupCopy(directory, present, options)
+  await pruner.beforeBackup()
+  for (let isRetry = false; ; isRetry = true) {
+    const present = await directory.listObjects()
+    const copy = new BackupCopy(directory, present, options)
+    let backup: Backup
+    try {
+      backup = await writeBackup({ copy, previous, key, lock }, state, options)
+    } catch (error) {
+      if (!isDiskFull(error)) throw error
+      await directory.storage.removePartial()
+      if (isRetry) throw error
+      // Failed backups may have filled the disk with files that the server has deleted since.
+      await pruner.removeUnreferenced(copy.unused)
+      continue
+    }
+    return {
+      ...(await pruner.afterBackup(backup, copy.unused)),
+      backup,
+      addedBytes: copy.addedBytes,
+      archivedCount: present.archived.size,
+      isNewKey: existingKey === undefined,
+    }
+  }
+}
+
+type Attempt = {
+  readonly copy: BackupCopy
+  readonly previous: Backup | undefined
+  readonly key: BackupKey
+  readonly lock: DirectoryLock
+}
+
+async function writeBackup(
+  { copy, previous, key, lock }: Attempt,
+  { lease, origin, aetherVersion, createdMs, control, excluded, lastPartitions }: InitialState,
+  { source, directory }: CreateOptions,
+): Promise<Backup> {
   const copied = await copy.run(previous, lastPartitions)
   if (!(await source.renew(lease))) {
     throw backupFailure(
@@ -137,27 +176,31 @@ async function writeBackup(
     excluded,
     control: key.encrypt(control, copied),
   }
-  const backup = await directory.writeBackup(contents)
-  const pruned = await prune({ directory, lock, newest: backup, keep, unused: copy.unused })
-  return {
-    ...pruned,
-    backup,
-    addedBytes: copy.addedBytes,
-    archivedCount: present.archived.size,
-    isNewKey: existingKey === undefined,
-  }
+  return directory.writeBackup(contents)
 }
 
-/** Returns the newest backup whose table of contents is intact. */
-async function findNewestBackup(directory: BackupDirectory): Promise<Backup | undefined> {
+/**
+ * Returns the newest backup of this origin whose table of contents is intact. Rejects if there are
+ * only backups of other origins, since a new server must not supersede those of a lost server.
+ */
+async function findPreviousBackup(
+  directory: BackupDirectory,
+  origin: string,
+): Promise<Backup | undefined> {
+  let hasOthers = false
   for (const id of (await directory.ids()).reverse()) {
     const backup = await directory.readBackup(id)
-    if (backup.ok) return backup.value
-    if (backup.error.problem !== 'archived') continue
+    if (backup.ok && backup.value.origin === origin) return backup.value
+    hasOthers ||= backup.ok
+    if (backup.ok || backup.error.problem !== 'archived') continue
     throw backupFailure(
       `${backup.error.file} in ${directory.path} is archived in cold storage and cannot be read. The file is needed to check which server created these backups`,
       'First remove the lifecycle rule that archives backup files. Then restore that file with aws s3api restore-object, or back up to a new directory.',
     )
   }
-  return undefined
+  if (!hasOthers) return undefined
+  throw backupFailure(
+    `${directory.path} contains backups of another server`,
+    `Specify another directory. Or, if you are replacing the server that created these backups, restore the backup first: aether backup restore ${shellWord(directory.path)}`,
+  )
 }

@@ -31,7 +31,7 @@ export type Damage = { readonly file: string; readonly problem: 'missing' | 'dam
 /** Digests of the objects in a directory. The objects' content has not been verified. */
 export type ListedObjects = { readonly readable: Set<Digest>; readonly archived: Set<Digest> }
 
-const FOLDERS = ['backups', 'objects', PARTIAL, 'locks']
+export const FOLDERS = ['backups', 'objects', PARTIAL, 'locks']
 
 /** Names that file systems and their tools create automatically. */
 const SYSTEM_FILE = /^([.@#]|lost\+found$)/
@@ -88,6 +88,21 @@ export class BackupDirectory {
     )
   }
 
+  /** Yields the backups whose table of contents is intact, newest first. */
+  async *newestFirst(): AsyncGenerator<Backup> {
+    for (const id of (await this.ids()).reverse()) {
+      const backup = await this.readBackup(id)
+      if (backup.ok) yield backup.value
+    }
+  }
+
+  /** Returns the ids of the backups' keys, beginning with that of the newest backup. */
+  async keyIds(): Promise<string[]> {
+    const ids = new Set<string>()
+    for await (const { keyId } of this.newestFirst()) ids.add(keyId)
+    return [...ids]
+  }
+
   /** Completes a backup: syncs its objects, and then writes its table of contents. */
   async writeBackup(contents: Contents): Promise<Backup> {
     await this.storage.sync('objects')
@@ -139,14 +154,21 @@ export class BackupDirectory {
   }
 
   /** Returns the entries of all pages of a section, in order. */
-  async readSection({ pages }: Section): Promise<Result<Entry[], Damage>> {
+  async readSection(section: Section): Promise<Result<Entry[], Damage>> {
+    const { entries, damage } = await this.readIntactPages(section)
+    return damage[0] === undefined ? ok(entries) : err(damage[0])
+  }
+
+  /** Returns the entries of a section's intact pages, and the damage of its other pages. */
+  async readIntactPages({ pages }: Section): Promise<{ entries: Entry[]; damage: Damage[] }> {
     const decoded: Entry[][] = []
+    const damage: Damage[] = []
     for (const digest of pages) {
       const page = await this.readPage(digest)
-      if (!page.ok) return page
-      decoded.push(page.value.entries)
+      if (page.ok) decoded.push(page.value.entries)
+      else damage.push(page.error)
     }
-    return ok(decoded.flat())
+    return { entries: decoded.flat(), damage }
   }
 
   /** Reads a section of the group `blobs`. */

@@ -34,6 +34,10 @@ export function codeOf(error: unknown): string {
   return (error as NodeJS.ErrnoException | undefined)?.code ?? ''
 }
 
+export function isDiskFull(error: unknown): boolean {
+  return codeOf(error) === 'ENOSPC' || codeOf(error) === 'EDQUOT'
+}
+
 /** Reports whether `file` is inside `directory`, following symlinks. Neither has to exist. */
 export async function isInside(file: string, directory: string): Promise<boolean> {
   return (await resolveLinks(file)).startsWith(join(await resolveLinks(directory), sep))

@@ -13,3 +13,4 @@ export {
 export { backupFailure } from './failure.ts'
 export { batches, byPartitionKey, decodePage, deletionOf, type Entry, encodePage } from './page.ts'
 export type * from './port.ts'
+export { isWrittenBy, WRITER, writerOf } from './writer.ts'

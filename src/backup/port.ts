@@ -112,6 +112,8 @@ export type BlobUpload = {
 export type RestoreEnd = {
   /** Existing tokens that were renamed because a restored token has their name. They stay valid. */
   readonly renamedTokens: readonly { readonly from: string; readonly to: string }[]
+  /** Absent from servers up to 0.7.0, which continue their scheduled backups. */
+  readonly isSchedulePaused?: boolean | undefined
 }
 
 /** Reports the progress of a step. `totalBytes` is undefined while the total is unknown. */

@@ -3,34 +3,26 @@
  * the control state. An interruption therefore never leaves a record without its file.
  *
  * A damaged backup can leave such records: they are restored even if their blobs are damaged, and
- * their downloads fail. Without `skipsDamaged`, the restore then stops before the control state, so
- * that it can be run again with intact copies.
+ * their downloads fail. The caller can then leave the restore unfinished, so that it can be run
+ * again with intact copies.
  */
 
+import { createHash } from 'node:crypto'
 import { concurrently } from '../base/concurrently.ts'
-import type { BlobReference } from '../base/ids.ts'
-import type { ListedBlob } from './blob-list.ts'
-import type { Backup, ControlRecord, Section } from './contents.ts'
+import type { BlobReference, Digest } from '../base/ids.ts'
+import { type ListedBlob, listBlobs } from './blob-list.ts'
+import type { Backup, Section } from './contents.ts'
 import type { BackupDirectory, Damage } from './directory.driver.ts'
-import { batches, byPartitionKey, encodePage } from './page.ts'
-import type { OnProgress, RestoreEnd, RestoreTarget } from './port.ts'
+import { batches, byPartitionKey, type Entry, encodePage } from './page.ts'
+import type { OnProgress, ReferencedBlob, RestoreTarget } from './port.ts'
 
 export type RestoreOptions = {
   readonly directory: BackupDirectory
   readonly backup: Backup
-  /** The decrypted control state of the backup. */
-  readonly control: readonly ControlRecord[]
   readonly target: RestoreTarget
-  /** Whether to finish the restore even if backup files are damaged. */
+  /** Whether to restore the intact pages of damaged sections. */
   readonly skipsDamaged: boolean
   readonly onProgress: OnProgress
-}
-
-export type RestoreResult = {
-  /** Damaged backup files, whose content was not restored. */
-  readonly damage: readonly Damage[]
-  /** Undefined if the restore was left unfinished because of the damage. */
-  readonly end: RestoreEnd | undefined
 }
 
 /** Number of sections restored concurrently. Each is loaded in full to sort its entries. */
@@ -54,24 +46,75 @@ export class BackupRestore {
     this.#options = options
   }
 
-  /** Runs the restore. A rerun resumes an interrupted restore without uploading its blobs again. */
-  async run(): Promise<RestoreResult> {
-    const { backup, target, control, skipsDamaged } = this.#options
+  /**
+   * Restores everything but the control state, and returns the damaged backup files. A rerun
+   * resumes an interrupted restore without uploading its blobs again.
+   */
+  async restoreData(): Promise<readonly Damage[]> {
+    const { backup, target } = this.#options
     const { blobs, directories, records } = backup.sections
     await target.begin(backup.id)
     await concurrently(blobs, CONCURRENCY, (section) => this.#restoreBlobs(section))
     await concurrently(directories, CONCURRENCY, (section) => this.#restoreEntries(section))
     await concurrently(records, CONCURRENCY, (section) => this.#restoreEntries(section))
-    const damage = [...this.#damage.values()]
-    if (damage.length > 0 && !skipsDamaged) return { damage, end: undefined }
-    return { damage, end: await target.finish(backup.id, control) }
+    return [...this.#damage.values()]
+  }
+
+  async putEntries(entries: readonly Entry[]): Promise<void> {
+    const { backup, target } = this.#options
+    for (const batch of batches(byPartitionKey(entries).flat(), BATCH_LIMITS)) {
+      await target.putEntries(backup.id, encodePage(batch))
+    }
+  }
+
+  /**
+   * Restores blobs that records use, in case their descriptions were damaged. That is possible for
+   * a blob of one chunk, which has the blob's digest. Returns the blobs that are still missing.
+   */
+  async recoverBlobs(blobs: readonly ReferencedBlob[]): Promise<ReadonlySet<Digest>> {
+    const { directory, backup, target } = this.#options
+    const lost = new Set<Digest>()
+    for (let offset = 0; offset < blobs.length; offset += BLOBS_PER_REQUEST) {
+      const blobBatch = blobs.slice(offset, offset + BLOBS_PER_REQUEST).map(withReferences)
+      for (const digest of await target.retainBlobs(backup.id, blobBatch)) {
+        const bytes = await directory.readObject(digest)
+        if (!bytes.ok) {
+          lost.add(digest)
+          continue
+        }
+        const chunk = { digest, start: 0, sizeBytes: bytes.value.length }
+        await this.#upload({ ...chunk, chunks: [chunk], references: [PERMANENT_REFERENCE] })
+      }
+    }
+    return lost
+  }
+
+  async #readBlobs(section: Section): Promise<readonly ListedBlob[]> {
+    const listed = await this.#options.directory.readBlobs(section)
+    if (listed.ok) return listed.value
+    this.#recordDamage(listed.error)
+    const whole: ListedBlob[] = []
+    // The damaged page may have listed some of a blob's chunks or references.
+    for (const blob of listBlobs(await this.#readEntries(section)) ?? []) {
+      if (await this.#isWhole(blob)) whole.push({ ...blob, references: [PERMANENT_REFERENCE] })
+    }
+    return whole
+  }
+
+  async #isWhole({ digest, chunks }: ListedBlob): Promise<boolean> {
+    const hash = createHash('sha256')
+    for (const chunk of chunks) {
+      const bytes = await this.#options.directory.readObject(chunk.digest)
+      if (!bytes.ok) return false
+      hash.update(bytes.value)
+    }
+    return hash.digest('hex') === digest
   }
 
   async #restoreBlobs(section: Section): Promise<void> {
-    const { directory, backup, target } = this.#options
-    const listed = await directory.readBlobs(section)
-    if (!listed.ok) return this.#recordDamage(listed.error)
-    const blobs = listed.value.filter(({ digest }) => !backup.unreadableBlobs.includes(digest))
+    const { backup, target } = this.#options
+    const listed = await this.#readBlobs(section)
+    const blobs = listed.filter(({ digest }) => !backup.unreadableBlobs.includes(digest))
     for (let offset = 0; offset < blobs.length; offset += BLOBS_PER_REQUEST) {
       const blobBatch = blobs.slice(offset, offset + BLOBS_PER_REQUEST)
       const missing = new Set(await target.retainBlobs(backup.id, blobBatch.map(withReferences)))
@@ -117,13 +160,16 @@ export class BackupRestore {
   }
 
   async #restoreEntries(section: Section): Promise<void> {
-    const { directory, backup, target } = this.#options
-    const entries = await directory.readSection(section)
-    if (!entries.ok) return this.#recordDamage(entries.error)
-    for (const batch of batches(byPartitionKey(entries.value).flat(), BATCH_LIMITS)) {
-      await target.putEntries(backup.id, encodePage(batch))
-    }
+    await this.putEntries(await this.#readEntries(section))
     this.#advance(section.sizeBytes)
+  }
+
+  async #readEntries(section: Section): Promise<readonly Entry[]> {
+    const { directory, skipsDamaged } = this.#options
+    const { entries, damage } = await directory.readIntactPages(section)
+    for (const each of damage) this.#recordDamage(each)
+    // A rerun with intact copies would not remove the entries that the damaged page deletes.
+    return damage.length === 0 || skipsDamaged ? entries : []
   }
 
   #recordDamage(damage: Damage): void {
@@ -137,6 +183,6 @@ export class BackupRestore {
   }
 }
 
-function withReferences({ digest, references }: ListedBlob) {
+function withReferences({ digest, references }: ReferencedBlob) {
   return { digest, references: references.length > 0 ? references : [PERMANENT_REFERENCE] }
 }

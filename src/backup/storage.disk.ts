@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto'
-import { readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { concurrently } from '../base/concurrently.ts'
 import { makeDirectory } from '../base/directory.disk.ts'
 import { syncDirectory } from '../base/durable-file.disk.ts'
-import { listNames, unlessMissing, writeSynced } from './files.disk.ts'
+import { isDiskFull, listNames, unlessMissing, writeSynced } from './files.disk.ts'
 import { type BackupStorage, type ListedFile, type TouchOptions, UUID_NAME } from './storage.ts'
 
 /** Folder in which files are written before they are renamed to their final names. */
@@ -83,7 +83,7 @@ export class DiskStorage implements BackupStorage {
 
   async touch(file: string, text: string, { mustExist }: TouchOptions): Promise<boolean> {
     const flag = mustExist ? 'r+' : 'wx'
-    const written = writeFile(this.#path(file), text, { flag, mode: 0o600 }).then(() => true)
+    const written = writeOrTouch(this.#path(file), text, flag).then(() => true)
     if (mustExist) return (await unlessMissing(written)) ?? false
     return await written
   }
@@ -96,5 +96,15 @@ export class DiskStorage implements BackupStorage {
 
   #path(name: string): string {
     return join(this.location, name)
+  }
+}
+
+/** Writes a file. On a full disk the file may stay empty, which is enough for a lock. */
+async function writeOrTouch(path: string, text: string, flag: string): Promise<void> {
+  try {
+    await writeFile(path, text, { flag, mode: 0o600 })
+  } catch (error) {
+    if (!isDiskFull(error) || (await unlessMissing(stat(path))) === undefined) throw error
+    await utimes(path, new Date(), new Date())
   }
 }

@@ -145,6 +145,8 @@ export const FEATURES = {
   'required-tokens': 8,
   /** The request `start-backup`. Ungated: older nodes reject it. */
   'backup-requests': 8,
+  /** The control key `backup/writer`. Ungated: older nodes back it up without reading it. */
+  'backup-writer': 10,
   /** The artifact keys `event:` and `removal:`. Ungated: older nodes never read them. */
   'artifact-events': 7,
   /**

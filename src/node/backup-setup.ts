@@ -2,10 +2,11 @@
  * Implements `aether backup setup`: prepares the destination and the key on the node's machine, and
  * writes the `[backup]` section.
  */
+import { spawnSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import type { BackupDirectory } from '../backup/directory.driver.ts'
+import { type BackupDirectory, FOLDERS } from '../backup/directory.driver.ts'
 import { isInside } from '../backup/files.disk.ts'
 import { backupFailure } from '../backup/index.ts'
 import { BackupKey } from '../backup/key.disk.ts'
@@ -13,6 +14,7 @@ import { openBackups } from '../backup/open.driver.ts'
 import { PARTIAL } from '../backup/storage.disk.ts'
 import { writeDurablySync } from '../base/durable-file.disk.ts'
 import { AetherError } from '../base/fault.ts'
+import { shellWord } from '../base/shell-word.ts'
 import { formatToml, TomlFile } from '../base/toml.ts'
 import { isSameName } from '../slice/index.ts'
 import { isS3Url } from '../storage/s3-client/index.ts'
@@ -37,6 +39,8 @@ export type BackupTarget = {
    * Key file path. Defaults to the configured key file, or to a new key beside the settings file.
    */
   readonly keyFile: string | undefined
+  /** Whether the destination has backups, and the caller has their key. */
+  readonly hasKey: boolean
 }
 
 export type BackupSetup = {
@@ -59,18 +63,19 @@ export async function setUpBackups(
 ): Promise<BackupSetup> {
   const { destination } = target
   const directory = isS3Url(destination) ? destination : resolve(localNode.cwd, destination)
-  const node = enterUnit(localNode, { prepare: (user) => chownIfEmpty(directory, user) })
+  const chown = target.hasKey ? chownBackups : chownIfEmpty
+  const node = enterUnit(localNode, { prepare: (user) => chown(directory, user) })
   const config = settingsPathOf(node)
   const data = resolveDataDirectory(node)
   requireNode(node, config, data)
-  const configuredKey = existsSync(config) ? readSchedule(config, node.cwd)?.keyFile : undefined
+  const configured = existsSync(config) ? readSchedule(config, node.cwd) : undefined
   const namedKey = target.keyFile && resolve(localNode.cwd, target.keyFile)
-  const keyFile = namedKey || configuredKey || join(dirname(config), 'backup.key')
+  const keyFile = namedKey || configured?.keyFile || join(dirname(config), 'backup.key')
   await requireSeparate(directory, keyFile, data)
 
   // Root may also set up a node that another user starts manually, without systemd.
   const owner = node.unitUser ?? findNonRootOwner(data, dirname(config))
-  if (owner !== undefined) chownIfEmpty(directory, owner)
+  if (owner !== undefined) chown(directory, owner)
   const { key, hadBackups } = await asOwner(owner, async () => {
     using backups = await openBackups(directory, node.cwd)
     await requireWritable(backups)
@@ -79,7 +84,9 @@ export async function setUpBackups(
       hadBackups: (await backups.ids()).length > 0,
     }
   })
-  writeSection(config, { directory, key_file: keyFile }, owner)
+  // A container's settings are read-only, but already have the section after a restore.
+  const isConfigured = configured?.directory === directory && configured.keyFile === keyFile
+  if (!isConfigured) writeSection(config, { directory, key_file: keyFile }, owner)
   const schedule = readSchedule(config, node.cwd)
   if (schedule === undefined) throw new Error(`${config} has no [backup] after it was written`)
   const isOnDataDisk =
@@ -96,6 +103,18 @@ function chownIfEmpty(directory: string, owner: Owner): void {
   } catch {
     // A network share may deny root but allow the node's user. The later write test checks that.
   }
+}
+
+/**
+ * Transfers existing backups to the node's user, whose uid may differ from that on the lost machine.
+ * Other files keep their owner. The later write test reports a failure.
+ */
+function chownBackups(directory: string, { uid, gid }: Owner): void {
+  if (process.getuid?.() !== 0) return
+  const owner = `${uid}:${gid}`
+  // Unlike a walk by paths, `chown` cannot be redirected by a symlink that appears meanwhile.
+  spawnSync('chown', ['-RPh', owner, ...FOLDERS], { cwd: directory, stdio: 'ignore' })
+  spawnSync('chown', [owner, '.'], { cwd: directory, stdio: 'ignore' })
 }
 
 /**
@@ -153,9 +172,10 @@ async function requireWritable(backups: BackupDirectory): Promise<void> {
   } catch (cause) {
     if (!isAccessDenied(cause)) throw cause
     const problem = [backups.path, join(backups.path, PARTIAL)].map(writeProblem).find(Boolean)
+    const owner = `${process.geteuid?.()}:${process.getegid?.()}`
     throw backupFailure(
       problem ?? `${describeCurrentUser()} cannot write to ${backups.path}`,
-      'The settings were not changed. A directory that already has backups must belong to that user with all its files.',
+      `The settings were not changed. If the directory holds only this server's backups, run as root: chown -R ${shellWord(owner)} ${shellWord(backups.path)}`,
     )
   }
 }
@@ -166,17 +186,28 @@ async function readOrCreateKey(
   keyFile: string,
 ): Promise<BackupSetup['key']> {
   const existingKey = await BackupKey.read(keyFile)
-  const newestId = (await backups.ids()).at(-1)
-  const newest = newestId === undefined ? undefined : await backups.readBackup(newestId)
-  if (newest?.ok && newest.value.keyId !== existingKey?.id) {
+  const keyIds = await backups.keyIds()
+  if (keyIds.length > 0 && !keyIds.some((id) => id === existingKey?.id)) {
     const keyState = existingKey === undefined ? 'does not exist' : `has the key ${existingKey.id}`
     throw backupFailure(
-      `the backups in ${backups.path} require the key ${newest.value.keyId}, but ${keyFile} ${keyState}`,
+      `the backups in ${backups.path} require the key ${keyIds[0]}, but ${keyFile} ${keyState}`,
       'Specify the matching key file with --key <file>, or use a new directory.',
     )
   }
-  const { id } = existingKey ?? (await BackupKey.create(keyFile))
+  const { id } = existingKey ?? (await createKey(keyFile))
   return { id, isNew: existingKey === undefined }
+}
+
+async function createKey(keyFile: string): Promise<BackupKey> {
+  try {
+    return await BackupKey.create(keyFile)
+  } catch (cause) {
+    if (!isAccessDenied(cause)) throw cause
+    throw backupFailure(
+      `${describeCurrentUser()} cannot create the key file ${keyFile}`,
+      'Specify another file with --key <file>. With Docker Compose, uncomment [backup] in deploy/settings/aether.toml instead.',
+    )
+  }
 }
 
 /** Sets `paths` in `[backup]`, preserving the section's other keys and the rest of the file. */

@@ -328,7 +328,7 @@ async function drain(
 }
 
 function backupPartsOf(
-  { control, transfer, deletionClock, isKnownByAll }: Cluster,
+  { control, map, transfer, deletionClock, isKnownByAll }: Cluster,
   localData: BackupParts['localData'],
 ): BackupParts {
   return {
@@ -336,6 +336,7 @@ function backupPartsOf(
     transfer,
     deletionClock,
     isKnownByAll,
+    map,
     version: VERSION,
     newRequestId,
     localData,
@@ -352,6 +353,7 @@ function createBackups(
     parts: backupParts,
     schedule: config.backup,
     settingsPath: config.given.path,
+    dataDirectory: config.data,
     jobs: cluster.jobs,
     registry: metrics.registry,
     audit: auditor,

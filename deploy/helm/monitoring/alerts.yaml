@@ -135,6 +135,14 @@ groups:
           summary: "A backup by {{ $labels.instance }} failed or skipped damaged files."
           runbook_url: docs/operate/alerts.md#aetherbackupfailing
 
+      - alert: AetherBackupPaused
+        expr: max without (instance, pod) (aether_backup_paused) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Scheduled backups are paused after a restore. On the production server, run aether backup setup."
+          runbook_url: docs/operate/alerts.md#aetherbackuppaused
+
       - alert: AetherObjectStoreFailing
         expr: aether_storage_failing == 1
         for: 10m

@@ -1,4 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
+import { PAUSE_TEXTS } from '../../api-types/backup-pause-text.ts'
 import type { BackupStatus, getBackupStatus, startBackup } from '../../api-types/backup-status.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { backupKeyReminder } from '../../safeguards/backup-key.ts'
@@ -69,8 +70,13 @@ export function BackupsPage() {
 function isAboutToChange({ lastMs, schedules }: BackupStatus): boolean {
   const isFailing = schedules.some(({ failure }) => failure !== undefined)
   const hasRequestedBackup = schedules.some(({ isRequested }) => isRequested)
-  const awaitsFirstBackup = lastMs === undefined && !isFailing
+  const awaitsFirstBackup =
+    lastMs === undefined && !isFailing && !schedules.some(waitsForAdministrator)
   return hasRequestedBackup || awaitsFirstBackup
+}
+
+function waitsForAdministrator({ paused }: Schedule): boolean {
+  return paused !== undefined && paused !== 'empty'
 }
 
 function SetupCard() {
@@ -117,6 +123,7 @@ function CommandsCard({ schedule }: { readonly schedule: Schedule | undefined })
 function Health({ status: { lastMs, schedules } }: { readonly status: BackupStatus }) {
   if (schedules.some(({ failure }) => failure !== undefined))
     return <Badge tone="bad">failing</Badge>
+  if (schedules.some(waitsForAdministrator)) return <Badge tone="warning">paused</Badge>
   if (lastMs === undefined) return <Badge tone="warning">no backup yet</Badge>
   if (schedules.length === 0) return null
   const ageMs = Date.now() - lastMs
@@ -142,6 +149,12 @@ function ScheduleCard({ schedule, onStarted }: ScheduleProps) {
         Builds keep working during the backup. The schedule keeps only {showCount(keep, 'backup')},
         so the new backup may replace the oldest.
       </p>
+      {waitsForAdministrator(schedule) && (
+        <Notice tone="warning">
+          This server then takes over the destination, and the schedule of any other copy pauses. Do
+          not do this in a restore drill.
+        </Notice>
+      )}
     </DialogButton>
   )
   return (
@@ -152,6 +165,14 @@ function ScheduleCard({ schedule, onStarted }: ScheduleProps) {
       {failure !== undefined && (
         <Notice tone="bad">
           <strong>The latest backup failed:</strong> {failure}
+          {schedule.advice !== undefined && <p class="breakable">{schedule.advice}</p>}
+        </Notice>
+      )}
+      {schedule.paused !== undefined && (
+        <Notice tone="warning">
+          The {PAUSE_TEXTS[schedule.paused]}.
+          {waitsForAdministrator(schedule) &&
+            ' If this is the production server, choose Back up now.'}
         </Notice>
       )}
       {keyFile !== undefined && (
@@ -172,7 +193,8 @@ function ScheduleCard({ schedule, onStarted }: ScheduleProps) {
         rows={backups}
         keyOf={({ id }) => id}
         empty={
-          failure === undefined && (
+          failure === undefined &&
+          schedule.paused === undefined && (
             <Empty title="No backups yet">The first backup starts when the node is ready.</Empty>
           )
         }

@@ -114,7 +114,8 @@ export class AccessControl {
       reachedMs,
       onChange: () => this.#publish(),
     })
-    const cipher = new TokenCipher(control, 'access/refresh-key')
+    // A restore replaces the key that an earlier sign-in has created.
+    const cipher = new TokenCipher(control, 'access/refresh-key', { cachesKey: false })
     const accounts = new Accounts({
       settings: signIn,
       users,

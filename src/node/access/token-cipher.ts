@@ -12,9 +12,11 @@ const TAG_BYTES = 16
 export class TokenCipher {
   readonly #access: ControlAccess
   readonly #controlKey: string
+  readonly #cachesKey: boolean
   #key: Buffer | undefined
 
-  constructor(access: ControlAccess, controlKey: string) {
+  constructor(access: ControlAccess, controlKey: string, { cachesKey } = { cachesKey: true }) {
+    this.#cachesKey = cachesKey
     this.#access = access
     this.#controlKey = controlKey
   }
@@ -53,7 +55,7 @@ export class TokenCipher {
   }
 
   async #readKey(): Promise<Buffer | undefined> {
-    if (this.#key !== undefined) return this.#key
+    if (this.#cachesKey && this.#key !== undefined) return this.#key
     const entry = await this.#access.control.get(this.#controlKey)
     if (!entry.ok) throw new Error(entry.error.reason)
     this.#key = entry.value && Buffer.from(entry.value.value, 'base64')

@@ -8,7 +8,7 @@ import { RESTORE } from './control-keys.ts'
 
 export type BackupParts = Pick<
   Cluster,
-  'control' | 'transfer' | 'deletionClock' | 'isKnownByAll'
+  'control' | 'map' | 'transfer' | 'deletionClock' | 'isKnownByAll'
 > & {
   readonly version: string
   readonly localData: () => Promise<readonly string[]>

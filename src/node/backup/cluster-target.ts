@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import {
   type BlobUpload,
   batches,
@@ -8,27 +9,24 @@ import {
   type ReferencedBlob,
   type RestoreEnd,
   type RestoreTarget,
+  WRITER,
 } from '../../backup/index.ts'
-import { text } from '../../base/bytes.ts'
 import { concurrently } from '../../base/concurrently.ts'
-import type { Digest, PartitionId } from '../../base/ids.ts'
-import { JAVA_LIBRARY, LIBRARY_DEPLOY } from '../../base/java-library.ts'
+import type { Digest } from '../../base/ids.ts'
 import { OPERATIONS_MAX, WRITE_BYTES_MAX } from '../../base/port.ts'
 import { err } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import { LAST_USE_SPACE } from '../access/last-use.ts'
-import { USER_SPACE, withExpiredLink } from '../access/users/user-store.ts'
+import { restoredUser, USER_SPACE } from '../access/users/user-store.ts'
 import {
   type BackupParts,
   BackupRefusal,
   DIRECTORY_SPACE,
-  PARTITION_CONCURRENCY,
   readRestore,
   requireFeature,
-  spacesOf,
   unwrap,
 } from './cluster-access.ts'
-import { isAllowedInEmptyCluster, planControl, RESTORE } from './control-keys.ts'
+import { LAST_BACKUP, planControl, RESTORE } from './control-keys.ts'
+import { findData } from './emptiness.ts'
 
 /** Number of concurrent writes per request. Concurrent writes share disk syncs. */
 const WRITE_CONCURRENCY = 16
@@ -48,7 +46,7 @@ export class ClusterTarget implements RestoreTarget {
     const { control, newRequestId } = this.#parts
     requireFeature(this.#parts)
     if ((await readRestore(this.#parts)) === undefined) {
-      const found = await this.#findData()
+      const found = await findData(this.#parts)
       if (found !== undefined) {
         throw new BackupRefusal(
           'conflict',
@@ -91,7 +89,7 @@ export class ClusterTarget implements RestoreTarget {
       )
     }
     await concurrently(
-      byPartitionKey(entries.map(restoredEntry)),
+      byPartitionKey(await this.#restoredEntries(entries)),
       WRITE_CONCURRENCY,
       async (group) => {
         // Write directory entries separately to preserve their order: if two plugins have the same
@@ -108,14 +106,21 @@ export class ClusterTarget implements RestoreTarget {
     const { control, newRequestId } = this.#parts
     const restore = await readRestore(this.#parts)
     // Already finished: the client is retrying because the first response was lost.
-    if (restore?.backup === backup && restore.isFinished) return { renamedTokens: [] }
+    if (restore?.backup === backup && restore.isFinished) {
+      return { renamedTokens: [], isSchedulePaused: true }
+    }
     await this.#requireRunning(backup)
     const { writes, renamedTokens } = planControl(saved, unwrap(await control.list('')))
-    const markFinished = [{ kind: 'put', key: RESTORE, value: `${backup} finished` }] as const
+    const markFinished = [
+      { kind: 'put', key: RESTORE, value: `${backup} finished` },
+      { kind: 'put', key: WRITER, value: `${backup} ${randomUUID()}` },
+      // An earlier backup of this server has none of the restored data.
+      { kind: 'delete', key: LAST_BACKUP },
+    ] as const
     for (const operations of [...writes, markFinished]) {
       unwrap(await control.write(operations, { requestId: newRequestId() }))
     }
-    return { renamedTokens }
+    return { renamedTokens, isSchedulePaused: true }
   }
 
   /**
@@ -141,75 +146,18 @@ export class ClusterTarget implements RestoreTarget {
     )
   }
 
-  /**
-   * Describes the first data found that a new cluster would not have. Returns undefined if there is
-   * none.
-   */
-  async #findData(): Promise<string | undefined> {
-    const { control, transfer } = this.#parts
-    const setting = unwrap(await control.list('')).find(({ key }) => !isAllowedInEmptyCluster(key))
-    if (setting !== undefined) return setting.key
-    let found: Entry | undefined
-    const partitions = Array.from({ length: transfer.partitionCount }, (_, index) => index)
-    await concurrently(partitions, PARTITION_CONCURRENCY, async (partition) => {
-      if (found !== undefined) return
-      const entry = await this.#findRecord(partition as PartitionId)
-      found ??= entry
-    })
-    return found && `${found.space} of ${found.partitionKey}`
-  }
-
-  async #findRecord(partition: PartitionId): Promise<Entry | undefined> {
-    const { map } = this.#parts.transfer
-    if (unwrap(await map.cursor(partition)) === '') return undefined
-    const query = { ...spacesOf('records', this.#parts), since: undefined }
-    let after: string | undefined
-    for (;;) {
-      const page = unwrap(await map.page(partition, { ...query, after }))
-      const found = page?.entries.find((entry) => !isWrittenByNodes(entry))
-      // A missing page means that the primary has changed, so the scan restarts from the beginning.
-      const isLastPage = page !== undefined && page.next === undefined
-      if (found !== undefined || isLastPage) return found
-      after = page?.next
+  /** Adapts the records of users, who may already have signed in on this server. */
+  async #restoredEntries(entries: readonly Entry[]): Promise<Entry[]> {
+    const users = this.#parts.map.space(USER_SPACE)
+    const restored: Entry[] = []
+    for (const entry of entries) {
+      if (entry.space === USER_SPACE) {
+        const present = unwrap(await users.get(entry.partitionKey, entry.sortKey))
+        restored.push({ ...entry, value: restoredUser(entry.value, present?.value) })
+      } else {
+        restored.push(entry)
+      }
     }
+    return restored
   }
-}
-
-function restoredEntry(entry: Entry): Entry {
-  return entry.space === USER_SPACE ? { ...entry, value: withExpiredLink(entry.value) } : entry
-}
-
-/**
- * Reports whether nodes write the entry automatically. A new cluster stores its bundled services in
- * the repository `infra` and the Java library in `releases`, claims both, records that it has
- * derived all claims, counts downloads, and keeps an audit log.
- */
-function isWrittenByNodes(entry: Entry): boolean {
-  const { space, partitionKey } = entry
-  if (space === 'artifacts') {
-    // Event and removal entries only record the history of files.
-    if (/^(?:event|removal):/.test(entry.sortKey)) return true
-    return partitionKey.startsWith('infra/') || isBundledLibraryEntry(entry)
-  }
-  if (space === 'claims') return partitionKey === 'derivation' || isBuiltInClaim(entry)
-  if (space === LAST_USE_SPACE || space === 'downloads') return true
-  return space === 'audit' || (space === 'platform' && partitionKey.startsWith('audit '))
-}
-
-function isBuiltInClaim({ sortKey, value }: Entry): boolean {
-  const { groupId, artifactId } = JAVA_LIBRARY
-  if (sortKey === groupId || sortKey === `${groupId}:${artifactId}`) return true
-  const { repository } = JSON.parse(text(value)) as { readonly repository: string }
-  return repository === 'infra'
-}
-
-/**
- * Reports whether the entry belongs to the bundled Java library. Sort keys with a colon hold file
- * bodies, markers and trash. All other sort keys hold file records.
- */
-function isBundledLibraryEntry({ partitionKey, sortKey, value }: Entry): boolean {
-  if (partitionKey !== `${LIBRARY_DEPLOY.repository}/${JAVA_LIBRARY.directory}`) return false
-  if (sortKey.includes(':')) return true
-  const { publisher } = JSON.parse(text(value)) as { readonly publisher?: string }
-  return publisher === LIBRARY_DEPLOY.publisher
 }

@@ -11,6 +11,8 @@ import {
 } from '../../platform/index.ts'
 import { TOKENS_REQUIRED } from '../access/token-requirement.ts'
 
+/** Prefix of the keys that describe this cluster's backups and its restore. */
+export const BACKUP_KEYS = 'backup/'
 /**
  * Key of the installation's random id, which is created for the first backup and survives a
  * restore.
@@ -31,6 +33,9 @@ const MIRROR_KEY = 'mirror/signing-key'
 
 /** Markers that nodes write while they cannot store download counts. */
 const COUNT_GAPS = 'downloads/unwritten/'
+
+/** Keys that adding a first administrator, or signing in, creates. */
+const ACCOUNTS = /^access\/(local-users$|refresh-key$|grant\/)/
 
 const TOKENS = 'tokens/'
 const REPOSITORIES = 'repository/'
@@ -58,6 +63,7 @@ export function isBackedUp(key: string): boolean {
 /** Reports whether a cluster that has this key can still count as empty. */
 export function isAllowedInEmptyCluster(key: string): boolean {
   if (!isBackedUp(key) || [ORIGIN, TOKENS_REQUIRED, MIRROR_KEY].includes(key)) return true
+  if (ACCOUNTS.test(key)) return true
   return [TOKENS, SERVICES, COUNT_GAPS].some((prefix) => key.startsWith(prefix))
 }
 

@@ -1,14 +1,16 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Logger } from 'pino'
 import { Counter, Gauge, type Registry } from 'prom-client'
-import type { ScheduleStatus } from '../../api-types/backup-status.ts'
+import { PAUSE_TEXTS, resumeAdvice } from '../../api-types/backup-pause-text.ts'
+import type { PauseReason, ScheduleStatus } from '../../api-types/backup-status.ts'
 import { ControlFollower } from '../../base/control-follower.ts'
 import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
 import { sleep } from '../../base/system-clock.driver.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
 import type { BackupSchedule } from '../config/backup-section.ts'
 import type { BackupParts } from './cluster-access.ts'
-import { LAST_BACKUP } from './control-keys.ts'
+import { BACKUP_KEYS, LAST_BACKUP, ORIGIN } from './control-keys.ts'
+import { LastDestination } from './last-destination.ts'
 import type { BackupRequests } from './schedule.ts'
 import { ScheduleFile } from './schedule-file.ts'
 
@@ -18,6 +20,7 @@ export type NodeBackupsOptions = {
   readonly schedule: BackupSchedule | undefined
   /** Settings file from which `[backup]` is reloaded. It need not exist yet. */
   readonly settingsPath: string
+  readonly dataDirectory: string
   readonly registry: Registry
   readonly audit: AuditRecorder
   readonly log: Logger
@@ -42,6 +45,9 @@ export class NodeBackups {
   #failureCounter: Counter | undefined
   /** Error message of the latest scheduled backup, if it failed. */
   #failure: string | undefined
+  #advice: string | undefined
+  #paused: PauseReason | undefined
+  #pausedGauge: Gauge | undefined
   /** Start time of the cluster's last complete backup. */
   #lastBackupMs: number | undefined
 
@@ -101,7 +107,8 @@ export class NodeBackups {
       (listed) => ({ ...listed, failure: this.#failure }),
       (error: Error) => ({ backups: [], failure: this.#failure ?? error.message }),
     )
-    return [{ directory, keyFile, everyMs, keep, isRequested, ...listing }]
+    const state = { paused: this.#paused, advice: this.#failure && this.#advice }
+    return [{ directory, keyFile, everyMs, keep, isRequested, ...state, ...listing }]
   }
 
   /** Stops the schedule and interrupts a running backup. The next backup resumes it. */
@@ -136,25 +143,57 @@ export class NodeBackups {
     const requests = this.#requests
     const previousJob = await this.#job
     await previousJob?.close()
+    this.#setPaused(undefined)
     if (schedule === undefined) return undefined
     this.#failureCounter ??= new Counter({
       name: 'aether_backup_failures_total',
       help: 'Scheduled backups that failed or skipped damaged files since this node started.',
       registers: [registry],
     })
+    this.#pausedGauge ??= new Gauge({
+      name: 'aether_backup_paused',
+      help: '1 while scheduled backups wait for an administrator after a restore, otherwise 0.',
+      registers: [registry],
+    })
     const { startSchedule } = await import('./schedule.ts')
-    const onOutcome = (failure: string | undefined) => {
-      if (schedule === this.#schedule) this.#failure = failure
+    const onOutcome = (failure: string | undefined, advice?: string) => {
       if (failure !== undefined) this.#failureCounter?.inc()
+      if (schedule !== this.#schedule) return
+      this.#failure = failure
+      this.#advice = advice
     }
-    return startSchedule({ schedule, parts, audit, log, jobs, onOutcome, requests })
+    return startSchedule({
+      schedule,
+      parts,
+      audit,
+      log,
+      jobs,
+      requests,
+      onOutcome,
+      onPause: (reason) => this.#setPaused(reason),
+      lastDestination: new LastDestination(this.#options.dataDirectory),
+    })
+  }
+
+  #setPaused(reason: PauseReason | undefined): void {
+    if (reason === this.#paused) return
+    const { log } = this.#options
+    this.#paused = reason
+    this.#pausedGauge?.set(reason === undefined || reason === 'empty' ? 0 : 1)
+    if (reason === undefined || this.#schedule === undefined) return
+    if (reason === 'empty') log.info(PAUSE_TEXTS.empty)
+    else log.warn({ next: resumeAdvice(this.#schedule.directory) }, PAUSE_TEXTS[reason])
   }
 
   #followLastBackup(): void {
-    void this.#follower.follow(LAST_BACKUP, async () => {
+    void this.#follower.follow(BACKUP_KEYS, async (change) => {
       const found = await this.#follower.requestWithRetry((control) => control.get(LAST_BACKUP))
-      if (found?.ok && found.value !== undefined) this.#lastBackupMs = Number(found.value.value)
+      if (found?.ok) this.#lastBackupMs = found.value && Number(found.value.value)
       this.#updateAgeMetric()
+      // A restore pauses the schedule, and a manual backup may resume it.
+      if (change === undefined || change.key === ORIGIN) return
+      const job = await this.#job
+      job?.wake()
     })
   }
 

@@ -10,7 +10,7 @@ export const FILE_SPACE = 'artifacts'
 /**
  * Sort key prefix for the content of a small file. Other keys with a colon do not belong to files.
  */
-const BODY_PREFIX = 'body:'
+export const BODY_PREFIX = 'body:'
 
 /** Returns `<repository>/<path>` of the file that the record belongs to, if any. */
 export function fileOfRecord({ space, partitionKey, sortKey }: RecordKey): string | undefined {

@@ -1,6 +1,6 @@
 import { addAbortListener } from 'node:events'
 import type { Logger } from 'pino'
-import type { ScheduleStatus } from '../../api-types/backup-status.ts'
+import type { PauseReason, ScheduleStatus } from '../../api-types/backup-status.ts'
 import { createBackup } from '../../backup/create.driver.ts'
 import type { BackupDirectory } from '../../backup/directory.driver.ts'
 import { countUnreadable } from '../../backup/index.ts'
@@ -11,23 +11,23 @@ import type { Job, Jobs } from '../../base/jobs.ts'
 import { errorMessage } from '../../base/text.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
 import type { BackupSchedule } from '../config/backup-section.ts'
-import type { BackupParts } from './cluster-access.ts'
 import { ClusterSource } from './cluster-source.ts'
 import { requireOutsideStore } from './outside-store.ts'
+import { BackupsVanished, findPause, type ScheduleCheckParts } from './schedule-check.ts'
 
 /**
  * Counters of requests for an immediate backup. A request during a backup triggers another backup.
  */
 export type BackupRequests = { made: number; handled: number }
 
-export type ScheduleOptions = {
+export type ScheduleOptions = ScheduleCheckParts & {
   readonly requests: BackupRequests
-  readonly schedule: BackupSchedule
-  readonly parts: BackupParts
   readonly audit: AuditRecorder
   readonly log: Logger
-  /** Called after each attempt, with the error message if the attempt failed. */
-  readonly onOutcome: (failure: string | undefined) => void
+  /** Called after each attempt, with the error message and any advice if the attempt failed. */
+  readonly onOutcome: (failure: string | undefined, advice?: string) => void
+  /** Called in each run, with undefined if the schedule is not paused. */
+  readonly onPause: (reason: PauseReason | undefined) => void
   readonly jobs: Jobs
 }
 
@@ -45,6 +45,9 @@ const CLOCK_SKEW_MS_MAX = 300_000
  */
 const POLL_MS = 1_000
 
+/** Interval at which an empty server looks for its first data. */
+const EMPTY_POLL_MS = 10_000
+
 /** Random extra delay, so that nodes sharing a directory do not request its lock simultaneously. */
 const JITTER_MS_MAX = 1_000
 
@@ -59,13 +62,20 @@ const CONCURRENCY = 1
 export function startSchedule(options: ScheduleOptions): Job {
   const { schedule, parts, log, jobs, requests } = options
   const delayMs = (waitMs: number) => Math.min(waitMs, WAIT_MS_MAX) + Math.random() * JITTER_MS_MAX
+  let haveBackupsVanished = false
+  const onOutcome = (failure: string | undefined) => {
+    haveBackupsVanished = false
+    options.onOutcome(failure)
+  }
 
   const run = async (signal: AbortSignal): Promise<void> => {
     if (!parts.isKnownByAll('backup')) return job.wake(delayMs(POLL_MS))
     const { made } = requests
     try {
       const isRequested = made > requests.handled
-      const dueInMs = await backUpIfDue(options, isRequested, signal)
+      const dueInMs = await backUpIfDue({ ...options, onOutcome }, isRequested, signal)
+      // The disk is back, even if no backup was due.
+      if (haveBackupsVanished) onOutcome(undefined)
       job.wake(delayMs(dueInMs))
       requests.handled = made
     } catch (error) {
@@ -78,7 +88,8 @@ export function startSchedule(options: ScheduleOptions): Job {
         return
       }
       requests.handled = made
-      options.onOutcome(detail.reason)
+      haveBackupsVanished = error instanceof BackupsVanished
+      options.onOutcome(detail.reason, next)
       log.error(detail, 'the scheduled backup failed')
       throw error
     }
@@ -115,24 +126,30 @@ async function backUpIfDue(
   using backups = await openBackups(directory, '.')
   // Close the store on abort, so that an unresponsive store cannot delay the node's shutdown.
   using _ = addAbortListener(signal, () => backups.storage.close())
+  const pause = isRequested ? undefined : await findPause(backups, options)
+  options.onPause(pause)
+  if (pause !== undefined) return pause === 'empty' ? Math.min(every, EMPTY_POLL_MS) : every
   const ageMs = await newestAgeMs(backups, parts.deletionClock.stampMs())
   if (ageMs < every && !isRequested) return every - ageMs
-  const { backup, addedBytes, archivedCount, removed, damage, isNewKey } = await createBackup({
-    source: new ClusterSource(parts),
-    directory: backups,
-    keyFile,
-    keep,
-    concurrency: CONCURRENCY,
-    requireOutside: requireOutsideStore,
-    signal,
-  })
+  const { backup, addedBytes, archivedCount, removed, foreign, damage, isNewKey } =
+    await createBackup({
+      source: new ClusterSource(parts),
+      directory: backups,
+      keyFile,
+      keep,
+      concurrency: CONCURRENCY,
+      requireOutside: requireOutsideStore,
+      signal,
+      onRemoved(old) {
+        const detail = `beyond keep = ${keep}, from ${directory}`
+        options.audit.enqueue({ by: 'aether', action: 'purge', subject: `backup ${old}`, detail })
+      },
+    })
+  await options.lastDestination.set(backups.path)
   const { id, keyId, sizeBytes, unreadableBlobs, unreadableRecords } = backup
   if (isNewKey) log.warn({ keyFile, keyId }, NEW_KEY_MESSAGE)
   log.info({ directory, id, sizeBytes, addedBytes, removed, keyFile }, 'a backup is complete')
-  for (const old of removed) {
-    const detail = `beyond keep = ${keep}, from ${directory}`
-    options.audit.enqueue({ by: 'aether', action: 'purge', subject: `backup ${old}`, detail })
-  }
+  if (foreign.length > 0) log.info({ directory, foreign }, FOREIGN_MESSAGE)
   if (damage !== undefined) log.warn({ directory, ...damage }, OLD_DAMAGE_MESSAGE)
   if (archivedCount > 0) log.warn({ directory, archivedCount }, ARCHIVED_MESSAGE)
   const isComplete = countUnreadable(backup) === 0
@@ -143,16 +160,15 @@ async function backUpIfDue(
 
 /** Returns the age of the newest backup. Ignores backups that a wrong clock dated in the future. */
 async function newestAgeMs(directory: BackupDirectory, nowMs: number): Promise<number> {
-  for (const id of (await directory.ids()).reverse()) {
-    const backup = await directory.readBackup(id)
-    if (!backup.ok) continue
-    const { createdMs } = backup.value
+  for await (const { createdMs } of directory.newestFirst()) {
     if (createdMs < nowMs + CLOCK_SKEW_MS_MAX) return nowMs - createdMs
   }
   return Infinity
 }
 
 const SKIPPED_FILES_MESSAGE = 'the backup skipped files that are damaged on the server'
+const FOREIGN_MESSAGE =
+  'backups of other servers were kept; to remove one, delete its file in the folder backups'
 const NEW_KEY_MESSAGE =
   'a backup key was created: keep a copy on another machine, ' +
   'since secrets cannot be restored without it'

@@ -1,5 +1,6 @@
 /** Checks that backups are recent, and that their key can restore them. */
 
+import { PAUSE_TEXTS, resumeAdvice } from '../../api-types/backup-pause-text.ts'
 import { roughDuration } from '../../base/duration.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { Facts } from './facts.ts'
@@ -27,10 +28,10 @@ export const NO_BACKUP = problem('no backup has been created', SET_UP_BACKUPS)
 export function checkBackup(facts: Facts): Finding[] {
   const create = 'aether backup create <directory on another machine>'
   return withResponse(facts.backup, ({ lastMs, schedules, silent }) => {
-    const findings = schedules.flatMap(({ node, directory, failure }) =>
+    const findings = schedules.flatMap(({ node, directory, failure, advice }) =>
       failure === undefined
         ? []
-        : problem(`${node}: ${failure}`, `aether backup verify ${shellWord(directory)}`),
+        : problem(`${node}: ${failure}`, advice ?? `aether backup verify ${shellWord(directory)}`),
     )
     const diagnosed = facts.diagnostics.ok ? facts.diagnostics.value.nodes : []
     for (const { node, backup } of diagnosed) {
@@ -39,6 +40,13 @@ export function checkBackup(facts: Facts): Finding[] {
       findings.push(warning(`${node}: ${backup.directory} is on the same disk as the data`, next))
     }
     findings.push(...silentNodeFindings(silent))
+    const pauses = schedules.flatMap(({ node, directory, paused }) => {
+      if (paused === undefined) return []
+      const text = `${node}: ${PAUSE_TEXTS[paused]}`
+      if (paused !== 'empty') return problem(text, resumeAdvice(directory))
+      return warning(text, 'deploy an artifact, or restore a backup')
+    })
+    if (pauses.length > 0) return [...pauses, ...findings]
     if (lastMs === undefined) return [NO_BACKUP, ...findings]
     const ageMs = facts.nowMs - lastMs
     const summary = `the last backup started ${roughDuration(ageMs)} ago`

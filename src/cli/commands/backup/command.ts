@@ -39,7 +39,7 @@ export function defineBackup(
     .option('--key <file>', `${KEY_HELP}; created if missing`)
     .option(
       '--keep <count>',
-      'keep this many recent backups, and remove the rest afterwards',
+      "keep this many recent backups, and remove this server's older ones",
       numberFlag(1, 1_000_000),
     )
     .action((directory: string, flags: CreateFlags) =>
@@ -64,7 +64,7 @@ export function defineBackup(
       '--without-key',
       'restore without the encryption key; only artifacts and durable maps are restored',
     )
-    .option('--skip-damaged', 'continue even if backup files are damaged')
+    .option('--skip-damaged', 'restore what is readable in a damaged backup, and list the losses')
     .action((directory: string, id: string | undefined, flags: RestoreFlags) =>
       run(async (session) => (await import('./restore.ts')).restore(directory, id, flags, session)),
     )

@@ -6,6 +6,7 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { badUsage, refused } from '../../../client/failure.ts'
 import { requireOutsideStore } from '../../../node/backup/outside-store.ts'
+import { warn } from '../../output/warn.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { sourceOf } from './client.ts'
 import { enterUnitFor } from './configured.ts'
@@ -32,6 +33,7 @@ export function create(location: string, flags: CreateFlags, session: Session): 
     }
     enterUnitFor(backups, session.environment)
     const directory = backups.path
+    const removed: string[] = []
     const created = await createBackup({
       source: sourceOf(session.server),
       directory: backups,
@@ -40,9 +42,13 @@ export function create(location: string, flags: CreateFlags, session: Session): 
       concurrency: CONCURRENCY,
       requireOutside: requireOutsideStore,
       onProgress,
+      onRemoved: (id) => removed.push(id),
+    }).catch((error) => {
+      if (removed.length > 0) warn(session, `removed before the failure: ${removed.join(', ')}`)
+      throw error
     })
     const { id, createdMs, sizeBytes, keyId, unreadableBlobs, unreadableRecords } = created.backup
-    const { addedBytes, archivedCount, removed, isNewKey } = created
+    const { addedBytes, archivedCount, foreign, isNewKey } = created
     const key = { id: keyId, file: keyFile, isNew: isNewKey }
     const data = {
       id,
@@ -52,6 +58,7 @@ export function create(location: string, flags: CreateFlags, session: Session): 
       addedBytes,
       key,
       removed,
+      foreign,
       unreadableBlobs,
       unreadableRecords,
       archivedCount,
@@ -68,7 +75,7 @@ export function create(location: string, flags: CreateFlags, session: Session): 
 }
 
 function describe(created: CreatedBackup, directory: string, keyFile: string): string[] {
-  const { backup, addedBytes, archivedCount, removed, damage, isNewKey } = created
+  const { backup, addedBytes, archivedCount, removed, foreign, damage, isNewKey } = created
   const size = `${showBytes(backup.sizeBytes)}, of which ${showBytes(addedBytes)} were copied`
   const lines = [
     `Backup ${backup.id} is in ${directory}: ${size}.`,
@@ -77,6 +84,11 @@ function describe(created: CreatedBackup, directory: string, keyFile: string): s
     ...excludedLines(backup),
   ]
   if (removed.length > 0) lines.push(`Removed: ${removed.join(', ')}.`)
+  if (foreign.length > 0) {
+    lines.push(
+      `Kept the backups of other servers: ${foreign.join(', ')}. To remove one, delete its file in ${directory}/backups.`,
+    )
+  }
   if (archivedCount > 0) {
     lines.push(
       `${showCount(archivedCount, 'file was', 'files were')} in archive storage such as Glacier, where Aether cannot read files. The archived files that this backup needs were copied again from the server to the bucket.`,

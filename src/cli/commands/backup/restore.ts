@@ -1,4 +1,5 @@
-import type { BackupDirectory } from '../../../backup/directory.driver.ts'
+import { resumeAdvice } from '../../../api-types/backup-pause-text.ts'
+import type { Damage } from '../../../backup/directory.driver.ts'
 import {
   type Backup,
   backupFailure,
@@ -7,21 +8,23 @@ import {
 } from '../../../backup/index.ts'
 import { BackupKey } from '../../../backup/key.disk.ts'
 import { BackupRestore } from '../../../backup/restore.driver.ts'
+import { roughDuration } from '../../../base/duration.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
-import { shellWord } from '../../../base/shell-word.ts'
 import { badUsage, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
+import { type Losses, repairDamage } from '../../../node/backup/damage-repair.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { targetOf } from './client.ts'
+import { chooseBackup } from './restore-choice.ts'
 import { restoredAccess } from './restored-access.ts'
 import {
   archiveAdvice,
-  chooseBackups,
   damageLines,
   excludedLines,
   findKeyFile,
   runBackupCommand,
+  truncateLines,
   unreadableLines,
 } from './run.ts'
 
@@ -42,19 +45,20 @@ export async function restore(
     return err(badUsage('--key and --without-key cannot be used together'))
   }
   return runBackupCommand(location, session, async (directory, onProgress) => {
-    const backup = await chooseBackup(directory, requestedId)
+    const backup = await chooseBackup(directory, requestedId, session)
     const { id, createdMs, sizeBytes, unreadableBlobs, unreadableRecords, excluded } = backup
     const control = flags.withoutKey
       ? []
       : await decrypt(backup, findKeyFile(flags.key, directory, session))
-    const { damage, end: completion } = await new BackupRestore({
-      directory,
-      backup,
-      control,
-      target: targetOf(session.server),
-      skipsDamaged: flags.skipDamaged === true,
-      onProgress,
-    }).run()
+    announce(backup, session)
+    const target = targetOf(session.server)
+    const skipsDamaged = flags.skipDamaged === true
+    const run = new BackupRestore({ directory, backup, target, skipsDamaged, onProgress })
+    const damage = await run.restoreData()
+    const isDamaged = damage.length > 0
+    const losses =
+      isDamaged && skipsDamaged ? await repairDamage(directory, backup, run) : undefined
+    const completion = isDamaged && !skipsDamaged ? undefined : await target.finish(id, control)
     const data = {
       id,
       createdMs,
@@ -63,6 +67,7 @@ export async function restore(
       unreadableBlobs,
       unreadableRecords,
       excluded,
+      ...losses,
       ...completion,
     }
     if (completion === undefined) {
@@ -83,26 +88,38 @@ export async function restore(
     lines.push(...access.lines)
     lines.push(...excludedLines(backup))
     if (flags.withoutKey) lines.push(WITHOUT_KEY_NOTE)
-    if (damage.length > 0) lines.push('Skipped:', ...damageLines(damage))
+    if (losses !== undefined) lines.push(...lossLines(damage, losses))
     if (countUnreadable(backup) > 0) {
       lines.push(
         'These files were already damaged when the backup was created:',
         ...unreadableLines(backup),
       )
     }
+    if (completion.isSchedulePaused) {
+      const advice = flags.withoutKey ? NEW_DIRECTORY_ADVICE : resumeAdvice(directory.path)
+      lines.push(`Scheduled backups are paused. Leave them so in a drill, but ${advice}`)
+    }
     return ok({ data: { ...data, ...access.data }, text: lines.join('\n') })
   })
 }
 
-async function chooseBackup(directory: BackupDirectory, id: string | undefined): Promise<Backup> {
-  const ids = await chooseBackups(directory, id)
-  const backup = await directory.readBackup(ids.at(-1) ?? '')
-  if (backup.ok) return backup.value
-  throw backupFailure(
-    `${backup.error.file} in ${directory.path} is ${backup.error.problem}`,
-    archiveAdvice([backup.error]) ??
-      `Choose another backup from aether backup list ${shellWord(directory.path)}`,
-  )
+function announce({ id, createdMs, sizeBytes, aetherVersion }: Backup, session: Session): void {
+  if (session.json) return
+  const age = roughDuration(Math.max(0, Date.now() - createdMs))
+  const facts = `${showBytes(sizeBytes)}, taken ${age} ago by Aether ${plain(aetherVersion)}`
+  session.environment.stderr.write(`Restoring ${id} (${facts}) into ${session.server.url}.\n`)
+}
+
+function lossLines(damage: readonly Damage[], { missing, outdated }: Losses): string[] {
+  const list = (heading: string, names: readonly string[]) =>
+    names.length === 0 ? [] : [heading, ...truncateLines(names.map((name) => `  ${plain(name)}`))]
+  return [
+    'Skipped:',
+    ...damageLines(damage),
+    ...list('These files have lost their content. Deploy them again, or delete them:', missing),
+    ...list('These may lack files or recent changes, including deletions:', outdated),
+    'The skipped files may also have held other data, such as users, messages or audit entries.',
+  ]
 }
 
 async function decrypt(backup: Backup, keyFile: string | undefined): Promise<ControlRecord[]> {
@@ -122,6 +139,8 @@ async function decrypt(backup: Backup, keyFile: string | undefined): Promise<Con
     'Restore another backup, or another copy of this one.',
   )
 }
+
+const NEW_DIRECTORY_ADVICE = 'otherwise run on the server: aether backup setup <new directory>'
 
 const WITHOUT_KEY_NOTE =
   "Repositories, tokens, blueprints and secrets were not restored. To get a repository's artifacts back, add the repository again under its old name."

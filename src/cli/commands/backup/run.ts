@@ -119,7 +119,7 @@ export function excludedLines({ excluded }: Backup): string[] {
   return ['Not in this backup:', ...truncateLines(excluded.map((item) => `  ${plain(item)}`))]
 }
 
-function truncateLines(lines: readonly string[]): string[] {
+export function truncateLines(lines: readonly string[]): string[] {
   const omittedCount = lines.length - LINES_MAX
   return omittedCount > 0
     ? [...lines.slice(0, LINES_MAX), `  and ${omittedCount} more`]

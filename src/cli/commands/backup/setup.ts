@@ -4,6 +4,8 @@ import {
   getBackupStatus,
   startBackup,
 } from '../../../api-types/backup-status.ts'
+import { BackupKey } from '../../../backup/key.disk.ts'
+import { openBackups } from '../../../backup/open.driver.ts'
 import { roughDuration } from '../../../base/duration.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { showCount } from '../../../base/text.ts'
@@ -17,6 +19,7 @@ import type { Immutable } from '../../../slice/index.ts'
 import { warn } from '../../output/warn.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { localFailure } from '../cluster/local-failure.ts'
+import { findKeyFile } from './run.ts'
 
 export type SetupFlags = { readonly config?: string; readonly key?: string }
 
@@ -42,7 +45,11 @@ export async function setup(
   const { env, cwd } = session.environment
   let configured: BackupSetup
   try {
-    configured = await setUpBackups({ destination, keyFile }, { flags: nodeFlags, env, cwd })
+    const hasKey = await hasKeyOfBackups(destination, keyFile, session)
+    configured = await setUpBackups(
+      { destination, keyFile, hasKey },
+      { flags: nodeFlags, env, cwd },
+    )
   } catch (error) {
     return err(localFailure(error))
   }
@@ -62,16 +69,35 @@ export async function setup(
     node: reported?.node,
     backup: reported && isFinished(reported) ? reported.backups[0]?.id : undefined,
   }
-  const summary = `Wrote [backup] to ${config}: a backup to ${directory} every ${roughDuration(everyMs)}, keeping ${showCount(keep, 'backup')}.`
+  const summary = `[backup] in ${config} schedules a backup to ${directory} every ${roughDuration(everyMs)}, keeping ${showCount(keep, 'backup')}.`
   const reminder = backupKeyReminder(schedule.keyFile)
   if (reported?.failure !== undefined) {
     const failure = refused(
       `${reported.node} cannot back up to ${directory}: ${plain(reported.failure)}`,
-      "The node's log has the details. Fix the cause and run this command again, or specify another destination.",
+      plain(reported.advice ?? '') ||
+        "The node's log has the details. Fix the cause and run this command again, or specify another destination.",
     )
     return err({ ...failure, lines: [summary, reminder], data })
   }
   return ok({ data, text: [summary, describeStart(watched, config), reminder].join('\n') })
+}
+
+/** Reports whether the destination is a local directory with backups whose key the caller has. */
+async function hasKeyOfBackups(
+  destination: string,
+  keyFlag: string | undefined,
+  session: Session,
+): Promise<boolean> {
+  try {
+    using directory = await openBackups(destination, session.environment.cwd)
+    if (directory.store !== undefined) return false
+    const keyFile = findKeyFile(keyFlag, directory, session)
+    const key = keyFile === undefined ? undefined : await BackupKey.read(keyFile)
+    return key !== undefined && (await directory.keyIds()).includes(key.id)
+  } catch {
+    // The setup reads the same files as the node's user, and explains what is wrong.
+    return false
+  }
 }
 
 /**
@@ -83,13 +109,18 @@ async function watchFirstBackup(
   { schedule: { directory }, hadBackups }: BackupSetup,
 ): Promise<Result<Schedule, Failure>> {
   let found = await findSchedule(server, directory)
-  if (found.ok && (hadBackups || found.value.failure !== undefined)) {
-    // An earlier backup or failure does not reflect the new settings, so start a new backup.
-    const started = await callApi(server, startBackup, { body: { node: found.value.node } })
-    found = started.ok ? await findSchedule(server, directory) : started
-  }
+  let isStarted = false
   const deadlineMs = performance.now() + WATCH_MS
-  while (found.ok && !isFinished(found.value) && performance.now() < deadlineMs) {
+  while (found.ok && performance.now() < deadlineMs) {
+    const { node, failure, paused } = found.value
+    // An earlier backup or failure does not reflect the new settings, so start a new backup.
+    if (!isStarted && (hadBackups || failure !== undefined || paused !== undefined)) {
+      const started = await callApi(server, startBackup, { body: { node } })
+      if (!started.ok) return started
+      isStarted = true
+    } else if (isFinished(found.value)) {
+      break
+    }
     await sleep(POLL_MS)
     found = await findSchedule(server, directory)
   }
@@ -113,7 +144,7 @@ function isFinished({ isRequested, failure, backups }: Schedule): boolean {
 
 function describeStart(watched: Result<Schedule, Failure>, config: string): string {
   if (!watched.ok) {
-    return `No node has confirmed the schedule: ${watched.error.message}\nBackups begin within ten seconds once a node runs with ${config}.`
+    return `No node has confirmed the schedule: ${watched.error.message}\nBackups begin within ten seconds once a node runs with ${config} and has data. After a restore, run this again while the node is running.`
   }
   const { node, backups } = watched.value
   return isFinished(watched.value)

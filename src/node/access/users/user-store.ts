@@ -190,9 +190,17 @@ function decodeRemovalTime(bytes: Uint8Array | undefined): number | undefined {
   return Tombstone.safeParse(JSON.parse(Buffer.from(bytes).toString())).data?.removedMs
 }
 
-/** Invalidates the invitation link in a record from a backup: it may have been used since. */
-export function withExpiredLink(bytes: Uint8Array): Uint8Array {
-  const user = decode(bytes)
-  if (user?.local?.link === undefined) return bytes
-  return encode({ ...user, local: { link: { sha256: '', expiresMs: 0 } } })
+/**
+ * Returns the record to restore for a user. An invitation link is invalidated, since it may have
+ * been used. A user who has signed in on the new server keeps those tokens, and so can finish the
+ * restore.
+ */
+export function restoredUser(saved: Uint8Array, present: Uint8Array | undefined): Uint8Array {
+  const user = decode(saved)
+  const current = present && decode(present)
+  if (user === undefined) return current === undefined ? saved : encode(current)
+  const kept = current?.subject === user.subject ? current.tokens : []
+  const restored = user.tokens.filter(({ name }) => !kept.some((token) => token.name === name))
+  const local = user.local?.link ? { link: { sha256: '', expiresMs: 0 } } : user.local
+  return encode({ ...user, local, tokens: [...restored, ...kept] })
 }
