@@ -115,7 +115,7 @@ export class RepositoryEffects {
     const buildsMax = Number(settings['snapshotBuildsMax'])
     if (isLowerLimit(buildsMax, before?.snapshotBuildsMax)) {
       notes.push(
-        `The next deploy of a SNAPSHOT permanently deletes all but its newest ${buildsMax} builds.`,
+        `The next deploy of a SNAPSHOT permanently deletes all but its newest ${buildsMax} builds, unless they are in use.`,
       )
     }
     const bytesMax = Number(settings['storageBytesMax'])

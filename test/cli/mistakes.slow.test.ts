@@ -49,6 +49,7 @@ test('resolve tells a missing file from a missing version', async () => {
 test.each([
   ['a --type hosted --versions release --snapshot-builds-max 2', 'are for SNAPSHOT versions'],
   ['b --type hosted --versions release --drop-released-snapshots', 'are for SNAPSHOT versions'],
+  ['one --type hosted --snapshot-builds-max 1', 'running jobs'],
   ['c --type hosted --quota 10', 'quota 10 is read as bytes'],
 ])('repo add %s gets a warning', async (flags, warning) => {
   expect(await admin.run(`repo add ${flags}`)).toMatchObject({

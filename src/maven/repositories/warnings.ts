@@ -28,6 +28,7 @@ export function warningsOn(
   return definedWarnings(
     hasUnusedScope ? NO_RULES : undefined,
     hasUnusedSnapshotRule ? NO_SNAPSHOTS : undefined,
+    settings.snapshotBuildsMax === 1 ? ONE_BUILD : undefined,
     warnOfMinutes('keep-age', keepAge),
     warnOfMinutes('keep-used', keepUsed),
     warnOfBytes('quota', quota),
@@ -37,6 +38,10 @@ export function warningsOn(
 const NO_SNAPSHOTS =
   'snapshot-builds-max and drop-released-snapshots are for SNAPSHOT versions, ' +
   'which this repository does not accept.'
+
+const ONE_BUILD =
+  'With snapshot-builds-max 1, a deploy deletes the build that running jobs have just resolved, ' +
+  'and they fail. Keep at least 2 builds.'
 
 const NO_MIN_AGE = 'min-age-exempt has no effect without min-age.'
 

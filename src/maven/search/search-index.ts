@@ -99,6 +99,10 @@ export class SearchIndex {
 
   /** Makes all nodes index their latest changes. Resolves with whether any is still indexing. */
   async refresh(): Promise<boolean> {
+    return (await this.#refreshAllNodes()).some(({ isIndexing }) => isIndexing)
+  }
+
+  async #refreshAllNodes(): Promise<readonly IndexerReport[]> {
     const isDue = this.#parts.store.nowMs() - this.#checkedMs >= SEARCH_CHECK_INTERVAL_MS
     if (isDue && this.#checking === undefined) {
       const { promise: repeatStarted, resolve } = Promise.withResolvers<void>()
@@ -107,7 +111,22 @@ export class SearchIndex {
     }
     await this.#searchCheck
     const { reports } = await this.#catchUpAllNodes()
-    return reports.some(({ isIndexing }) => isIndexing)
+    return reports
+  }
+
+  /** Refreshes the index, and reports whether it has every deploy from before this call. */
+  async isComplete(): Promise<boolean> {
+    const { context } = this.#parts
+    const reports = await this.#refreshAllNodes()
+    if (reports.some(({ isIndexing }) => isIndexing)) return false
+    const state = await this.#state.read()
+    const restore = (await context.hosting?.restoreState()) ?? ok(undefined)
+    if (!state.ok || !restore.ok || this.#indexer.pending.hasOverflowed) return false
+    const { sweep, writers } = state.value ?? NO_STATE
+    if (!sweep?.isDone || sweep.restore !== restore.value) return false
+    // A writer that does not respond may have unindexed deploys, until a sweep replaces it.
+    const alive = new Set(reports.map(({ serverId }) => serverId))
+    return writers.every((writer) => alive.has(writer))
   }
 
   /** Indexes this node's latest changes. It is each node's part of `refresh`. */

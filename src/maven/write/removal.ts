@@ -159,7 +159,7 @@ export class Removal {
       })
     }
     // Wait for the audit log, so that every node shows a delete once its response is sent. Pruning
-    // during a deploy does not wait.
+    // after a deploy does not wait.
     const [, granularity] = REMOVAL_RULES[request.cause.actor.entryPoint].audit ?? []
     if (granularity === 'version') await this.#parts.outbox.confirm()
     return failure === undefined ? ok(removed) : err(failure)

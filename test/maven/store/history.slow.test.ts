@@ -4,6 +4,7 @@ import { parseLayout } from '../../../src/maven/model/layout.ts'
 import { partitionKeyOf } from '../../../src/maven/store/partition-key.ts'
 import { encodeRecord } from '../../../src/maven/store/record.ts'
 import { openRepository } from '../fixture.ts'
+import { indexOf, pruningOf } from '../pruning-fixture.ts'
 
 const HOME = 'com/acme/app'
 const OLD_BUILDS = 1_500
@@ -87,7 +88,11 @@ describe('an artifact with 1,500 builds of one SNAPSHOT', { shuffle: false }, ()
 
   test('applies a limit of builds to another version without reading them', async () => {
     const limited = { ...opened.repository, snapshotBuildsMax: 1 }
-    const prune = () => opened.remover.prune(limited, HOME, { baseVersion: '2.0-SNAPSHOT' })
+    const node = opened.startCore({ configuration: { repositories: { r: limited } } })
+    const index = indexOf(node)
+    await expect.poll(() => index.isComplete(), { timeout: 60_000 }).toBe(true)
+    opened.pruneQueue.recordDeploy(limited, HOME, '2.0-SNAPSHOT')
+    const prune = pruningOf({ ...opened, repositories: node.repositories }, { index }).finish
     expect(await entriesScannedBy(prune)).toBeLessThan(FEW_ENTRIES)
     expect((await opened.facts.ofVersion('r', HOME, '2.0-SNAPSHOT')).value.files).toHaveLength(2)
   })

@@ -6,6 +6,7 @@ import { clientActor } from '../../../src/maven/write/entry-points.ts'
 import { DEPLOYER } from '../fixture.ts'
 import { large, openLifecycle, unwrap } from '../lifecycle-fixture.ts'
 import { openProxy } from '../proxy/proxy-fixture.ts'
+import { pruningOf } from '../pruning-fixture.ts'
 
 async function* once(body: string) {
   yield Buffer.from(body)
@@ -113,12 +114,14 @@ describe('without metadata', () => {
   test.each([1, 3])(
     'a limit of %i builds keeps as many publications',
     async (snapshotBuildsMax) => {
-      const { put, get, facts } = await openLifecycle({ snapshotBuildsMax })
+      const core = await openLifecycle({ snapshotBuildsMax })
+      const { put, get, facts } = core
       const publications = [1, 2, 3, 4, 5].map((n) =>
         ['.pom', '.jar', '-sources.jar'].map((end) => n + end),
       )
       for (const body of publications.flat())
         await put(`g/a/1-SNAPSHOT/a-1-SNAPSHOT${body.slice(1)}`, body)
+      await pruningOf(core).finish()
       const { files } = unwrap(await facts.of('r', 'g/a'))
       const kept = await Promise.all(files.map(({ path }) => get(path)))
       expect(kept.sort()).toEqual(publications.slice(-snapshotBuildsMax).flat().sort())

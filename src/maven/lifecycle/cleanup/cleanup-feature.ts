@@ -4,12 +4,16 @@ import type { Hosting } from '../../../slice/index.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
 import type { HostedRepository } from '../../repositories/repository.ts'
 import { OLD_NODE } from '../../repositories/version-guard.ts'
+import type { SearchIndex } from '../../search/search-index.ts'
+import type { PruneQueue } from '../../write/deploy/prune-queue.ts'
 import { serverActor } from '../../write/entry-points.ts'
 import { newRemovalCause } from '../../write/removal.ts'
+import { BuildPruning } from './build-pruning.ts'
 import { Cleanup, type CleanupParts } from './cleanup.ts'
 import { CleanupSchedule } from './cleanup-schedule.ts'
 
-type Parts = Omit<CleanupParts, 'artifactsInUse'> & {
+type Parts = Omit<CleanupParts, 'artifactsInUse' | 'index'> & {
+  readonly pruneQueue: PruneQueue
   readonly hosting: Hosting | undefined
   readonly jobs: Jobs
 }
@@ -20,13 +24,17 @@ type Parts = Omit<CleanupParts, 'artifactsInUse'> & {
  */
 const INTERVAL_MS = 10 * 60_000
 
-/** Creates the job that applies the cleanup rules on their schedule. */
-export function cleanupFeature(core: Parts) {
-  const { store, repositories, hosting, jobs } = core
+/** Delay before pruning, and between checks of the index. A build's modules share one check. */
+const PRUNING_DELAY_MS = 1_000
+
+/** Creates the jobs that apply the cleanup rules on their schedule, and prune after deploys. */
+export function cleanupFeature(core: Parts, index: SearchIndex) {
+  const { store, repositories, hosting, jobs, pruneQueue } = core
   const parts: CleanupParts = {
     store,
     repositories,
     hosting,
+    index,
     context: core.context,
     map: core.map,
     tree: core.tree,
@@ -55,7 +63,22 @@ export function cleanupFeature(core: Parts) {
     failure: 'cleanup failed and will be retried within an hour',
     backOff: 'none',
   })
-  return { parts, open: () => job.start() }
+  const pruning = new BuildPruning({ ...parts, index, pruneQueue })
+  const pruningJob = jobs.add({
+    name: 'build-pruning',
+    async run(signal) {
+      const pruned = await pruning.run(signal)
+      if (pruned.ok && pruned.value === 'unfinished') pruningJob.wake(PRUNING_DELAY_MS)
+      return pruned
+    },
+    failure: 'old SNAPSHOT builds could not be deleted',
+  })
+  const open = () => {
+    job.start()
+    pruningJob.start()
+    pruneQueue.onDeployed = () => pruningJob.wake(PRUNING_DELAY_MS)
+  }
+  return { parts, open }
 }
 
 async function artifactsInUse(

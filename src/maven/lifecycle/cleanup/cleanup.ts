@@ -1,6 +1,4 @@
-import { showBytes } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { showCount } from '../../../base/text.ts'
 import { neededBySites } from '../../bundles/site-needs.ts'
 import type { SiteStoreParts } from '../../bundles/site-store.ts'
 import type { Needed } from '../../dependencies/stored-needs.ts'
@@ -17,6 +15,7 @@ import type { Stream, VersionFiles } from '../../store/walk.ts'
 import { streamWholeVersions, type WholeVersion } from '../../store/whole-versions.ts'
 import type { RemovalCause } from '../../write/removal.ts'
 import { Candidates, type CandidatesParts } from './candidates.ts'
+import { type PruningWarningParts, pruningWarnings } from './pruning-warnings.ts'
 import type { Ranking } from './ranking.ts'
 import {
   RuleCheck,
@@ -32,7 +31,11 @@ import {
   type SurplusBuildsParts,
 } from './surplus-builds.ts'
 
-export type CleanupParts = SiteStoreParts & RuleCheckParts & CandidatesParts & SurplusBuildsParts
+export type CleanupParts = SiteStoreParts &
+  RuleCheckParts &
+  CandidatesParts &
+  SurplusBuildsParts &
+  PruningWarningParts
 
 export type CleanupOptions = RuleCheckOptions & {
   /** The cause recorded for the versions moved to the trash. Undefined for a dry run. */
@@ -90,6 +93,7 @@ export class Cleanup {
   readonly #candidates: Candidates
   readonly #listed: { artifact: string; bytes: number }[] = []
   readonly #needed: Needed[] = []
+  readonly #neededBuilds: Needed[] = []
   #removedAmount = NOTHING
   #removedVersions = 0
   #examinedVersions = 0
@@ -146,7 +150,7 @@ export class Cleanup {
         ...this.#limits.warnings,
         ...this.#rules.warnings,
         ...this.#candidates.warnings,
-        ...surplusWarnings(surplus.value),
+        ...(await pruningWarnings(this.#parts, surplus.value, this.#neededBuilds)),
       ],
     })
   }
@@ -234,9 +238,12 @@ export class Cleanup {
       repository,
       buildsMax,
       cause,
-      isInUse: (artifact) => this.#rules.isInUse(artifact),
+      isInUse: (artifact) => this.#rules.inUse.has(artifact),
       reasonToKeep: (artifact) => this.#candidates.reasonToKeepBuild(artifact),
-      onNeeded: (needed) => this.#noteNeeded(needed),
+      onNeeded: (needed) => {
+        this.#noteNeeded(needed)
+        if (this.#neededBuilds.length < LISTED_MAX) this.#neededBuilds.push(needed)
+      },
     })
     for (const [done, { artifactDirectory, version }] of this.#candidates.withSurplus.entries()) {
       if (isCancelled()) return err(INTERRUPTED)
@@ -378,17 +385,4 @@ async function collectResults<T>(
     values.push(result.value)
   }
   return ok(values)
-}
-
-/**
- * Describes the removed builds in a warning, because the 0.6.0 CLI prints warnings but ignores
- * `surplus`.
- */
-function surplusWarnings(surplus: BuildsReport | undefined): readonly string[] {
-  if (!surplus?.builds) return []
-  const builds = `${showCount(surplus.builds, 'old build')} (${showBytes(surplus.bytes)})`
-  return [
-    `A manual cleanup moves ${builds} beyond snapshot-builds-max to the trash. ` +
-      "A deploy deletes its version's old builds permanently, and without exemptions.",
-  ]
 }

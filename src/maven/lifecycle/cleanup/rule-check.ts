@@ -1,13 +1,11 @@
 import { boundedMap } from '../../../base/bounded-map.ts'
 import { parseDuration } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { parseCoordinates } from '../../model/coordinates.ts'
 import type { FileFact } from '../../model/file-fact.ts'
 import { parseLayout } from '../../model/layout.ts'
 import { isComplete, isNamed, newestTimeMs } from '../../model/metadata/metadata.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
-import { baseVersionOf } from '../../model/version.ts'
 import type { DownloadPolicy } from '../../policy/download-policy.ts'
 import type { CountGaps } from '../../policy/usage/count-gaps.ts'
 import type { DownloadStore } from '../../policy/usage/download-store.ts'
@@ -27,10 +25,11 @@ import type { ArtifactStore, Entry } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
 import { isRecent } from '../../write/deploy/replacement.ts'
 import type { Journal } from '../../write/journal.ts'
+import { JarsInUse, type JarsInUseParts } from './jars-in-use.ts'
 import { Ranking } from './ranking.ts'
 import { isReleasedSnapshot } from './released-snapshot.ts'
 
-export type RuleCheckParts = {
+export type RuleCheckParts = JarsInUseParts & {
   readonly store: ArtifactStore
   readonly tree: Tree
   readonly journal: Journal
@@ -40,8 +39,6 @@ export type RuleCheckParts = {
   readonly gaps: CountGaps
   /** Writes this node's download counts, and reports whether all were written. */
   readonly flushDownloads: () => Promise<boolean>
-  /** Returns the coordinates of the jars that blueprints and services run. */
-  readonly artifactsInUse: () => Promise<Result<readonly string[], Refusal>>
 }
 
 export type RuleCheckOptions = {
@@ -82,12 +79,6 @@ export type VersionSummary = {
  */
 type DeployState = 'finished' | 'under-way' | 'lacks-files'
 
-/**
- * Maximum age of the cached list of running jars. A blueprint applied during a long run is
- * protected after this delay.
- */
-const IN_USE_AGE_MS_MAX = 1_000
-
 /** Limit on cached publication ids, which take a few megabytes. */
 const PUBLICATIONS_MAX = 50_000
 
@@ -110,11 +101,12 @@ export class RuleCheck {
    * The last time at which download counts were lost. Any version may have been downloaded then.
    */
   #lastCountGapMs = 0
-  #inUse: { readonly names: Promise<Result<InUse, Refusal>>; readonly readMs: number } | undefined
+  readonly inUse: JarsInUse
 
   constructor(parts: RuleCheckParts, options: RuleCheckOptions) {
     this.#parts = parts
     this.#options = options
+    this.inUse = new JarsInUse(parts)
   }
 
   /** Reads the periods that the download counts cover. Must be called before the other methods. */
@@ -198,7 +190,7 @@ export class RuleCheck {
     const { repository } = this.#options
     const { name, keepVersions = 1, keepUsed, dropReleasedSnapshots } = repository
     const { version, deploy } = summary
-    const inUse = await this.#readNamesInUse()
+    const inUse = await this.inUse.read()
     if (!inUse.ok) return inUse
     const isDeploying =
       deploy === 'under-way' || (deploy === 'lacks-files' && ranking.hasUsable(version))
@@ -225,15 +217,6 @@ export class RuleCheck {
     const downloadedMs = laterTime(downloads.value?.lastMs, preliminary.downloadedMs)
     const candidate = { ...preliminary, downloadedMs, isReleased: isReleased.value }
     return ok(isRemovable(repository, candidate, nowMs))
-  }
-
-  /**
-   * Reports whether a blueprint or a service runs a jar under exactly this `g:a:v`. A SNAPSHOT's
-   * base version does not match its timestamped builds.
-   */
-  async isInUse(artifact: string): Promise<Result<boolean, Refusal>> {
-    const inUse = await this.#readNamesInUse()
-    return inUse.ok ? ok(inUse.value.exact.has(artifact)) : inUse
   }
 
   async #readDeployState(
@@ -277,40 +260,9 @@ export class RuleCheck {
     const found = await this.#parts.store.mark(key, version)
     return found.ok ? ok(isNamed(files, found.value.mark)) : found
   }
-
-  #readNamesInUse(): Promise<Result<InUse, Refusal>> {
-    const readMs = this.#parts.store.nowMs()
-    if (this.#inUse === undefined || Math.abs(readMs - this.#inUse.readMs) > IN_USE_AGE_MS_MAX) {
-      const names = this.#parts
-        .artifactsInUse()
-        .then((read) => (read.ok ? ok(parseNamesInUse(read.value)) : read))
-      this.#inUse = { names, readMs }
-    }
-    return this.#inUse.names
-  }
 }
-
-/**
- * The `g:a:v` of the running jars: `exact` as they are specified, and `versions` with SNAPSHOT
- * builds mapped to their base version.
- */
-type InUse = { readonly exact: ReadonlySet<string>; readonly versions: ReadonlySet<string> }
 
 /** Returns the later of two times, or undefined if both are missing or 0, which means never. */
 function laterTime(aMs = 0, bMs = 0): number | undefined {
   return Math.max(aMs, bMs) || undefined
-}
-
-function parseNamesInUse(artifacts: readonly string[]): InUse {
-  const namesWith = (mapVersion: (version: string) => string) =>
-    artifacts.map((artifact) => {
-      const parsed = parseCoordinates(artifact)
-      if (!parsed.ok) return artifact
-      const { groupId, artifactId, version } = parsed.value
-      return `${groupId}:${artifactId}:${mapVersion(version)}`
-    })
-  return {
-    exact: new Set(namesWith((version) => version)),
-    versions: new Set(namesWith(baseVersionOf)),
-  }
 }

@@ -58,7 +58,7 @@ export type BuildsReport = Amount & {
  */
 export const LISTED_MAX = 1_000
 
-const IN_USE = 'needed to run or roll back an application'
+export const IN_USE = 'needed to run or roll back an application'
 
 /**
  * Applies `snapshot_builds_max` to stored versions. It keeps the builds that are running, needed,
@@ -86,7 +86,7 @@ export class SurplusBuilds {
     }
   }
 
-  /** Moves the surplus builds of one version to the trash. A dry run only counts them. */
+  /** Removes the surplus builds of one version. A dry run only counts them. */
   async trim(artifactDirectory: string, version: string): Promise<Result<void, Refusal>> {
     const { store, facts, remover, pace } = this.#parts
     const { repository, cause } = this.#options
@@ -132,7 +132,10 @@ export class SurplusBuilds {
       return ok([])
     }
     const finishedBuilds = new Set(allBuilds.order.finished.map(({ version }) => version))
-    for (const [build, files] of Map.groupBy(surplus, ({ fileVersion }) => fileVersion)) {
+    const surplusFiles = new Set(surplus)
+    const isSurplus = (file: FileFact) => surplusFiles.has(file)
+    for (const { version: build, files } of allBuilds.order.builds) {
+      if (!files.some(isSurplus) && !allBuilds.inheritedBy(build).some(isSurplus)) continue
       const artifact = versionName(artifactDirectory, build)
       const isRunning = await isInUse(artifact)
       if (!isRunning.ok) return isRunning

@@ -38,8 +38,8 @@ export async function commitFiles(
   for (const file of files) await file.releaseUnlessRecorded()
   if (!admitted.ok) return admitted
   if (layout.kind === 'artifact' && layout.snapshot?.kind === 'literal') {
-    const { artifactDirectory, baseVersion, coordinates } = layout
-    await parts.remover.prune(repository, artifactDirectory, { ...coordinates, baseVersion })
+    const { artifactDirectory, baseVersion } = layout
+    parts.pruneQueue.recordDeploy(repository, artifactDirectory, baseVersion)
   }
   return ok(files.flatMap((file) => results.get(file) ?? []))
 }

@@ -60,7 +60,7 @@ export class MetadataUpload implements Upload {
     if (!done.ok) return done
     // Metadata is the last file that a client sends for a build, so old builds can be pruned.
     if (level.kind === 'version') {
-      await this.#parts.remover.prune(repository, artifactDirectory, level)
+      this.#parts.pruneQueue.recordDeploy(repository, artifactDirectory, level.baseVersion)
     }
     return ok({ outcome: 'replaced', path })
   }

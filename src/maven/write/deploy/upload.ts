@@ -12,14 +12,14 @@ import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
 import type { Admission, AdmissionRequest } from '../admission.ts'
 import type { Actor, AdmissionEntryPoint } from '../entry-points.ts'
-import type { Remover } from '../trash/remover.ts'
+import type { PruneQueue } from './prune-queue.ts'
 
 export type DeployerParts = {
   readonly store: ArtifactStore
   readonly facts: FactSource
   readonly tree: Tree
   readonly admission: Admission
-  readonly remover: Remover
+  readonly pruneQueue: PruneQueue
   /** The largest artifact accepted, in bytes. */
   readonly uploadBytesMax: number
 }

@@ -1,10 +1,9 @@
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type ArtifactFacts, type FileFact, isMainFile } from '../../model/file-fact.ts'
 import { type ArtifactPath, isStoredAsNamed, parseLayout } from '../../model/layout.ts'
-import { SnapshotBuilds, type SnapshotDirectory } from '../../model/metadata/snapshot-builds.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import { type ArtifactSelector, parentOf } from '../../model/selector.ts'
-import type { HostedRepository, Member } from '../../repositories/repository.ts'
+import type { Member } from '../../repositories/repository.ts'
 import { readEntries } from '../../store/entry-move.ts'
 import type { FactSource } from '../../store/facts.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
@@ -146,29 +145,6 @@ export class Remover {
     if (!all.ok) return all
     const files = all.value?.files.filter((file) => fileVersionsOf([file]).has(fileVersion)) ?? []
     return this.removeFiles(repository, artifactDirectory, { version, files }, options)
-  }
-
-  /**
-   * Permanently deletes the builds of a `-SNAPSHOT` version that exceed the repository's limit.
-   * Errors are ignored, since the next build prunes again.
-   */
-  async prune(
-    repository: HostedRepository,
-    artifactDirectory: string,
-    snapshot: SnapshotDirectory,
-  ): Promise<void> {
-    const { name, snapshotBuildsMax } = repository
-    if (snapshotBuildsMax === undefined) return
-    const { facts, store } = this.#parts
-    const versionFacts = await facts.ofVersion(name, artifactDirectory, snapshot.baseVersion)
-    if (!versionFacts.ok) return
-    const surplus = new SnapshotBuilds(versionFacts.value, snapshot).surplus(snapshotBuildsMax)
-    const paths = surplus.map(({ path }) => path)
-    const files = await readEntries(store, partitionKeyOf(name, artifactDirectory), paths)
-    if (!files.ok || files.value.length === 0) return
-    const cause = newRemovalCause(store, serverActor('surplus'))
-    const builds = { version: snapshot.baseVersion, files: files.value }
-    await this.removeFiles(repository, artifactDirectory, builds, { cause })
   }
 
   #checkNotPublishing({ name }: Member, path: string): Promise<Result<void, Refusal>> {

@@ -4,6 +4,7 @@ import { parseLayout } from '../../../../src/maven/model/layout.ts'
 import { newRemovalCause } from '../../../../src/maven/write/removal.ts'
 import { createPrincipal } from '../../../../src/slice/index.ts'
 import { openRepository } from '../../fixture.ts'
+import { pruningOf } from '../../pruning-fixture.ts'
 
 describe('a repository that keeps two builds of a SNAPSHOT', () => {
   const DIRECTORY = 'com/acme/app/1.0-SNAPSHOT'
@@ -23,6 +24,7 @@ describe('a repository that keeps two builds of a SNAPSHOT', () => {
     const metadata = `<metadata><groupId>com.acme</groupId><artifactId>app</artifactId><version>1.0-SNAPSHOT</version>
       <versioning><snapshot>${snapshot}</snapshot></versioning></metadata>`
     expect(await opened.put(`${DIRECTORY}/maven-metadata.xml`, metadata)).toBe('replaced')
+    await pruningOf(opened).finish()
   }
 
   async function files(): Promise<readonly string[]> {
@@ -87,6 +89,7 @@ describe('a repository that keeps two builds of a SNAPSHOT', () => {
       await opened.put(`${DIRECTORY}/app-1.0-SNAPSHOT.pom`, POM)
       await opened.put(`${DIRECTORY}/app-1.0-SNAPSHOT.jar`, `jar ${round}`)
     }
+    await pruningOf(opened).finish()
     const left = await files()
     expect(left.map((name) => name.replace(/-\d{8}\.\d{6}/, ''))).toEqual([
       'app-1.0-5.pom',
