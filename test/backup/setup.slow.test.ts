@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { aether } from '../cli/fixture.ts'
 import { freePort } from '../support/fixture/port.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
-import { type Admin, startNode } from './fixture.ts'
+import { type Admin, jarPath, startNode } from './fixture.ts'
 
 const OWN_SETTINGS = '# Our server\nrequest_log = false\n\n[mirror]\ntrusted_keys = []\n'
 
@@ -49,6 +49,9 @@ test('sets up a running node, and the other commands find its key', async () => 
 test('a node follows [backup] by itself, and keeps its schedule if the file is invalid', async () => {
   const { node, cwd, config } = await startInOwnDirectory()
   writeFileSync(config, '[backup]\ndirectory = "backups"\nkey_file = "backup.key"\n')
+  await expect.poll(() => node.server.output.stderr, { timeout: 40_000 }).toContain('has data')
+  expect(await schedulesOf(node)).toMatchObject([{ paused: 'empty', backups: [] }])
+  await node.deploy(jarPath('app'), Buffer.from('jar'))
   await expect
     .poll(() => node.server.output.stderr, { timeout: 40_000 })
     .toContain('a backup is complete')

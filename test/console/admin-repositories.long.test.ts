@@ -312,6 +312,7 @@ test('shows scheduled backups, and why they fail', async () => {
   mkdirSync(directory)
   const schedule = `[backup]\ndirectory = "${directory}"\nkey_file = "${root}/key"\nevery = "2s"`
   const { admin: operator, server } = await startCompany(schedule)
+  await operator.deploy('com.acme:app:1.0')
   const status = async () => JSON.parse((await operator.get('/api/v1/backup')).text).schedules[0]
   await expect
     .poll(async () => (await status()).backups.length, { timeout: 60_000 })
