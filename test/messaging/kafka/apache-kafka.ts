@@ -1,5 +1,6 @@
 /** Apache Kafka from Maven Central: its tools, and a broker on loopback. */
 import { type ChildProcess, spawn } from 'node:child_process'
+import { hash } from 'node:crypto'
 import { once } from 'node:events'
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -20,14 +21,15 @@ const PLAIN_LOGIN = 'org.apache.kafka.common.security.plain.PlainLoginModule req
 
 /** Has Maven fetch the broker and the tools; they are kept from run to run. */
 export async function kafkaClassPath(): Promise<string> {
-  const kept = join(tmpdir(), `aether-test-kafka-${KAFKA_VERSION}`)
+  const libraries = [
+    `org.apache.kafka:kafka_2.13:${KAFKA_VERSION}`,
+    `org.apache.kafka:kafka-tools:${KAFKA_VERSION}`,
+    'org.slf4j:slf4j-simple:1.7.36',
+  ]
+  const kept = join(tmpdir(), `aether-test-kafka-${hash('sha1', libraries.join())}`)
   if (!fs.existsSync(kept)) {
     const directory = fs.mkdtempSync(`${kept}-`)
-    const fetched = await new Maven(directory, 'http://127.0.0.1:1').fetchLibraries([
-      `org.apache.kafka:kafka_2.13:${KAFKA_VERSION}`,
-      `org.apache.kafka:kafka-tools:${KAFKA_VERSION}`,
-      'org.slf4j:slf4j-simple:1.7.36',
-    ])
+    const fetched = await new Maven(directory, 'http://127.0.0.1:1').fetchLibraries(libraries)
     if (!fs.existsSync(kept)) fs.renameSync(join(fetched, '..'), kept)
     fs.rmSync(directory, { recursive: true })
   }

@@ -1,6 +1,4 @@
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { cachedJar } from './cached-jar.ts'
 import { run } from './maven.ts'
 
 const SPRING_BOOT = '3.5.0'
@@ -11,16 +9,20 @@ type Program = {
   readonly dependencies: readonly string[]
   /** Its only class. */
   readonly source: string
+  /** Other files of the project, by path. */
+  readonly files?: Readonly<Record<string, string>>
+  readonly springBoot?: string
 }
 
 export const pomOf = ({
   name,
   dependencies,
+  springBoot = SPRING_BOOT,
 }: Program) => `<project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <parent>
     <groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-parent</artifactId>
-    <version>${SPRING_BOOT}</version>
+    <version>${springBoot}</version>
   </parent>
   <groupId>com.example</groupId><artifactId>${name}</artifactId><version>1.0</version>
   <dependencies>
@@ -175,21 +177,12 @@ export function springKafkaJar(): Promise<string> {
 }
 
 /** Has Maven build it from its own upstream; kept from run to run. */
-export async function build(program: Program): Promise<string> {
+export function build(program: Program): Promise<string> {
   const { name, source } = program
-  const kept = join(tmpdir(), `aether-test-spring-boot-${SPRING_BOOT}-${name}`)
-  const jar = join(kept, `${name}-1.0.jar`)
-  if (existsSync(jar)) return jar
-  // Another test may be building it too: only a finished jar gets the name.
-  mkdirSync(kept, { recursive: true })
-  const project = mkdtempSync(join(kept, 'build-'))
-  const file = join(project, `src/main/java/com/example/${/class (\w+)/.exec(source)?.[1]}.java`)
-  mkdirSync(dirname(file), { recursive: true })
-  writeFileSync(join(project, 'pom.xml'), pomOf(program))
-  writeFileSync(file, source)
-  const { code, output } = await run('mvn', ['-q', '-B', 'package'], { cwd: project })
-  if (code !== 0) throw new Error(output)
-  if (!existsSync(jar)) renameSync(join(project, `target/${name}-1.0.jar`), jar)
-  rmSync(project, { recursive: true })
-  return jar
+  const files = {
+    'pom.xml': pomOf(program),
+    [`src/main/java/com/example/${/class (\w+)/.exec(source)?.[1]}.java`]: source,
+    ...program.files,
+  }
+  return cachedJar(`${name}-1.0.jar`, files, (cwd) => run('mvn', ['-q', '-B', 'package'], { cwd }))
 }

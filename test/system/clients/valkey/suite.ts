@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -32,7 +33,7 @@ export class Suite {
   }
 
   static async fetch(): Promise<Suite> {
-    const home = `${HOME}-${process.getuid?.()}`
+    const home = `${HOME}-${process.getuid?.()}-${hash('sha1', CHANGES.join())}`
     const find = () => readdirSync(home).find((name) => /^redis-\d[\d.]*$/.test(name))
     mkdirSync(home, { recursive: true })
     if (find() === undefined) await fetchSource(home)
