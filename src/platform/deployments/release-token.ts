@@ -1,6 +1,62 @@
+/** Decides which changes to a blueprint a `release` token may apply. */
+import { isDeepStrictEqual } from 'node:util'
 import { type Blueprint, type Route, routeText, type SliceSpec } from '../blueprint/index.ts'
 import type { Deployment } from '../state/records.ts'
 import { type Author, secretsIn } from './checks.ts'
+
+/** Who may change a field. */
+type Rule<Owner> =
+  | 'free'
+  /** Every change needs an administrator. The text names the setting in the error. */
+  | { readonly fixed: string }
+  /** Lists what the field gives access to. Adding to that list needs an administrator. */
+  | { readonly reaches: (owner: Owner) => readonly string[] }
+
+/** A rule for every field, so that a new field does not compile until it has one. */
+type Rules<Owner> = Readonly<Record<keyof Owner, Rule<Owner>>>
+
+export const BLUEPRINT_RULES: Rules<Blueprint> = {
+  name: { fixed: 'the name' },
+  environment: { fixed: 'the environment or route_host' },
+  routeHost: { fixed: 'the environment or route_host' },
+  // `SLICE_RULES` covers the fields of each slice.
+  slices: { reaches: ({ slices }) => slices.map(describeSlice) },
+  // A service runs on every node, and so affects other blueprints.
+  requires: { reaches: ({ requires }) => requires.map(({ service }) => service) },
+  routes: { reaches: ({ routes }) => routes.map(describeRoute) },
+  minHealthyMs: 'free',
+  beforeRollout: { fixed: 'the [before_rollout] section' },
+  caches: { fixed: 'the [caches] section' },
+  services: { fixed: 'the [services] section' },
+}
+
+export const SLICE_RULES: Rules<SliceSpec> = {
+  name: { reaches: (slice) => [describeSlice(slice)] },
+  artifact: { reaches: (slice) => [describeSlice(slice)] },
+  env: { reaches: textSecretsOf },
+  config: { reaches: textSecretsOf },
+  hasConfigSecrets: { reaches: textSecretsOf },
+  files: { fixed: 'the "files" or "ports" setting' },
+  ports: { fixed: 'the "files" or "ports" setting' },
+  // Every `read` token can fetch the metrics path.
+  metrics: { fixed: 'the "metrics" setting' },
+  routeHost: { fixed: 'the route_host' },
+  isNamed: 'free',
+  instances: 'free',
+  autoscaling: 'free',
+  memoryBytes: 'free',
+  health: 'free',
+  healthPort: 'free',
+  startTimeoutMs: 'free',
+  stopTimeoutMs: 'free',
+  java: 'free',
+  classpath: 'free',
+  args: 'free',
+  isWorker: 'free',
+  isSingleton: 'free',
+  hasData: 'free',
+  isSticky: 'free',
+}
 
 /**
  * Returns the reason why a `release` token may not make this change, or undefined if the change is
@@ -12,87 +68,63 @@ export function releaseTokenViolation(
   current: Deployment | undefined,
 ): string | undefined {
   if (releases === undefined) return undefined
-  const { name, environment, routeHost, slices, caches, services, beforeRollout } = blueprint
+  const { name, slices } = blueprint
   if (releases !== name)
     return `the token '${by}' can only update the blueprint ${releases}, not ${name}`
   if (current === undefined)
     return `${name} is a new blueprint: an administrator has to apply it first`
-  if (environment !== current.environment || routeHost !== current.routeHost) {
-    return `the token cannot change the environment or route_host of ${name}: an administrator must apply this change`
-  }
-  const added = findAddition(blueprint, current)
-  if (added !== undefined) {
-    return `the token cannot add ${added} to ${name}: an administrator must apply this change`
-  }
-  if (JSON.stringify(caches) !== JSON.stringify(current.caches)) {
-    return `the token cannot change the [caches] section of ${name}: an administrator must apply this change`
-  }
-  if (JSON.stringify(services) !== JSON.stringify(current.services)) {
-    return `the token cannot change the [services] section of ${name}: an administrator must apply this change`
-  }
-  if (JSON.stringify(beforeRollout) !== JSON.stringify(current.beforeRollout)) {
-    return `the token cannot change the [before_rollout] section of ${name}: an administrator must apply this change`
-  }
-  // Every `read` token can fetch the metrics path.
-  const withNewMetrics = slices.find(({ name, metrics }) => {
-    const old = current.slices.find((it) => it.name === name)
-    return JSON.stringify(metrics) !== JSON.stringify(old?.metrics)
-  })
-  if (withNewMetrics !== undefined) {
-    return `the token cannot change the "metrics" setting of ${withNewMetrics.name}: an administrator must apply this change`
-  }
-  const accessOf = (slice: SliceSpec | undefined) => JSON.stringify([slice?.files, slice?.ports])
-  const changed = slices.find((slice) => {
-    return accessOf(slice) !== accessOf(current.slices.find((old) => old.name === slice.name))
-  })
-  if (changed === undefined) return undefined
-  return `the token cannot change the "files" or "ports" setting of ${changed.name}: an administrator must apply this change`
-}
-
-/** Describes the first secret, slice, service or route that `current` does not have. */
-function findAddition(
-  { slices, requires, routes }: Blueprint,
-  current: Deployment,
-): string | undefined {
-  const currentSecrets = new Set(textSecretsOf(current.slices))
-  const newSecret = textSecretsOf(slices).find((secret) => !currentSecrets.has(secret))
-  if (newSecret !== undefined) return `secret:${newSecret}`
-
-  const currentSlices = new Set(current.slices.map(withoutVersion))
-  const newSlice = slices.find((slice) => !currentSlices.has(withoutVersion(slice)))
-  if (newSlice !== undefined) return describeSlice(newSlice)
-
-  // Services and routes affect other blueprints: a service runs on every node, and a route may
-  // overlap another blueprint's route.
-  const currentServices = new Set(current.requires.map(({ service }) => service))
-  const newRequirement = requires.find(({ service }) => !currentServices.has(service))
-  if (newRequirement !== undefined) return newRequirement.service
-
-  const currentRoutes = new Set(current.routes.map(describeRoute))
-  return routes.map(describeRoute).find((route) => !currentRoutes.has(route))
-}
-
-/** Returns the names of the secrets that the slices use in `env` or `config`. */
-function textSecretsOf(slices: readonly SliceSpec[]): readonly string[] {
-  return slices
-    .flatMap(secretsIn)
-    .filter(({ setting }) => setting !== 'files')
-    .map(({ secret }) => secret)
+  const [change] = [
+    ...forbiddenChanges(BLUEPRINT_RULES, blueprint, [current]),
+    ...slices.flatMap((slice) => forbiddenChanges(SLICE_RULES, slice, current.slices)),
+  ]
+  return change && `the token cannot ${change}: an administrator must apply this change`
 }
 
 /**
- * Describes a route's host and path together with its options, which determine the public paths of
- * a program and the scope of its cookies.
+ * Describes the changes that break a rule. `next` must keep the fixed fields of its namesake in
+ * `current`, and may reach whatever any entry of `current` reaches.
  */
-function describeRoute({ host, path, keepsPrefix, skipsRewrite }: Route): string {
+function forbiddenChanges<Owner extends { readonly name: string }>(
+  rules: Rules<Owner>,
+  next: Owner,
+  current: readonly Owner[],
+): readonly string[] {
+  const previous = current.find(({ name }) => name === next.name)
+  return (Object.keys(rules) as (keyof Owner)[]).flatMap((field) => {
+    const rule: Rule<Owner> = rules[field]
+    if (rule === 'free') return []
+    if ('fixed' in rule) {
+      const isSame = isDeepStrictEqual(asStored(next[field]), asStored(previous?.[field]))
+      return isSame ? [] : `change ${rule.fixed} of ${next.name}`
+    }
+    const reached = new Set(current.flatMap(rule.reaches))
+    const added = rule.reaches(next).filter((target) => !reached.has(target))
+    return added.map((target) => `add ${target} to ${next.name}`)
+  })
+}
+
+/** Converts a value as storing it does, which drops undefined fields. */
+function asStored(value: unknown): unknown {
+  return JSON.parse(JSON.stringify(value ?? null))
+}
+
+/** Returns the secrets that a slice uses in `env` or `config`. */
+function textSecretsOf(slice: SliceSpec): readonly string[] {
+  return secretsIn(slice)
+    .filter(({ setting }) => setting !== 'files')
+    .map(({ secret }) => `secret:${secret}`)
+}
+
+/** Describes a whole route, so that only equal routes have the same description. */
+function describeRoute(route: Route): string {
+  const { method, host, path, slice, call, keepsPrefix, skipsRewrite, ...undescribed } = route
+  undescribed satisfies Record<string, never>
+  const target = call ? `${slice}:${call.method}(${call.parameters.join(', ')})` : slice
   const options = [keepsPrefix && 'keep_prefix', skipsRewrite && 'rewrite = false'].filter(Boolean)
-  return [routeText({ host, path }), ...options].join(' with ')
+  return [`${routeText({ method, host, path })} = "${target}"`, ...options].join(' with ')
 }
 
-function withoutVersion({ name, artifact }: SliceSpec): string {
-  return [name, ...artifact.split(':', 2)].join(':')
-}
-
-function describeSlice({ name, artifact, isNamed }: SliceSpec): string {
-  return isNamed ? `${artifact} as ${name}` : artifact
+/** Describes a slice without its version and classifier, which a release changes. */
+function describeSlice({ name, artifact }: SliceSpec): string {
+  return `${artifact.split(':', 2).join(':')} as ${name}`
 }

@@ -54,5 +54,5 @@ test('a release token changes versions, but no environment, host or slice name',
   expect(rejection('shop:1', 'shop:2')).toBeUndefined()
   expect(rejection('"staging"', '"default"')).toContain('environment')
   expect(rejection('Staging.', 'www.')).toContain('route_host')
-  expect(rejection('worker', 'billing')).toContain('com.acme:shop:1 as billing')
+  expect(rejection('worker', 'billing')).toContain('com.acme:shop as billing')
 })

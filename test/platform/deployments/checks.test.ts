@@ -41,7 +41,7 @@ test('a token that releases a blueprint changes versions, and nothing else', () 
     releaseTokenViolation(shop({ artifact: 'com.acme:web:2.0' }), ci, record.desired),
   ).toBeUndefined()
   expect(releaseTokenViolation(shop({ artifact: 'evil:web:2.0' }), ci, record.desired)).toMatch(
-    /evil:web:2.0/,
+    /evil:web as web/,
   )
   expect(releaseTokenViolation(shop({ env: { A: 'secret:root' } }), ci, record.desired)).toMatch(
     /secret:root/,
@@ -49,14 +49,14 @@ test('a token that releases a blueprint changes versions, and nothing else', () 
   const caching = { ...shop(), requires: [{ service: 'caching' }] }
   expect(releaseTokenViolation(caching, ci, record.desired)).toMatch(/caching/)
   const wider = { ...shop(), routes: [{ path: '/*', slice: 'web' }] }
-  expect(releaseTokenViolation(wider, ci, record.desired)).toMatch(/cannot add \/\* to/)
+  expect(releaseTokenViolation(wider, ci, record.desired)).toMatch(/cannot add \/\* = "web" to/)
   const kept = { ...record.desired, routes: [{ path: '/a/*', slice: 'web', keepsPrefix: true }] }
   const stripped = { ...kept, routes: [{ path: '/a/*', slice: 'web' }] }
   expect(releaseTokenViolation(kept, ci, kept)).toBeUndefined()
   expect(releaseTokenViolation(kept, ci, stripped)).toMatch(
-    /cannot add \/a\/\* with keep_prefix to/,
+    /cannot add \/a\/\* = "web" with keep_prefix to/,
   )
-  expect(releaseTokenViolation(stripped, ci, kept)).toMatch(/cannot add \/a\/\* to/)
+  expect(releaseTokenViolation(stripped, ci, kept)).toMatch(/cannot add \/a\/\* = "web" to/)
   expect(releaseTokenViolation(blueprint(), ci, record.desired)).toMatch(
     /can only update the blueprint shop, not other/,
   )
