@@ -7,8 +7,6 @@ import java.util.concurrent.*;
 public class OrderSystem implements Slice {
   record Body(String item) {}
 
-  record Lookup(String orderId) {}
-
   record Key(String cache, String key) {}
 
   record Expiring(String cache, String key, int value, Duration ttl) {}
@@ -22,7 +20,7 @@ public class OrderSystem implements Slice {
   interface Methods {
     String placeOrder(Body body);
 
-    String getOrderStatus(Lookup lookup);
+    String getOrderStatus(String orderId);
 
     List<Object> example(String name) throws Exception;
   }
@@ -48,8 +46,8 @@ public class OrderSystem implements Slice {
       return OrderSystem.this.placeOrder(body);
     }
 
-    public String getOrderStatus(Lookup lookup) {
-      return lookup.orderId() + " is placed";
+    public String getOrderStatus(String orderId) {
+      return orderId + " is placed";
     }
 
     public List<Object> example(String name) throws Exception {
@@ -102,7 +100,7 @@ public class OrderSystem implements Slice {
         caching.get(new Key("stock", "book")),
         invoker.invoke("artifact-repo", "exists", inventory, Boolean.class).join(),
         invoker.invoke("http-routing", "routes", null, List.class).join(),
-        invoker.invoke("inventory", "getOrderStatus", new Lookup("7"), String.class).join());
+        invoker.invoke("inventory", "getOrderStatus", "7", String.class).join());
   }
 
   private List<Object> messaging() throws Exception {

@@ -1,5 +1,7 @@
 package dev.aether.slice.internal;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.aether.slice.CallException;
 import dev.aether.slice.Idempotent;
 import java.lang.reflect.Method;
@@ -131,13 +133,34 @@ public final class Callee {
       return new Object[0];
     }
     try {
-      Object argument = json.read(input, type);
+      Object argument = readArgument(type, input);
       if (argument == null && type != Object.class) {
         throw new IllegalArgumentException("the input is missing");
       }
       return new Object[] {argument};
     } catch (IllegalArgumentException cause) {
       throw new CallException(CallException.Kind.REFUSED_INPUT, cause.getMessage());
+    }
+  }
+
+  /**
+   * Reads a method's input. A route such as {@code getOrder(orderId)} sends an object with one
+   * string, which a method with a scalar parameter receives unwrapped.
+   */
+  private Object readArgument(Type type, byte[] input) {
+    try {
+      return json.read(input, type);
+    } catch (IllegalArgumentException mismatch) {
+      if (input.length > 0
+          && JsonBinder.isScalar(type)
+          && JsonParser.parse(new String(input, UTF_8)) instanceof Map<?, ?> parameters
+          && parameters.size() == 1) {
+        var parameter = parameters.entrySet().iterator().next();
+        if (parameter.getValue() instanceof String text) {
+          return JsonBinder.TEXTS.bind(text, type, parameter.getKey().toString());
+        }
+      }
+      throw mismatch;
     }
   }
 

@@ -98,6 +98,18 @@ final class JsonBinder {
     return bindScalarOrObject(json, type, path);
   }
 
+  /** Reports whether the type is read from a single string, number or boolean. */
+  static boolean isScalar(Type type) {
+    return type instanceof Class<?> raw
+        && (raw.isPrimitive()
+            || raw.isEnum()
+            || raw == String.class
+            || raw == Boolean.class
+            || raw == Character.class
+            || Number.class.isAssignableFrom(raw)
+            || TextTypes.PARSERS.containsKey(raw));
+  }
+
   private Object bindScalarOrObject(Object json, Type type, String path) {
     Class<?> raw = rawOf(type);
     if (raw == String.class) {
