@@ -14,7 +14,7 @@ import {
   systemProperties,
   userJvmOptions,
 } from './jvm-options.ts'
-import { LISTENING, shutdownVariables } from './listening.ts'
+import { dependentVariables, LISTENING, shutdownVariables } from './listening.ts'
 import type { HostedModule } from './module-host.driver.ts'
 import type { ClassPath, JarRefusal, Program } from './program.ts'
 import { shareClasses } from './shared-classes.process.ts'
@@ -88,6 +88,7 @@ export async function prepareLaunch(
       HOME: cwd,
       ...(options.temporary && { TMPDIR: options.temporary }),
       ...LISTENING,
+      ...dependentVariables(env, options.args),
       ...(options.stopTimeoutMs && shutdownVariables(options.stopTimeoutMs)),
       AETHER_URL: platform.url,
       AETHER_TOKEN: platform.token,

@@ -12,6 +12,10 @@ export const LISTENING: Readonly<Record<string, string>> = {
   SERVER_ADDRESS: '127.0.0.1',
   SERVER_HOST: '127.0.0.1',
   SERVER_FORWARD_HEADERS_STRATEGY: 'framework',
+  // Spring Boot 4.2 has a second name for the strategy, and does not start if both have a value.
+  // An empty variable hides the value in the jar.
+  SERVER_REQUEST_HEADER_FORWARDED_STRATEGY: '',
+  SERVER_REQUEST_HEADER_FORWARDED_USE_PREFIX: 'true',
   SERVER_SHUTDOWN: 'graceful',
   SPRING_LIFECYCLE_TIMEOUT_PER_SHUTDOWN_PHASE: '8s',
   QUARKUS_HTTP_PORT: '{port}',
@@ -27,6 +31,30 @@ export const LISTENING: Readonly<Record<string, string>> = {
   // Play.
   PLAY_HTTP_PORT: '{port}',
   PLAY_HTTP_ADDRESS: '127.0.0.1',
+}
+
+/**
+ * Variables that apply only if the slice has a certain setting. The patterns match a variable, an
+ * argument or a system property.
+ */
+const DEPENDENT_VARIABLES = [
+  // Spring Boot rejects this address without a separate port. A fixed port keeps its address, since
+  // other machines may rely on it.
+  [/management[._]server[._]port=(\{port:|\$\{PORT_)/i, 'MANAGEMENT_SERVER_ADDRESS', '127.0.0.1'],
+  [/quarkus[._]management[._]port=(\{port:|\$\{PORT_)/i, 'QUARKUS_MANAGEMENT_HOST', '127.0.0.1'],
+  [/server[._]request[._]header[._]forwarded[._]strategy=/i, 'SERVER_FORWARD_HEADERS_STRATEGY', ''],
+] as const
+
+/** Returns the variables that a slice's own settings call for. They override `LISTENING`. */
+export function dependentVariables(
+  env: Readonly<Record<string, string>>,
+  args: readonly string[],
+): Readonly<Record<string, string>> {
+  const settings = [...args, ...Object.entries(env).map(([name, value]) => `${name}=${value}`)]
+  const matching = DEPENDENT_VARIABLES.filter(([pattern]) =>
+    settings.some((it) => pattern.test(it)),
+  )
+  return Object.fromEntries(matching.map(([, name, value]) => [name, value]))
 }
 
 /** Share of the stop timeout for in-flight requests. The rest is for closing resources. */
