@@ -1,4 +1,5 @@
 export { serviceOwner } from './agent/instance-token.ts'
+export { outdatedRunners } from './agent/outdated-runners.ts'
 export { decodeDirectories } from './data/directory-list.ts'
 export { artifactsInUse } from './deployments/artifacts-in-use.ts'
 export type { Author } from './deployments/checks.ts'

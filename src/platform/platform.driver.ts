@@ -428,6 +428,7 @@ export class Platform {
         memoryBytes: memoryForInstances(),
         ...this.#local.javas.report,
         withoutUsers: this.#local.reasonForNoUsers,
+        runnerLevel: this.#local.connection.runner?.level,
         router: this.routes.url,
         services: this.feed.statuses,
         ...releasedHostFields(this.feed.statuses),

@@ -62,4 +62,4 @@ function describeMissingListener(port: number | undefined): string {
 }
 
 const RUNNER_TOO_OLD =
-  'TLS is not available yet: the aether-runner process is from an older version. To update it, stop that process. This restarts all instances on this node'
+  'TLS is not available yet: the aether-runner process is from an older version. To update it, run aether stop on this node and start it again'

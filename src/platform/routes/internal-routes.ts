@@ -1,7 +1,7 @@
 /** The rules for routes that are served only on the routers' loopback listeners. */
 
-import type { NodeId } from '../../base/ids.ts'
 import { internalHostOf, isInternalHost } from '../../base/internal-host.ts'
+import { RUNNER_UPDATE_ADVICE } from '../../base/runner-advice.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { INTERNAL_ROUTES_FEATURE, type RouteTable } from '../../slice/route-table/index.ts'
 import {
@@ -19,6 +19,7 @@ import {
   routingKeyOf,
 } from '../blueprint/index.ts'
 import type { PlatformRefusal } from '../refusal.ts'
+import { RUNNER_LEVELS } from '../runner/protocol.ts'
 import { descriptorOf } from '../services/descriptors.ts'
 import { processesOf } from '../services/outages.ts'
 import type { Records, ServiceVersion } from '../state/records.ts'
@@ -85,10 +86,21 @@ export function unservedInternalRoutes(
     const detail = `some nodes run a version of ${service} that does not support internal routes. Upgrade it: aether infra upgrade ${shellWord(service)}`
     return [{ path, detail }]
   }
-  return nodesWithoutListener(service, routers.reports).map((node) => {
-    const detail = `the router on ${node} has no listener for internal routes. For the reason and the fix, see: aether logs ${shellWord(service)}`
+  return nodesWithoutListener(service, routers.reports).map(({ node, host }) => {
+    const fix =
+      (host.runnerLevel ?? 0) > RUNNER_LEVELS.unannounced
+        ? 'Its port is in use: set internal_port in [routing] of aether.toml. Then'
+        : 'Unless its internal_port is in use, the aether-runner process is older than 0.7.0. To update it,'
+    const detail = `the router on ${node} has no listener for internal routes. ${fix} ${RUNNER_UPDATE_ADVICE}`
     return { path, detail }
   })
+}
+
+/** Returns the nodes whose router supports internal routes, but has no listener for them. */
+export function nodesWithoutInternalRoutes(routers: Routers): readonly NodeReport[] {
+  return [...routers.services.keys()]
+    .filter((service) => descriptorsOf(service, routers).every(servesInternalRoutes))
+    .flatMap((service) => nodesWithoutListener(service, routers.reports))
 }
 
 /** Returns the descriptors of all versions of a service that nodes may run. */
@@ -100,14 +112,12 @@ function descriptorsOf(service: string, { descriptors, services }: Routers): Ser
   return selected === undefined ? recorded : [selected, ...recorded]
 }
 
-function nodesWithoutListener(service: string, reports: readonly NodeReport[]): NodeId[] {
-  return reports.flatMap(({ node, host }) => {
+function nodesWithoutListener(service: string, reports: readonly NodeReport[]): NodeReport[] {
+  return reports.filter(({ node, host }) => {
     // A node keeps the last status of a router that has stopped.
     const isRunning = processesOf(service, node, reports).some(({ state }) => state === 'healthy')
     const status = isRunning ? host.services?.[service] : undefined
-    if (status === undefined) return []
-    const hasListener = status.features?.includes(INTERNAL_ROUTES_FEATURE)
-    return hasListener ? [] : [node]
+    return status !== undefined && !status.features?.includes(INTERNAL_ROUTES_FEATURE)
   })
 }
 

@@ -6,7 +6,13 @@ import { HealthyTimes } from './healthy-times.ts'
 import { LeaseRenewal, type NodeLease } from './lease-renewal.ts'
 import { receiveMessages, sendMessage } from './messages.tcp.ts'
 import { socketPath } from './paths.disk.ts'
-import { ALIVE_MS, type InstanceSpec, type InstanceStatus, type RunnerMessage } from './protocol.ts'
+import {
+  ALIVE_MS,
+  type InstanceSpec,
+  type InstanceStatus,
+  RUNNER_LEVELS,
+  type RunnerMessage,
+} from './protocol.ts'
 import { killRunner, startRunner } from './start.process.ts'
 
 export type RunnerOptions = NodeLease & {
@@ -39,6 +45,7 @@ export class Runner {
   /** Whether a runner started by this process is running, or has only just failed. */
   #isStarting = false
   /** Time since the last message, counted while a runner is expected to respond. */
+  #level: number | undefined
   #silentMs = 0
   #isClosed = false
 
@@ -72,6 +79,12 @@ export class Runner {
   /** Whether the runner is from an older release, and would ignore newer spec fields. */
   get isOutdated(): boolean {
     return this.#socket !== undefined && this.#healthyTimes.isRunnerOutdated
+  }
+
+  /** One of `RUNNER_LEVELS`, or undefined without a runner. */
+  get level(): number | undefined {
+    if (this.#socket === undefined) return undefined
+    return this.isOutdated ? RUNNER_LEVELS.withoutProgramSettings : this.#level
   }
 
   /** Sets the complete list of instances. The list is sent only while the node's lease is valid. */
@@ -145,9 +158,10 @@ export class Runner {
         this.#renewal.connected((message) => sendMessage(socket, message))
       })
       receiveMessages(socket, (message) => {
-        const { kind, instances } = message as RunnerMessage
+        const { kind, instances, level = RUNNER_LEVELS.unannounced } = message as RunnerMessage
         this.#silentMs = 0
         if (kind === 'state' && !this.#isClosed) {
+          this.#level = level
           this.#options.onState(this.#healthyTimes.complete(instances, performance.now()))
         }
         resolve()

@@ -136,6 +136,8 @@ export type TaskExit = {
   readonly reason: string
   /** Whether the task was interrupted by the loss of its node or runner. */
   readonly isUnknown?: boolean | undefined
+  /** Whether the log differs from what the program wrote. Runners of 0.7.0 omit it. */
+  readonly isOutputIncomplete?: boolean | undefined
 }
 
 export type NodeMessage =
@@ -165,7 +167,12 @@ export type LateHeartbeat = {
 export type RunnerMessage = {
   readonly kind: 'state'
   readonly instances: readonly InstanceStatus[]
+  /** One of `RUNNER_LEVELS`. Runners of 0.7.0 and older omit it. */
+  readonly level?: number | undefined
 }
+
+/** What a node can tell about its runner's age. Add a level for a feature that needs a new runner. */
+export const RUNNER_LEVELS = { withoutProgramSettings: 1, unannounced: 2, current: 3 } as const
 
 /**
  * Interval of a node's heartbeats. Several fit into the shortest `outlivesNodeMs`, which is a

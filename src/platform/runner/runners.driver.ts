@@ -52,6 +52,10 @@ export class Runners {
     return this.#current.runner?.isOutdated ?? false
   }
 
+  get level(): number | undefined {
+    return this.#current.runner?.level
+  }
+
   /** Sets the complete list of instances. */
   run(specs: readonly InstanceSpec[]): void {
     this.#specs = specs

@@ -48,6 +48,8 @@ export type HostReport = ReleasedHostFields & {
    * data of the node and of other slices.
    */
   readonly withoutUsers?: string | undefined
+  /** One of `RUNNER_LEVELS`. Absent without a runner, and in reports of 0.7.0 and older. */
+  readonly runnerLevel?: number | undefined
   /** URL at which other nodes reach this node's HTTP router, if it runs one. */
   readonly router?: string | undefined
   /** Status reported by each service on this node. */

@@ -11,6 +11,7 @@ import type { NodeId } from '../../../base/ids.ts'
 import type { JobStatus } from '../../../base/jobs.ts'
 import type { ControlStore } from '../../../base/port.ts'
 import { err, ok } from '../../../base/result.ts'
+import { outdatedRunners } from '../../../platform/index.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
 import { LAST_BACKUP } from '../../backup/control-keys.ts'
 import { HISTORY_STEP_MS, HISTORY_WINDOW_MS } from '../../metrics/request-history.ts'
@@ -48,7 +49,13 @@ export function nodeReportRoutes(platform: Platform, control: ControlStore): Rou
     route(getDiagnostics, async () => {
       const { responses, silent } = await platform.askAll<NodeDiagnostics>('diagnostics')
       const nodes = responses.map(({ node, answer }) => ({ node, ...answer }))
-      return ok({ nodes, silent, oldS3Keys: platform.clientKeys.withPrevious(FILES) })
+      const { services } = platform.state.records
+      return ok({
+        nodes,
+        silent,
+        oldS3Keys: platform.clientKeys.withPrevious(FILES),
+        outdatedRunners: outdatedRunners({ services, reports: platform.statusReports.reports }),
+      })
     }),
 
     route(startBackup, async ({ body: { node } }) => {
