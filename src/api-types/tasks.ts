@@ -17,6 +17,8 @@ export const Task = z.object({
   state: z.enum(['pending', 'running', 'succeeded', 'failed', 'unknown']),
   /** Set if the program has exited by itself. */
   exitCode: z.optional(z.number()),
+  /** Set if the log has dropped some output, or has split a long line of stdout. */
+  isOutputIncomplete: z.optional(z.boolean()),
   /** What the task is doing or how it ended, such as "exited with code 0". */
   reason: z.string(),
 })
@@ -30,6 +32,7 @@ export const TaskOutput = z.object({
       lines: z.array(
         z.object({
           timeMs: z.number(),
+          /** A line of the stream `aether` reports missing output. */
           stream: z.enum(['stdout', 'stderr', 'aether']),
           text: z.string(),
         }),
@@ -45,6 +48,8 @@ export type TaskOutput = Infer<typeof TaskOutput>
 /** The `file` or `offset` of a position in a task's output. */
 const Position = z.optional(z.coerce.number().check(z.multipleOf(1), z.gte(0), z.lte(2 ** 31)))
 
+const Text = z.string().check(z.refine((text) => !text.includes('\0')))
+
 export const runTask = endpoint({
   method: 'POST',
   path: '/blueprints/{name}/tasks',
@@ -53,10 +58,12 @@ export const runTask = endpoint({
   audit: { action: 'run-task' },
   body: z.strictObject({
     slice: z.optional(z.string()),
-    args: z.array(z.string().check(z.refine((text) => !text.includes('\0')))),
+    args: z.array(Text),
+    /** Variables in addition to the slice's. The value `secret:<name>` refers to a secret. */
+    env: z.optional(z.record(z.string().check(z.regex(/^[A-Za-z_]\w*$/)), Text)),
   }),
   usage:
-    'The request body must specify "args", a list of strings without NUL characters, and "slice" unless the blueprint has only one slice.',
+    'The request body must specify "args", a list of strings without NUL characters, and "slice" unless the blueprint has only one slice. The names in "env" may contain only letters, digits and _.',
   status: 202,
   response: Task,
 })
@@ -82,8 +89,8 @@ export const getTask = endpoint({
 export const stopTask = endpoint({
   method: 'POST',
   path: '/blueprints/{name}/tasks/{id}/stop',
-  summary: 'Stop a task',
-  right: 'administer',
+  summary: 'Stop a task; a release token can stop only the task of a rollout',
+  right: 'release',
   audit: { action: 'stop-task' },
   status: 202,
   response: Task,

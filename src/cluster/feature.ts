@@ -190,6 +190,10 @@ export const FEATURES = {
    * roll out a revision without waiting for its task.
    */
   tasks: 9,
+  /** Tasks with their own variables or a timeout, which older nodes would run without them. */
+  'task-settings': 10,
+  /** Grants of `view`. Older nodes ignore them, and would not remove them with their subject. */
+  'view-grants': 10,
   /** Routes for the hosts `internal:<environment>`. */
   'internal-routes': 9,
   /** Slices with `metrics`, which older nodes would not offer to Prometheus. */

@@ -55,6 +55,7 @@ const UNSUPPORTED = {
   'client-keys': 'cannot yet rotate the keys that blueprints use to access services',
   'service-descriptors': 'does not support services defined by a service.toml file yet',
   tasks: 'does not support tasks yet',
+  'task-settings': 'supports neither variables nor a timeout for tasks yet',
 }
 
 export type PlatformFeature = keyof typeof UNSUPPORTED

@@ -1,7 +1,7 @@
 export { parseSliceArtifact } from '../../slice/index.ts'
 export { sliceNameOf } from './artifact.ts'
 export type { Autoscaling } from './autoscaling.ts'
-export { chooseSlice } from './before-rollout.ts'
+export { chooseSlice, unknownPortIn } from './before-rollout.ts'
 export * from './blueprint.ts'
 export type { Fault } from './fault.ts'
 export type * from './instance.ts'

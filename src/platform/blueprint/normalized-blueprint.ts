@@ -1,5 +1,6 @@
 import { isInternalHost } from '../../base/internal-host.ts'
 import type { Autoscaling } from './autoscaling.ts'
+import type { BeforeRollout } from './before-rollout.ts'
 import { type Blueprint, isUncheckedWorker, minHealthyMsOf } from './blueprint.ts'
 import type { CacheConfig, CacheConfigs } from './caches.ts'
 import { type Route, routingKeyOf } from './route.ts'
@@ -21,7 +22,7 @@ export function normalizeBlueprint(blueprint: Blueprint): Readonly<Record<string
       min_healthy_time: hasTwoDefaults ? undefined : durationText(minHealthyMsOf(blueprint)),
     },
     slices: Object.fromEntries(slices.map((slice) => [keyOf(slice), settingsOf(slice)])),
-    ...(blueprint.beforeRollout && { before_rollout: blueprint.beforeRollout }),
+    ...(blueprint.beforeRollout && { before_rollout: taskSettingsOf(blueprint.beforeRollout) }),
     routing: Object.fromEntries(routes.map((route) => [routingKeyOf(route), targetOf(route)])),
     ...(caches && { caches: cacheTablesOf(caches) }),
     ...(services && { services }),
@@ -50,6 +51,10 @@ function settingsOf(slice: SliceSpec): object {
     files: slice.files,
     config: unlessEmpty(config),
   }
+}
+
+function taskSettingsOf({ slice, args, env, timeoutMs }: BeforeRollout): object {
+  return { slice, args, timeout: timeoutMs && durationText(timeoutMs), env }
 }
 
 function rangeOf(autoscaling: Autoscaling): object {

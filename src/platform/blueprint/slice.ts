@@ -39,6 +39,8 @@ const VariableName = z
   .string()
   .regex(/^[A-Za-z_]\w*$/, 'a variable name may contain only letters, digits and _')
 
+export const Variables = z.record(VariableName, Text)
+
 const PORT_NAME_RULE = 'must be a name of lowercase letters and digits, such as "admin"'
 const PortName = z.string(PORT_NAME_RULE).regex(/^[a-z][a-z0-9]{0,19}$/, PORT_NAME_RULE)
 
@@ -98,7 +100,7 @@ const Settings = z.strictObject({
     .regex(/^[\w.][\w./+-]{0,199}$/, CLASSPATH_RULE)
     .optional(),
   /** Environment variables. The value `secret:<name>` refers to a secret. */
-  env: z.record(VariableName, Text).default({}),
+  env: Variables.default({}),
   /**
    * Command-line arguments. `{port}` and `{port:<name>}` are replaced by port numbers here, in
    * `env` and in `files`.
@@ -273,4 +275,4 @@ export function contradictionsIn(slice: SliceSpec): readonly Fault[] {
  * Matches a placeholder such as `{port:admin}`, which the runner replaces. Does not match the
  * program's own syntax, such as `${port:8080}`.
  */
-const NAMED_PORT = /(?<![${])\{port:([a-z][a-z0-9]*)\}/g
+export const NAMED_PORT = /(?<![${])\{port:([a-z][a-z0-9]*)\}/g

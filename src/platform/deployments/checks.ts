@@ -40,6 +40,19 @@ export function secretsIn(slice: SliceSpec) {
   })
 }
 
+/** Returns the secrets in a task's own variables, in the format of `secretsIn`. */
+export function taskSecretsIn(env: SliceSpec['env'] | undefined) {
+  return secretsBelow(env, ['before_rollout', 'env']).map((use) => ({ ...use, setting: 'env' }))
+}
+
+/** Returns the secrets that a blueprint's slices and its task use. */
+export function blueprintSecretsIn({
+  slices,
+  beforeRollout,
+}: Pick<Blueprint, 'slices' | 'beforeRollout'>) {
+  return [...slices.flatMap(secretsIn), ...taskSecretsIn(beforeRollout?.env)]
+}
+
 /** Returns warnings for `secret:<name>` references in settings where secrets are not expanded. */
 export function unreplacedSecrets({
   slices,
@@ -63,10 +76,17 @@ export function unreplacedSecrets({
 
 /** Returns errors for secrets that do not exist, and for binary secrets that are used as text. */
 export function unknownSecrets(
-  { slices }: Pick<Blueprint, 'slices'>,
+  blueprint: Pick<Blueprint, 'slices' | 'beforeRollout'>,
+  records: Pick<Records, 'secrets'>,
+): Fault[] {
+  return unusableSecrets(blueprintSecretsIn(blueprint), records)
+}
+
+export function unusableSecrets(
+  uses: ReturnType<typeof secretsIn>,
   { secrets }: Pick<Records, 'secrets'>,
 ): Fault[] {
-  return slices.flatMap(secretsIn).flatMap(({ secret, setting, path }) => {
+  return uses.flatMap(({ secret, setting, path }) => {
     const found = secrets.get(secret)
     if (found === undefined) {
       const detail = `there is no secret "${secret}"; create it with: aether secret set ${shellWord(secret)}`

@@ -17,6 +17,7 @@ import { readClassPathList } from '../state/class-path-list.ts'
 import type { Deployment, Records } from '../state/records.ts'
 import type { TaskRecord } from '../state/task-record.ts'
 import { taskNotes } from '../tasks/new-task.ts'
+import { taskWarnings } from '../tasks/task-warnings.ts'
 import { changesOf } from './changes.ts'
 import { placementFaults, unreplacedSecrets } from './checks.ts'
 import { environmentWarnings } from './environment-warnings.ts'
@@ -73,6 +74,7 @@ export async function planDeployment(
     classPaths: thinSlices.length > 0 ? classPaths : undefined,
     notes: [
       ...taskNotes(parts.task),
+      ...taskWarnings(next),
       ...directoryNotes(next, records),
       ...earlyStopWarnings(current, next, parts),
       ...workerNotes(current, next),

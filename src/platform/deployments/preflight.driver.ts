@@ -183,6 +183,7 @@ function featuresUsedBy(blueprint: Blueprint): readonly PlatformFeature[] {
   if (environment || routeHost) features.push('environments')
   if (slices.some((slice) => slice.isNamed || slice.stopTimeoutMs)) features.push('slice-options')
   if (beforeRollout !== undefined) features.push('tasks')
+  if (beforeRollout?.env || beforeRollout?.timeoutMs) features.push('task-settings')
   return features
 }
 

@@ -15,7 +15,8 @@ import {
   versionsIn,
 } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
-import { secretsIn } from './checks.ts'
+import { unfinishedTasks } from '../state/task-record.ts'
+import { blueprintSecretsIn, taskSecretsIn } from './checks.ts'
 import { pinsIn, usesUnpinned, versionKey, withPins } from './secret-versions.ts'
 
 type SecretChange = {
@@ -126,10 +127,14 @@ export class Secrets {
    * those settings.
    */
   #findBlueprintUsing(name: string, settings?: readonly string[]): string | undefined {
-    for (const { record } of this.#options.state.records.blueprints.values()) {
-      const isUsed = versionsIn(record)
-        .flatMap(({ slices }) => slices)
-        .flatMap(secretsIn)
+    const { blueprints, tasks } = this.#options.state.records
+    for (const [blueprint, { record }] of blueprints) {
+      const ownTasks = unfinishedTasks(tasks).filter((task) => task.blueprint === blueprint)
+      const uses = [
+        ...versionsIn(record).flatMap(blueprintSecretsIn),
+        ...ownTasks.flatMap(({ env }) => taskSecretsIn(env)),
+      ]
+      const isUsed = uses
         .filter(({ setting }) => settings === undefined || settings.includes(setting))
         .some(({ secret }) => secret === name)
       if (isUsed) return record.desired.name

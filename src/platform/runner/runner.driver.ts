@@ -120,7 +120,8 @@ export class InstanceHost {
     if (spec.task !== undefined) {
       // Readers rely on the log being complete once the exit is reported.
       await log.close()
-      this.step({ kind: 'ended', id, reason, code: instance.exitCode })
+      const isOutputIncomplete = log.isIncomplete || undefined
+      this.step({ kind: 'ended', id, reason, code: instance.exitCode, isOutputIncomplete })
       return this.#releaseLog(id)
     }
     this.step({ kind: 'ended', id, reason })

@@ -12,10 +12,10 @@ export const TASK_INTERRUPTED: TaskExit = {
  * omitted, since many programs exit with 0 on SIGTERM.
  */
 export function taskExitOf(
-  { code, reason, isUnknown }: TaskExit,
+  { code, reason, isUnknown, isOutputIncomplete }: TaskExit,
   phase: Phase,
   stopReason: string | undefined,
 ): TaskExit {
-  if (phase.kind !== 'stopping') return { code, reason, isUnknown }
+  if (phase.kind !== 'stopping') return { code, reason, isUnknown, isOutputIncomplete }
   return { reason: stopReason ?? reason, isUnknown: phase.after === 'away' }
 }

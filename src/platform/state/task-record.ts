@@ -17,6 +17,13 @@ export type TaskRecord = {
   readonly classPathList?: Digest | undefined
   readonly memoryBytes: number
   readonly args: readonly string[]
+  /** Variables in addition to the slice's. Secrets are references, never values. */
+  readonly env?: Readonly<Record<string, string>> | undefined
+  readonly timeoutMs?: number | undefined
+  /** When the task was claimed, by the clock of its node. Absent if an older node has claimed it. */
+  readonly startedMs?: number | undefined
+  /** Set when the task has exceeded `timeoutMs`, and has to stop. */
+  readonly isOverdue?: true | undefined
   /** The only node that may run the task. */
   readonly node: NodeId
   /** Whether the task comes from the blueprint's `[before_rollout]`. */
@@ -26,10 +33,11 @@ export type TaskRecord = {
   readonly state: 'pending' | 'running' | TaskResult['state']
   /** Identifies the node process that set the state to `running`. Only that process may start it. */
   readonly claim?: string | undefined
-  /** The administrator who has requested that the task stops. */
+  /** Who has requested that the task stops. */
   readonly stoppedBy?: string | undefined
   readonly exitCode?: number | undefined
   readonly reason?: string | undefined
+  readonly isOutputIncomplete?: boolean | undefined
 }
 
 export type TaskResult = {

@@ -11,7 +11,10 @@ import { type DeployedSlice, type Deployment, encodeRecord, TASKS } from '../sta
 import { isFinished, type TaskRecord } from '../state/task-record.ts'
 import { awaitedTask } from './rollout-gate.ts'
 
-type TaskRequest = Pick<TaskRecord, 'blueprint' | 'args' | 'isBeforeRollout' | 'by' | 'createdMs'>
+type TaskRequest = Pick<
+  TaskRecord,
+  'blueprint' | 'args' | 'env' | 'timeoutMs' | 'isBeforeRollout' | 'by' | 'createdMs'
+>
 
 /** Returns a pending task on a node that has room for it, or the reason why no node has room. */
 export function newTask(
@@ -73,7 +76,8 @@ export function planRolloutTask(
     return !hasFailed
   })
   if (equivalent !== undefined) return ok({ taskId: equivalent.taskId })
-  const request = { blueprint, args: beforeRollout.args, isBeforeRollout: true, by, createdMs }
+  const { args, env, timeoutMs } = beforeRollout
+  const request = { blueprint, args, env, timeoutMs, isBeforeRollout: true, by, createdMs }
   const created = newTask(request, slice, layout, requestId)
   if (!created.ok) return err({ path: ['before_rollout'], detail: created.error })
   return ok({ taskId: created.value.id, created: created.value })
@@ -103,6 +107,8 @@ export function taskNotes(created: TaskRecord | undefined): readonly string[] {
   return created === undefined ? [] : [`before the rollout, a task runs ${commandOf(created)}`]
 }
 
-function commandOf({ artifact, args }: TaskRecord): string {
-  return [artifact, ...args.map((arg) => shellWord(arg))].join(' ')
+/** Describes a task's command. It omits the values of variables, which may be confidential. */
+function commandOf({ artifact, args, env }: TaskRecord): string {
+  const command = [artifact, ...args.map((arg) => shellWord(arg))].join(' ')
+  return env === undefined ? command : `${command}, and sets ${Object.keys(env).join(', ')}`
 }

@@ -24,6 +24,7 @@ import {
   lostResultOf,
   resultOf,
   stopResultOf,
+  timeoutChangeOf,
   versionOf,
 } from './task-rules.ts'
 
@@ -151,22 +152,25 @@ export class TaskAgent {
   #nextChange(task: TaskRecord, records: Records): Partial<TaskRecord> | undefined {
     if (task.state === 'running') {
       const status = this.#statuses.find(({ id }) => id === task.id)
-      if (status === undefined) return stopResultOf(task, records)
-      return status.exit && resultOf(status.exit)
+      const timeout = timeoutChangeOf(task, Date.now())
+      if (status === undefined) return stopResultOf(task, records) ?? timeout
+      if (status.exit === undefined) return timeout
+      return { ...resultOf(status.exit), isOutputIncomplete: status.exit.isOutputIncomplete }
     }
     const slice = versionOf(task, records)?.slices.find(({ name }) => name === task.slice)
     if (slice === undefined) return notStarted('its revision was replaced or deleted')
     if (blockerOf(task, records, this.#options.isActive) !== undefined) return undefined
     const { claim, launch } = this.#preparations.get(task.id) ?? this.#prepare(task, slice)
     if (launch === undefined) return undefined
-    return launch.ok ? { state: 'running', claim } : notStarted(launch.error.detail)
+    if (!launch.ok) return notStarted(launch.error.detail)
+    return { state: 'running', claim, startedMs: Date.now() }
   }
 
-  #prepare({ id, blueprint, args }: TaskRecord, slice: DeployedSlice): Preparation {
+  #prepare({ id, blueprint, args, env: taskEnv }: TaskRecord, slice: DeployedSlice): Preparation {
     const { prepare, newRequestId } = this.#options
     const preparation: Preparation = { claim: newRequestId(), launch: undefined }
     this.#preparations.set(id, preparation)
-    const env = { ...slice.env, AETHER_TASK: id }
+    const env = { ...slice.env, ...taskEnv, AETHER_TASK: id }
     void prepare({
       id,
       blueprint,
@@ -232,7 +236,7 @@ function blueprintUnchanged(name: string, { blueprints }: Records): ControlPreco
 /** Placeholder launch for a task that an earlier process of this node has claimed. */
 const NO_LAUNCH: Launch = { command: '', args: [], env: {}, cwd: '/', memoryBytes: 0 }
 
-/** Time limit for spawning the process. A task has no health check, and may run for any time. */
+/** Time limit for spawning the process. A task has no health check. */
 const START_TIMEOUT_MS = 2 * 60_000
 
 const POLL_INTERVAL_MS = 500

@@ -45,12 +45,24 @@ export function blockerOf(
 
 /** Returns the result of a task that has to stop, or undefined if it may continue. */
 export function stopResultOf(
-  { blueprint, stoppedBy }: TaskRecord,
+  { blueprint, stoppedBy, isOverdue, timeoutMs = 0 }: TaskRecord,
   { blueprints }: TaskRecords,
 ): TaskResult | undefined {
   if (stoppedBy !== undefined) return { state: 'failed', reason: `was stopped by ${stoppedBy}` }
+  if (isOverdue) {
+    return { state: 'failed', reason: `was stopped after its timeout of ${timeoutMs / 1_000} s` }
+  }
   if (blueprints.has(blueprint)) return undefined
   return { state: 'failed', reason: 'was stopped, because its blueprint was deleted' }
+}
+
+/** Returns the change that stops a running task, if it has just exceeded its timeout. */
+export function timeoutChangeOf(
+  { startedMs, timeoutMs, isOverdue }: TaskRecord,
+  nowMs: number,
+): Pick<TaskRecord, 'isOverdue'> | undefined {
+  if (isOverdue || startedMs === undefined || timeoutMs === undefined) return undefined
+  return nowMs - startedMs >= timeoutMs ? { isOverdue: true } : undefined
 }
 
 /** Converts the runner's report of a task's exit. */

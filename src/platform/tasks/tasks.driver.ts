@@ -8,8 +8,8 @@ import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
-import { chooseSlice } from '../blueprint/index.ts'
-import type { Author } from '../deployments/checks.ts'
+import { chooseSlice, unknownPortIn } from '../blueprint/index.ts'
+import { type Author, taskSecretsIn, unusableSecrets } from '../deployments/checks.ts'
 import {
   CONTENDED,
   mixedCluster,
@@ -32,7 +32,7 @@ export type TasksOptions = {
   readonly state: PlatformState
   readonly statusReports: StatusReports
   readonly audit: AuditRecorder
-  readonly isKnownByAll: (feature: 'tasks') => boolean
+  readonly isKnownByAll: (feature: 'tasks' | 'task-settings') => boolean
   readonly isActive: (service: string) => boolean
   /** Reads a task's log on its node. Resolves with undefined if the node does not respond. */
   readonly readLog: (node: NodeId, id: string, from: LogPosition) => Promise<LogPage | undefined>
@@ -41,9 +41,11 @@ export type TasksOptions = {
   readonly newRequestId: () => RequestId
 }
 
+type TaskCommand = Pick<TaskRecord, 'args' | 'env'> & { readonly slice?: string | undefined }
+
 type Reply<T> = Promise<Result<T, PlatformRefusal>>
 
-/** Size limit for a task's arguments, which every node keeps in memory for each recent task. */
+/** Size limit for arguments and variables, which every node keeps in memory for each recent task. */
 const ARGS_BYTES_MAX = 4 * 1_024
 
 /**
@@ -59,16 +61,17 @@ export class Tasks {
   /** Creates a task from the blueprint's stable revision, without waiting for the task to start. */
   async run(
     blueprint: string,
-    sliceName: string | undefined,
-    args: readonly string[],
+    { slice: sliceName, args, env }: TaskCommand,
     author: Author,
   ): Reply<Task> {
     const { state, statusReports, isKnownByAll, unknown, newRequestId } = this.#options
-    if (utf8(args.join(' ')).length > ARGS_BYTES_MAX) {
-      const detail = `the arguments exceed the limit of ${ARGS_BYTES_MAX / 1_024} KB`
+    const words = [...args, ...Object.entries(env ?? {}).flat()]
+    if (utf8(words.join(' ')).length > ARGS_BYTES_MAX) {
+      const detail = `the arguments and variables exceed the limit of ${ARGS_BYTES_MAX / 1_024} KB`
       return err({ kind: 'invalid', detail })
     }
-    if (!(await waitForFeature(() => isKnownByAll('tasks')))) return err(mixedCluster('tasks'))
+    const feature = env === undefined ? 'tasks' : 'task-settings'
+    if (!(await waitForFeature(() => isKnownByAll(feature)))) return err(mixedCluster(feature))
     await statusReports.ask()
     const read = await state.read()
     if (!read.ok) return err(unavailable(read.error.reason))
@@ -77,10 +80,14 @@ export class Tasks {
     const stableRevision = stableRevisionOf(record)
     const slice = chooseSlice(sliceName, stableRevision.slices)
     if (slice === undefined) return err(missingSlice(stableRevision, sliceName))
+    const [secretFault] = unusableSecrets(taskSecretsIn(env), read.value)
+    const envError = secretFault?.detail ?? unknownPortIn(env ?? {}, slice)
+    if (envError !== undefined) return err({ kind: 'invalid', detail: envError })
     const layout = { ...read.value, hosts: statusReports.hosts(), nodes: statusReports.nodes() }
     const request = {
       blueprint,
       args,
+      env,
       isBeforeRollout: false,
       by: author.by,
       createdMs: Date.now(),
@@ -117,6 +124,10 @@ export class Tasks {
       const found = read.value.tasks.get(id)
       if (found?.record.blueprint !== blueprint) return err(missingTask(blueprint, id))
       const { record, revision } = found
+      if (author.releases !== undefined && !record.isBeforeRollout) {
+        const detail = `${id} is not the task of a rollout, so only an administrator can stop it`
+        return err({ kind: 'forbidden', detail } as const)
+      }
       if (isFinished(record)) {
         return err({
           kind: 'conflict',
@@ -186,6 +197,7 @@ export class Tasks {
       createdMs,
       state,
       exitCode,
+      isOutputIncomplete: task.isOutputIncomplete,
       reason: task.reason ?? this.#activityOf(task),
     }
   }
@@ -194,7 +206,8 @@ export class Tasks {
     const { state, statusReports, isActive } = this.#options
     if (!statusReports.isReachable(task.node)) return `is on ${task.node}, which is not responding`
     if (task.state === 'running') {
-      return `is ${task.stoppedBy === undefined ? 'running' : 'stopping'} on ${task.node}`
+      const isStopping = task.stoppedBy !== undefined || task.isOverdue
+      return `is ${isStopping ? 'stopping' : 'running'} on ${task.node}`
     }
     const blocker = blockerOf(task, state.records, isActive)
     return blocker === undefined ? `is starting on ${task.node}` : `is waiting for ${blocker}`

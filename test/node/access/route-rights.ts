@@ -68,7 +68,7 @@ export const ROUTES = {
   'POST /blueprints/{name}/tasks': ADMIN,
   'GET /blueprints/{name}/tasks': RELEASE,
   'GET /blueprints/{name}/tasks/{id}': RELEASE,
-  'POST /blueprints/{name}/tasks/{id}/stop': ADMIN,
+  'POST /blueprints/{name}/tasks/{id}/stop': RELEASE,
   'GET /caches': ADMIN,
   'DELETE /caches/{name}': ADMIN,
   'GET /caches/{name}': ADMIN,

@@ -11,6 +11,7 @@ import { Preparation } from '../../../src/platform/agent/preparation.driver.ts'
 import { Deployments } from '../../../src/platform/deployments/deployments.driver.ts'
 import { PlatformHistory } from '../../../src/platform/deployments/history.driver.ts'
 import { Operations } from '../../../src/platform/deployments/operations.driver.ts'
+import { statusesOf } from '../../../src/platform/deployments/overview.ts'
 import { routesOf } from '../../../src/platform/routes/routes.ts'
 import { clientsOf } from '../../../src/platform/services/service-view.ts'
 import { sliceOf } from '../../../src/platform/state/records.ts'
@@ -106,8 +107,26 @@ export class SimulatedPlatform {
     return this.#finish(new Operations(this.#parts).restart('shop'))
   }
 
+  /** Returns the status that a waiting command receives. */
+  status() {
+    const { state, statusReports } = this.#node
+    const [status] = statusesOf({
+      ...state.records,
+      reports: statusReports.instances(),
+      hosts: statusReports.hosts(),
+      isActive: () => true,
+      hasFailed: () => false,
+      isLost: (node) => !statusReports.isReachable(node),
+    })
+    return { ...status, ...this.#tasks.statusOf('shop') }
+  }
+
+  history() {
+    return this.#finish(new PlatformHistory(this.#stores.map, newRequestId).versions('shop'))
+  }
+
   runTask(args) {
-    return this.#finish(this.#tasks.run('shop', undefined, args, AUTHOR))
+    return this.#finish(this.#tasks.run('shop', { args }, AUTHOR))
   }
 
   /** Requests that a task stops, and ignores that it may have finished already. */

@@ -8,6 +8,7 @@ import {
   parseSliceArtifact,
   sliceNameOf,
 } from '../../../platform/blueprint/index.ts'
+import { parseEnvFlag } from '../../input/env-flag.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { applyText } from '../blueprint/blueprint-admin.ts'
 import { fetchBlueprintStatus } from '../blueprint/blueprint-watch.ts'
@@ -149,12 +150,9 @@ function blueprintText(
   args: readonly string[],
   flags: RunFlags,
 ): Result<Uint8Array, Failure> {
-  const env: Record<string, string> = {}
-  for (const setting of flags.env ?? []) {
-    const equals = setting.indexOf('=')
-    if (equals <= 0) return err(badUsage(`--env ${setting} is not name=value`))
-    env[setting.slice(0, equals)] = setting.slice(equals + 1)
-  }
+  const parsedEnv = parseEnvFlag(flags.env ?? [])
+  if (!parsedEnv.ok) return parsedEnv
+  const env = parsedEnv.value
   const { memory, health, port = true, keepPrefix = false } = flags
   const defaultRoutes = port ? [`/${name}/`] : []
   const routes = (flags.route ?? defaultRoutes).map(asPrefix)

@@ -1,7 +1,10 @@
 import type { Command } from 'commander'
+import { collect } from '../../input/collect.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 
 type Run = (work: (session: Session) => CommandOutcome) => Promise<void>
+
+type RunFlags = { readonly env?: readonly string[] }
 
 /** Adds `aether task …`. */
 export function defineTask(program: Command, run: Run): void {
@@ -11,9 +14,20 @@ export function defineTask(program: Command, run: Run): void {
     .command('run <blueprint> [slice] [arguments...]')
     .usage('[options] <blueprint> [slice] [-- arguments...]')
     .description("run a slice's jar once, print its output, and exit with its exit code")
+    .option(
+      '--env <name=value>',
+      'an additional variable; the value secret:<name> refers to a secret; repeatable',
+      collect,
+    )
     .allowUnknownOption()
     .action(
-      (_blueprint: string, _slice: unknown, _args: unknown, _flags: unknown, command: Command) => {
+      (
+        _blueprint: string,
+        _slice: unknown,
+        _args: unknown,
+        { env }: RunFlags,
+        command: Command,
+      ) => {
         const args = argumentsAfterDashes(program)
         const names = command.args.slice(0, command.args.length - args.length)
         const option = names.find((name) => name.startsWith('-'))
@@ -26,7 +40,9 @@ export function defineTask(program: Command, run: Run): void {
             'write the blueprint and slice before --, and the arguments after it',
           )
         }
-        return run(async (session) => (await loadAdmin()).runOnce(blueprint, slice, args, session))
+        return run(async (session) =>
+          (await loadAdmin()).runOnce(blueprint, { slice, args, env }, session),
+        )
       },
     )
   task

@@ -3,6 +3,7 @@ import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { callApi } from '../../../client/api.ts'
 import { plain } from '../../../client/plain.ts'
+import { parseEnvFlag } from '../../input/env-flag.ts'
 import { plainTable } from '../../output/table.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { showTime } from '../lifecycle/format.ts'
@@ -11,14 +12,26 @@ import { paramsOf, TaskPrinter } from './task-output.ts'
 /** Exit code for a task that has none of its own. Docker and `timeout` use it in the same way. */
 const NO_EXIT_CODE = 125
 
+const INCOMPLETE_OUTPUT = `error: the task has run, but some output is missing, or a line over 64 KB was split
+  A task's output is a log. Let the program write exports to a bucket or a database.
+`
+
+type RunOptions = {
+  readonly slice: string | undefined
+  readonly args: readonly string[]
+  readonly env: readonly string[] | undefined
+}
+
 /** Implements `aether task run`. Starts a task, and prints its output until it finishes. */
 export async function runOnce(
   name: string,
-  slice: string | undefined,
-  args: readonly string[],
+  { slice, args, env }: RunOptions,
   session: Session,
 ): CommandOutcome {
-  const task = await callApi(session.server, runTask, { params: { name }, body: { slice, args } })
+  const variables = env && parseEnvFlag(env)
+  if (variables?.ok === false) return variables
+  const body = { slice, args, env: variables?.value }
+  const task = await callApi(session.server, runTask, { params: { name }, body })
   if (!task.ok) {
     if (task.error.kind !== 'no-connection') return task
     const next = `If the request reached the server, the task may still start. Before you run it again, check: aether task list ${shellWord(name)}`
@@ -42,7 +55,9 @@ export async function attach(id: string, session: Session): CommandOutcome {
   if (state === 'unknown') {
     stderr.write('  It will not be started again. Check what it has done before you repeat it.\n')
   }
-  return ok({ data: task.value, text: '', exitCode })
+  if (!task.value.isOutputIncomplete) return ok({ data: task.value, text: '', exitCode })
+  stderr.write(INCOMPLETE_OUTPUT)
+  return ok({ data: task.value, text: '', exitCode: exitCode || NO_EXIT_CODE })
 }
 
 /** Implements `aether task list`. */

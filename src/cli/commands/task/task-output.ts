@@ -29,6 +29,7 @@ export class TaskPrinter {
   #position = {}
   #printedReason: string | undefined
   #failedAttempts = 0
+  #hasMissedOutput = false
 
   constructor(id: string, server: Server, streams: Streams | undefined) {
     this.#id = id
@@ -79,7 +80,7 @@ export class TaskPrinter {
         await this.#printLines([{ stream: 'aether', text }])
       }
       this.#printReason(task)
-      return ok(task)
+      return ok(this.#hasMissedOutput ? { ...task, isOutputIncomplete: true } : task)
     }
   }
 
@@ -91,6 +92,7 @@ export class TaskPrinter {
   async #printLines(lines: readonly Omit<Line, 'timeMs'>[]): Promise<void> {
     if (this.#streams === undefined) return
     for (const { stream, text } of lines) {
+      if (stream === 'aether') this.#hasMissedOutput = true
       const target = stream === 'stdout' ? this.#streams.stdout : this.#streams.stderr
       target.write(`${stream === 'aether' ? 'aether: ' : ''}${plain(text)}\n`)
       // Ignore a closed pipe, because the command must still wait for the task's exit code.

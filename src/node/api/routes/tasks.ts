@@ -8,8 +8,8 @@ import { authorOf } from './blueprints.ts'
 /** Returns the routes for tasks. `Tasks` audits the changes, with the task's id and arguments. */
 export function taskRoutes({ tasks, state, deployments }: Platform): Route[] {
   return [
-    route(runTask, async ({ params: { name }, body: { slice, args }, exchange }) =>
-      fromPlatform(await tasks.run(name, slice, args, authorOf(exchange))),
+    route(runTask, async ({ params: { name }, body, exchange }) =>
+      fromPlatform(await tasks.run(name, body, authorOf(exchange))),
     ),
 
     route(listTasks, async ({ params: { name } }) => {

@@ -2,6 +2,8 @@ import { concat } from '../../../base/bytes.ts'
 
 /** Splits a program's output into lines. Lines longer than `LINE_BYTES_MAX` are split further. */
 export class LineSplitter {
+  /** Whether any line has exceeded the limit. */
+  hasSplitLine = false
   #pending: Uint8Array[] = []
   #pendingBytes = 0
 
@@ -19,6 +21,7 @@ export class LineSplitter {
       this.#pending.push(chunk.subarray(start, end))
       this.#pendingBytes += end - start
       if (!hasLineEnd && end === chunk.length) break
+      if (!hasLineEnd) this.hasSplitLine = true
       lines.push(this.#takeLine())
       start = hasLineEnd ? end + 1 : end
     }

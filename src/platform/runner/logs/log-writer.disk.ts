@@ -18,6 +18,7 @@ export class LogWriter {
   #writing: Promise<void> | undefined
   #file: LogFile | undefined
   #isClosing = false
+  #hasDropped = false
   /** Output dropped since the last notice about it, which was written at `reportedMs`. */
   #dropped = { bytes: 0, reason: '', reportedMs: Number.NEGATIVE_INFINITY }
   /** Token bucket for the rate limit: the available bytes, and the time of the last refill. */
@@ -26,6 +27,11 @@ export class LogWriter {
 
   constructor(directory: string) {
     this.#directory = directory
+  }
+
+  /** Whether any output was dropped, or a line of stdout was split. Final after `close`. */
+  get isIncomplete(): boolean {
+    return this.#hasDropped || this.#splitters.stdout.hasSplitLine
   }
 
   write(stream: 'stdout' | 'stderr', chunk: Uint8Array): void {
@@ -77,6 +83,7 @@ export class LogWriter {
   }
 
   #drop(bytes: number, reason: string): void {
+    this.#hasDropped = true
     this.#dropped = { ...this.#dropped, bytes: this.#dropped.bytes + bytes, reason }
     this.#startDraining()
   }
@@ -113,6 +120,7 @@ export class LogWriter {
         await append(this.#file, bytes)
       } catch (error) {
         await this.#closeFile()
+        this.#hasDropped = true
         if (this.#isClosing) return
         this.#drop(droppedBytes + bytes.length, describe(error))
         await sleep(DROP_NOTICE_INTERVAL_MS)
