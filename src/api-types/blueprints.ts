@@ -93,6 +93,8 @@ const BlueprintSummary = z.object({
   environment: z.optional(z.string()),
   revision: z.number(),
   state: z.enum(['changing', 'healthy', 'degraded', 'failed', 'deleting']),
+  /** When the rollout of the revision or canary began. Absent once it has ended. */
+  rolloutStartedMs: z.optional(z.number()),
   slices: z.array(SliceSummary),
   routes: z.array(Route),
   /** The canary revision, which runs alongside this one and receives `percent` of the requests. */
@@ -108,6 +110,10 @@ const BlueprintSummary = z.object({
 })
 
 export const BlueprintStatus = z.extend(BlueprintSummary, {
+  /** This version's number in the history. It is lower after a restart or an automatic rollback. */
+  historyRevision: z.optional(z.number()),
+  /** Recent revisions that never became healthy, or were stopped as canaries. */
+  failedRevisions: z.optional(z.array(z.number())),
   appliedMs: z.number(),
   by: z.string(),
   requires: z.array(z.object({ service: z.string(), range: z.optional(z.string()) })),

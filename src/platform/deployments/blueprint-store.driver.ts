@@ -17,6 +17,7 @@ import {
   type Records,
   ROUTE_OWNERS,
 } from '../state/records.ts'
+import { withRolloutStart } from '../state/revisions.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { pinConditions } from './secret-versions.ts'
 
@@ -61,7 +62,8 @@ export class BlueprintStore {
       if (pendingCleanup !== undefined) return err(cleanupInProgress(name, pendingCleanup))
       const changed = change(found?.record)
       if (!changed.ok) return changed
-      const after = changed.value && withNameRanks(changed.value, read.value.blueprints)
+      const ranked = changed.value && withNameRanks(changed.value, read.value.blueprints)
+      const after = ranked && withRolloutStart(found?.record, ranked, Date.now())
       const operations: ControlOperation[] = [
         after === undefined
           ? { kind: 'delete', key }

@@ -187,7 +187,8 @@ export class Deployments {
     if (task !== undefined) return err(heldBackError(past, task))
     const { reports } = this.#options.statusReports
     const faults = [
-      ...unknownSecrets(past, read.value),
+      // A rollback runs no task, so it does not need the task's secrets.
+      ...unknownSecrets({ slices: past.slices }, read.value),
       ...takenRoutes(past, read.value),
       ...unservedInternalRoutes(past, { services: read.value.services, reports }),
     ]
@@ -351,7 +352,7 @@ export class Deployments {
       const currentVersions = found === undefined ? [] : versionsIn(found)
       const allVersions = [...currentVersions, ...versionHistory.value]
       const revision = 1 + Math.max(0, ...allVersions.map((version) => version.revision))
-      return withVersion(found, { ...deployment, revision }, percent)
+      return withVersion(found, { ...deployment, revision, historyRevision: revision }, percent)
     }
     const operations = task === undefined ? [] : [putTask(task)]
     const written = await this.#store.change(name, change, () => ({

@@ -25,6 +25,7 @@ import {
   versionsIn,
 } from '../state/records.ts'
 import type { InstanceReport } from '../state/report.ts'
+import { rolloutStartOf } from '../state/revisions.ts'
 import { canarySlices } from './canary.ts'
 import { missingJavaOf } from './java-versions.ts'
 
@@ -192,6 +193,9 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
       name,
       environment: desired.environment,
       revision,
+      historyRevision: desired.historyRevision,
+      failedRevisions: record.failed,
+      rolloutStartedMs: rolloutStartOf(record),
       appliedMs,
       by,
       requires,

@@ -82,6 +82,11 @@ export function javaOf({ java, javaVersion }: DeployedSlice): number | undefined
 export type Deployment = Omit<Blueprint, 'slices'> & {
   /** Revision number. It increases with every change, including a rollback. */
   readonly revision: number
+  /**
+   * The number under which the history has this version. Restarts and automatic rollbacks keep it,
+   * since they add nothing to the history. Absent if it was applied by 0.7.0 or older.
+   */
+  readonly historyRevision?: number | undefined
   readonly slices: readonly DeployedSlice[]
   /** Rank of each slice name that another blueprint used first. See `calls/name-ranks.ts`. */
   readonly nameRanks?: readonly { readonly name: string; readonly rank: number }[] | undefined
@@ -114,6 +119,8 @@ export type BlueprintRecord = {
   /** Revisions that failed or were replaced during their rollout, newest first. */
   readonly outgoing?: readonly RevisionOutline[] | undefined
   readonly state: 'changing' | 'healthy' | 'failed'
+  /** Start of the latest rollout. Use `rolloutStartOf`, since it may have ended. */
+  readonly rolloutStartedMs?: number | undefined
   /** Reason why the latest change failed. */
   readonly failure?: Failure | undefined
   /**

@@ -24,6 +24,24 @@ export function stableRevisionOf({ desired, good, state }: BlueprintRecord): Dep
   return state === 'changing' ? (good ?? desired) : desired
 }
 
+/** Returns when the current rollout of a revision or canary began, or undefined if there is none. */
+export function rolloutStartOf(record: BlueprintRecord): number | undefined {
+  const { state, desired, canary, rolloutStartedMs } = record
+  if (state !== 'changing' && canary?.hasStarted !== false) return undefined
+  // Older nodes do not record the start.
+  return rolloutStartedMs ?? (canary?.version ?? desired).appliedMs
+}
+
+/** Records the start of a rollout. One that replaces an unfinished rollout keeps its start. */
+export function withRolloutStart(
+  before: BlueprintRecord | undefined,
+  after: BlueprintRecord,
+  nowMs: number,
+): BlueprintRecord {
+  if (rolloutStartOf(after) === undefined) return after
+  return { ...after, rolloutStartedMs: (before && rolloutStartOf(before)) ?? nowMs }
+}
+
 /** Returns the revisions that have instances or can get some, the desired revision first. */
 export function revisionsInUse(
   blueprint: string,

@@ -11,6 +11,8 @@ export function formatStatus(status: BlueprintStatus): string {
   const { name, revision, state, slices, instances, urls, failure, canary } = status
   const lines = [`${name} revision ${revision} is ${state}: ${formatHealthyCounts(slices)}`]
   if (status.environment !== undefined) lines.push(plain(`environment: ${status.environment}`))
+  const { historyRevision = revision } = status
+  if (historyRevision !== revision) lines.push(`listed in the history as ${historyRevision}`)
   lines.push(...javaText(status))
   if (status.unplaced !== undefined) lines.push(plain(status.unplaced))
   lines.push(...taskText(status))

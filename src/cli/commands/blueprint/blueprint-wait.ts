@@ -6,7 +6,8 @@ import { plain } from '../../../client/plain.ts'
 
 /**
  * Decides from successive statuses when to stop waiting for a rollout. The wait fails when the
- * rollout stops making progress. There is no time limit while the rollout is waiting for its task.
+ * revision is replaced, or stops making progress. It has no time limit of its own while the rollout
+ * is waiting for its task.
  */
 export class RolloutWait {
   readonly #revision: number
@@ -29,8 +30,9 @@ export class RolloutWait {
     const revision = this.#revision
     const idleMs = nowMs - this.#recordProgress(status, nowMs)
     const isStalled = idleMs >= stallTimeoutMs(status)
-    const hasFailed = failure !== undefined && failure.revision >= revision
+    const hasFailed = failure?.revision === revision
     if (hasFailed && (state !== 'changing' || isStalled)) return err(rolloutFailure(status))
+    if (!hasFailed && isReplaced(status, revision)) return err(replacedFailure(status, revision))
     const [failedService] = status.failedServices ?? []
     if (failedService !== undefined) {
       const next = `See its logs: aether logs ${shellWord(failedService)}`
@@ -39,9 +41,10 @@ export class RolloutWait {
     const isCanary = canary?.revision === revision
     const isRolledOut = isCanary
       ? isCanaryHealthy(canary)
-      : state === 'healthy' && currentRevision >= revision
+      : state === 'healthy' && currentRevision === revision
     if (isRolledOut && waitingFor.length === 0) return ok(status)
-    if (this.#wasCanary && !isCanary && currentRevision < revision) {
+    const isStopped = (this.#wasCanary && !isCanary) || status.failedRevisions?.includes(revision)
+    if (isStopped && currentRevision < revision) {
       return err(refused(`the canary of ${name} was stopped during the rollout`))
     }
     this.#wasCanary = isCanary
@@ -94,7 +97,31 @@ function isCanaryHealthy({
   return hasStarted && slices.every(({ healthy, wanted }) => healthy >= wanted)
 }
 
-function rolloutFailure({ name, failure, revision, state }: BlueprintStatus): Failure {
+/** Reports whether a later revision has taken the place of `revision`, which may be a canary. */
+function isReplaced({ revision: current, canary }: BlueprintStatus, revision: number): boolean {
+  return current !== revision && (canary?.revision ?? current) > revision
+}
+
+function replacedFailure(status: BlueprintStatus, revision: number): Failure {
+  const { name, canary, by, historyRevision = status.revision, tasks = [] } = status
+  const redeployed = historyRevision < status.revision ? 'a restart of or return to ' : ''
+  const successor =
+    canary !== undefined && status.revision < revision
+      ? `the canary revision ${canary.revision}`
+      : `${redeployed}revision ${historyRevision}, which ${by} applied`
+  const running = tasks.filter((task) => task.isBeforeRollout && task.state === 'running')
+  return {
+    ...refused(
+      plain(
+        `while this command was waiting, ${name} revision ${revision} was replaced by ${successor}`,
+      ),
+      `See what is running: aether blueprint status ${shellWord(name)}`,
+    ),
+    lines: running.map(({ id, reason }) => plain(`  ${id} ${reason}`)),
+  }
+}
+
+function rolloutFailure({ name, failure, historyRevision, state }: BlueprintStatus): Failure {
   const {
     instance,
     slice = '',
@@ -104,10 +131,11 @@ function rolloutFailure({ name, failure, revision, state }: BlueprintStatus): Fa
   } = failure ?? {}
   const cause = plain(`${instance ?? slice}: ${reason}`)
   const previousState = state === 'healthy' ? 'keeps running' : 'is not healthy after the rollback'
+  const previous = historyRevision === undefined ? '' : ` (revision ${historyRevision})`
   const next =
     state === 'failed'
       ? `See aether logs ${shellWord(name)}.`
-      : `The previous version (now revision ${revision}) ${previousState}.`
+      : `The previous version${previous} ${previousState}.`
   const isClassMissing = log.some((line) =>
     /NoClassDefFoundError|ClassNotFoundException/.test(line),
   )

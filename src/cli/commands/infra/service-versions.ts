@@ -39,7 +39,16 @@ export async function changeVersion(
   for (;;) {
     const found = await checkVersionChange(change, session)
     if (!found.ok) return found
-    const { next } = found.value
+    const { next, version } = found.value
+    const target = next?.version ?? version
+    if (!isInside && target !== to) {
+      if (performance.now() - startMs > NODE_LAG_MS_MAX) {
+        const message = `while this command was waiting, ${name} ${to} was replaced by ${target}`
+        return err(refused(message, 'See what is running: aether infra list'))
+      }
+      await sleep(POLL_MS)
+      continue
+    }
     if (isInside || next === undefined) return ok(change)
     const timeoutMs = (next.nodes.length + 1) * NODE_TIMEOUT_MS
     if (performance.now() - startMs > timeoutMs) {
@@ -77,6 +86,9 @@ export async function checkVersionChange(
 }
 
 const POLL_MS = 250
+
+/** Behind a load balancer, the responding node may not know of the request for this long. */
+const NODE_LAG_MS_MAX = 5_000
 
 /**
  * Timeout per node. It exceeds the old process's drain time plus two start timeouts of the new

@@ -65,3 +65,17 @@ test('a missing class is explained', () => {
   const failure = { revision: 2, slice: 'web', reason: 'ended with code 1', log }
   expect(wait(() => ({ state: 'failed', failure })).next).toMatch(/--classpath pom/)
 })
+
+test.each([
+  [{ revision: 3 }, 'revision 3, which ann applied'],
+  [
+    { revision: 4, historyRevision: 1, failure: { revision: 3 } },
+    'a restart of or return to revision 1, which ann applied',
+  ],
+  [{ revision: 1, canary: { revision: 3 } }, 'the canary revision 3'],
+])('the wait fails at once when it sees %j', (status, successor) => {
+  expect(wait(() => ({ state: 'healthy', by: 'ann', ...status }))).toMatchObject({
+    second: 0,
+    message: `while this command was waiting, shop revision 2 was replaced by ${successor}`,
+  })
+})
