@@ -1,5 +1,6 @@
 import type { Cluster } from '../cluster/cluster.driver.ts'
 import type { Platform } from '../platform/platform.driver.ts'
+import { registerBlueprintMetrics } from './metrics/blueprint-metrics.ts'
 import { registerCertificateMetrics } from './metrics/certificate-metrics.ts'
 import { registerClockMetrics } from './metrics/clock-metrics.ts'
 import { registerClusterMetrics } from './metrics/cluster-metrics.ts'
@@ -50,6 +51,7 @@ export function registerMetrics(
   metrics.setJobs('services', () => platform.feed.jobs())
   const instances = () => platform.own()
   registerInstanceMetrics(registry, instances)
+  registerBlueprintMetrics(registry, () => platform.statuses())
   return {
     sliceMetrics: metrics.addTextSource(new SliceMetrics(instances)),
     routeMetrics: metrics.addTextSource(new RouteMetrics(instances)),

@@ -191,6 +191,25 @@ groups:
           summary: "{{ $labels.service }} is unavailable on {{ $labels.member }}."
           runbook_url: docs/operate/alerts.md#aetherservicedown
 
+      - alert: AetherSliceUnhealthy
+        # The average also finds an instance that is briefly healthy between its crashes.
+        expr: |
+          max without (instance, pod) (avg_over_time(aether_blueprint_instances_healthy[5m]))
+          < min without (instance, pod) (min_over_time(aether_blueprint_instances_desired[5m]))
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.slice }} of {{ $labels.blueprint }} has too few healthy instances."
+          runbook_url: docs/operate/alerts.md#aethersliceunhealthy
+
+      - alert: AetherRolloutSlow
+        expr: min without (instance, pod) (aether_blueprint_rollout_seconds) > 900
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.blueprint }} has been rolling out for {{ $value | humanizeDuration }}."
+          runbook_url: docs/operate/alerts.md#aetherrolloutslow
+
       - alert: AetherLinkFailing
         expr: min without (instance, pod) (aether_link_up) == 0
         for: 2m

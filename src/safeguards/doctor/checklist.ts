@@ -1,3 +1,4 @@
+import { checkApplications, checkRunners } from './application-checks.ts'
 import { checkBackup, checkBackupKey } from './backup-checks.ts'
 import { checkClaims, checkStoppedCopies } from './claim-checks.ts'
 import { checkFounding, checkSharedSettings } from './cluster-checks.ts'
@@ -44,6 +45,8 @@ const CHECKLIST: Readonly<Record<string, Check>> = {
   limits: checkLimits,
   jobs: checkJobs,
   versions: checkVersions,
+  runners: checkRunners,
+  applications: checkApplications,
 }
 
 export type NamedFinding = Finding & { readonly check: string }

@@ -1,4 +1,5 @@
 import type { getBackupStatus } from '../../api-types/backup-status.ts'
+import type { listBlueprints } from '../../api-types/blueprints.ts'
 import type { Claim, listClaims, listStoppedCopies } from '../../api-types/claims.ts'
 import type { getCluster } from '../../api-types/cluster.ts'
 import type { getDiagnostics } from '../../api-types/diagnostics.ts'
@@ -27,6 +28,7 @@ export type Responses = {
   readonly backup: Response<typeof getBackupStatus.response>
   readonly storage: Response<typeof getStorageStatus.response>
   readonly services: Response<typeof listServices.response>
+  readonly blueprints: Response<typeof listBlueprints.response>
   readonly tokens: Response<typeof listTokens.response>
   readonly grants: Response<typeof listGrants.response>
   readonly repositories: Response<typeof listRepositories.output>

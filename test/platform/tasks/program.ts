@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { expect } from 'vitest'
 
-/** As a task, its arguments are steps: `exit=3`, `lines=1000`, or `wait` until it is released. */
+/** As a task, its arguments are steps: `exit=3`, `lines=1000`, `width=80`, or `wait` for a release. */
 export const programOf = (version) => `
   const { env } = process
   if (env.AETHER_TASK) {
@@ -14,7 +14,7 @@ export const programOf = (version) => `
     await fetch(env.WITNESS + '/' + env.AETHER_TASK + (args.includes('wait') ? '?wait' : ''))
     const valueOf = (name) => Number(args.find((it) => it.startsWith(name + '='))?.split('=')[1] ?? 0)
     const lines = Array.from({ length: valueOf('lines') }, (_, line) => 'line ' + line + '\\n')
-    await new Promise((resolve) => process.stdout.write(lines.join('') + 'done', resolve))
+    await new Promise((resolve) => process.stdout.write(lines.join('') + 'done'.padEnd(valueOf('width')), resolve))
     process.exit(valueOf('exit'))
   }
   export default () => new Response('${version}')`

@@ -31,7 +31,7 @@ const node = new TeamNode()
 const witness = new Witness()
 let witnessUrl: string
 
-function fileOf(version, args = undefined, name = 'shop') {
+function fileOf(version, args = undefined, name = 'shop', settings = '') {
   return node.write(
     `${name}.toml`,
     `[blueprint]
@@ -45,7 +45,8 @@ function fileOf(version, args = undefined, name = 'shop') {
     env = { PASSWORD = "secret:db", WITNESS = "${witnessUrl}" }
     [routing]
     "/${name}/*" = "web"
-    ${args ? `[before_rollout]\nargs = ${JSON.stringify(args)}` : ''}`,
+    ${args ? `[before_rollout]\nargs = ${JSON.stringify(args)}` : ''}
+    ${settings}`,
   )
 }
 
@@ -54,6 +55,11 @@ const serving = () => node.get('/shop/')
 const environmentOf = (token) => ({ AETHER_SERVER: node.server.url, AETHER_TOKEN: token })
 const runAs = (token, words, options = {}) =>
   aether(words.split(' '), { env: environmentOf(token), cwd: node.directory, ...options })
+
+async function runnerFindings() {
+  const { findings } = JSON.parse((await node.run('doctor --json')).stdout)
+  return findings.filter(({ check }) => check === 'runners')
+}
 
 async function startAgain() {
   const { data, port, token } = node.server
@@ -124,7 +130,9 @@ describe('tasks', { shuffle: false }, () => {
     expect((await running).exitCode).toBe(125)
   })
 
-  test('a rollout waits for its task, even across a crash of the node', async () => {
+  test('a rollout waits for its task, even across a crash of the node', {
+    tags: ['ci'],
+  }, async () => {
     await node.ok('blueprint apply --no-wait', fileOf(2, ['wait']))
     const { id, release } = await witness.next()
     const { stdout } = await node.ok('blueprint status shop')
@@ -173,10 +181,14 @@ describe('tasks', { shuffle: false }, () => {
       expect(stderr).toContain('cannot change the [before_rollout] section')
     }
     const applying = runAs(token, `blueprint apply ${fileOf(3, ['wait'])}`)
-    const { id, release } = await witness.next()
-    for (const words of ['task run shop', `task stop ${id}`]) {
+    const { release } = await witness.next()
+    const manual = node.run('task run shop -- wait')
+    const fix = await witness.next()
+    for (const words of ['task run shop', `task stop ${fix.id}`]) {
       expect(JSON.parse((await runAs(token, `${words} --json`)).stdout).error.kind).toBe('refused')
     }
+    fix.release()
+    expect((await manual).exitCode).toBe(0)
     release()
     expect((await applying).exitCode).toBe(0)
     expect(await serving()).toBe('3')
@@ -189,6 +201,71 @@ describe('tasks', { shuffle: false }, () => {
     }
     expect(await serving()).toBe('2')
     expect(witness.starts).toHaveLength(before)
+  })
+
+  test('a release token stops its migration, which the metrics show meanwhile', {
+    tags: ['ci'],
+  }, async () => {
+    const { token } = await node.json('token create cd --role release --blueprint shop')
+    const applying = runAs(token, `blueprint apply ${fileOf(1, ['wait'])}`)
+    const { id } = await witness.next()
+    const metrics = await (await fetch(`${node.server.url}/metrics`)).text()
+    expect(metrics).toMatch(/^aether_blueprint_rollout_seconds{blueprint="shop"} [0.]*[1-9]/m)
+    expect(metrics).toContain('aether_blueprint_instances_desired{blueprint="shop",slice="web"} 1')
+    expect((await runAs(token, `task stop ${id}`)).exitCode).toBe(0)
+    expect((await applying).exitCode).toBe(1)
+  })
+
+  test('a migration has its own secret, and is stopped at its timeout', {
+    tags: ['ci'],
+  }, async () => {
+    const settings = 'timeout = "10s"\nenv = { PASSWORD = "secret:owner" }'
+    expect((await apply(1, ['wait'], 'shop', settings)).stderr).toContain('secret set owner')
+    await runAs(node.server.token, 'secret set owner', { stdin: 'almighty' })
+    const applying = apply(1, ['wait'], 'shop', settings)
+    const { isAlive } = await witness.next()
+    expect((await node.run('secret delete owner')).exitCode).toBe(1)
+    const { exitCode, stderr } = await applying
+    expect(exitCode).toBe(1)
+    expect(stderr).toMatch(/runs without serve.*"password":"almighty".*timeout of 10 s/s)
+    expect(isAlive()).toBe(false)
+    expect(await serving()).toBe('2')
+  })
+
+  test('task run adds variables, whose secrets are checked and kept', {
+    tags: ['ci'],
+  }, async () => {
+    expect((await node.run('task run shop --env A=secret:no')).stderr).toContain('secret set no')
+    const running = node.run('task run shop --env PASSWORD=secret:owner --env A=hush web -- wait')
+    const { release } = await witness.next()
+    expect((await node.run('secret delete owner')).exitCode).toBe(1)
+    release()
+    expect((await running).stdout).toContain('"password":"almighty"')
+    for (const words of ['audit', 'task list shop']) {
+      expect(JSON.stringify(await node.json(words))).not.toMatch(/almighty|hush/)
+    }
+    await node.ok('secret delete owner')
+  })
+
+  test.each(['width=70000', 'width=30000000'])(
+    'task run fails if it loses output at %s',
+    { tags: ['ci'] },
+    async (width) => {
+      const { exitCode, stdout } = await node.run('task run shop --json --', width)
+      expect(exitCode).toBe(125)
+      expect(JSON.parse(stdout)).toMatchObject({ state: 'succeeded', isOutputIncomplete: true })
+    },
+  )
+
+  test('apply and doctor say that internal routes need a newer runner', {
+    tags: ['ci'],
+  }, async () => {
+    await node.ok('infra upgrade http-routing')
+    await expect
+      .poll(runnerFindings)
+      .toMatchObject([{ next: expect.stringMatching(/aether stop/) }])
+    const route = '"/stock/*" = { slice = "web", internal = true }'
+    expect((await apply(1, undefined, 'shop', route)).stderr).toMatch(/aether-runner.*aether stop/)
   })
 
   test('a first revision whose task has failed never starts', async () => {
@@ -239,5 +316,6 @@ describe('tasks', { shuffle: false }, () => {
     const { exitCode, stderr } = await running
     expect(stderr).toContain('has an unknown result')
     expect(exitCode).toBe(125)
+    expect(await runnerFindings()).toEqual([])
   })
 })

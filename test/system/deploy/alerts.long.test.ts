@@ -41,6 +41,9 @@ const HEALTHY: Series = {
   'aether_job_consecutive_failures{name="scrub"}': '0x100 1x10 0x300',
   'aether_certificate_expiry_timestamp_seconds{certificate="tls_certificate"}': 20 * 86_400,
   'aether_service_up{service="files",member="n2"}': 1,
+  'aether_blueprint_instances_desired{blueprint="shop",slice="web"}': 2,
+  'aether_blueprint_instances_healthy{blueprint="shop",slice="web"}': '2x98 1x3 2x300',
+  'aether_blueprint_rollout_seconds{blueprint="shop"}': '0x98 0+60x10 0x300',
   'aether_link_up{service="caching",from="n1",to="n2",address="n2:18080"}': '1x100 0 1x300',
   'aether_http_requests_total{method="GET",status="200"}': '0+100x400',
   'aether_http_requests_total{method="PUT",status="503"}': '0+1x400',
@@ -84,6 +87,19 @@ const FAULTS: [Series, Record<string, number>][] = [
     { AetherCertificateExpiring: 2 },
   ],
   [{ 'aether_service_up{service="files",member="n2"}': 0 }, { AetherServiceDown: 1 }],
+  [
+    { 'aether_blueprint_instances_healthy{blueprint="shop",slice="web"}': 0 },
+    { AetherSliceUnhealthy: 1 },
+  ],
+  [
+    {
+      'aether_blueprint_instances_healthy{blueprint="shop",slice="web"}': '2 2 1 '
+        .repeat(130)
+        .trim(),
+    },
+    { AetherSliceUnhealthy: 1 },
+  ],
+  [{ 'aether_blueprint_rollout_seconds{blueprint="shop"}': '0+60x400' }, { AetherRolloutSlow: 1 }],
   [
     { 'aether_link_up{service="caching",from="n1",to="n2",address="n2:18080"}': 0 },
     { AetherLinkFailing: 1 },

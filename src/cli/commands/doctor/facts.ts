@@ -1,4 +1,5 @@
 import { getBackupStatus } from '../../../api-types/backup-status.ts'
+import { listBlueprints } from '../../../api-types/blueprints.ts'
 import { listStoppedCopies } from '../../../api-types/claims.ts'
 import { getCluster } from '../../../api-types/cluster.ts'
 import { getDiagnostics } from '../../../api-types/diagnostics.ts'
@@ -21,6 +22,7 @@ export async function fetchFacts(server: Server) {
     backup,
     storage,
     services,
+    blueprints,
     tokens,
     grants,
     repositories,
@@ -34,6 +36,7 @@ export async function fetchFacts(server: Server) {
     callApi(server, getBackupStatus),
     callApi(server, getStorageStatus),
     callApi(server, listServices),
+    callApi(server, listBlueprints),
     callApi(server, listTokens),
     callApi(server, listGrants),
     callRepository(server, listRepositories, {}),
@@ -48,6 +51,7 @@ export async function fetchFacts(server: Server) {
     backup,
     storage,
     services,
+    blueprints,
     tokens,
     grants,
     repositories,

@@ -47,8 +47,8 @@ function readRoutes(platform: Platform): Route[] {
     route(listBlueprints, () => {
       const statuses = platform.statuses()
       const blueprints = statuses.map(
-        ({ name, environment, revision, state, slices, routes, canary }) => {
-          return { name, environment, revision, state, slices, routes, canary }
+        ({ name, environment, revision, state, rolloutStartedMs, slices, routes, canary }) => {
+          return { name, environment, revision, state, rolloutStartedMs, slices, routes, canary }
         },
       )
       return ok({ blueprints })

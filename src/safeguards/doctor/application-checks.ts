@@ -1,0 +1,41 @@
+/** Checks the applications, and the runners that start them. */
+import { RUNNER_UPDATE_ADVICE } from '../../base/runner-advice.ts'
+import { shellWord } from '../../base/shell-word.ts'
+import type { Facts } from './facts.ts'
+import { type Finding, OLD_SERVER, orGood, warning, withResponse } from './finding.ts'
+
+/** Rollouts normally take a few minutes. The alert `AetherRolloutSlow` has the same threshold. */
+const LONG_ROLLOUT_MINUTES = 15
+
+export function checkApplications({ blueprints: listed, nowMs }: Facts): Finding[] {
+  return withResponse(listed, ({ blueprints }) => {
+    if (blueprints.length === 0) return []
+    const findings = blueprints.flatMap(({ name, state, slices, rolloutStartedMs }) => {
+      if (state === 'changing' && rolloutStartedMs === undefined) return OLD_SERVER
+      const minutes = Math.floor((nowMs - (rolloutStartedMs ?? nowMs)) / 60_000)
+      const summaries = slices
+        .filter(({ healthy, wanted }) => state !== 'healthy' && healthy < wanted)
+        .map((it) => `${it.name} of ${name} has ${it.healthy} of ${it.wanted} healthy instances`)
+      if (state === 'failed') summaries.push(`the rollout of ${name} has failed`)
+      if (minutes >= LONG_ROLLOUT_MINUTES) {
+        summaries.push(`${name} has been rolling out for ${minutes} minutes`)
+      }
+      return summaries.map((text) => warning(text, `aether blueprint status ${shellWord(name)}`))
+    })
+    return orGood(
+      findings,
+      `all slices are healthy, and no rollout has lasted ${LONG_ROLLOUT_MINUTES} minutes`,
+    )
+  })
+}
+
+export function checkRunners({ diagnostics }: Facts): Finding[] {
+  // The check of the versions reports a failed request.
+  const outdated = diagnostics.ok ? (diagnostics.value.outdatedRunners ?? []) : []
+  return outdated.map(({ node, missing }) =>
+    warning(
+      `${node}: the aether-runner process is from an older version, and lacks ${missing.join(', and ')}`,
+      RUNNER_UPDATE_ADVICE,
+    ),
+  )
+}
