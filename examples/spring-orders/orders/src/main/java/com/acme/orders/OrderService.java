@@ -7,6 +7,8 @@ import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ProblemDetail;
 import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.kafka.core.KafkaTemplate;
+import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
@@ -20,6 +22,7 @@ import org.springframework.web.server.ResponseStatusException;
 
 /** Takes orders, after the inventory service has reserved their items. */
 @SpringBootApplication
+@EnableScheduling
 @RestController
 public class OrderService {
   record NewOrder(String item, int quantity) {}
@@ -28,10 +31,15 @@ public class OrderService {
 
   private final JdbcClient database;
   private final RestClient inventory;
+  private final KafkaTemplate<String, String> kafka;
 
   OrderService(
-      JdbcClient database, RestClient.Builder http, @Value("${inventory.url}") String url) {
+      JdbcClient database,
+      KafkaTemplate<String, String> kafka,
+      RestClient.Builder http,
+      @Value("${inventory.url}") String url) {
     this.database = database;
+    this.kafka = kafka;
     this.inventory = http.baseUrl(url).build();
   }
 
@@ -48,6 +56,7 @@ public class OrderService {
     inventory.post().uri("/reservations").body(request).retrieve().toBodilessEntity();
     var order = new Order(UUID.randomUUID(), request.item(), request.quantity());
     database.sql("insert into orders values (:id, :item, :quantity)").paramSource(order).update();
+    kafka.send("placed", order.id().toString()).join();
     return order;
   }
 
