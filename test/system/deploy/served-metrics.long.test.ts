@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { aether } from '../../cli/fixture.ts'
 import { sendRequest } from '../../support/fixture/cluster.ts'
+import { moduleJarOf } from '../../support/fixture/jar.ts'
 import { freePort } from '../../support/fixture/port.ts'
 import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
@@ -69,9 +70,11 @@ async function startNodeWithEverything(): Promise<string> {
   const { url, token } = await startServer({ cwd, env })
   const fetched = await sendRequest(`${url}/repository/other/a/b/1/b-1.pom`)
   expect(fetched.status, fetched.body).toBe(200)
-  const blueprint = '[blueprint]\nname = "shop"\nrequires = ["caching"]\n[slices]\n'
+  const blueprint = '[blueprint]\nname = "shop"\nrequires = ["caching"]\n[slices]\n"g:web:1" = 0'
+  writeFileSync(join(cwd, 'web.jar'), await moduleJarOf('export default {}'))
+  const deploy = 'deploy web.jar --group g --artifact web --version 1'
   writeFileSync(join(cwd, 'shop.toml'), blueprint)
-  for (const command of ['infra install caching', 'blueprint apply shop.toml']) {
+  for (const command of [deploy, 'infra install caching', 'blueprint apply shop.toml']) {
     const client = { cwd, env: { AETHER_SERVER: url, AETHER_TOKEN: token } }
     expect(await aether(command.split(' '), client)).toMatchObject({ exitCode: 0 })
   }
