@@ -225,8 +225,8 @@ const BooleanParameter = z.optional(
 export const listBlueprints = endpoint({
   method: 'GET',
   path: '/blueprints',
-  summary: 'List all blueprints with their state, slices and routes',
-  right: 'administer',
+  summary: 'List the blueprints that you may view, with their state, slices and routes',
+  right: 'view',
   response: z.object({ blueprints: z.array(BlueprintSummary) }),
 })
 
@@ -252,7 +252,7 @@ export const getBlueprint = endpoint({
   method: 'GET',
   path: '/blueprints/{name}',
   summary: 'Get the slices and instances of a blueprint, and why its last change failed',
-  right: 'release',
+  right: 'view',
   response: BlueprintStatus,
 })
 
@@ -331,7 +331,7 @@ export const getBlueprintLog = endpoint({
   method: 'GET',
   path: '/blueprints/{name}/log',
   summary: 'Get the latest log lines of all instances; follow=true streams new lines',
-  right: 'release',
+  right: 'view',
   query: z.object({
     lines: z.optional(z.string()),
     follow: BooleanParameter,

@@ -14,6 +14,8 @@ export type Right =
   | AdminMethodInfo['right']
   /** An administrator, or the token that is bound to the blueprint `{name}`. */
   | 'release'
+  /** As `release`, or a grant to view `{name}`. Without `{name}`: an administrator or any viewer. */
+  | 'view'
   /** Any running instance of a slice or service. */
   | 'instance'
   /** An instance of this service. */

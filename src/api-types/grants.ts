@@ -37,6 +37,23 @@ export const Permission = z.object({
 export const Grant = z.strictObject({ subject: Subject, ...Permission.shape })
 export type Grant = Infer<typeof Grant>
 
+/**
+ * A `Grant`, or the action `view` on one `blueprint`, which allows reading its status and logs.
+ * `view` is not one of `ACTIONS`, so no repository permission implies it.
+ */
+export const AnyGrant = z.strictObject({
+  ...Grant.shape,
+  action: z.enum([...ACTIONS, 'view']),
+  blueprint: z.optional(
+    z.string().check(z.regex(/^[a-z0-9-]{1,63}$/, 'must be a blueprint name, without *')),
+  ),
+})
+export type AnyGrant = Infer<typeof AnyGrant>
+
+/** A blueprint whose status and logs a subject may read, and why. */
+const ExplainedView = z.object({ blueprint: z.string(), source: z.string() })
+export type ExplainedView = Infer<typeof ExplainedView>
+
 /** A warning about a likely mistake, such as a subject that matches nobody. */
 const Warning = z.optional(z.string())
 
@@ -77,18 +94,24 @@ export const listGrants = endpoint({
   path: '/grants',
   summary: 'List all grants',
   right: 'administer',
-  response: z.object({ grants: z.array(Grant), artifactGrants: z.optional(z.array(Grant)) }),
+  response: z.object({
+    grants: z.array(Grant),
+    artifactGrants: z.optional(z.array(Grant)),
+    /** Listed separately, because clients up to 0.7.0 reject an unknown action. */
+    viewGrants: z.optional(z.array(AnyGrant)),
+  }),
 })
 
 export const addGrant = endpoint({
   method: 'POST',
   path: '/grants',
-  summary: 'Grant a permission on a repository, optionally limited to a groupId or artifact',
+  summary:
+    'Grant a permission on a repository, optionally limited to a groupId or artifact, or `view` on a blueprint',
   right: 'administer',
   audit: { action: 'grant' },
-  body: Grant,
+  body: AnyGrant,
   response: z.object({
-    grant: Grant,
+    grant: AnyGrant,
     isNew: z.boolean(),
     warning: Warning,
     warningParts: WarningParts,
@@ -101,8 +124,8 @@ export const removeGrant = endpoint({
   summary: 'Remove the grant with exactly these fields',
   right: 'administer',
   audit: { action: 'revoke' },
-  query: Grant,
-  response: z.object({ grant: Grant }),
+  query: AnyGrant,
+  response: z.object({ grant: AnyGrant }),
 })
 
 export const checkAccess = endpoint({
@@ -122,6 +145,7 @@ export const checkAccess = endpoint({
     /** Everything that the subject may do. */
     permissions: z.array(ExplainedPermission),
     artifactPermissions: z.optional(z.array(ExplainedPermission)),
+    views: z.optional(z.array(ExplainedView)),
     /** Additional context, such as a user's groups or a token's expiry. */
     note: z.optional(z.string()),
     warning: Warning,

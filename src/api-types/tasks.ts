@@ -7,6 +7,7 @@ export const Task = z.object({
   blueprint: z.string(),
   slice: z.string(),
   artifact: z.string(),
+  /** Empty for a caller who may only view the blueprint. */
   args: z.array(z.string()),
   node: z.string(),
   /** Whether the task comes from the blueprint's `[before_rollout]`. */
@@ -72,7 +73,7 @@ export const listTasks = endpoint({
   method: 'GET',
   path: '/blueprints/{name}/tasks',
   summary: 'List the running and recent tasks of a blueprint',
-  right: 'release',
+  right: 'view',
   response: z.object({ tasks: z.array(Task) }),
 })
 
@@ -81,7 +82,7 @@ export const getTask = endpoint({
   path: '/blueprints/{name}/tasks/{id}',
   summary:
     "Get a task's state and a page of its output; output.next is the query for the next page",
-  right: 'release',
+  right: 'view',
   query: z.object({ file: Position, offset: Position }),
   response: TaskOutput,
 })

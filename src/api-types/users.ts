@@ -133,6 +133,8 @@ export const whoAmI = endpoint({
     loginToken: z.optional(Word),
     /** The blueprint that a token with the role `release` may update. */
     releases: z.optional(z.string()),
+    /** The blueprints whose status and logs the caller was granted. */
+    views: z.optional(z.array(z.string())),
     /** The server's URL for links and build files. Absent without the setting `public_url`. */
     publicUrl: z.optional(z.string()),
   }),

@@ -1,10 +1,10 @@
 /** The model that `aether config` manages, shared by configuration files and server state. */
 
-import type { Grant } from '../api-types/grants.ts'
+import { describeGranted } from '../api-types/any-grant.ts'
+import type { AnyGrant } from '../api-types/grants.ts'
 import type { RepositoryType, SettingValues } from '../api-types/repository-settings.ts'
 import type { TrustRule } from '../api-types/trust.ts'
 import type { WebhookEvent } from '../api-types/webhooks.ts'
-import { describePermission } from '../slice/index.ts'
 
 /**
  * A repository's settings. Values that equal their defaults are omitted, except for `versions` of a
@@ -30,7 +30,7 @@ export type Configuration = {
   /** Block reasons, keyed by target. */
   readonly blocks: ReadonlyMap<string, string>
   /** Grants, keyed by `grantKey`. */
-  readonly grants: ReadonlyMap<string, Grant>
+  readonly grants: ReadonlyMap<string, AnyGrant>
   readonly trust: ReadonlyMap<string, TrustRule>
   readonly webhooks: ReadonlyMap<string, WebhookEntry>
 }
@@ -51,11 +51,11 @@ export type ServerState = Configuration & {
 }
 
 /** Returns a grant's unique key, such as `to group:payments to deploy com.acme in releases`. */
-export function grantKey(grant: Grant): string {
-  return `to ${grant.subject} to ${describePermission(grant)}`
+export function grantKey(grant: AnyGrant): string {
+  return `to ${grant.subject} to ${describeGranted(grant)}`
 }
 
-export function grantsByKey(grants: readonly Grant[]): ReadonlyMap<string, Grant> {
+export function grantsByKey(grants: readonly AnyGrant[]): ReadonlyMap<string, AnyGrant> {
   return new Map(grants.map((grant) => [grantKey(grant), grant]))
 }
 

@@ -1,4 +1,6 @@
 /** Describes the side effects of repository changes. Performs no I/O. */
+
+import { isRepositoryGrant } from '../api-types/any-grant.ts'
 import type { Grant } from '../api-types/grants.ts'
 import { leafRepositories } from '../api-types/group-members.ts'
 import { showBytes } from '../base/quantity.ts'
@@ -40,9 +42,9 @@ export class RepositoryEffects {
     after.set(PUBLIC, { type: 'group', members })
     this.#before = [...state.repositories].map(([name, entry]) => ({ name, ...entry }))
     this.#after = [...after].map(([name, entry]) => ({ name, ...entry }))
-    this.#grants = withoutRemoved('grants', [...state.grants, ...file.grants]).map(
-      ([, grant]) => grant,
-    )
+    this.#grants = withoutRemoved('grants', [...state.grants, ...file.grants])
+      .map(([, grant]) => grant)
+      .filter(isRepositoryGrant)
   }
 
   /** Returns sentences that describe a change's side effects. Only repository changes have any. */

@@ -4,7 +4,7 @@
  */
 import { hash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import type { Grant } from '../api-types/grants.ts'
+import type { AnyGrant } from '../api-types/grants.ts'
 import { ALL_SETTINGS } from '../api-types/repository-settings.ts'
 import type { TrustRule } from '../api-types/trust.ts'
 import {
@@ -25,7 +25,7 @@ export type Call =
   | { readonly kind: 'add-repository' | 'set-repository'; readonly settings: SettingChanges }
   | { readonly kind: 'set-cleanup'; readonly settings: SettingChanges }
   | { readonly kind: 'block'; readonly reason: string }
-  | { readonly kind: 'grant' | 'revoke'; readonly grant: Grant }
+  | { readonly kind: 'grant' | 'revoke'; readonly grant: AnyGrant }
   | { readonly kind: 'trust'; readonly rule: TrustRule }
   | { readonly kind: 'add-webhook'; readonly webhook: WebhookEntry }
   | { readonly kind: 'remove-repository' | 'unblock' | 'distrust' | 'remove-webhook' }
@@ -64,7 +64,7 @@ export function planChanges(
   const removals = (section: Section, kind: 'unblock' | 'distrust' | 'remove-webhook') =>
     prunable(section).map((name) => removal(section, name, { kind }))
   const revocations = prunable('grants').map((name) =>
-    removal('grants', name, { kind: 'revoke', grant: state.grants.get(name) as Grant }),
+    removal('grants', name, { kind: 'revoke', grant: state.grants.get(name) as AnyGrant }),
   )
   const repositories = membersFirst(desired.repositories).flatMap((name) =>
     repositoryChanges(name, desired, state),

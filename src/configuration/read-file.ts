@@ -3,7 +3,7 @@
  * others.
  */
 import * as z from 'zod/mini'
-import { Grant } from '../api-types/grants.ts'
+import { AnyGrant } from '../api-types/grants.ts'
 import { addBlock } from '../api-types/lifecycle.ts'
 import { RepositoryName } from '../api-types/tokens.ts'
 import { TrustRule } from '../api-types/trust.ts'
@@ -32,10 +32,11 @@ export type FileFault = { readonly path: Path; readonly message: string }
 const SECTIONS: readonly Section[] = ['repositories', 'blocks', 'grants', 'trust', 'webhooks']
 
 const GrantTable = z.strictObject({
-  subject: Grant.shape.subject,
-  action: z.enum(['read', 'deploy', 'delete', 'admin']),
+  subject: AnyGrant.shape.subject,
+  action: z.enum(['read', 'deploy', 'delete', 'admin', 'view']),
+  blueprint: AnyGrant.shape.blueprint,
   repositories: z.optional(z.array(RepositoryName).check(z.minLength(1))),
-  groupId: Grant.shape.groupId,
+  groupId: AnyGrant.shape.groupId,
 })
 
 const TrustTable = z.omit(TrustRule, { name: true })
@@ -69,7 +70,7 @@ const NO_PROXY_PASSWORDS =
 export class ConfigurationFile implements Configuration {
   readonly repositories = new Map<string, RepositoryEntry>()
   readonly blocks = new Map<string, string>()
-  readonly grants = new Map<string, Grant>()
+  readonly grants = new Map<string, AnyGrant>()
   readonly trust = new Map<string, TrustRule>()
   readonly webhooks = new Map<string, WebhookEntry>()
   readonly faults: FileFault[] = []
@@ -181,7 +182,13 @@ export class ConfigurationFile implements Configuration {
     const subject = table.subject.replace(/(?<=^user:).*/, normalizeUserName)
     const action = table.action === 'admin' ? 'administer' : table.action
     for (const repository of table.repositories ?? [undefined]) {
-      const grant = { subject, action, repository, groupId: table.groupId } as const
+      const grant = {
+        subject,
+        action,
+        repository,
+        groupId: table.groupId,
+        blueprint: table.blueprint,
+      } as const
       this.#paths.set(`grants ${grantKey(grant)}`, path)
       this.grants.set(grantKey(grant), grant)
     }

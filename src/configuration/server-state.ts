@@ -39,7 +39,11 @@ export async function readServerState(server: Server): Promise<Result<ServerStat
   return ok({
     repositories: new Map(repositories.map((each) => [each.name, entryOf(each)])),
     blocks: new Map(blocks.value.blocks.map(({ target, reason }) => [target, reason])),
-    grants: grantsByKey([...grants.value.grants, ...(grants.value.artifactGrants ?? [])]),
+    grants: grantsByKey([
+      ...grants.value.grants,
+      ...(grants.value.artifactGrants ?? []),
+      ...(grants.value.viewGrants ?? []),
+    ]),
     trust: new Map(trust.value.rules.map((rule) => [rule.name, rule])),
     webhooks: new Map(
       hooks.map((hook) => {

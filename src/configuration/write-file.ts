@@ -1,5 +1,5 @@
 import { stringify } from 'smol-toml'
-import type { Grant } from '../api-types/grants.ts'
+import type { AnyGrant } from '../api-types/grants.ts'
 import { ALL_SETTINGS } from '../api-types/repository-settings.ts'
 import { snakeCase } from '../base/text.ts'
 import type { Configuration } from './configuration.ts'
@@ -53,17 +53,18 @@ function exactSize(bytes: number): string | number {
 }
 
 /** Converts grants to TOML tables. Grants that differ only in their repository share a table. */
-function grantTables(grants: readonly Grant[]): readonly object[] {
-  const groups = Map.groupBy(grants, ({ subject, action, repository, groupId = '' }) =>
-    [subject, action, groupId, repository !== undefined].join('\n'),
+function grantTables(grants: readonly AnyGrant[]): readonly object[] {
+  const groups = Map.groupBy(grants, ({ subject, action, repository, groupId = '', blueprint }) =>
+    [subject, action, blueprint ?? groupId, repository !== undefined].join('\n'),
   )
   return sorted(groups).map(([, group]) => {
-    const [{ subject, action, repository, groupId }] = group as [Grant]
+    const [{ subject, action, repository, groupId, blueprint }] = group as [AnyGrant]
     return fieldsOf({
       subject,
       action: action === 'administer' ? 'admin' : action,
       repositories: repository && group.map((each) => each.repository).sort(),
       groupId,
+      blueprint,
     })
   })
 }

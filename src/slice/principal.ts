@@ -67,6 +67,8 @@ export type Principal = {
   readonly nameReusedMs?: number | undefined
   /** The only blueprint that this principal may update. Administrators may apply any blueprint. */
   readonly releases?: string | undefined
+  /** The blueprints whose status and logs this principal was granted. Absent if there are none. */
+  readonly views?: readonly string[] | undefined
   /** The air-gapped site for which this principal's downloads are recorded, if any. */
   readonly records?: string | undefined
   /** The blueprint or service that this principal is an instance of, if any. */

@@ -3,12 +3,9 @@ import type { PageRoute } from '../page-route.ts'
 
 const isAdministrator = (session: Session) => session.may('administer')
 
-/**
- * Reports whether the user may release applications. A release token may view and update only its
- * own application.
- */
-const mayRelease = (session: Session) =>
-  isAdministrator(session) || session.me.releases !== undefined
+/** Reports whether the user may view any application, as a viewer or with a release token. */
+const mayView = (session: Session) =>
+  isAdministrator(session) || session.me.releases !== undefined || session.me.views !== undefined
 
 /** The admin pages. */
 export const ADMIN_ROUTES: readonly PageRoute[] = [
@@ -20,12 +17,12 @@ export const ADMIN_ROUTES: readonly PageRoute[] = [
   {
     path: '/applications',
     load: async () => (await import('./pages.ts')).ApplicationsPage,
-    isAllowed: mayRelease,
+    isAllowed: mayView,
   },
   {
     path: '/applications/:name/:tab?',
     load: async () => (await import('./pages.ts')).ApplicationPage,
-    isAllowed: mayRelease,
+    isAllowed: mayView,
   },
   {
     path: '/services',

@@ -26,6 +26,7 @@ const PAGES: readonly (readonly [command: RegExp, label: string, href: string])[
   ],
   [/^cluster status\.?$/, 'Open Cluster', '/cluster'],
   [/^storage\.?$/, 'Open Storage', '/storage'],
+  [/^blueprint status/, 'Open Applications', '/applications'],
   [/^infra list/, 'Open Services', '/services'],
 ]
 

@@ -311,6 +311,7 @@ function tokenPrincipal(token: TokenRecord, policy: AccessPolicy): Principal {
     isAnonymous: false,
     permissions: policy.ofRole(`token:${name}`, token),
     releases: role === 'release' ? blueprint : undefined,
+    views: policy.viewedBy([`token:${name}`]),
     records,
   })
 }

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { Grant } from '../../api-types/grants.ts'
+import { AnyGrant } from '../../api-types/grants.ts'
 import { OPERATIONS_MAX, type Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type ControlAccess, ControlTable, type Row, type Unconfirmed } from './control-table.ts'
@@ -11,13 +11,13 @@ export const GRANTS_MAX = 10_000
 
 /** Stores the cluster's grants in the control state, one key per grant. */
 export class GrantStore {
-  readonly #table: ControlTable<Grant>
+  readonly #table: ControlTable<AnyGrant>
 
-  constructor(access: ControlAccess, onChange: (grants: readonly Grant[]) => void) {
+  constructor(access: ControlAccess, onChange: (grants: readonly AnyGrant[]) => void) {
     this.#table = new ControlTable({
       access,
       prefix: PREFIX,
-      parse: (_name, json) => Grant.safeParse(json).data,
+      parse: (_name, json) => AnyGrant.safeParse(json).data,
       onChange: (rows) => onChange(rows.map(({ value }) => value)),
     })
   }
@@ -31,7 +31,7 @@ export class GrantStore {
   }
 
   /** Returns all grants, sorted by subject, repository and groupId. */
-  async list(): Promise<Result<readonly Grant[], Unavailable>> {
+  async list(): Promise<Result<readonly AnyGrant[], Unavailable>> {
     const rows = await this.#table.read()
     if (!rows.ok) return rows
     const keyed = rows.value.map(({ value: grant }) => ({ grant, sortKey: identityOf(grant) }))
@@ -40,7 +40,9 @@ export class GrantStore {
   }
 
   /** Adds a grant. Returns false if it already exists. */
-  async add(grant: Grant): Promise<Result<boolean, Unconfirmed | { readonly kind: 'too-many' }>> {
+  async add(
+    grant: AnyGrant,
+  ): Promise<Result<boolean, Unconfirmed | { readonly kind: 'too-many' }>> {
     if (this.#table.rows.length >= GRANTS_MAX) return err({ kind: 'too-many' })
     const key = keyOf(grant)
     const written = await this.#table.write(
@@ -52,7 +54,7 @@ export class GrantStore {
   }
 
   /** Removes a grant. Returns false if it does not exist. */
-  async remove(grant: Grant): Promise<Result<boolean, Unconfirmed>> {
+  async remove(grant: AnyGrant): Promise<Result<boolean, Unconfirmed>> {
     const key = keyOf(grant)
     const removed = await this.#removeWhere((row) => row.key === key)
     return removed.ok ? ok(removed.value > 0) : removed
@@ -67,7 +69,7 @@ export class GrantStore {
   }
 
   async #removeWhere(
-    shouldRemove: (row: Row<Grant>) => boolean,
+    shouldRemove: (row: Row<AnyGrant>) => boolean,
   ): Promise<Result<number, Unconfirmed>> {
     const rows = await this.#table.read()
     if (!rows.ok) return rows
@@ -82,11 +84,17 @@ export class GrantStore {
   }
 }
 
-function keyOf(grant: Grant): string {
+function keyOf(grant: AnyGrant): string {
   return PREFIX + hash('sha256', identityOf(grant)).slice(0, 32)
 }
 
 /** Returns a unique key for the grant. The separator is safe: no field contains a line break. */
-function identityOf({ subject, repository = '', groupId = '', action }: Grant): string {
-  return [subject, repository, groupId, action].join('\n')
+function identityOf({
+  subject,
+  repository = '',
+  groupId = '',
+  action,
+  blueprint,
+}: AnyGrant): string {
+  return [subject, repository, groupId, action, ...(blueprint ? [blueprint] : [])].join('\n')
 }

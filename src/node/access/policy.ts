@@ -1,5 +1,7 @@
 /** Role-based access control (RBAC): computes permissions from roles and grants. */
-import type { ExplainedPermission, Grant } from '../../api-types/grants.ts'
+
+import { isRepositoryGrant } from '../../api-types/any-grant.ts'
+import type { AnyGrant, ExplainedPermission, ExplainedView } from '../../api-types/grants.ts'
 import { permissionsOfRole, ROLE_ACTIONS } from '../../api-types/token-limit.ts'
 import type { Role, ScopedRole } from '../../api-types/tokens.ts'
 import { intersect, type Permission } from '../../slice/index.ts'
@@ -13,11 +15,11 @@ type Person = { readonly name: string; readonly groups: readonly string[] }
 
 /** Computes the permissions of each kind of principal from roles and grants. Immutable and pure. */
 export class AccessPolicy {
-  readonly #bySubject: ReadonlyMap<string, readonly Grant[]>
+  readonly #bySubject: ReadonlyMap<string, readonly AnyGrant[]>
   readonly #isReadableByAll: boolean
 
   /** Indexes the grants by subject. `isReadableByAll` is the setting `anonymous_read`. */
-  constructor(grants: readonly Grant[] = [], isReadableByAll = false) {
+  constructor(grants: readonly AnyGrant[] = [], isReadableByAll = false) {
     this.#bySubject = Map.groupBy(grants, ({ subject }) => subject)
     this.#isReadableByAll = isReadableByAll
   }
@@ -37,9 +39,8 @@ export class AccessPolicy {
   }
 
   /** Returns the permissions of a user. A personal `token` can only restrict them. */
-  ofUser({ name, groups }: Person, token = UNLIMITED): ExplainedPermission[] {
-    const subjects = [`user:${name}`, ...groups.map((group) => `group:${group}`)]
-    return this.ofMembers(subjects, token)
+  ofUser(user: Person, token = UNLIMITED): ExplainedPermission[] {
+    return this.ofMembers(subjectsOf(user), token)
   }
 
   /** Returns the combined permissions of the user and group `subjects`, restricted by `token`. */
@@ -53,10 +54,25 @@ export class AccessPolicy {
     return this.#grantedTo(`blueprint:${name}`)
   }
 
+  /** Returns the blueprints that grants allow any of `subjects` to view. */
+  viewsOf(subjects: readonly string[]): ExplainedView[] {
+    return subjects
+      .flatMap((subject) => this.#bySubject.get(subject) ?? [])
+      .flatMap(({ subject, blueprint }) =>
+        blueprint === undefined ? [] : { blueprint, source: `the grant to ${subject}` },
+      )
+  }
+
+  /** Returns the distinct names in `viewsOf`, or undefined if there are none. */
+  viewedBy(subjects: readonly string[]): string[] | undefined {
+    const names = new Set(this.viewsOf(subjects).map(({ blueprint }) => blueprint))
+    return names.size === 0 ? undefined : [...names]
+  }
+
   #grantedTo(subject: string): ExplainedPermission[] {
     const source = `the grant to ${subject}`
     const grants = this.#bySubject.get(subject) ?? []
-    return grants.map(({ action, repository, groupId }) => ({
+    return grants.filter(isRepositoryGrant).map(({ action, repository, groupId }) => ({
       action,
       repository,
       groupId,
@@ -73,6 +89,11 @@ export class AccessPolicy {
     const open = [...anonymous, ...this.#grantedTo('authenticated')]
     return restrict(open, [{ action: ROLE_ACTIONS[role] }])
   }
+}
+
+/** Returns the grant subjects that name a user or their groups. */
+export function subjectsOf({ name, groups }: Person): string[] {
+  return [`user:${name}`, ...groups.map((group) => `group:${group}`)]
 }
 
 function restrict(

@@ -1,4 +1,4 @@
-import type { Grant } from '../../api-types/grants.ts'
+import type { AnyGrant } from '../../api-types/grants.ts'
 import type { ScopedRole } from '../../api-types/tokens.ts'
 import type { Unavailable } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
@@ -43,7 +43,7 @@ export function rightOfGrant({
   action,
   repository = '',
   groupId,
-}: Grant): RepositoryRight {
+}: AnyGrant): RepositoryRight {
   const scopeFlag = groupId?.includes(':') ? '--artifact' : '--group'
   const scope = groupId === undefined ? [] : [scopeFlag, groupId]
   const words = [

@@ -10,7 +10,7 @@ export function isAllowed(
   right: Right,
   params: Readonly<Record<string, string>>,
 ): boolean {
-  const { instanceOf, releases } = principal
+  const { instanceOf, releases, views = [] } = principal
   switch (right) {
     case 'anyone':
       return true
@@ -30,6 +30,12 @@ export function isAllowed(
       // If the path has no name, the blueprint is in the body, and the handler checks it.
       const { name = releases } = params
       return principal.may('administer') || (releases !== undefined && name === releases)
+    }
+    case 'view': {
+      const { name } = params
+      // If the path has no name, the handler filters its list.
+      if (name === undefined) return principal.may('administer') || views.length > 0
+      return views.includes(name) || isAllowed(principal, 'release', params)
     }
     default:
       if (!right.startsWith(SERVICE)) return principal.may(right as Action)

@@ -2,7 +2,7 @@
  * Stateless validation of roles, grants and trust rules. Each function returns an error message, or
  * undefined if its argument is valid.
  */
-import type { Grant } from '../../api-types/grants.ts'
+import type { AnyGrant } from '../../api-types/grants.ts'
 import type { ScopedRole } from '../../api-types/tokens.ts'
 import type { TrustRule } from '../../api-types/trust.ts'
 import { isSecureUrl } from './secure-url.ts'
@@ -17,7 +17,13 @@ export function validateRole(scoped: ScopedRole): string | undefined {
   return role === 'admin' && isScoped ? ADMIN_IS_GLOBAL : undefined
 }
 
-export function validateGrant({ subject, action, repository, groupId }: Grant): string | undefined {
+export function validateGrant(grant: AnyGrant): string | undefined {
+  const { subject, action, repository, groupId, blueprint } = grant
+  if ((action === 'view') !== (blueprint !== undefined)) return VIEW_MISMATCH
+  if (action === 'view') {
+    if (repository !== undefined || groupId !== undefined) return VIEW_MISMATCH
+    return /^(?:user|group|token|trust):/.test(subject) ? undefined : VIEW_NEEDS_NAME
+  }
   if (action !== 'administer') return undefined
   if (repository !== undefined || groupId !== undefined) return ADMIN_IS_GLOBAL
   return /^(?:user|group):/.test(subject) ? undefined : ADMIN_IS_FOR_USERS
@@ -32,6 +38,14 @@ export function validateTrustRule(rule: TrustRule): string | undefined {
 const BLUEPRINT_MISMATCH =
   'A token with the release role must specify the blueprint that it may update: ' +
   '"blueprint":"shop". Other roles cannot specify a blueprint.'
+
+const VIEW_MISMATCH =
+  'The view permission applies to one blueprint, and the other permissions to repositories. ' +
+  'Example: aether grant group:developers view --blueprint shop'
+
+const VIEW_NEEDS_NAME =
+  'Logs may contain secrets, so view can be granted only to user:<name>, group:<name>, ' +
+  'token:<name> or trust:<name>.'
 
 const ADMIN_IS_GLOBAL =
   'Administrator permissions cannot be restricted to a repository or groupId. ' +

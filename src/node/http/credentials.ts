@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
 import { CHALLENGE } from '../../slice/challenge.http.ts'
+import type { Principal } from '../../slice/index.ts'
 import type { Authenticator } from '../access/authenticator.ts'
 import { extractToken } from '../access/credential.ts'
 import { clientAddressOf } from '../access/users/client-address.ts'
@@ -48,23 +49,25 @@ export async function verifyCredentials(
 }
 
 /**
- * Periodically rechecks the token of an administrator or of a principal with the release role,
- * because upgraded connections and streaming responses never send credentials again. Closes the
- * connection if the token is invalid or cannot be verified, or if its administrator permission has
- * changed.
+ * Periodically rechecks the token of a principal that may administer, release or view, because
+ * upgraded connections and streaming responses never send credentials again. Closes the connection
+ * if the token is invalid or cannot be verified, if its administrator permission has changed, or if
+ * `isStillAllowed` returns false.
  */
 export function closeWhenUnauthorized(
   authenticator: Authenticator,
   { request, principal }: Pick<HttpExchange, 'request' | 'principal'>,
+  isStillAllowed: (current: Principal) => boolean = () => true,
 ): void {
   const isAdministrator = principal.may('administer')
-  if (!isAdministrator && principal.releases === undefined) return
+  if (!isAdministrator && principal.releases === undefined && principal.views === undefined) return
   const socket: Socket = request.socket
   if (socket.destroyed) return
   const token = extractToken(request.headers.authorization ?? '') ?? ''
   const reverify = async () => {
     const verified = await authenticator.verify(token)
-    return verified.ok && verified.value?.principal.may('administer') === isAdministrator
+    const current = verified.ok ? verified.value?.principal : undefined
+    return current?.may('administer') === isAdministrator && isStillAllowed(current)
   }
   const timer = setInterval(async () => {
     const isStillValid = await reverify().catch(() => false)

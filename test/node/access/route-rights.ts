@@ -5,6 +5,7 @@
 
 const ADMIN = ['admin token', 'admin user']
 const RELEASE = [...ADMIN, 'release token']
+const VIEW = [...RELEASE, 'viewer']
 const DEPLOY = [...RELEASE, 'deploy token']
 const READ = [...DEPLOY, 'read token']
 const DELETE_PART = [...ADMIN, 'limited deleter']
@@ -17,9 +18,9 @@ const DEPLOY_PART = [
   'CI job',
 ]
 const READ_PART = [...DEPLOY_PART, 'read token', 'limited reader']
-const SIGNED_IN = ['admin user', 'user', 'user without grants']
+const SIGNED_IN = ['admin user', 'user', 'user without grants', 'viewer']
 const INSTANCE = ['instance']
-const ANYONE = [...READ_PART, 'user without grants', 'instance', 'anonymous']
+const ANYONE = [...READ_PART, 'user without grants', 'viewer', 'instance', 'anonymous']
 
 /** By method and path below `/api/v1`. */
 export const ROUTES = {
@@ -55,19 +56,19 @@ export const ROUTES = {
   'PUT /backup/restore/references': ADMIN,
   'GET /data-directories': ADMIN,
   'DELETE /data-directories/{id}': ADMIN,
-  'GET /blueprints': ADMIN,
+  'GET /blueprints': [...ADMIN, 'viewer'],
   'POST /blueprints': RELEASE,
   'DELETE /blueprints/{name}': ADMIN,
-  'GET /blueprints/{name}': RELEASE,
+  'GET /blueprints/{name}': VIEW,
   'GET /blueprints/{name}/history': ADMIN,
-  'GET /blueprints/{name}/log': RELEASE,
+  'GET /blueprints/{name}/log': VIEW,
   'POST /blueprints/{name}/promote': RELEASE,
   'POST /blueprints/{name}/rollback': RELEASE,
   'POST /blueprints/{name}/restart': ADMIN,
   'POST /blueprints/{name}/scale': ADMIN,
   'POST /blueprints/{name}/tasks': ADMIN,
-  'GET /blueprints/{name}/tasks': RELEASE,
-  'GET /blueprints/{name}/tasks/{id}': RELEASE,
+  'GET /blueprints/{name}/tasks': VIEW,
+  'GET /blueprints/{name}/tasks/{id}': VIEW,
   'POST /blueprints/{name}/tasks/{id}/stop': RELEASE,
   'GET /caches': ADMIN,
   'DELETE /caches/{name}': ADMIN,

@@ -79,6 +79,7 @@ async function clusterTokens(admin: Actor) {
 async function peopleTokens(admin: Actor, provider) {
   await admin.ok('grant group:ops admin')
   await admin.ok(`grant group:shop deploy ${LIMIT}`)
+  await admin.ok('grant group:viewers view --blueprint absent')
   const signIn = async (group: string) => {
     const person = new Actor(admin.url)
     provider.accounts.set(group, { preferred_username: `of-${group}`, groups: [group] })
@@ -89,6 +90,7 @@ async function peopleTokens(admin: Actor, provider) {
   return {
     'admin user': (await signIn('ops')).token,
     user: user.token,
+    viewer: (await signIn('viewers')).token,
     'user without grants': (await signIn('guests')).token,
     'personal token': await user.ok('token create own --role admin'),
   }
@@ -135,6 +137,11 @@ const PARAMETERS = {
 }
 
 const ROWS = { ...ROUTES, ...ADMIN_METHODS }
+
+test("a viewer's personal token for builds reads no logs", async () => {
+  const token = await new Actor(node.url, tokens.viewer).ok('token create laptop --role deploy')
+  expect((await new Actor(node.url, token).get('/api/v1/blueprints/absent/log')).status).toBe(403)
+})
 
 test('each route has a row in test/node/access/route-rights.ts, and each row a route', () => {
   expect(Object.keys(ROWS).sort()).toEqual([...new Set(operations.map(rowOf))].sort())

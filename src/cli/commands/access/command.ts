@@ -236,11 +236,12 @@ function withGrant(command: Command): Command {
     'user:<name>, group:<name>, token:<name>, trust:<name>, blueprint:<name>, authenticated or anonymous'
   const action = new Argument(
     '<action>',
-    'permission level; each level includes the previous level',
+    'permission level; each level up to admin includes the previous level',
   )
   return command
     .argument('<who>', who)
-    .addArgument(action.choices(['read', 'deploy', 'delete', 'admin', 'administer']))
+    .addArgument(action.choices(['read', 'deploy', 'delete', 'admin', 'administer', 'view']))
+    .option('--blueprint <name>', 'with view: the application whose status and logs may be read')
     .addOption(repositoriesOption())
     .option('--group <groupId>', 'only this groupId and the groupIds below it', collect)
     .option('--artifact <group:artifact>', 'only this artifact, in all its versions', collect)

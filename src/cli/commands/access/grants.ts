@@ -1,8 +1,10 @@
+import { describeGranted, describeView, isRepositoryGrant } from '../../../api-types/any-grant.ts'
 import {
+  AnyGrant,
   addGrant,
   checkAccess,
   type ExplainedPermission,
-  Grant,
+  type Grant,
   listGrants,
   removeGrant,
   requireTokens,
@@ -24,6 +26,7 @@ import { warnUnlessJson } from './output.ts'
 export type GrantFlags = {
   readonly group?: readonly string[]
   readonly artifact?: readonly string[]
+  readonly blueprint?: string
   /** The optional target argument of `aether access check`. */
   readonly what?: string | undefined
 }
@@ -41,7 +44,7 @@ export async function grant(
   if (!added.ok) return added
   const { grant, isNew, warning } = added.value
   warnUnlessJson(session, warning)
-  const text = `${grant.subject} ${isNew ? 'may' : 'may already'} ${describePermission(grant)}.`
+  const text = `${grant.subject} ${isNew ? 'may' : 'may already'} ${describeGranted(grant)}.`
   return ok({ data: added.value, text: plain(text) })
 }
 
@@ -54,13 +57,13 @@ export async function revoke(
   const query = parseGrant(who, action, flags, session)
   if (!query.ok) return query
   const confirmed = await confirmAccessChange(
-    { kind: 'revoke-grants', grants: [query.value] },
+    { kind: 'revoke-grants', grants: [query.value].filter(isRepositoryGrant) },
     session,
   )
   if (!confirmed.ok) return confirmed
   const removed = await callApi(session.server, removeGrant, { query: query.value })
   if (!removed.ok) return removed
-  const text = `Revoked the permission of ${who} to ${describePermission(query.value)}.`
+  const text = `Revoked the permission of ${who} to ${describeGranted(query.value)}.`
   return ok({ data: removed.value, text })
 }
 
@@ -80,7 +83,7 @@ export async function setTokensRequired(isRequired: boolean, { server }: Session
 export async function list(who: string | undefined, { server }: Session): CommandOutcome {
   const listed = await callApi(server, listGrants)
   if (!listed.ok) return listed
-  const isWanted = ({ subject }: Grant) =>
+  const isWanted = ({ subject }: AnyGrant) =>
     who === undefined || subject.toLowerCase() === who.toLowerCase()
   const all = [...listed.value.grants, ...(listed.value.artifactGrants ?? [])]
   const grants = all.filter(isWanted)
@@ -88,11 +91,22 @@ export async function list(who: string | undefined, { server }: Session): Comman
     return [subject, action, repository ?? '*', groupId ?? '*']
   })
   const table = plainTable(['who', 'may', 'repository', 'group'], rows)
+  const allViews = listed.value.viewGrants
+  const viewGrants = allViews?.filter(isWanted)
+  const viewRows = (viewGrants ?? []).map(({ subject, blueprint = '' }) => [
+    subject,
+    'view',
+    blueprint,
+  ])
+  const tables = [
+    ...(rows.length > 0 ? [table] : []),
+    ...(viewRows.length > 0 ? [plainTable(['who', 'may', 'application'], viewRows)] : []),
+  ]
   const lines = [
-    rows.length === 0 ? plain(noGrantsMessage(who, all)) : table,
+    tables.join('\n\n') || plain(noGrantsMessage(who, [...all, ...(allViews ?? [])])),
     ...otherPermissionHints(who),
   ]
-  return ok({ data: { grants }, text: lines.join('\n') })
+  return ok({ data: { grants, viewGrants }, text: lines.join('\n') })
 }
 
 /** Returns hints about the permissions that a subject has in addition to its grants. */
@@ -109,7 +123,7 @@ function otherPermissionHints(who = ''): readonly string[] {
   return []
 }
 
-function noGrantsMessage(who: string | undefined, grants: readonly Grant[]): string {
+function noGrantsMessage(who: string | undefined, grants: readonly AnyGrant[]): string {
   if (who === undefined) return 'No grants found. To add a grant, see: aether grant --help'
   const subjects = [...new Set(grants.map(({ subject }) => subject))]
   const suggestion = suggestNear(who, subjects, (subject) => subject.replace(/^\w+:/, ''))
@@ -125,6 +139,7 @@ export async function check(
 ): CommandOutcome {
   const requested = parseGrant(who, action, flags, session)
   if (!requested.ok) return requested
+  if (!isRepositoryGrant(requested.value)) return checkView(requested.value, session)
   const query = await compatibleQuery(requested.value, session)
   const checked = await callApi(session.server, checkAccess, { query })
   if (!checked.ok) return checked
@@ -143,10 +158,30 @@ export async function check(
     for (const permission of permissions) {
       lines.push(`  ${describePermission(permission)}, via ${permission.source}`)
     }
+    for (const { blueprint, source } of checked.value.views ?? []) {
+      lines.push(`  ${describeView(blueprint)}, via ${source}`)
+    }
   }
   if (note !== undefined) lines.push(note)
   const data = { isAllowed, ...checked.value }
   return ok({ data, text: lines.map(plain).join('\n'), exitCode: isAllowed ? 0 : 1 })
+}
+
+async function checkView(requested: AnyGrant, session: Session): CommandOutcome {
+  const { subject, blueprint } = requested
+  // Administrators may view every blueprint.
+  const query = { subject, action: 'administer' } as const
+  const checked = await callApi(session.server, checkAccess, { query })
+  if (!checked.ok) return checked
+  const { decisions, ...access } = checked.value
+  warnUnlessJson(session, access.warning)
+  const by = access.views?.find((view) => view.blueprint === blueprint) ?? decisions[0]?.by
+  const what = describeGranted(requested)
+  const text = by
+    ? `yes: ${subject} may ${what}, via ${by.source}`
+    : `no: ${subject} may not ${what}`
+  const data = { isAllowed: by !== undefined, decisions: [{ by }], ...access }
+  return ok({ data, text: plain(text), exitCode: by ? 0 : 1 })
 }
 
 /**
@@ -168,9 +203,14 @@ function describeSource(permission: ExplainedPermission): string {
 function parseGrant(
   subject: string,
   action: string,
-  { group = [], artifact = [], what }: GrantFlags,
+  { group = [], artifact = [], blueprint, what }: GrantFlags,
   session: Session,
-): Result<Grant, Failure> {
+): Result<AnyGrant, Failure> {
+  if ((action === 'view') !== (blueprint !== undefined)) {
+    return err(
+      badUsage('view and --blueprint must be used together', 'Example: view --blueprint shop'),
+    )
+  }
   const [scope, extraScope] = [...group, ...artifact]
   if (artifact.some((each) => !each.includes(':'))) {
     return err(badUsage('--artifact needs group:artifact', 'Example: --artifact com.acme:parent'))
@@ -190,7 +230,7 @@ function parseGrant(
     warn(session, `${flag} ${scope} has no effect when combined with ${what}`)
   }
   const apiAction = action === 'admin' ? 'administer' : action
-  return checkUsage(Grant, { subject, action: apiAction, repository, groupId })
+  return checkUsage(AnyGrant, { subject, action: apiAction, repository, groupId, blueprint })
 }
 
 /**

@@ -1,3 +1,4 @@
+import { describeView } from '../../../api-types/any-grant.ts'
 import {
   disableUser,
   enableUser,
@@ -124,7 +125,8 @@ export async function whoami({ server }: Session): CommandOutcome {
 export function describePermissions(me: {
   readonly permissions: readonly Permission[]
   readonly artifactPermissions?: readonly Permission[] | undefined
+  readonly views?: readonly string[] | undefined
 }): string[] {
   const all = [...me.permissions, ...(me.artifactPermissions ?? [])]
-  return [...new Set(all.map(describePermission))]
+  return [...new Set(all.map(describePermission)), ...(me.views ?? []).map(describeView)]
 }

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks'
-import type { checkAccess, ExplainedPermission, Grant } from '../../../api-types/grants.ts'
+import { describeView } from '../../../api-types/any-grant.ts'
+import type { checkAccess, Grant } from '../../../api-types/grants.ts'
 import { describePermission } from '../../../slice/principal.ts'
 import { type ApiResponse, call } from '../../api/client.ts'
 import { Notice } from '../../components/feedback.tsx'
@@ -34,6 +35,13 @@ export function AccessCheck() {
 
 function Explanation({ checked }: { readonly checked: CheckResult }) {
   const { question, decisions, permissions, artifactPermissions = [], note, warning } = checked
+  const rows = [
+    ...[...permissions, ...artifactPermissions].map((it) => ({
+      ...it,
+      text: describePermission(it),
+    })),
+    ...(checked.views ?? []).map((it) => ({ ...it, text: describeView(it.blueprint) })),
+  ]
   return (
     <>
       <WarningList warnings={[warning]} />
@@ -53,8 +61,8 @@ function Explanation({ checked }: { readonly checked: CheckResult }) {
         <Table
           label="Permissions"
           columns={COLUMNS}
-          rows={[...permissions, ...artifactPermissions]}
-          keyOf={(permission) => `${describePermission(permission)} ${permission.source}`}
+          rows={rows}
+          keyOf={({ text, source }) => `${text} ${source}`}
           empty={<p>No permissions. Add a grant to give access.</p>}
         />
       </Card>
@@ -62,7 +70,7 @@ function Explanation({ checked }: { readonly checked: CheckResult }) {
   )
 }
 
-const COLUMNS: readonly Column<ExplainedPermission>[] = [
-  { title: 'Permission', cell: describePermission },
+const COLUMNS: readonly Column<{ readonly text: string; readonly source: string }>[] = [
+  { title: 'Permission', cell: ({ text }) => text },
   { title: 'Source', cell: ({ source }) => source },
 ]

@@ -36,7 +36,7 @@ export function FirstGrantDialog({ subject, onGranted, onClose }: Props) {
   const add = async (values: FormValues) => {
     const body = grantOf(values)
     const { grant, ...response } = await call<typeof addGrant>('POST', '/grants', { body })
-    toast(`${grant.subject} may now ${describePermission(grant)}.`)
+    toast(`${grant.subject} may now ${describePermission(body)}.`)
     onGranted(warningsOf(response))
   }
   return (

@@ -1,11 +1,12 @@
 import { useState } from 'preact/hooks'
-import type { addGrant, Grant, listGrants, removeGrant } from '../../../api-types/grants.ts'
-import { describePermission, isForArtifact } from '../../../slice/principal.ts'
+import { describeGranted, isRepositoryGrant } from '../../../api-types/any-grant.ts'
+import type { AnyGrant, addGrant, listGrants, removeGrant } from '../../../api-types/grants.ts'
+import { isForArtifact } from '../../../slice/principal.ts'
 import { call } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { DialogButton } from '../../components/dialog.tsx'
 import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
-import type { FormValues, Warnings } from '../../components/form.tsx'
+import type { Warnings } from '../../components/form.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { toast } from '../../components/toast.tsx'
@@ -13,6 +14,7 @@ import { WarningList, warningsOf } from '../../components/warning-list.tsx'
 import { ConfirmButton } from '../components/confirm-button.tsx'
 import { useLockoutReview } from './lockout.ts'
 import { GrantFields, grantOf } from './rights-fields.tsx'
+import { ViewerButton } from './viewer-button.tsx'
 
 type Props = {
   /** Limits the list to these subjects. Only grants to the first can be added and revoked. */
@@ -20,23 +22,21 @@ type Props = {
 }
 
 export function Grants({ subjects }: Props) {
-  const isShown = ({ subject }: Grant) => subjects?.includes(subject) ?? true
-  const isEditable = ({ subject }: Pick<Grant, 'subject'>) =>
+  const isShown = ({ subject }: AnyGrant) => subjects?.includes(subject) ?? true
+  const isEditable = ({ subject }: Pick<AnyGrant, 'subject'>) =>
     subjects === undefined || subject === subjects[0]
   const listed = useLoad((signal) => call<typeof listGrants>('GET', '/grants', { signal }), [])
   const [warnings, setWarnings] = useState<Warnings>()
   const review = useLockoutReview()
-  const add = async (values: FormValues) => {
-    const { grant, isNew, ...response } = await call<typeof addGrant>('POST', '/grants', {
-      body: grantOf(values),
-    })
-    toast(`${grant.subject} ${isNew ? 'may now' : 'already could'} ${describePermission(grant)}.`)
+  const add = async (body: AnyGrant) => {
+    const { grant, isNew, ...response } = await call<typeof addGrant>('POST', '/grants', { body })
+    toast(`${grant.subject} ${isNew ? 'may now' : 'already could'} ${describeGranted(grant)}.`)
     setWarnings(warningsOf(response))
     listed.reload()
   }
-  const revoke = (query: Grant) =>
+  const revoke = (query: AnyGrant) =>
     call<typeof removeGrant>('DELETE', '/grants', { query }).then(listed.reload)
-  const actions: Column<Grant> = {
+  const actions: Column<AnyGrant> = {
     title: 'Actions',
     kind: 'actions',
     cell: (grant) =>
@@ -44,11 +44,13 @@ export function Grants({ subjects }: Props) {
         <ConfirmButton
           verb="Revoke"
           subject={`the grant to ${grant.subject}`}
-          review={() => review({ kind: 'revoke-grants', grants: [grant] })}
+          review={() =>
+            review({ kind: 'revoke-grants', grants: [grant].filter(isRepositoryGrant) })
+          }
           onConfirm={() => revoke(grant)}
         >
-          {grant.subject} will no longer be able to {describePermission(grant)}, unless another
-          grant or role allows it.
+          {grant.subject} will no longer be able to {describeGranted(grant)}, unless another grant
+          or role allows it.
         </ConfirmButton>
       ),
   }
@@ -59,7 +61,7 @@ export function Grants({ subjects }: Props) {
       icon="plus"
       title="Add a grant"
       submit="Grant"
-      onSubmit={add}
+      onSubmit={(values) => add(grantOf(values))}
     >
       <GrantFields subject={subjects?.[0]} />
       <p class="faint small">
@@ -69,15 +71,23 @@ export function Grants({ subjects }: Props) {
     </DialogButton>
   )
   return (
-    <Card title="Grants" actions={addButton}>
+    <Card
+      title="Grants"
+      actions={
+        <>
+          <ViewerButton subject={subjects?.[0]} onGrant={add} />
+          {addButton}
+        </>
+      }
+    >
       <WarningList warnings={warnings} />
       <Loaded from={listed}>
-        {({ grants, artifactGrants = [] }) => (
+        {({ grants, artifactGrants = [], viewGrants = [] }) => (
           <Table
             label="Grants"
             columns={[...COLUMNS, actions]}
-            rows={[...grants, ...artifactGrants].filter(isShown)}
-            keyOf={(grant) => `${grant.subject} ${describePermission(grant)}`}
+            rows={[...grants, ...artifactGrants, ...viewGrants].filter(isShown)}
+            keyOf={(grant) => `${grant.subject} ${describeGranted(grant)}`}
             empty={
               <Empty title="No grants yet">
                 Add a grant to let a team or user read or deploy specific artifacts.
@@ -90,14 +100,15 @@ export function Grants({ subjects }: Props) {
   )
 }
 
-const COLUMNS: readonly Column<Grant>[] = [
+const COLUMNS: readonly Column<AnyGrant>[] = [
   { title: 'Who', sortBy: ({ subject }) => subject, cell: ({ subject }) => subject },
   {
     title: 'Permission',
-    sortBy: describePermission,
-    cell: ({ action, groupId = 'everything', repository }) => (
+    sortBy: describeGranted,
+    cell: ({ action, groupId = 'everything', repository, blueprint }) => (
       <div class="breakable">
-        <Badge tone={action === 'administer' ? 'warning' : 'neutral'}>{action}</Badge> {groupId}
+        <Badge tone={action === 'administer' ? 'warning' : 'neutral'}>{action}</Badge>{' '}
+        {blueprint ? `the application ${blueprint}` : groupId}
         {isForArtifact({ groupId }) && <span class="faint"> (only this artifact)</span>}
         {repository && <span class="faint"> in {repository}</span>}
       </div>

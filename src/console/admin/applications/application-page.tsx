@@ -27,9 +27,11 @@ import { Logs } from './logs.tsx'
 import { RestartButton } from './operation-buttons.tsx'
 import { Overview } from './overview.tsx'
 import { RollBackButton } from './rollout-buttons.tsx'
+import { useMayRelease } from './use-may-release.ts'
 
 export function ApplicationPage({ params: { name, tab } }: PageProps<'name' | 'tab'>) {
   const isAdministrator = useSession().may('administer')
+  const mayRelease = useMayRelease(name)
   const loading = useLoad(
     (signal) =>
       call<typeof getBlueprint>('GET', '/blueprints/{name}', { params: { name }, signal }),
@@ -58,10 +60,13 @@ export function ApplicationPage({ params: { name, tab } }: PageProps<'name' | 't
       <ApplyButton text="Update" loadText={loadText} offersCanary onApplied={loading.reload} />
     </>
   )
+  const Tabs = mayRelease ? Sections : ViewerSections
   return (
     <Page
       title={name}
-      crumbs={isAdministrator ? [{ label: 'Applications', href: '/applications' }] : []}
+      crumbs={
+        isAdministrator || !mayRelease ? [{ label: 'Applications', href: '/applications' }] : []
+      }
       status={status && <StateBadge state={status.state} />}
       description={
         status && (
@@ -72,11 +77,12 @@ export function ApplicationPage({ params: { name, tab } }: PageProps<'name' | 't
         )
       }
       actions={
-        isMissing ? <ApplyButton text="Apply blueprint" onApplied={loading.reload} /> : actions
+        mayRelease &&
+        (isMissing ? <ApplyButton text="Apply blueprint" onApplied={loading.reload} /> : actions)
       }
     >
       <Loaded from={{ ...loading, value: status }}>
-        {(loadedStatus) => <Sections status={loadedStatus} tab={tab} onChange={loading.reload} />}
+        {(loadedStatus) => <Tabs status={loadedStatus} tab={tab} onChange={loading.reload} />}
       </Loaded>
     </Page>
   )
@@ -86,6 +92,21 @@ type SectionsProps = {
   readonly status: BlueprintStatus
   readonly tab: string
   readonly onChange: () => void
+}
+
+/** The tabs for a user who may read only the status and the logs. */
+function ViewerSections({ status, tab, onChange }: SectionsProps) {
+  const showsLogs = tab === 'logs'
+  const tabs = [
+    { label: 'Overview', href: href`/applications/${status.name}`, isCurrent: !showsLogs },
+    { label: 'Logs', href: href`/applications/${status.name}/logs`, isCurrent: showsLogs },
+  ]
+  return (
+    <>
+      <TabLinks label="Application" tabs={tabs} />
+      {showsLogs ? <Logs status={status} /> : <Overview status={status} onChange={onChange} />}
+    </>
+  )
 }
 
 /** An application's tabs: the built-in tabs, plus one for each service panel that has a table. */

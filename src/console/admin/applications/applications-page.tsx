@@ -18,11 +18,12 @@ type Summary = ApiResponse<typeof listBlueprints>['blueprints'][number]
 
 export function ApplicationsPage() {
   const { may, me } = useSession()
-  if (may('administer')) return <AllApplications />
+  if (may('administer') || me.views !== undefined) return <AllApplications />
   return <Redirect replace href={href`/applications/${me.releases ?? ''}`} />
 }
 
 function AllApplications() {
+  const isAdministrator = useSession().may('administer')
   const listed = useLoad(
     (signal) => call<typeof listBlueprints>('GET', '/blueprints', { signal }),
     [],
@@ -32,7 +33,7 @@ function AllApplications() {
     <Page
       title="Applications"
       description="Applications that run on the nodes, as defined by their blueprints."
-      actions={<ApplyButton text="Apply blueprint" />}
+      actions={isAdministrator && <ApplyButton text="Apply blueprint" />}
     >
       <Loaded from={listed}>
         {({ blueprints }) => (
@@ -43,11 +44,13 @@ function AllApplications() {
                 columns={COLUMNS}
                 rows={blueprints}
                 keyOf={({ name }) => name}
-                empty={NO_APPLICATIONS}
+                empty={
+                  isAdministrator ? NO_APPLICATIONS : <p>None of your applications exists yet.</p>
+                }
               />
             </Card>
-            {blueprints.length > 0 && <RoutesCard />}
-            <SecretsCard />
+            {isAdministrator && blueprints.length > 0 && <RoutesCard />}
+            {isAdministrator && <SecretsCard />}
           </>
         )}
       </Loaded>

@@ -14,11 +14,13 @@ import { CanaryButtons } from './rollout-buttons.tsx'
 import { NO_ROUTE, showRoute, showTarget } from './routes-card.tsx'
 import { parseSliceCoordinates } from './slice-coordinates.ts'
 import { AwaitedTask, TasksCard } from './tasks-card.tsx'
+import { useMayRelease } from './use-may-release.ts'
 
 type OverviewProps = { readonly status: BlueprintStatus; readonly onChange: () => void }
 
 export function Overview({ status, onChange }: OverviewProps) {
   const { name, slices, canary, instances, routes, urls, scalingDecisions = [] } = status
+  const mayRelease = useMayRelease(name)
   const isAutoscaled = slices.some(({ autoscaling }) => autoscaling !== undefined)
   return (
     <>
@@ -27,7 +29,7 @@ export function Overview({ status, onChange }: OverviewProps) {
       {canary && (
         <Card
           title={`Canary: revision ${canary.revision} gets ${canary.percent}% of the requests`}
-          actions={<CanaryButtons name={name} onChange={onChange} />}
+          actions={mayRelease && <CanaryButtons name={name} onChange={onChange} />}
         >
           <Table
             label="Canary slices"

@@ -76,6 +76,7 @@ export class JobTokens implements TokenVerifier {
       isAnonymous: false,
       permissions: rules.flatMap((rule) => policy.ofRole(`trust:${rule.name}`, rule)),
       releases: rules.find(({ role }) => role === 'release')?.blueprint,
+      views: policy.viewedBy(rules.map(({ name }) => `trust:${name}`)),
     })
     return { principal, validUntilMs: Math.min(expiresMs, Date.now() + CACHE_LIFETIME_MS) }
   }

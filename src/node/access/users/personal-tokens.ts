@@ -13,7 +13,7 @@ import {
   type Problem,
 } from '../../../slice/index.ts'
 import { type Credential, digestOf, expiredToken, type TokenVerifier } from '../credential.ts'
-import type { AccessPolicy } from '../policy.ts'
+import { type AccessPolicy, subjectsOf } from '../policy.ts'
 import { makeTokenText, type TokenRecord } from '../token.ts'
 import { suspendIfUnconfirmed, suspensionReason } from './suspension.ts'
 import { type UserRecord, type UserStore, userIdOf } from './user-store.ts'
@@ -123,6 +123,8 @@ export class PersonalTokens implements TokenVerifier {
       isAnonymous: false,
       nameReusedMs: user.nameReusedMs,
       permissions: this.#options.policy().ofUser(user, token),
+      // A token with a lower role is meant for builds, which must not read logs.
+      views: token.role === 'admin' ? this.#options.policy().viewedBy(subjectsOf(user)) : undefined,
       login: token.isLogin ? { user: user.name, token: token.name } : undefined,
       explainLimit: (needed) => this.#explainLimit(user, token, needed),
     })

@@ -15,10 +15,12 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import type { Author, PlatformRefusal } from '../../../platform/index.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
 import type { Exchange } from '../../../slice/index.ts'
+import { isAllowed } from '../../access/rights.ts'
 import type { ApiRefusal } from '../api-refusal.ts'
 import { fromPlatform, platformRefusal } from '../platform-refusal.ts'
 import { readBytes } from '../request.ts'
 import { type Route, route } from '../route.ts'
+import { unknownBlueprint, visibleTask } from '../viewers.ts'
 
 /**
  * Size limit of a blueprint file. It is enough for dozens of slices, and leaves room within the 64
@@ -41,11 +43,11 @@ export function blueprintRoutes(platform: Platform): Route[] {
 }
 
 function readRoutes(platform: Platform): Route[] {
-  const unknownBlueprint = (name: string) =>
-    err(platformRefusal(platform.deployments.unknown(name)))
   return [
-    route(listBlueprints, () => {
-      const statuses = platform.statuses()
+    route(listBlueprints, ({ principal }) => {
+      const statuses = platform
+        .statuses()
+        .filter(({ name }) => isAllowed(principal, 'view', { name }))
       const blueprints = statuses.map(
         ({ name, environment, revision, state, rolloutStartedMs, slices, routes, canary }) => {
           return { name, environment, revision, state, rolloutStartedMs, slices, routes, canary }
@@ -54,7 +56,7 @@ function readRoutes(platform: Platform): Route[] {
       return ok({ blueprints })
     }),
 
-    route(getBlueprint, async ({ params: { name } }) => {
+    route(getBlueprint, async ({ params: { name }, principal }) => {
       if (!platform.state.records.blueprints.has(name)) {
         // Reread the state, since another node may have just applied the blueprint.
         const read = await platform.state.read()
@@ -62,8 +64,8 @@ function readRoutes(platform: Platform): Route[] {
           return err(platformRefusal({ kind: 'unavailable', detail: read.error.reason }))
       }
       const found = platform.statuses().find((status) => status.name === name)
-      if (found === undefined) return unknownBlueprint(name)
-      const tasks = platform.tasks.statusOf(name)
+      if (found === undefined) return err(unknownBlueprint(platform, name, principal))
+      const { tasks, awaitedTask } = platform.tasks.statusOf(name)
       // Wait for the router, since a client that sees "healthy" sends requests immediately.
       if (found.state === 'healthy') await platform.routes.waitUntilApplied()
       const instances = found.instances.map(async (instance) => {
@@ -71,14 +73,19 @@ function readRoutes(platform: Platform): Route[] {
         const { id, reason } = instance
         return { ...instance, log: await platform.logs.excerpt(id, EXCERPT_LINES, reason) }
       })
-      return ok({ ...found, ...tasks, instances: await Promise.all(instances) })
+      return ok({
+        ...found,
+        tasks: tasks?.map((task) => visibleTask(task, principal)),
+        awaitedTask: awaitedTask && visibleTask(awaitedTask, principal),
+        instances: await Promise.all(instances),
+      })
     }),
 
-    route(getBlueprintHistory, async ({ params: { name } }) => {
+    route(getBlueprintHistory, async ({ params: { name }, principal }) => {
       const history = await platform.history.versions(name)
       if (!history.ok)
         return err(platformRefusal({ kind: 'unavailable', detail: history.error.reason }))
-      if (history.value.length === 0) return unknownBlueprint(name)
+      if (history.value.length === 0) return err(unknownBlueprint(platform, name, principal))
       const failed = new Set(platform.state.records.blueprints.get(name)?.record.failed)
       const versions = history.value.map((version) => ({
         ...summaryOf(version),

@@ -2,12 +2,15 @@ import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import { getBlueprintLog, type LogLine } from '../../../api-types/blueprints.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
+import type { Principal } from '../../../slice/index.ts'
 import type { Authenticator } from '../../access/authenticator.ts'
+import { isAllowed } from '../../access/rights.ts'
 import { closeWhenUnauthorized } from '../../http/credentials.ts'
 import { HEARTBEAT_MS, JSON_LINES_HEADERS, jsonLine } from '../../http/json.ts'
 import { type ApiRefusal, notFound } from '../api-refusal.ts'
 import { platformRefusal } from '../platform-refusal.ts'
 import { type Route, rawRoute } from '../route.ts'
+import { isOnlyViewer, unknownBlueprint } from '../viewers.ts'
 
 const LINES_DEFAULT = 100
 
@@ -18,7 +21,12 @@ export function logRoutes(platform: Platform, authenticator: Authenticator): Rou
   const { logs } = platform
   return [
     rawRoute(getBlueprintLog, async ({ params: { name }, query, exchange }) => {
-      const { request, response } = exchange
+      const { request, response, principal } = exchange
+      // The processes of a service log under its name, as those of a blueprint do.
+      if (platform.state.records.services.has(name) && isOnlyViewer(principal, name)) {
+        const detail = `${name} is the name of a service, whose logs require an administrator`
+        return platformRefusal({ kind: 'forbidden', detail })
+      }
       const owner = [name, query.slice, query.instance].filter(Boolean).join('.')
       const { sinceMs } = query
       const count = lineCount(query.lines, sinceMs)
@@ -27,13 +35,15 @@ export function logRoutes(platform: Platform, authenticator: Authenticator): Rou
       const unreachableNodes = gathered?.silent ?? []
       // A deleted blueprint can still have logs, so its existence matters only if there are none.
       const hasLogs = lines.length > 0 || (await logs.last(owner, 1)).length > 0
-      const refusal = hasLogs ? undefined : checkExists(platform, name, query.slice)
+      const refusal = hasLogs ? undefined : checkExists(platform, principal, name, query.slice)
       if (refusal !== undefined) return refusal
       response.writeHead(200, JSON_LINES_HEADERS)
       const notices = missingOutputNotices(platform, owner, unreachableNodes)
       response.write(notices.map(jsonLine).join(''))
       if (query.follow && request.method !== 'HEAD') {
-        closeWhenUnauthorized(authenticator, exchange)
+        closeWhenUnauthorized(authenticator, exchange, (current) =>
+          isAllowed(current, 'view', { name }),
+        )
         await follow(response, platform, (signal) => logs.follow(owner, count, signal, sinceMs))
       }
       response.end(lines.map(jsonLine).join(''))
@@ -65,9 +75,14 @@ function lineCount(requested: string | undefined, sinceMs: number | undefined): 
   return Math.max(0, Math.min(count, LINES_MAX))
 }
 
-function checkExists(platform: Platform, name: string, slice?: string): ApiRefusal | undefined {
+function checkExists(
+  platform: Platform,
+  principal: Principal,
+  name: string,
+  slice?: string,
+): ApiRefusal | undefined {
   const found = platform.statuses().find((status) => status.name === name)
-  if (found === undefined) return platformRefusal(platform.deployments.unknown(name))
+  if (found === undefined) return unknownBlueprint(platform, name, principal)
   const names = found.slices.map((each) => each.name)
   if (slice === undefined || names.includes(slice)) return undefined
   return notFound(

@@ -1,20 +1,18 @@
+import { describeGranted, isRepositoryGrant } from '../../../../api-types/any-grant.ts'
 import {
+  type AnyGrant,
   addGrant,
   checkAccess,
-  type Grant,
   listGrants,
   removeGrant,
   requireTokens,
   splitByArtifact,
 } from '../../../../api-types/grants.ts'
 import { ARTIFACT_REPO } from '../../../../api-types/repositories.ts'
+import { suggestNear } from '../../../../base/nearest.ts'
 import { err, ok } from '../../../../base/result.ts'
-import {
-  describePermission,
-  isForArtifact,
-  PermissionIndex,
-  targetOf,
-} from '../../../../slice/index.ts'
+import type { Feature } from '../../../../cluster/index.ts'
+import { isForArtifact, PermissionIndex, targetOf } from '../../../../slice/index.ts'
 import { GRANTS_MAX } from '../../../access/grant-store.ts'
 import { validateGrant } from '../../../access/rule-faults.ts'
 import { normalizeUserName } from '../../../access/users/identity-provider.ts'
@@ -38,13 +36,14 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
     route(listGrants, async () => {
       const all = await access.grants.list()
       if (!all.ok) return err(clusterFailure(all.error, 'Try again.'))
-      const [grants, artifactGrants] = splitByArtifact(all.value)
-      return ok({ grants, artifactGrants })
+      const [grants, artifactGrants] = splitByArtifact(all.value.filter(isRepositoryGrant))
+      const views = all.value.filter((grant) => !isRepositoryGrant(grant))
+      return ok({ grants, artifactGrants, viewGrants: views.length > 0 ? views : undefined })
     }),
 
     route(addGrant, async ({ body, audit }) => {
       const grant = normalizeGrant(body)
-      const feature = isForArtifact(grant) ? 'artifact-grants' : 'access'
+      const feature = featureOf(grant)
       const refusal = (await checkGrant(parts, grant)) ?? (await requireUpgrade(access, feature))
       if (refusal !== undefined) return err(refusal)
       // An unknown token or trust rule is an error. An unknown user, group or blueprint only causes
@@ -61,8 +60,10 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
       const warnings = joinWarnings({
         'not-in-effect': notInEffect,
         subject: notInEffect === undefined ? subjectAccess.value.warning : undefined,
-        target: await unmatchedTargetWarning(parts.repository, grant),
-        'open-access': openAccessWarning(access),
+        target: isRepositoryGrant(grant)
+          ? await unmatchedTargetWarning(parts.repository, grant)
+          : missingBlueprintWarning(parts, grant),
+        'open-access': isRepositoryGrant(grant) ? openAccessWarning(access) : undefined,
       })
       return ok({ grant, isNew: added.value, ...warnings })
     }),
@@ -119,23 +120,40 @@ const TOO_MANY = conflict(
 /** Released versions of the repository service that do not support grants on a single artifact. */
 const WITHOUT_ARTIFACT_GRANTS = /^0\.[1-3]\./
 
-function whyNotInEffect({ platform }: AccessRouteParts, grant: Grant): string | undefined {
+function whyNotInEffect({ platform }: AccessRouteParts, grant: AnyGrant): string | undefined {
   const version = platform.state.records.services.get(ARTIFACT_REPO)?.record.current.version ?? ''
   if (!isForArtifact(grant) || !WITHOUT_ARTIFACT_GRANTS.test(version)) return undefined
   const remedy = `aether infra upgrade ${ARTIFACT_REPO}`
   return `${ARTIFACT_REPO} ${version} ignores grants on a single artifact. Upgrade the service: ${remedy}`
 }
 
-function describeGrant(grant: Grant): string {
-  return `to ${grant.subject} to ${describePermission(grant)}`
+function featureOf(grant: AnyGrant): Feature {
+  if (!isRepositoryGrant(grant)) return 'view-grants'
+  return isForArtifact(grant) ? 'artifact-grants' : 'access'
 }
 
-function normalizeGrant(grant: Grant): Grant {
+function missingBlueprintWarning(
+  { platform }: AccessRouteParts,
+  { blueprint = '' }: AnyGrant,
+): string | undefined {
+  const names = [...platform.state.records.blueprints.keys()]
+  if (names.includes(blueprint)) return undefined
+  return `there is no blueprint ${blueprint} yet${suggestNear(blueprint, names)}`
+}
+
+function describeGrant(grant: AnyGrant): string {
+  return `to ${grant.subject} to ${describeGranted(grant)}`
+}
+
+function normalizeGrant<G extends AnyGrant>(grant: G): G {
   const { kind, name } = splitSubject(grant.subject)
   return kind === 'user' ? { ...grant, subject: `user:${normalizeUserName(name)}` } : grant
 }
 
-async function checkGrant(parts: AccessRouteParts, grant: Grant): Promise<ApiRefusal | undefined> {
+async function checkGrant(
+  parts: AccessRouteParts,
+  grant: AnyGrant,
+): Promise<ApiRefusal | undefined> {
   const repositories = grant.repository === undefined ? [] : [grant.repository]
   return badRequestIfInvalid(validateGrant(grant)) ?? checkRepositories(parts, repositories)
 }

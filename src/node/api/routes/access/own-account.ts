@@ -35,6 +35,7 @@ export function ownAccountRoutes(parts: AccessRouteParts): Route[] {
         artifactPermissions,
         loginToken: login?.token,
         releases,
+        views: principal.views,
         publicUrl: parts.publicUrlFor(exchange.request),
       })
     }),

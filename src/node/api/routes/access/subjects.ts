@@ -1,8 +1,10 @@
 /** Computes the permissions of a grant subject, and warns if the subject matches nobody. */
-import type { ExplainedPermission } from '../../../../api-types/grants.ts'
+import type { ExplainedPermission, ExplainedView } from '../../../../api-types/grants.ts'
+import type { ScopedRole } from '../../../../api-types/tokens.ts'
 import { suggestNear } from '../../../../base/nearest.ts'
 import { err, ok, type Result } from '../../../../base/result.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
+import { type AccessPolicy, subjectsOf } from '../../../access/policy.ts'
 import { isExpired } from '../../../access/token.ts'
 import { trustRuleWarning } from '../../../access/trust/open-rules.ts'
 import { suspensionReason } from '../../../access/users/suspension.ts'
@@ -12,6 +14,7 @@ import type { AccessRouteParts } from './checks.ts'
 
 export type SubjectPermissions = {
   readonly permissions: readonly ExplainedPermission[]
+  readonly views?: readonly ExplainedView[] | undefined
   readonly note?: string | undefined
   /** Sentence fragment that warns that the subject matches nobody, or more than it should. */
   readonly warning?: string | undefined
@@ -40,20 +43,21 @@ export async function lookUpPermissions(
       if (isExpired(token, Date.now())) {
         return ok({ permissions: [], note: 'It has expired.', warning: `${subject} has expired` })
       }
-      return ok({ permissions: policy.ofRole(subject, token) })
+      return ok(accessOfRole(policy, subject, token))
     }
     case 'trust': {
       const rules = await access.trust.list()
       if (!rules.ok) return err(clusterFailure(rules.error, 'Try again.'))
       const rule = rules.value.find((each) => each.name === name)
       if (rule === undefined) return err(unknownSubject('trust rule', name, rules.value))
-      return ok({ permissions: policy.ofRole(subject, rule), warning: trustRuleWarning(rule) })
+      return ok({ ...accessOfRole(policy, subject, rule), warning: trustRuleWarning(rule) })
     }
     case 'user':
       return lookUpUserPermissions(access, name)
     case 'group':
       return ok({
         permissions: policy.ofMembers([subject]),
+        views: policy.viewsOf([subject]),
         warning: await noMatchWarning(access, subject),
       })
     case 'blueprint': {
@@ -77,6 +81,17 @@ const LOOPBACK_NOTE =
   'If a reverse proxy adds no forwarding headers, Aether treats its requests as local (loopback) requests. ' +
   'To require tokens: aether access require-tokens'
 
+function accessOfRole(
+  policy: AccessPolicy,
+  subject: string,
+  scoped: ScopedRole,
+): SubjectPermissions {
+  const { role, blueprint } = scoped
+  const views = policy.viewsOf([subject])
+  if (blueprint !== undefined) views.push({ blueprint, source: `the role ${role} of ${subject}` })
+  return { permissions: policy.ofRole(subject, scoped), views }
+}
+
 async function lookUpUserPermissions(access: AccessControl, name: string): PermissionsResult {
   const { accounts, users, policy } = access
   const user = await users.get(userIdOf(name))
@@ -84,7 +99,12 @@ async function lookUpUserPermissions(access: AccessControl, name: string): Permi
   if (user.value === undefined) {
     const note = `${name} has never signed in, so their groups are not known.`
     const warning = await noMatchWarning(access, `user:${name}`)
-    return ok({ permissions: policy.ofUser({ name, groups: [] }), note, warning })
+    return ok({
+      permissions: policy.ofUser({ name, groups: [] }),
+      views: policy.viewsOf([`user:${name}`]),
+      note,
+      warning,
+    })
   }
   if (user.value.disabledMs !== undefined) {
     return ok({ permissions: [], warning: `${name} is disabled` })
@@ -93,7 +113,12 @@ async function lookUpUserPermissions(access: AccessControl, name: string): Permi
   if (reason !== undefined)
     return ok({ permissions: [], warning: `${name} is suspended: ${reason}` })
   const note = `The groups of ${name}: ${user.value.groups.join(', ') || 'none'}.`
-  return ok({ permissions: policy.ofUser(user.value), note, warning: user.value.warning })
+  return ok({
+    permissions: policy.ofUser(user.value),
+    views: policy.viewsOf(subjectsOf(user.value)),
+    note,
+    warning: user.value.warning,
+  })
 }
 
 const NO_USERS = 'there is no identity provider, and no local user (aether user add)'
