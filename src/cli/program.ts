@@ -14,6 +14,7 @@ import { defineCluster } from './commands/cluster/command.ts'
 import { defineConfig } from './commands/config/command.ts'
 import { defineContents } from './commands/contents/command.ts'
 import type { DeployFlags } from './commands/deploy/deploy.ts'
+import { defineDiff } from './commands/diff/command.ts'
 import { defineDoctor } from './commands/doctor/command.ts'
 import { defineFiles } from './commands/files/files.ts'
 import { defineLifecycle } from './commands/lifecycle/command.ts'
@@ -145,6 +146,7 @@ export function defineProgram(environment: CliEnvironment, exit: (code: number) 
   })
   defineArtifactCommands(program, run)
   defineSearch(program, run)
+  defineDiff(program, run)
   defineContents(program, run)
   defineStage(program, run)
   defineLifecycle(program, run)

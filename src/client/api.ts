@@ -60,9 +60,10 @@ export async function callWithProgress<Input extends z.ZodMiniType, Output exten
   spec: Callable<Input, Output>,
   input: Immutable<z.input<Input>>,
   onProgress: (event: AdminProgress) => void,
+  bytes?: Uint8Array,
 ): Promise<Result<Immutable<z.output<Output>>, Failure>> {
   const { method, path, body } = buildRequest(service, spec, input as Fields)
-  const response = await server.requestWithProgress(method, path, body, onProgress)
+  const response = await server.requestWithProgress(method, path, bytes ?? body, onProgress)
   return response.ok ? validateResponse(server, spec.output, response.value) : response
 }
 

@@ -279,7 +279,7 @@ export class Server {
   ): Promise<Result<unknown, Failure>> {
     const headers = { accept: `application/json, ${JSON_LINES}` }
     // Without a body, got would wait for one to be written to the stream.
-    const payload = content ? { json: content } : { body: '' }
+    const payload = content ? bodyOptions(content) : { body: '' }
     const body = method === 'GET' ? {} : payload
     try {
       const stream = await waitForResponse(

@@ -21,6 +21,7 @@ import { fileLookupMethod } from './admin/file-lookup.ts'
 import { contentsMethods } from './advisories/contents/contents-admin.driver.ts'
 import { findingMethods } from './advisories/findings/finding-admin.ts'
 import { advisoryMethods } from './advisories/osv/advisory-admin.ts'
+import { compareMethods } from './compare/compare-admin.ts'
 import { createFeatures, type Features } from './features.driver.ts'
 import { cleanupMethod } from './lifecycle/cleanup/cleanup-admin.ts'
 import { findModulesToDelete } from './lifecycle/modules-to-delete.ts'
@@ -85,6 +86,10 @@ export const slice = defineSlice({
     fileLookupMethod(core),
     fileBatchMethod(core),
     ...findingMethods(() => advisories().findings),
+    ...compareMethods(() => {
+      const { tree, pace } = core()
+      return { ...advisories().findings, tree, pace, jars: catalog().jars }
+    }),
     defineAdminMethod(listPublicProxies, async (_, { principal }) => {
       const mayRead = (repository: string) => principal.may('read', { repository })
       return ok(publicProxies(core().repositories, mayRead))

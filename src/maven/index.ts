@@ -2,6 +2,8 @@
 
 export type { Backend } from './admin/backend.ts'
 export { takeInventory } from './advisories/archive/inventory.ts'
+export { type Archive, readEntryText } from './compare/archive.ts'
+export { readClasses } from './compare/classes/jar-classes.ts'
 export { EffectivePoms } from './dependencies/effective-poms.ts'
 export { parseArtifactList } from './dependencies/lists/list.ts'
 export { ofType, type Project, type Wanted } from './dependencies/lists/wanted.ts'
@@ -42,6 +44,7 @@ export {
   retryAfterMsOf,
 } from './proxy/classification.ts'
 export { resumedBody } from './proxy/resumed-body.ts'
+export { DIRECTORY_LIMITS } from './read/jar/stored-jar.ts'
 export { hasRules } from './repositories/cleanup-rules.ts'
 export { RepositorySchema, validateRepository } from './repositories/settings.ts'
 export { type CheckedFiles, checkSalvagedFiles, fileOfEntry } from './store/salvage.ts'

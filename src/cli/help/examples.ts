@@ -30,6 +30,8 @@ export const EXAMPLES: readonly string[] = [
   'aether resolve com.acme:app:1.0',
   'aether resolve com.acme:app:RELEASE -o app.jar',
   'aether versions com.acme:app',
+  'aether diff com.acme:money:1.0 1.1',
+  'aether diff target/money-1.1.jar --fail-on dependents',
   'aether search jackson databind',
   'aether search LedgerClient --repository releases',
   'aether why org.slf4j:slf4j-api:2.0.17',

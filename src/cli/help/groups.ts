@@ -16,6 +16,7 @@ export const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> 
     resolve: 'download a file',
     versions: 'list the versions of an artifact',
     search: 'find artifacts by name, checksum or class',
+    diff: 'compare two versions of a library',
     why: 'explain where a version comes from',
     refresh: 'query upstreams again for an artifact',
     usage: 'show who downloads what',

@@ -37,6 +37,7 @@ const SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   download: ['resolve'],
   pull: ['resolve'],
   push: ['deploy'],
+  compare: ['diff'],
   find: ['search'],
   up: ['start'],
   down: ['stop'],

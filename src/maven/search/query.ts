@@ -1,4 +1,5 @@
 /** Parses the text that users type or paste into a search. */
+import { parseStackFrames } from '../../base/stack-frames.ts'
 import { parseLayout } from '../model/layout.ts'
 import { baseVersionOf } from '../model/version.ts'
 
@@ -64,10 +65,13 @@ export function parseQuery(input: string): Query {
 /** A SHA-1 or SHA-256, also with a prefix such as `sha256:`, or as a line of `sha1sum` output. */
 const CHECKSUM = /^(?:sha-?(?:1|256)\s?[:=]?\s?)?([0-9a-f]{64}|[0-9a-f]{40})(?:\s+\S+)?$/i
 
-/** Extracts the top-level class from a class name, import, class file or class loader error. */
+/** Extracts the top-level class from a class name, import, class file, error or stack frame. */
 function extractClass(text: string): string | undefined {
   const [, missing] = /(?:ClassNotFoundException|NoClassDefFoundError): +(\S+)/.exec(text) ?? []
-  const name = (missing ?? text).replace(/^import +(?:static +)?/, '').replaceAll('/', '.')
+  const [frame] = parseStackFrames(text)
+  const name = (missing ?? frame?.className ?? text)
+    .replace(/^import +(?:static +)?/, '')
+    .replaceAll('/', '.')
   return CLASS_NAME.exec(name)?.[1]
 }
 

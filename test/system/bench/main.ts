@@ -7,6 +7,7 @@ const BENCHMARKS = {
   'cache-links': () => import('./cache-links.ts'),
   calls: () => import('./calls.ts'),
   cluster: () => import('./cluster.ts'),
+  compare: () => import('./compare.ts'),
   consensus: () => import('./consensus.ts'),
   console: () => import('./console.ts'),
   contents: () => import('./contents.ts'),

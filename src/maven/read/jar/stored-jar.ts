@@ -22,8 +22,7 @@ export type StoredJar = {
 }
 
 /** Limits of a jar's zip directory, sized for the largest SDKs that ship as a single jar. */
-const ENTRIES_MAX = 150_000
-const DIRECTORY_BYTES_MAX = 16 * 1_024 * 1_024
+export const DIRECTORY_LIMITS = { entriesMax: 150_000, bytesMax: 16 * 1_024 * 1_024 }
 
 const CONCURRENT_READS_MAX = 2
 const READS_WAITING_MAX = 128
@@ -64,8 +63,7 @@ export class JarReader {
     const firstReadBytes = Math.min(Math.ceil(sizeBytes * FIRST_READ_SHARE), FIRST_READ_BYTES_MAX)
     const read = await orRefusal(
       readDirectory(zipSourceOf(store.blobs, source.value, sizeBytes), {
-        bytesMax: DIRECTORY_BYTES_MAX,
-        entriesMax: ENTRIES_MAX,
+        ...DIRECTORY_LIMITS,
         firstReadBytes,
         pause: () => this.#sleep(0),
       }),
@@ -85,7 +83,7 @@ const ERROR_MESSAGES: Readonly<Record<ZipFault, string>> = {
   damaged: 'has a damaged list of entries',
 }
 
-function zipSourceOf(blobs: BlobStore, source: Source, sizeBytes: number): ZipSource {
+export function zipSourceOf(blobs: BlobStore, source: Source, sizeBytes: number): ZipSource {
   return { sizeBytes, read: async (range) => orThrow(await readContent(blobs, source, range)) }
 }
 

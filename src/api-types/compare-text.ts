@@ -1,0 +1,67 @@
+/** The wording of a comparison, shared by the command line and the console. */
+import { showCount } from '../base/text.ts'
+import type { BreakingChange, Comparison } from './compare.ts'
+
+/** The kinds of breaking changes, in the order in which they are listed. */
+export const BREAK_KINDS = [
+  'removed',
+  'less-visible',
+  'descriptor-changed',
+  'supertype-removed',
+  'now-static',
+  'no-longer-static',
+  'now-final',
+  'now-sealed',
+  'now-abstract',
+  'now-interface',
+  'now-class',
+  'must-be-implemented',
+] as const
+export type BreakKind = (typeof BREAK_KINDS)[number]
+
+export function describeKind({ kind, unlessInheritedFrom }: BreakingChange): string {
+  const words = kind === 'descriptor-changed' ? 'signature changed' : kind.replaceAll('-', ' ')
+  return unlessInheritedFrom === undefined ? words : `possibly ${words}`
+}
+
+export function describeDetail({ kind, detail, unlessInheritedFrom }: BreakingChange): string {
+  if (unlessInheritedFrom !== undefined) return `unless inherited from ${unlessInheritedFrom}`
+  if (detail === undefined) return ''
+  return kind === 'supertype-removed' ? `no longer a ${detail}` : `now ${detail}`
+}
+
+type Verdict = {
+  readonly tone: 'good' | 'warning' | 'bad'
+  readonly headline: string
+  readonly details: readonly string[]
+}
+
+/** Sums up a comparison. The tone is good only if the classes and all dependents were checked. */
+export function verdictOf({ api, dependents, notChecked }: Comparison): Verdict {
+  if (api === undefined) {
+    const details = notChecked.slice(0, 1)
+    return { tone: 'warning', headline: 'Compatibility was not checked.', details }
+  }
+  const { totalBreaking, totalUncertain, java } = api
+  const count = totalBreaking ? showCount(totalBreaking, 'breaking change') : 'No breaking changes'
+  const headline = `${count} found in public classes and members.`
+  const warnings: string[] = []
+  if (totalUncertain > 0) {
+    warnings.push(`${showCount(totalUncertain, 'possible change')} could not be checked.`)
+  }
+  if (java) warnings.push(`The new version needs Java ${java.to} instead of ${java.from}.`)
+  if (dependents?.isComplete === false) warnings.push('Not all dependents were checked.')
+  const details = [...describeDependents(dependents), ...warnings]
+  const breaksDependent = dependents?.releases.some(({ status }) => status === 'affected')
+  if (totalBreaking > 0 || breaksDependent) return { tone: 'bad', headline, details }
+  return { tone: warnings.length > 0 ? 'warning' : 'good', headline, details }
+}
+
+function describeDependents(dependents: Comparison['dependents']): string[] {
+  if (dependents === undefined) return []
+  const { releases, isComplete } = dependents
+  const checked = releases.filter(({ status }) => status !== 'not-checked')
+  if (checked.length === 0) return isComplete ? ['No released dependents were found.'] : []
+  const affected = checked.filter(({ status }) => status === 'affected')
+  return [`${affected.length} of ${showCount(checked.length, 'checked dependent')} would break.`]
+}

@@ -1,0 +1,71 @@
+/** Unpacks small entries of an archive, whether it is stored or on the user's machine. */
+import { crc32, inflateRawSync } from 'node:zlib'
+import type { EntryText } from '../../api-types/sources.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { decodeUserText } from '../../base/user-text.ts'
+import type { ZipEntry } from '../../base/zip-directory.ts'
+import { locateData, type ZipSource } from '../../base/zip-reader.ts'
+
+export type Archive = { readonly zip: ZipSource; readonly entries: ReadonlyMap<string, ZipEntry> }
+
+/** Size limit of a class or source file. It is unpacked in one step, in about 10 ms at this size. */
+const ENTRY_BYTES_MAX = 4 * 1_024 * 1_024
+
+/** One read of this size covers a few hundred classes. */
+const READ_AHEAD_BYTES = 1_024 * 1_024
+
+export async function unpackEntry(
+  zip: ZipSource,
+  entry: ZipEntry,
+): Promise<Result<Uint8Array, 'too-large' | 'damaged'>> {
+  if (Math.max(entry.sizeBytes, entry.storedBytes) > ENTRY_BYTES_MAX) return err('too-large')
+  if (entry.sizeBytes === 0) return ok(new Uint8Array())
+  const range = await locateData(zip, entry)
+  if (range === undefined || entry.storedBytes === 0) return err('damaged')
+  const stored = await zip.read(range)
+  try {
+    const options = { maxOutputLength: entry.sizeBytes }
+    const bytes = entry.method === 'deflated' ? inflateRawSync(stored, options) : stored
+    return crc32(bytes) === entry.crc32 ? ok(bytes) : err('damaged')
+  } catch {
+    return err('damaged')
+  }
+}
+
+/** Reads an entry as UTF-8 or UTF-16, or else as Windows-1252, which older sources often use. */
+export async function readEntryText(zip: ZipSource, entry: ZipEntry): Promise<EntryText> {
+  const bytes = await unpackEntry(zip, entry)
+  if (!bytes.ok) return { kind: bytes.error }
+  let text = decodeUserText(bytes.value)
+  if (text.includes('\ufffd') && !isUtf8(bytes.value)) {
+    text = new TextDecoder('windows-1252').decode(bytes.value)
+  }
+  if (text.includes('\0')) return { kind: 'binary' }
+  return { kind: 'text', text: text.replace(/\r\n?/g, '\n') }
+}
+
+function isUtf8(bytes: Uint8Array): boolean {
+  try {
+    new TextDecoder('utf-8', { fatal: true }).decode(bytes)
+    return true
+  } catch {
+    return false
+  }
+}
+
+/** Buffers a source for reading many entries in file order, one at a time. */
+export function withReadAhead(zip: ZipSource): ZipSource {
+  let buffer: Uint8Array = new Uint8Array()
+  let bufferStart = 0
+  return {
+    sizeBytes: zip.sizeBytes,
+    async read({ start, end }) {
+      if (start < bufferStart || end > bufferStart + buffer.length) {
+        const bufferEnd = Math.min(zip.sizeBytes, Math.max(end, start + READ_AHEAD_BYTES))
+        buffer = await zip.read({ start, end: bufferEnd })
+        bufferStart = start
+      }
+      return buffer.subarray(start - bufferStart, end - bufferStart)
+    },
+  }
+}

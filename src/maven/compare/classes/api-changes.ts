@@ -1,0 +1,254 @@
+/** Compares the public and protected declarations of two sets of classes. */
+import type {
+  ApiChanges,
+  BreakingChange,
+  ClassMember,
+  ClassOutline,
+  Declaration,
+} from '../../../api-types/compare.ts'
+import { BREAK_KINDS, type BreakKind } from '../../../api-types/compare-text.ts'
+import {
+  CONSTRUCTOR,
+  declarationOf,
+  dotted,
+  has,
+  isApiClass,
+  isExposed,
+  isLessVisible,
+  isMethod,
+  showMember,
+  visibilityOf,
+} from './declarations.ts'
+import { type Classes, Hierarchy } from './hierarchy.ts'
+import { JDK_TYPES } from './jdk-types.ts'
+import { FirstItems, type Pause, runSteps, type Steps } from './steps.ts'
+
+/** Length of each list in a comparison, which keeps a response to a few megabytes. */
+export const LISTED_MAX = 5_000
+
+/** A class in one version of the library. */
+type Side = { readonly type: ClassOutline; readonly hierarchy: Hierarchy }
+
+type Change = BreakingChange | (Declaration & { readonly kind: 'added' })
+type Difference = Omit<BreakingChange, keyof Declaration>
+
+export async function compareApis(
+  before: Classes,
+  after: Classes,
+  pause: Pause,
+): Promise<ApiChanges> {
+  const breaking = new FirstItems<BreakingChange>(LISTED_MAX)
+  const uncertain = new FirstItems<BreakingChange>(LISTED_MAX)
+  const added = new FirstItems<Declaration>(LISTED_MAX)
+  await runSteps(findChanges(before, after), pause, ({ kind, ...declaration }) => {
+    if (kind === 'added') return added.add(declaration)
+    const change: BreakingChange = { kind, ...declaration }
+    const list = change.unlessInheritedFrom === undefined ? breaking : uncertain
+    list.add(change)
+  })
+  const rankOf = ({ kind }: BreakingChange) => BREAK_KINDS.indexOf(kind)
+  const java = { from: javaVersionOf(before), to: javaVersionOf(after) }
+  return {
+    breaking: breaking.items.sort((a, b) => rankOf(a) - rankOf(b)),
+    totalBreaking: breaking.total,
+    uncertain: uncertain.items,
+    totalUncertain: uncertain.total,
+    added: added.items,
+    totalAdded: added.total,
+    java: before.size > 0 && java.to > java.from ? java : undefined,
+  }
+}
+
+function javaVersionOf(classes: Classes): number {
+  return [...classes.values()].reduce((highest, { java }) => Math.max(highest, java), 0)
+}
+
+function* findChanges(before: Classes, after: Classes): Steps<Change> {
+  const oldHierarchy = new Hierarchy(before)
+  const newHierarchy = new Hierarchy(after)
+  for (const name of [...new Set([...before.keys(), ...after.keys()])].sort()) {
+    yield
+    const oldType = before.get(name)
+    const newType = after.get(name)
+    const declaration = declarationOf(name)
+    if (oldType === undefined || !isApiClass(oldType)) {
+      if (isApiClass(newType)) yield { ...declaration, kind: 'added' }
+      continue
+    }
+    if (newType === undefined) {
+      yield { ...declaration, kind: 'removed' }
+      continue
+    }
+    if (isLessVisible(newType.declaredFlags, oldType.declaredFlags)) {
+      yield { ...declaration, kind: 'less-visible', detail: visibilityOf(newType.declaredFlags) }
+    }
+    if (!isExposed(newType.declaredFlags)) continue
+    const old = { type: oldType, hierarchy: oldHierarchy }
+    const now = { type: newType, hierarchy: newHierarchy }
+    const kind = compareClassFlags(oldType, newType)
+    if (kind !== undefined) yield { ...declaration, kind }
+    for (const difference of compareSupertypes(old, now)) yield { ...declaration, ...difference }
+    yield* compareMembers(old, now)
+  }
+}
+
+function compareClassFlags(old: ClassOutline, now: ClassOutline): BreakKind | undefined {
+  if (has(old, 'interface') !== has(now, 'interface')) {
+    return has(now, 'interface') ? 'now-interface' : 'now-class'
+  }
+  if (has(now, 'final') && isExtensible(old)) return 'now-final'
+  if (now.isSealed && isExtensible(old)) return 'now-sealed'
+  const wasInstantiable = !has(old, 'abstract') && hasExposedConstructor(old)
+  return wasInstantiable && has(now, 'abstract') ? 'now-abstract' : undefined
+}
+
+function hasExposedConstructor({ members }: ClassOutline): boolean {
+  return members.some(({ name, flags }) => name === CONSTRUCTOR && isExposed(flags))
+}
+
+function isExtensible(type: ClassOutline): boolean {
+  if (has(type, 'final') || type.isSealed) return false
+  if (type.interfaces.includes('java/lang/annotation/Annotation')) return false
+  return has(type, 'interface') || hasExposedConstructor(type)
+}
+
+function compareSupertypes(old: Side, now: Side): Difference[] {
+  const before = old.hierarchy.ancestryOf(old.type)
+  const after = now.hierarchy.ancestryOf(now.type)
+  const lost = [...before.names].filter((name) => !after.names.has(name))
+  return lost.flatMap((name) => {
+    const supertype = old.hierarchy.get(name)
+    if (supertype !== undefined && !isApiClass(supertype)) return []
+    const isForeign = supertype === undefined || JDK_TYPES.has(name)
+    const supplier = isForeign ? after.unknown[0] : undefined
+    const unlessInheritedFrom = supplier && dotted(supplier)
+    return { kind: 'supertype-removed', detail: dotted(name), unlessInheritedFrom }
+  })
+}
+
+/**
+ * Returns the members that a class offers, except those of a public supertype that it has in both
+ * versions. A change to such a member is reported once, for the supertype.
+ */
+function* offeredMembers(
+  { type, hierarchy }: Side,
+  other: Side,
+): Generator<undefined, ClassMember[]> {
+  const { known } = hierarchy.ancestryOf(type)
+  const otherNames = other.hierarchy.ancestryOf(other.type).names
+  const shared = known.filter(
+    (it) =>
+      it !== type &&
+      otherNames.has(it.name) &&
+      isApiClass(it) &&
+      isApiClass(other.hierarchy.get(it.name)),
+  )
+  const members: ClassMember[] = []
+  for (const owner of known) {
+    yield
+    if (shared.some((it) => hierarchy.inherits(it, owner))) continue
+    for (const member of owner.members) {
+      yield
+      if (isApiMember(member) && hierarchy.resolve(type, member)?.member === member) {
+        members.push(member)
+      }
+    }
+  }
+  return members
+}
+
+/** Keeps synthetic members other than accessors, since callers link to Kotlin's `$default`. */
+function isApiMember(member: ClassMember): boolean {
+  const isAccessor = has(member, 'synthetic') && member.name.startsWith('access$')
+  return isExposed(member.flags) && !isAccessor && member.name !== '<clinit>'
+}
+
+function* compareMembers(old: Side, now: Side): Steps<Change> {
+  const { name } = old.type
+  const canOverride = isExtensible(old.type)
+  const oldMembers = new Set(yield* offeredMembers(old, now))
+  const added = new Set<ClassMember>()
+  for (const member of yield* offeredMembers(now, old)) {
+    yield
+    const previous = old.hierarchy.resolve(old.type, member)?.member
+    // A new override may restrict a member that was inherited.
+    if (previous !== undefined && isExposed(previous.flags)) oldMembers.add(previous)
+    else if (!has(member, 'synthetic')) added.add(member)
+  }
+
+  const missing: ClassMember[] = []
+  for (const member of oldMembers) {
+    const current = now.hierarchy.resolve(now.type, member)?.member
+    if (current === undefined) missing.push(member)
+    const difference = current && compareMemberFlags(member, current, canOverride)
+    const doubt = difference?.kind === 'now-abstract' ? doubtOf(now, member, current) : {}
+    yield difference && { ...declarationOf(name, member), ...difference, ...doubt }
+  }
+
+  const replacements = pairReplacements(missing, added)
+  for (const member of missing) {
+    const replacement = replacements.get(member)
+    const kind = replacement ? 'descriptor-changed' : 'removed'
+    const detail = replacement && showReplacement(name, member, replacement)
+    yield { ...declarationOf(name, member), kind, detail, ...doubtOf(now, member) }
+  }
+  for (const member of added) {
+    const declaration = declarationOf(name, member)
+    yield canOverride && has(member, 'abstract')
+      ? { ...declaration, kind: 'must-be-implemented', ...doubtOf(old, member) }
+      : { ...declaration, kind: 'added' }
+  }
+}
+
+/** Names an unknown supertype that may supply the member, unless the class declares `found`. */
+function doubtOf({ type, hierarchy }: Side, member: ClassMember, found?: ClassMember) {
+  if (found !== undefined && hierarchy.resolve(type, found)?.owner === type) return {}
+  const supplier = hierarchy.possibleSupplier(type, member, has(member, 'static'))
+  return { unlessInheritedFrom: supplier && dotted(supplier) }
+}
+
+function compareMemberFlags(
+  old: ClassMember,
+  now: ClassMember,
+  canOverride: boolean,
+): Difference | undefined {
+  if (isLessVisible(now.flags, old.flags)) {
+    return { kind: 'less-visible', detail: visibilityOf(now.flags) }
+  }
+  if (has(old, 'static') !== has(now, 'static')) {
+    return { kind: has(now, 'static') ? 'now-static' : 'no-longer-static' }
+  }
+  const isOverridable = canOverride && !has(old, 'static')
+  if (isMethod(old) && !isOverridable) return undefined
+  if (has(now, 'final') && !has(old, 'final')) return { kind: 'now-final' }
+  if (has(now, 'abstract') && !has(old, 'abstract')) return { kind: 'now-abstract' }
+  return undefined
+}
+
+/**
+ * Pairs missing members with their replacements, which it takes out of `added`. A replacement has
+ * the same name, and either has the same parameters or is the only candidate.
+ */
+function pairReplacements(missing: readonly ClassMember[], added: Set<ClassMember>) {
+  const byParameters = (it: ClassMember) =>
+    it.name + it.descriptor.slice(0, it.descriptor.indexOf(')') + 1)
+  const byName = (it: ClassMember) => `${it.name} ${isMethod(it)}`
+  const pairs = new Map<ClassMember, ClassMember>()
+  for (const keyOf of [byParameters, byName]) {
+    const candidates = Map.groupBy(added, keyOf)
+    const unpaired = missing.filter((it) => !pairs.has(it) && !has(it, 'synthetic'))
+    for (const [key, [member, otherMember]] of Map.groupBy(unpaired, keyOf)) {
+      const [candidate, otherCandidate] = candidates.get(key) ?? []
+      if (!member || !candidate || otherMember || otherCandidate) continue
+      pairs.set(member, candidate)
+      added.delete(candidate)
+    }
+  }
+  return pairs
+}
+
+/** Includes the packages if only they differ, as after a move from `javax` to `jakarta`. */
+function showReplacement(owner: string, old: ClassMember, now: ClassMember): string {
+  const short = showMember(owner, now)
+  return short === showMember(owner, old) ? showMember(owner, now, dotted) : short
+}

@@ -1,0 +1,113 @@
+/** Resolves inherited members as the JVM does (JVM specification, section 5.4.3). */
+import type { ClassMember, ClassOutline } from '../../../api-types/compare.ts'
+import { boundedMap } from '../../../base/bounded-map.ts'
+import { CONSTRUCTOR, has, idOf, isMethod, type MemberName } from './declarations.ts'
+import { JDK_TYPES, OBJECT } from './jdk-types.ts'
+import { classesInDescriptor } from './references.ts'
+
+export type Classes = ReadonlyMap<string, ClassOutline>
+
+export type Resolved = { readonly owner: ClassOutline; readonly member: ClassMember }
+
+export type Ancestry = {
+  /** The type itself and its known supertypes, in the order in which the JVM looks for a field. */
+  readonly known: readonly ClassOutline[]
+  readonly unknown: readonly string[]
+  readonly names: ReadonlySet<string>
+}
+
+/** Further supertypes count as unknown. Scala's collections, which have the most, have about 50. */
+const SUPERTYPES_MAX = 200
+
+/** Classes are checked one after another, so a small cache has most of the hits. */
+const CACHED_ANCESTRIES_MAX = 2_000
+
+export class Hierarchy {
+  readonly #classPath: readonly Classes[]
+  readonly #ancestries = boundedMap<string, Ancestry>(CACHED_ANCESTRIES_MAX)
+  readonly #members = new Map<ClassOutline, ReadonlyMap<string, ClassMember>>()
+
+  constructor(...classPath: Classes[]) {
+    this.#classPath = [...classPath, JDK_TYPES]
+  }
+
+  get(name: string): ClassOutline | undefined {
+    return this.#classPath.find((classes) => classes.has(name))?.get(name)
+  }
+
+  ancestryOf(start: ClassOutline): Ancestry {
+    const cached = this.#ancestries.get(start.name)
+    if (cached !== undefined) return cached
+    const known: ClassOutline[] = []
+    const unknown: string[] = []
+    const names = new Set<string>()
+    const visit = (name: string) => {
+      if (names.has(name) || names.size > SUPERTYPES_MAX) return
+      names.add(name)
+      const type = names.size > SUPERTYPES_MAX ? undefined : this.get(name)
+      if (type === undefined) {
+        unknown.push(name)
+        return
+      }
+      known.push(type)
+      for (const parent of type.interfaces.slice(0, SUPERTYPES_MAX)) visit(parent)
+      if (type.superclass !== undefined && type.superclass !== OBJECT) visit(type.superclass)
+    }
+    visit(start.name)
+    visit(OBJECT)
+    const ancestry = { known, unknown, names }
+    this.#ancestries.set(start.name, ancestry)
+    return ancestry
+  }
+
+  /** Finds a member in a type or its known supertypes. */
+  resolve(type: ClassOutline, wanted: MemberName): Resolved | undefined {
+    const id = idOf(wanted)
+    const own = this.#declared(type, id)
+    if (own !== undefined || wanted.name === CONSTRUCTOR) return own
+    const inherited = this.ancestryOf(type).known.flatMap((it) => this.#declared(it, id) ?? [])
+    if (!isMethod(wanted)) return inherited[0]
+    const inClass = inherited.find(({ owner }) => !has(owner, 'interface'))
+    // An interface has only the public methods of `Object`.
+    if (inClass && (!has(type, 'interface') || has(inClass.member, 'public'))) return inClass
+    const inInterfaces = inherited.filter(
+      ({ owner, member }) =>
+        has(owner, 'interface') && has(member, 'public') && !has(member, 'static'),
+    )
+    const overridden = new Set<ClassOutline>()
+    for (const { owner } of inInterfaces) {
+      if (overridden.has(owner)) continue
+      for (const parent of this.ancestryOf(owner).known.slice(1)) overridden.add(parent)
+    }
+    const mostSpecific = inInterfaces.filter(({ owner }) => !overridden.has(owner))
+    return mostSpecific.find(({ member }) => !has(member, 'abstract')) ?? mostSpecific[0]
+  }
+
+  /** Reports whether `type` is `ancestor` or one of its subtypes. */
+  inherits(type: ClassOutline, ancestor: ClassOutline): boolean {
+    return this.ancestryOf(type).names.has(ancestor.name)
+  }
+
+  /** Returns an unknown supertype from which the type could inherit the member. */
+  possibleSupplier(type: ClassOutline, member: MemberName, isStatic: boolean): string | undefined {
+    if (member.name === CONSTRUCTOR) return undefined
+    const { known, unknown } = this.ancestryOf(type)
+    // An interface passes on only static fields and instance methods.
+    const needsClass = isMethod(member) === isStatic
+    const fitsJdk = classesInDescriptor(member.descriptor).every((it) => /^javax?\//.test(it))
+    return unknown.find((name) => {
+      if (name.startsWith('java/') && !fitsJdk) return false
+      return !needsClass || known.some(({ superclass }) => superclass === name)
+    })
+  }
+
+  #declared(owner: ClassOutline, id: string): Resolved | undefined {
+    let members = this.#members.get(owner)
+    if (members === undefined) {
+      members = new Map(owner.members.map((member) => [idOf(member), member]))
+      this.#members.set(owner, members)
+    }
+    const member = members.get(id)
+    return member && { owner, member }
+  }
+}

@@ -1,0 +1,198 @@
+/**
+ * Finds the references of a dependent that link against the old version of a library, but not
+ * against the new one (JVM specification, sections 5.3.5, 5.4.3 and 5.4.4).
+ */
+import type {
+  BreakingChange,
+  BrokenReference,
+  ClassMember,
+  ClassOutline,
+} from '../../../api-types/compare.ts'
+import type { BreakKind } from '../../../api-types/compare-text.ts'
+import {
+  CONSTRUCTOR,
+  declarationOf,
+  dotted,
+  has,
+  isExposed,
+  isMethod,
+  type MemberName,
+} from './declarations.ts'
+import { type Classes, Hierarchy, type Resolved } from './hierarchy.ts'
+import type { JarClasses } from './jar-classes.ts'
+import type { MemberReference, Reference } from './references.ts'
+import type { Steps } from './steps.ts'
+
+type Fault = {
+  readonly kind: BreakKind
+  readonly owner: string
+  readonly member?: MemberName
+  /** An unknown supertype that may prevent the error. */
+  readonly supplier?: string | undefined
+}
+
+type Check = (linker: Linker) => Fault | undefined
+
+export function* findBrokenReferences(
+  dependent: JarClasses,
+  before: Classes,
+  after: Classes,
+): Steps<BrokenReference> {
+  const oldHierarchy = new Hierarchy(dependent.classes, before)
+  const newHierarchy = new Hierarchy(dependent.classes, after)
+  for (const caller of dependent.classes.values()) {
+    const oldLinker = new Linker(oldHierarchy, caller)
+    const newLinker = new Linker(newHierarchy, caller)
+    const reported = new Set<string>()
+    const references = dependent.references.get(caller.name) ?? []
+    for (const check of checksOf(caller, references, newHierarchy)) {
+      yield
+      const fault = check(newLinker)
+      if (fault === undefined || !isNew(fault, check(oldLinker))) continue
+      // A removed supertype is reported itself, rather than each member that came from it.
+      if (fault.supplier !== undefined && before.has(fault.supplier)) continue
+      const change = describeFault(fault)
+      const key = `${change.className} ${change.memberId}`
+      if (!reported.has(key)) yield { ...change, caller: dotted(caller.name) }
+      reported.add(key)
+    }
+  }
+}
+
+/** Ignores what the old version lacks too, which includes the classes of all other libraries. */
+function isNew(fault: Fault, previous: Fault | undefined): boolean {
+  if (previous === undefined) return true
+  if (previous.kind !== 'removed') return previous.kind !== fault.kind
+  return previous.supplier !== undefined && fault.supplier === undefined
+}
+
+function describeFault({ kind, owner, member, supplier }: Fault): BreakingChange {
+  return {
+    kind,
+    ...declarationOf(owner, member),
+    unlessInheritedFrom: supplier && dotted(supplier),
+  }
+}
+
+function* checksOf(
+  caller: ClassOutline,
+  references: readonly Reference[],
+  hierarchy: Hierarchy,
+): Generator<Check> {
+  const { superclass, interfaces, members } = caller
+  if (superclass !== undefined) yield (linker) => linker.checkSupertype(superclass, false)
+  for (const name of interfaces) yield (linker) => linker.checkSupertype(name, true)
+  for (const reference of references) yield (linker) => linker.checkReference(reference)
+  for (const member of members) yield (linker) => linker.checkOverride(member)
+  // A lambda implements the method that was abstract in the old version, and no other.
+  const lambdaTypes = references.filter(({ isLambda }) => isLambda).map(({ owner }) => owner)
+  for (const name of lambdaTypes) yield (linker) => linker.checkSupertype(name, true)
+  const instantiated = has(caller, 'abstract') ? lambdaTypes : [caller.name, ...lambdaTypes]
+  for (const type of instantiated.flatMap((name) => hierarchy.get(name) ?? [])) {
+    for (const { members } of hierarchy.ancestryOf(type).known) {
+      for (const member of members) yield (linker) => linker.checkImplemented(type.name, member)
+    }
+  }
+}
+
+/** Applies the JVM's checks to one class, against one version of the library. */
+class Linker {
+  readonly #hierarchy: Hierarchy
+  readonly #caller: ClassOutline
+
+  constructor(hierarchy: Hierarchy, caller: ClassOutline) {
+    this.#hierarchy = hierarchy
+    this.#caller = caller
+  }
+
+  checkSupertype(owner: string, expectsInterface: boolean): Fault | undefined {
+    const type = this.#hierarchy.get(owner)
+    const fault = this.#checkClass(owner, expectsInterface)
+    if (type === undefined || fault !== undefined) return fault
+    if (has(type, 'final')) return { kind: 'now-final', owner }
+    return type.isSealed ? { kind: 'now-sealed', owner } : undefined
+  }
+
+  checkReference({ owner, member }: Reference): Fault | undefined {
+    const type = this.#hierarchy.get(owner)
+    const expectsInterface = member && isMethod(member) ? member.isInterfaceMethod : undefined
+    const fault = this.#checkClass(owner, expectsInterface)
+    if (type === undefined || member === undefined || fault !== undefined) return fault
+    if (member.usage === 'construct' && has(type, 'abstract'))
+      return { kind: 'now-abstract', owner }
+    const resolved = this.#hierarchy.resolve(type, member)
+    if (resolved === undefined) {
+      const supplier = this.#hierarchy.possibleSupplier(type, member, isStaticUse(member))
+      return { kind: 'removed', owner, member, supplier }
+    }
+    const kind = this.#checkMember(type, member, resolved)
+    return kind && { kind, owner: resolved.owner.name, member }
+  }
+
+  /** Checks that a method of the caller does not override a final method. */
+  checkOverride(member: ClassMember): Fault | undefined {
+    const superclass = this.#hierarchy.get(this.#caller.superclass ?? '')
+    if (superclass === undefined || !isVirtual(member)) return undefined
+    const found = this.#hierarchy.resolve(superclass, member)
+    if (!found || !isVirtual(found.member) || !has(found.member, 'final')) return undefined
+    const isOverridden = isExposed(found.member.flags) || this.#sharesPackage(found.owner)
+    return isOverridden ? { kind: 'now-final', owner: found.owner.name, member } : undefined
+  }
+
+  /** Checks that a type has code for a supertype's method, if that is abstract. */
+  checkImplemented(name: string, member: ClassMember): Fault | undefined {
+    if (!has(member, 'abstract')) return undefined
+    const type = this.#hierarchy.get(name)
+    if (type === undefined) return { kind: 'removed', owner: name }
+    const found = this.#hierarchy.resolve(type, member)
+    if (found === undefined || !has(found.member, 'abstract')) return undefined
+    const supplier = has(found.owner, 'interface')
+      ? this.#hierarchy.possibleSupplier(type, member, false)
+      : undefined
+    return { kind: 'must-be-implemented', owner: found.owner.name, member, supplier }
+  }
+
+  #checkClass(owner: string, expectsInterface: boolean | undefined): Fault | undefined {
+    const type = this.#hierarchy.get(owner)
+    if (type === undefined) return { kind: 'removed', owner }
+    if (!has(type, 'public') && !this.#sharesPackage(type)) return { kind: 'less-visible', owner }
+    if (expectsInterface === undefined || expectsInterface === has(type, 'interface'))
+      return undefined
+    return { kind: expectsInterface ? 'now-class' : 'now-interface', owner }
+  }
+
+  #checkMember(type: ClassOutline, use: MemberReference, found: Resolved): BreakKind | undefined {
+    const { member } = found
+    if (has(member, 'static') !== isStaticUse(use)) {
+      return has(member, 'static') ? 'now-static' : 'no-longer-static'
+    }
+    if (!this.#mayAccess(type, use, found)) return 'less-visible'
+    const isWrite = use.usage === 'write' || use.usage === 'static-write'
+    if (isWrite && has(member, 'final')) return 'now-final'
+    return use.usage === 'inherited' && has(member, 'abstract') ? 'now-abstract' : undefined
+  }
+
+  #mayAccess(type: ClassOutline, { usage }: MemberReference, { owner, member }: Resolved): boolean {
+    if (has(member, 'public')) return true
+    if (has(member, 'private')) return false
+    if (this.#sharesPackage(owner)) return true
+    if (!has(member, 'protected') || !this.#hierarchy.inherits(this.#caller, owner)) return false
+    // A subclass may use a protected instance member only on its own instances.
+    const isOwnInstance = usage === 'inherited' || this.#hierarchy.inherits(type, this.#caller)
+    return has(member, 'static') || isOwnInstance
+  }
+
+  #sharesPackage(type: ClassOutline): boolean {
+    const packageOf = ({ name }: ClassOutline) => name.slice(0, name.lastIndexOf('/') + 1)
+    return packageOf(type) === packageOf(this.#caller)
+  }
+}
+
+function isStaticUse({ usage }: MemberReference): boolean {
+  return usage === 'static' || usage === 'static-write'
+}
+
+function isVirtual(member: ClassMember): boolean {
+  if (!isMethod(member) || member.name === CONSTRUCTOR) return false
+  return !has(member, 'static') && !has(member, 'private')
+}

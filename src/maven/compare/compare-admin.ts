@@ -1,0 +1,89 @@
+/** The admin methods behind `aether diff`, and the console's comparison and source viewer. */
+import { compareJar, compareReleases } from '../../api-types/compare.ts'
+import { findClass, getArchiveEntry, listSources } from '../../api-types/sources.ts'
+import { err } from '../../base/result.ts'
+import { Semaphore } from '../../base/semaphore.ts'
+import { type AdminCall, type AdminMethod, defineAdminMethod } from '../../slice/index.ts'
+import { refusal } from '../model/refusal.ts'
+import { orRefusal } from '../store/read-failure.ts'
+import { chooseLocalSides, chooseStoredSides } from './choose-sides.ts'
+import type { Pause } from './classes/steps.ts'
+import { compareSides } from './comparison.ts'
+import { receiveLocalJar } from './local-side.ts'
+import { findClassHolders } from './sources/class-holders.ts'
+import { listSourceFiles, readArchiveEntry } from './sources/source-files.ts'
+import { type CompareParts, fail, VisibleFiles } from './visible-files.ts'
+
+/** A comparison holds the classes of three jars in memory, and any reader may request one. */
+const CONCURRENT_COMPARISONS_MAX = 2
+
+/** A read holds one jar's directory and one entry, and may wait for an upstream. */
+const CONCURRENT_READS_MAX = 8
+
+/** A page requests up to 20 files at once, so a few users fit in the queue. */
+const WAITING_MAX = 64
+
+/** Time limit of a request. Whatever remains after it is reported as not checked. */
+const DURATION_MINUTES_MAX = 5
+
+const BUSY = refusal('unavailable', 'Too many jars are being read or compared. Try again.')
+
+/** Defines the methods. `parts` is called for each request, because the service may restart. */
+export function compareMethods(parts: () => CompareParts): AdminMethod[] {
+  const comparisons = new Semaphore(CONCURRENT_COMPARISONS_MAX, WAITING_MAX)
+  const reads = new Semaphore(CONCURRENT_READS_MAX, WAITING_MAX)
+
+  /** Runs `work` when it is its turn. Its pauses yield to builds, and end a cancelled request. */
+  async function run<T>(
+    queue: Semaphore,
+    { signal }: AdminCall,
+    work: (pause: Pause, parts: CompareParts) => Promise<T>,
+  ) {
+    const current = parts()
+    const deadlineMs = current.store.nowMs() + DURATION_MINUTES_MAX * 60_000
+    const pause = async () => {
+      if (signal.aborted) fail('unavailable', 'The node is stopping. Try again.')
+      if (current.store.nowMs() > deadlineMs) {
+        fail('unavailable', `The time limit of ${DURATION_MINUTES_MAX} minutes was reached.`)
+      }
+      await current.pace.pause()
+    }
+    const result = await queue.run(() => orRefusal(pause().then(() => work(pause, current))))
+    return result ?? err(BUSY)
+  }
+
+  return [
+    defineAdminMethod(compareReleases, (request, call) =>
+      run(comparisons, call, async (pause, current) => {
+        const files = new VisibleFiles(current, call.principal, request.repository)
+        const sides = await chooseStoredSides(files, request, pause)
+        return compareSides(sides, { files, pause, progress: call.progress })
+      }),
+    ),
+    defineAdminMethod(compareJar, (_, call) =>
+      run(comparisons, call, async (pause, current) => {
+        const jar = await receiveLocalJar(call.body?.(), pause)
+        const files = new VisibleFiles(current, call.principal, jar.request.repository)
+        const sides = await chooseLocalSides(files, jar, pause)
+        return compareSides(sides, { files, pause, progress: call.progress })
+      }),
+    ),
+    defineAdminMethod(listSources, ({ artifact, version, repository, className }, call) =>
+      run(reads, call, async (_, current) => {
+        const files = new VisibleFiles(current, call.principal, repository)
+        return listSourceFiles(files, await files.choose(artifact, version), className)
+      }),
+    ),
+    defineAdminMethod(getArchiveEntry, ({ entry, ...location }, call) =>
+      run(reads, call, (_, current) =>
+        readArchiveEntry(new VisibleFiles(current, call.principal), location, entry),
+      ),
+    ),
+    defineAdminMethod(findClass, (wanted, call) =>
+      run(reads, call, async (pause, current) => {
+        const files = new VisibleFiles(current, call.principal)
+        return { libraries: await findClassHolders(files, wanted, pause) }
+      }),
+    ),
+  ]
+}

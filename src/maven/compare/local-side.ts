@@ -1,0 +1,84 @@
+/** Receives the declarations of a jar that the command line has parsed. */
+import type * as z from 'zod/mini'
+import { type ClassOutline, LocalJarHead, LocalJarLine } from '../../api-types/compare.ts'
+import { utf8 } from '../../base/bytes.ts'
+import { parseGav } from '../advisories/contents/names.ts'
+import { orThrow, ReadFailure } from '../store/read-failure.ts'
+import type { Classes } from './classes/hierarchy.ts'
+import { RETAINED_BYTES_MAX, TOO_MANY_CLASSES } from './classes/jar-classes.ts'
+import type { Pause } from './classes/steps.ts'
+import { effectivePoms, type Side, type SourceFiles } from './side.ts'
+import { fail, type VisibleFiles } from './visible-files.ts'
+
+export type LocalJar = LocalJarHead & { readonly classes: Classes; readonly sources: SourceFiles }
+
+/** A line is parsed in one step. This is enough for a class with 10,000 members. */
+const LINE_LENGTH_MAX = 2_000_000
+
+const USAGE = 'The request body must describe a jar, as sent by: aether diff <jar>'
+
+export async function receiveLocalJar(
+  body: AsyncIterable<Uint8Array> | undefined,
+  pause: Pause,
+): Promise<LocalJar> {
+  let head: LocalJarHead | undefined
+  const classes = new Map<string, ClassOutline>()
+  const entries = new Map<string, { sizeBytes: number; crc32: number }>()
+  for await (const text of linesOf(body, pause)) {
+    if (head === undefined) {
+      head = parseLine(LocalJarHead, text)
+      continue
+    }
+    const line = parseLine(LocalJarLine, text)
+    if ('outline' in line) classes.set(line.outline.name, line.outline)
+    else entries.set(line.source, line)
+  }
+  return head ? { ...head, classes, sources: { entries } } : fail('invalid', USAGE)
+}
+
+function parseLine<T>(schema: z.ZodMiniType<T>, text: string): T {
+  try {
+    return schema.parse(JSON.parse(text))
+  } catch {
+    return fail('invalid', USAGE)
+  }
+}
+
+async function* linesOf(body: AsyncIterable<Uint8Array> | undefined, pause: Pause) {
+  const decoder = new TextDecoder()
+  let sizeBytes = 0
+  let rest = ''
+  try {
+    for await (const piece of body ?? []) {
+      sizeBytes += piece.length
+      if (sizeBytes > RETAINED_BYTES_MAX || rest.length > LINE_LENGTH_MAX) {
+        fail('too-large', `The jar ${TOO_MANY_CLASSES}.`)
+      }
+      const lines = (rest + decoder.decode(piece, { stream: true })).split('\n')
+      rest = lines.pop() ?? ''
+      yield* lines
+      await pause()
+    }
+  } catch (cause) {
+    if (cause instanceof ReadFailure) throw cause
+    fail('invalid', 'The request body ended early. Try again.')
+  }
+  if (rest !== '') yield rest
+}
+
+export function localSide(files: VisibleFiles, jar: LocalJar): Side {
+  const { inventory, classes, sources, isMultiRelease } = jar
+  const { name, pom } = inventory
+  return {
+    label: name,
+    origin: 'local',
+    classes: async () => ({ classes, isMultiRelease }),
+    pom: async () => pom && effectivePoms(files, false).of(parseGav(pom.artifact), utf8(pom.text)),
+    contents: async () =>
+      orThrow(await files.parts.contents.ofLocalFile(files.scope, { inventory })),
+    async sources() {
+      if (sources.entries.size === 0) fail('not-found', `${name} has no sources jar next to it.`)
+      return sources
+    },
+  }
+}

@@ -1,0 +1,81 @@
+/** One side of a comparison, and its implementation for a stored version. */
+import type { Contents } from '../../api-types/contents.ts'
+import type { ArchiveLocation } from '../../api-types/sources.ts'
+import type { ZipEntry } from '../../base/zip-directory.ts'
+import { type EffectivePom, EffectivePoms } from '../dependencies/effective-poms.ts'
+import { readDescriptor } from '../dependencies/stored-poms.ts'
+import { formatGav, type Gav } from '../model/coordinates.ts'
+import { fileOfKind, summaryOf } from '../read/stored-versions.ts'
+import { areProxies, notFoundRefusal } from '../search/details/artifact-details.ts'
+import { orThrow, ReadFailure } from '../store/read-failure.ts'
+import { type JarClasses, readClasses } from './classes/jar-classes.ts'
+import type { Depth } from './classes/parse-class.ts'
+import type { Pause } from './classes/steps.ts'
+import { openSources } from './sources/source-files.ts'
+import { fail, type VisibleFiles } from './visible-files.ts'
+
+export type SourceFiles = {
+  readonly entries: ReadonlyMap<string, Pick<ZipEntry, 'sizeBytes' | 'crc32'>>
+  readonly location?: ArchiveLocation
+}
+
+/** A method rejects with `ReadFailure` if its part cannot be read. */
+export type Side = {
+  readonly label: string
+  readonly origin: 'hosted' | 'proxied' | 'local'
+  classes(): Promise<Pick<JarClasses, 'classes' | 'isMultiRelease'>>
+  pom(): Promise<EffectivePom | undefined>
+  contents(): Promise<Contents>
+  sources(): Promise<SourceFiles>
+}
+
+export async function openStoredSide(files: VisibleFiles, gav: Gav, pause: Pause): Promise<Side> {
+  const { groupId, artifactId, version } = gav
+  const { repositories } = summaryOf(await files.stored(gav))
+  const exists = repositories.length > 0 || (await files.find({ ...gav, extension: 'pom' }))
+  if (!exists) throw new ReadFailure(notFoundRefusal(formatGav(gav)))
+  const isProxied = areProxies(files.scope, repositories)
+  return {
+    label: version,
+    origin: isProxied ? 'proxied' : 'hosted',
+    classes: () => readStoredClasses(files, gav, 'declarations', pause),
+    async pom() {
+      const file = await files.find({ ...gav, extension: 'pom' })
+      const bytes = file && orThrow(await readDescriptor(files.parts.store, file))
+      return bytes && effectivePoms(files, isProxied).of(gav, bytes)
+    },
+    async contents() {
+      const request = { artifact: `${groupId}:${artifactId}`, version, ownOnly: isProxied }
+      return orThrow(await files.parts.contents.ofCheckedVersion(files.scope, request))
+    },
+    sources: () => openSources(files, gav),
+  }
+}
+
+export async function readStoredClasses(
+  files: VisibleFiles,
+  gav: Gav,
+  depth: Depth,
+  pause: Pause,
+): Promise<JarClasses> {
+  const extension = fileOfKind(await files.stored(gav), 'war') ? 'war' : 'jar'
+  const file = await files.find({ ...gav, extension })
+  if (file === undefined) fail('not-found', `${formatGav(gav)} has no jar.`)
+  const read = await readClasses(await files.open(file), depth, pause)
+  return read.ok ? read.value : fail('invalid', `${formatGav(gav)} ${read.error}.`)
+}
+
+/**
+ * Returns a builder of effective POMs. Set `mayFetch` only for an upstream's POM, since a request
+ * for the parent of a company's own POM could reveal an internal name.
+ */
+export function effectivePoms(files: VisibleFiles, mayFetch: boolean): EffectivePoms {
+  const all = files.everywhere()
+  return new EffectivePoms({
+    async pom(gav) {
+      const stored = fileOfKind(await all.stored(gav), 'pom')
+      const file = stored ?? (mayFetch ? await all.find({ ...gav, extension: 'pom' }) : undefined)
+      return file && orThrow(await readDescriptor(files.parts.store, file))
+    },
+  })
+}

@@ -1,0 +1,86 @@
+import { expect, test } from 'vitest'
+import { describeDetail, describeKind, verdictOf } from '../../../src/api-types/compare-text.ts'
+import { compareApis, LISTED_MAX } from '../../../src/maven/compare/classes/api-changes.ts'
+import { noPause } from './fixture.ts'
+
+/** A public class with public members, each given as `name:descriptor`. */
+function type(name, ids = [], more = {}) {
+  const members = ids.map((id) => ({
+    name: id.split(':')[0],
+    descriptor: id.split(':')[1],
+    flags: 1,
+  }))
+  return { name, members, flags: 1, declaredFlags: 1, java: 8, interfaces: [], ...more }
+}
+
+function compare(before, after, pause = noPause) {
+  const byName = (types) => new Map(types.map((it) => [it.name, it]))
+  return compareApis(byName(before), byName(after), pause)
+}
+
+const SUB = type('B', [], { superclass: 'A' })
+const HIDDEN = { flags: 0, declaredFlags: 0 }
+const FOREIGN = { superclass: 'org/Base' }
+
+test.each([
+  [
+    'a member that moves up is no change',
+    [type('A'), type('B', ['m:()V'], { superclass: 'A' })],
+    [type('A', ['m:()V']), SUB],
+    [],
+  ],
+  [
+    'an inherited member is reported once',
+    [type('A', ['m:()V']), SUB],
+    [type('A'), SUB],
+    ['removed A void m()'],
+  ],
+  [
+    "a hidden superclass's member is reported for the subclass",
+    [type('A', ['f:[[I'], HIDDEN), SUB],
+    [type('A', [], HIDDEN), SUB],
+    ['removed B int[][] f'],
+  ],
+  [
+    'packages are shown if only they differ',
+    [type('A', ['m:(Ljavax/X;)V'])],
+    [type('A', ['m:(Ljakarta/X;)V'])],
+    ['signature changed A void m(X) now void m(jakarta.X)'],
+  ],
+  [
+    'an unknown superclass may supply a method, but no constructor',
+    [type('A', ['m:()V', '<init>:()V'], FOREIGN)],
+    [type('A', [], FOREIGN)],
+    ['removed A A()', 'possibly removed A void m() unless inherited from org.Base'],
+  ],
+  [
+    'a cycle of superclasses ends',
+    [type('A', ['m:()V'])],
+    [type('A', [], { superclass: 'B' }), SUB],
+    ['removed A void m()'],
+  ],
+])('%s', async (_, before, after, expected) => {
+  const { breaking, uncertain } = await compare(before, after)
+  const lines = [...breaking, ...uncertain].map((it) =>
+    `${describeKind(it)} ${it.className} ${it.member} ${describeDetail(it)}`.trim(),
+  )
+  expect(lines).toEqual(expected)
+})
+
+test('the verdict is good only if nothing is in doubt', async () => {
+  const old = type('A', ['m:()V'], FOREIGN)
+  const toneOf = async (now, dependents?) =>
+    verdictOf({ api: await compare([old], [now]), dependents }).tone
+  expect(await toneOf(old)).toBe('good')
+  expect(await toneOf({ ...old, members: [] })).toBe('warning')
+  expect(await toneOf({ ...old, java: 17 })).toBe('warning')
+  expect(await toneOf(old, { releases: [], isComplete: false })).toBe('warning')
+})
+
+test('a huge class is compared in steps, and its changes are counted beyond the list', async () => {
+  const ids = Array.from({ length: 10_000 }, (_, index) => `m${index}:()V`)
+  let pauses = 0
+  const api = await compare([type('A', ids)], [type('A')], async () => void pauses++)
+  expect([api.breaking.length, api.totalBreaking]).toEqual([LISTED_MAX, ids.length])
+  expect(pauses).toBeGreaterThan(100)
+})
