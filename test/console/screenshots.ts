@@ -37,6 +37,7 @@ try {
   rmSync(directory, { recursive: true, force: true })
 }
 await import('./storage-screenshot.ts')
+await import('./compare-screenshot.ts')
 
 async function download(urls: readonly string[]): Promise<void> {
   for (let second = 0; second < LOAD_SECONDS; second++) {

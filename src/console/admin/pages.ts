@@ -1,4 +1,5 @@
 /** All admin pages in one bundle, which compresses much better than one bundle per page. */
+import '../shared-chunk.ts'
 
 export { AccessPage } from './access/access-page.tsx'
 export { UserPage } from './access/user-page.tsx'

@@ -1,5 +1,6 @@
 import { Link } from 'wouter-preact'
 import type { SearchHit } from '../../api-types/catalog.ts'
+import { sourceHref } from '../code/links.ts'
 import { Badge } from '../components/feedback.tsx'
 import { Time } from '../components/time.tsx'
 import { showCount } from '../format.ts'
@@ -54,7 +55,7 @@ function Hit({ hit }: { readonly hit: SearchHit }) {
       {summary && <p class="clipped faint">{summary}</p>}
       {matches.map((match) => (
         <p key={match} class="mono">
-          {match}
+          {hit.path ?? <Link href={sourceHref(hit, '', { class: match })}>{match}</Link>}
         </p>
       ))}
     </li>

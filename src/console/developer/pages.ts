@@ -1,4 +1,5 @@
 /** All developer pages in one bundle, which compresses much better than one bundle per page. */
+import '../shared-chunk.ts'
 
 export { AdvisoryPage } from './advisories/advisory-page.tsx'
 export { FindingsPage } from './advisories/findings-page.tsx'

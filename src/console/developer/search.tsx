@@ -2,8 +2,10 @@ import { useState } from 'preact/hooks'
 import { Link } from 'wouter-preact'
 import { advisoryIdIn } from '../../api-types/advisories-text.ts'
 import type { findArtifacts, SearchResponse } from '../../api-types/catalog.ts'
+import { parseStackFrames } from '../../base/stack-frames.ts'
 import { callRepository } from '../api/client.ts'
 import { useLoad } from '../api/use-load.ts'
+import { classHref } from '../code/links.ts'
 import { Button } from '../components/button.tsx'
 import { Empty, Loaded } from '../components/feedback.tsx'
 import { Card, Page } from '../components/page.tsx'
@@ -13,6 +15,7 @@ import { AdvisoryPage } from './advisories/advisory-page.tsx'
 import { HitList } from './hit-list.tsx'
 import { IndexingNotice } from './marks.tsx'
 import { RepositoryFilter } from './repositories.tsx'
+import { StackTrace } from './stack-trace.tsx'
 import { WhyForSearch } from './why/why-card.tsx'
 
 /** Debounce delay. Keystrokes within this interval cause a single request. */
@@ -26,6 +29,10 @@ const HITS_MAX = 200
 
 export function Search() {
   const q = useQueryParameter('q')[0].trim()
+  const frames = parseStackFrames(q)
+  // After a class loader's error, the missing class matters more than the frames.
+  const namesMissingClass = /ClassNotFoundException|NoClassDefFoundError/.test(q)
+  if (frames.length > 0 && !namesMissingClass) return <StackTrace frames={frames} />
   const advisory = advisoryIdIn(q)
   return advisory === undefined ? (
     <ArtifactSearch q={q} />
@@ -75,7 +82,7 @@ function ArtifactSearch({ q }: { readonly q: string }) {
               {response.hits.length > 0 ? (
                 <HitList hits={response.hits} />
               ) : (
-                <NoHits kind={response.kind} />
+                <NoHits kind={response.kind} q={response.q} />
               )}
             </Card>
             {response.hasMore && (
@@ -107,10 +114,16 @@ function describeResults({ hits, hasMore, kind }: SearchResponse, q: string): st
   return `${prefix}${showCount(hits.length, 'artifact')} found${QUERY_KIND_SUFFIXES[kind]}`
 }
 
-function NoHits({ kind }: Pick<SearchResponse, 'kind'>) {
+function NoHits({ kind, q }: Pick<SearchResponse, 'kind'> & { readonly q: string }) {
   if (kind === 'checksum') return <Empty title="No files match this checksum" />
+  const className = kind === 'class' && /(?:[a-z]\w*\.)+[A-Z]\w*(?=;?$)/.exec(q)?.[0]
+  const lookUp = className && (
+    <Link href={classHref(className)} data-result>
+      Look for this class in cached libraries
+    </Link>
+  )
   return (
-    <Empty title="Nothing found">
+    <Empty title="Nothing found" action={lookUp}>
       Try fewer words, paste a dependency from a build file, or <Link href="/browse">browse</Link>.
       Upstream artifacts appear once a build has used them. Class search covers only jars that were
       deployed here.

@@ -1,4 +1,4 @@
-import { Redirect } from 'wouter-preact'
+import { Link, Redirect } from 'wouter-preact'
 import { showBytes } from '../../../base/quantity.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
@@ -11,6 +11,7 @@ import type { PageProps } from '../../page-route.ts'
 import { SignIn } from '../../shell/sign-in.tsx'
 import { browseCrumbs, browseHref, filePath } from '../links.ts'
 import { WhyForPath } from '../why/why-card.tsx'
+import { entryHref } from './entry-link.ts'
 import { type FileContent, loadFile } from './file-content.ts'
 
 /**
@@ -54,7 +55,10 @@ function StoredFile({ repository, segments }: FileProps) {
               <CodeBlock text={publicUrl + path} label="the link" />
             </Card>
             <Card title="Content">
-              <Content content={content} />
+              <Content
+                content={content}
+                hrefOf={(entry) => entryHref(repository, segments.join('/'), entry)}
+              />
             </Card>
           </>
         )}
@@ -66,7 +70,9 @@ function StoredFile({ repository, segments }: FileProps) {
   )
 }
 
-function Content({ content: { text, entries = [] } }: { readonly content: FileContent }) {
+type ContentProps = { readonly content: FileContent; readonly hrefOf: (entry: string) => string }
+
+function Content({ content: { text, entries = [] }, hrefOf }: ContentProps) {
   if (text !== undefined)
     return (
       <div class="file-text">
@@ -77,18 +83,24 @@ function Content({ content: { text, entries = [] } }: { readonly content: FileCo
     <Table
       label="Entries"
       columns={COLUMNS}
-      rows={entries}
+      rows={entries.map((entry) => ({ ...entry, hrefOf }))}
       keyOf={({ name }) => name}
       empty={<Empty title="This file is binary, or too large to show" />}
     />
   )
 }
 
-const COLUMNS: readonly Column<NonNullable<FileContent['entries']>[number]>[] = [
+type Entry = NonNullable<FileContent['entries']>[number] & Pick<ContentProps, 'hrefOf'>
+
+const COLUMNS: readonly Column<Entry>[] = [
   {
     title: 'Entry',
     sortBy: ({ name }) => name,
-    cell: ({ name }) => <span class="anywhere">{name}</span>,
+    cell: ({ name, hrefOf }) => (
+      <Link class="anywhere" href={hrefOf(name)}>
+        {name}
+      </Link>
+    ),
   },
   {
     title: 'Size',
