@@ -13,11 +13,18 @@ export function connectionLimit(): number {
   return Math.min(CONNECTIONS_MAX, Math.floor((openFilesMax() ?? Infinity) * SHARE_OF_OPEN_FILES))
 }
 
+type Report = {
+  readonly userLimits?: { readonly open_files?: { readonly soft: number | 'unlimited' } }
+}
+
+/** The process's limits. They are read once, because a report blocks the event loop. */
+let userLimits: Report['userLimits']
+
 /** Returns the soft limit on open files, or undefined if there is none. */
 export function openFilesMax(): number | undefined {
-  const { userLimits } = process.report.getReport() as {
-    readonly userLimits?: { readonly open_files?: { readonly soft: number | 'unlimited' } }
-  }
-  const openFiles = userLimits?.open_files?.soft
+  // By default, a report resolves the addresses of every open socket, on the main thread.
+  Object.assign(process.report, { excludeNetwork: true })
+  userLimits ??= (process.report.getReport() as Report).userLimits ?? {}
+  const openFiles = userLimits.open_files?.soft
   return typeof openFiles === 'number' ? openFiles : undefined
 }
