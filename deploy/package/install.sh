@@ -81,7 +81,7 @@ upgrade_node() {
   # In a directory with a data folder or settings, the command would check that node instead.
   if ! identity=$(cd /usr/lib/aether && env -i PATH="$PATH" /usr/bin/aether start --check --json); then
     echo 'Aether still runs the previous version, because the new version would not start.'
-    echo 'Fix the error above, then run: sudo aether cluster rolling-restart'
+    echo 'Fix the error above or install the previous package, then run: sudo aether cluster rolling-restart'
   elif echo "$identity" | grep -q '"id":'; then
     echo 'This node is a cluster member, so it was not restarted and still runs the previous version.'
     echo 'Upgrade the package on all members, then run these commands on one member:'
@@ -90,7 +90,7 @@ upgrade_node() {
   elif ! may_run restart; then
     echo 'Aether still runs the previous version. To switch, run: sudo systemctl restart aether'
   elif run_unit try-restart; then
-    echo 'Aether was restarted. To upgrade its services too, run: sudo aether infra upgrade'
+    echo 'Aether was restarted. To check the versions of its services, run: sudo aether doctor'
   fi
 }
 

@@ -26,6 +26,15 @@ export const Service = z.object({
   outages: z.optional(z.array(z.extend(Outage, { error: z.optional(z.string()) }))),
   /** Whether the service runs inside the node, and so changes its version when nodes restart. */
   isInside: z.boolean(),
+  /** The version that comes with this node's program. */
+  bundled: z.optional(z.string()),
+  /**
+   * Only for the repository of a standalone node: whether an administrator has chosen its version.
+   * If not, each start moves it to `bundled`.
+   */
+  isPinned: z.optional(z.boolean()),
+  /** Why the last start did not try `bundled`. */
+  refusal: z.optional(z.object({ reason: z.string(), next: z.optional(z.string()) })),
   /** The version that `aether infra upgrade` would install. */
   newer: z.optional(z.string()),
   /**
@@ -67,7 +76,11 @@ export const upgradeService = endpoint({
   summary: "Change a service's version, one node at a time",
   right: 'administer',
   audit: { action: 'upgrade', subject: 'service {name} to {version}' },
-  body: z.strictObject({ version: z.string().check(z.minLength(1)) }),
+  body: z.strictObject({
+    version: z.string().check(z.minLength(1)),
+    /** Keeps even the bundled version when another program is installed. */
+    pin: z.optional(z.boolean()),
+  }),
   usage: 'The request body must specify the version: {"version":"1.2.0"}.',
   status: 202,
   response: Service,

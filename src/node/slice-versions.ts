@@ -4,7 +4,12 @@ import type { Logger } from 'pino'
 import type { Digest, NodeId } from '../base/ids.ts'
 import { errorMessage } from '../base/text.ts'
 import type { HostedSlice, SlicePlatform } from '../bootstrap/hosted-slice.driver.ts'
-import { type ServiceRecord, withNodeRolledBack, withNodeUpgraded } from '../platform/index.ts'
+import {
+  completeUpgrade,
+  type ServiceRecord,
+  withNodeRolledBack,
+  withNodeUpgraded,
+} from '../platform/index.ts'
 import type { Platform } from '../platform/platform.driver.ts'
 import type { LoadedSlices } from './slices.ts'
 
@@ -24,7 +29,8 @@ export type SliceVersionsParts = {
 /**
  * Selects the version of each slice inside this node. A slice starts in the version that the
  * cluster runs, regardless of what this node ran before. Only a requested restart moves to the next
- * version. If that version fails to start, the node immediately rolls back.
+ * version, except that a standalone node follows its program at every start. If that version fails
+ * to start, the node immediately rolls back.
  */
 export class SliceVersions {
   readonly #parts: SliceVersionsParts
@@ -39,8 +45,8 @@ export class SliceVersions {
    * a startup without a quorum, the slice may already be running.
    */
   async start(slice: HostedSlice, platform: SlicePlatform): Promise<void> {
-    const { self, loaded, isAlone, isRequested, platform: nodePlatform } = this.#parts
-    if (isAlone && !loaded.isPinned) await nodePlatform.services.adoptBundledBuilds()
+    const { self, loaded, isAlone, isRequested } = this.#parts
+    if (isAlone && !loaded.isPinned) await this.#followProgram()
     const record = loaded.isPinned ? undefined : await this.#readRecord(slice.name)
     if (record === undefined) {
       if (slice.state !== 'ACTIVE') await slice.start(platform)
@@ -51,7 +57,8 @@ export class SliceVersions {
     if (next !== undefined) {
       const hasUpgraded = next.nodes.includes(self)
       const canUpgrade = failure === undefined
-      const shouldRunNext = hasUpgraded || (canUpgrade && (await isRequested()))
+      const isAutomatic = isAlone && next.isPinned === false
+      const shouldRunNext = hasUpgraded || (canUpgrade && (isAutomatic || (await isRequested())))
       if (shouldRunNext) {
         const hasStarted = await this.#tryNextVersion(slice, next.jar.digest, platform)
         if (hasStarted) return
@@ -85,6 +92,13 @@ export class SliceVersions {
     this.#closing.abort()
   }
 
+  async #followProgram(): Promise<void> {
+    const { platform, log } = this.#parts
+    await platform.services.adoptBundledBuilds()
+    const refusal = await platform.services.selectBundled()
+    if (refusal !== undefined) log.warn(refusal, REFUSED_MESSAGE)
+  }
+
   /**
    * Tries to start the next version, and returns whether it did. A failure is recorded as a
    * rollback, with its reason.
@@ -94,7 +108,7 @@ export class SliceVersions {
     digest: Digest,
     platform: SlicePlatform,
   ): Promise<boolean> {
-    const { self, loaded, log } = this.#parts
+    const { self, isAlone, loaded, log } = this.#parts
     const { name } = slice
     const { good, trial } = loaded.readHistory(name)
     const count = trial?.digest === digest ? trial.count : 0
@@ -106,7 +120,9 @@ export class SliceVersions {
       // killed.
       await loaded.writeHistory(name, { good, trial: { digest, count: count + 1 } })
       await this.#runVersion(slice, digest, platform)
-      await this.#updateRecord(name, (record) => withNodeUpgraded(record, self))
+      await this.#updateRecord(name, (record) =>
+        isAlone ? completeUpgrade(record) : withNodeUpgraded(record, self),
+      )
       return true
     } catch (cause) {
       const reason = errorMessage(cause)
@@ -190,6 +206,7 @@ export class SliceVersions {
 
 const ROLLED_BACK_MESSAGE =
   'the new version of a service failed to start on this node; reverting to the previous version'
+const REFUSED_MESSAGE = 'the repository keeps its version instead of moving to the bundled one'
 const JAR_MISSING_MESSAGE = 'a service jar is not available on this node yet'
 const NOT_STORED_MESSAGE = 'the bundled services could not be stored in the repository'
 

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { cpSync, readFileSync, statSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Logger } from 'pino'
@@ -43,6 +43,8 @@ export class LoadedSlices {
   readonly isPinned: boolean
   /** The services bundled with this program, as read at startup. */
   readonly bundled: readonly Bundled[]
+  /** Whether the version that ran last rejects the settings, and the bundled one is loaded. */
+  needsBundled = false
   readonly #config: Config
   readonly #sources: SliceSources
 
@@ -54,7 +56,15 @@ export class LoadedSlices {
   ): Promise<LoadedSlices> {
     const loaded = new LoadedSlices(config, log, directory, await bundledServices(directory))
     await loaded.slices.load((slice) => loaded.#loadLastGood(slice))
-    await loaded.configure([...loaded.slices].filter(({ state }) => state === 'LOADED'))
+    const configure = () =>
+      loaded.configure([...loaded.slices].filter(({ state }) => state === 'LOADED'))
+    await configure().catch(async (cause) => {
+      if (config.cluster !== undefined) throw cause
+      // A standalone node is about to move to the bundled version, which may have new settings.
+      await loaded.slices.load()
+      await configure()
+      loaded.needsBundled = true
+    })
     return loaded
   }
 
@@ -124,6 +134,17 @@ export class LoadedSlices {
     if (good === undefined || this.isPinned) return slice.load()
     await slice.load(join(this.#config.data, 'jars', `${good}.jar`)).catch(() => {})
     if (slice.digest !== good) await slice.load()
+  }
+}
+
+/** Lets a check in the empty directory `scratch` load the versions that ran last in `data`. */
+export function linkLastVersions(data: string, scratch: string): void {
+  symlinkSync(join(data, 'jars'), join(scratch, 'jars'))
+  for (const name of INLINE_SLICES) {
+    const history = join('slices', `${name}.json`)
+    const file = statSync(join(data, history), { throwIfNoEntry: false })
+    // Loading a jar runs its code, which root must not take from another user's files.
+    if (file && file.uid === process.getuid?.()) cpSync(join(data, history), join(scratch, history))
   }
 }
 

@@ -17,7 +17,7 @@ export {
 export { isLeader } from './scheduler/leader.ts'
 export { descriptorOf } from './services/descriptors.ts'
 export { setMinVersion } from './services/min-version.ts'
-export { withNodeRolledBack, withNodeUpgraded } from './services/service-change.ts'
+export { completeUpgrade, withNodeRolledBack, withNodeUpgraded } from './services/service-change.ts'
 export type { ServiceHost, ServiceSetup } from './services/service-host.ts'
 export { serviceSecretOf } from './services/service-view.ts'
 export {

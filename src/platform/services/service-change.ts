@@ -19,9 +19,12 @@ import type { Jar, ServiceRecord, ServiceVersion } from '../state/records.ts'
  */
 export function withNext(record: ServiceRecord, version: ServiceVersion): ServiceRecord {
   const { failure: _, next, ...rest } = record
-  if (record.current.jar.digest === version.jar.digest) return rest
+  const { isPinned } = version
+  if (record.current.jar.digest === version.jar.digest) {
+    return { ...rest, current: { ...record.current, isPinned } }
+  }
   const isSame = next?.jar.digest === version.jar.digest
-  return { ...rest, next: isSame ? next : { ...version, nodes: [] } }
+  return { ...rest, next: isSame ? { ...next, isPinned } : { ...version, nodes: [] } }
 }
 
 /** Returns the versions that a node runs. There are two while the next version is starting. */
@@ -60,7 +63,8 @@ export function withRebuild(record: ServiceRecord, build: ServiceVersion): Servi
   const [version, digest] = build.version.split('+')
   const isSameVersion = digest !== undefined && record.current.version.startsWith(`${version}+`)
   if (!isSameVersion || record.left?.includes(build.version)) return record
-  return completeUpgrade({ ...record, next: { ...build, nodes: [] } })
+  const { isPinned } = record.current
+  return completeUpgrade({ ...record, next: { ...build, isPinned, nodes: [] } })
 }
 
 /**
@@ -114,11 +118,12 @@ export function nextUpgradeStep(
   return withNodeRolledBack(record, trying, health.reason ?? 'it has crashed')
 }
 
-function completeUpgrade(record: ServiceRecord): ServiceRecord {
+/** Returns the record after all nodes have started the next version. */
+export function completeUpgrade(record: ServiceRecord): ServiceRecord {
   const { isInside, current, next = current } = record
-  const { version, jar, descriptor } = next
+  const { version, jar, descriptor, isPinned } = next
   const left = abandonedWith(record, current.version).filter((it) => it !== version)
-  return { isInside, current: { version, jar, descriptor }, left }
+  return { isInside, current: { version, jar, descriptor, isPinned }, left }
 }
 
 /** Returns the record's abandoned versions, with `version` as the most recent. */

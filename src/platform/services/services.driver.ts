@@ -21,6 +21,7 @@ import {
 } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { waitForFeature } from '../state/wait-for-feature.driver.ts'
+import { isPinned, shouldSelect } from './bundled-version.ts'
 import type { Bundled, ServiceCatalog } from './catalog.driver.ts'
 import { descriptorOf } from './descriptors.ts'
 import { inProcessOutages, outagesOf } from './outages.ts'
@@ -53,6 +54,8 @@ export type ServiceServing = {
 export class Services {
   readonly store: ServiceStore
   readonly #options: ServicesOptions
+  /** The outcome of `selectBundled`. Undefined in a cluster. */
+  #standalone: { readonly refusal?: Service['refusal'] } | undefined
 
   constructor(options: ServicesOptions) {
     this.#options = options
@@ -195,12 +198,36 @@ export class Services {
     return stored.ok ? this.#find(name) : stored
   }
 
-  /** Starts a rolling change of a service to `version`. Resolves when the request is committed. */
-  async change(name: string, version: string): Promise<Result<Service, PlatformRefusal>> {
+  /**
+   * Starts a rolling change of a service to `version`. Resolves when the request is committed. The
+   * bundled version is pinned only on request, and any other always.
+   */
+  async change(
+    name: string,
+    version: string,
+    pins = false,
+  ): Promise<Result<Service, PlatformRefusal>> {
     const found = await this.#find(name)
     if (!found.ok) return found
-    const chosen = await this.#selectVersion(name, version)
+    const chosen = await this.#selectVersion(name, version, pins || version !== found.value.bundled)
     return chosen.ok ? this.#find(name) : chosen
+  }
+
+  /**
+   * Selects the bundled version of the in-process service, unless another is pinned. Returns why
+   * that was refused, if it was. Only for a standalone node, before it starts the service.
+   */
+  async selectBundled(): Promise<Service['refusal']> {
+    const { catalog, inside } = this.#options
+    this.#standalone = {}
+    const bundled = (await catalog.bundled()).findLast(({ name }) => name === inside)
+    const record = await this.store.read(inside)
+    if (bundled === undefined || !record.ok || record.value === undefined) return undefined
+    if (!shouldSelect(bundled.version, record.value, catalog.compare)) return undefined
+    const selected = await this.#selectVersion(inside, bundled.version, false)
+    if (selected.ok) return undefined
+    this.#standalone = { refusal: { reason: selected.error.detail, next: selected.error.next } }
+    return this.#standalone.refusal
   }
 
   /**
@@ -217,7 +244,7 @@ export class Services {
     if (record.value === undefined) {
       const jar = await catalog.keep(inside, version, bytes)
       if (!jar.ok) return err(jar.error.detail)
-      const current = { version, jar: jar.value }
+      const current = { version, jar: jar.value, isPinned: false }
       const written = await this.#write(inside, current, (it) => it ?? { isInside: true, current })
       if (!written.ok) return err(written.error.detail)
     }
@@ -226,7 +253,12 @@ export class Services {
     for (const jar of await catalog.bundled()) {
       if (!this.#isPreinstalled(jar)) continue
       const storedVersions = stored.value.get(jar.name) ?? []
-      if (storedVersions.length > 0) continue
+      // `selectBundled` cannot store its version, because the repository is not running yet.
+      const isSelected = this.#standalone && jar.name === inside && jar.version === version
+      const isStored = isSelected
+        ? storedVersions.some((it) => catalog.compare(it, version) === 0)
+        : storedVersions.length > 0
+      if (isStored) continue
       const done = await catalog.store(jar)
       if (!done.ok) return err(done.error.detail)
     }
@@ -268,6 +300,13 @@ export class Services {
     const build = bundled.find((it) => compare(it, newest) === 0)
     const version = record?.current.version ?? build ?? newest
     const descriptor = record?.current.descriptor ?? bundledJars[0]?.descriptor
+    const isInside = name === this.#options.inside
+    const pinned = record && isInside && this.#standalone ? isPinned(record, compare) : undefined
+    // A version that went away with its program is not offered again.
+    const isWithdrawn = (it: string) =>
+      pinned === false && record?.left?.includes(it) && it !== failure?.version
+    const offered = [...stored.filter((it) => !isWithdrawn(it)), ...bundled]
+    const isBehind = pinned === false && !bundled.includes(version)
     return {
       name,
       description: descriptor?.description,
@@ -275,10 +314,11 @@ export class Services {
       lifecycle,
       state: serviceStateOf(lifecycle),
       outages: outages.length > 0 ? [...outages] : undefined,
-      isInside: name === this.#options.inside,
-      newer:
-        record &&
-        this.#upgradeCandidate(record, [...stored, ...bundled], { includeAbandoned: true }),
+      isInside,
+      bundled: bundled.at(-1),
+      isPinned: pinned,
+      refusal: isBehind ? this.#standalone?.refusal : undefined,
+      newer: record && this.#upgradeCandidate(record, offered, { includeAbandoned: true }),
       deployed: record && this.#upgradeCandidate(record, stored, { includeAbandoned: false }),
       next: next && { version: next.version, nodes: next.nodes },
       failure,
@@ -335,6 +375,7 @@ export class Services {
   async #selectVersion(
     name: string,
     version: string,
+    pins?: boolean,
   ): Promise<Result<ServiceVersion, PlatformRefusal>> {
     const { catalog, state, inside, isKnownByAll } = this.#options
     const min = await this.#options.store.minVersion(name)
@@ -347,7 +388,7 @@ export class Services {
     }
     const loaded = await catalog.load(name, version)
     if (!loaded.ok) return loaded
-    const chosen = loaded.value
+    const chosen = { ...loaded.value, isPinned: pins }
     const downgradeError = routerDowngradeError(name, chosen, state.records)
     if (downgradeError !== undefined) {
       await catalog.release(chosen.jar)

@@ -210,6 +210,8 @@ export type ServiceVersion = {
   readonly jar: Jar
   /** The descriptor from the jar, if the jar has one. */
   readonly descriptor?: ServiceDescriptor | undefined
+  /** Whether an administrator has named or deployed the version. Absent up to 0.7.0. */
+  readonly isPinned?: boolean | undefined
 }
 
 /** An infrastructure service, with its current version and any upgrade in progress. */

@@ -1,5 +1,6 @@
 /** Checks the conditions under which the nodes run: clocks, limits, jobs and versions. */
 
+import type { Service } from '../../api-types/services.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { clockProblemOf } from './clocks.ts'
 import type { Facts } from './facts.ts'
@@ -108,20 +109,34 @@ export function checkVersions({ diagnostics, services }: Facts): Finding[] {
     return [...(versions.length > 1 ? [mixed] : []), ...silentNodeFindings(silent)]
   })
   const serviceFindings = withResponse(services, (listed) =>
-    listed.services.flatMap(({ name, version, newer, failure, state }) => {
-      if (state === 'FAILED')
-        return problem(`${name} ${version} has failed`, `aether logs ${shellWord(name)}`)
-      if (newer === undefined) return []
-      const failureNote =
-        failure?.version === newer ? `, but failed to start on ${failure.node}` : ''
-      return warning(
-        `${name} is at ${version}, and ${newer} is available${failureNote}`,
-        `aether infra upgrade ${shellWord(name)}`,
-      )
-    }),
+    listed.services.flatMap(checkServiceVersion),
   )
   return orGood(
     [...nodeFindings, ...serviceFindings],
     'all nodes run the same version, and all services are up to date',
   )
+}
+
+function checkServiceVersion(service: Service): Finding[] {
+  const { name, version, newer, bundled, isPinned, refusal, failure, state } = service
+  if (state === 'FAILED') {
+    return [problem(`${name} ${version} has failed`, `aether logs ${shellWord(name)}`)]
+  }
+  const upgrade = `aether infra upgrade ${shellWord(name)}`
+  const running = `${name} is ${isPinned ? 'pinned ' : ''}at ${version}`
+  const failureNote = (other: string) =>
+    failure?.version === other ? `, but failed to start on ${failure.node}: ${failure.reason}` : ''
+  if (refusal !== undefined) {
+    const next = refusal.next === undefined ? upgrade : `${refusal.next} Then run: ${upgrade}`
+    return [warning(`${running}, and cannot move to ${bundled}: ${refusal.reason}`, next)]
+  }
+  if (newer !== undefined) {
+    return [warning(`${running}, and ${newer} is available${failureNote(newer)}`, upgrade)]
+  }
+  const release = (it: string) => it.split('+')[0]
+  const isUnused = state === 'AVAILABLE'
+  if (bundled === undefined || isUnused || release(bundled) === release(version)) return []
+  const next =
+    isPinned === false ? upgrade : `aether infra upgrade ${shellWord(name)} ${shellWord(bundled)}`
+  return [warning(`${running}, and ${bundled} comes with this node${failureNote(bundled)}`, next)]
 }

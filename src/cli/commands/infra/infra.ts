@@ -6,6 +6,7 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { callApi } from '../../../client/api.ts'
 import { refused } from '../../../client/failure.ts'
 import { VERSION } from '../../../node/program-version.ts'
+import { compareVersions } from '../../../node/services/bundled.ts'
 import { SERVICE_GROUP } from '../../../slice/index.ts'
 import { readServiceJar, readSliceJar } from '../../../slice/jar.disk.ts'
 import { plainTable } from '../../output/table.ts'
@@ -89,13 +90,20 @@ export async function upgrade(
   const outdated = warnOfOutdated(status.value, session)
   const restart = new RollingRestart(session)
   const changes: VersionChange[] = []
+  const pinNotes: string[] = []
   for (const service of selected) {
-    const targetVersion = version ?? service.newer
-    if (targetVersion === undefined || targetVersion === service.version) continue
-    restart.print(`${service.name}: ${service.version} → ${targetVersion}`)
-    const changed = await changeVersion(service, targetVersion, session)
+    const targetVersion = version ?? service.newer ?? bundledTarget(service)
+    if (targetVersion === undefined) continue
+    const isNamed = version !== undefined
+    const isRunning = targetVersion === service.version
+    const pins = isNamed || targetVersion !== service.bundled
+    const changesPin = service.isPinned === !pins
+    if (isRunning && !changesPin) continue
+    if (!isRunning) restart.print(`${service.name}: ${service.version} → ${targetVersion}`)
+    const changed = await changeVersion(service, targetVersion, session, isNamed)
     if (!changed.ok) return changed
-    changes.push(changed.value)
+    if (!isRunning) changes.push(changed.value)
+    if (changesPin) pinNotes.push(describePin(service.name, pins))
   }
   const inProcessChanges = changes.filter(({ isInside }) => isInside)
   if (inProcessChanges.length > 0) {
@@ -111,8 +119,23 @@ export async function upgrade(
   )
   return ok({
     data: { upgraded: changes, ...outdated },
-    text: (upgradedLines.length > 0 ? upgradedLines : upToDateLines).join('\n'),
+    text: [...(upgradedLines.length > 0 ? upgradedLines : upToDateLines), ...pinNotes].join('\n'),
   })
+}
+
+/**
+ * Returns the bundled version if a standalone node's repository should return to it. An upgrade
+ * never replaces a newer version that an administrator has chosen.
+ */
+function bundledTarget({ version, bundled, isPinned }: api.Service): string | undefined {
+  if (bundled === undefined || isPinned === undefined) return undefined
+  return isPinned && compareVersions(version, bundled) > 0 ? undefined : bundled
+}
+
+function describePin(name: string, isPinned: boolean): string {
+  return isPinned
+    ? `${name} is pinned: it keeps its version when another version of Aether is installed`
+    : `${name} follows the installed version of Aether again`
 }
 
 /** Validates and deploys a service jar. Its manifest has the coordinates, so it needs no POM. */
@@ -135,8 +158,10 @@ function stateOf({ state, lifecycle, outages }: api.Service): string {
   return `ACTIVE, not on ${outages.map(({ node }) => node).join(', ')}`
 }
 
-function notesOn({ name, next, failure, outages = [] }: api.Service): string[] {
+function notesOn({ name, next, failure, isPinned, refusal, outages = [] }: api.Service): string[] {
   const notes: string[] = []
+  if (isPinned) notes.push(describePin(name, true))
+  if (refusal) notes.push(`${name} did not move to the bundled version: ${refusal.reason}`)
   for (const { node, reason, error } of outages) {
     notes.push(describeOutage({ service: name, node, reason }))
     if (error !== undefined) notes.push(`  ${error}`)

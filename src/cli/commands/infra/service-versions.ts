@@ -27,11 +27,14 @@ export async function fetchServices(
  * not wait for a service inside the node process: the caller must restart the nodes.
  */
 export async function changeVersion(
-  { name, version: from, isInside }: Service,
+  { name, version: from, isInside, isPinned }: Service,
   to: string,
   session: Session,
+  isNamed = false,
 ): Promise<Result<VersionChange, Failure>> {
-  const args = { params: { name }, body: { version: to } }
+  // Servers up to 0.7.0 reject `pin`, and do not report `isPinned`.
+  const pin = isPinned === undefined ? undefined : isNamed
+  const args = { params: { name }, body: { version: to, pin } }
   const requested = await callApi(session.server, upgradeService, args)
   if (!requested.ok) return requested
   const change = { name, from, to, isInside }

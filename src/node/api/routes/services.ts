@@ -23,7 +23,7 @@ export function serviceRoutes({ services, statusReports, logs }: Platform): Rout
     route(installService, async ({ body }) => fromPlatform(await services.install(body.name))),
 
     route(upgradeService, async ({ params, body }) =>
-      fromPlatform(await services.change(params.name, body.version)),
+      fromPlatform(await services.change(params.name, body.version, body.pin)),
     ),
   ]
 }

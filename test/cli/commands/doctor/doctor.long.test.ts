@@ -3,6 +3,7 @@ import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { Admin, startNode } from '../../../backup/fixture.ts'
+import { freePort } from '../../../support/fixture/port.ts'
 import { unpackReleased030Program } from '../../../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../../../support/fixture/server.ts'
 import { Arena } from '../../../system/nemesis/arena.ts'
@@ -117,8 +118,9 @@ test('after an upgrade, doctor and the commands that need a newer service name i
   )
   await old.server.stop()
 
-  const server = await startServer({ data: old.server.data })
+  const server = await startServer({ data: old.server.data, port: await freePort() })
   const admin = new Admin(server.url, old.token, home)
+  await admin.json('infra', 'upgrade', 'artifact-repo', '0.3.0')
   expect((await admin.run('doctor')).stdout).toContain('→ aether infra upgrade artifact-repo')
   for (const [service, command] of [
     ['artifact-repo', 'affected com.acme:lib'],
