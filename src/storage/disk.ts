@@ -21,7 +21,8 @@ export const localDisk: Disk = {
   },
   rename,
   unlink,
-  list: (directory) => readdir(directory),
+  // macOS's Finder writes this file into every folder that it shows.
+  list: async (directory) => (await readdir(directory)).filter((name) => name !== '.DS_Store'),
   async makeDirectory(path) {
     try {
       await mkdir(path)
