@@ -20,10 +20,15 @@ import { describeCurrentUser } from './config/file-owner.ts'
 import { dataAccessError, isUnreadable, writeProblem } from './file-access.ts'
 import { Certificates } from './http/certificates.ts'
 import { isLocalOnly } from './local-only.ts'
+import { checkAddress, checkData } from './machine-check.ts'
 import { openObjectStorage } from './object-storage.ts'
 import { VERSION } from './program-version.ts'
 import { NodeServices } from './services/node-services.ts'
-import { LoadedSlices } from './slices.ts'
+import { LoadedSlices, linkLastVersions } from './slices.ts'
+
+const NEEDS_BUNDLED =
+  'only the bundled version of artifact-repo accepts these settings. If another version is pinned, ' +
+  'the node will not start: see aether infra list'
 
 /**
  * The settings that tie a node to its data and its cluster. Secrets and keys appear as
@@ -55,15 +60,16 @@ export function identityOf({ data, cluster, encryptionKeys }: Config): NodeIdent
 
 /**
  * Rejects if the settings, or the files that they name, would stop a real start or make the node
- * fail later. It binds no port and does not modify the data directory, so the node may be running.
- * `slices` is a directory of jars to use instead of the bundled jars.
+ * fail later, and returns warnings. It does not modify the data directory, and the node may be
+ * running. `slices` is a directory of jars to use instead of the bundled jars.
  */
-export async function checkStart(config: Config, slices: string | undefined): Promise<void> {
+export async function checkStart(config: Config, slices: string | undefined): Promise<string[]> {
   const report = () => {}
   const { tlsCertificate, tlsKey } = config
   const accessError = dataAccessError(config.data)
   if (accessError !== undefined) throw accessError
   checkLazilyReadKeys(config)
+  checkGeneratedFiles(config)
   if (tlsCertificate !== undefined && tlsKey !== undefined) {
     const certificates = await Certificates.openPair(tlsCertificate, tlsKey, report)
     certificates.close()
@@ -72,14 +78,17 @@ export async function checkStart(config: Config, slices: string | undefined): Pr
   await openObjectStorage(config.storage)
   const data = mkdtempSync(join(tmpdir(), 'aether-check-'))
   try {
-    const { bundled } = await LoadedSlices.load(
-      { ...config, data },
-      pino({ enabled: false }),
-      slices,
-    )
+    linkLastVersions(config.data, data)
+    const loaded = await LoadedSlices.load({ ...config, data }, pino({ enabled: false }), slices)
+    const { bundled } = loaded
     const isLocal = isLocalOnly(config)
     const services = await NodeServices.open({ config, isLocal, bundled, report })
     await services.close()
+    return [
+      ...(loaded.needsBundled ? [NEEDS_BUNDLED] : []),
+      ...(await checkData(config, data)),
+      ...(await checkAddress(config)),
+    ]
   } finally {
     rmSync(data, { recursive: true, force: true })
   }
@@ -107,6 +116,15 @@ export function backupWarnings({ backup }: Config): string[] {
   return directories
     .flatMap((directory) => writeProblem(directory) ?? [])
     .map((problem) => `backups would fail: ${problem}`)
+}
+
+/** Throws if the package's node could not create its key or token at the first start. */
+function checkGeneratedFiles({ packageDefaults }: Config): void {
+  for (const path of Object.values(packageDefaults?.missingFiles ?? {})) {
+    const problem = writeProblem(dirname(path))
+    if (problem === undefined) continue
+    throw new AetherError('settings-refused', `the node could not create ${path}`, problem)
+  }
 }
 
 /** Throws if access to a key file is denied. A running node opens these files only on first use. */

@@ -195,8 +195,9 @@ async function check(
 ): Promise<number> {
   const { json, stdout, stderr } = options
   try {
-    await checkStart(config, slices)
-    for (const text of [...settingsWarnings(config), ...backupWarnings(config)]) warn(text, options)
+    const warnings = await checkStart(config, slices)
+    warnings.push(...settingsWarnings(config), ...backupWarnings(config))
+    for (const text of warnings) warn(text, options)
     const path = resolve(config.given.path)
     const message = existsSync(path)
       ? `the settings in ${path}, and the files that they refer to, are valid`

@@ -59,7 +59,7 @@ test('a node that has restarted can be stopped, killed and started as before', a
 
 test.each([
   ['n1', 'a missing file', [/^secret_file = .*/m, 'secret_file = "absent"'], 'absent'],
-  ['n2', 'another id', [/^id = .*/m, 'id = "n3"'], 'another cluster.id'],
+  ['n2', 'another id', [/^id = .*/m, 'id = "n3"'], 'belongs to the node n2'],
 ])('%s goes on running when its settings have %s', async (id, _, [from, to], reason) => {
   const { config } = cluster.node(id)
   const settings = readFileSync(config, 'utf8')
