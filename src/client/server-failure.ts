@@ -2,6 +2,7 @@ import type { RequestError, Response } from 'got'
 import * as z from 'zod/mini'
 import { parseJson } from '../base/json.ts'
 import { releasedFaultKind, releasedProblemKind } from '../base/released-wording.ts'
+import { readServiceState } from '../node/access/local-access.ts'
 import { describeRoute } from '../outbound/transport.ts'
 import { ACTIONS } from '../slice/index.ts'
 import type { Failure, ServerProblem } from './failure.ts'
@@ -67,8 +68,16 @@ export function connectionFailure(
   }
   return failure(
     `no response from ${serverUrl}: ${UNREACHABLE_REASONS[code] ?? printable(message)}`,
-    'Start a server with aether start, or specify another server with --server <url> or AETHER_SERVER.',
+    `${localServerAdvice()}, or specify another server with --server <url> or AETHER_SERVER.`,
   )
+}
+
+function localServerAdvice(): string {
+  const service = readServiceState()
+  if (service === undefined) return 'Start a server with aether start'
+  return service.url === undefined
+    ? "Start this machine's service with sudo systemctl start aether"
+    : `Use this machine's service at ${service.url}`
 }
 
 /** Advice for certificate errors that adding a CA would not fix. */

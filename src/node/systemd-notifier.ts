@@ -7,11 +7,11 @@ import type { Variables } from './config/given.ts'
 /** Interval at which the status line is refreshed from the node's readiness. */
 const STATUS_INTERVAL_MS = 2_000
 
-/**
- * Minimum number of times that readiness is sent. systemd before version 246 loses a message if its
- * sender has exited.
- */
+/** Minimum number of times that readiness is sent. */
 const READY_MESSAGES = 3
+
+/** Where messages may be lost, every 15th update is sent again, which is twice a minute. */
+const UPDATES_PER_REPEAT = 15
 
 /**
  * Timeout for systemd-notify. It waits five seconds for systemd, and may start late on a busy
@@ -26,6 +26,11 @@ export class SystemdNotifier {
   /** Environment for `systemd-notify`, or undefined if notifications are disabled. */
   readonly #env: Variables | undefined
   readonly #warn: (text: string) => void
+  /**
+   * systemd before version 246 loses a message if its sender has exited. It is recognized by the
+   * lack of SYSTEMD_EXEC_PID, which version 248 added.
+   */
+  readonly #mayLoseMessages: boolean
   #lastSend: Promise<void> = Promise.resolve()
   #timer: NodeJS.Timeout | undefined
 
@@ -35,6 +40,7 @@ export class SystemdNotifier {
     const isMainProcess = SYSTEMD_EXEC_PID === `${process.pid}`
     this.#env = NOTIFY_SOCKET && isMainProcess ? { NOTIFY_SOCKET, PATH } : undefined
     this.#warn = warn
+    this.#mayLoseMessages = env['SYSTEMD_EXEC_PID'] === undefined
   }
 
   /**
@@ -47,7 +53,8 @@ export class SystemdNotifier {
     let updateCount = 0
     const update = () => {
       const text = status()
-      const shouldSend = updateCount < READY_MESSAGES || text !== lastText
+      const isRepeat = this.#mayLoseMessages && updateCount % UPDATES_PER_REPEAT === 0
+      const shouldSend = updateCount < READY_MESSAGES || isRepeat || text !== lastText
       if (shouldSend) void this.#send('READY=1', statusLine(text))
       updateCount++
       lastText = text

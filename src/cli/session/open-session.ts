@@ -4,6 +4,7 @@ import { shellWord } from '../../base/shell-word.ts'
 import { badUsage, type Failure } from '../../client/failure.ts'
 import { readLocalAccess } from '../../node/access/local-access.ts'
 import { savedLogin, savedToken } from './kept-tokens.ts'
+import { adviceOnLocalService } from './local-service.ts'
 import type { CliEnvironment, Session } from './session.ts'
 
 export type GlobalFlags = { server?: string; token?: string; repository?: string[]; json?: boolean }
@@ -17,7 +18,9 @@ export async function openSession(
   environment: CliEnvironment,
 ): Promise<Result<Session, Failure>> {
   const { env, stderr } = environment
-  const url = parseServer(flags.server ?? (env['AETHER_SERVER'] || defaultServer()))
+  // For root, the default is the systemd unit's node.
+  const knownUrl = flags.server ?? (env['AETHER_SERVER'] || readLocalAccess()?.url)
+  const url = parseServer(knownUrl ?? DEFAULT_SERVER)
   if (!url.ok) return url
   // A secret written with an editor or `echo` ends with a line break.
   const explicitToken = flags.token ?? (env['AETHER_TOKEN']?.trim() || undefined)
@@ -32,6 +35,8 @@ export async function openSession(
   }
   const { Server } = await import('../../client/server.ts')
   const notice = (text: string) => void stderr.write(`aether: ${text}\n`)
+  const advice = knownUrl === undefined ? adviceOnLocalService() : undefined
+  if (advice !== undefined) notice(advice)
   let server = new Server(url.value, token, notice)
   if (explicitToken === undefined && token !== undefined) {
     // The saved token may be stale: a node with another data directory may have taken over the
@@ -46,14 +51,6 @@ export async function openSession(
   }
   const repository = repositories.at(-1)
   return ok({ server, repository, repositories, environment, json: flags.json === true })
-}
-
-/**
- * Returns the default server URL. For root, this is the URL of the systemd unit's node, if there is
- * one.
- */
-function defaultServer(): string {
-  return readLocalAccess()?.url ?? DEFAULT_SERVER
 }
 
 function parseServer(text: string): Result<string, Failure> {
