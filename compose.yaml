@@ -10,8 +10,8 @@ services:
     restart: unless-stopped
     # Requests in flight get 30 seconds to finish.
     stop_grace_period: 45s
-    # Docker's default driver never rotates the request log. This one keeps 100 MB.
-    logging: { driver: local }
+    # By default, Docker never rotates the request log. Podman accepts this driver too.
+    logging: { driver: json-file, options: { max-size: 20m, max-file: "5" } }
     cap_drop: [ALL]
     security_opt: [no-new-privileges:true]
     ports: ["8080:8080"]

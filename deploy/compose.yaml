@@ -24,8 +24,8 @@ x-node: &node
   restart: unless-stopped
   # Load balancers get 7 seconds to notice the stop, and requests in flight 30.
   stop_grace_period: 45s
-  # Docker's default driver never rotates the request log. This one keeps 100 MB.
-  logging: { driver: local }
+  # By default, Docker never rotates the request log. Podman accepts this driver too.
+  logging: { driver: json-file, options: { max-size: 20m, max-file: "5" } }
   cap_drop: [ALL]
   security_opt: [no-new-privileges:true]
   # The secrets belong to root: some engines fail to give them another owner.

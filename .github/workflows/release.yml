@@ -60,12 +60,15 @@ jobs:
         run: |
           sha256sum --check --strict SHA256SUMS
           echo "prefix=aether-${GITHUB_REF_NAME#v}" >>"$GITHUB_OUTPUT"
+      # A private repository can attest only with GitHub Enterprise Cloud.
       - name: Attest where each file was built
         uses: actions/attest@v4
+        continue-on-error: ${{ github.event.repository.private }}
         with:
           subject-checksums: SHA256SUMS
       - name: Attest the SBOM of the packages and archives
         uses: actions/attest@v4
+        continue-on-error: ${{ github.event.repository.private }}
         with:
           subject-path: |
             *.deb
@@ -75,6 +78,7 @@ jobs:
           sbom-path: ${{ steps.files.outputs.prefix }}.cdx.json
       - name: Attest the SBOM of the image
         uses: actions/attest@v4
+        continue-on-error: ${{ github.event.repository.private }}
         with:
           subject-path: ${{ steps.files.outputs.prefix }}-image.tar
           sbom-path: ${{ steps.files.outputs.prefix }}-image.cdx.json

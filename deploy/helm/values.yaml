@@ -63,7 +63,7 @@ httpRoute:
   parentRefs: []
   hostnames: []
   # The limit for a whole upload or download. Envoy's default is 15 seconds. Leave it empty if your
-  # Gateway does not support timeouts.
+  # Gateway does not support timeouts, such as GKE's.
   timeout: 1h
   annotations: {}
 
