@@ -74,7 +74,7 @@ function readCachedFiles(
 }
 
 /** Returns the `bin` directory of the oldest suitable JDK, which generates the smallest Javadoc. */
-async function findJdk(): Promise<string | undefined> {
+export async function findJdk(): Promise<string | undefined> {
   return (await findJavas(process.env))
     .filter(({ version }) => version >= JAVA_LIBRARY.javaLeast)
     .map(({ path }) => dirname(path))

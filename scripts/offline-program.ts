@@ -16,8 +16,9 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { JAVA_LIBRARY } from '../src/base/java-library.ts'
 import { parsePackOutput, stageProgram } from '../src/cli/own-package.ts'
-import { JAVA_OUTPUT, NO_JDK } from './build-java.ts'
+import { JAVA_OUTPUT } from './build-java.ts'
 import {
   type LockedPackage,
   neededPackages,
@@ -47,17 +48,21 @@ exec "\${self%/*}/../node/bin/node" "\${self%/*}/aether.mjs" "$@"
 /** Calls `use` with the program for each platform, in a temporary directory `aether-<version>`. */
 export async function withOfflinePrograms(
   platforms: readonly string[],
-  use: (home: string, platform: string) => void,
+  use: (home: string, platform: string) => void | Promise<void>,
 ): Promise<void> {
   const work = mkdtempSync(join(tmpdir(), 'aether-pack-offline-'))
   const program = await stageProgram()
   try {
     // The Java library is required, because it cannot be added later in an air-gapped network.
-    if (globSync('*.jar', { cwd: join(program, JAVA_OUTPUT) }).length === 0) throw new Error(NO_JDK)
+    if (globSync('*.jar', { cwd: join(program, JAVA_OUTPUT) }).length === 0) {
+      throw new Error(
+        `the Java library cannot be built: install a JDK ${JAVA_LIBRARY.javaLeast} or newer`,
+      )
+    }
     for (const platform of platforms) {
       const home = join(work, platform, `aether-${VERSION}`)
       assemble(platform, program, home)
-      use(home, platform)
+      await use(home, platform)
       rmSync(join(work, platform), { recursive: true })
     }
   } finally {

@@ -17,6 +17,7 @@ import {
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { JAVA_OUTPUT } from './build-java.ts'
+import { LINUX_PLATFORMS, PACKAGE_FORMATS } from './linux-package.ts'
 import { ROOT, VERSION } from './packages.ts'
 import { SBOM } from './sbom.ts'
 
@@ -25,7 +26,8 @@ const OUTPUT = join(ROOT, 'release')
 /** The tools that a release needs besides Node, each with a command that checks for it. */
 const TOOLS: Readonly<Record<string, readonly [string, string]>> = {
   'a JDK 17': ['javac', '-version'],
-  nfpm: ['nfpm', '--version'],
+  'dpkg-deb': ['dpkg-deb', '--version'],
+  rpmbuild: ['rpmbuild', '--version'],
   Helm: ['helm', 'version'],
   'a running Docker engine': ['docker', 'version'],
 }
@@ -46,7 +48,7 @@ async function release(): Promise<void> {
   packChart()
   runScript('pack.ts', '--silent', '--pack-destination', OUTPUT)
   runScript('pack-offline.ts')
-  runScript('pack-linux.ts')
+  runScript('pack-linux.ts', ...PACKAGE_FORMATS, ...LINUX_PLATFORMS)
   for (const name of readdirSync(join(ROOT, JAVA_OUTPUT)).filter((file) =>
     file.includes(VERSION),
   )) {

@@ -1,6 +1,6 @@
 /** `docker build` and `docker compose up` in a fresh clone. No image is pulled. */
 import { randomUUID } from 'node:crypto'
-import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { sendRequest } from '../../support/fixture/cluster.ts'
@@ -79,7 +79,9 @@ test('docker compose up needs no preparation, and a backup restores a lost volum
   const headers = { Authorization: `Bearer ${TOKEN.exec(await compose('logs'))}` }
   expect(await statusOf(await url(), { method: 'PUT', body: 'jar', headers })).toBe(201)
   const container = await compose('ps --quiet')
-  expect(await docker(`inspect --format {{.HostConfig.LogConfig.Type}} ${container}`)).toBe('local')
+  expect(await docker(`inspect --format {{.HostConfig.LogConfig}} ${container}`)).toMatch(
+    /json-file.*max-size:20m/,
+  )
 
   writeFileSync(join(clone, 'deploy/settings/aether.toml'), settingsWithExamples())
   await compose('restart')
@@ -92,6 +94,17 @@ test('docker compose up needs no preparation, and a backup restores a lost volum
   const source = '/var/backups/aether --key /var/lib/aether-backup-key/backup.key'
   await compose(`exec --no-TTY aether aether backup restore ${source}`)
   expect(await sendRequest(await url(), { headers })).toMatchObject({ status: 200, body: 'jar' })
+}, 1_800_000)
+
+test("the manual's docker build line writes both Linux packages", async () => {
+  const manual = readFileSync(join(ROOT, 'docs/operate/install.md'), 'utf8')
+  const [line] = /^docker build .*/m.exec(manual)
+  const command = `DOCKER_BUILDKIT=1 ${line} --network host --build-arg BASE=${BASE}`
+  await run('sh', ['-c', command], { cwd: clone })
+  const [deb, rpm] = ['deb', 'rpm'].map((format) => globSync(join(clone, `aether*.${format}`))[0])
+  const unit = '/usr/lib/systemd/system/aether.service'
+  expect(await run('dpkg-deb', ['--contents', deb])).toContain(unit)
+  expect(await run('rpm', ['--query', '--list', '--package', rpm])).toContain(unit)
 }, 1_800_000)
 
 async function statusOf(url: string, options = {}): Promise<number> {

@@ -1,7 +1,9 @@
 /**
  * `build-packages.ts DIRECTORY FORMAT NEXT_VERSION`: builds this checkout's package, and a package
- * of the next version, unless they exist. Deletes the packages of other states of the source.
+ * of the next version, unless they exist. For `deb`, also rebuilds the package of 0.7.0. Deletes the
+ * packages of other states of the source.
  */
+import { execFileSync } from 'node:child_process'
 import {
   existsSync,
   mkdirSync,
@@ -15,6 +17,9 @@ import { dirname, join } from 'node:path'
 import { buildLinuxPackage, type PackageFormat } from '../../../scripts/linux-package.ts'
 import { withOfflinePrograms } from '../../../scripts/offline-program.ts'
 import { packModules, RETAINED_MODULES } from '../../../src/base/retained-modules.disk.ts'
+import { writeServiceJar } from '../../support/fixture/service-jar.ts'
+
+const RELEASED = join(import.meta.dirname, '../../support/fixture/released-0.7.0')
 
 /** The end of a module's file name, which changes with its content. */
 const CONTENT_HASH = /-([A-Z0-9]{8})\.js\b/g
@@ -25,10 +30,12 @@ if (!existsSync(join(state, format))) {
   if (!existsSync(state)) rmSync(dirname(state), { recursive: true })
   const directory = join(state, `${format}.part`)
   mkdirSync(directory, { recursive: true })
-  await withOfflinePrograms([`linux-${process.arch}`], (home, platform) => {
+  await withOfflinePrograms([`linux-${process.arch}`], async (home, platform) => {
     buildLinuxPackage({ home, platform, format, directory, isQuick: true })
     turnIntoNextVersion(home)
+    await replaceRepository(join(home, 'lib/infra'))
     buildLinuxPackage({ home, platform, format, directory, isQuick: true })
+    if (format === 'deb') buildReleased(home, platform, join(directory, 'released'))
   })
   renameSync(directory, join(state, format))
 }
@@ -48,4 +55,20 @@ function turnIntoNextVersion(home: string): void {
     }
     writeFileSync(join(folder, RETAINED_MODULES), packModules(sources))
   }
+}
+
+async function replaceRepository(infra: string): Promise<void> {
+  const old = readdirSync(infra).find((name) => name.startsWith('artifact-repo-'))!
+  await writeServiceJar(infra, 'artifact-repo', nextVersion)
+  rmSync(join(infra, old))
+}
+
+/** Packs the released program, units and installation script, with this checkout's Node. */
+function buildReleased(home: string, platform: string, directory: string): void {
+  for (const folder of ['dist', 'lib']) rmSync(join(home, folder), { recursive: true })
+  const archive = join(RELEASED, 'aether-0.7.0.tgz')
+  execFileSync('tar', ['-xzf', archive, '--strip-components=1', '-C', home])
+  mkdirSync(directory, { recursive: true })
+  const installScript = join(RELEASED, 'install.sh')
+  buildLinuxPackage({ home, platform, format, directory, isQuick: true, installScript })
 }

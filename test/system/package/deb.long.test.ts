@@ -33,7 +33,7 @@ describe('the .deb on a bare system', { ...SUITE, tags: ['ci'] }, () => {
   }, SETUP_MS)
 
   test('at most five commands of the manual lead to a first mvn deploy', async () => {
-    const [block] = manualBlocks(PAGE, 'Install and run', 'sh')
+    const [, block] = manualBlocks(PAGE, 'Install and run', 'sh')
     const commands = block!.trim().split('\n')
     expect(commands.length).toBeLessThanOrEqual(5)
     copyFileSync(deb, machine().path(`/home/${USER}/${basename(deb)}`))
@@ -82,13 +82,24 @@ describe('the .deb on a bare system', { ...SUITE, tags: ['ci'] }, () => {
     const { cert, key } = issueCertificate('repo.example.com')
     machine().write(`/home/${USER}/fullchain.pem`, cert)
     machine().write(`/home/${USER}/privkey.pem`, key)
-    const [copy, restart] = manualBlocks(PAGE, 'Serve other machines', 'sh')
+    const [copy, restart, addHook] = manualBlocks(PAGE, 'Serve other machines', 'sh')
     const [tls] = manualBlocks(PAGE, 'Serve other machines', 'toml')
     machine().write('/etc/aether/aether.toml', `${tls}${readSettings(machine())}`)
     await machine().run(`${copy}${restart}`, USER)
 
     const curl = 'curl -fsS --cacert fullchain.pem --resolve repo.example.com:443:127.0.0.1'
     await machine().run(`${curl} https://repo.example.com/health/ready`, USER)
+    await machine().run(addHook, USER)
+    const live = '/etc/letsencrypt/live/repo.example.com'
+    const renewed = issueCertificate('repo.example.com')
+    machine().write(`${live}/fullchain.pem`, renewed.cert)
+    machine().write(`${live}/privkey.pem`, renewed.key)
+    const servingPid = await machine().nodePid()
+    await machine().run(`run-parts /etc/letsencrypt/renewal-hooks/deploy; kill -HUP ${servingPid}`)
+    await machine().until(`cd ${live}; ${curl} https://repo.example.com/health/ready`)
+    expect(await machine().nodePid()).toBe(servingPid)
+    const { output: advice } = await machine().try('aether status', USER)
+    expect(advice).toContain('export AETHER_SERVER=https://repo.example.com')
     // The name does not resolve on the machine, and no CA has signed the certificate.
     expect(await machine().run(RESOLVE, USER)).toContain('<artifactId>first</artifactId>')
 

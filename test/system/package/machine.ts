@@ -36,7 +36,7 @@ mount -t cgroup2 cgroup2 /sys/fs/cgroup && mount -t tmpfs tmpfs /run && exec "$@
 
 /** Returns why no such machine can run here, or undefined if it can. */
 export function missingForSystemd(): string | undefined {
-  const missing = missingForMachines(['systemd-nspawn', 'mmdebstrap', 'nfpm', 'javac'])
+  const missing = missingForMachines(['systemd-nspawn', 'mmdebstrap', 'dpkg-deb', 'javac'])
   return missing ?? (cgroupMount() === '' ? 'it needs cgroup2' : undefined)
 }
 
@@ -99,7 +99,7 @@ export class SystemdMachine {
   /** Installs or upgrades a .deb with apt, and resolves with apt's output. */
   install(deb: string): Promise<string> {
     copyFileSync(deb, this.path(`/srv/${basename(deb)}`))
-    return this.run(`apt-get install -y /srv/${basename(deb)}`)
+    return this.run(`apt-get install -y --allow-downgrades /srv/${basename(deb)}`)
   }
 
   /** The words that run a program of this system in the machine's network. */

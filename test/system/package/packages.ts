@@ -16,7 +16,7 @@ const SOURCES = [
 /** The version of the package to which the tests upgrade. */
 export const NEXT_VERSION = VERSION.replace(/\d+$/, (patch) => `${Number(patch) + 1}`)
 
-type PackageName = 'deb' | 'nextDeb' | 'rpm' | 'nextRpm'
+type PackageName = 'deb' | 'nextDeb' | 'releasedDeb' | 'rpm' | 'nextRpm'
 
 /** Resolves with the path of a package for this machine's CPU. */
 export async function testPackage(name: PackageName): Promise<string> {
@@ -27,6 +27,7 @@ export async function testPackage(name: PackageName): Promise<string> {
   const args = [`${CACHE}.lock`, ...build, directory, format, NEXT_VERSION]
   const { code, output } = await run('flock', args, { cwd: ROOT })
   if (code !== 0) throw new Error(`the packages cannot be built:\n${output}`)
+  if (name === 'releasedDeb') return globSync(join(directory, format, 'released/*.deb'))[0]!
   const version = name.startsWith('next') ? NEXT_VERSION : VERSION
   return globSync(join(directory, format, `aether?${version}[_-]*`))[0]!
 }

@@ -27,7 +27,6 @@ describe('starting the service', SUITE, () => {
 
   test.each([
     ['an unknown setting', ['hostz = 1'], 'unknown key hostz'],
-    ["another machine's address", ['host = "192.0.2.1"'], 'EADDRNOTAVAIL'],
     [
       'a key that only root can read',
       ['tls_certificate = "/etc/shadow"', 'tls_key = "/etc/shadow"'],

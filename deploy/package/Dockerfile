@@ -1,0 +1,20 @@
+# Writes the .deb and the .rpm into the root of a clone, and needs only Docker:
+#
+#   docker build --file deploy/package/Dockerfile --output . .
+#
+# BASE is a Debian or Ubuntu image with Node.js 20 or newer. PLATFORM is linux-x64 or linux-arm64,
+# and by default this machine's.
+ARG BASE=node:24-bookworm-slim
+
+FROM ${BASE} AS build
+RUN apt-get update \
+  && apt-get install --yes --no-install-recommends default-jdk-headless libatomic1 rpm
+WORKDIR /source
+COPY package.json package-lock.json .npmrc ./
+RUN npm ci
+COPY . .
+ARG PLATFORM
+RUN npm run pack:linux -- deb rpm ${PLATFORM}
+
+FROM scratch
+COPY --from=build /source/*.deb /source/*.rpm /

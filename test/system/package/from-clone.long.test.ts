@@ -1,0 +1,58 @@
+/** The install page, on a bare system that has only what the page asks for: Node and a clone. */
+import { once } from 'node:events'
+import { cpSync, existsSync, readFileSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { describe, expect, test } from 'vitest'
+import {
+  copyTrackedFiles,
+  installNode,
+  NODE_20,
+  registryVariables,
+} from '../../support/fixture/fresh-machine.ts'
+import { type SystemdMachine, USER } from './machine.ts'
+import { machineForSuite, manualBlocks, SUITE } from './steps.ts'
+
+/** The files with which this system reaches its package sources. */
+const NETWORK_FILES = [
+  '/etc/resolv.conf',
+  '/etc/apt/sources.list',
+  '/etc/apt/sources.list.d/debian.sources',
+  '/etc/apt/sources.list.d/ubuntu.sources',
+  '/usr/local/share/ca-certificates',
+]
+
+describe('a bare system with a clone', SUITE, () => {
+  const machine = machineForSuite(() => ({ networkOf: process.pid }))
+
+  test("the install page's commands lead to a first mvn deploy", async () => {
+    // The machine shares this system's network, where no other server may get the deploy.
+    const listener = createServer().listen(8080, '127.0.0.1')
+    await once(listener, 'listening')
+    listener.close()
+
+    const variables = await connect(machine())
+    const options = { recursive: true, verbatimSymlinks: true }
+    cpSync(await installNode(NODE_20), machine().path('/usr/local'), options)
+    cpSync(await copyTrackedFiles(), machine().path(`/home/${USER}/aether`), options)
+    await machine().run(`chown -R ${USER}: /home/${USER}`)
+    machine().write('/etc/apt/apt.conf.d/yes', 'APT::Get::Assume-Yes "true";\n')
+
+    const [build, install] = manualBlocks('operate/install.md', 'Install and run', 'sh')
+    const commands = `${build}${install}`.replace(/^mvn /m, 'cd examples/hello\n$&')
+    const output = await machine().run(`${variables}\ncd aether\n${commands}`, USER)
+    expect(output).toMatch(/Uploaded to aether.*hello.*\.jar/)
+    expect(await machine().run('aether search hello')).toContain('SNAPSHOT')
+  })
+})
+
+/** Lets the machine reach this system's package sources. Returns the shell lines that npm needs. */
+async function connect(machine: SystemdMachine): Promise<string> {
+  const variables = await registryVariables()
+  for (const path of [...NETWORK_FILES, variables['NODE_EXTRA_CA_CERTS'] ?? '']) {
+    if (existsSync(path)) cpSync(path, machine.path(path), { recursive: true, dereference: true })
+  }
+  machine.write('/etc/hosts', `${readFileSync('/etc/hosts')}\n127.0.1.1 machine\n`)
+  return Object.entries(variables)
+    .map(([name, value]) => `export ${name}='${value}'`)
+    .join('\n')
+}
