@@ -98,6 +98,7 @@ describe('the .deb on a bare system', { ...SUITE, tags: ['ci'] }, () => {
     await machine().run(`run-parts /etc/letsencrypt/renewal-hooks/deploy; kill -HUP ${servingPid}`)
     await machine().until(`cd ${live}; ${curl} https://repo.example.com/health/ready`)
     expect(await machine().nodePid()).toBe(servingPid)
+    await machine().run('rm -r /etc/letsencrypt')
     const { output: advice } = await machine().try('aether status', USER)
     expect(advice).toContain('export AETHER_SERVER=https://repo.example.com')
     // The name does not resolve on the machine, and no CA has signed the certificate.
