@@ -67,7 +67,8 @@ const ROWS: Readonly<Record<string, Row>> = {
     status: 503,
     isSkipped: true,
   },
-  'sends a page instead of the file': { reply: { body: PAGE }, status: 503 },
+  'sends a page instead of the file': { reply: { body: PAGE }, status: 503, isSkipped: true },
+  'sends an empty response': { reply: { body: '' }, status: 503, isSkipped: true },
   'sends half a zip file': { reply: { body: 'PK\u0003\u0004' }, status: 503 },
   'sends another file, compressed': {
     reply: { body: gzipSync('other'), headers: { ...sum, 'Content-Encoding': 'gzip' } },
