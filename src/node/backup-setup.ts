@@ -106,8 +106,8 @@ function chownIfEmpty(directory: string, owner: Owner): void {
 }
 
 /**
- * Transfers existing backups to the node's user, whose uid may differ from that on the lost machine.
- * Other files keep their owner. The later write test reports a failure.
+ * Transfers existing backups to the node's user, whose uid may differ from that on the lost
+ * machine. Other files keep their owner. The later write test reports a failure.
  */
 function chownBackups(directory: string, { uid, gid }: Owner): void {
   if (process.getuid?.() !== 0) return

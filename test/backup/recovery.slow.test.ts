@@ -1,9 +1,11 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { decodePage } from '../../src/backup/index.ts'
-import { Actor } from '../node/access/fixture.ts'
-import { type Admin, bytesOf, filesIn, jarPath, sha256, startNode } from './fixture.ts'
+import { Actor, startCompany } from '../node/access/fixture.ts'
+import { login, startProvider } from '../node/access/openid-provider.ts'
+import { freePort } from '../support/fixture/port.ts'
+import { Admin, bytesOf, filesIn, jarPath, sha256, startNode } from './fixture.ts'
 
 /** Flips a bit in each page that has a matching entry. */
 function damagePages(directory: string, matches) {
@@ -107,4 +109,21 @@ test('a restored schedule waits for a backup into its own directory', async () =
   await next.json('backup', 'setup', 'out')
   await expect.poll(async () => (await next.json('backup', 'list', 'out')).backups).toHaveLength(2)
   expect(await metrics()).toContain('\naether_backup_paused 0')
+})
+
+test('a sign-in with an identity provider does not prevent a restore', async () => {
+  const port = await freePort()
+  const provider = await startProvider([`http://127.0.0.1:${port}`])
+  onTestFinished(provider.close)
+  provider.accounts.set('1', { preferred_username: 'alice' })
+  const { server, admin } = await startCompany(provider.settings, { port })
+  onTestFinished(() => server.stop())
+  await login(new Actor(server.url), '1')
+  const node = new Admin(server.url, server.token, admin.home)
+  await node.untilBackupsWork()
+  const begun = await node.send(
+    'PUT',
+    '/api/v1/backup/restore?backup=20260101T000000000Z-5f1c0a9be247',
+  )
+  expect(begun.ok, await begun.text()).toBe(true)
 })

@@ -40,7 +40,7 @@ async function findRecord(parts: BackupParts, partition: PartitionId): Promise<E
   }
 }
 
-/** Reports whether a backup has no artifacts or application data. A damaged backup may have some. */
+/** Reports whether a backup is known to have no artifacts or application data. */
 export async function isEmptyBackup(directory: BackupDirectory, backup: Backup): Promise<boolean> {
   for (const section of backup.sections.records) {
     const entries = await directory.readSection(section)

@@ -32,11 +32,13 @@ export function enterUnitFor(directory: BackupDirectory, { env, cwd }: Environme
 
 /**
  * Finds the settings file whose `[backup]` section names `directory`. Tries the current user's
- * settings, and then the systemd unit's settings.
+ * settings and the systemd unit's settings. Root prefers the unit's, since the working directory
+ * may have a saved copy of them.
  */
-function findSettings(directory: BackupDirectory, { env, cwd }: Environment) {
+export function findSettings(directory: BackupDirectory, { env, cwd }: Environment) {
   const unit = readInstalledUnit()
   const nodes = [{ flags: {}, env, cwd }, ...(unit === undefined ? [] : [nodeOf(unit)])]
+  if (process.getuid?.() === 0 && !env['AETHER_CONFIG']) nodes.reverse()
   for (const node of nodes) {
     const settingsPath = settingsPathOf(node)
     const section = readBackupSection(settingsPath, node.cwd)

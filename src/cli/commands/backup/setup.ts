@@ -19,6 +19,7 @@ import type { Immutable } from '../../../slice/index.ts'
 import { warn } from '../../output/warn.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { localFailure } from '../cluster/local-failure.ts'
+import { findSettings } from './configured.ts'
 import { findKeyFile } from './run.ts'
 
 export type SetupFlags = { readonly config?: string; readonly key?: string }
@@ -41,11 +42,13 @@ export async function setup(
   flags: SetupFlags,
   session: Session,
 ): CommandOutcome {
-  const { key: keyFile, ...nodeFlags } = flags
+  const { key: keyFile } = flags
   const { env, cwd } = session.environment
   let configured: BackupSetup
   try {
-    const hasKey = await hasKeyOfBackups(destination, keyFile, session)
+    const { settingsPath, hasKey } = await inspectDestination(destination, keyFile, session)
+    const config = flags.config ?? (env['AETHER_CONFIG'] ? undefined : settingsPath)
+    const nodeFlags = config === undefined ? {} : { config }
     configured = await setUpBackups(
       { destination, keyFile, hasKey },
       { flags: nodeFlags, env, cwd },
@@ -82,21 +85,27 @@ export async function setup(
   return ok({ data, text: [summary, describeStart(watched, config), reminder].join('\n') })
 }
 
-/** Reports whether the destination is a local directory with backups whose key the caller has. */
-async function hasKeyOfBackups(
+/**
+ * Finds the settings file that already names the destination, and whether the destination is a
+ * local directory with backups whose key the caller has.
+ */
+async function inspectDestination(
   destination: string,
   keyFlag: string | undefined,
   session: Session,
-): Promise<boolean> {
+): Promise<{ readonly settingsPath: string | undefined; readonly hasKey: boolean }> {
+  let settingsPath: string | undefined
   try {
     using directory = await openBackups(destination, session.environment.cwd)
-    if (directory.store !== undefined) return false
+    settingsPath = findSettings(directory, session.environment)?.settingsPath
     const keyFile = findKeyFile(keyFlag, directory, session)
-    const key = keyFile === undefined ? undefined : await BackupKey.read(keyFile)
-    return key !== undefined && (await directory.keyIds()).includes(key.id)
+    const isLocal = directory.store === undefined
+    const key = isLocal && keyFile !== undefined ? await BackupKey.read(keyFile) : undefined
+    const hasKey = key !== undefined && (await directory.keyIds()).includes(key.id)
+    return { settingsPath, hasKey }
   } catch {
     // The setup reads the same files as the node's user, and explains what is wrong.
-    return false
+    return { settingsPath, hasKey: false }
   }
 }
 
