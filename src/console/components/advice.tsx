@@ -17,9 +17,7 @@ type AdviceProps = { readonly text: string; readonly onDone?: (() => void) | und
 export function Advice({ text: message, onDone }: AdviceProps) {
   const isAdministrator = useSession().may('administer')
   const { text, remedy } = splitRemedy(message)
-  const isForReaders = remedy?.kind === 'page' && remedy.href === '/findings/gaps'
-  const mayUseRemedy = isAdministrator || isForReaders
-  if (remedy === undefined || !mayUseRemedy) {
+  if (remedy === undefined || !isAdministrator) {
     return (
       <div class="advice">
         <WithCommands text={message} />

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact'
-import { Advice } from './advice.tsx'
+import { Link } from 'wouter-preact'
 import { Icon } from './icon.tsx'
+import { splitRemedy } from './remedy.ts'
 
 type Props = {
   /** Says how the result is incomplete. It is always visible, with a warning sign. */
@@ -25,8 +26,19 @@ export function Caveats({ summary, notes, children }: Props) {
         {children}
       </summary>
       {notes.map((note) => (
-        <Advice key={note} text={note} />
+        <Note key={note} note={note} />
       ))}
     </details>
+  )
+}
+
+/** Renders a note. It may quote names from a jar, so unlike `Advice` it never offers an action. */
+function Note({ note }: { readonly note: string }) {
+  const { text, remedy } = splitRemedy(note)
+  if (remedy?.kind !== 'page') return <p>{note}</p>
+  return (
+    <p>
+      {text} <Link href={remedy.href}>{remedy.label}</Link>
+    </p>
   )
 }

@@ -1,6 +1,7 @@
 /** Badges and notices shared by the catalog pages. */
 import type { SearchHit } from '../../api-types/catalog.ts'
-import { Badge, Notice } from '../components/feedback.tsx'
+import { Caveats } from '../components/caveats.tsx'
+import { Badge } from '../components/feedback.tsx'
 
 export function BlockedBadge({ blocked }: Pick<SearchHit, 'blocked'>) {
   if (blocked === undefined) return null
@@ -14,8 +15,9 @@ export function BlockedBadge({ blocked }: Pick<SearchHit, 'blocked'>) {
 export function IndexingNotice({ isIndexing }: { readonly isIndexing: boolean }) {
   if (!isIndexing) return null
   return (
-    <Notice>
-      Stored artifacts are being indexed. Some may be missing until indexing finishes.
-    </Notice>
+    <Caveats
+      summary="Some artifacts may be missing."
+      notes={['Stored artifacts are being indexed.']}
+    />
   )
 }

@@ -131,7 +131,7 @@ async function advisories(site: Site): Promise<Row[]> {
   const versions = affected('org.slf4j:slf4j-api', 'introduced 0', 'fixed 3.0')
   writeFileSync(file, await exportOf([record('GHSA-1', 'LOW', [versions])]))
   await runCommand(site, 'advisories', 'update', file)
-  return [await command(site, 'advisories list, all affected', 'advisories', 'list')]
+  return [await command(site, 'advisories list, all affected', 'advisories', 'list', '--all')]
 }
 
 async function cleanup(site: Site): Promise<Row[]> {

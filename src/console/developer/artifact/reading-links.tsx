@@ -1,4 +1,5 @@
 import { Link } from 'wouter-preact'
+import { sourceHref } from '../../code/links.ts'
 import { Icon } from '../../components/icon.tsx'
 import { href, NODE_URL } from '../../location.ts'
 import { javadocPath } from '../links.ts'
@@ -23,7 +24,7 @@ export function ReadingLinks({ shown: { artifact, version } }: { readonly shown:
         </a>
       )}
       {(version.sourcesPath || mayFetchJars) && (
-        <Link class="button" href={href`/sources/${groupId}/${artifactId}/${version.version}/`}>
+        <Link class="button" href={sourceHref(version)}>
           Sources
         </Link>
       )}

@@ -3,8 +3,9 @@
 import { Link } from 'wouter-preact'
 import type { Library } from '../../../api-types/library.ts'
 import { queryOf } from '../../api/client.ts'
+import { Caveats } from '../../components/caveats.tsx'
 import { Snippets } from '../../components/code.tsx'
-import { Badge, Loaded, Notice } from '../../components/feedback.tsx'
+import { Badge, Loaded } from '../../components/feedback.tsx'
 import { Card, Page } from '../../components/page.tsx'
 import { TabLinks } from '../../components/tabs.tsx'
 import { useQueryParameter } from '../../location.ts'
@@ -77,12 +78,10 @@ function UpstreamNotice({ library }: Pick<Props, 'library'>) {
   const hasUpstreamVersions = value?.newest !== undefined && upstreamProblem === undefined
   if (isQuerying || hasUpstreamVersions) return null
   return (
-    <Notice tone={upstreamProblem === undefined ? 'info' : 'warning'}>
-      <p class="anywhere">
-        Newer versions may exist: only cached and used versions are shown.{' '}
-        {upstreamProblem ?? 'Builds are offered no version list for this library.'}
-      </p>
-    </Notice>
+    <Caveats
+      summary="Newer versions may exist: only cached and used versions are shown."
+      notes={[upstreamProblem ?? 'Builds are offered no version list for this library.']}
+    />
   )
 }
 

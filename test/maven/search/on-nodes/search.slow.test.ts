@@ -210,6 +210,7 @@ describe('details', () => {
       description: 'Holds what customers buy',
       packaging: 'jar',
       managesVersions: true,
+      inherited: ['url', 'licenses'],
       licenses: [{ name: 'MIT', spdx: 'MIT', url: 'https://example.com/mit' }],
       parent: 'com.acme.shop:parent:1',
       dependencies: [
