@@ -80,13 +80,13 @@ export function describeNeededBy(neededBy: readonly string[]): string {
 export function faultIn({ nodes, winner }: Conflict): PomFault | undefined {
   if (winner === undefined) return { detail: describeRanges(nodes) }
   const { dependency, descriptor } = winner
-  const ancestors = ancestorNames(winner)
   const name = formatCoordinates(fileOf(dependency))
   if (!isValidGav(dependency) || name.includes('${') || !parseCoordinates(name).ok) {
-    return { detail: describeInvalid(name) + describeNeededBy(ancestors) }
+    return { detail: describeInvalid(name) + describeNeededBy(ancestorNames(winner)) }
   }
   const { fault } = descriptor
   if (fault === undefined || !needsPom(winner)) return undefined
+  const ancestors = ancestorNames(winner)
   // End the path with the artifact itself, unless that would repeat its coordinates.
   const isNamed = fault.detail.includes(formatGav(dependency))
   const neededBy = isNamed ? ancestors : [...ancestors, formatGav(dependency)]

@@ -36,6 +36,8 @@ export type TreeNode = {
   readonly dependency: Dependency
   /** Undefined for the project's own dependencies. */
   readonly parent: TreeNode | undefined
+  /** The nearest ancestor that has exclusions. */
+  readonly excluder: TreeNode | undefined
   /** The range that was declared, if any. */
   readonly range: string | undefined
   /**
@@ -142,9 +144,9 @@ class Walk {
       declarationCount += level.length
       if (declarationCount > DECLARATIONS_MAX) return err(TOO_MANY)
       const nodes = (await Promise.all(level.map((each) => this.#resolveDeclaration(each)))).flat()
-      for (const node of nodes) this.#addNode(node)
+      const conflicts = nodes.map((node) => this.#addNode(node))
       if (this.#conflicts.size > ARTIFACTS_MAX) return err(TOO_MANY)
-      const winners = new Set([...this.#conflicts.values()].map(({ winner }) => winner))
+      const winners = new Set(conflicts.map(({ winner }) => winner))
       level = nodes.filter((node) => winners.has(node)).flatMap(declarationsBelow)
     }
     return ok(this.#conflicts)
@@ -178,6 +180,7 @@ class Walk {
       dependency,
       parent,
       position,
+      excluder: parent?.dependency.exclusions.length ? parent : parent?.excluder,
       range: parseVersionRange(wanted.version) ? wanted.version : undefined,
       isEligible: version !== undefined || isCycle,
       isScopeManaged,
@@ -219,7 +222,7 @@ class Walk {
     return ranges.every((range) => parseVersionRange(range)?.(version))
   }
 
-  #addNode(node: TreeNode): void {
+  #addNode(node: TreeNode): Conflict {
     const key = this.#followAliases(conflictKey(node.dependency))
     for (const former of node.formerKeys.map((each) => this.#followAliases(each))) {
       if (former === key) continue
@@ -230,6 +233,7 @@ class Walk {
     this.#conflicts.set(key, conflict)
     conflict.nodes.push(node)
     if (node.isEligible && beats(node, conflict.winner)) conflict.winner = node
+    return conflict
   }
 
   #followAliases(key: string): string {
@@ -263,12 +267,16 @@ function isFollowed({ dependency, parent }: Declaration): boolean {
 
 /** Returns the exclusions of the node and all its ancestors. */
 export function exclusionsBelow(node: TreeNode): readonly Exclusion[] {
-  return pathTo(node).flatMap(({ dependency }) => dependency.exclusions)
+  const nodes = [node]
+  for (let above = node.excluder; above !== undefined; above = above.excluder) nodes.push(above)
+  return nodes.flatMap(({ dependency }) => dependency.exclusions)
 }
 
 /** Returns the path from a direct dependency of the project down to the node. */
 export function pathTo(node: TreeNode): readonly TreeNode[] {
-  return node.parent === undefined ? [node] : [...pathTo(node.parent), node]
+  const path = [node]
+  for (let above = node.parent; above !== undefined; above = above.parent) path.push(above)
+  return path.reverse()
 }
 
 /** Reports whether `node` replaces the current winner, which was declared earlier. */

@@ -3,7 +3,7 @@
 import { assert } from '../../../base/assert.ts'
 import { faultIn, needsPom } from '../../dependencies/class-path.ts'
 import { type Dependency, fileOf } from '../../dependencies/dependency.ts'
-import { pathTo, resolveTree, type TreeNode } from '../../dependencies/dependency-tree.ts'
+import { resolveTree, type TreeNode } from '../../dependencies/dependency-tree.ts'
 import type { DescriptorSource } from '../../dependencies/descriptors.ts'
 import type { PomFault } from '../../dependencies/effective-poms.ts'
 import type { ModuleRequest } from '../../dependencies/gradle-module.ts'
@@ -16,7 +16,7 @@ import type { StoredLibraries } from './stored-libraries.ts'
 
 export type RuntimeDependency = WithPlaces<{
   readonly file: Coordinates
-  /** `g:a:v` of each ancestor, starting with the direct dependency. */
+  /** `g:a:v` of each ancestor, starting with the direct dependency. See `CHAIN_END_STEPS`. */
   readonly chain: readonly string[]
   /** Runtime dependencies declared in this dependency's POM. */
   readonly declared: readonly Gav[]
@@ -38,6 +38,13 @@ export type RuntimeDependencies = {
 }
 
 const RUNTIME_SCOPES = ['compile', 'runtime']
+
+/**
+ * Steps that are kept at each end of a long chain, with `…` between them. The index stores a chain
+ * for each dependency, so whole chains would grow with the square of a tree's depth. Real trees are
+ * rarely half as deep as both ends together.
+ */
+const CHAIN_END_STEPS = 10
 
 /**
  * Resolves the dependencies of `project`, given its POM and the `requests` in its Gradle metadata.
@@ -82,10 +89,11 @@ export async function resolveRuntimeDependencies(
     if (fault.missing !== undefined) missingPoms.push(fault.missing)
   }
 
+  const chainDownTo = createChainLookup()
   const dependencies = atRuntime
     .flatMap(({ winner }) => winner ?? [])
     .filter(({ dependency }) => isIndexable(dependency))
-    .map((node) => toRuntimeDependency(node, placesDownTo))
+    .map((node) => toRuntimeDependency(node, chainDownTo(node.parent), placesDownTo))
   const changing = dependencies
     .filter(({ file }) => isSnapshot(file.version))
     .map(({ file }) => `${file.artifactId}:${file.version}`)
@@ -111,10 +119,31 @@ function createPlacesLookup(
   return placesDownTo
 }
 
-function toRuntimeDependency(node: TreeNode, placesDownTo: PlacesLookup): RuntimeDependency {
+/** Creates a function that returns the chain from a direct dependency down to a node. */
+function createChainLookup() {
+  const chains = new Map<TreeNode, readonly string[]>()
+  const chainDownTo = (node: TreeNode | undefined): readonly string[] => {
+    if (node === undefined) return []
+    const chain =
+      chains.get(node) ?? abbreviated([...chainDownTo(node.parent), formatGav(node.dependency)])
+    chains.set(node, chain)
+    return chain
+  }
+  return chainDownTo
+}
+
+function abbreviated(chain: readonly string[]): readonly string[] {
+  if (chain.length <= 2 * CHAIN_END_STEPS + 1) return chain
+  return [...chain.slice(0, CHAIN_END_STEPS), '…', ...chain.slice(-CHAIN_END_STEPS)]
+}
+
+function toRuntimeDependency(
+  node: TreeNode,
+  chain: readonly string[],
+  placesDownTo: PlacesLookup,
+): RuntimeDependency {
   const { dependency, descriptor, parent, range } = node
   const file = { ...fileOf(dependency), version: baseVersionOf(dependency.version) }
-  const chain = parent ? pathTo(parent).map((it) => formatGav(it.dependency)) : []
   // The declaring POM does not reveal which version a range resolves to, so the caller must also be
   // allowed to read that version's POM.
   const places = placesDownTo(range === undefined ? parent : node)
