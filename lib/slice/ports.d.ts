@@ -105,6 +105,11 @@ export interface MapSpace {
    * entries: it needs no quorum, and is equally fast on every node.
    */
   peek(partitionKey: string, sortKey: string): Versioned | undefined
+  /**
+   * Reports whether this node holds a replica of the partition key. If it does, an entry that
+   * `peek` misses is probably absent. Absent in processes that hold no replica.
+   */
+  hasReplica?(partitionKey: string): boolean
   scan(
     partitionKey: string,
     prefix: string,

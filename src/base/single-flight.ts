@@ -13,6 +13,11 @@ export class SingleFlight<Value> {
     return run.following
   }
 
+  /** Reports whether `run` would start its computation at once, for that call alone. */
+  isIdle(key: string): boolean {
+    return !this.#runs.has(key)
+  }
+
   #start(key: string, compute: () => Promise<Value>): Promise<Value> {
     const running = compute()
     const run: Run<Value> = { running }

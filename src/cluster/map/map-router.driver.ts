@@ -100,6 +100,10 @@ export class MapRouter {
     }
   }
 
+  hasReplica(location: Destination): boolean {
+    return this.#row(location)?.replicas.includes(this.#options.self) ?? false
+  }
+
   /** Fails the calls in flight. The router must not be used afterwards. */
   close(): void {
     this.#isClosed = true

@@ -56,6 +56,10 @@ export class Space implements MapSpace {
     return this.#parts.local.peek(this.#locationOf(partitionKey), sortKey)
   }
 
+  hasReplica(partitionKey: string): boolean {
+    return this.#parts.router?.hasReplica(this.#locationOf(partitionKey)) ?? true
+  }
+
   async scan(
     partitionKey: string,
     prefix: string,

@@ -115,10 +115,15 @@ export class IndexWriter {
     lines: readonly CatalogEntry[],
   ): Promise<Result<void, Refusal>> {
     const sortKey = shardKey(this.#key.artifactDirectory)
-    return retryOnConflict(err(BUSY), async () => {
-      const shard = await this.#parts.space.get(bucketOf(this.#key.artifactDirectory), sortKey)
+    return retryOnConflict(err(BUSY), async (conflicts) => {
+      const { space } = this.#parts
+      const bucket = bucketOf(this.#key.artifactDirectory)
+      // The write is conditional on the shard, so the first attempt may use a stale one.
+      const local = conflicts === 0 ? space.peek(bucket, sortKey) : undefined
+      const shard = local ? ok(local) : await space.get(bucket, sortKey)
       if (!shard.ok) return err(storeRefusal(shard.error))
       const value = withLines(shard.value?.value, this.#key, lines)
+      if (value === undefined && local) return 'conflict'
       if (value === undefined) return err(refusal('too-large', 'The search index is full.'))
       const condition = shard.value?.version ?? 'absent'
       const head = lines.length === 0 ? undefined : { terms }

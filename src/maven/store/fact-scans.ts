@@ -6,7 +6,7 @@ import type { RecentFacts } from '../model/metadata/recent-builds.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { isSnapshot } from '../model/version.ts'
 import { decodeFactEntry, versionOfKey } from './fact-entry.ts'
-import { FilesView, RecentView, type VersionList } from './fact-views.ts'
+import { FilesView, OpenReleases, RecentView, type ScannedVersions } from './fact-views.ts'
 import type { ArtifactKey } from './partition-key.ts'
 import { completeKey, isFileKey, reservationKey } from './record.ts'
 import type { ArtifactStore, Entry } from './store.ts'
@@ -55,17 +55,11 @@ export async function scanVersion(
   return files.ok ? ok({ view, version: partitionVersion.value }) : files
 }
 
-type ScannedVersions = {
-  readonly versions: VersionList
-  readonly entries: number
-  readonly version: Version
-}
-
 /** Summarizes all versions of an artifact, with a few builds in memory at a time. */
 export async function scanVersions(
   store: ArtifactStore,
   artifact: ArtifactKey,
-): Promise<Result<ScannedVersions, Refusal>> {
+): Promise<Result<ScannedVersions & { readonly version: Version }, Refusal>> {
   const { artifactDirectory } = artifact
   const partitionKey = partitionKeyOfArtifact(artifact)
   const prefix = `${artifactDirectory}/`
@@ -84,7 +78,7 @@ export async function scanVersions(
     const scanned = await store.scan(partitionKey, prefix, (entry) => summaries.add(entry))
     if (!scanned.ok) return scanned
   }
-  return ok({ versions: summaries.finish(), entries: summaries.entryCount, version })
+  return ok({ ...summaries.finish(), version })
 }
 
 async function scanMarks(
@@ -105,10 +99,11 @@ async function scanMarks(
  * the files of a version are adjacent.
  */
 class SummaryBuilder {
-  entryCount = 0
+  #entryCount = 0
   readonly #artifactDirectory: string
   readonly #marks: ReadonlyMap<string | undefined, readonly Entry[]>
   readonly #versions = new Map<string, VersionSummary>()
+  readonly #open = new OpenReleases()
   #current: { readonly version: string; readonly view: RecentView } | undefined
 
   constructor(artifactDirectory: string, marks: readonly Entry[]) {
@@ -118,7 +113,7 @@ class SummaryBuilder {
 
   add(entry: Entry): void {
     const directory = this.#artifactDirectory
-    this.entryCount++
+    this.#entryCount++
     const version = isFileKey(entry.sortKey) ? versionOfKey(directory, entry.sortKey) : undefined
     if (version === undefined) return
     if (this.#current?.version !== version) {
@@ -131,9 +126,12 @@ class SummaryBuilder {
     this.#current.view.apply(decodeFactEntry(directory, entry))
   }
 
-  finish(): VersionList {
+  finish(): ScannedVersions {
     this.#summarizeCurrent()
-    return this.#versions
+    const versions = this.#versions
+    const marked = [...this.#marks.keys()].filter((version) => version !== undefined)
+    const unsummarized = marked.filter((version) => !versions.has(version))
+    return { versions, unsummarized, open: this.#open, entries: this.#entryCount }
   }
 
   #summarizeCurrent(): void {
@@ -141,5 +139,6 @@ class SummaryBuilder {
     const { version, view } = this.#current
     const facts = view.value
     if (facts.files.length > 0) this.#versions.set(version, summarizeVersion(version, facts))
+    if (this.#versions.get(version)?.isNamed === false) this.#open.add(version, view)
   }
 }

@@ -9,6 +9,7 @@ import {
   withoutOldBuilds,
 } from '../model/metadata/recent-builds.ts'
 import type { Refusal } from '../model/refusal.ts'
+import { isSnapshot } from '../model/version.ts'
 import { type FactEntry, versionOfKey } from './fact-entry.ts'
 import type { View } from './view-cache.ts'
 
@@ -35,6 +36,9 @@ const SUMMARY_SIZE = 0.25
  * one scan per version.
  */
 const CHANGED_VERSIONS_MAX = 64
+
+/** Maximum number of open releases per artifact. Rarely are two deployed at the same time. */
+const OPEN_RELEASES_MAX = 4
 
 /** All files and marks of an artifact, or of the version `only` if that is given. */
 export class FilesView implements View<RecentFacts> {
@@ -134,28 +138,66 @@ export class RecentView extends FilesView {
 
 type ReadVersion = (version: string) => Promise<Result<RecentFacts, Refusal>>
 
-/** A summary of each version. After a change, only the affected versions are read again. */
+/**
+ * All facts of an artifact's few *open* releases, which no metadata lists yet. Their deploys are
+ * probably still running, and their summaries follow the writes without a read.
+ */
+export class OpenReleases {
+  readonly #views = new Map<string, FilesView>()
+
+  get size(): number {
+    return this.#views.values().reduce((sum, { weight }) => sum + weight.size, 0)
+  }
+
+  get(version: string): FilesView | undefined {
+    return this.#views.get(version)
+  }
+
+  /** Keeps a view that has all entries of the version, unless the version is a SNAPSHOT. */
+  add(version: string, view: FilesView): void {
+    if (isSnapshot(version)) return
+    this.#views.set(version, view)
+    const [oldest = version] = this.#views.keys()
+    if (this.#views.size > OPEN_RELEASES_MAX) this.#views.delete(oldest)
+  }
+
+  delete(version: string): void {
+    this.#views.delete(version)
+  }
+}
+
+export type ScannedVersions = {
+  readonly versions: VersionList
+  /** The versions that have a mark but no files, and therefore no summary. */
+  readonly unsummarized: readonly string[]
+  readonly open: OpenReleases
+  readonly entries: number
+}
+
+/** A summary of each version. After a change, at most the affected versions are read again. */
 export class VersionsView implements View<VersionList> {
   readonly #artifactDirectory: string
   readonly #readVersion: ReadVersion
   readonly #changedVersions = new Set<string>()
+  readonly #open: OpenReleases
+  /** Together with `#versions`, all versions that may have an entry. Any other version is new. */
+  readonly #seenVersions: Set<string>
   #versions: VersionList
   #isReading = false
   #entryCount: number
 
-  constructor(
-    artifactDirectory: string,
-    scanned: { readonly versions: VersionList; readonly entries: number },
-    readVersion: ReadVersion,
-  ) {
+  constructor(artifactDirectory: string, scanned: ScannedVersions, readVersion: ReadVersion) {
     this.#artifactDirectory = artifactDirectory
     this.#versions = scanned.versions
+    this.#open = scanned.open
+    this.#seenVersions = new Set(scanned.unsummarized)
     this.#entryCount = scanned.entries
     this.#readVersion = readVersion
   }
 
   get weight(): Weight {
-    const size = EMPTY_SIZE + SUMMARY_SIZE * this.#versions.size
+    const versionCount = Math.max(this.#versions.size, this.#seenVersions.size)
+    const size = EMPTY_SIZE + SUMMARY_SIZE * versionCount + this.#open.size
     return { size, cost: SCAN_COST + this.#entryCount }
   }
 
@@ -167,9 +209,10 @@ export class VersionsView implements View<VersionList> {
     return sortKey.startsWith(`${this.#artifactDirectory}/`)
   }
 
-  apply({ sortKey, file }: FactEntry): boolean {
+  apply(change: FactEntry): boolean {
+    const { sortKey, file } = change
     const version = versionOfKey(this.#artifactDirectory, sortKey)
-    if (version !== undefined) this.#changedVersions.add(version)
+    if (version !== undefined) this.#applyTo(version, change)
     // The count is an estimate, which is used only for the cache weight.
     const countChange = file === undefined ? -1 : 1
     this.#entryCount = Math.max(0, this.#entryCount + countChange)
@@ -185,10 +228,12 @@ export class VersionsView implements View<VersionList> {
     try {
       const versions = new Map(before)
       for (const version of changed) {
-        const facts = await this.#readVersion(version)
+        const open = this.#open.get(version)
+        const facts = open ? ok(open.value) : await this.#readVersion(version)
         if (!facts.ok) return facts
         if (facts.value.files.length === 0) versions.delete(version)
         else versions.set(version, summarizeVersion(version, facts.value))
+        if (versions.get(version)?.isNamed) this.#open.delete(version)
       }
       this.#versions = versions
       return ok(versions)
@@ -197,5 +242,14 @@ export class VersionsView implements View<VersionList> {
       if (hasFailed) for (const version of changed) this.#changedVersions.add(version)
       this.#isReading = false
     }
+  }
+
+  #applyTo(version: string, change: FactEntry): void {
+    const isNew = !this.#versions.has(version) && !this.#seenVersions.has(version)
+    if (isNew) this.#open.add(version, new FilesView(this.#artifactDirectory, version))
+    const isApplied = this.#open.get(version)?.apply(change)
+    if (!isApplied) this.#open.delete(version)
+    this.#seenVersions.add(version)
+    this.#changedVersions.add(version)
   }
 }

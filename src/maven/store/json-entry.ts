@@ -29,6 +29,12 @@ export class JsonEntry<T> {
     return ok(found.value && (JSON.parse(text(found.value.value)) as T))
   }
 
+  /** Creates the entry if it seems to be absent. See `ArtifactStore.tryCreate`. */
+  tryCreate(value: T): Promise<Result<boolean, Refusal>> {
+    const entry = { sortKey: this.#sortKey, value: utf8(JSON.stringify(value)) }
+    return this.#store.tryCreate(this.#space, this.#partitionKey, entry)
+  }
+
   /**
    * Writes the result of `change`, unless it is undefined, and returns the value that the entry
    * then has. `change` is called again after a write conflict.

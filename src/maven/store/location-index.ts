@@ -157,7 +157,11 @@ export class LocationIndex {
    * because its writer may have crashed before announcing it.
    */
   async addUncached(repository: string, artifactDirectory: string): Promise<Result<void, Refusal>> {
-    const stored = await this.#entryOf(artifactDirectory).update((listed = []) =>
+    const entry = this.#entryOf(artifactDirectory)
+    const created = await entry.tryCreate([repository])
+    if (!created.ok) return created
+    if (created.value) return ok(undefined)
+    const stored = await entry.update((listed = []) =>
       listed.includes(repository) ? undefined : [...listed, repository],
     )
     if (!stored.ok) return stored

@@ -1,5 +1,7 @@
+import { hex } from '../../base/bytes.ts'
 import type { Clock } from '../../base/clock.ts'
 import { type DeletionClock, deletionClockOf } from '../../base/deletion-clock.ts'
+import { sha256 } from '../../base/hash.ts'
 import type { BlobReference, RequestId } from '../../base/ids.ts'
 import type {
   BlobStore,
@@ -150,6 +152,9 @@ export class ArtifactStore {
       return ok({ kind: 'inline', bytes: local.value })
     const localBody = this.peekBody(place, stored)
     if (localBody !== undefined) return ok({ kind: 'inline', bytes: localBody })
+    // Bytes with the record's digest are right, however stale the replica is.
+    if (local && hex(sha256(local.value)) === record.sums.sha256)
+      return ok({ kind: 'inline', bytes: local.value })
     const found = await this.artifacts.get(place.partitionKey, bodyKey(place.path))
     if (!found.ok) return err(storeRefusal(found.error))
     // A record and its body are written together, so they differ only after a concurrent change.
@@ -239,6 +244,24 @@ export class ArtifactStore {
       after = page.value.next
     } while (after !== undefined)
     return ok({ entries, version })
+  }
+
+  /**
+   * Creates an entry that the local replica lacks, without a confirmed read. Returns false if
+   * nothing was written. That says nothing about the entry, which the caller must then read.
+   */
+  async tryCreate(
+    space: MapSpace,
+    partitionKey: string,
+    { sortKey, value }: Pick<Entry, 'sortKey' | 'value'>,
+  ): Promise<Result<boolean, Refusal>> {
+    const seemsAbsent = space.hasReplica?.(partitionKey) && !space.peek(partitionKey, sortKey)
+    if (!seemsAbsent) return ok(false)
+    const written = await this.write(space, partitionKey, [
+      { kind: 'put', sortKey, value, condition: 'absent' },
+    ])
+    if (written.ok) return ok(true)
+    return written.error.kind === 'conflict' ? ok(false) : err(storeRefusal(written.error))
   }
 
   /**

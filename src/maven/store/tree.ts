@@ -186,14 +186,21 @@ export class Tree {
   }
 
   async #addChild(partitionKey: string, sortKey: string): Promise<Result<void, Refusal>> {
-    const found = await this.#store.tree.get(partitionKey, sortKey)
-    if (!found.ok) return err(storeRefusal(found.error))
-    if (found.value === undefined) {
-      const added = await this.#put(partitionKey, sortKey, EMPTY_VALUE)
+    const entry = { sortKey, value: EMPTY_VALUE }
+    const created = await this.#store.tryCreate(this.#store.tree, partitionKey, entry)
+    if (!created.ok) return created
+    if (!created.value) {
+      const added = await this.#putUnlessStored(partitionKey, sortKey)
       if (!added.ok) return added
     }
     this.#existing.set(cacheKeyOf(partitionKey, sortKey), true)
     return ok(undefined)
+  }
+
+  async #putUnlessStored(partitionKey: string, sortKey: string): Promise<Result<void, Refusal>> {
+    const found = await this.#store.tree.get(partitionKey, sortKey)
+    if (!found.ok) return err(storeRefusal(found.error))
+    return found.value ? ok(undefined) : this.#put(partitionKey, sortKey, EMPTY_VALUE)
   }
 
   async #put(

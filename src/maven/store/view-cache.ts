@@ -67,13 +67,17 @@ export class ViewCache<Value> {
     const key = `${partitionKey}:${name}`
     const cached = this.#cache.get(key)
     const value = cached?.view.value
+    let confirmed: Version | undefined
     if (cached !== undefined && value !== undefined) {
       const { version } = cached
       const current = await this.#store.artifacts.version(partitionKey)
       if (!current.ok) return err(storeRefusal(current.error))
       if (isSameVersion(current.value, version)) return ok(value)
+      // A queued refresh also serves later callers, for whom this version is too old.
+      const isUntouched = this.#cache.get(key) === cached && cached.version === version
+      if (isUntouched && this.#refreshes.isIdle(key)) confirmed = current.value
     }
-    return this.#refreshes.run(key, () => this.#refresh(artifact, key, read))
+    return this.#refreshes.run(key, () => this.#refresh(artifact, key, read, confirmed))
   }
 
   /** Applies a write that this node has made. */
@@ -91,10 +95,11 @@ export class ViewCache<Value> {
     artifact: ArtifactKey,
     key: string,
     read: () => Promise<Result<ReadView<Value>, Refusal>>,
+    confirmed: Version | undefined,
   ): Promise<Result<Value, Refusal>> {
     const cached = this.#cache.get(key)
     if (cached !== undefined) {
-      const isCurrent = await this.#catchUp(cached)
+      const isCurrent = await this.#catchUp(cached, confirmed)
       if (!isCurrent.ok) return isCurrent
       if (isCurrent.value) return cached.view.complete()
     }
@@ -105,18 +110,21 @@ export class ViewCache<Value> {
   }
 
   /** Applies the writes that `follow` has missed. Returns false if the view cannot be caught up. */
-  async #catchUp(cached: Cached<Value>): Promise<Result<boolean, Refusal>> {
+  async #catchUp(
+    cached: Cached<Value>,
+    confirmed: Version | undefined,
+  ): Promise<Result<boolean, Refusal>> {
     const { artifacts } = this.#store
     const partitionKey = partitionKeyOfArtifact(cached)
     const from = cached.version
-    const to = await artifacts.version(partitionKey)
+    const to = confirmed ? ok(confirmed) : await artifacts.version(partitionKey)
     if (!to.ok) return err(storeRefusal(to.error))
     if (isSameVersion(to.value, cached.version)) return ok(true)
     const keys = artifacts.writtenBetween?.(partitionKey, from, to.value)
     if (keys === undefined) return ok(false)
     const relevantKeys = keys.filter((sortKey) => cached.view.dependsOn(sortKey))
     const found = await Promise.all(
-      relevantKeys.map((sortKey) => artifacts.get(partitionKey, sortKey)),
+      relevantKeys.map((sortKey) => this.#readEntry(partitionKey, sortKey, to.value)),
     )
     const changes: FactEntry[] = []
     for (const [at, entry] of found.entries()) {
@@ -129,6 +137,19 @@ export class ViewCache<Value> {
     // The changes may undo newer writes that `follow` applied in the meantime. The view's version
     // is therefore set back as well, so that the next request catches up again.
     return ok(this.#advance(cached, changes, to.value))
+  }
+
+  /**
+   * Reads an entry as of the `confirmed` version, or later. The local entry suffices if the write
+   * records prove that nothing has replaced it up to that version.
+   */
+  async #readEntry(partitionKey: PartitionKey, sortKey: string, confirmed: Version) {
+    const { artifacts } = this.#store
+    const local = artifacts.peek(partitionKey, sortKey)
+    if (local && isSameVersion(local.version, confirmed)) return ok(local)
+    const laterKeys = local && artifacts.writtenBetween?.(partitionKey, local.version, confirmed)
+    const isCurrent = laterKeys !== undefined && !laterKeys.includes(sortKey)
+    return isCurrent ? ok(local) : artifacts.get(partitionKey, sortKey)
   }
 
   #advance(cached: Cached<Value>, changes: readonly FactEntry[], version: Version): boolean {

@@ -82,6 +82,8 @@ export class Claims {
     )
     const results = await Promise.all(
       unsettled.map(async (target) => {
+        const created = await this.#tryCreate(target, cause)
+        if (!created.ok || created.value) return created
         const stored = await this.#parts.claimStore.entry(target).read()
         if (!stored.ok || isSettled(target, stored.value)) return stored
         const entry = await this.#newEntry(target, cause)
@@ -91,6 +93,13 @@ export class Claims {
       }),
     )
     return results.find((each) => !each.ok) ?? ok(undefined)
+  }
+
+  /** Creates a first claim without a read. A group's claim needs reads anyway. */
+  async #tryCreate(target: ClaimTarget, cause: ClaimCause): Promise<Result<boolean, Refusal>> {
+    if (target.kind === 'group') return ok(false)
+    const entry = await this.#newEntry(target, cause)
+    return entry.ok ? this.#parts.claimStore.entry(target).tryCreate(entry.value) : entry
   }
 
   async #storedOrDerived(

@@ -38,8 +38,8 @@ export class ChecksumUpload implements Upload {
     if (target.kind === 'metadata') return ok({ outcome: 'unchanged', path: target.path })
     const claimed = parseChecksumFile(checksumText(bytes.value), algorithm)
     if (!claimed.ok) return err(refusal('invalid', claimed.error.detail))
-    return retryOnConflict(FILE_CONTENDED, async () => {
-      const done = await this.#apply(target, claimed.value)
+    return retryOnConflict(FILE_CONTENDED, async (conflicts) => {
+      const done = await this.#apply(target, claimed.value, conflicts === 0)
       if (!done.ok) return done
       return done.value === 'conflict' ? 'conflict' : ok(done.value)
     })
@@ -48,10 +48,16 @@ export class ChecksumUpload implements Upload {
   async #apply(
     target: ArtifactPath | OtherPath,
     claimed: string,
+    isFirstAttempt: boolean,
   ): Promise<Result<Stored | 'conflict', Refusal>> {
     const places = await this.#findCandidateKeys(target)
     if (!places.ok) return places
     const [place, ...earlier] = places.value
+    const local = isFirstAttempt ? this.#parts.store.peekFile(place) : undefined
+    // The local record may be stale, so it is used only for a write that is conditional on it.
+    if (local && this.#isFirstMatch(local.record, claimed)) {
+      return this.#writeMatch(place, local, claimed)
+    }
     const found = await this.#parts.store.file(place)
     if (!found.ok) return found
     if (found.value === undefined) return this.#storeEarlySum(place, claimed)
@@ -83,6 +89,10 @@ export class ChecksumUpload implements Upload {
     ])
   }
 
+  #isFirstMatch({ verified, sums }: FileRecord, claimed: string): boolean {
+    return verified.length === 0 && sums[this.#request.layout.algorithm] === claimed
+  }
+
   /** Records that a checksum has matched. */
   async #recordMatch(
     place: RecordKey,
@@ -96,6 +106,15 @@ export class ChecksumUpload implements Upload {
       const outcome = record.verified.includes(algorithm) ? 'unchanged' : 'created'
       return ok({ outcome, path: place.path })
     }
+    return this.#writeMatch(place, { record, version }, sum)
+  }
+
+  #writeMatch(
+    place: RecordKey,
+    { record, version }: StoredFile,
+    sum: string,
+  ): Promise<Result<Stored | 'conflict', Refusal>> {
+    const { algorithm } = this.#request.layout
     const sums = { ...record.sums, [algorithm]: sum }
     const verified = [...record.verified.filter((other) => other !== algorithm), algorithm]
     const mismatched = record.mismatched.filter((other) => other !== algorithm)

@@ -12,6 +12,7 @@ import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import { isSnapshot, sortVersions } from '../../model/version.ts'
 import type { XmlRefusal } from '../../model/xml.ts'
 import { metadataLimitOf } from '../../policy/access/writable.ts'
+import type { VersionList } from '../../store/fact-views.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import { completeKey, encodeMark } from '../../store/record.ts'
 import { readMetadataBody } from './metadata-body.ts'
@@ -44,19 +45,19 @@ export class MetadataUpload implements Upload {
   async receive(body: AsyncIterable<Uint8Array>): Promise<Result<Stored, Refusal>> {
     const { repository, layout, path } = this.#request
     const { level, artifactDirectory } = layout
-    const unmarked = level.kind === 'version' ? ok(undefined) : await this.#readUnmarkedVersions()
-    if (!unmarked.ok) return unmarked
-    const isNew = (version: string) => unmarked.value?.has(version) ?? true
-    const bytes = await readMetadataBody(body, isNew, this.#parts.uploadBytesMax)
-    if (!bytes.ok) return bytes
-    const hint = bytes.value && parseMetadataHint(bytes.value)
+    const readUnmarked = async () =>
+      level.kind === 'version' ? ok(undefined) : this.#readUnmarkedVersions()
+    const received = await readMetadataBody(body, readUnmarked, this.#parts.uploadBytesMax)
+    if (!received.ok) return received
+    const { bytes, newVersions: unmarked = new Map() } = received.value
+    const hint = bytes && parseMetadataHint(bytes)
     // The client downloaded most of the document from here, so its size must not fail the deploy.
     const isTooLarge = hint === undefined || (!hint.ok && SIZE_ERRORS.has(hint.error.kind))
     if (isTooLarge) return ok({ outcome: 'unchanged', path })
     if (!hint.ok) return err(refusal('invalid', hint.error.detail))
     const coordinateCheck = this.#checkCoordinates(hint.value)
     if (!coordinateCheck.ok) return coordinateCheck
-    const done = await this.#applyHint(hint.value)
+    const done = await this.#applyHint(hint.value, unmarked)
     if (!done.ok) return done
     // Metadata is the last file that a client sends for a build, so old builds can be pruned.
     if (level.kind === 'version') {
@@ -65,7 +66,7 @@ export class MetadataUpload implements Upload {
     return ok({ outcome: 'replaced', path })
   }
 
-  async #applyHint(hint: MetadataHint): Promise<Result<void, Refusal>> {
+  async #applyHint(hint: MetadataHint, unmarked: VersionList): Promise<Result<void, Refusal>> {
     const { repository, layout } = this.#request
     if (layout.level.kind === 'version') return this.#markBuild(layout.level.baseVersion, hint)
     const { principal } = this.#request.actor
@@ -79,7 +80,7 @@ export class MetadataUpload implements Upload {
       const added = await this.#parts.tree.addPlugin(repository.name, layout.directory, plugin)
       if (!added.ok) return added
     }
-    return limitedTo === 'group' ? ok(undefined) : this.#markVersions(hint)
+    return limitedTo === 'group' ? ok(undefined) : this.#markVersions(hint, unmarked)
   }
 
   /**
@@ -136,14 +137,12 @@ export class MetadataUpload implements Upload {
   }
 
   /** Marks the listed versions as complete, if they have files and no mark yet. */
-  async #markVersions(hint: MetadataHint): Promise<Result<void, Refusal>> {
+  async #markVersions(hint: MetadataHint, unmarked: VersionList): Promise<Result<void, Refusal>> {
     const { repository, layout } = this.#request
-    const unmarked = await this.#readUnmarkedVersions()
-    if (!unmarked.ok) return unmarked
     const versionsToMark: string[] = []
     let newestFileMs = 0
     for (const version of new Set(hint.versions)) {
-      const summary = unmarked.value.get(version)
+      const summary = unmarked.get(version)
       if (summary === undefined) continue
       versionsToMark.push(version)
       newestFileMs = Math.max(newestFileMs, summary.updatedMs)
