@@ -41,7 +41,7 @@ function parseShortUrl(rawUrl: string): Result<RequestPath, PathRefusal> {
  * slash.
  */
 export function checkPath(path: string): Result<readonly string[], PathRefusal> {
-  if (utf8(path).length > PATH_BYTES_MAX) {
+  if (exceedsBytes(path, PATH_BYTES_MAX)) {
     return pathError('too-long', `The path is longer than ${PATH_BYTES_MAX} bytes of UTF-8.`)
   }
   const refusal = checkCharacters(path)
@@ -270,7 +270,7 @@ function checkSegment(segment: string, index: number): PathRefusal | undefined {
         `which is only allowed for ${HIDDEN_ROOTS.join(' and ')} at the repository root.`,
     }
   }
-  if (utf8(segment).length > SEGMENT_BYTES_MAX) {
+  if (exceedsBytes(segment, SEGMENT_BYTES_MAX)) {
     return {
       kind: 'too-long',
       detail: `A segment of the path is longer than ${SEGMENT_BYTES_MAX} bytes of UTF-8.`,
@@ -284,4 +284,9 @@ function pathError(
   detail: string,
 ): { readonly ok: false; readonly error: PathRefusal } {
   return err({ kind, detail })
+}
+
+/** Encodes only a long text, since a UTF-16 code unit takes at most three bytes of UTF-8. */
+function exceedsBytes(text: string, bytesMax: number): boolean {
+  return 3 * text.length > bytesMax && utf8(text).length > bytesMax
 }

@@ -15,7 +15,7 @@ import {
 import { baseVersionOf } from '../../model/version.ts'
 import { withSbtAlias } from '../../model/version-membership.ts'
 import { fileOfKind } from '../../read/stored-versions.ts'
-import { type Analysis, type Gap, joinPlaces, NOT_HERE } from './analysis.ts'
+import { type Analysis, type Gap, joinPlaces, NOT_HERE, type OnStep } from './analysis.ts'
 import { AnalysisDraft } from './analysis-draft.ts'
 import { isRange, readInputs } from './analysis-inputs.ts'
 import { gradleDifferences } from './gradle-differences.ts'
@@ -24,6 +24,8 @@ import type { StoredArchive } from './inventories.ts'
 import { isIndexable, parseGav } from './names.ts'
 import { isOwnPackage } from './packages.ts'
 import { type RuntimeDependency, resolveRuntimeDependencies } from './runtime-dependencies.ts'
+
+type AnalyserParts = IdentifierParts & { readonly onStep?: OnStep }
 
 export type AnalysisSubject = {
   /** The subject's coordinates. Undefined for a jar that does not declare any. */
@@ -48,7 +50,7 @@ export type AnalysisSubject = {
  * `ReadFailure`.
  */
 export async function analyse(
-  parts: IdentifierParts,
+  parts: AnalyserParts,
   subject: AnalysisSubject,
 ): Promise<{ analysis: Analysis; missing: readonly Gav[] }> {
   return new Analyser(parts, subject).run()
@@ -72,7 +74,7 @@ function looksShaded({ archives }: Inventory, project: Gav): boolean {
 }
 
 class Analyser {
-  readonly #parts: IdentifierParts
+  readonly #parts: AnalyserParts
   readonly #subject: AnalysisSubject
   readonly #draft = new AnalysisDraft()
   readonly #dependencies: RuntimeDependency[] = []
@@ -80,7 +82,7 @@ class Analyser {
   /** The libraries whose missing POM or jar causes a gap. */
   readonly #incomplete: Gav[] = []
 
-  constructor(parts: IdentifierParts, subject: AnalysisSubject) {
+  constructor(parts: AnalyserParts, subject: AnalysisSubject) {
     this.#parts = parts
     this.#subject = subject
   }
@@ -115,7 +117,7 @@ class Analyser {
     }
     await this.#addDependencies(identifier)
     const missing = await this.#missingPoms()
-    const inputs = await readInputs(this.#parts.libraries, this.#consulted)
+    const inputs = await readInputs(this.#parts.libraries, this.#consulted, this.#parts.onStep)
     for (const { artifactId } of inputs.filter(isRange)) draft.addAwaited(`${artifactId}:*`)
     return { analysis: { ...draft.result(), inputs }, missing }
   }
@@ -140,7 +142,7 @@ class Analyser {
     const { libraries } = this.#parts
     const { gradle, classPath, inventories } = this.#subject
     const { dependencies, gaps, missingPoms, changing, consulted } =
-      await resolveRuntimeDependencies(libraries, project, pom, gradle)
+      await resolveRuntimeDependencies(libraries, project, pom, gradle, this.#parts.onStep)
     this.#dependencies.push(...dependencies)
     if (classPath !== undefined) return
     for (const gap of gaps) this.#draft.addGap(gap)
@@ -168,6 +170,7 @@ class Analyser {
     const consultedFiles = new Set<string>()
     const withoutJar: RuntimeDependency[] = []
     for (const dependency of this.#dependencies) {
+      await this.#parts.onStep?.()
       const { file, chain, places } = dependency
       const name = formatGav(file)
       if (classPath !== undefined && !componentNames.has(name)) continue

@@ -3,7 +3,7 @@ import { sha256Hex } from '../../../base/hash.ts'
 import { type Coordinates, formatCoordinates } from '../../model/coordinates.ts'
 import { parseVersionRange } from '../../model/version-range.ts'
 import { fileOfKind } from '../../read/stored-versions.ts'
-import type { AnalysisInput } from './analysis.ts'
+import type { AnalysisInput, OnStep } from './analysis.ts'
 import { isIndexable } from './names.ts'
 import type { StoredLibraries } from './stored-libraries.ts'
 
@@ -16,11 +16,15 @@ const DIGEST_LENGTH = 16
 export async function readInputs(
   libraries: StoredLibraries,
   consulted: readonly Coordinates[],
+  onStep?: OnStep,
 ): Promise<AnalysisInput[]> {
   const unique = new Map(consulted.filter(isResolvable).map((it) => [formatCoordinates(it), it]))
   const sorted = [...unique].sort(([a], [b]) => (a < b ? -1 : 1))
   const inputs: AnalysisInput[] = []
-  for (const [, coordinates] of sorted) inputs.push(await readInput(libraries, coordinates))
+  for (const [, coordinates] of sorted) {
+    await onStep?.()
+    inputs.push(await readInput(libraries, coordinates))
+  }
   return inputs
 }
 
@@ -31,8 +35,10 @@ export async function readInputs(
 export async function areCurrent(
   libraries: StoredLibraries,
   inputs: readonly AnalysisInput[] = [],
+  onStep?: OnStep,
 ): Promise<boolean> {
   for (const recorded of inputs) {
+    await onStep?.()
     const { digest, repository } = await readInput(libraries, recorded)
     if (digest === recorded.digest && repository === recorded.repository) continue
     if (!(await libraries.isEvicted(recorded))) return false

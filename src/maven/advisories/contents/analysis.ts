@@ -29,6 +29,9 @@ export type Gap = WithPlaces<{ readonly text: string; readonly weight?: GapWeigh
  */
 export const NOT_HERE = 'not here'
 
+/** Awaited at each step of an analysis, so that background work can yield to builds. */
+export type OnStep = () => Promise<void>
+
 export type Analysis = {
   /** The libraries found. A library appears once for each kind of evidence. */
   readonly components: readonly WithPlaces<Component>[]

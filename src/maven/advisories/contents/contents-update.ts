@@ -73,6 +73,9 @@ type Totals = Pick<VersionEntry, 'files' | 'updatedMs'>
 /** The update yields to builds after this time, because an artifact may have many versions. */
 const TIME_SLICE_MS = 40
 
+/** A large analysis also yields after this many steps, which take a few milliseconds. */
+const STEPS_PER_PAUSE = 100
+
 class ContentsUpdate {
   readonly #parts: ContentsUpdateParts
   readonly #request: UpdateRequest
@@ -93,6 +96,7 @@ class ContentsUpdate {
   readonly #missing = new Map<string, Gav>()
   #hasChanged: boolean
   #workingSinceMs: number
+  #steps = 0
 
   constructor(
     parts: ContentsUpdateParts,
@@ -188,10 +192,16 @@ class ContentsUpdate {
     for (const digest of lists.filter((it) => !this.#inputValidity.has(it))) {
       const list = await index.list(this.#key, digest)
       const isCurrent =
-        list !== undefined && (await areCurrent(libraries(this.#key.repository), list.inputs))
+        list !== undefined &&
+        (await areCurrent(libraries(this.#key.repository), list.inputs, this.#onStep))
       this.#inputValidity.set(digest, isCurrent)
     }
     return lists.every((digest) => this.#inputValidity.get(digest))
+  }
+
+  readonly #onStep = async (): Promise<void> => {
+    this.#steps++
+    if (this.#steps % STEPS_PER_PAUSE === 0) await this.#parts.pause()
   }
 
   async #pauseIfDue(): Promise<void> {
@@ -209,7 +219,10 @@ class ContentsUpdate {
     const own = { ...idsOf(this.#key.artifactDirectory), version }
     const { subject, scanned } = await buildSubject(this.#parts, own, content)
     const libraries = this.#parts.libraries(this.#key.repository)
-    const { analysis, missing } = await analyse({ libraries, inventories }, subject)
+    const { analysis, missing } = await analyse(
+      { libraries, inventories, onStep: this.#onStep },
+      subject,
+    )
     for (const gav of missing) this.#missing.set(formatGav(gav), gav)
     return { analysis, packedInventories: packInventories(scanned) }
   }
@@ -282,7 +295,10 @@ class ContentsUpdate {
 
   async #write(operations: readonly MapOperation[]): Promise<void> {
     this.#hasChanged = true
-    orThrow(await this.#writer.add(operations))
+    for (const operation of operations) {
+      await this.#onStep()
+      orThrow(await this.#writer.add([operation]))
+    }
   }
 }
 

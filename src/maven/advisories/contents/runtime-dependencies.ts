@@ -10,7 +10,7 @@ import type { ModuleRequest } from '../../dependencies/gradle-module.ts'
 import { scopesOf } from '../../dependencies/scopes.ts'
 import { type Coordinates, formatGav, type Gav } from '../../model/coordinates.ts'
 import { baseVersionOf, isSnapshot } from '../../model/version.ts'
-import { joinPlaces, NOT_HERE, type WithPlaces } from './analysis.ts'
+import { joinPlaces, NOT_HERE, type OnStep, type WithPlaces } from './analysis.ts'
 import { isIndexable, isSameArtifact, parseGav } from './names.ts'
 import type { StoredLibraries } from './stored-libraries.ts'
 
@@ -55,6 +55,7 @@ export async function resolveRuntimeDependencies(
   project: Gav,
   pom: Uint8Array,
   requests: readonly ModuleRequest[] = [],
+  onStep?: OnStep,
 ): Promise<RuntimeDependencies> {
   const own = formatGav(project)
   const effective = await libraries.poms.of(project, pom)
@@ -66,7 +67,7 @@ export async function resolveRuntimeDependencies(
   const requested = new Set<string>()
   const tree = await resolveTree(
     { ...effective, dependencies: direct },
-    recordLookups(libraries.descriptors, requested),
+    recordLookups(libraries.descriptors, requested, onStep),
   )
   const inherited = [...requested].flatMap((name) => [...(libraries.poms.sources.get(name) ?? [])])
   const consulted = [...new Set([...effective.sources, ...requested, ...inherited])]
@@ -152,10 +153,15 @@ function toRuntimeDependency(
 }
 
 /** Wraps `descriptors` so that each version and range that is looked up is added to `requested`. */
-function recordLookups(descriptors: DescriptorSource, requested: Set<string>): DescriptorSource {
+function recordLookups(
+  descriptors: DescriptorSource,
+  requested: Set<string>,
+  onStep: OnStep | undefined,
+): DescriptorSource {
   return {
-    of(dependency) {
+    async of(dependency) {
       requested.add(formatGav(dependency))
+      await onStep?.()
       return descriptors.of(dependency)
     },
     candidatesFor(dependency) {

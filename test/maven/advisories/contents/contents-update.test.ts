@@ -17,11 +17,10 @@ import { pomOf, stemOf } from '../../search/on-nodes/fixture.ts'
 
 const KEY = { repository: 'r', artifactDirectory: 'com/acme/app' }
 
-async function openIndex() {
+async function openIndex(pause = async () => {}) {
   const opened = await openRepository('any')
   const { store, map, put } = opened
 
-  const pause = async () => {}
   const update = (name: string, request) => {
     const space = map.space(name)
     const parts = {
@@ -71,6 +70,32 @@ test(
   },
   rounds(60_000, 900_000),
 )
+
+test('a long chain of dependencies is stored with ten steps at each end', async () => {
+  const { deploy, update, map, close } = await openIndex()
+  onTestFinished(close)
+  const names = Array.from({ length: 40 }, (_, at) => `x:m${at}:2`)
+  await Promise.all(names.map((name, at) => deploy(name, names.slice(at + 1, at + 2))))
+  await deploy('com.acme:app:1', [names[0]])
+  await update('chain', KEY)
+
+  const index = new ContentsStore(map.space('chain'))
+  const { lists } = (await index.versions(KEY)).get('1')
+  const { components } = await index.list(KEY, lists[0])
+  expect(components).toHaveLength(40)
+  expect(components[21].chain).toEqual(names.slice(0, 21))
+  expect(components[39].chain).toEqual([...names.slice(0, 10), '…', ...names.slice(29, 39)])
+})
+
+test('the analysis of one version with many dependencies yields to builds', async () => {
+  let pauses = 0
+  const { deploy, update, close } = await openIndex(async () => void pauses++)
+  onTestFinished(close)
+  const needs = Array.from({ length: 150 }, (_, at) => `x:m${at}:2`)
+  await deploy('com.acme:app:1', needs)
+  await update('many', KEY)
+  expect(pauses).toBeGreaterThan(5)
+})
 
 test('tells which of many libraries have a posting', async () => {
   const { deploy, update, map, close } = await openIndex()
