@@ -9,6 +9,7 @@ import type {
   OutcomeUnknown,
   Unavailable,
   Version,
+  Versioned,
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
@@ -151,6 +152,9 @@ export class Manifests {
     digest: Digest,
     references: readonly BlobReference[],
   ): Promise<Result<boolean, ManifestRefusal>> {
+    const planned = this.#planRetainLocally(digest, references)
+    const written = planned ? await this.#write(digest, planned) : 'conflict'
+    if (written !== 'conflict') return wasWritten(written)
     return retryOnContention(async () => {
       const firstPage = await this.#space.get(digest, pageKey(0))
       if (!firstPage.ok) return firstPage
@@ -159,6 +163,17 @@ export class Manifests {
       if (retained === 'conflict' || !retained.ok) return retained
       return ok(true)
     })
+  }
+
+  /** Plans `retain` from the local replica, on the condition that its entries are current. */
+  #planRetainLocally(digest: Digest, added: readonly BlobReference[]): MapOperation[] | undefined {
+    const firstPage = this.#space.peek(digest, pageKey(0))
+    const stored = this.#space.peek(digest, REFERENCES_KEY)
+    if (firstPage === undefined || stored === undefined) return undefined
+    return [
+      { kind: 'check', sortKey: pageKey(0), condition: firstPage.version },
+      addReferences(stored, added),
+    ]
   }
 
   /** Removes references. If none remain, deletes the manifest and returns it. */
@@ -204,13 +219,7 @@ export class Manifests {
     const found = await this.#space.get(digest, REFERENCES_KEY)
     if (!found.ok) return found
     if (found.value === undefined) return this.#checkPermanent(digest)
-    const { value, version: condition } = found.value
-    const references = [...new Set([...decodeReferences(value), ...added])]
-    const operation: MapOperation =
-      references.length <= REFERENCES_MAX
-        ? { ...putReferences(references), condition }
-        : { kind: 'delete', sortKey: REFERENCES_KEY, condition }
-    return this.#write(digest, [operation])
+    return this.#write(digest, [addReferences(found.value, added)])
   }
 
   /**
@@ -272,6 +281,14 @@ const CONTENDED: Unavailable = {
 
 function putReferences(references: readonly BlobReference[]) {
   return { kind: 'put', sortKey: REFERENCES_KEY, value: encodeReferences(references) } as const
+}
+
+function addReferences(stored: Versioned, added: readonly BlobReference[]): MapOperation {
+  const { value, version: condition } = stored
+  const references = [...new Set([...decodeReferences(value), ...added])]
+  return references.length <= REFERENCES_MAX
+    ? { ...putReferences(references), condition }
+    : { kind: 'delete', sortKey: REFERENCES_KEY, condition }
 }
 
 function putGeneration(generation: Generation): readonly MapOperation[] {
