@@ -175,6 +175,8 @@ export const FEATURES = {
   'disk-clocks': 8,
   /** The map call that a node uses to check whether it has caught up after a pause. */
   'partition-version': 8,
+  /** Map reads that carry their caller's confirmation of the primary. */
+  'read-witnesses': 10,
   /** Proxies with `exclusive`, which older nodes would ignore. */
   'exclusive-groups': 9,
   /** Moves that take majorities out of minority zones. An older voter would undo them. */

@@ -13,6 +13,8 @@ export type ReplicationHealth = {
     readonly lagging: ReadonlyMap<NodeId, number>
     /** Number of partitions that this node has taken over. */
     readonly takeovers: number
+    /** Number of reads that this node was asked to confirm with a quorum. */
+    readonly reads: number
     /** Number of requests from former primaries that were rejected. */
     readonly fenced: number
     /**

@@ -25,7 +25,7 @@ import { entryKey, entryName, keyAfter, prefixEnd, sortKeyOf } from './key.ts'
 import type { KeyLocation } from './key-location.ts'
 import type { MapCall, MapRefusal, MapResponses, ScanRange } from './map-call.ts'
 import type { RecordRepair } from './repair/record-repair.driver.ts'
-import type { MapWrite, NotServing, Replica } from './replica/index.ts'
+import type { MapWrite, NotServing, Replica, Witness } from './replica/index.ts'
 import type { TombstonePurger } from './tombstone-purger.driver.ts'
 
 export class LocalMap {
@@ -43,9 +43,9 @@ export class LocalMap {
    * Reads an entry. A damaged entry is first repaired from other replicas. Rejects with
    * `data-damaged` if the repair fails.
    */
-  async get(location: KeyLocation, sortKey: string): LocalResponse<'get'> {
+  async get(location: KeyLocation, sortKey: string, witness?: Witness): LocalResponse<'get'> {
     try {
-      return await this.#get(location, sortKey)
+      return await this.#get(location, sortKey, witness)
     } catch (error) {
       if (!isDamage(error)) throw error
       await this.#repairEntry(location, sortKey)
@@ -59,9 +59,9 @@ export class LocalMap {
   }
 
   /** Reads a page of entries. Damaged entries are handled as in `get`. */
-  async scan(location: KeyLocation, query: ScanRange): LocalResponse<'scan'> {
+  async scan(location: KeyLocation, query: ScanRange, witness?: Witness): LocalResponse<'scan'> {
     try {
-      return await this.#scan(location, query)
+      return await this.#scan(location, query, witness)
     } catch (error) {
       const range = scanRange(location.keys, query.prefix, query.after)
       if (!isDamage(error) || range === undefined) throw error
@@ -70,10 +70,10 @@ export class LocalMap {
     }
   }
 
-  async #get(location: KeyLocation, sortKey: string): LocalResponse<'get'> {
+  async #get(location: KeyLocation, sortKey: string, witness?: Witness): LocalResponse<'get'> {
     const opened = this.#parts.host.replica(location.partition)
     const replica = opened instanceof Promise ? await opened : opened
-    const confirmation = this.#confirm(location, replica, sortKey)
+    const confirmation = this.#confirm(location, replica, witness, sortKey)
     const entry = this.#lookUp(location, sortKey, replica)
     const outcome = confirmation instanceof Promise ? await confirmation : confirmation
     return outcome.ok ? ok(entry) : outcome
@@ -82,6 +82,7 @@ export class LocalMap {
   async #scan(
     location: KeyLocation,
     { prefix, after, limit: pageLimit }: ScanRange,
+    witness?: Witness,
   ): LocalResponse<'scan'> {
     const replica = await this.#parts.host.replica(location.partition)
     const range = scanRange(location.keys, prefix, after)
@@ -91,7 +92,7 @@ export class LocalMap {
     let limit = pageLimit + 1
     let bytesMax = 2 * SCAN_BYTES_MAX
     for (;;) {
-      const confirmation = this.#confirm(location, replica)
+      const confirmation = this.#confirm(location, replica, witness)
       const version = replica.versionOf(location.space, location.partitionKey)
       const engineScan = range && { ...range, limit, bytesMax }
       const found = engineScan === undefined ? [] : await this.#parts.engine.scan(engineScan)
@@ -112,9 +113,9 @@ export class LocalMap {
     }
   }
 
-  async version(location: KeyLocation): LocalResponse<'version'> {
+  async version(location: KeyLocation, witness?: Witness): LocalResponse<'version'> {
     const replica = await this.#parts.host.replica(location.partition)
-    const confirmation = this.#confirm(location, replica)
+    const confirmation = this.#confirm(location, replica, witness)
     const version = replica.versionOf(location.space, location.partitionKey)
     const outcome = await confirmation
     return outcome.ok ? ok(version) : outcome
@@ -146,17 +147,24 @@ export class LocalMap {
   perform(
     location: KeyLocation,
     call: Exclude<MapCall, ExportCall>,
+    witness: Witness | undefined,
   ): LocalResponse<MapCall['kind']> {
     switch (call.kind) {
       case 'get':
-        return this.get(location, call.sortKey)
+        return this.get(location, call.sortKey, witness)
       case 'scan':
-        return this.scan(location, call)
+        return this.scan(location, call, witness)
       case 'version':
-        return this.version(location)
+        return this.version(location, witness)
       case 'write':
         return this.write(location, call)
     }
+  }
+
+  /** Returns the local replica's confirmation for a read that this node sends to the primary. */
+  witness(partition: PartitionId): Witness | undefined {
+    const { host } = this.#parts
+    return host.refusal() === undefined ? host.opened(partition)?.witness() : undefined
   }
 
   /** Returns the partition's latest version that this node knows to be committed. */
@@ -218,6 +226,7 @@ export class LocalMap {
   #confirm(
     location: KeyLocation,
     replica: Replica,
+    witness: Witness | undefined,
     sortKey?: string,
   ): Confirmation | Promise<Confirmation> {
     const { host, isAlone } = this.#parts
@@ -225,7 +234,7 @@ export class LocalMap {
     const refusal = host.refusal()
     if (refusal !== undefined) return err(refusal)
     if (isAlone) return CONFIRMED
-    const read = { space, partitionKey }
+    const read = { space, partitionKey, witness }
     return host.read(partition, replica, sortKey === undefined ? read : { ...read, sortKey })
   }
 

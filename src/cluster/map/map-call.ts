@@ -24,6 +24,7 @@ import {
   list,
   MalformedError,
   maybe,
+  node,
   record,
   tryDecode,
   whole,
@@ -39,7 +40,7 @@ import {
 } from './export-call.ts'
 import { isKey, isSpaceName, writeViolation } from './limit.ts'
 import { consistencyOf, partitionOf } from './partitioning.ts'
-import type { Forgotten, NotServing } from './replica/index.ts'
+import type { Forgotten, NotServing, Witness } from './replica/index.ts'
 import {
   decodeWriteCall,
   decodeWritten,
@@ -56,6 +57,9 @@ export type MapCall =
   | (Target & { readonly kind: 'version' })
   | WriteCall
   | ExportCall
+
+/** A call as its primary receives it. */
+export type ReceivedCall = MapCall & { readonly witness?: Witness }
 
 export type Target = {
   readonly partition: PartitionId
@@ -83,24 +87,31 @@ export type MapResponses = {
 /** The errors with which a primary can reject a call. */
 export type MapRefusal = Conflict | NoSpace | Unavailable | OutcomeUnknown | NotServing | Forgotten
 
-/** Encodes a call. The caller owns the returned bytes. */
-export function encodeCall(call: MapCall): Uint8Array {
+/** Encodes a call. A write has no use for a witness. The caller owns the returned bytes. */
+export function encodeCall(call: MapCall, witness?: Witness): Uint8Array {
   if (call.kind === 'write') return encodeWriteCall(call)
   const field = CALLS[call.kind] as Field<MapCall>
-  return packr.pack([call.kind, field.pack(call)])
+  const packed = [call.kind, field.pack(call)]
+  return packr.pack(witness ? [WITNESS.pack(witness), packed] : packed)
 }
 
 /**
  * Decodes a call. Returns undefined if it is malformed or exceeds the limits of `MapSpace`. The
  * values of a write are views of `bytes`.
  */
-export function decodeCall(bytes: Uint8Array): MapCall | undefined {
+export function decodeCall(bytes: Uint8Array): ReceivedCall | undefined {
   return tryDecode(() => {
     if (isWriteBytes(bytes)) return validateWrite(decodeWriteCall(bytes))
-    const [kind, parts] = unpackPair(bytes)
-    if (!isCallKind(kind)) throw new MalformedError('unknown call type')
-    return { kind, ...CALLS[kind].unpack(parts) } as MapCall
+    const pair = unpackPair(bytes)
+    if (typeof pair[0] === 'string') return unpackCall(pair)
+    const [witness, call] = pair
+    return { ...unpackCall(asPair(call)), witness: WITNESS.unpack(witness) }
   })
+}
+
+function unpackCall([kind, parts]: readonly unknown[]): MapCall {
+  if (!isCallKind(kind)) throw new MalformedError('unknown call type')
+  return { kind, ...CALLS[kind].unpack(parts) } as MapCall
 }
 
 /** Encodes a response. The caller owns the returned bytes. */
@@ -141,6 +152,8 @@ const value: Field<Uint8Array> = {
 }
 const version = record<Version>({ epoch: whole(0), seq: whole(0) })
 const versioned = record<Versioned>({ value, version })
+
+const WITNESS = record<Witness>({ node, epoch: whole(0) })
 
 const target = {
   partition: whole(0) as Field<PartitionId>,
@@ -238,7 +251,10 @@ function validateWrite(write: WriteCall): WriteCall {
 
 /** Unpacks a msgpack list of a tag and its fields. Returns an empty list for any other value. */
 function unpackPair(bytes: Uint8Array): readonly unknown[] {
-  const packed: unknown = packr.unpack(bytes)
+  return asPair(packr.unpack(bytes))
+}
+
+function asPair(packed: unknown): readonly unknown[] {
   return Array.isArray(packed) && packed.length === 2 ? packed : []
 }
 

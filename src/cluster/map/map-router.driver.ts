@@ -38,11 +38,12 @@ import {
   type MapCall,
   type MapRefusal,
   type MapResponses,
+  type ReceivedCall,
 } from './map-call.ts'
 import type { PartitionExport } from './partition-export.driver.ts'
 import { rowNumberOf } from './partitioning.ts'
 import { PrimaryCalls, type RelaysTo } from './primary-calls.driver.ts'
-import type { Forgotten, MapWrite } from './replica/index.ts'
+import type { Forgotten, MapWrite, Witness } from './replica/index.ts'
 
 export class MapRouter {
   readonly #options: MapRouterOptions
@@ -120,7 +121,7 @@ export class MapRouter {
    * Executes another node's call. Calls are never forwarded: the caller's table may be older or
    * newer than the local table, and the caller retries.
    */
-  async #respond(call: MapCall): Promise<Uint8Array> {
+  async #respond(call: ReceivedCall): Promise<Uint8Array> {
     const { exporter } = this.#options
     if (call.kind === 'cursor')
       return encodeMapResponse('cursor', await exporter.cursor(call.partition))
@@ -135,7 +136,7 @@ export class MapRouter {
     const location = { space, partitionKey, partition, keys }
     return encodeMapResponse<MapCall['kind']>(
       kind,
-      await this.#options.local.perform(location, call),
+      await this.#options.local.perform(location, call, call.witness),
     )
   }
 
@@ -165,7 +166,7 @@ export class MapRouter {
       } else if (to === this.#options.self) {
         outcome = await callLocally()
       } else {
-        request ??= encodeCall(call)
+        request ??= encodeCall(call, this.#witness(location))
         firstSuccess ??= Promise.withResolvers()
         const attempt = { location, row, to, remainingMs, firstSuccess }
         outcome = await Promise.race([
@@ -189,6 +190,12 @@ export class MapRouter {
       deadline.observe(performance.now(), this.#options.cluster.expectsQuorum())
       await this.#pause()
     }
+  }
+
+  #witness(location: Destination): Witness | undefined {
+    const { cluster, local } = this.#options
+    const mayConfirm = this.hasReplica(location) && cluster.isKnownByAll('read-witnesses')
+    return mayConfirm ? local.witness(location.partition) : undefined
   }
 
   #newDeadline(): FailoverWait {

@@ -38,6 +38,11 @@ export function registerReplicationMetrics(
     read: () => health().replicas.fenced,
   })
   registerCounter(registry, {
+    name: 'aether_quorum_reads_total',
+    help: 'Reads of records that this node was asked to confirm with a quorum of replicas.',
+    read: () => health().replicas.reads,
+  })
+  registerCounter(registry, {
     name: 'aether_quorum_refusals_total',
     help: 'Requests that this node could not serve as primary because too few replicas responded.',
     read: () => health().replicas.quorumRefusals,

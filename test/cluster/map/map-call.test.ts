@@ -38,6 +38,12 @@ test.each(calls)('a call is decoded as it was encoded: %o', (call) => {
   expect(decodeCall(encodeCall(call))).toEqual(call)
 })
 
+test('a read keeps its witness, which must be well-formed', () => {
+  const witness = { node: 'n2', epoch: 7 }
+  expect(decodeCall(encodeCall(calls[0], witness))).toEqual({ ...calls[0], witness })
+  expect(decodeCall(encodeCall(calls[0], { node: '', epoch: 7 }))).toBeUndefined()
+})
+
 test('answers are decoded as they were encoded', () => {
   const entry = { sortKey: 'k', value: utf8('1'), version }
   const roundTrip = <K extends MapCall['kind']>(

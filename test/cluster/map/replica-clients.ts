@@ -5,7 +5,7 @@ import type { MapOperation, Version } from '../../../src/base/port.ts'
 import { laterOf, VERSION_NONE } from '../../../src/base/write-version.ts'
 import { decodeEntry } from '../../../src/cluster/map/entry.ts'
 import { entryPrefix, prefixEnd, sortKeyOf } from '../../../src/cluster/map/key.ts'
-import type { ClientReply } from '../../../src/cluster/map/replica/effect.ts'
+import type { ClientReply, Witness } from '../../../src/cluster/map/replica/effect.ts'
 import { checkLinearizability, type Operation } from '../../system/sim/linearizability.ts'
 import type { Random } from '../../system/sim/random.ts'
 import {
@@ -39,6 +39,8 @@ type Asked = {
   /** Whether an attempt may have had an effect that nobody knows of. */
   isOpen: boolean
   node: ReplicaNode | undefined
+  /** Of a read: the confirmation of the node on which it began. */
+  readonly witness: Witness | undefined
   /** Of a read: what it has seen. */
   found: State | undefined
   versions: readonly (readonly [sortKey: string, version: Version, value: string])[]
@@ -67,7 +69,8 @@ export class ReplicaClients {
     this.#history = history
   }
 
-  ask(node: ReplicaNode): void {
+  /** `callers` take turns to send the reads, and confirm half of them. */
+  ask(node: ReplicaNode, callers: readonly ReplicaNode[] = []): void {
     if (this.#waiting.size >= CLIENTS_MAX) return
     const repeated = this.#random.chance(0.2) ? this.#late : this.#again
     const again = this.#random.chance(0.5) ? repeated.shift() : undefined
@@ -90,6 +93,7 @@ export class ReplicaClients {
       output: undefined,
       isOpen: false,
       node: undefined,
+      witness: callers[number % (2 * callers.length)]?.replica?.witness(),
       found: undefined,
       versions: [],
     }
@@ -166,7 +170,11 @@ export class ReplicaClients {
     }
     // The look into the engine belongs right behind the question, before any reply.
     ;[asked.found, asked.versions] = this.#look(node, partitionKey)
-    node.step({ kind: 'read', client, read: { space: SPACE, partitionKey } })
+    node.step({
+      kind: 'read',
+      client,
+      read: { space: SPACE, partitionKey, witness: asked.witness },
+    })
   }
 
   #look(node: ReplicaNode, partitionKey: string): readonly [State, Asked['versions']] {

@@ -163,7 +163,7 @@ class Explorer {
     else if (chance < 0.12) {
       const serving = this.#nodes.filter(({ isServing }) => isServing)
       const asked = serving.length > 0 && random.chance(0.98) ? random.pick(serving) : node
-      if (asked.replica !== undefined) this.#clients.ask(asked)
+      if (asked.replica !== undefined) this.#clients.ask(asked, this.#nodes)
     } else if (chance < 0.123) this.#cut()
     else if (chance < 0.14) {
       if (this.#late.length > 0) this.#deliver(random.pick(this.#late))

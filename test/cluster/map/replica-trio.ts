@@ -5,7 +5,7 @@ import type { NodeId, RequestId } from '../../../src/base/ids.ts'
 import type { MapOperation, Version } from '../../../src/base/port.ts'
 import type { Consistency } from '../../../src/cluster/map/quorum.ts'
 import { BOUNDS } from '../../../src/cluster/map/replica/bound.ts'
-import type { ClientReply } from '../../../src/cluster/map/replica/effect.ts'
+import type { ClientReply, Witness } from '../../../src/cluster/map/replica/effect.ts'
 import type { ReplicaMessage } from '../../../src/cluster/map/replica/message.ts'
 import { ReplicaNode } from './replica-node.ts'
 
@@ -85,9 +85,9 @@ export function attempt(name: NodeId, id: string, since: Version, operation: Map
   return client
 }
 
-export function read(name: NodeId): number {
+export function read(name: NodeId, witness?: Witness): number {
   const client = ++clientLast
-  const body = { space: 's', partitionKey: 'p', sortKey: 'x' }
+  const body = { space: 's', partitionKey: 'p', sortKey: 'x', witness }
   node(name).step({ kind: 'read', client, read: body })
   return client
 }

@@ -153,6 +153,44 @@ test('a read is answered when another replica has confirmed the primary', () => 
   expect(outcome(asked)).toBe('1/1')
 })
 
+test('a read that another replica sends needs no further message', () => {
+  elect(a, 1)
+  settle()
+  expect(outcome(read(a, node(b).replica.witness()))).toBe('1/1')
+  expect(packets).toEqual([])
+})
+
+test('a witness counts only if it is another replica that has promised no later epoch', () => {
+  elect(a, 1)
+  settle()
+  elect(b, 2, [b])
+  settle([b, c])
+  const witnesses = [a, b, c].map((name) => node(name).replica.witness())
+  for (const witness of [...witnesses, { node: 'learner', epoch: 1 }]) {
+    expect(outcome(read(a, witness))).toBe(undefined)
+  }
+})
+
+test('one witness is too few among four replicas', () => {
+  const placement = { epoch: 1, primary: a, replicas: [a, b, c, 'd'] }
+  for (const name of [a, b, c]) node(name).step({ kind: 'configure', placement })
+  settle()
+  const asked = read(a, node(b).replica.witness())
+  expect(outcome(asked)).toBe(undefined)
+  settle()
+  expect(outcome(asked)).toBe('1/1')
+})
+
+test('a read with a witness waits for the write in flight that it may have seen', () => {
+  elect(a, 1)
+  settle()
+  write(a, 'r', put('x'))
+  const asked = read(a, node(b).replica.witness())
+  expect(outcome(asked)).toBe(undefined)
+  settle()
+  expect(outcome(asked)).toBe('1/2')
+})
+
 test('the answer to an earlier question confirms no later read', () => {
   elect(a, 1)
   settle()

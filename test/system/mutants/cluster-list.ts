@@ -19,7 +19,7 @@ export const ROUTING_MUTANTS: readonly Mutant[] = [
   mutant(
     'ask again with another request id',
     ROUTER,
-    'request ??= encodeCall(call)',
+    'request ??= encodeCall(call, this.#witness(location))',
     "request = encodeCall({ ...call, ...('requestId' in call && { requestId: call.requestId + remainingMs }) } as MapCall)",
   ),
   mutant(

@@ -208,6 +208,14 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     'round.confirmedBy.size + this.#options.readQuorum < 0',
   ),
   mutant(
+    'trust a witness of a later epoch',
+    PRIMARY,
+    'witness?.epoch === epoch',
+    'witness !== undefined',
+  ),
+  mutant('let the primary be its own witness', PRIMARY, ' && others.includes(witness.node)', ''),
+  mutant('take one witness for any quorum', READS, ' && this.#options.readQuorum <= 2', ''),
+  mutant(
     'confirm a read with an earlier answer',
     READS,
     'if (this.#round?.turn !== turn) return',

@@ -17,6 +17,8 @@ export type ReplicaHealth = {
   readonly lagging: ReadonlyMap<NodeId, number>
   /** Partitions that this node has taken over. */
   readonly takeovers: number
+  /** Reads that a local primary was asked to confirm. */
+  readonly reads: number
   /** Requests from an earlier epoch that this node has rejected. */
   readonly fenced: number
   /**
@@ -30,6 +32,11 @@ export class HealthCounts {
   #takeovers = 0
   #fenced = 0
   #quorumRefusals = 0
+  #reads = 0
+
+  countRead(): void {
+    this.#reads++
+  }
 
   countMessage({ kind }: ReplicaMessage): void {
     if (kind === 'fenced') this.#fenced++
@@ -65,6 +72,7 @@ export class HealthCounts {
       behind,
       lagging,
       takeovers: this.#takeovers,
+      reads: this.#reads,
       fenced: this.#fenced,
       quorumRefusals: this.#quorumRefusals,
     }

@@ -176,6 +176,7 @@ export class ReplicaHost {
     read: MapRead,
   ): ReadOutcome | Promise<ReadOutcome> {
     if (this.#refusal !== undefined) return err(this.#refusal)
+    if (this.#hosted[partition]?.role === 'primary') this.#counts.countRead()
     const outcome = this.#request(partition, replica, (client) => ({ kind: 'read', read, client }))
     return outcome as ReadOutcome | Promise<ReadOutcome>
   }

@@ -44,7 +44,14 @@ export type MapRead = {
   readonly space: string
   readonly partitionKey: string
   readonly sortKey?: string
+  readonly witness?: Witness | undefined
 }
+
+/**
+ * A replica's statement that it had promised no later epoch after a read began. It is what the
+ * primary would otherwise ask for, and is valid only for that read.
+ */
+export type Witness = { readonly node: NodeId; readonly epoch: number }
 
 /** A read of all entries in the partition. `*` is not a valid space name. */
 export const WHOLE_PARTITION: MapRead = { space: '*', partitionKey: '' }

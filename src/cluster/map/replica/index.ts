@@ -14,6 +14,7 @@ export type {
   ReplicaEffect,
   ReplicaInput,
   Role,
+  Witness,
 } from './effect.ts'
 export { readsBeforeChanging, WHOLE_PARTITION } from './effect.ts'
 export { RECORDS_RETAINED } from './history.ts'

@@ -178,16 +178,18 @@ export class Primary {
 
   /**
    * Replies once the engine's current state is committed, and it is certain that no later primary
-   * has replied to a client before this call.
+   * has replied to a client before the read began.
    */
-  read({ space, partitionKey, sortKey }: MapRead, client: number): void {
+  read({ space, partitionKey, sortKey, witness }: MapRead, client: number): void {
     const affectsRead = (write: InFlightWrite) => {
       if (space === WHOLE_PARTITION.space) return true
       if (sortKey === undefined) return write.space === space && write.partitionKey === partitionKey
       return write.pending.some(([name]) => name === entryName(space, partitionKey, sortKey))
     }
     const basis = this.#inFlight.findLast(affectsRead)?.version ?? this.#committed
-    this.#reads.add({ client, result: ok(basis) }, basis)
+    const { epoch, others } = this.#options
+    const hasWitness = witness?.epoch === epoch && others.includes(witness.node)
+    this.#reads.add({ client, result: ok(basis) }, basis, hasWitness)
   }
 
   /**

@@ -5,11 +5,12 @@ import type { ClientReply, NotServing } from './effect.ts'
 
 /**
  * Delays the reply to a read until two things are certain: every write that the read may have seen
- * is committed, and this node was still the primary after the read arrived.
+ * is committed, and this node was still the primary after the read began.
  *
  * Before a later primary replies to anything, `writeQuorum` replicas have promised its epoch. Any
  * `readQuorum` replicas include at least one of them, which would not confirm. One round of
  * confirmations serves all reads that arrived before it began. Later reads share the next round.
+ * A read needs no round if its `Witness` and the primary are a quorum.
  */
 export class Reads {
   readonly #options: ReadsOptions
@@ -22,13 +23,14 @@ export class Reads {
   }
 
   /** Queues a read's reply. `basis` is the last write that the read may have seen. */
-  add(response: ClientReply, basis: Version): void {
+  add(response: ClientReply, basis: Version, hasWitness = false): void {
     if (this.#waiting.length >= WAITING_MAX) {
       const reason = 'too many reads are waiting for other replicas'
       this.#options.reply({ client: response.client, result: err({ kind: 'unavailable', reason }) })
       return
     }
-    this.#waiting.push({ response, basis, ageTicks: 0, round: undefined, isConfirmed: false })
+    const isConfirmed = hasWitness && this.#options.readQuorum <= 2
+    this.#waiting.push({ response, basis, ageTicks: 0, round: undefined, isConfirmed })
     this.#startRound()
     this.release()
   }
@@ -96,7 +98,7 @@ export class Reads {
   /** Starts a confirmation round if reads need one and none is in progress. */
   #startRound(): void {
     while (this.#round === undefined) {
-      const unassigned = this.#waiting.filter(({ round }) => round === undefined)
+      const unassigned = this.#waiting.filter(({ round, isConfirmed }) => !round && !isConfirmed)
       if (unassigned.length === 0) return
       const round = { turn: this.#options.nextRequestNumber(), confirmedBy: new Set<NodeId>() }
       for (const read of unassigned) read.round = round

@@ -21,7 +21,7 @@ import { compareWriteVersions, VERSION_NONE } from '../../../base/write-version.
 import { type Quorums, quorumsOf } from '../quorum.ts'
 import { BOUNDS, type ReplicaBounds } from './bound.ts'
 import { Copy, type PendingCommit } from './copy.ts'
-import type { Placement, ReplicaEffect, ReplicaInput, ReplicaStatus } from './effect.ts'
+import type { Placement, ReplicaEffect, ReplicaInput, ReplicaStatus, Witness } from './effect.ts'
 import { EffectList } from './effect-list.ts'
 import type { RetainedRecord } from './history.ts'
 import { endOf } from './log.ts'
@@ -148,6 +148,11 @@ export class Replica {
     return records
       ?.filter((record) => record.space === space && record.partitionKey === partitionKey)
       .flatMap(({ sortKeys }) => sortKeys)
+  }
+
+  /** Returns this replica's confirmation for a read that has already begun. */
+  witness(): Witness {
+    return { node: this.#options.self, epoch: this.#copy.promised }
   }
 
   /** Reports whether an in-flight write puts or deletes the entry with this `entryName`. */

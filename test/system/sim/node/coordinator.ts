@@ -69,7 +69,10 @@ export class Coordinator {
     waiting.sent++
     const call = ++this.#callLast
     this.#waiting.set(call, waiting)
-    this.#options.call(primary, call, waiting.request)
+    const { partition, read } = waiting.request
+    const witness = this.#options.replicas.witness(partition)
+    const request = read ? { partition, read: { ...read, witness } } : waiting.request
+    this.#options.call(primary, call, request)
     machine.after(CALL_US, () => {
       if (!this.#waiting.delete(call)) return
       waiting.isUncertain = true

@@ -84,6 +84,10 @@ export class ReplicaSet {
     return this.#hosted.get(partition)?.replica.hasReachedEpoch ?? true
   }
 
+  witness(partition: PartitionId) {
+    return this.#hosted.get(partition)?.replica.witness()
+  }
+
   tick(): void {
     for (const hosted of this.#hosted.values()) {
       if (hosted.replica.isBusy) this.#step(hosted, { kind: 'tick' })
