@@ -2,7 +2,8 @@
  * `npm run bench -- cluster`: what replication costs. Three nodes beside one node, three without
  * encryption and three members of etcd, on the same machine and disk in the same run, in requests
  * for a second of processor time of all their processes; and what clients see when one node is
- * killed. Exit code 1 when a bar is missed, 2 when the machine lacks something.
+ * killed. `--only modules` compares deploys with those of 0.7.0.
+ * Exit code 1 when a bar is missed, 2 when the machine lacks something.
  */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -26,6 +27,7 @@ import {
   WORKLOADS,
   type Workload,
 } from './cluster-http.ts'
+import { measureModules } from './cluster-modules.ts'
 import {
   type CostRow,
   deathRow,
@@ -50,7 +52,7 @@ const QUICK = { pairs: 1, durationS: 2, deaths: 1, warmRunsMax: 1, mapWarmRuns: 
 
 const MAP_CLIENTS = 128
 
-const NAMES = [...WORKLOADS.map((each) => each.name), 'encryption', 'map', 'death']
+const NAMES = [...WORKLOADS.map((each) => each.name), 'encryption', 'map', 'death', 'modules']
 
 const { values: flags } = parseArgs({
   options: { ...FLAGS, only: { type: 'string', multiple: true, default: [] } },
@@ -67,6 +69,19 @@ process.exitCode = await runBench({
 })
 
 async function measure(scratch: string, running: Running): Promise<Outcome> {
+  const outcomes: Outcome[] = []
+  if (isChosen('modules')) outcomes.push(await measureModules(scratch, running, flags))
+  if (NAMES.some((name) => name !== 'modules' && isChosen(name))) {
+    outcomes.push(await measureUnderLoad(scratch, running))
+  }
+  return {
+    passed: outcomes.every(({ passed }) => passed),
+    text: outcomes.map(({ text }) => text).join(''),
+    report: Object.assign({}, ...outcomes.map(({ report }) => report)),
+  }
+}
+
+async function measureUnderLoad(scratch: string, running: Running): Promise<Outcome> {
   const cluster = await startAetherCluster(join(scratch, 'three'), flags['node-flag'], 'map')
   running.push(cluster)
   const costs: CostRow[] = []
