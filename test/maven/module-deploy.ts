@@ -6,17 +6,15 @@ export type Module = {
   readonly artifactId: string
   readonly version: string
   readonly jar: Uint8Array
-  /** The POM's elements after its coordinates. */
-  readonly pomElements?: string
 }
 
 /** Returns the nine PUTs in order: the jar, the POM and the metadata, each with two checksums. */
 export function uploadsOf(module: Module): (readonly [path: string, body: Buffer<ArrayBuffer>])[] {
-  const { groupId, artifactId, version, jar, pomElements = '' } = module
+  const { groupId, artifactId, version, jar } = module
   const directory = `${groupId.replaceAll('.', '/')}/${artifactId}`
   const file = `${directory}/${version}/${artifactId}-${version}`
   const ids = `<groupId>${groupId}</groupId><artifactId>${artifactId}</artifactId>`
-  const pom = `<project><modelVersion>4.0.0</modelVersion>${ids}<version>${version}</version>${pomElements}</project>`
+  const pom = `<project><modelVersion>4.0.0</modelVersion>${ids}<version>${version}</version></project>`
   const metadata = `<metadata>${ids}<versioning><versions><version>${version}</version></versions></versioning></metadata>`
   return [
     ...withChecksums(`${file}.jar`, Buffer.from(jar)),

@@ -146,7 +146,7 @@ export class OpenReleases {
   readonly #views = new Map<string, FilesView>()
 
   get size(): number {
-    return this.#views.values().reduce((sum, { weight }) => sum + weight.size, 0)
+    return [...this.#views.values()].reduce((sum, { weight }) => sum + weight.size, 0)
   }
 
   get(version: string): FilesView | undefined {

@@ -9,6 +9,7 @@ import { PLACEMENT_MUTANTS } from './placement-list.ts'
 import { REPLICATION_MUTANTS } from './replication-list.ts'
 import { REPOSITORY_MUTANTS } from './repository-list.ts'
 import { REVISION_MUTANTS } from './revision-list.ts'
+import { STALE_READ_MUTANTS } from './stale-read-list.ts'
 import { TASK_MUTANTS } from './task-list.ts'
 
 const ALL = [
@@ -23,6 +24,7 @@ const ALL = [
   ...PLACEMENT_MUTANTS,
   ...REPOSITORY_MUTANTS,
   ...REVISION_MUTANTS,
+  ...STALE_READ_MUTANTS,
   ...TASK_MUTANTS,
 ]
 

@@ -32,6 +32,7 @@ import { PLACEMENT_MUTANTS } from './placement-list.ts'
 import { REPLICATION_MUTANTS } from './replication-list.ts'
 import { REPOSITORY_MUTANTS } from './repository-list.ts'
 import { REVISION_MUTANTS } from './revision-list.ts'
+import { STALE_READ_MUTANTS } from './stale-read-list.ts'
 import { TASK_MUTANTS } from './task-list.ts'
 import { judge, SURVIVED, type Verdict, verdictOfProperties, verdictOfTests } from './verdict.ts'
 
@@ -133,6 +134,7 @@ const OTHERS = [
     program: undefined,
     tests: ['scheduler/scheduler', 'platform/lease'],
   },
+  { mutants: STALE_READ_MUTANTS, program: undefined, tests: ['model-based/stale-replica'] },
 ] as const
 
 /** The platform's models run with the few seeds of CI, since all seeds would exceed `TIMEOUT_MS`. */

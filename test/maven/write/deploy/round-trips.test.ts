@@ -1,0 +1,35 @@
+import { expect, test } from 'vitest'
+import { uploadsOf } from '../../module-deploy.ts'
+import { openReplicatedRepository } from '../../replicated-fixture.ts'
+
+test.each([
+  { jarBytes: 20_000, through: [1] },
+  { jarBytes: 200_000, through: [1] },
+  { jarBytes: 20_000, through: [0, 1] },
+])(
+  'a module with a jar of $jarBytes bytes needs five confirmed reads through the nodes $through',
+  async ({ jarBytes, through }) => {
+    await using cluster = await openReplicatedRepository()
+    const jar = new Uint8Array(jarBytes)
+    let turn = 0
+    const deploy = async (artifactId: string, version: string) => {
+      const reads: number[] = []
+      for (const [path, body] of uploadsOf({ groupId: 'com.acme', artifactId, version, jar })) {
+        const before = cluster.confirmedReads()
+        const node = cluster.nodes[through[turn++ % through.length]]
+        expect(['created', 'replaced', 'unchanged']).toContain(await cluster.put(node, path, body))
+        reads.push(cluster.confirmedReads() - before)
+        await cluster.replicated()
+      }
+      return reads
+    }
+    // A node confirms once that the directories and the location of an earlier deploy exist.
+    await deploy('app', '1')
+
+    const fiveReads = [1, 0, 1, 1, 0, 1, 1, 0, 0]
+    for (const version of ['2', '3', '4', '5']) {
+      expect(await deploy('app', version)).toEqual(fiveReads)
+    }
+    if (through.length === 1) expect(await deploy('new', '1')).toEqual(fiveReads)
+  },
+)
