@@ -261,7 +261,11 @@ export class ArtifactStore {
       { kind: 'put', sortKey, value, condition: 'absent' },
     ])
     if (written.ok) return ok(true)
-    return written.error.kind === 'conflict' ? ok(false) : err(storeRefusal(written.error))
+    const { error } = written
+    if (error.kind === 'conflict') return ok(false)
+    if (error.kind === 'no-space') return err(storeRefusal(error))
+    // Fail as the read would have. After an unknown outcome, callers would keep their file's blob.
+    return err(storeRefusal({ kind: 'unavailable', reason: error.reason }))
   }
 
   /**

@@ -33,3 +33,12 @@ test.each([
     if (through.length === 1) expect(await deploy('new', '1')).toEqual(fiveReads)
   },
 )
+
+test('a new directory without a majority is unavailable, as if it had been read first', async () => {
+  await using cluster = await openReplicatedRepository({ waitMs: 500 })
+  const { tree } = cluster.nodes[0]
+  await expect.poll(() => tree.add('r', 'com'), { timeout: 10_000 }).toMatchObject({ ok: true })
+  cluster.world.kill(2)
+  cluster.world.kill(3)
+  expect(await tree.add('r', 'org')).toMatchObject({ error: { kind: 'unavailable' } })
+})
