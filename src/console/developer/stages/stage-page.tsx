@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { REFUSABLE } from '../../../api-types/repository-settings.ts'
+import { SEVERITIES } from '../../../api-types/advisories-text.ts'
 import type { dropStage, publishStage, ShownStage, StageChecks } from '../../../api-types/stages.ts'
 import { ConfirmButton } from '../../admin/components/confirm-button.tsx'
 import { callRepository } from '../../api/client.ts'
@@ -17,6 +17,8 @@ import { announceWarnings, WarningList } from '../../components/warning-list.tsx
 import { showBytes, showCount } from '../../format.ts'
 import type { PageProps } from '../../page-route.ts'
 import { StageState, useStage } from './shown-stage.tsx'
+
+const THRESHOLDS = SEVERITIES.filter((severity) => severity !== 'unrated')
 
 export function StagePage({ params: { id } }: PageProps<'id'>) {
   const [checks, setChecks] = useState<StageChecks>({})
@@ -123,7 +125,7 @@ function Overview({ stage }: StageProps) {
 
 type FieldsProps = { readonly checks: StageChecks; readonly onChange: (to: StageChecks) => void }
 
-const SEVERITIES = [{ value: '', label: 'never' }, ...REFUSABLE]
+const SEVERITIES = [{ value: '', label: 'never' }, ...THRESHOLDS]
 
 function CheckFields({ checks, onChange }: FieldsProps) {
   return (
@@ -135,7 +137,7 @@ function CheckFields({ checks, onChange }: FieldsProps) {
         options={SEVERITIES}
         value={checks.failOn ?? ''}
         onChange={(text) =>
-          onChange({ ...checks, failOn: REFUSABLE.find((severity) => severity === text) })
+          onChange({ ...checks, failOn: THRESHOLDS.find((severity) => severity === text) })
         }
       />
       {checks.failOn && (
