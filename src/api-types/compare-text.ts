@@ -2,23 +2,6 @@
 import { showCount } from '../base/text.ts'
 import type { BreakingChange, Comparison } from './compare.ts'
 
-/** The kinds of breaking changes, in the order in which they are listed. */
-export const BREAK_KINDS = [
-  'removed',
-  'less-visible',
-  'descriptor-changed',
-  'supertype-removed',
-  'now-static',
-  'no-longer-static',
-  'now-final',
-  'now-sealed',
-  'now-abstract',
-  'now-interface',
-  'now-class',
-  'must-be-implemented',
-] as const
-export type BreakKind = (typeof BREAK_KINDS)[number]
-
 export function describeKind({ kind, unlessInheritedFrom }: BreakingChange): string {
   const words = kind === 'descriptor-changed' ? 'signature changed' : kind.replaceAll('-', ' ')
   return unlessInheritedFrom === undefined ? words : `possibly ${words}`

@@ -2,7 +2,7 @@
 import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
 import { Finding } from './advisories.ts'
-import { BREAK_KINDS } from './compare-text.ts'
+import { BREAK_KINDS } from './break-kinds.ts'
 import { Inventory } from './contents.ts'
 import type { Infer } from './endpoint.ts'
 import { ArchiveLocation } from './sources.ts'

@@ -9,8 +9,8 @@ import { RepositoryName } from '../api-types/tokens.ts'
 import { TrustRule } from '../api-types/trust.ts'
 import { addWebhook } from '../api-types/webhooks.ts'
 import { findUnexpanded } from '../base/unexpanded.ts'
+import { normalizeUserName } from '../base/user-name.ts'
 import { blockReason, parseBlockTarget, RepositorySchema } from '../maven/index.ts'
-import { normalizeUserName } from '../node/access/users/identity-provider.ts'
 import { isSameName, readSettings, suggestion } from '../slice/index.ts'
 import {
   type Configuration,

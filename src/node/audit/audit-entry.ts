@@ -7,8 +7,8 @@
  */
 
 import { concernsRepository } from '../../api-types/audit.ts'
+import { normalizeUserName } from '../../base/user-name.ts'
 import type { AuditEvent } from '../../slice/index.ts'
-import { normalizeUserName } from '../access/users/identity-provider.ts'
 
 export type AuditEntry = AuditEvent & {
   readonly timeMs: number

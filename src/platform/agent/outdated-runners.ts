@@ -1,5 +1,5 @@
 import { nodesWithoutInternalRoutes, type Routers } from '../routes/internal-routes.ts'
-import { RUNNER_LEVELS } from '../runner/protocol.ts'
+import { RUNNER_LEVELS } from '../runner/index.ts'
 
 /** Returns the nodes that lack features while they keep the runner of an older release. */
 export function outdatedRunners(routers: Routers) {

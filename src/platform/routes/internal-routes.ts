@@ -19,7 +19,7 @@ import {
   routingKeyOf,
 } from '../blueprint/index.ts'
 import type { PlatformRefusal } from '../refusal.ts'
-import { RUNNER_LEVELS } from '../runner/protocol.ts'
+import { RUNNER_LEVELS } from '../runner/index.ts'
 import { descriptorOf } from '../services/descriptors.ts'
 import { processesOf } from '../services/outages.ts'
 import type { Records, ServiceVersion } from '../state/records.ts'

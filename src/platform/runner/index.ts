@@ -1,3 +1,8 @@
 export type { LogLine } from './logs/log-line.ts'
-export type { InstanceSpec, InstanceState, InstanceStatus } from './protocol.ts'
+export {
+  type InstanceSpec,
+  type InstanceState,
+  type InstanceStatus,
+  RUNNER_LEVELS,
+} from './protocol.ts'
 export type { Identity as ProcessIdentity } from './system/family.ts'

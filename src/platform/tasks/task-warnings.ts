@@ -1,5 +1,5 @@
 import type { Blueprint } from '../blueprint/index.ts'
-import { userJvmOptions } from '../launch/jvm-options.ts'
+import { userJvmOptions } from '../launch/index.ts'
 
 /** The first Java version that reads all variables with JVM options. */
 const JAVA_WITH_ALL_VARIABLES = 9

@@ -9,6 +9,7 @@ const PURE_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     ...['createPrivateKey', 'createPublicKey', 'sign', 'verify'],
   ],
   'node:http': ['IncomingMessage', 'ServerResponse'],
+  'node:util': ['isDeepStrictEqual'],
   'node:zlib': [
     'crc32',
     'gunzipSync',

@@ -1,4 +1,6 @@
 /** Compares the public and protected declarations of two sets of classes. */
+
+import { BREAK_KINDS, type BreakKind } from '../../../api-types/break-kinds.ts'
 import type {
   ApiChanges,
   BreakingChange,
@@ -6,7 +8,6 @@ import type {
   ClassOutline,
   Declaration,
 } from '../../../api-types/compare.ts'
-import { BREAK_KINDS, type BreakKind } from '../../../api-types/compare-text.ts'
 import {
   CONSTRUCTOR,
   declarationOf,

@@ -2,6 +2,7 @@ import { PERSONAL_TOKEN, type Token, type TokenRequest } from '../../../api-type
 import type { SignedIn } from '../../../api-types/users.ts'
 import { assert } from '../../../base/assert.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { normalizeUserName } from '../../../base/user-name.ts'
 import type { Log } from '../../../slice/index.ts'
 import { digestOf } from '../credential.ts'
 import { showToken, withNewSecret } from '../token.ts'
@@ -11,7 +12,6 @@ import {
   type Account,
   GROUPS_MISSING,
   isPrintableName,
-  normalizeUserName,
   type SignInResult,
 } from './identity-provider.ts'
 import type { LdapProvider } from './ldap.ts'

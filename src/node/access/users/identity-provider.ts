@@ -57,11 +57,6 @@ export type IdentityProvider = {
 /** Timeout for each provider request. A sign-in makes several requests in sequence. */
 export const PROVIDER_TIMEOUT_MS = 10_000
 
-/** Normalizes a user name. Directories ignore case, so `Alice` and `alice` are the same user. */
-export function normalizeUserName(name: string): string {
-  return name.trim().toLowerCase()
-}
-
 /** Reports whether a name is safe to put into logs, records and terminal output. */
 export function isPrintableName(name: string): boolean {
   return /^\P{C}{1,256}$/u.test(name)

@@ -1,5 +1,5 @@
 import { type Client, type Entry, EqualityFilter, escapeFilter, Filter } from 'ldapts'
-import { normalizeUserName } from './identity-provider.ts'
+import { normalizeUserName } from '../../../base/user-name.ts'
 import { attributeValues } from './ldap-entry.ts'
 import type { LdapSettings } from './settings.ts'
 

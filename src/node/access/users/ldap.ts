@@ -4,13 +4,13 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
 import { Client, type Entry, escapeFilter, InvalidCredentialsError } from 'ldapts'
 import { err, ok } from '../../../base/result.ts'
+import { normalizeUserName } from '../../../base/user-name.ts'
 import { reasonOf } from '../error-reason.ts'
 import { isLoopback } from '../guard.ts'
 import {
   type Account,
   type AccountStatus,
   type IdentityProvider,
-  normalizeUserName,
   OTHER_PROVIDER,
   PROVIDER_TIMEOUT_MS,
   readSecretFile,

@@ -1,7 +1,8 @@
 /** Extracts a user's name and groups from OIDC claims, and decides who may sign in. Pure. */
 import { err, ok, type Result } from '../../../base/result.ts'
+import { normalizeUserName } from '../../../base/user-name.ts'
 import { type Claims, claimAt, hasClaim, valuesOf } from '../trust/claims.ts'
-import { isPrintableName, type Membership, normalizeUserName } from './identity-provider.ts'
+import { isPrintableName, type Membership } from './identity-provider.ts'
 import { DEFAULT_GROUPS_CLAIM, type OidcSettings } from './settings.ts'
 
 /**

@@ -11,11 +11,11 @@ import {
 import { ARTIFACT_REPO } from '../../../../api-types/repositories.ts'
 import { suggestNear } from '../../../../base/nearest.ts'
 import { err, ok } from '../../../../base/result.ts'
+import { normalizeUserName } from '../../../../base/user-name.ts'
 import type { Feature } from '../../../../cluster/index.ts'
 import { isForArtifact, PermissionIndex, targetOf } from '../../../../slice/index.ts'
 import { GRANTS_MAX } from '../../../access/grant-store.ts'
 import { validateGrant } from '../../../access/rule-faults.ts'
-import { normalizeUserName } from '../../../access/users/identity-provider.ts'
 import { type ApiRefusal, clusterFailure, conflict, notFound } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
 import {

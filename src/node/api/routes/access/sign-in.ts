@@ -9,11 +9,11 @@ import {
   startSignIn,
 } from '../../../../api-types/users.ts'
 import { err, ok, type Result } from '../../../../base/result.ts'
+import { normalizeUserName } from '../../../../base/user-name.ts'
 import type { Exchange } from '../../../../slice/index.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
 import type { AccountRefusal } from '../../../access/users/accounts.ts'
 import { type ClientAddress, clientAddressOf } from '../../../access/users/client-address.ts'
-import { normalizeUserName } from '../../../access/users/identity-provider.ts'
 import type { ApiRefusal } from '../../api-refusal.ts'
 import { queryOf } from '../../request.ts'
 import { type ApiRequest, type Route, rawRoute, route } from '../../route.ts'
