@@ -3,7 +3,7 @@
  * applied, so that changes made in Aether since then are kept. Does no I/O.
  */
 import { scryptSync } from 'node:crypto'
-import type { Grant } from '../api-types/grants.ts'
+import type { AnyGrant } from '../api-types/grants.ts'
 import { snakeCase } from '../base/text.ts'
 import {
   type Configuration,
@@ -209,7 +209,7 @@ class RunPlanner {
   /** Returns the grants to apply: new grants, and migrated grants that still exist in Aether. */
   #planGrants(repositories: Configuration['repositories']): Configuration['grants'] {
     const { wanted, state } = this.#input
-    const grants = new Map<string, Grant>()
+    const grants = new Map<string, AnyGrant>()
     for (const [name, grant] of wanted.grants) {
       const { repository } = grant
       const key = `grants ${name}`

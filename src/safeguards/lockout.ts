@@ -1,12 +1,12 @@
 /** Keeps administrators from accidentally locking themselves out. */
-import type { Grant } from '../api-types/grants.ts'
+import type { AnyGrant, Grant } from '../api-types/grants.ts'
 import type { Token } from '../api-types/tokens.ts'
 import type { User } from '../api-types/users.ts'
 
 export type AccessChange =
   | { readonly kind: 'remove-user' | 'reset-user' | 'revoke-token'; readonly name: string }
   | { readonly kind: 'set-groups'; readonly name: string; readonly groups: readonly string[] }
-  | { readonly kind: 'revoke-grants'; readonly grants: readonly Grant[] }
+  | { readonly kind: 'revoke-grants'; readonly grants: readonly AnyGrant[] }
 
 /** The lists that determine who is an administrator. */
 export type AccessLists = {

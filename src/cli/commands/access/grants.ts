@@ -57,7 +57,7 @@ export async function revoke(
   const query = parseGrant(who, action, flags, session)
   if (!query.ok) return query
   const confirmed = await confirmAccessChange(
-    { kind: 'revoke-grants', grants: [query.value].filter(isRepositoryGrant) },
+    { kind: 'revoke-grants', grants: [query.value] },
     session,
   )
   if (!confirmed.ok) return confirmed
