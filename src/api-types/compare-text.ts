@@ -4,13 +4,14 @@ import type { BreakingChange, Comparison } from './compare.ts'
 
 export function describeKind({ kind, unlessInheritedFrom }: BreakingChange): string {
   const words = kind === 'descriptor-changed' ? 'signature changed' : kind.replaceAll('-', ' ')
-  return unlessInheritedFrom === undefined ? words : `possibly ${words}`
+  if (unlessInheritedFrom === undefined) return words
+  return words.replace(/^(?:signature |supertype )?/, '$&possibly ')
 }
 
 export function describeDetail({ kind, detail, unlessInheritedFrom }: BreakingChange): string {
-  if (unlessInheritedFrom !== undefined) return `unless inherited from ${unlessInheritedFrom}`
-  if (detail === undefined) return ''
-  return kind === 'supertype-removed' ? `no longer a ${detail}` : `now ${detail}`
+  const change = detail && `${kind === 'supertype-removed' ? 'no longer a' : 'now'} ${detail}`
+  const doubt = unlessInheritedFrom && `unless inherited from ${unlessInheritedFrom}`
+  return [change, doubt].filter(Boolean).join(', ')
 }
 
 type Verdict = {

@@ -1,14 +1,17 @@
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { clientOf } from '../maven/advisories/osv/fixture.ts'
 import { buildMoney, deployReleases, SOURCE } from '../maven/compare/money.ts'
 import { type Server, startServer, temporaryDirectory } from '../support/fixture/server.ts'
 import { follow, rows } from './admin-fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 
 let server: Server
+let releases: object
 
 beforeAll(async () => {
   server = await startServer()
-  await deployReleases(server.url, server.token, await buildMoney(temporaryDirectory()))
+  releases = await buildMoney(temporaryDirectory())
+  await deployReleases(server.url, server.token, releases)
 })
 
 afterAll(() => server.stop())
@@ -71,6 +74,20 @@ test("a class hit and a jar's entries lead to the viewer", async () => {
   await follow(page, 'META-INF/MANIFEST.MF')
   await see(page, 'Manifest-Version')
   await checkPage(page, 'archive-entry')
+})
+
+test('a link keeps its line through the sign-in, and resolves latest', async () => {
+  const closed = await startServer()
+  onTestFinished(() => closed.stop())
+  await clientOf(() => closed.url, closed.token).json('access', 'require-tokens')
+  await deployReleases(closed.url, closed.token, releases)
+  const page = await openConsole(closed.url, `/sources/com.acme/money/latest/${SOURCE}#L13`, {
+    refusals: [401],
+  })
+  await page.getByLabel('Token').fill(closed.token)
+  await page.keyboard.press('Enter')
+  await marked(page, 'long factor')
+  expect(page.url()).toBe(`${closed.url}/console/sources/com.acme/money/2.0/${SOURCE}#L13`)
 })
 
 test('a missing class and missing sources are explained', async () => {

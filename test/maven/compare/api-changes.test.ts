@@ -59,10 +59,19 @@ test.each([
     [type('A', [], { superclass: 'B' }), SUB],
     ['removed A void m()'],
   ],
+  [
+    'an unknown interface may supply a lost interface, but no lost superclass',
+    [type('A', [], { ...FOREIGN, interfaces: ['I'] })],
+    [type('A', [], { interfaces: ['J'] })],
+    [
+      'supertype removed A - no longer a org.Base',
+      'supertype possibly removed A - no longer a I, unless inherited from J',
+    ],
+  ],
 ])('%s', async (_, before, after, expected) => {
   const { breaking, uncertain } = await compare(before, after)
   const lines = [...breaking, ...uncertain].map((it) =>
-    `${describeKind(it)} ${it.className} ${it.member} ${describeDetail(it)}`.trim(),
+    `${describeKind(it)} ${it.className} ${it.member ?? '-'} ${describeDetail(it)}`.trim(),
   )
   expect(lines).toEqual(expected)
 })

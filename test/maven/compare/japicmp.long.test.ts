@@ -28,13 +28,15 @@ function explainTheirs(name: string, ours, before: Hierarchy, after: Hierarchy) 
 }
 
 /** Says why japicmp does not list one of our changes for that class. */
-function explainOurs(name: string, { memberId }, before: Hierarchy) {
+function explainOurs(name: string, { memberId }, before: Hierarchy, after: Hierarchy) {
   const [className, signature] = name.split('#')
   const [type, ...supertypes] = before.ancestryOf(before.get(className.replaceAll('.', '/'))).known
-  const isInSupertype = supertypes.some(({ members }) =>
-    members.some((it) => signatureOf(it) === signature),
-  )
-  if (!isInSupertype) return undefined
+  const hadMember = ({ name }) =>
+    before.get(name)?.members.some((it) => signatureOf(it) === signature)
+  if (!supertypes.some(hadMember)) {
+    const [, ...newSupertypes] = after.ancestryOf(after.get(type.name)).known
+    return newSupertypes.some(hadMember) ? 'also removed from a new supertype' : undefined
+  }
   return type.members.some((it) => idOf(it) === memberId) ? 'override' : 'inherited'
 }
 
@@ -77,7 +79,7 @@ test.each(PAIRS)(
     const [before, after] = [new Hierarchy(old.classes), new Hierarchy(now.classes)]
     const byReason = Map.groupBy(theirs.union(ours), (name) => {
       if (!ours.has(name)) return explainTheirs(name, ours, before, after)
-      return theirs.has(name) ? 'equal' : explainOurs(name, ours.get(name), before)
+      return theirs.has(name) ? 'equal' : explainOurs(name, ours.get(name), before, after)
     })
     console.log(
       artifact,

@@ -20,7 +20,7 @@ import {
   showMember,
   visibilityOf,
 } from './declarations.ts'
-import { type Classes, Hierarchy } from './hierarchy.ts'
+import { type Classes, Hierarchy, isSuperclass } from './hierarchy.ts'
 import { JDK_TYPES } from './jdk-types.ts'
 import { FirstItems, type Pause, runSteps, type Steps } from './steps.ts'
 
@@ -121,7 +121,10 @@ function compareSupertypes(old: Side, now: Side): Difference[] {
     const supertype = old.hierarchy.get(name)
     if (supertype !== undefined && !isApiClass(supertype)) return []
     const isForeign = supertype === undefined || JDK_TYPES.has(name)
-    const supplier = isForeign ? after.unknown[0] : undefined
+    // An interface cannot supply a class.
+    const supplier = isForeign
+      ? after.unknown.find((it) => isSuperclass(after, it) || !isSuperclass(before, name))
+      : undefined
     const unlessInheritedFrom = supplier && dotted(supplier)
     return { kind: 'supertype-removed', detail: dotted(name), unlessInheritedFrom }
   })

@@ -16,6 +16,10 @@ export type Ancestry = {
   readonly names: ReadonlySet<string>
 }
 
+export function isSuperclass({ known }: Ancestry, name: string): boolean {
+  return known.some(({ superclass }) => superclass === name)
+}
+
 /** Further supertypes count as unknown. Scala's collections, which have the most, have about 50. */
 const SUPERTYPES_MAX = 200
 
@@ -91,13 +95,13 @@ export class Hierarchy {
   /** Returns an unknown supertype from which the type could inherit the member. */
   possibleSupplier(type: ClassOutline, member: MemberName, isStatic: boolean): string | undefined {
     if (member.name === CONSTRUCTOR) return undefined
-    const { known, unknown } = this.ancestryOf(type)
+    const ancestry = this.ancestryOf(type)
     // An interface passes on only static fields and instance methods.
     const needsClass = isMethod(member) === isStatic
     const fitsJdk = classesInDescriptor(member.descriptor).every((it) => /^javax?\//.test(it))
-    return unknown.find((name) => {
+    return ancestry.unknown.find((name) => {
       if (name.startsWith('java/') && !fitsJdk) return false
-      return !needsClass || known.some(({ superclass }) => superclass === name)
+      return !needsClass || isSuperclass(ancestry, name)
     })
   }
 
