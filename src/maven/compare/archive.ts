@@ -14,6 +14,9 @@ const ENTRY_BYTES_MAX = 4 * 1_024 * 1_024
 /** One read of this size covers a few hundred classes. */
 const READ_AHEAD_BYTES = 1_024 * 1_024
 
+/** The smallest buffer that zlib accepts. With room to spare, it needs no second buffer. */
+const SPARE_BYTES = 64
+
 export async function unpackEntry(
   zip: ZipSource,
   entry: ZipEntry,
@@ -24,7 +27,7 @@ export async function unpackEntry(
   if (range === undefined || entry.storedBytes === 0) return err('damaged')
   const stored = await zip.read(range)
   try {
-    const options = { maxOutputLength: entry.sizeBytes }
+    const options = { maxOutputLength: entry.sizeBytes, chunkSize: entry.sizeBytes + SPARE_BYTES }
     const bytes = entry.method === 'deflated' ? inflateRawSync(stored, options) : stored
     return crc32(bytes) === entry.crc32 ? ok(bytes) : err('damaged')
   } catch {

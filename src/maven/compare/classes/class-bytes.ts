@@ -61,7 +61,7 @@ export const TAG = {
 
 /**
  * Limit on the text that one class yields, counting every use. A small file could otherwise use one
- * long name thousands of times. The largest generated classes stay below half of it.
+ * long name thousands of times. It is about twice the size limit of a class file.
  */
 const TEXT_LENGTH_MAX = 8_000_000
 

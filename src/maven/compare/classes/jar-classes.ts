@@ -18,7 +18,7 @@ export type JarClasses = {
   readonly isMultiRelease: boolean
 }
 
-/** Limit on the estimated memory for the classes of one jar. Guava takes about 3 MB. */
+/** Limit on the estimated memory for the classes of one jar. Guava takes a few megabytes. */
 export const RETAINED_BYTES_MAX = 64 * 1_024 * 1_024
 
 /** Limit on the class files of one jar, which take some seconds to read at this size. */
