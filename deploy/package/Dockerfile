@@ -7,7 +7,8 @@
 ARG BASE=node:24-bookworm-slim
 
 FROM ${BASE} AS build
-RUN apt-get update \
+# The JDK's package needs the folder of manual pages, which a slim image may lack.
+RUN mkdir -p /usr/share/man/man1 && apt-get update \
   && apt-get install --yes --no-install-recommends default-jdk-headless libatomic1 rpm
 WORKDIR /source
 COPY package.json package-lock.json .npmrc ./

@@ -35,6 +35,8 @@ describe('a bare system with a clone', SUITE, () => {
     cpSync(await installNode(NODE_20), machine().path('/usr/local'), options)
     cpSync(await copyTrackedFiles(), machine().path(`/home/${USER}/aether`), options)
     await machine().run(`chown -R ${USER}: /home/${USER}`)
+    // Unlike a real system, the test's has no manual pages, whose folder the JDK's package needs.
+    await machine().run('mkdir -p /usr/share/man/man1')
     machine().write('/etc/apt/apt.conf.d/yes', 'APT::Get::Assume-Yes "true";\n')
 
     const [build, install] = manualBlocks('operate/install.md', 'Install and run', 'sh')
