@@ -125,7 +125,7 @@ function Overview({ stage }: StageProps) {
 
 type FieldsProps = { readonly checks: StageChecks; readonly onChange: (to: StageChecks) => void }
 
-const SEVERITIES = [{ value: '', label: 'never' }, ...THRESHOLDS]
+const FAIL_ON_OPTIONS = [{ value: '', label: 'never' }, ...THRESHOLDS]
 
 function CheckFields({ checks, onChange }: FieldsProps) {
   return (
@@ -134,7 +134,7 @@ function CheckFields({ checks, onChange }: FieldsProps) {
         name="failOn"
         label="Fail on advisories"
         hint="Applies to advisories of this severity or higher."
-        options={SEVERITIES}
+        options={FAIL_ON_OPTIONS}
         value={checks.failOn ?? ''}
         onChange={(text) =>
           onChange({ ...checks, failOn: THRESHOLDS.find((severity) => severity === text) })
