@@ -29,6 +29,9 @@ const TIME_RATIO_MAX = 0.6
 /** Long enough for both indexes, the outbox and the purge of its tombstones. */
 const SETTLE_MS = 8_000
 
+/** A new node walks the whole repository in its first minute, which no deploy causes. */
+const FIRST_JOBS_MS = 65_000
+
 /** Builds that wait for a distant node use little CPU, so a few can run at once. */
 const DISTANT_BUILDS = 4
 
@@ -64,10 +67,17 @@ export async function measureModules(
     await cluster.authorize()
     return cluster
   }
-  const rows = [
-    ...(await measureCosts(start, quick ? 30 : 200)),
-    ...(await measureTimes(start, quick ? 8 : 24)),
-  ]
+  const sides = await Promise.all([
+    start('one', { isReleased: true, isAlone: true }),
+    start('released', { isReleased: true }),
+    start('current', {}),
+  ])
+  const firstJobs = sleep(quick ? 0 : FIRST_JOBS_MS)
+  const timeRows = await measureTimes(start, quick ? 8 : 24)
+  const modules = quick ? 30 : 200
+  await warmUp(sides, modules)
+  await firstJobs
+  const rows = [...(await measureCosts(sides, modules)), ...timeRows]
   const cells = rows.map(({ title, before, now, bar, passed }) => [
     title,
     before,
@@ -82,20 +92,18 @@ export async function measureModules(
   }
 }
 
-async function measureCosts(start: Start, modules: number): Promise<Row[]> {
-  console.log('… CPU and reads per module')
-  const sides = [
-    await start('one', { isReleased: true, isAlone: true }),
-    await start('released', { isReleased: true }),
-    await start('current', {}),
-  ]
-  for (const jarKb of JAR_KB) {
-    const warmUp = { version: `0.${jarKb}`, modules, jarKb, builds: 4 }
-    await Promise.all(sides.map((side) => deploy(side, warmUp)))
-  }
+async function warmUp(sides: readonly ClusterFixture[], modules: number): Promise<void> {
+  console.log('… warm-up')
+  await Promise.all(
+    sides.map((side) => deploy(side, { version: '0', modules, jarKb: 200, builds: 4 })),
+  )
   await sleep(SETTLE_MS)
+}
+
+async function measureCosts(sides: readonly ClusterFixture[], modules: number): Promise<Row[]> {
   const rows: Row[] = []
   for (const jarKb of JAR_KB) {
+    console.log(`… CPU and reads per module of ${jarKb} KB`)
     const costs = []
     for (const side of sides)
       costs.push(await costOf(side, { version: `1.${jarKb}`, modules, jarKb }))
