@@ -87,6 +87,7 @@ export function springLiquibaseJar() {
     [`${RESOURCES}/changes.sql`]: `--liquibase formatted sql\n--changeset shop:1\n${MIGRATION}`,
     [`${RESOURCES}/application.properties`]: `spring.liquibase.enabled=false
       server.request.header.forwarded.strategy=framework
+      spring.main.lazy-initialization=true
       spring.liquibase.analytics-enabled=false
       spring.liquibase.change-log=classpath:changes.sql`,
   }

@@ -49,6 +49,7 @@ describe.skipIf(isMissing)(
         `requires = ["http-routing"]
       [slices."${name}:web:1"]
       start_timeout = "10m"
+      health = "/users"
       ${source}_${framework === 'SPRING' ? 'URL' : 'JDBC_URL'} = "jdbc:h2:tcp://127.0.0.1:${port}/${node.directory}/${name}"
       ${source}_USERNAME = "app"
       ${source}_PASSWORD = "app"
