@@ -45,7 +45,7 @@ function parseLine<T>(schema: z.ZodMiniType<T>, text: string): T {
 }
 
 async function* linesOf(body: AsyncIterable<Uint8Array> | undefined, pause: Pause) {
-  const decoder = new TextDecoder()
+  const decoder = new TextDecoder('utf-8')
   let sizeBytes = 0
   let rest = ''
   try {

@@ -2,13 +2,14 @@
  * Finds the references of a dependent that link against the old version of a library, but not
  * against the new one (JVM specification, sections 5.3.5, 5.4.3 and 5.4.4).
  */
+
+import type { BreakKind } from '../../../api-types/break-kinds.ts'
 import type {
   BreakingChange,
   BrokenReference,
   ClassMember,
   ClassOutline,
 } from '../../../api-types/compare.ts'
-import type { BreakKind } from '../../../api-types/compare-text.ts'
 import {
   CONSTRUCTOR,
   declarationOf,
