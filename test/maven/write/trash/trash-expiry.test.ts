@@ -119,7 +119,7 @@ describe('when disk space is short', () => {
     const { deploy, store, disk, repository, jar, startCore } = await openLifecycle()
     await deploy('g:a:1')
     const freeSpace = async () => ({ freeBytes: 50 * GiB, totalBytes: 100 * GiB })
-    const { remover } = startCore({ hosting: { freeSpace } })
+    const { remover } = startCore({ hosting: { freeSpace, localRestoreState: () => undefined } })
     const cause = newRemovalCause(store, { entryPoint: 'delete', name: 'alice' })
     disk.capacityBytes = 1
     const removed = await remover.remove(repository, 'g/a/1', { cause })
