@@ -1,5 +1,6 @@
-/** Real builds download and deploy through the manual's HAProxy while one of three nodes fails. */
+/** Real builds download and deploy through the manual's HAProxy while nodes fail. */
 import { createHash } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, onTestFailed, test } from 'vitest'
 import {
   type BalancedRequest,
@@ -10,7 +11,7 @@ import {
   until,
 } from '../hosts/bed.ts'
 import { Builds, type HeldBuild } from '../hosts/builds.ts'
-import { NODE_FAILURES, type NodeFailure } from '../hosts/node-failures.ts'
+import { NODE_FAILURES, type NodeFailure, TWO_ZONES, ZONE_LOSS } from '../hosts/node-failures.ts'
 import { isInstalled, MAVEN_VERSIONS, missingMaven } from './maven.ts'
 import { installMaven, maven } from './parallel-fixture.ts'
 
@@ -23,40 +24,96 @@ const GRADLE = 'gradle-current'
 /** By chance, a build may send no request to the failed node before its health check fails. */
 const ATTEMPTS_MAX = 5
 
+/** Gives each node several requests within the three seconds in which a removed node still runs. */
+const REQUEST_PAUSE_MS = 250
+
 describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
   let bed: TestBed
   let builds: Builds
   let probeCount = 0
   const programs = new Map<string, string>()
 
-  beforeAll(async () => {
-    expect(missing).toBeUndefined()
-    bed = new TestBed()
-    builds = new Builds(bed)
-    await bed.prepare()
-    await bed.startRepository()
-    await builds.prepare(maven)
-  }, 600_000)
-  afterAll(() => bed?.close())
+  describe('on three nodes', () => {
+    useBed()
 
-  // Maven 3.8 retries the fewest errors, and this failure leaves the balancer without any signal.
-  test('with Maven 3.8 when a machine vanishes', { tags: ['ci'] }, async () => {
-    const start = () => startMaven(MAVEN_3_8)
-    await expectSuccess(start, NODE_FAILURES['loses its link without a reset'], 'c', ['Maven/3.8'])
+    // Maven 3.8 retries the fewest errors, and this failure leaves the balancer without any signal.
+    test('with Maven 3.8 when a machine vanishes', { tags: ['ci'] }, async () => {
+      const start = () => startMaven(MAVEN_3_8)
+      await expectSuccess(start, NODE_FAILURES['loses its link without a reset'], 'c', [
+        'Maven/3.8',
+      ])
+    })
+
+    test.for(Object.keys(NODE_FAILURES))(
+      'with Maven 3.8, Maven 3.9 and Gradle when a node %s',
+      async (name, { skip }) => {
+        skip(!isRequired && !isInstalled(GRADLE, '--version'), `${GRADLE} is not installed`)
+        const victim = NODES[Object.keys(NODE_FAILURES).indexOf(name) % NODES.length]
+        await expectSuccess(startAll, NODE_FAILURES[name], victim, [
+          'Maven/3.8',
+          'Maven/3.9',
+          'Gradle',
+        ])
+      },
+    )
+
+    test('with every download when all nodes stall', { tags: ['ci'] }, async () => {
+      const url = `${PUBLIC_URL}/repository/releases/org/stall/1/stall-1.zip`
+      await until(async () => (await upload(url)).stderr || undefined)
+      const download = () => bed.curl(['-u', `:${bed.token}`, url])
+      const failure = NODE_FAILURES['stalls together with all others']
+      expect(await errorsDuring(failure, download)).toEqual([])
+    })
+
+    test('with every upload of curl when a node is drained', { tags: ['ci'] }, async () => {
+      const send = (at) =>
+        upload(`${PUBLIC_URL}/repository/releases/org/drain/${at}/drain-${at}.zip`)
+      expect(await errorsDuring(NODE_FAILURES['is drained'], send)).toEqual([])
+    })
   })
 
-  test.for(Object.keys(NODE_FAILURES))(
-    'with Maven 3.8, Maven 3.9 and Gradle when a node %s',
-    async (name, { skip }) => {
+  describe('on five nodes in two zones', () => {
+    useBed(TWO_ZONES)
+
+    test('with Maven 3.8, Maven 3.9 and Gradle when the smaller zone is lost', async ({ skip }) => {
       skip(!isRequired && !isInstalled(GRADLE, '--version'), `${GRADLE} is not installed`)
-      const victim = NODES[Object.keys(NODE_FAILURES).indexOf(name) % NODES.length]
-      await expectSuccess(startAll, NODE_FAILURES[name], victim, [
-        'Maven/3.8',
-        'Maven/3.9',
-        'Gradle',
+      await bed.untilFullStrength()
+      expect(JSON.parse(await bed.aether('cluster', 'status', '--json')).zones).toEqual([
+        { name: 'east', isNeededForQuorum: true, dependentPartitions: 1_024 },
+        { name: 'west', isNeededForQuorum: false, dependentPartitions: 0 },
       ])
-    },
-  )
+      await expectSuccess(startAll, ZONE_LOSS, 'west', [])
+    })
+  })
+
+  function useBed(zones?: Record<string, string>) {
+    beforeAll(async () => {
+      expect(missing).toBeUndefined()
+      bed = new TestBed(zones)
+      builds = new Builds(bed)
+      await bed.prepare()
+      await bed.startRepository()
+      await builds.prepare(maven)
+    }, 600_000)
+    afterAll(() => bed?.close())
+  }
+
+  function upload(url: string) {
+    return bed.curl(['-u', `:${bed.token}`, '-T', '-', url], 'text')
+  }
+
+  /** Sends requests that are never repeated, for as long as the failure takes. */
+  async function errorsDuring(failure: NodeFailure, send) {
+    onTestFailed(() => console.log(bed.complaints()))
+    await bed.untilFullStrength()
+    const ended = failure.begin(bed, 'c', async () => {}).then(() => true)
+    const requests = []
+    do requests.push(send(requests.length))
+    while (!(await Promise.race([ended, sleep(REQUEST_PAUSE_MS, false)])))
+    const runs = await Promise.all(requests)
+    await failure.end?.(bed, 'c')
+    return runs.filter(({ code }) => code !== 0)
+  }
 
   async function startAll(): Promise<HeldBuild[]> {
     const held = await Promise.all([

@@ -72,6 +72,14 @@ export class TestBed {
   token = ''
   readonly #exits = new Map<string, Promise<unknown>>()
   #requestLog = ''
+  readonly nodes: readonly string[]
+  readonly #zones: Record<string, string>
+
+  /** With `zones`, the nodes are its keys, which must begin with `NODES`. */
+  constructor(zones?: Record<string, string>) {
+    this.nodes = zones ? Object.keys(zones) : NODES
+    this.#zones = zones ?? {}
+  }
 
   /** Where people and builds are. */
   get client(): Machine {
@@ -84,15 +92,16 @@ export class TestBed {
     for (const name of ['program', 'haproxy']) mkdirSync(this.#path(name))
     writeFileSync(this.#path('node'), '')
     // The checkout may be in a directory that is closed to other users.
-    await this.network.start([...NODES, BALANCER, 'client'], {
+    await this.network.start([...this.nodes, BALANCER, 'client'], {
       [this.#path('program')]: ROOT,
       [this.#path('node')]: process.execPath,
       '/etc/haproxy': this.#path('haproxy'),
     })
     this.#makeCertificate('ca', ['-addext', 'keyUsage=keyCertSign'])
-    for (const name of [...NODES, BALANCER]) this.#certify(name)
-    for (const name of NODES) writeFileSync(this.#path(name, 'aether.toml'), this.#settings(name))
-    for (const name of [...NODES, 'client']) {
+    for (const name of [...this.nodes, BALANCER]) this.#certify(name)
+    for (const name of this.nodes)
+      writeFileSync(this.#path(name, 'aether.toml'), this.#settings(name))
+    for (const name of [...this.nodes, 'client']) {
       const machine = this.network.machine(name)
       await machine.administer(`chown -R ${machine.uid}:${machine.uid} .`)
     }
@@ -107,18 +116,22 @@ export class TestBed {
 
   /** Starts the nodes and HAProxy, without services and applications. */
   async startRepository(): Promise<void> {
-    const [first, ...others] = NODES as [string, ...string[]]
+    const [first, ...others] = this.nodes as [string, ...string[]]
     await this.#aetherOn(first, ['cluster', 'init', ...this.#identityOf(first)])
     this.token = JSON.parse(await this.startNode(first)).token
-    for (const name of others) {
-      const server = `https://${first}.${DOMAIN}:${PORTS.node}`
-      const invited = await this.aether('cluster', 'invite', '--server', server)
-      const [, ...command] = invited.trim().split(' ')
-      await this.#aetherOn(name, [...command, ...this.#identityOf(name)])
-      await this.startNode(name)
-    }
+    for (const name of others) await this.join(name)
     await this.untilFullStrength()
     await this.startBalancer()
+  }
+
+  /** Joins a node without data to the cluster, and starts it. */
+  async join(name: string): Promise<void> {
+    const inviter = this.nodes.find((other) => other !== name)
+    const server = `https://${inviter}.${DOMAIN}:${PORTS.node}`
+    const invited = await this.aether('cluster', 'invite', '--server', server)
+    const [, ...command] = invited.trim().split(' ')
+    await this.#aetherOn(name, [...command, ...this.#identityOf(name)])
+    await this.startNode(name)
   }
 
   /** A command of the administrator on the client, through the balancer. Resolves with its output. */
@@ -139,20 +152,20 @@ export class TestBed {
     if (code !== 0) return 'no status'
     const status = JSON.parse(stdout)
     const voters = status.members.filter(({ role }) => role === 'voter')
-    if (voters.length < NODES.length) return 'not all nodes vote yet'
+    if (voters.length < this.nodes.length) return 'not all nodes vote yet'
     return describeWeakness(status) ?? (status.partitions.moves && 'partitions move')
   }
 
   untilFullStrength(): Promise<void> {
     return until(async () => {
-      const reasons = await Promise.all(NODES.map((name) => this.weaknessAt(name)))
+      const reasons = await Promise.all(this.nodes.map((name) => this.weaknessAt(name)))
       return reasons.find((reason) => reason !== undefined)
     })
   }
 
   /** The latest warnings of the nodes and of HAProxy. */
   complaints(): string {
-    const logs = [...NODES, BALANCER].filter((name) => existsSync(this.#path(`${name}.log`)))
+    const logs = [...this.nodes, BALANCER].filter((name) => existsSync(this.#path(`${name}.log`)))
     return logs
       .flatMap((name) =>
         readFileSync(this.#path(`${name}.log`), 'utf8')
@@ -174,7 +187,8 @@ export class TestBed {
   }
 
   #identityOf(name: string): string[] {
-    return ['--id', `node-${name}`, '--advertise', `${name}.${DOMAIN}`]
+    const zone = name in this.#zones ? ['--zone', this.#zones[name]] : []
+    return ['--id', `node-${name}`, '--advertise', `${name}.${DOMAIN}`, ...zone]
   }
 
   #makeCertificate(name: string, options: readonly string[]): void {

@@ -1,4 +1,4 @@
-/** The ways in which one node of a test bed fails during builds. */
+/** The ways in which the nodes of a test bed fail during builds. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { NODES, type TestBed } from './bed.ts'
 
@@ -15,6 +15,9 @@ const FROZEN_MS = 3_000
 
 /** Just under the default `stop_delay_seconds`, so that the builds run while the node closes. */
 const STOP_DELAY_MS = 6_500
+
+/** Twice the balancer's connect timeout, as under a snapshot of all machines. */
+const STALL_MS = 4_000
 
 export const NODE_FAILURES = {
   'is killed': {
@@ -67,4 +70,40 @@ export const NODE_FAILURES = {
       await bed.startNode(victim)
     },
   },
+
+  'stalls together with all others': {
+    isAbrupt: false,
+    async begin(bed, _victim, resumeBuilds) {
+      await Promise.all(NODES.map((name) => bed.signal(name, 'STOP')))
+      await Promise.all([resumeBuilds(), sleep(STALL_MS)])
+      await Promise.all(NODES.map((name) => bed.signal(name, 'CONT')))
+    },
+  },
+
+  'is drained': {
+    isAbrupt: false,
+    async begin(bed, victim, resumeBuilds) {
+      await Promise.all([
+        bed.aether('cluster', 'drain', `node-${victim}`),
+        sleep(STOP_DELAY_MS).then(resumeBuilds),
+      ])
+      await bed.untilExited(victim)
+    },
+    async end(bed, victim) {
+      await bed.network.machine(victim).administer('mv data "$(mktemp -d -p .)"')
+      await bed.join(victim)
+    },
+  },
 } satisfies Record<string, NodeFailure>
+
+export const TWO_ZONES = { a: 'east', b: 'east', c: 'west', d: 'east', e: 'west' }
+
+/** A failure of a test bed with `TWO_ZONES`, whose victim is a zone. */
+export const ZONE_LOSS: NodeFailure = {
+  isAbrupt: false,
+  async begin(bed, zone, resumeBuilds) {
+    const victims = bed.nodes.filter((name) => TWO_ZONES[name] === zone)
+    await Promise.all(victims.map((name) => bed.signal(name, 'KILL')))
+    await resumeBuilds()
+  },
+}
