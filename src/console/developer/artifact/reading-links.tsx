@@ -6,11 +6,15 @@ import { javadocPath } from '../links.ts'
 import type { ShownArtifact } from './shown-artifact.ts'
 
 /** Renders permanent links to a version's Javadoc and sources, and to its comparison. */
-export function ReadingLinks({ shown: { artifact, version } }: { readonly shown: ShownArtifact }) {
+export function ReadingLinks({
+  shown: { artifact, version, pom },
+}: {
+  readonly shown: ShownArtifact
+}) {
   const { groupId, artifactId } = artifact
   const isFetched = version.upstream !== undefined
   // Builds rarely download these jars, so a proxy fetches them when the link is opened.
-  const mayFetchJars = isFetched && version.packaging !== 'pom' && !version.blocked
+  const mayFetchJars = isFetched && pom.packaging !== 'pom' && !version.blocked
   return (
     <>
       {(version.javadocPath || mayFetchJars) && (
