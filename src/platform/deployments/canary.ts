@@ -26,7 +26,7 @@ export function withVersion(
   version: Deployment,
   percent: number | undefined,
 ): Result<BlueprintRecord, PlatformRefusal> {
-  const failed = record && withoutCanary(record, version).failed
+  const failed = record && failedAfter(record, version)
   const scaled = carryOverScaling(record, version)
   if (percent === undefined) {
     const good = record?.state === 'healthy' ? record.desired : record?.good
@@ -66,6 +66,14 @@ export function withVersion(
     scaled,
   }
   return ok(withOutgoing(record, next))
+}
+
+/** Returns the revisions that a rollback skips, including a canary or rollout that `next` aborts. */
+function failedAfter(record: BlueprintRecord, next: Deployment): BlueprintRecord['failed'] {
+  const { state, desired, good, failed } = withoutCanary(record, next)
+  const isUnproven = state === 'changing' && good !== undefined && !isEquivalent(desired, good)
+  if (!isUnproven || isEquivalent(desired, next)) return failed
+  return [...(failed ?? []), desired.revision].slice(-FAILED_MAX)
 }
 
 /**

@@ -109,6 +109,17 @@ test('an apply fails if a colleague rolls back during its migration', async () =
   expect(pipelines.successes.map(({ revision }) => revision)).toEqual([1, 3])
 })
 
+test('a rollback skips a revision that was replaced before it served', async () => {
+  const pipelines = new Pipelines()
+  await pipelines.begin()
+  await pipelines.apply('none')
+  await pipelines.apply('none')
+  await pipelines.wait(WAIT_MS_MAX)
+  await pipelines.run('rollBack')
+  await pipelines.wait(WAIT_MS_MAX)
+  expect(pipelines.successes.map(({ env }) => env.VERSION)).toEqual(['1', '3', '1'])
+})
+
 test('a rollout is timed from its start, even if another one replaces it', async () => {
   const pipelines = new Pipelines()
   await pipelines.begin()
