@@ -188,7 +188,8 @@ export class Cleanup {
       if (shouldRemove.value) removable.push(summary)
     }
     const buildsMax = this.#buildsMax ?? Infinity
-    const withSurplus = covered.filter(({ builds }) => builds > buildsMax)
+    // A version at the limit has a surplus after its next deploy, of which the report warns.
+    const withSurplus = covered.filter(({ builds }) => builds >= buildsMax)
     return ok({ artifactDirectory, versions: summaries.value.length, removable, withSurplus })
   }
 
@@ -240,8 +241,8 @@ export class Cleanup {
       cause,
       isInUse: (artifact) => this.#rules.inUse.has(artifact),
       reasonToKeep: (artifact) => this.#candidates.reasonToKeepBuild(artifact),
-      onNeeded: (needed) => {
-        this.#noteNeeded(needed)
+      onNeeded: (needed) => this.#noteNeeded(needed),
+      onNamed: (needed) => {
         if (this.#neededBuilds.length < LISTED_MAX) this.#neededBuilds.push(needed)
       },
     })

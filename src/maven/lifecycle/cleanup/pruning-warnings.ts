@@ -5,14 +5,14 @@ import { showCount } from '../../../base/text.ts'
 import type { Needed } from '../../dependencies/stored-needs.ts'
 import type { SearchIndex } from '../../search/search-index.ts'
 import { hasIndexedUser } from './build-pruning.ts'
-import { type BuildsReport, IN_USE } from './surplus-builds.ts'
+import type { BuildsReport } from './surplus-builds.ts'
 
 export type PruningWarningParts = {
   readonly map: DistributedMap
   readonly index: Pick<SearchIndex, 'refresh'>
 }
 
-/** Number of builds that a warning names. The report lists the others as needed. */
+/** Number of builds that a warning names. It counts the others. */
 const NAMED_MAX = 10
 
 export async function pruningWarnings(
@@ -34,7 +34,7 @@ export async function pruningWarnings(
   if (unprotected.length > 0) {
     const more = unprotected.length > NAMED_MAX ? ` and ${unprotected.length - NAMED_MAX} more` : ''
     warnings.push(
-      'The next deploy of their version may permanently delete these needed builds, because ' +
+      'Later deploys of their version may permanently delete these needed builds, because ' +
         `"Used by" lists no dependent for them: ${unprotected.slice(0, NAMED_MAX).join(', ')}${more}.`,
     )
   }
@@ -45,10 +45,9 @@ async function findUnprotected(
   { map, index }: PruningWarningParts,
   neededBuilds: readonly Needed[],
 ): Promise<string[]> {
-  const notRunning = neededBuilds.filter(({ reason }) => reason !== IN_USE)
-  if (notRunning.length > 0) await index.refresh()
+  if (neededBuilds.length > 0) await index.refresh()
   const unprotected: string[] = []
-  for (const { artifact } of notRunning) {
+  for (const { artifact } of neededBuilds) {
     const isUsed = await hasIndexedUser(map, artifact)
     if (!isUsed.ok || !isUsed.value) unprotected.push(artifact)
   }

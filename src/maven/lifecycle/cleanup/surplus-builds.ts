@@ -40,6 +40,8 @@ type SurplusBuildsOptions = {
   /** Returns the reason why the build with this timestamped `g:a:v` is needed, if it is. */
   readonly reasonToKeep: (artifact: string) => string | undefined
   readonly onNeeded: (needed: Needed) => void
+  /** Called for each build that has a `reasonToKeep`, even if it is still within the limit. */
+  readonly onNamed?: (needed: Needed) => void
 }
 
 type TrimmedVersion = { readonly artifact: string; readonly builds: number; readonly bytes: number }
@@ -58,7 +60,7 @@ export type BuildsReport = Amount & {
  */
 export const LISTED_MAX = 1_000
 
-export const IN_USE = 'needed to run or roll back an application'
+const IN_USE = 'needed to run or roll back an application'
 
 /**
  * Applies `snapshot_builds_max` to stored versions. It keeps the builds that are running, needed,
@@ -118,9 +120,14 @@ export class SurplusBuilds {
     facts: ArtifactFacts,
   ): Promise<Result<readonly FileFact[], Refusal>> {
     const { store } = this.#parts
-    const { buildsMax, isInUse, reasonToKeep, onNeeded } = this.#options
+    const { buildsMax, isInUse, reasonToKeep, onNeeded, onNamed } = this.#options
     const directory = { ...idsOf(artifactDirectory), baseVersion }
     const allBuilds = new SnapshotBuilds(facts, directory)
+    for (const { version } of allBuilds.order.builds) {
+      const artifact = versionName(artifactDirectory, version)
+      const reason = reasonToKeep(artifact)
+      if (reason !== undefined) onNamed?.({ artifact, reason })
+    }
     const surplus = allBuilds.surplus(buildsMax)
     if (surplus.length === 0) return ok(surplus)
     const fallbackFiles = this.#findFallbackFiles(artifactDirectory, baseVersion, facts)

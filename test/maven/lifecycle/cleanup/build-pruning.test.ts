@@ -68,6 +68,17 @@ test('deletes nothing while the index is being rebuilt', async () => {
   expect(await stored()).toEqual([2, 3])
 })
 
+test('the preview warns of an unprotected build before it exceeds the limit', async () => {
+  const { core, index, build } = await open()
+  await build([1, 2])
+  const ids = '<groupId>g</groupId><artifactId>bom</artifactId><version>1</version>'
+  const managed = `<dependencyManagement>${dependencyOn(1)}</dependencyManagement>`
+  await core.deploy('g:bom:1', { pom: `${ids}<packaging>pom</packaging>${managed}` })
+  await expect.poll(() => index.isComplete()).toBe(true)
+  const { warnings } = unwrap(await core.runCleanup({}, { isDryRun: true }))
+  expect(warnings).toEqual([expect.stringContaining(`no dependent for them: ${nameOf(1)}.`)])
+})
+
 test('the preview names the needed builds that a deploy would delete', async () => {
   const { core, index, build } = await open()
   await build([1, 2, 3, 4])
