@@ -51,7 +51,7 @@ export function summariseUpstreams(
 
 /**
  * Returns each queried upstream's newest error that concerns the version's files or the artifact's
- * version list.
+ * version list. Other files' errors may have displaced it, so a failing upstream is always listed.
  */
 export function errorsFor(
   { told: reports }: UpstreamReports,
@@ -67,7 +67,11 @@ export function errorsFor(
   return queriedProxies.flatMap((repository) => {
     const errors = upstreams.flatMap(({ name, errors }) => (name === repository ? errors : []))
     const [newest] = errors.filter(isRelevant).sort((a, b) => b.timeMs - a.timeMs)
-    return newest === undefined ? [] : { repository, ...visibleError(newest, isAdministrator) }
+    if (newest !== undefined) return { repository, ...visibleError(newest, isAdministrator) }
+    const latest = upstreams.find((it) => it.name === repository && it.isFailing)?.errors[0]
+    // The caller may not be allowed to see the other file's path.
+    const reason = 'that request was for another file. See: aether repo status'
+    return latest === undefined ? [] : { repository, timeMs: latest.timeMs, reason }
   })
 }
 

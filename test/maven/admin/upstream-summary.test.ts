@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { summariseUpstreams } from '../../../src/maven/admin/upstream-summary.ts'
+import { errorsFor, summariseUpstreams } from '../../../src/maven/admin/upstream-summary.ts'
 
 const NOW_MS = 1_800_000_000_000
 
@@ -75,4 +75,11 @@ test.each([
   const [summary] = summariseUpstreams({ told, silent: [] }, NOW_MS).remotes
   expect(summary.advice).toContain(setting)
   expect(summary.errors).toMatchObject([{ cause }])
+})
+
+test.each([true, false])("reports another file's error only while it lasts: %s", (isFailing) => {
+  const told = [{ node: 'n1', remotes: [{ ...blockedBy('private.pom: 401'), isFailing }] }]
+  const errors = errorsFor({ told }, { artifact: 'g:a:1', asked: ['central'] }, false)
+  expect(errors.map(({ repository }) => repository)).toEqual(isFailing ? ['central'] : [])
+  expect(JSON.stringify(errors)).not.toContain('private')
 })
