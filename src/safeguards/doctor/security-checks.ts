@@ -145,7 +145,7 @@ export function checkTokens({ tokens }: Facts): Finding[] {
         good(`every token expires except ${names}; Aether requires one permanent admin token`),
       ]
     const next =
-      'keep one permanent admin token. For every other token, create a replacement that expires: aether token create <new> --role <role> --expires 90d. Then revoke the old token: aether token revoke <old>'
+      'keep one permanent admin token, not named admin. For every other token, create a replacement that expires: aether token create <new> --role <role> --expires 90d. Then revoke the old token: aether token revoke <old>'
     return [warning(`these tokens never expire: ${names}`, next)]
   })
 }
