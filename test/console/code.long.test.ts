@@ -60,6 +60,11 @@ test('a comparison shows who would break, and the changed lines', { tags: ['ci']
   await see(page, 'The sources are identical')
 })
 
+test('the oldest version is compared with the newest', { tags: ['ci'] }, async () => {
+  const page = await open('/compare/com.acme/money?to=1.4', [404])
+  await see(page, '2 of 3 checked dependents would break')
+})
+
 test("a class hit and a jar's entries lead to the viewer", async () => {
   const page = await open('/search?q=Rounding')
   await follow(page, 'com.acme.money.Rounding')

@@ -17,6 +17,12 @@ export async function chooseStoredSides(
 ): Promise<Sides> {
   const { artifact } = request
   const newer = await files.choose(artifact, request.to)
+  if (!request.to && request.from && compareVersions(request.from, newer.version) >= 0) {
+    fail(
+      'not-found',
+      `No release of ${artifact} after ${request.from} is stored. Specify both versions.`,
+    )
+  }
   const to = await openStoredSide(files, newer, pause)
   const version = request.from ?? (await versionBefore(files, newer, newer.version))
   if (version === undefined) {

@@ -156,6 +156,7 @@ describe('aether diff', () => {
 
   test.each([
     [[`${MONEY}:0.1`, '2.0'], 1, 'was not found'],
+    [[`${MONEY}:2.0`], 1, 'after 2.0 is stored'],
     [[MONEY, '1.4'], 1, 'Specify both versions'],
     [[`${MONEY}:1.4`, 'com.acme:other:2'], 2, 'different artifacts'],
     [['1.4', '2.0'], 2, 'no group:artifact'],

@@ -14,7 +14,7 @@ export function defineDiff(program: Command, run: Run): void {
   program
     .command('diff')
     .argument('<old>', 'group:artifact[:version], or a local jar')
-    .argument('[new]', 'a version, or a local jar (default: the latest release)')
+    .argument('[new]', 'a version, or a local jar (default: the latest stored release)')
     .addOption(repositoryOption())
     .description('compare two versions of a library, and name the dependents that would break')
     .option('--all', 'print whole lists instead of their first 20 entries')

@@ -1,3 +1,4 @@
+import { useEffect } from 'preact/hooks'
 import type { Comparison, compareReleases } from '../../../api-types/compare.ts'
 import { verdictOf } from '../../../api-types/compare-text.ts'
 import { callRepository } from '../../api/client.ts'
@@ -30,13 +31,19 @@ export function ComparePage({ params }: PageProps<'group' | 'artifact'>) {
     (signal) => callRepository<typeof compareReleases>('compare', request, signal),
     [request],
   )
-  if (isAnonymous && compared.problem && versions.length === 0) return <SignIn />
-
-  const { from = wantedFrom, to = wantedTo } = compared.value ?? {}
   const choose = (older: string, newer: string) => {
     setFrom(older)
     setTo(newer)
   }
+  // Before an upgrade, no older version may be stored. The page then shows that upgrade.
+  const hasNoOlder = compared.problem?.status === 404 && !wantedFrom && versions.includes(wantedTo)
+  const [newest, previous] = versions
+  useEffect(() => {
+    if (hasNoOlder && newest && previous) choose(wantedTo === newest ? previous : wantedTo, newest)
+  }, [hasNoOlder, newest, previous])
+  if (isAnonymous && compared.problem && versions.length === 0) return <SignIn />
+
+  const { from = wantedFrom, to = wantedTo } = compared.value ?? {}
   return (
     <Page
       title={`Compare ${params.artifact}`}
