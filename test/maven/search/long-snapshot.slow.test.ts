@@ -130,6 +130,7 @@ async function openIndex() {
     let remaining = writes
     const dying = {
       get: (...key) => space.get(...key),
+      peek: (...key) => space.peek(...key),
       scan: (...scan) => space.scan(...scan),
       write: async (...write) =>
         remaining-- > 0
