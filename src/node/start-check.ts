@@ -27,7 +27,7 @@ import { NodeServices } from './services/node-services.ts'
 import { LoadedSlices, linkLastVersions } from './slices.ts'
 
 const NEEDS_BUNDLED =
-  'only the bundled version of artifact-repo accepts these settings. If another version is pinned, ' +
+  'only the bundled version of the repository accepts these settings. If another version is pinned, ' +
   'the node will not start: see aether infra list'
 
 /**
