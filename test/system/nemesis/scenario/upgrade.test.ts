@@ -6,6 +6,7 @@ import { aether } from '../../../cli/fixture.ts'
 import { sendRequest } from '../../../support/fixture/cluster.ts'
 import {
   unpackReleased060Program,
+  unpackReleased070Program,
   unpackReleasedProgram,
 } from '../../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
@@ -33,10 +34,17 @@ const applyBlueprint = ({ cluster }: Arena) =>
     body: 'name = "shop"',
   })
 
+/** Each of the eight restarts takes half a minute beside other clusters on two cores. */
+const timeout = 10 * 60_000
+
 test(
-  'an upgrade from 0.6.0 may stop half-way and go back, and loses nothing',
-  { tags: ['ci'] },
-  () => upgradeFrom(unpackReleased060Program, { status: 422 }),
+  'an upgrade from 0.7.0 may stop half-way and go back, and loses nothing',
+  { tags: ['ci'], timeout },
+  () => upgradeFrom(unpackReleased070Program, { status: 422 }),
+)
+
+test('an upgrade from 0.6.0 may stop half-way and go back, and loses nothing', { timeout }, () =>
+  upgradeFrom(unpackReleased060Program, { status: 422 }),
 )
 
 test('an upgrade from 0.1.0 may stop half-way and go back, and loses nothing', () =>
