@@ -81,7 +81,7 @@ describe('tokens of a node on loopback', () => {
       409,
       expect.objectContaining({
         kind: 'name-taken',
-        next: expect.stringContaining('aether token revoke twice'),
+        next: expect.stringContaining('aether token rotate twice'),
       }),
     ])
     expect((await first.send('GET', '/api/v1/status')).status).toBe(200)
