@@ -54,7 +54,7 @@ export function ComparePage({ params }: PageProps<'group' | 'artifact'>) {
             label="From"
             versions={versions}
             value={from}
-            onChange={(version) => choose(version, to)}
+            onChange={(version) => choose(version, to || (newest ?? version))}
           />
           <VersionSelect
             label="To"
