@@ -9,8 +9,8 @@ import { startProvider } from './provider.ts'
 
 const PATIENCE = { timeout: 120_000, interval: 300 }
 
-/** These files are no archives, which indexing would read into the caches. */
-const pathOf = (name) => jarPath(name).replace(/jar$/, 'bin')
+/** The files of `infra` are not indexed, which would read them into the caches. */
+const pathOf = (name) => jarPath(name).replace('/releases/', '/infra/')
 const contentOf = (name) => bytesOf(name, 200_000)
 
 test('only a store that is silent as a whole makes reads fail early', {
