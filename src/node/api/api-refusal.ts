@@ -2,6 +2,7 @@ import type * as z from 'zod/mini'
 import type { OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { describeIssues, invalidInputsOf, type Problem } from '../../slice/index.ts'
 import { RETRY_SOON } from '../http/refusal.ts'
+import { STATUS_BY_KIND } from './error-status.ts'
 
 /** An error response of the management API. */
 export type ApiRefusal = {
@@ -12,9 +13,14 @@ export type ApiRefusal = {
 /** Result of a handler: an error to send, or undefined if the handler has sent the response. */
 export type HandlerResult = ApiRefusal | undefined | Promise<ApiRefusal | undefined>
 
+/** Returns the response for a problem. A 503 tells the client to retry soon. */
+export function refusalOf(problem: Problem): ApiRefusal {
+  return problem.status === 503 ? { problem, headers: RETRY_SOON } : { problem }
+}
+
 /** Returns a 400, for a request that is invalid regardless of the cluster's state. */
 export function badRequest(detail: string): ApiRefusal {
-  return { problem: { status: 400, title: 'Bad request', detail } }
+  return { problem: { ...STATUS_BY_KIND.invalid, detail } }
 }
 
 /** Returns a 400 for a request that fails its schema. `usage` describes a valid request. */
@@ -26,7 +32,7 @@ export function invalidRequest(error: z.core.$ZodError, usage?: string): ApiRefu
 }
 
 export function notFound(detail: string): ApiRefusal {
-  return { problem: { status: 404, title: 'Not found', detail } }
+  return { problem: { ...STATUS_BY_KIND['not-found'], detail } }
 }
 
 /** Returns a 405. `methods` is the value of the `Allow` header. */
@@ -41,7 +47,7 @@ export function methodNotAllowed(methods: string): ApiRefusal {
 
 /** Returns a 409, for a request that the current state prevents. `next` says what to do. */
 export function conflict(kind: string, detail: string, next: string): ApiRefusal {
-  return { problem: { status: 409, title: 'Conflict', detail, kind, next } }
+  return { problem: { ...STATUS_BY_KIND.conflict, detail, kind, next } }
 }
 
 /**
@@ -52,10 +58,9 @@ export function clusterFailure(
   { kind, reason }: Unavailable | OutcomeUnknown,
   next: string,
 ): ApiRefusal {
-  if (kind === 'unavailable') {
-    const problem = { status: 503, title: 'Unavailable', detail: `${reason}.`, kind, next }
-    return { problem, headers: RETRY_SOON }
-  }
-  const detail = `The operation may or may not have completed: ${reason}.`
-  return { problem: { status: 504, title: 'Outcome unknown', detail, kind, next } }
+  const detail =
+    kind === 'unavailable'
+      ? `${reason}.`
+      : `The operation may or may not have completed: ${reason}.`
+  return refusalOf({ ...STATUS_BY_KIND[kind], detail, kind, next })
 }

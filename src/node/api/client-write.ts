@@ -2,8 +2,8 @@ import type { IncomingHttpHeaders } from 'node:http'
 import type { RequestId } from '../../base/ids.ts'
 import type { NoSpace, OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { RETRY_SOON } from '../http/refusal.ts'
-import { type ApiRefusal, badRequest } from './api-refusal.ts'
+import { type ApiRefusal, badRequest, refusalOf } from './api-refusal.ts'
+import { STATUS_BY_KIND } from './error-status.ts'
 
 /** Preconditions, idempotency keys and error responses for client writes to the node's stores. */
 
@@ -74,7 +74,7 @@ export function writeRefusal(error: WriteFailure, idempotencyKey: string): ApiRe
       return unavailable(error)
     case 'no-space': {
       const detail = 'The disk is full. Nothing was written, and existing data is unaffected.'
-      return { problem: { status: 507, title: 'Disk full', detail, kind: error.kind } }
+      return { problem: { ...STATUS_BY_KIND[error.kind], detail, kind: error.kind } }
     }
     case 'full':
       return { problem: { status: 507, title: 'Full', detail: error.detail, kind: error.kind } }
@@ -82,16 +82,14 @@ export function writeRefusal(error: WriteFailure, idempotencyKey: string): ApiRe
       const detail =
         `The write may or may not have succeeded: ${error.reason}. ` +
         `Retry with Idempotency-Key: ${idempotencyKey} to apply it exactly once.`
-      // Not 503, which implies that nothing was written, and which clients retry blindly.
-      const problem = { status: 504, title: 'Outcome unknown', detail, kind: error.kind }
+      const problem = { ...STATUS_BY_KIND[error.kind], detail, kind: error.kind }
       return { problem, headers: { 'Idempotency-Key': idempotencyKey } }
     }
   }
 }
 
 export function unavailable({ kind, reason }: Unavailable): ApiRefusal {
-  const problem = { status: 503, title: 'Unavailable', detail: `${reason}. Try again.`, kind }
-  return { problem, headers: RETRY_SOON }
+  return refusalOf({ ...STATUS_BY_KIND[kind], detail: `${reason}. Try again.`, kind })
 }
 
 /**

@@ -1,35 +1,18 @@
 import { ownValue } from '../../../base/own-value.ts'
 import { challengeOf } from '../../../slice/challenge.http.ts'
 import type { AdminRefusal, Principal, Problem } from '../../../slice/index.ts'
-import { RETRY_SOON } from '../../http/refusal.ts'
-import type { ApiRefusal } from '../api-refusal.ts'
+import { type ApiRefusal, refusalOf } from '../api-refusal.ts'
+import { type ErrorStatus, STATUS_BY_KIND } from '../error-status.ts'
 
-const CONFLICT = [409, 'Conflict'] as const
-
-const STATUS: Readonly<Record<string, readonly [number, string]>> = {
-  invalid: [400, 'Bad request'],
-  forbidden: [403, 'Forbidden'],
-  'not-found': [404, 'Not found'],
-  blocked: CONFLICT,
-  conflict: CONFLICT,
-  exists: CONFLICT,
-  policy: CONFLICT,
-  'read-only': CONFLICT,
-  'too-large': [413, 'Too large'],
-  unavailable: [503, 'Unavailable'],
-  'outcome-unknown': [504, 'Outcome unknown'],
-  quota: [507, 'Quota exceeded'],
-  'no-space': [507, 'Disk full'],
-}
+const UNKNOWN_KIND: ErrorStatus = { status: 500, title: 'Failed' }
 
 /** Converts a service's refusal to an HTTP error response. */
 export function adminRefusal(refusal: AdminRefusal, principal: Principal): ApiRefusal {
   if (refusal.kind === 'forbidden' && principal.isAnonymous) return challengeOf(principal)
-  const problem = 'status' in refusal ? refusal : problemOf(refusal)
-  return problem.status === 503 ? { problem, headers: RETRY_SOON } : { problem }
+  return refusalOf('status' in refusal ? refusal : problemOf(refusal))
 }
 
 function problemOf({ kind, detail, next, inputs }: Exclude<AdminRefusal, Problem>): Problem {
-  const [status, title] = ownValue(STATUS, kind) ?? [500, 'Failed']
+  const { status, title } = ownValue<ErrorStatus>(STATUS_BY_KIND, kind) ?? UNKNOWN_KIND
   return { status, title, detail, kind, ...(next && { next }), ...(inputs && { inputs }) }
 }

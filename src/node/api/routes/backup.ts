@@ -10,8 +10,8 @@ import { Semaphore } from '../../../base/semaphore.ts'
 import { type BackupParts, BackupRefusal } from '../../backup/cluster-access.ts'
 import { ClusterSource } from '../../backup/cluster-source.ts'
 import { ClusterTarget } from '../../backup/cluster-target.ts'
-import { RETRY_SOON } from '../../http/refusal.ts'
-import { type ApiRefusal, badRequest } from '../api-refusal.ts'
+import { type ApiRefusal, badRequest, refusalOf } from '../api-refusal.ts'
+import { STATUS_BY_KIND } from '../error-status.ts'
 import { acceptStream, readBytes } from '../request.ts'
 import { type Route, rawRoute, route } from '../route.ts'
 
@@ -142,12 +142,10 @@ function sendBytes(response: ServerResponse, body: Uint8Array): undefined {
   response.end(body)
 }
 
-const STATUS_BY_KIND = {
-  invalid: [400, 'Bad request'],
-  conflict: [409, 'Conflict'],
-  unavailable: [503, 'Unavailable'],
-  'no-space': [507, 'Insufficient storage'],
-} as const
+const BACKUP_STATUS = {
+  ...STATUS_BY_KIND,
+  'no-space': { status: 507, title: 'Insufficient storage' },
+}
 
 function toRefusalOrRethrow(error: unknown): ApiRefusal {
   if (isDamage(error)) {
@@ -156,7 +154,5 @@ function toRefusalOrRethrow(error: unknown): ApiRefusal {
   }
   if (!(error instanceof BackupRefusal)) throw error
   const { kind, message: detail, next } = error
-  const [status, title] = STATUS_BY_KIND[kind]
-  const problem = { status, title, detail, kind, next }
-  return kind === 'unavailable' ? { problem, headers: RETRY_SOON } : { problem }
+  return refusalOf({ ...BACKUP_STATUS[kind], detail, kind, next })
 }
