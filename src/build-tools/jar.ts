@@ -1,11 +1,11 @@
-import type { Entry, ZipFile } from 'yauzl'
+import type { ZipFile } from 'yauzl'
 import { err, type Result } from '../base/result.ts'
 import { errorMessage } from '../base/text.ts'
 import { type Failure, fileFailure, refused } from '../client/failure.ts'
 import { POM_BYTES_MAX } from '../maven/index.ts'
 import { type ArchivedFile, listEmbeddedProjects } from '../safeguards/upload/embedded-projects.ts'
 import type { EmbeddedProject } from '../safeguards/upload/project-choice.ts'
-import { openZip } from '../slice/zip.disk.ts'
+import { openZip, readEntry } from '../slice/zip.disk.ts'
 
 /**
  * Reads the Maven projects embedded under `META-INF/maven` in a jar. Other entries are not read.
@@ -53,15 +53,4 @@ async function* listFiles(zip: ZipFile): AsyncIterable<ArchivedFile> {
   for await (const entry of zip.eachEntry()) {
     yield { name: entry.fileName, read: (bytesMax) => readEntry(zip, entry, bytesMax) }
   }
-}
-
-/** Reads a size-limited entry. The zip reader rejects entries that exceed their declared size. */
-async function readEntry(zip: ZipFile, entry: Entry, bytesMax: number): Promise<Buffer> {
-  if (entry.uncompressedSize > bytesMax) {
-    throw new Error(`${entry.fileName} has ${entry.uncompressedSize} bytes, ${bytesMax} at most`)
-  }
-  const stream = await zip.openReadStreamPromise(entry)
-  const chunks: Buffer[] = []
-  for await (const chunk of stream as AsyncIterable<Buffer>) chunks.push(chunk)
-  return Buffer.concat(chunks)
 }

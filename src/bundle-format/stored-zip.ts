@@ -3,6 +3,7 @@
  * because none can add a signature to a gigabyte-sized archive without copying it.
  */
 import { concat, utf8 } from '../base/bytes.ts'
+import { LOCAL_HEADER } from '../base/zip-directory.ts'
 
 export type ZipEntry = {
   readonly name: string
@@ -25,7 +26,7 @@ export function localHeader({
   const nameBytes = utf8(name)
   const size = clampToU32(sizeBytes)
   const fields = [
-    u32(LOCAL_HEADER_SIGNATURE),
+    u32(LOCAL_HEADER.signature),
     ...commonFields(extra),
     u32(crc32),
     u32(size),
@@ -127,7 +128,6 @@ const LIMIT_16 = 0xffff
 const LIMIT_32 = 0xffffffff
 const EMPTY = new Uint8Array()
 
-const LOCAL_HEADER_SIGNATURE = 0x04034b50
 const CENTRAL_HEADER_SIGNATURE = 0x02014b50
 const END_SIGNATURE = 0x06054b50
 const ZIP64_END_SIGNATURE = 0x06064b50

@@ -2,6 +2,7 @@ import { type FileHandle, open } from 'node:fs/promises'
 import { type Entry, openPromise } from 'yauzl'
 import { err, ok, type Result } from '../base/result.ts'
 import { errorMessage } from '../base/text.ts'
+import { LOCAL_HEADER, localHeaderLength } from '../base/zip-directory.ts'
 import type { ZipEntry } from '../bundle-format/index.ts'
 import { type Failure, fileFailure, refused } from '../client/failure.ts'
 
@@ -10,15 +11,6 @@ const BLOCK_BYTES = 1_024 * 1_024
 
 /** Maximum zip entries. A part has at most 10,000 files and a few documents. */
 const ENTRIES_MAX = 20_000
-
-/** The length of a local header without its name and extra field. */
-const LOCAL_HEADER_BYTES = 30
-
-const LOCAL_HEADER_SIGNATURE = 0x04034b50
-
-/** Offsets of the two length fields in a local header. */
-const NAME_LENGTH_OFFSET = 26
-const EXTRA_FIELD_LENGTH_OFFSET = 28
 
 /** Thrown when an entry cannot be read because the zip file is damaged or truncated. */
 export class DamagedZipError extends Error {}
@@ -46,13 +38,9 @@ export class StoredZip {
   async *streamEntry(name: string): AsyncGenerator<Buffer, undefined> {
     const entry = this.entries.get(name)
     if (entry === undefined) throw new DamagedZipError(`${name} is missing`)
-    const header = await this.#readAt(entry.offset, LOCAL_HEADER_BYTES)
-    if (header.readUInt32LE(0) !== LOCAL_HEADER_SIGNATURE) {
-      throw new DamagedZipError(`${name} has an invalid ZIP header`)
-    }
-    const nameBytes = header.readUInt16LE(NAME_LENGTH_OFFSET)
-    const extraFieldBytes = header.readUInt16LE(EXTRA_FIELD_LENGTH_OFFSET)
-    const contentOffset = entry.offset + LOCAL_HEADER_BYTES + nameBytes + extraFieldBytes
+    const headerBytes = localHeaderLength(await this.#readAt(entry.offset, LOCAL_HEADER.bytes))
+    if (headerBytes === undefined) throw new DamagedZipError(`${name} has an invalid ZIP header`)
+    const contentOffset = entry.offset + headerBytes
     for (let doneBytes = 0; doneBytes < entry.sizeBytes; ) {
       const piece = await this.#readAt(contentOffset + doneBytes, 1, entry.sizeBytes - doneBytes)
       doneBytes += piece.length

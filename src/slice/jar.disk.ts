@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto'
 import { mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { crc32 } from 'node:zlib'
 import { type Entry, fromBufferPromise, type ZipFile } from 'yauzl'
 import { writeDurably } from '../base/durable-file.disk.ts'
 import { AetherError } from '../base/fault.ts'
@@ -11,7 +10,7 @@ import { errorMessage } from '../base/text.ts'
 import type { Slice } from './definition.ts'
 import { MANIFEST_PATH, parseManifest, type SliceManifest } from './manifest.ts'
 import { DESCRIPTOR_PATH, parseDescriptor, type ServiceDescriptor } from './service/index.ts'
-import { openZip } from './zip.disk.ts'
+import { openZip, readEntry } from './zip.disk.ts'
 
 /** A slice jar: its manifest, the digest of the whole file, and the source of its module. */
 export type SliceJar = {
@@ -144,21 +143,4 @@ async function readEntries(zip: ZipFile): Promise<Map<string, Entry>> {
     entries.set(entry.fileName, entry)
   }
   return entries
-}
-
-/** Reads and verifies an entry. Returns no bytes for a missing entry. */
-async function readEntry(
-  zip: ZipFile,
-  entry: Entry | undefined,
-  bytesMax: number,
-): Promise<Buffer> {
-  if (entry === undefined) return Buffer.alloc(0)
-  if (entry.uncompressedSize > bytesMax)
-    throw new Error(`${entry.fileName} is over ${bytesMax} bytes`)
-  const parts: Buffer[] = []
-  for await (const part of await zip.openReadStreamPromise(entry)) parts.push(part as Buffer)
-  const content = Buffer.concat(parts)
-  // yauzl does not verify checksums.
-  if (crc32(content) !== entry.crc32) throw new Error(`${entry.fileName} is damaged`)
-  return content
 }

@@ -2,7 +2,9 @@ import { createReadStream } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import type { Readable } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
-import { fromRandomAccessReaderPromise, RandomAccessReader, type ZipFile } from 'yauzl'
+import { crc32 } from 'node:zlib'
+import { type Entry, fromRandomAccessReaderPromise, RandomAccessReader, type ZipFile } from 'yauzl'
+import { noteDiscardedBuffer } from '../base/garbage-collector.process.ts'
 import { type DirectoryLocation, locateDirectory, TAIL_BYTES } from '../base/zip-directory.ts'
 
 /**
@@ -22,6 +24,55 @@ export async function openZip(path: string): Promise<ZipFile> {
     await file.close()
     throw cause
   }
+}
+
+/**
+ * Streams an entry's content. Rejects at the end if its CRC-32 is wrong, since yauzl checks only the
+ * length.
+ */
+export async function* streamEntry(zip: ZipFile, entry: Entry): AsyncGenerator<Buffer> {
+  let sum = 0
+  for await (const chunk of (await zip.openReadStreamPromise(entry)) as AsyncIterable<Buffer>) {
+    sum = crc32(chunk, sum)
+    yield chunk
+    noteDiscardedBuffer(chunk.length)
+  }
+  if (sum !== entry.crc32) throw new Error(`${entry.fileName} is damaged`)
+}
+
+/**
+ * Reads a whole entry, or no bytes if it is missing. Rejects if the entry is damaged or larger than
+ * `bytesMax`.
+ */
+export async function readEntry(
+  zip: ZipFile,
+  entry: Entry | undefined,
+  bytesMax: number,
+): Promise<Buffer> {
+  if (entry !== undefined && entry.uncompressedSize > bytesMax) {
+    throw new Error(`${entry.fileName} has ${entry.uncompressedSize} bytes, ${bytesMax} at most`)
+  }
+  return readEntryStart(zip, entry, bytesMax)
+}
+
+/**
+ * Reads at most `bytesMax` bytes of an entry, or no bytes if it is missing. Only an entry that fits
+ * is checked for damage.
+ */
+export async function readEntryStart(
+  zip: ZipFile,
+  entry: Entry | undefined,
+  bytesMax: number,
+): Promise<Buffer> {
+  if (entry === undefined) return Buffer.alloc(0)
+  const chunks: Buffer[] = []
+  let sizeBytes = 0
+  for await (const chunk of streamEntry(zip, entry)) {
+    chunks.push(chunk)
+    sizeBytes += chunk.length
+    if (sizeBytes > bytesMax) break
+  }
+  return Buffer.concat(chunks).subarray(0, bytesMax)
 }
 
 const OPTIONS = { autoClose: false, lazyEntries: true }

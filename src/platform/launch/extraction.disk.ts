@@ -3,14 +3,13 @@ import { access, chmod, link, mkdir, readdir, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { crc32 } from 'node:zlib'
 import type { Entry, ZipFile } from 'yauzl'
 import { ZipFile as NewZipFile } from 'yazl'
 import { renameDurably, syncDirectory } from '../../base/durable-file.disk.ts'
 import { hashFile } from '../../base/file-digest.disk.ts'
-import { noteDiscardedBuffer } from '../../base/garbage-collector.process.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
 import { foldLine, MANIFEST_PATH, parseAttributes } from '../../slice/index.ts'
+import { streamEntry } from '../../slice/zip.disk.ts'
 import { fileNameOf, manifestOfExtracted, nameInExtracted } from './extracted.ts'
 import { readManifest, withJar } from './jar.disk.ts'
 import type { ClassPath, NestedClasses } from './program.ts'
@@ -114,7 +113,7 @@ export function extractAll(jar: string, directory: string): Promise<void> {
         if (!created.has(folder)) await makePublicDirectory(folder)
         created.add(folder)
       }
-      await writePublicFile(file, readVerified(zip, entry))
+      await writePublicFile(file, streamEntry(zip, entry))
     }
   })
 }
@@ -184,7 +183,7 @@ async function writeApplicationAndLibraries(
     const name = path.slice(nested.libraries.length)
     if (name === '' || name.includes('/')) continue
     libraries.push(`${LIBRARIES}/${name}`)
-    await writePublicFile(join(directory, LIBRARIES, name), readVerified(zip, entry))
+    await writePublicFile(join(directory, LIBRARIES, name), streamEntry(zip, entry))
   }
   const attributes = parseAttributes(await readManifest(zip, entries))
   const application = newJar(manifestOfExtracted(attributes, nested.mainClass, libraries))
@@ -199,7 +198,7 @@ async function writeApplicationAndLibraries(
       folders.add(folder)
     }
     application.addReadStreamLazy(name, { mtime: entry.getLastModDate() }, (callback) =>
-      callback(null, Readable.from(readVerified(zip, entry))),
+      callback(null, Readable.from(streamEntry(zip, entry))),
     )
   }
   application.end()
@@ -216,17 +215,6 @@ function newJar(lines: readonly string[]): NewZipFile {
   jar.on('error', (cause: Error) => (jar.outputStream as Readable).destroy(cause))
   jar.addBuffer(Buffer.from(folded.join('\r\n'), 'latin1'), MANIFEST_PATH)
   return jar
-}
-
-/** Streams an entry's content and verifies its CRC-32, since yauzl checks only the length. */
-async function* readVerified(zip: ZipFile, entry: Entry): AsyncGenerator<Buffer> {
-  let sum = 0
-  for await (const chunk of (await zip.openReadStreamPromise(entry)) as AsyncIterable<Buffer>) {
-    sum = crc32(chunk, sum)
-    yield chunk
-    noteDiscardedBuffer(chunk.length)
-  }
-  if (sum !== entry.crc32) throw new Error(`${entry.fileName} is damaged`)
 }
 
 /** Writes a world-readable file regardless of the umask, since instances run as other users. */

@@ -1,12 +1,11 @@
 import { stat } from 'node:fs/promises'
-import type { Readable } from 'node:stream'
 import type { Entry, ZipFile } from 'yauzl'
 import { boundedMap } from '../../base/bounded-map.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
 import { errorMessage } from '../../base/text.ts'
 import { MANIFEST_PATH, parseAttributes, parseManifest } from '../../slice/index.ts'
-import { openZip } from '../../slice/zip.disk.ts'
+import { openZip, readEntryStart } from '../../slice/zip.disk.ts'
 import {
   canBeUnpacked,
   classFileOf,
@@ -162,7 +161,7 @@ async function inspectSlice(
 export function readEmbeddedPom(path: string): Promise<Uint8Array | undefined> {
   return withJar(path, async (zip, entries) => {
     const poms = [...entries.values()].filter(({ fileName }) => EMBEDDED_POM.test(fileName))
-    return poms.length === 1 ? readStart(zip, poms[0], POM_BYTES_MAX) : undefined
+    return poms.length === 1 ? readEntryStart(zip, poms[0], POM_BYTES_MAX) : undefined
   }).catch(() => undefined)
 }
 
@@ -174,7 +173,7 @@ export function readDependencyList(
   return withJar(path, async (zip, entries) => {
     const name = names.find((it) => entries.has(it))
     if (name === undefined) return ok(undefined)
-    const bytes = await readStart(zip, entries.get(name), LIST_BYTES_MAX + 1)
+    const bytes = await readEntryStart(zip, entries.get(name), LIST_BYTES_MAX + 1)
     if (bytes.length <= LIST_BYTES_MAX) return ok({ name, bytes })
     return err(`${name} is larger than ${LIST_BYTES_MAX} bytes`)
   }).catch(({ message }: Error) => err(`it is damaged (${message}): build or upload it again`))
@@ -198,7 +197,7 @@ export async function readManifest(
 ): Promise<string> {
   // Java looks up the manifest case-insensitively.
   const name = [...entries.keys()].find((it) => it.toUpperCase() === MANIFEST_PATH)
-  const bytes = await readStart(zip, findEntry(entries, name), MANIFEST_BYTES_MAX)
+  const bytes = await readEntryStart(zip, findEntry(entries, name), MANIFEST_BYTES_MAX)
   // Lines are folded after 72 bytes, even inside a UTF-8 character, so unfold before decoding.
   const unfolded = bytes.toString('latin1').replace(/(\r\n|\r|\n) /g, '')
   return Buffer.from(unfolded, 'latin1').toString()
@@ -242,25 +241,9 @@ function findEntry(entries: ReadonlyMap<string, Entry>, name: string | undefined
 
 /** Returns the Java version that a class file requires, or 0 if the file is missing or too short. */
 async function readJavaVersion(zip: ZipFile, entry: Entry | undefined): Promise<number> {
-  const bytes = await readStart(zip, entry, CLASS_HEAD_BYTES)
+  const bytes = await readEntryStart(zip, entry, CLASS_HEAD_BYTES)
   if (bytes.length < CLASS_HEAD_BYTES) return 0
   return bytes.readUInt16BE(MAJOR_VERSION_POSITION) - MAJOR_VERSION_OFFSET
-}
-
-async function readStart(
-  zip: ZipFile,
-  entry: Entry | undefined,
-  bytesMax: number,
-): Promise<Buffer> {
-  if (!entry) return Buffer.alloc(0)
-  const parts: Buffer[] = []
-  let length = 0
-  for await (const part of (await zip.openReadStreamPromise(entry)) as Readable) {
-    parts.push(part)
-    length += part.length
-    if (length >= bytesMax) break
-  }
-  return Buffer.concat(parts).subarray(0, bytesMax)
 }
 
 const MIN_JAVA_VERSION = 8

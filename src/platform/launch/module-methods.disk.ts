@@ -1,5 +1,5 @@
-import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
+import { streamEntry } from '../../slice/zip.disk.ts'
 import { inspectJar, withJar } from './jar.disk.ts'
 
 /**
@@ -17,7 +17,7 @@ export async function missingMethods(
   const source = await withJar(path, async (zip, entries) => {
     const entry = entries.get(main)
     if (entry === undefined || entry.uncompressedSize > SOURCE_BYTES_MAX) return undefined
-    return text((await zip.openReadStreamPromise(entry)) as Readable)
+    return text(streamEntry(zip, entry))
   })
   if (source === undefined || RELATIVE_IMPORT.test(source)) return []
   const words = new Set(source.match(/[\w$-]+/g))
