@@ -1,4 +1,6 @@
 /** Display text and ordering for advisories. It imports no schemas, to keep the console small. */
+
+import { DAY_MS } from '../base/duration.ts'
 import { showCount } from '../base/text.ts'
 
 /** Severities, worst first. `unrated` ranks above `moderate`, because it may not be harmless. */
@@ -65,8 +67,6 @@ type Freshness = {
 
 /** Age at which the advisories count as stale. OSV changes some Maven record nearly every day. */
 const STALE_DAYS = 14
-
-const DAY_MS = 86_400_000
 
 /** Returns a warning if the loaded advisories may be out of date. */
 export function stalenessWarning(

@@ -12,6 +12,7 @@ import {
   Sha256,
 } from '../backup/index.ts'
 import { utf8 } from '../base/bytes.ts'
+import { CONTROL_VALUE_BYTES_MAX } from '../base/cluster-limits.ts'
 import { KEY_BYTES_MAX } from '../base/port.ts'
 import { BYTES, endpoint } from './endpoint.ts'
 
@@ -20,9 +21,6 @@ import { BYTES, endpoint } from './endpoint.ts'
  * these bodies in memory.
  */
 const JSON_BYTES_MAX = 64 * 1_024 * 1_024
-
-/** Size limit for a control state value. The same limit is in `cluster/control/command.ts`. */
-const CONTROL_VALUE_BYTES_MAX = 64 * 1_024
 
 const Count = z.pipe(z.string().check(z.regex(/^\d{1,15}$/)), z.transform(Number))
 const RestoreQuery = z.object({ backup: z.string().check(z.regex(BACKUP_ID)) })

@@ -1,3 +1,4 @@
+import { VOTERS_MAX } from '../base/cluster-limits.ts'
 import { showCount } from '../base/text.ts'
 import type { ClusterStatus } from './cluster.ts'
 import type { Link } from './links.ts'
@@ -10,9 +11,6 @@ type Member = ClusterStatus['members'][number]
  * behind.
  */
 const BEHIND_SLOTS_MAX = 100
-
-/** The cluster promotes learners until it has this many voters. */
-const VOTERS_MAX = 5
 
 /** The degradations that a caller accepts when it checks readiness. */
 export type Tolerance = {

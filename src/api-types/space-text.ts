@@ -1,10 +1,9 @@
 /** Text of the space report, shared by the command line and the console. */
+
+import { DAY_MS, HOUR_MS } from '../base/duration.ts'
 import { showBytes } from '../base/quantity.ts'
 import { showCount } from '../base/text.ts'
 import type { DiskForecast, Growth, SpaceConsumer, SpaceKind } from './space.ts'
-
-const HOUR_MS = 3_600_000
-const DAY_MS = 24 * HOUR_MS
 
 /** Minimum period for measuring growth. Shorter periods mostly reflect the time of day. */
 export const GROWTH_PERIOD_MS_MIN = 6 * HOUR_MS

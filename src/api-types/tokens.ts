@@ -1,4 +1,6 @@
 import * as z from 'zod/mini'
+import { DAY_MS } from '../base/duration.ts'
+import { RESOURCE_NAME } from '../base/names.ts'
 import { endpoint, type Infer, Word } from './endpoint.ts'
 
 export const Role = z.enum(['read', 'deploy', 'release', 'admin'])
@@ -12,14 +14,12 @@ export const TokenName = z
   .string()
   .check(
     z.regex(
-      /^(?!anonymous$)[a-z0-9][a-z0-9_-]{0,62}$/,
+      new RegExp(`^(?!anonymous$)${RESOURCE_NAME.source.slice('^'.length)}`),
       'must contain only lowercase letters, digits, - and _ (at most 63), and must not be "anonymous"',
     ),
   )
 
-export const RepositoryName = z
-  .string()
-  .check(z.regex(/^[a-z0-9][a-z0-9_-]{0,62}$/, 'must be a repository name'))
+export const RepositoryName = z.string().check(z.regex(RESOURCE_NAME, 'must be a repository name'))
 
 const GroupId = z
   .string()
@@ -78,8 +78,6 @@ export function looksLikeToken(text: string): boolean {
 
 /** A newly created token. This is the only response that contains the secret value. */
 export const NewToken = z.extend(Token, { token: Word, warning: z.optional(z.string()) })
-
-const DAY_MS = 86_400_000
 
 /**
  * Limit on a token's lifetime: 100 years, which keeps the expiry within the range of valid dates.

@@ -1,4 +1,5 @@
 import * as z from 'zod/mini'
+import { RESOURCE_NAME } from '../base/names.ts'
 import { endpoint, type Infer, Word } from './endpoint.ts'
 
 export const WebhookEvent = z.enum(['deploy', 'delete', 'advisory'])
@@ -10,10 +11,7 @@ export const DEFAULT_EVENTS: readonly WebhookEvent[] = ['deploy', 'delete']
 const Name = z
   .string()
   .check(
-    z.regex(
-      /^[a-z0-9][a-z0-9_-]{0,62}$/,
-      'must contain only lowercase letters, digits, - and _ (at most 63)',
-    ),
+    z.regex(RESOURCE_NAME, 'must contain only lowercase letters, digits, - and _ (at most 63)'),
   )
 
 const Webhook = z.object({

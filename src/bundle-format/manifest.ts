@@ -1,6 +1,7 @@
 import * as z from 'zod/mini'
 import type { Digest } from '../base/ids.ts'
 import { parseJson } from '../base/json.ts'
+import { RESOURCE_NAME } from '../base/names.ts'
 import { err, ok, type Result } from '../base/result.ts'
 
 /**
@@ -41,7 +42,7 @@ const Sha256 = z.pipe(
   z.transform((digest) => digest as Digest),
 )
 const Size = z.int().check(z.nonnegative())
-const RepositoryName = z.string().check(z.regex(/^[a-z0-9][a-z0-9_-]{0,62}$/))
+const RepositoryName = z.string().check(z.regex(RESOURCE_NAME))
 
 /**
  * A safe relative path in a repository. It has no empty, `.` or `..` segments, and no backslashes,

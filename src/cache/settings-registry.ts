@@ -1,9 +1,9 @@
+import { DEFAULT_REPLICAS } from '../base/cache-rules.ts'
 import { wholeCacheOf } from './partitions.ts'
 import {
   areSameSettings,
   type CacheSettings,
   type CacheUse,
-  DEFAULT_REPLICAS,
   DEFAULT_SETTINGS,
   describeSettings,
   isDatabase,

@@ -30,9 +30,6 @@ export type CacheUse = {
 /** Default settings for caches that are used without being opened, as Redis clients do. */
 export const DEFAULT_SETTINGS: CacheSettings = { eviction: 'lru' }
 
-/** Default replica count. With two copies, a cache survives the loss of one node. */
-export const DEFAULT_REPLICAS = 2
-
 /** The cache metadata that a replica needs besides the entries. */
 export type CacheDescription = {
   readonly settings: CacheSettings
@@ -85,9 +82,6 @@ export function areSameSettings(a: CacheSettings, b: CacheSettings): boolean {
   const names = Object.keys({ ...a, ...b }) as (keyof CacheSettings)[]
   return names.every((name) => a[name] === b[name])
 }
-
-/** A valid cache name: a word, or a database number for clients that support only numbers. */
-export const CACHE_NAME = /^(?:[a-z][a-z0-9_-]{0,62}|\d|1[0-5])$/
 
 /** A blueprint's database numbers. There are 16, as in Redis. */
 export const DATABASES = Array.from({ length: 16 }, (_, at) => `${at}`)

@@ -5,6 +5,7 @@ import { maySomewhere, type Principal } from '../slice/index.ts'
 import { forbidden, type Refusal, refusal } from './model/refusal.ts'
 import { findWritable } from './policy/access/writable.ts'
 import type { Repositories } from './repositories/repository.ts'
+import { PUBLIC } from './repositories/repository.ts'
 import type { ArtifactService } from './service.ts'
 import { clientActor } from './write/entry-points.ts'
 
@@ -109,9 +110,6 @@ export class JsonService {
 }
 
 type Awaitable<T> = T | Promise<T>
-
-/** The repository from which builds resolve. */
-const PUBLIC = 'public'
 
 const UNKNOWN_METHOD =
   'there is no such method; artifact-repo supports deploy, resolve, versions, exists'

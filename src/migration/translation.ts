@@ -1,4 +1,5 @@
 import type { RepositoryType } from '../api-types/repository-settings.ts'
+import { INFRA_REPOSITORY } from '../base/names.ts'
 import type { Configuration, RepositoryEntry, ServerState } from '../configuration/configuration.ts'
 import { repositoryNameFor } from '../maven/index.ts'
 import type { WhyWithheld } from './inventory.ts'
@@ -29,9 +30,6 @@ export type Target = Pick<ServerState, 'repositories' | 'declared'> & {
   readonly supportsRaw?: boolean
 }
 
-/** Reserved repository name. Nodes run the artifacts in this repository. */
-const RESERVED = 'infra'
-
 /** Maximum name length before a numeric suffix is added. */
 const STEM_LENGTH_MAX = 60
 
@@ -55,7 +53,7 @@ export function chooseNames(
     if (isRenamed(a.name) !== isRenamed(b.name)) return isRenamed(a.name) ? 1 : -1
     return a.name < b.name ? -1 : 1
   })
-  const taken = new Set([RESERVED, ...target.declared])
+  const taken = new Set([INFRA_REPOSITORY, ...target.declared])
   for (const { name, type } of unchangedFirst) {
     const valid =
       repositoryNameFor(name)

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
   childrenOf,
+  POM_BYTES_MAX,
   type Project,
   parseXml,
   textOf,
@@ -11,9 +12,6 @@ import {
 
 /** Maximum POM files read. It exceeds the largest builds, and bounds cyclic module references. */
 const MODULES_MAX = 2_000
-
-/** Maximum size of a POM, which is parsed in memory. */
-const POM_BYTES_MAX = 2 * 1_024 * 1_024
 
 /** Returns the Maven projects in the directories, including all their modules. */
 export async function readLocalProjects(

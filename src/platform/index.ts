@@ -28,9 +28,11 @@ export {
   decodeBlueprintRecord,
   decodeRecord,
   INSTANCE_KEY,
+  OLD_SECRETS,
   SERVICES,
   type ServiceRecord,
   sliceOf,
+  TASKS,
 } from './state/records.ts'
 export type { InstanceReport } from './state/report.ts'
 export { restoredTask, taskKeysOf } from './tasks/task-backup.ts'

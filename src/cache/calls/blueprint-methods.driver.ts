@@ -1,11 +1,11 @@
 import { type BlueprintCall, type Caching, CallError, defineBlueprintMethod } from 'aether/slice'
 import * as z from 'zod/mini'
+import { CACHE_NAME } from '../../base/cache-rules.ts'
 import { parseJson } from '../../base/json.ts'
 import { parseDuration } from '../../base/quantity.ts'
 import { JsonValue, methodInput } from '../../slice/service/index.ts'
 import { textIn } from '../client/replies.ts'
 import type { Argument } from '../redis/index.ts'
-import { CACHE_NAME } from '../settings.ts'
 import type { LoopbackClients } from './loopback-clients.driver.ts'
 
 const NAME_RULE =

@@ -4,3 +4,4 @@ export const WRONG_TYPE = 'WRONGTYPE Operation against a key holding the wrong k
 export const SYNTAX = 'ERR syntax error'
 export const NO_INTEGER = 'ERR value is not an integer or out of range'
 export const NO_KEY = 'ERR no such key'
+export const INVALID_OFFSET = 'ERR bit offset is not an integer or out of range'

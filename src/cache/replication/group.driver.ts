@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { DEFAULT_REPLICAS } from '../../base/cache-rules.ts'
 import { type CachePlacement, type CachesReport, nodesOfCache, unitOf } from '../cache-placement.ts'
 import type { Caches } from '../caches.ts'
 import type { ClusterView } from '../control/service-config.ts'
@@ -12,7 +13,7 @@ import {
   type PeerAnswers,
   ReplyError,
 } from '../redis/index.ts'
-import { DATABASES, DEFAULT_REPLICAS, isDatabase, spaceOf } from '../settings.ts'
+import { DATABASES, isDatabase, spaceOf } from '../settings.ts'
 import { Copies, Copy } from './copies.driver.ts'
 import { Leadership } from './leadership.ts'
 import { Peer } from './peer.driver.ts'

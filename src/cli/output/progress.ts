@@ -3,7 +3,7 @@ import type { Session } from '../session/session.ts'
 /** Minimum time between updates. Ten updates a second are enough for a terminal. */
 const INTERVAL_MS = 100
 
-const CLEAR_LINE = '\r\x1b[K'
+export const CLEAR_LINE = '\r\x1b[K'
 
 /** A progress line on stderr. Shown only on a terminal, and never with `--json`. */
 export class Progress {

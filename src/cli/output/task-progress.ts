@@ -1,11 +1,10 @@
 import { plain } from '../../client/plain.ts'
 import type { AdminProgress } from '../../slice/index.ts'
 import type { Session } from '../session/session.ts'
+import { CLEAR_LINE } from './progress.ts'
 
 /** Minimum time between lines when stderr is not a terminal, so that logs are not flooded. */
 const LOG_INTERVAL_MS = 10_000
-
-const CLEAR_LINE = '\r\x1b[K'
 
 /** Shows a server task's progress on stderr. On a terminal, a single line is updated in place. */
 export class TaskProgress implements Disposable {

@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.ts'
 import { utf8 } from '../../base/bytes.ts'
+import { CONTROL_VALUE_BYTES_MAX } from '../../base/cluster-limits.ts'
 import type { RequestId } from '../../base/ids.ts'
 import {
   type ControlOperation,
@@ -14,12 +15,6 @@ export type ControlCommand = {
   readonly preconditions: readonly ControlPrecondition[]
   readonly requestId: RequestId
 }
-
-/**
- * Maximum size of a control value. It is small because every node keeps the control state in
- * memory.
- */
-const CONTROL_VALUE_BYTES_MAX = 64 * 1_024
 
 /**
  * Maximum number of UTF-8 bytes per UTF-16 code unit. A string that fits at this ratio does not

@@ -8,7 +8,6 @@ export {
   type MembershipChange,
   type MembershipRefusal,
   type MembershipSnapshot,
-  VOTERS_MAX,
 } from './members.ts'
 export type { ProposedCommand } from './ordered-command.ts'
 export { ReplicatedControlStore } from './replicated-store.ts'

@@ -7,6 +7,8 @@
  * 3. A node id is bound to one incarnation for as long as the node is a member. A node that has
  *    lost its disk counts as a new node.
  */
+
+import { VOTERS_MAX } from '../../base/cluster-limits.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { type VoterSet, voterSet } from '../rabia/index.ts'
 
@@ -64,12 +66,6 @@ export type MembershipRefusal =
 
 /** The input of `restore`, as plain JSON. */
 export type MembershipSnapshot = { readonly epoch: number; readonly members: readonly Member[] }
-
-/**
- * Maximum number of voters. More would slow consensus without making it noticeably safer, so
- * further nodes stay learners.
- */
-export const VOTERS_MAX = 5
 
 export class Membership {
   #epoch: number

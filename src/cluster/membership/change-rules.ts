@@ -2,13 +2,10 @@
  * Decides when a membership change is advisable. Safety does not depend on these rules: each change
  * carries the epoch in which it was decided, and the log accepts at most one change per epoch.
  */
+
+import { VOTERS_MAX } from '../../base/cluster-limits.ts'
 import type { NodeId } from '../../base/ids.ts'
-import {
-  type Member,
-  type MembershipChange,
-  type MembershipSnapshot,
-  VOTERS_MAX,
-} from '../control/index.ts'
+import { type Member, type MembershipChange, type MembershipSnapshot } from '../control/index.ts'
 import { FIRST_LEVEL, LEVEL } from '../feature.ts'
 import { contains, type PartitionTable } from '../partition/index.ts'
 import { majority, quorum } from '../rabia/index.ts'

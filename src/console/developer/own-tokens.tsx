@@ -8,6 +8,7 @@ import type {
   rotateOwnToken,
   Token,
 } from '../../api-types/tokens.ts'
+import { DAY_MS } from '../../base/duration.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { ADMIN_TOKEN_IN_BUILDS } from '../../safeguards/credentials.ts'
 import { describePermission } from '../../slice/principal.ts'
@@ -155,8 +156,6 @@ function describeTokenPermissions({ isLogin, role, groupIds, repositories }: Tok
   const where = repositories && `in ${repositories.join(', ')}`
   return [role, groupIds?.join(', '), where].filter(Boolean).join(' ')
 }
-
-const DAY_MS = 86_400_000
 
 function NewToken({ onCreated }: { readonly onCreated: (token: CreatedTokenResponse) => void }) {
   const { maySomewhere } = useSession()

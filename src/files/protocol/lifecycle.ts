@@ -1,5 +1,6 @@
 /** Bucket lifecycle rules, which expire objects and incomplete uploads by key prefix. */
 
+import { DAY_MS } from '../../base/duration.ts'
 import { ok } from '../../base/result.ts'
 import { parseTimestamp } from '../../base/timestamp.ts'
 import { notImplemented, refuse, type S3Result } from '../refusal.ts'
@@ -22,8 +23,6 @@ export type LifecycleRule = {
 /** Limits on the rule count and the id length, as in S3. */
 const RULES_MAX = 1_000
 const ID_LENGTH_MAX = 255
-
-export const DAY_MS = 86_400_000
 
 /**
  * Supported children of each element. Others are rejected, as they would change a rule's meaning.

@@ -1,11 +1,7 @@
+import { DAY_MS } from '../../base/duration.ts'
 import { ok } from '../../base/result.ts'
 import { PRECONDITION_FAILED } from '../protocol/conditions.ts'
-import {
-  DAY_MS,
-  type LifecycleRule,
-  objectExpiryMs,
-  uploadExpiryMs,
-} from '../protocol/lifecycle.ts'
+import { type LifecycleRule, objectExpiryMs, uploadExpiryMs } from '../protocol/lifecycle.ts'
 import type { S3Result } from '../refusal.ts'
 import type { Buckets } from './buckets.ts'
 import { forEachRow } from './collector.ts'

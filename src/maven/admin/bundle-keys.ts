@@ -1,6 +1,7 @@
 import type { ControlOperation, OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
+import { BUNDLE_SIGNING_KEY } from '../../base/stored-names.ts'
 import { readSigningKey, type SigningKey } from '../../bundle-format/index.ts'
 import type { AdminRefusal, InlineContext } from '../../slice/index.ts'
 
@@ -10,9 +11,6 @@ export type BundleKeysParts = {
   /** Generates a private key in PEM format. */
   readonly generateKey: () => string
 }
-
-/** Control state key of the cluster's private signing key, which is stored in PEM format. */
-const SIGNING_KEY = 'mirror/signing-key'
 
 /** Prefix of the control state keys of trusted keys. The public key follows the prefix. */
 const TRUSTED_PREFIX = 'mirror/trusted/'
@@ -35,19 +33,19 @@ export class BundleKeys {
   async signingKey(): Promise<Result<SigningKey | undefined, AdminRefusal>> {
     const { bundleKeys, cluster, control, newRequestId } = this.#parts.context
     if (bundleKeys.signingKey !== undefined) return this.#readKeyFile(bundleKeys.signingKey)
-    let stored = await control.get(SIGNING_KEY)
+    let stored = await control.get(BUNDLE_SIGNING_KEY)
     if (stored.ok && stored.value === undefined) {
       if (!(await cluster.supports('mirror-keys'))) return ok(undefined)
       const value = this.#parts.generateKey()
-      const written = await control.write([{ kind: 'put', key: SIGNING_KEY, value }], {
-        preconditions: [{ key: SIGNING_KEY, revision: 'absent' }],
+      const written = await control.write([{ kind: 'put', key: BUNDLE_SIGNING_KEY, value }], {
+        preconditions: [{ key: BUNDLE_SIGNING_KEY, revision: 'absent' }],
         requestId: newRequestId(),
       })
       // A conflict means that another node has stored a key first. That key is used.
       if (!written.ok && written.error.kind !== 'conflict') {
         return err(controlStateError(written.error))
       }
-      stored = await control.get(SIGNING_KEY)
+      stored = await control.get(BUNDLE_SIGNING_KEY)
     }
     if (!stored.ok) return err(controlStateError(stored.error))
     const key = readSigningKey(stored.value?.value ?? '')

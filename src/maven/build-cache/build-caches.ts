@@ -2,6 +2,7 @@ import { disposableReference } from '../../base/disposable-reference.ts'
 import type { Jobs } from '../../base/jobs.ts'
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { BUILD_CACHE_SPACE } from '../../base/stored-names.ts'
 import type { InlineContext } from '../../slice/index.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { CacheRepository, Repositories } from '../repositories/repository.ts'
@@ -22,9 +23,6 @@ export type BuildCachesParts = Pick<InlineContext, 'map' | 'blobs' | 'metrics'> 
 }
 
 export type FoundOutput = { readonly file: CachedFile; readonly source: Source }
-
-/** Name of the map space. Backups exclude the space by this name. */
-const SPACE = 'build-cache'
 
 /**
  * Interval of the eviction job. It equals that of the trash job, which also monitors the disks, so
@@ -61,7 +59,7 @@ export class BuildCaches {
 
   constructor(parts: BuildCachesParts) {
     const { store, repositories, hosting, metrics } = parts
-    const space = parts.map.space(SPACE)
+    const space = parts.map.space(BUILD_CACHE_SPACE)
     const entries = new EntryStore(store, space)
     const counts = new RequestCounts(store, space, metrics)
     this.#parts = parts

@@ -2,10 +2,11 @@
  * Resolves a dependency to the files and versions that a build would get. Shared by advisories,
  * cleanup, stages and promotion.
  */
+
+import { INFRA_REPOSITORY } from '../../base/names.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { METADATA_FILE, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
-import { UNINDEXED_REPOSITORY } from '../policy/access/scope.ts'
 import type { Blocks } from '../policy/blocks/blocks.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import type { Reader } from '../read/reader.ts'
@@ -51,7 +52,7 @@ export function searchOrderOf(
   )
   const byName = new Map(preferred.map((member) => [member.name, member]))
   const others = [...repositories.hosted(), ...repositories.proxies()].filter(
-    ({ name }) => !byName.has(name) && name !== UNINDEXED_REPOSITORY,
+    ({ name }) => !byName.has(name) && name !== INFRA_REPOSITORY,
   )
   return [[...byName.values()], others]
 }

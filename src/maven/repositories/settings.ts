@@ -8,6 +8,7 @@ import {
   type SettingsOf,
   settingsOfType,
 } from '../../api-types/repository-settings.ts'
+import { RESOURCE_NAME } from '../../base/names.ts'
 import { parseBytes } from '../../base/quantity.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import {
@@ -57,7 +58,7 @@ const RepositoryName = z
   .string()
   .check(
     z.regex(
-      /^[a-z0-9][a-z0-9_-]{0,62}$/,
+      RESOURCE_NAME,
       'a name must be 1 to 63 characters (lowercase letters, digits, - and _), ' +
         'and must not begin with - or _',
     ),

@@ -3,14 +3,8 @@
  */
 
 import type { ControlOperation, Revision } from '../../base/port.ts'
+import { REPOSITORY_PREFIX } from '../../base/stored-names.ts'
 import type { GivenRepository } from './settings.ts'
-
-/**
- * Prefix of each repository's key. The value is JSON with the settings as the user gave them, and
- * optionally `since`. `type` is omitted for proxies. Older Aether versions cannot change a value
- * that has any other field.
- */
-const PREFIX = 'repository/'
 
 export type StoredRepository = {
   /** The settings as the user entered them, without defaults. */
@@ -31,19 +25,19 @@ export type StoredRepositories = ReadonlyMap<string, StoredRepository>
 export const DECIDED = 0 as Revision
 
 export function repositoryKey(name: string): string {
-  return PREFIX + name
+  return REPOSITORY_PREFIX + name
 }
 
 export function decodeRepositories(
   entries: readonly { key: string; value: string; revision: Revision }[],
 ): StoredRepositories {
   const decoded = entries
-    .filter(({ key }) => key.startsWith(PREFIX))
+    .filter(({ key }) => key.startsWith(REPOSITORY_PREFIX))
     .map(({ key, value, revision }) => {
       const { since = revision, ...fields } = JSON.parse(value) as { since?: Revision }
       const settings = { type: 'proxy', ...fields } as GivenRepository
       const stored = { given: settings, since, revision }
-      return [key.slice(PREFIX.length), stored] as const
+      return [key.slice(REPOSITORY_PREFIX.length), stored] as const
     })
   return new Map(decoded.sort(([, a], [, b]) => a.since - b.since))
 }

@@ -6,6 +6,7 @@ import type { SearchResult } from '../../api-types/repositories.ts'
 import type { Jobs } from '../../base/jobs.ts'
 import type { Pace } from '../../base/pace.ts'
 import { ok, type Result } from '../../base/result.ts'
+import { SEARCH_SPACE } from '../../base/stored-names.ts'
 import {
   type AdminMethod,
   createPrincipal,
@@ -34,7 +35,6 @@ import {
 import { browse } from './details/browse.ts'
 import { listDependents } from './details/dependents.ts'
 import { describePom } from './details/pom-details.ts'
-import { SEARCH_SPACE } from './index-store.ts'
 import { Popularity } from './popularity.ts'
 import { type SearchParts, search } from './search.ts'
 import { SearchIndex, type SearchIndexParts } from './search-index.ts'

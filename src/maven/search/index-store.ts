@@ -23,8 +23,6 @@ import type { ArtifactKey } from '../store/partition-key.ts'
 import type { Entry } from '../store/store.ts'
 import type { Stream } from '../store/walk.ts'
 
-export const SEARCH_SPACE = 'search'
-
 /** The bucket names: enough to spread the index over a cluster, but few enough to read them all. */
 export const BUCKETS = Array.from({ length: 16 }, (_, bucket) => String(bucket))
 

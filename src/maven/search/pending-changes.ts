@@ -1,7 +1,8 @@
 /** Tracks the artifacts that this node has changed but not yet indexed. */
+
+import { INFRA_REPOSITORY } from '../../base/names.ts'
 import type { MapOperation } from '../../base/port.ts'
 import { isSnapshot } from '../model/version.ts'
-import { UNINDEXED_REPOSITORY } from '../policy/access/scope.ts'
 import { isStageName } from '../repositories/stage-store.ts'
 import { type PartitionKey, parsePartitionKey, partitionKeyOf } from '../store/partition-key.ts'
 import { isFileKey } from '../store/record.ts'
@@ -36,7 +37,7 @@ export class PendingChanges {
   /** Records a write to an artifact's records, and reports whether it affects the index. */
   recordWrite(partitionKey: PartitionKey, operations: readonly MapOperation[]): boolean {
     const { repository, artifactDirectory } = parsePartitionKey(partitionKey)
-    if (repository === UNINDEXED_REPOSITORY || isStageName(repository)) return false
+    if (repository === INFRA_REPOSITORY || isStageName(repository)) return false
     const fileWrites = operations.filter((each) => each.kind !== 'check' && isFileKey(each.sortKey))
     for (const { sortKey } of fileWrites) {
       const versionStart = artifactDirectory.length + 1

@@ -1,5 +1,6 @@
 /** Scores artifacts by their downloads. A search uses the scores to order equally good matches. */
 import { RECENT_DAYS } from '../../api-types/contents-text.ts'
+import { DAY_MS } from '../../base/duration.ts'
 import type { Pace } from '../../base/pace.ts'
 import type { DownloadStore } from '../policy/usage/download-store.ts'
 import { type Downloads, dayOf } from '../policy/usage/downloads.ts'
@@ -30,8 +31,6 @@ const WAIT_MS = 250
  * and versions that lose a conflict.
  */
 const POM_WEIGHT = 0.01
-
-const DAY_MS = 24 * 60 * 60_000
 
 /** Sums up recent downloads on demand, and caches the scores. */
 export class Popularity {

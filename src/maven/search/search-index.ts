@@ -1,9 +1,9 @@
 /** Keeps the search index complete, by indexing each node's changes and by sweeping all records. */
 import type { Jobs } from '../../base/jobs.ts'
+import { INFRA_REPOSITORY } from '../../base/names.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { IndexerReport, InlineContext } from '../../slice/index.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
-import { UNINDEXED_REPOSITORY } from '../policy/access/scope.ts'
 import { JsonEntry } from '../store/json-entry.ts'
 import type { Tree } from '../store/tree.ts'
 import { walkDirectories } from '../store/walk.ts'
@@ -156,7 +156,7 @@ export class SearchIndex {
   async *#batches(isRebuilt: boolean): AsyncIterable<Result<UpdateRequest[], Refusal>> {
     const { repositories, tree } = this.#parts
     for (const { name: repository, type } of repositories.all()) {
-      if (type === 'group' || repository === UNINDEXED_REPOSITORY) continue
+      if (type === 'group' || repository === INFRA_REPOSITORY) continue
       const batch: UpdateRequest[] = []
       for await (const artifactDirectory of walkDirectories(tree, repository, '')) {
         if (!artifactDirectory.ok) return yield artifactDirectory

@@ -4,12 +4,12 @@
  * index does not cover them.
  */
 import type { SpaceKind } from '../../api-types/space.ts'
+import { INFRA_REPOSITORY } from '../../base/names.ts'
 import type { Pace } from '../../base/pace.ts'
 import type { MapSpace } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { BuildCaches } from '../build-cache/build-caches.ts'
 import type { Refusal } from '../model/refusal.ts'
-import { UNINDEXED_REPOSITORY } from '../policy/access/scope.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import { listActiveStages, type StageStore } from '../repositories/stage-store.ts'
 import { type CatalogEntry, catalogShards } from '../search/catalog.ts'
@@ -67,8 +67,8 @@ export async function takeInventory(
   const sources: readonly (Omit<Size, 'bytes'> & { readonly partialSizes: Stream<number> })[] = [
     {
       kind: 'hosted',
-      repository: UNINDEXED_REPOSITORY,
-      partialSizes: versionSizes(parts, [UNINDEXED_REPOSITORY]),
+      repository: INFRA_REPOSITORY,
+      partialSizes: versionSizes(parts, [INFRA_REPOSITORY]),
     },
     { kind: 'stages', partialSizes: versionSizes(parts, stageNames) },
     { kind: 'trash', partialSizes: trashSizes(parts) },
@@ -97,7 +97,7 @@ async function readCatalog(
 ): Promise<Result<Inventory, Refusal>> {
   const members = [...repositories.hosted(), ...repositories.proxies()]
   const kinds = new Map(members.map(({ name, type }) => [name, type]))
-  kinds.delete(UNINDEXED_REPOSITORY)
+  kinds.delete(INFRA_REPOSITORY)
   const sums = new Map([...kinds.keys()].map((name) => [name, 0]))
   let largest: CatalogEntry[] = []
   for await (const shard of catalogShards(searchSpace)) {

@@ -3,6 +3,8 @@
  * day. It is stored in the search index's map space, which backups omit, because the history does
  * not apply to the disks that a backup is restored to.
  */
+
+import { DAY_MS, HOUR_MS } from '../../base/duration.ts'
 import { decodeJson, encodeJson } from '../../base/json.ts'
 import { type MapOperation, type MapSpace, OPERATIONS_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -19,9 +21,6 @@ export type Sample = {
 }
 
 const PARTITION_KEY = 'space-history'
-
-const HOUR_MS = 3_600_000
-const DAY_MS = 24 * HOUR_MS
 
 /**
  * Retention: two days of hourly samples and three months of daily samples. Both limits count

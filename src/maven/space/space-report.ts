@@ -5,8 +5,9 @@
 import type { DiskForecast, Growth, SpaceKind, SpaceReport } from '../../api-types/space.ts'
 import { GROWTH_PERIOD_MS_MIN } from '../../api-types/space-text.ts'
 import { type DiskSpace, uploadFloorBytes } from '../../base/disk-shortage.ts'
+import { DAY_MS } from '../../base/duration.ts'
+import { INFRA_REPOSITORY } from '../../base/names.ts'
 import type { MemberDisk } from '../../slice/index.ts'
-import { UNINDEXED_REPOSITORY } from '../policy/access/scope.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import type { Inventory, Size } from './inventory.ts'
 import { artifactName, remedyOfArtifact, remedyOfSize } from './remedies.ts'
@@ -17,8 +18,6 @@ export type Measurement = Inventory & {
   readonly isIndexing: boolean
   readonly disks: readonly MemberDisk[]
 }
-
-const DAY_MS = 86_400_000
 
 /**
  * Longest period for growth rates. With daily samples it selects a week-old sample, so each weekday
@@ -49,7 +48,7 @@ export function reportOf(
   const consumers = sizes.map((size) => {
     const { kind, repository, bytes } = size
     // The services repository gets no remedy, because the nodes need its jars.
-    const canShrink = bytes > 0 && repository !== UNINDEXED_REPOSITORY
+    const canShrink = bytes > 0 && repository !== INFRA_REPOSITORY
     return {
       ...size,
       limitBytes: limitOf(repositories, size) || undefined,

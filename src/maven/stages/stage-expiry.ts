@@ -1,3 +1,4 @@
+import { DAY_MS } from '../../base/duration.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
 import { Completion, type CompletionParts } from '../lifecycle/publication/completion.ts'
@@ -14,8 +15,6 @@ import { deleteDirectories, deleteFiles, type StageFileParts } from './stage-fil
 
 export type ExpiryParts = CompletionParts &
   StageFileParts & { readonly guard: VersionGuard; readonly audit: AuditRecorder }
-
-const DAY_MS = 24 * 60 * 60_000
 
 /** Lifetime of an open stage: long enough to test a release candidate by hand. */
 const OPEN_DAYS = 14

@@ -2,6 +2,7 @@ import type { Token } from '../../api-types/tokens.ts'
 import type { ControlPrecondition, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { CONTENDED, retryOnConflict } from '../../base/retry-on-conflict.ts'
+import { TOKEN_PREFIX } from '../../base/stored-names.ts'
 import { type ControlAccess, ControlTable, type Row, type Unconfirmed } from './control-table.ts'
 import { digestOf } from './credential.ts'
 import {
@@ -13,7 +14,6 @@ import {
   withNewSecret,
 } from './token.ts'
 
-const PREFIX = 'tokens/'
 const ADMIN = 'admin'
 
 export type NameTaken = { readonly kind: 'name-taken' }
@@ -41,7 +41,7 @@ export class TokenStore {
   constructor(access: ControlAccess, onChange: (tokens: readonly TokenRecord[]) => void) {
     this.#table = new ControlTable({
       access,
-      prefix: PREFIX,
+      prefix: TOKEN_PREFIX,
       parse: parseToken,
       onChange: (rows) => {
         this.all = rows.map(({ value }) => value)
@@ -65,7 +65,7 @@ export class TokenStore {
    */
   async claim(text = makeTokenText()): Promise<string | undefined> {
     if ((await this.#table.load()).some(isPermanentAdministrator)) return undefined
-    return this.#createAdministrator(text, [{ key: PREFIX + ADMIN, revision: 'absent' }])
+    return this.#createAdministrator(text, [{ key: TOKEN_PREFIX + ADMIN, revision: 'absent' }])
   }
 
   /** Reports whether `text` is a cluster token. */
@@ -92,7 +92,7 @@ export class TokenStore {
   ): Promise<Result<Token & { readonly token: string }, NameTaken | Unconfirmed>> {
     const text = makeTokenText()
     const token = { ...fields, createdMs: Date.now() }
-    const key = PREFIX + token.name
+    const key = TOKEN_PREFIX + token.name
     const value = formatToken({ ...token, sha256: digestOf(text), passwordHash })
     const written = await this.#table.write(
       [{ kind: 'put', key, value }],
@@ -140,7 +140,7 @@ export class TokenStore {
       const written = await this.#table.write(
         changed.map((token) => ({
           kind: 'put',
-          key: PREFIX + token.name,
+          key: TOKEN_PREFIX + token.name,
           value: formatToken(token),
         })),
         [...preconditions, ...children.map(unchanged)],
@@ -175,7 +175,7 @@ export class TokenStore {
   ): Promise<string | undefined> {
     const sha256 = digestOf(text)
     const value = formatToken({ name: ADMIN, role: 'admin', createdMs: Date.now(), sha256 })
-    const operations = [{ kind: 'put' as const, key: PREFIX + ADMIN, value }]
+    const operations = [{ kind: 'put' as const, key: TOKEN_PREFIX + ADMIN, value }]
     const isWritten = await this.#table.writeWhenAvailable(operations, preconditions)
     return isWritten ? text : undefined
   }

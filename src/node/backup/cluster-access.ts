@@ -3,6 +3,12 @@ import type { Group } from '../../backup/index.ts'
 import { AetherError } from '../../base/fault.ts'
 import type { RequestId } from '../../base/ids.ts'
 import type { Result } from '../../base/result.ts'
+import {
+  BUILD_CACHE_SPACE,
+  DIRECTORY_SPACE,
+  LOCATION_SPACE,
+  SEARCH_SPACE,
+} from '../../base/stored-names.ts'
 import type { Cluster } from '../../cluster/cluster.driver.ts'
 import { RESTORE } from './control-keys.ts'
 
@@ -26,20 +32,6 @@ export class BackupRefusal extends AetherError {
     this.kind = kind
   }
 }
-
-/** Key space of the repository's directory entries. */
-export const DIRECTORY_SPACE = 'tree'
-
-/** Key space of the search index, which is rebuilt after a restore. */
-const SEARCH_SPACE = 'search'
-
-/** Key space of the artifact location index, which is rebuilt after a restore. */
-const LOCATION_SPACE = 'locations'
-
-/**
- * Key space of build cache entries, which builds recreate. Their blob references are disposable.
- */
-const BUILD_CACHE_SPACE = 'build-cache'
 
 /**
  * Number of partitions queried concurrently. Concurrent queries share round trips between nodes.

@@ -3,9 +3,20 @@ import type { ControlRecord, RestoreEnd } from '../../backup/index.ts'
 import { parseJsonObject } from '../../base/json.ts'
 import type { ControlOperation } from '../../base/port.ts'
 import {
+  BUNDLE_SIGNING_KEY,
+  COUNT_GAP_PREFIX,
+  REPOSITORY_PREFIX,
+  TICKET_KEY,
+  TOKEN_PREFIX,
+} from '../../base/stored-names.ts'
+import {
+  BLUEPRINTS,
   decodeBlueprintRecord,
+  OLD_SECRETS,
   pinsIn,
   restoredTask,
+  SERVICES,
+  TASKS,
   taskKeysOf,
   versionKey,
 } from '../../platform/index.ts'
@@ -23,27 +34,10 @@ export const LAST_BACKUP = 'backup/last'
 /** Key of the restore state, `<backup id> <running|finished>`. Absent if no restore was started. */
 export const RESTORE = 'backup/restore'
 
-/**
- * Key of the secret that signs one-hour links to files in jars. A restored server creates its own.
- */
-const TICKET_KEY = 'tickets/key'
-
-/** Key of the bundle signing key. Reading its public key creates it, and a restore replaces it. */
-const MIRROR_KEY = 'mirror/signing-key'
-
-/** Markers that nodes write while they cannot store download counts. */
-const COUNT_GAPS = 'downloads/unwritten/'
-
 /** Keys that adding a first administrator, or signing in, creates. */
 const ACCOUNTS = /^access\/(local-users$|refresh-key$|grant\/)/
 
-const TOKENS = 'tokens/'
-const REPOSITORIES = 'repository/'
-const PUBLIC = 'repository/public'
-const SERVICES = 'platform/service/'
-const BLUEPRINTS = 'platform/blueprint/'
-const OLD_SECRETS = 'platform/old-secret/'
-const TASKS = 'platform/task/'
+const PUBLIC = `${REPOSITORY_PREFIX}public`
 
 /**
  * Keys for members, partitions and placement. They are recomputed after a restore, because the new
@@ -62,9 +56,9 @@ export function isBackedUp(key: string): boolean {
 
 /** Reports whether a cluster that has this key can still count as empty. */
 export function isAllowedInEmptyCluster(key: string): boolean {
-  if (!isBackedUp(key) || [ORIGIN, TOKENS_REQUIRED, MIRROR_KEY].includes(key)) return true
+  if (!isBackedUp(key) || [ORIGIN, TOKENS_REQUIRED, BUNDLE_SIGNING_KEY].includes(key)) return true
   if (ACCOUNTS.test(key)) return true
-  return [TOKENS, SERVICES, COUNT_GAPS].some((prefix) => key.startsWith(prefix))
+  return [TOKEN_PREFIX, SERVICES, COUNT_GAP_PREFIX].some((prefix) => key.startsWith(prefix))
 }
 
 export type ControlPlan = RestoreEnd & {
@@ -101,11 +95,14 @@ export function planControl(
     const replaced = presentValues.get(key)
     // Keep an existing token under a new name, so that the restoring administrator is not locked
     // out.
-    if (key.startsWith(TOKENS) && replaced !== undefined && replaced !== value) {
+    if (key.startsWith(TOKEN_PREFIX) && replaced !== undefined && replaced !== value) {
       const to = unusedTokenKey(key, takenKeys)
       takenKeys.add(to)
       write.push({ kind: 'put', key: to, value: replaced })
-      renamedTokens.push({ from: key.slice(TOKENS.length), to: to.slice(TOKENS.length) })
+      renamedTokens.push({
+        from: key.slice(TOKEN_PREFIX.length),
+        to: to.slice(TOKEN_PREFIX.length),
+      })
     }
     writes.push(write)
   }
@@ -153,7 +150,7 @@ function writePhase({ key }: ControlRecord): number {
  * members, in the order in which they were added.
  */
 function addedRevision({ key, value, revision }: ControlRecord): number {
-  if (!key.startsWith(REPOSITORIES) || key === PUBLIC) return revision
+  if (!key.startsWith(REPOSITORY_PREFIX) || key === PUBLIC) return revision
   const { since } = parseFields(value)
   return typeof since === 'number' ? since : revision
 }
@@ -163,7 +160,7 @@ function addedRevision({ key, value, revision }: ControlRecord): number {
  */
 function needsListingIn(publicGroup: ControlRecord, record: ControlRecord): boolean {
   return (
-    record.key.startsWith(REPOSITORIES) &&
+    record.key.startsWith(REPOSITORY_PREFIX) &&
     record !== publicGroup &&
     addedRevision(record) <= publicGroup.revision
   )
@@ -180,7 +177,7 @@ function restoredRepository(value: string): string {
 
 /** Returns the value to restore, or undefined if the record is skipped. */
 function restoredValue({ key, value }: ControlRecord): string | undefined {
-  if (key.startsWith(REPOSITORIES)) return restoredRepository(value)
+  if (key.startsWith(REPOSITORY_PREFIX)) return restoredRepository(value)
   if (key.startsWith(TASKS)) return restoredTask(value)
   if (!key.startsWith(SERVICES)) return value
   // Drop an unfinished version change, because it refers to nodes of the old cluster.
@@ -194,7 +191,7 @@ function restoredValue({ key, value }: ControlRecord): string | undefined {
 const TOKEN_STEM_LENGTH_MAX = 40
 
 function unusedTokenKey(key: string, takenKeys: ReadonlySet<string>): string {
-  const stem = `${key.slice(0, TOKENS.length + TOKEN_STEM_LENGTH_MAX)}-before-restore`
+  const stem = `${key.slice(0, TOKEN_PREFIX.length + TOKEN_STEM_LENGTH_MAX)}-before-restore`
   for (let number = 1; ; number++) {
     const candidate = number === 1 ? stem : `${stem}-${number}`
     if (!takenKeys.has(candidate)) return candidate

@@ -8,9 +8,9 @@ import { type Backup, byPartitionKey, type Entry, Reference, Sha256 } from '../.
 import type { BackupRestore } from '../../backup/restore.driver.ts'
 import { text } from '../../base/bytes.ts'
 import { parseJson } from '../../base/json.ts'
+import { BODY_PREFIX, DIRECTORY_SPACE, FILE_SPACE } from '../../base/stored-names.ts'
 import { partitionOf } from '../../cluster/map/index.ts'
-import { DIRECTORY_SPACE } from './cluster-access.ts'
-import { BODY_PREFIX, FILE_SPACE, fileOfRecord } from './record-name.ts'
+import { fileOfRecord } from './record-name.ts'
 
 export type Losses = {
   /** Files whose content is lost, as `<repository>/<path>`. */

@@ -5,6 +5,8 @@ import { text } from '../../base/bytes.ts'
 import { concurrently } from '../../base/concurrently.ts'
 import type { PartitionId } from '../../base/ids.ts'
 import { JAVA_LIBRARY, LIBRARY_DEPLOY } from '../../base/java-library.ts'
+import { INFRA_REPOSITORY } from '../../base/names.ts'
+import { CLAIM_SPACE, DOWNLOAD_SPACE, FILE_SPACE } from '../../base/stored-names.ts'
 import { LAST_USE_SPACE } from '../access/last-use.ts'
 import { USER_SPACE } from '../access/users/user-store.ts'
 import { type BackupParts, PARTITION_CONCURRENCY, spacesOf, unwrap } from './cluster-access.ts'
@@ -60,13 +62,13 @@ function isData(entry: Entry): boolean {
  */
 function isWrittenByNodes(entry: Entry): boolean {
   const { space, partitionKey } = entry
-  if (space === 'artifacts') {
+  if (space === FILE_SPACE) {
     // Event and removal entries only record the history of files.
     if (/^(?:event|removal):/.test(entry.sortKey)) return true
-    return partitionKey.startsWith('infra/') || isBundledLibraryEntry(entry)
+    return partitionKey.startsWith(`${INFRA_REPOSITORY}/`) || isBundledLibraryEntry(entry)
   }
-  if (space === 'claims') return partitionKey === 'derivation' || isBuiltInClaim(entry)
-  if (space === LAST_USE_SPACE || space === 'downloads') return true
+  if (space === CLAIM_SPACE) return partitionKey === 'derivation' || isBuiltInClaim(entry)
+  if (space === LAST_USE_SPACE || space === DOWNLOAD_SPACE) return true
   return space === 'audit' || (space === 'platform' && partitionKey.startsWith('audit '))
 }
 
@@ -74,7 +76,7 @@ function isBuiltInClaim({ sortKey, value }: Entry): boolean {
   const { groupId, artifactId } = JAVA_LIBRARY
   if (sortKey === groupId || sortKey === `${groupId}:${artifactId}`) return true
   const { repository } = JSON.parse(text(value)) as { readonly repository: string }
-  return repository === 'infra'
+  return repository === INFRA_REPOSITORY
 }
 
 /**

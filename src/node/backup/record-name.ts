@@ -1,16 +1,7 @@
 /** Human-readable names for damaged records. */
+
+import { BODY_PREFIX, FILE_SPACE } from '../../base/stored-names.ts'
 import type { RecordKey } from '../../cluster/verify/index.ts'
-
-/**
- * Key space of the repository's files. The partition key is `<repository>/<directory>`, and the
- * sort key is the path.
- */
-export const FILE_SPACE = 'artifacts'
-
-/**
- * Sort key prefix for the content of a small file. Other keys with a colon do not belong to files.
- */
-export const BODY_PREFIX = 'body:'
 
 /** Returns `<repository>/<path>` of the file that the record belongs to, if any. */
 export function fileOfRecord({ space, partitionKey, sortKey }: RecordKey): string | undefined {

@@ -2,6 +2,7 @@ import { constants, readFileSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import * as z from 'zod'
 import type { NodeId } from '../../base/ids.ts'
+import { NODE_NAME } from '../../base/names.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { errorMessage } from '../../base/text.ts'
@@ -27,7 +28,7 @@ export type ClusterConfig = Peering & {
  */
 export const Name = z
   .string()
-  .regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'must be at most 63 lowercase letters, digits and -')
+  .regex(NODE_NAME, 'must be at most 63 lowercase letters, digits and -')
 
 export const Address = z.string().refine((text) => isAddress(text), 'must be host:port')
 

@@ -1,17 +1,12 @@
 /** Determines the cluster address that a node advertises and the address that it listens on. */
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
+import { CLUSTER_PORT_OFFSET } from '../../base/cluster-limits.ts'
 import { AetherError } from '../../base/fault.ts'
 import { type Address, formatAddress, parseAddress } from '../../cluster/wire/index.ts'
 import { PORT_MAX } from '../../slice/service/index.ts'
 import { isLoopback, isWildcard } from '../access/guard.ts'
 import type { Config } from '../config/config.ts'
-
-/**
- * Offset of the default cluster port from the HTTP port, as in 8080 and 8090. Nodes on one machine
- * have different HTTP ports, and so get different cluster ports.
- */
-const CLUSTER_PORT_OFFSET = 10
 
 /**
  * Fallback cluster port, used if the HTTP port is 0, privileged (such as 443) or too high for the

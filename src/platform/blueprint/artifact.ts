@@ -11,7 +11,7 @@ export function sliceNameOf(artifactId: string): string {
     .replace(/-+$/, '')
 }
 
-const NAME_LENGTH_MAX = 40
+export const NAME_LENGTH_MAX = 40
 
 /**
  * Pattern for valid names. It is strict because names appear in URLs, file names and environment

@@ -1,4 +1,5 @@
 import * as z from 'zod'
+import { CACHE_NAME, DEFAULT_REPLICAS, REPLICAS_MAX } from '../../base/cache-rules.ts'
 import { parseBytes, parseDuration } from '../../base/quantity.ts'
 import { quantity, readSettings } from '../../slice/index.ts'
 import type { Fault } from './fault.ts'
@@ -34,7 +35,7 @@ export function readCaches(
   const named = entries.flatMap(([name, table]) => {
     if (!isTable(table)) return []
     const path = ['caches', name]
-    if (!NAME.test(name)) faults.push({ path, detail: `"${name}" ${NAME_RULE}` })
+    if (!CACHE_NAME.test(name)) faults.push({ path, detail: `"${name}" ${NAME_RULE}` })
     const isDatabase = /^\d/.test(name)
     const config = readCacheTable(table, path, isDatabase ? databases : {}, faults)
     return [[name, config] as const]
@@ -92,9 +93,6 @@ function isTable(value: unknown): boolean {
   return typeof value === 'object' && !Array.isArray(value) && !(value instanceof Date)
 }
 
-const DEFAULT_REPLICAS = 2
-/** Maximum number of replicas in a row of the caching service's partition table. */
-const REPLICAS_MAX = 5
 const REPLICAS_RULE = `must be a whole number from 1 to ${REPLICAS_MAX}`
 const ReplicaCount = z.int(REPLICAS_RULE).min(1, REPLICAS_RULE).max(REPLICAS_MAX, REPLICAS_RULE)
 const ENTRIES_RULE = 'must be a whole number above 0'
@@ -124,7 +122,6 @@ const Table = z.strictObject({
   maxEntries: z.int(ENTRIES_RULE).min(1, ENTRIES_RULE).optional(),
 })
 
-const NAME = /^(?:[a-z][a-z0-9_-]{0,62}|\d|1[0-5])$/
 const NAME_RULE =
   'is not a database number from 0 to 15 or a cache name such as prices or page-parts'
 const DATABASE_NOT_PARTITIONABLE =

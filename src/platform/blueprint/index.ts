@@ -1,5 +1,5 @@
 export { parseSliceArtifact } from '../../slice/index.ts'
-export { sliceNameOf } from './artifact.ts'
+export { NAME as SLICE_NAME, NAME_LENGTH_MAX, sliceNameOf } from './artifact.ts'
 export type { Autoscaling } from './autoscaling.ts'
 export { chooseSlice, unknownPortIn } from './before-rollout.ts'
 export * from './blueprint.ts'

@@ -1,5 +1,6 @@
 import { utf8 } from '../../base/bytes.ts'
 import type { Digest } from '../../base/ids.ts'
+import { INFRA_REPOSITORY } from '../../base/names.ts'
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import {
@@ -62,9 +63,6 @@ export type ServiceSources = {
   readonly compare: (a: string, b: string) => number
 }
 
-/** The repository that stores infrastructure services as ordinary artifacts. */
-const REPOSITORY = 'infra'
-
 /** Provides service jars, from the `infra` repository or bundled with this node. */
 export class ServiceCatalog {
   readonly bundled: ServiceSources['bundled']
@@ -85,15 +83,15 @@ export class ServiceCatalog {
 
   /** Returns the versions in the repository by service, ascending. */
   storedVersions(): ReturnType<Artifacts['list']> {
-    return this.#artifacts.list(REPOSITORY, SERVICE_GROUP)
+    return this.#artifacts.list(INFRA_REPOSITORY, SERVICE_GROUP)
   }
 
   /** Stores a bundled jar with a minimal POM, which the repository needs to list the version. */
   async store({ name, version, read }: Bundled): Promise<Result<void, PlatformRefusal>> {
-    const jar = await this.#artifacts.store(REPOSITORY, artifactOf(name, version), read())
+    const jar = await this.#artifacts.store(INFRA_REPOSITORY, artifactOf(name, version), read())
     if (!jar.ok) return err(unavailable(jar.error.detail))
     const artifact = artifactOf(name, `pom:${version}`)
-    const pom = await this.#artifacts.store(REPOSITORY, artifact, pomOf(name, version))
+    const pom = await this.#artifacts.store(INFRA_REPOSITORY, artifact, pomOf(name, version))
     return pom.ok ? pom : err(unavailable(pom.error.detail))
   }
 
@@ -149,7 +147,7 @@ export class ServiceCatalog {
     version: string,
     isDryRun: boolean,
   ): Promise<Result<AsyncIterable<Uint8Array>, PlatformRefusal>> {
-    const stored = await this.#artifacts.open(artifactOf(name, version), REPOSITORY)
+    const stored = await this.#artifacts.open(artifactOf(name, version), INFRA_REPOSITORY)
     if (stored.ok) return ok(stored.value.bytes)
     const bundled = (await this.bundled()).filter((it) => it.name === name)
     const found = bundled.find((it) => it.version === version)

@@ -5,7 +5,8 @@
  */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { BUCKETS, SEARCH_SPACE } from '../../../src/maven/search/index-store.ts'
+import { SEARCH_SPACE } from '../../../src/base/stored-names.ts'
+import { BUCKETS } from '../../../src/maven/search/index-store.ts'
 import { pomOf, profilesOf } from '../dependencies/poms.ts'
 import { openLifecycle, pathsOf, unwrap } from '../lifecycle-fixture.ts'
 

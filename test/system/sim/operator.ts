@@ -1,7 +1,8 @@
 /** Who changes the members, as an administrator does through any node: again and again until it has happened. */
+
+import { VOTERS_MAX } from '../../../src/base/cluster-limits.ts'
 import type { NodeId } from '../../../src/base/ids.ts'
 import type { MembershipChange, MembershipSnapshot } from '../../../src/cluster/control/members.ts'
-import { VOTERS_MAX } from '../../../src/cluster/control/members.ts'
 import {
   decodeSnapshot,
   type LogRecord,

@@ -1,13 +1,11 @@
 import { ownValue } from '../../../base/own-value.ts'
 import { spanOf } from '../../engine.ts'
-import type { Commands } from '../command.ts'
-import { NO_INTEGER, SYNTAX } from '../errors.ts'
+import { type Commands, KEY } from '../command.ts'
+import { INVALID_OFFSET, NO_INTEGER, SYNTAX } from '../errors.ts'
 import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { STRING } from '../values.ts'
 import { replaceValue } from './string.ts'
-
-const KEY = [1, 1, 1] as const
 
 /** Commands that treat a string as a bitmap. Bit 0 is the highest bit of the first byte. */
 export const BIT_COMMANDS: Commands = {
@@ -26,8 +24,6 @@ export const BIT_COMMANDS: Commands = {
   bitpos: { arity: -3, keys: KEY, run: bitpos },
   bitop: { arity: -4, keys: [2, -1, 1], isWrite: true, run: bitop },
 }
-
-const INVALID_OFFSET = 'ERR bit offset is not an integer or out of range'
 
 /** Parses the request's bit offset. Returns undefined if it is malformed or out of range. */
 function parseOffset(client: Client): number | undefined {

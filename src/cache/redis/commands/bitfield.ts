@@ -1,10 +1,8 @@
-import type { Commands } from '../command.ts'
-import { NO_INTEGER, SYNTAX } from '../errors.ts'
+import { type Commands, KEY } from '../command.ts'
+import { INVALID_OFFSET, NO_INTEGER, SYNTAX } from '../errors.ts'
 import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { replaceValue } from './string.ts'
-
-const KEY = [1, 1, 1] as const
 
 /** Commands that treat a string as an array of integers of arbitrary bit width. */
 export const BITFIELD_COMMANDS: Commands = {
@@ -96,8 +94,6 @@ function parseField(client: Client, at: number): Field | string {
   const isInRange = offset >= 0 && offset + bits <= 8 * client.service.valueBytesMax
   return isInRange ? { isSigned, bits, offset } : INVALID_OFFSET
 }
-
-const INVALID_OFFSET = 'ERR bit offset is not an integer or out of range'
 
 const HASH_SIGN = 0x23
 

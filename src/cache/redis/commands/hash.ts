@@ -2,14 +2,12 @@ import { spanOf } from '../../engine.ts'
 import type { Collection } from '../collections/collection.ts'
 import { scanItems } from '../collections/item-scan.ts'
 import { replyRandom } from '../collections/random-items.ts'
-import type { Commands } from '../command.ts'
+import { type Commands, KEY } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { decimalText, decodeLatin1, parseDecimal, parseInteger, sumOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { HASH } from '../values.ts'
-
-const KEY = [1, 1, 1] as const
 
 /** Hash commands. A hash is a collection with one item per field. */
 export const HASH_COMMANDS: Commands = {

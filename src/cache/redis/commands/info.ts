@@ -1,3 +1,4 @@
+import { DAY_MS } from '../../../base/duration.ts'
 import type { Counts } from '../../engine.ts'
 import { type CacheSettings, DATABASES } from '../../settings.ts'
 import type { Commands } from '../command.ts'
@@ -81,8 +82,6 @@ function collectStatus(service: ServerState<Client>, space: string): Status {
 type Statuses = readonly [Status, ...Status[]]
 
 type Fields = Readonly<Record<string, string | number | undefined>>
-
-const DAY_MS = 24 * 60 * 60 * 1_000
 
 const SECTIONS: Readonly<Record<string, (client: Client, statuses: Statuses) => Fields>> = {
   Server: ({ service, nowMs }) => ({

@@ -1,17 +1,13 @@
 import { copyEntry } from '../../copy-entry.ts'
 import { type Entry, NEVER, type Span } from '../../engine.ts'
 import type { NamedCache } from '../../named-cache.ts'
-import type { Commands } from '../command.ts'
+import { type Commands, KEY, KEYS, TWO_KEYS } from '../command.ts'
 import { NO_INTEGER, NO_KEY, SYNTAX } from '../errors.ts'
 import { compileGlob } from '../glob.ts'
 import { decodeLatin1, INT64_LIMIT, parseInteger } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { HASH, LIST, SET, SORTED_SET, STREAM, STRING } from '../values.ts'
-
-const KEY = [1, 1, 1] as const
-const KEYS = [1, -1, 1] as const
-const TWO_KEYS = [1, 2, 1] as const
 
 export const KEY_COMMANDS: Commands = {
   del: { arity: -2, keys: KEYS, isWrite: true, run: del },

@@ -1,14 +1,12 @@
 import { type Span, spanOf } from '../../engine.ts'
 import { List, type ListEnd } from '../collections/list.ts'
-import type { Commands } from '../command.ts'
+import { type Commands, TWO_KEYS } from '../command.ts'
 import { SYNTAX } from '../errors.ts'
 import { parseMultiPop } from '../multi-pop.ts'
 import { decodeLatin1 } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { parseTimeoutMs } from '../timeout.ts'
 import { areSame, copyOf, LIST } from '../values.ts'
-
-const TWO_KEYS = [1, 2, 1] as const
 
 /**
  * Commands that pop from one of several lists, or move an element between lists. The prefix B marks

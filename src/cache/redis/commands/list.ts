@@ -1,14 +1,12 @@
 import { type Span, spanOf } from '../../engine.ts'
 import { List, type ListEnd } from '../collections/list.ts'
-import type { Commands } from '../command.ts'
+import { type Commands, KEY } from '../command.ts'
 import { NO_INTEGER, NO_KEY, SYNTAX } from '../errors.ts'
 import { decodeLatin1, INT64_MIN, parseInteger } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { areSame, LIST } from '../values.ts'
 import { LIST_MOVE_COMMANDS, popSome } from './list-move.ts'
-
-const KEY = [1, 1, 1] as const
 
 export const LIST_COMMANDS: Commands = {
   lpush: { arity: -3, keys: KEY, isWrite: true, run: (client) => push(client, 'left') },

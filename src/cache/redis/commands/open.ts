@@ -1,7 +1,7 @@
+import { CACHE_NAME, REPLICAS_MAX } from '../../../base/cache-rules.ts'
 import { parseJsonObject } from '../../../base/json.ts'
 import { parseBytes, parseDuration } from '../../../base/quantity.ts'
 import {
-  CACHE_NAME,
   type CacheSettings,
   type CacheUse,
   DEFAULT_SETTINGS,
@@ -140,7 +140,6 @@ function parseCount(value: unknown, max: number): number | undefined {
   return value > 0 && value <= max ? value : undefined
 }
 
-const REPLICAS_MAX = 5
 /**
  * Largest duration in milliseconds or size in bytes that may be given as a number: over a thousand
  * years, or 32 TB.

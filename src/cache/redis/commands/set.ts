@@ -10,15 +10,12 @@ import {
   membersOf,
   union,
 } from '../collections/set-algebra.ts'
-import type { Commands } from '../command.ts'
+import { type Commands, KEY, KEYS } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import { replaceCollection } from '../replacement.ts'
 import type { Client } from '../server/client.ts'
 import { SET } from '../values.ts'
-
-const KEY = [1, 1, 1] as const
-const KEYS = [1, -1, 1] as const
 
 /** Set commands. A set is a collection with one empty-valued item per member. */
 export const SET_COMMANDS: Commands = {

@@ -2,15 +2,13 @@ import { compareBytes } from '../../../base/bytes.ts'
 import { type Span, spanOf } from '../../engine.ts'
 import { List } from '../collections/list.ts'
 import { type Lookup, lookupOf } from '../collections/sort-pattern.ts'
-import type { Commands } from '../command.ts'
+import { type Commands, KEY } from '../command.ts'
 import { NO_INTEGER, SYNTAX, WRONG_TYPE } from '../errors.ts'
 import { decodeLatin1, parseDecimal, parseInteger } from '../protocol/number.ts'
 import { replaceCollection } from '../replacement.ts'
 import type { Client } from '../server/client.ts'
 import { SortedSet } from '../sorted-sets/index.ts'
 import { copyOf, LIST, SET, SORTED_SET } from '../values.ts'
-
-const KEY = [1, 1, 1] as const
 
 export const SORT_COMMANDS: Commands = {
   sort: {

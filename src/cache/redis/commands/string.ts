@@ -1,5 +1,5 @@
 import { NEVER, type Span, spanOf } from '../../engine.ts'
-import type { Commands } from '../command.ts'
+import { type Commands, KEY, KEYS } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { parseExpiry } from '../expiry-option.ts'
 import {
@@ -14,8 +14,6 @@ import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { STRING } from '../values.ts'
 
-const KEY = [1, 1, 1] as const
-const KEYS = [1, -1, 1] as const
 const PAIRS = [1, -1, 2] as const
 
 export const STRING_COMMANDS: Commands = {

@@ -1,5 +1,5 @@
 import type { Span } from '../../engine.ts'
-import type { Commands } from '../command.ts'
+import { type Commands, KEY } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { decodeLatin1, parseDecimal, parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
@@ -18,7 +18,6 @@ import { type Scored, SortedSet } from './sorted-set.ts'
 
 /** Key range for commands with a `numkeys` argument. `COMMAND` reports only their first key. */
 const KEYS = [2, 2, 1] as const
-const KEY = [1, 1, 1] as const
 
 /** Commands for the union, intersection and difference of sorted sets and plain sets. */
 export const SORTED_SET_COMBINATION_COMMANDS: Commands = {

@@ -1,6 +1,6 @@
 import { scanItems } from '../collections/item-scan.ts'
 import { replyRandom } from '../collections/random-items.ts'
-import type { Commands } from '../command.ts'
+import { type Commands, KEY } from '../command.ts'
 import { SYNTAX } from '../errors.ts'
 import { decodeLatin1, doubleText, parseDecimal } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
@@ -11,8 +11,6 @@ import { SORTED_SET_POP_COMMANDS } from './pop-commands.ts'
 import { SORTED_SET_RANGE_COMMANDS } from './range-commands.ts'
 import { addMembers, replyMember } from './scored-members.ts'
 import { type Scored, SortedSet } from './sorted-set.ts'
-
-const KEY = [1, 1, 1] as const
 
 /** All sorted set commands. The commands that address members by name are defined here. */
 export const SORTED_SET_COMMANDS: Commands = {

@@ -1,4 +1,4 @@
-import type { Commands } from '../command.ts'
+import { type Commands, KEY } from '../command.ts'
 import { SYNTAX } from '../errors.ts'
 import { decodeLatin1 } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
@@ -8,8 +8,6 @@ import { cellOf, distanceM, geohashOf, type Position, positionOf } from './geo-p
 import { GEO_SEARCH_COMMANDS } from './geo-search-commands.ts'
 import { addMembers } from './scored-members.ts'
 import { type Scored, SortedSet } from './sorted-set.ts'
-
-const KEY = [1, 1, 1] as const
 
 /** Geospatial commands. A location is a sorted set member whose score is its geohash cell. */
 export const GEO_COMMANDS: Commands = {

@@ -1,5 +1,5 @@
 import type { Span } from '../../engine.ts'
-import type { Commands } from '../command.ts'
+import { type Commands, KEY } from '../command.ts'
 import { decodeLatin1 } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { SORTED_SET } from '../values.ts'
@@ -18,8 +18,6 @@ import {
 } from './geo-query.ts'
 import { storeMembers } from './scored-members.ts'
 import { SortedSet } from './sorted-set.ts'
-
-const KEY = [1, 1, 1] as const
 
 /**
  * Commands that find members in a circle or rectangle. The older GEORADIUS commands take the center

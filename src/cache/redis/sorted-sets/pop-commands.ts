@@ -1,5 +1,5 @@
 import type { Span } from '../../engine.ts'
-import type { Commands } from '../command.ts'
+import { type Commands, KEY } from '../command.ts'
 import { SYNTAX } from '../errors.ts'
 import { parseMultiPop } from '../multi-pop.ts'
 import { decodeLatin1, parseInteger } from '../protocol/number.ts'
@@ -9,7 +9,6 @@ import { SORTED_SET } from '../values.ts'
 import { replyMember, replyMembers, replyPairs } from './scored-members.ts'
 import { type Scored, SortedSet } from './sorted-set.ts'
 
-const KEY = [1, 1, 1] as const
 const KEYS_AND_TIMEOUT = [1, -2, 1] as const
 
 /**

@@ -1,5 +1,5 @@
 import type { Span } from '../../engine.ts'
-import type { Commands } from '../command.ts'
+import { type Commands, KEY } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
@@ -7,8 +7,6 @@ import { SORTED_SET } from '../values.ts'
 import { type Finder, type Measure, memberAt, parseRange, reversed } from './range.ts'
 import { replyMembers, storeMembers } from './scored-members.ts'
 import { type Scored, SortedSet } from './sorted-set.ts'
-
-const KEY = [1, 1, 1] as const
 
 /** Commands that read, count or remove a range of members by rank, score or name. */
 export const SORTED_SET_RANGE_COMMANDS: Commands = {

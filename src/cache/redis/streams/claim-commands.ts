@@ -1,4 +1,4 @@
-import type { Commands } from '../command.ts'
+import { type Commands, KEY } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
@@ -7,8 +7,6 @@ import { replyEntries, type StreamEntry } from './entry.ts'
 import type { Consumer } from './group.ts'
 import { ID_MAX, INVALID_ID, idText, parseId, parseRangeStart, type StreamId } from './id.ts'
 import { type GroupedStream, groupAt } from './lookup.ts'
-
-const KEY = [1, 1, 1] as const
 
 /** Commands with which a consumer takes over other consumers' unacknowledged entries. */
 export const STREAM_CLAIM_COMMANDS: Commands = {

@@ -1,5 +1,5 @@
 import type { Span } from '../../engine.ts'
-import type { Commands } from '../command.ts'
+import { type Commands, KEY } from '../command.ts'
 import { NO_INTEGER, NO_KEY, SYNTAX } from '../errors.ts'
 import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
@@ -26,8 +26,6 @@ import { STREAM_PENDING_COMMANDS } from './pending-commands.ts'
 import { STREAM_READ_COMMANDS } from './read-commands.ts'
 import { Stream } from './stream.ts'
 import { parseTrimmingOptions, trim } from './trimming.ts'
-
-const KEY = [1, 1, 1] as const
 
 export const STREAM_COMMANDS: Commands = {
   xadd: { arity: -5, keys: KEY, isWrite: true, run: xadd },

@@ -1,4 +1,4 @@
-import type { Commands } from '../command.ts'
+import { type Commands, KEY } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
@@ -6,8 +6,6 @@ import { copyOf, STREAM } from '../values.ts'
 import type { Delivery, Group } from './group.ts'
 import { idText, parseIds, parseRangeEnd, parseRangeStart, type StreamId } from './id.ts'
 import { findGroup, groupAt } from './lookup.ts'
-
-const KEY = [1, 1, 1] as const
 
 /** Commands that list and acknowledge a group's pending entries. */
 export const STREAM_PENDING_COMMANDS: Commands = {

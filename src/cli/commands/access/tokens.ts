@@ -15,6 +15,7 @@ import {
   TokenRequest,
 } from '../../../api-types/tokens.ts'
 import { listUsers, revokeUserToken, whoAmI } from '../../../api-types/users.ts'
+import { RESOURCE_NAME } from '../../../base/names.ts'
 import { parseDuration } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
 import { callApi } from '../../../client/api.ts'
@@ -43,7 +44,7 @@ export async function tokenCreate(
   flags: TokenFlags,
   session: Session,
 ): CommandOutcome {
-  if (!isTokenName(name)) return err(invalidTokenName(name))
+  if (!RESOURCE_NAME.test(name)) return err(invalidTokenName(name))
   const lifetimeMs = flags.expires === undefined ? undefined : parseDuration(flags.expires)
   if (flags.expires !== undefined && lifetimeMs === undefined) {
     return err(
@@ -134,7 +135,7 @@ export async function tokenRotate(
   flags: TokenFlags,
   session: Session,
 ): CommandOutcome {
-  if (!isTokenName(name)) return err(invalidTokenName(name))
+  if (!RESOURCE_NAME.test(name)) return err(invalidTokenName(name))
   const isPersonal = await usesPersonalTokens(flags, session)
   const endpoint = isPersonal ? rotateOwnToken : rotateToken
   const rotated = await callApi(session.server, endpoint, { params: { name } })
@@ -152,7 +153,7 @@ export async function tokenRevoke(
   flags: TokenFlags,
   session: Session,
 ): CommandOutcome {
-  if (!isTokenName(name)) return err(invalidTokenName(name))
+  if (!RESOURCE_NAME.test(name)) return err(invalidTokenName(name))
   const revoked = await sendRevocation(name, flags, session)
   if (!revoked.ok) return revoked
   return ok({ data: revoked.value, text: `Revoked the token ${name}.` })
@@ -207,10 +208,6 @@ function rowOf(token: Token): string[] {
     isExpired ? 'expired' : showDay(expiresMs, 'never'),
     showDay(lastUsedMs, '-'),
   ]
-}
-
-function isTokenName(name: string): boolean {
-  return /^[a-z0-9][a-z0-9_-]{0,62}$/.test(name)
 }
 
 function invalidTokenName(name: string): Failure {

@@ -1,6 +1,7 @@
 import { listUsers, type User } from '../../../api-types/users.ts'
 import type { ControlRecord } from '../../../backup/index.ts'
 import { shellWord } from '../../../base/shell-word.ts'
+import { TOKEN_PREFIX } from '../../../base/stored-names.ts'
 import { callApi } from '../../../client/api.ts'
 import { plain } from '../../../client/plain.ts'
 import type { Server } from '../../../client/server.ts'
@@ -11,8 +12,8 @@ import type { Server } from '../../../client/server.ts'
  */
 export async function restoredAccess(control: readonly ControlRecord[], server: Server) {
   const tokens = control
-    .filter(({ key }) => key.startsWith(TOKEN_KEY_PREFIX))
-    .map(({ key }) => key.slice(TOKEN_KEY_PREFIX.length))
+    .filter(({ key }) => key.startsWith(TOKEN_PREFIX))
+    .map(({ key }) => key.slice(TOKEN_PREFIX.length))
   const listed = await callApi(server, listUsers)
   const users = listed.ok ? listed.value.users : []
   const entries = [...tokens.map((name) => `  cluster token ${name}`), ...users.map(describeUser)]
@@ -23,8 +24,6 @@ export async function restoredAccess(control: readonly ControlRecord[], server: 
     lines: lines.map(plain),
   }
 }
-
-const TOKEN_KEY_PREFIX = 'tokens/'
 
 const HEADING =
   'These accounts and tokens were restored to their state in the backup. If you removed, revoked or reset any of them after the backup, do so again:'

@@ -9,6 +9,7 @@ import {
 import { describeWeakness } from '../../../api-types/cluster-strength.ts'
 import { listDataDirectories, nodeRemovalWarning } from '../../../api-types/data-directories.ts'
 import { getUnreadable } from '../../../api-types/verify.ts'
+import { NODE_NAME } from '../../../base/names.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { showCount } from '../../../base/text.ts'
 import { callApi } from '../../../client/api.ts'
@@ -116,7 +117,7 @@ export function fetchClusterStatus({ server }: Session): Promise<Result<ClusterS
 
 /** Returns a usage error if `id` is not a valid node name. */
 export function checkNodeId(id: string): Failure | undefined {
-  if (/^[a-z0-9][a-z0-9-]{0,62}$/.test(id)) return undefined
+  if (NODE_NAME.test(id)) return undefined
   return badUsage(
     `"${id}" is not a valid node name`,
     'Node names are in the first column of aether cluster status.',

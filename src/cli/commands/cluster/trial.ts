@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { chmodSync, existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { CLUSTER_PORT_OFFSET } from '../../../base/cluster-limits.ts'
 import { makeDirectory } from '../../../base/directory.disk.ts'
 import { writeDurablySync } from '../../../base/durable-file.disk.ts'
 import { parseJsonObject } from '../../../base/json.ts'
@@ -61,9 +62,6 @@ export function openTrial(directory: string, requested: Partial<Plan>): Result<T
 const DEFAULTS: Plan = { nodes: 3, port: 8080 }
 
 const PORT_MAX = 65_535
-
-/** Offset of the node-to-node ports from the HTTP ports: 8090 for 8080. */
-const CLUSTER_PORT_OFFSET = 10
 
 const PLAN_FILE = 'cluster.json'
 const PLAN_FORMAT = 1

@@ -9,6 +9,7 @@ import { browse } from '../../../api-types/catalog.ts'
 import { listRepositories } from '../../../api-types/repositories.ts'
 import { listUsers } from '../../../api-types/users.ts'
 import { AetherError } from '../../../base/fault.ts'
+import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import { errorMessage } from '../../../base/text.ts'
 import { callApi, callRepository } from '../../../client/api.ts'
@@ -17,9 +18,6 @@ import { Server } from '../../../client/server.ts'
 import { readLocalAccess } from '../../../node/access/local-access.ts'
 import { holdsData, type SetUpOptions } from '../../../node/joining/init.ts'
 import { SettingsFile } from '../../../node/joining/settings-file.ts'
-
-/** The repository to which every node deploys its own services. */
-const SERVICES_REPOSITORY = 'infra'
 
 /**
  * Returns a function that stops the systemd unit's node, if that is a standalone node that has run
@@ -59,7 +57,7 @@ async function checkUnused(server: Server): Promise<Result<boolean, Failure>> {
   const listed = await callRepository(server, listRepositories, {})
   if (!listed.ok) return listed
   for (const { name, type } of listed.value.repositories) {
-    if (type !== 'hosted' || name === SERVICES_REPOSITORY) continue
+    if (type !== 'hosted' || name === INFRA_REPOSITORY) continue
     const root = await callRepository(server, browse, { repository: name })
     if (!root.ok) return root
     if (root.value.total > 0) return ok(false)

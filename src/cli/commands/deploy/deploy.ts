@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { basename, resolve as resolvePath } from 'node:path'
 import { utf8 } from '../../../base/bytes.ts'
+import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import { withReleasedDeployPermission } from '../../../base/released-wording.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
@@ -81,7 +82,7 @@ export async function deployService(
   { groupId: group, artifactId: artifact, version }: SliceManifest,
   session: Session,
 ): CommandOutcome {
-  const repository = session.repository ?? 'infra'
+  const repository = session.repository ?? INFRA_REPOSITORY
   const stored = await store(file, { group, artifact, version }, { ...session, repository })
   if (!stored.ok) return stored
   const text = [

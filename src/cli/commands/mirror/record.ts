@@ -4,6 +4,7 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { inPrivateDirectory, runBuild } from '../../../build-tools/run-build.ts'
+import { SITE_NAME } from '../../../bundle-format/index.ts'
 import { callApi, callRepository } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
@@ -131,7 +132,7 @@ export async function withRecording<T>(
   session: Session,
   work: (token: string) => Promise<Result<T, Failure>>,
 ): Promise<Result<{ readonly result: T; readonly recorded: number | undefined }, Failure>> {
-  if (!/^[a-z0-9][a-z0-9_-]{0,39}$/.test(site)) {
+  if (!SITE_NAME.test(site)) {
     const next = 'Use at most 40 lowercase letters, digits, - and _.'
     return err(badUsage(`"${site}" is not a valid site name`, next))
   }

@@ -12,6 +12,7 @@ import {
 import { customSettings, flagOf, type Setting } from '../../../api-types/repository-settings.ts'
 import { buildCacheSnippets } from '../../../base/build-settings/build-cache.ts'
 import { showSnippet } from '../../../base/build-settings/snippet.ts'
+import { RESOURCE_NAME } from '../../../base/names.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
@@ -46,7 +47,7 @@ export async function repoAdd(
   { public: joinsPublic = true, ...flags }: RepoFlags,
   session: Session,
 ): CommandOutcome {
-  if (!isValidName(name)) return err(invalidName(name))
+  if (!RESOURCE_NAME.test(name)) return err(invalidName(name))
   const { server, environment } = session
   const type = flags.type ?? impliedType(flags)
   if (type === 'cache' && !flags.size) {
@@ -86,7 +87,7 @@ export async function repoSet(
   if (name === undefined) {
     return err(badUsage('the repository name is missing', 'Or use --all --offline.'))
   }
-  if (!isValidName(name)) return err(invalidName(name))
+  if (!RESOURCE_NAME.test(name)) return err(invalidName(name))
   const settings = await readSettingFlags(flags, name, environment)
   if (!settings.ok) return settings
   if (flags.dryRun && 'refuse' in settings.value) {
@@ -129,7 +130,7 @@ export async function repoList(session: Session): CommandOutcome {
 
 /** Implements `aether repo remove`. */
 export async function repoRemove(name: string, session: Session): CommandOutcome {
-  if (!isValidName(name)) return err(invalidName(name))
+  if (!RESOURCE_NAME.test(name)) return err(invalidName(name))
   const removed = await callRepository(session.server, removeRepository, { name })
   if (!removed.ok) return removed
   printWarnings([removed.value], session)
@@ -142,7 +143,7 @@ export async function repoEvict(
   from: string | undefined,
   session: Session,
 ): CommandOutcome {
-  if (!isValidName(name)) return err(invalidName(name))
+  if (!RESOURCE_NAME.test(name)) return err(invalidName(name))
   const evicted = await callAdmin(session, ARTIFACT_REPO, evictCopies, { name, from })
   if (!evicted.ok) return evicted
   const { files, bytes } = evicted.value
@@ -289,10 +290,6 @@ function formatSettingValue({ name, type }: Setting, repository: Repository): st
   if (type !== 'size') return String(value)
   const used = usedBytes === undefined ? '' : ` (${showBytes(usedBytes)} used)`
   return showBytes(Number(value)) + used
-}
-
-function isValidName(name: string): boolean {
-  return /^[a-z0-9][a-z0-9_-]{0,62}$/.test(name)
 }
 
 function invalidName(name: string): Failure {

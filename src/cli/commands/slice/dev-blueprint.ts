@@ -3,7 +3,7 @@ import { dirname, join, relative } from 'node:path'
 import { stringify } from 'smol-toml'
 import { decodeUserText } from '../../../base/user-text.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
-import { readBlueprintTable } from '../../../platform/blueprint/index.ts'
+import { NAME_LENGTH_MAX, readBlueprintTable } from '../../../platform/blueprint/index.ts'
 import {
   type Debugging,
   type DebugPort,
@@ -200,5 +200,3 @@ function devName(name: string): string {
 }
 
 const DEV_SUFFIX = '-dev'
-/** Maximum length of a blueprint name. */
-const NAME_LENGTH_MAX = 40

@@ -4,7 +4,8 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { decodeUserText } from '../../../base/user-text.ts'
 import { type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import { parsePom } from '../../../maven/index.ts'
-import { type Project, SLICE_NAME } from './project.ts'
+import { SLICE_NAME } from '../../../platform/blueprint/index.ts'
+import { type Project } from './project.ts'
 
 export type JavaProject = Project & { readonly tool: 'Maven' | 'Gradle' }
 

@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path'
 import { BUILT_WITHOUT_JDK, JAVA_LIBRARY, libraryFileNames } from '../../../base/java-library.ts'
 import { errorMessage } from '../../../base/text.ts'
 import { homeOf, type Variables } from '../../../build-tools/installations.ts'
+import { SETTINGS_BYTES_MAX } from '../../../build-tools/maven-settings.ts'
 import { parseXml, textOf } from '../../../maven/index.ts'
 import { BUNDLED_JAVA_LIBRARY } from '../../../node/java-library.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
@@ -50,9 +51,6 @@ async function installLibrary(env: Variables): Promise<string> {
     return `The build needs a running node to download ${library}, which could not be installed locally: ${errorMessage(cause)}`
   }
 }
-
-/** Size limit for `settings.xml`, far larger than any handwritten file. */
-const SETTINGS_BYTES_MAX = 1_024 * 1_024
 
 /** Finds Maven's local repository: from Maven's options, from `settings.xml`, or the default. */
 async function findLocalRepository(env: Variables): Promise<string> {

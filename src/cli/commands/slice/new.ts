@@ -13,9 +13,9 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { badUsage, fileFailure, refused } from '../../../client/failure.ts'
+import { SLICE_NAME } from '../../../platform/blueprint/index.ts'
 import { packProgram } from '../../own-package.ts'
 import type { CliEnvironment, CommandOutcome } from '../../session/session.ts'
-import { SLICE_NAME } from './project.ts'
 import { projectFiles } from './template.ts'
 
 /**

@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join, normalize, relative } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../../client/failure.ts'
+import { SLICE_NAME } from '../../../platform/blueprint/index.ts'
 
 /** A folder that contains a slice's source, in any language. */
 export type Project = {
@@ -26,9 +27,6 @@ type Manifest = {
   readonly files?: readonly string[]
   readonly aether?: { readonly group?: string }
 }
-
-/** Pattern for the slice names that a blueprint accepts. */
-export const SLICE_NAME = /^[a-z0-9](?:[a-z0-9-]{0,38}[a-z0-9])?$/
 
 /** Entry modules to try if `package.json` has no `main`. */
 const DEFAULT_ENTRIES = [

@@ -1,6 +1,7 @@
 /** Determines which setup steps of a new server are complete. */
 import type { getUsage } from '../../../api-types/lifecycle.ts'
 import type { signInMethod } from '../../../api-types/users.ts'
+import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import type { Facts } from '../../../safeguards/doctor/facts.ts'
 import { attempt } from '../../api/api-error.ts'
 import { call, callRepository } from '../../api/client.ts'
@@ -38,9 +39,6 @@ export async function loadOverview(signal: AbortSignal): Promise<Overview> {
   return { facts, steps: hasOpenStep ? steps : {} }
 }
 
-/** The repository that stores services. Downloads from it do not come from a team's builds. */
-const SERVICES_REPOSITORY = 'infra'
-
 type Activity = { readonly hasUsers: boolean; readonly hasDownloads: boolean }
 
 async function loadActivity(signal: AbortSignal): Promise<Activity> {
@@ -50,7 +48,7 @@ async function loadActivity(signal: AbortSignal): Promise<Activity> {
   ])
   return {
     hasUsers: signIn.method !== 'none' || signIn.hasLocalUsers === true,
-    hasDownloads: usage.entries.some(({ repository }) => repository !== SERVICES_REPOSITORY),
+    hasDownloads: usage.entries.some(({ repository }) => repository !== INFRA_REPOSITORY),
   }
 }
 

@@ -1,14 +1,12 @@
 import type { browse } from '../../../api-types/catalog.ts'
 import type { Repository } from '../../../api-types/repositories.ts'
+import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { UsageBar } from '../components/usage-bar.tsx'
 
 /** The maximum page size of the `browse` method. */
 const TOP_DIRECTORIES_MAX = 1_000
-
-/** The repository that stores services. It is excluded from the search index. */
-const UNINDEXED_REPOSITORY = 'infra'
 
 /**
  * Shows the size of a hosted repository. The node tracks the size of a repository that has a quota.
@@ -18,7 +16,7 @@ export function HostedSize({ repository }: { readonly repository: Repository }) 
   const { name, usedBytes, quota } = repository
   const load = async (signal: AbortSignal) => {
     if (usedBytes !== undefined) return usedBytes
-    if (name === UNINDEXED_REPOSITORY) return undefined
+    if (name === INFRA_REPOSITORY) return undefined
     const input = { repository: name, limit: TOP_DIRECTORIES_MAX }
     const { entries, next, isIndexing } = await callRepository<typeof browse>(
       'browse',

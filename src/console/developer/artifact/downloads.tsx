@@ -1,4 +1,5 @@
 import type { getUsage } from '../../../api-types/lifecycle.ts'
+import { DAY_MS } from '../../../base/duration.ts'
 import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Loaded } from '../../components/feedback.tsx'
@@ -7,7 +8,6 @@ import { Plot } from '../../components/plot.tsx'
 import { showNumber } from '../../format.ts'
 
 const DAYS_SHOWN = 30
-const DAY_MS = 86_400_000
 
 /** Plots the daily downloads of `group:artifact` or `group:artifact:version`. */
 export function Downloads({ artifact }: { readonly artifact: string }) {

@@ -3,11 +3,11 @@
  * and then in the proxies of `public`.
  */
 import type { Job, Jobs } from '../../../base/jobs.ts'
+import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import { parseDeclaredPom } from '../../dependencies/declared-pom.ts'
 import { readDescriptor } from '../../dependencies/stored-poms.ts'
 import { artifactPath, formatGav, type Gav } from '../../model/coordinates.ts'
 import { parseLayout } from '../../model/layout.ts'
-import { UNINDEXED_REPOSITORY } from '../../policy/access/scope.ts'
 import type { Reader } from '../../read/reader.ts'
 import { type Member, membersOf, type Repositories } from '../../repositories/repository.ts'
 import type { ArtifactStore } from '../../store/store.ts'
@@ -88,7 +88,7 @@ export class PomFetcher {
     if (layout.kind !== 'artifact') return
     const proxies = mayAskUpstream ? await this.#proxiesWith(groupId) : []
     const members = [
-      ...repositories.hosted().filter(({ name }) => name !== UNINDEXED_REPOSITORY),
+      ...repositories.hosted().filter(({ name }) => name !== INFRA_REPOSITORY),
       ...proxies,
     ]
     const found = await reader.file({ type: 'group', name: 'public', members }, layout)

@@ -1,5 +1,6 @@
 import type { RecentDownload } from '../../../api-types/contents.ts'
 import { RECENT_DAYS } from '../../../api-types/contents-text.ts'
+import { DAY_MS } from '../../../base/duration.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import type { Principal } from '../../../slice/index.ts'
 import type { Refusal } from '../../model/refusal.ts'
@@ -8,8 +9,6 @@ import type { DownloadStore } from '../../policy/usage/download-store.ts'
 import { dayOf } from '../../policy/usage/downloads.ts'
 
 export type DownloadParts = { readonly downloads: DownloadStore; readonly nowMs: number }
-
-const DAY_MS = 24 * 60 * 60_000
 
 /**
  * Lists the library versions whose jars were downloaded recently, most recent first. Applies the

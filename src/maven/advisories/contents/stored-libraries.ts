@@ -1,5 +1,6 @@
 /** Looks up stored libraries as a build would resolve them from one repository or stage. */
 import { LRUCache } from 'lru-cache'
+import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import type { MapSpace } from '../../../base/port.ts'
 import { ok } from '../../../base/result.ts'
 import type { Principal } from '../../../slice/index.ts'
@@ -11,7 +12,7 @@ import { Resolver, type ResolverParts } from '../../dependencies/resolver.ts'
 import { readDescriptor } from '../../dependencies/stored-poms.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
 import { baseVersionOf } from '../../model/version.ts'
-import { artifactDirectoryOf, idsOf, UNINDEXED_REPOSITORY } from '../../policy/access/scope.ts'
+import { artifactDirectoryOf, idsOf } from '../../policy/access/scope.ts'
 import {
   fileOfKind,
   filesOf,
@@ -114,7 +115,7 @@ export class StoredLibraries implements PomSource {
   async filesInAllRepositories(ids: Omit<Gav, 'version'>, onlyVersion?: string) {
     const { store, repositories: all } = this.#parts
     const names = [...all.hosted(), ...all.proxies()].map(({ name }) => name)
-    const repositories = names.filter((name) => name !== UNINDEXED_REPOSITORY)
+    const repositories = names.filter((name) => name !== INFRA_REPOSITORY)
     const artifactDirectory = artifactDirectoryOf(ids)
     return orThrow(await readVersions(store, { repositories, artifactDirectory }, onlyVersion))
   }

@@ -2,6 +2,7 @@
 import type * as z from 'zod/mini'
 import type { Dismissal } from '../../../api-types/advisories.ts'
 import * as api from '../../../api-types/advisory-methods.ts'
+import { DAY_MS } from '../../../base/duration.ts'
 import { parseDuration } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import {
@@ -33,8 +34,6 @@ export type DismissalOptions = {
  * control state in memory.
  */
 const DISMISSALS_MAX = 5_000
-
-const DAY_MS = 86_400_000
 
 /** Maximum duration of a dismissal or exemption, so that each is eventually reviewed. */
 const DURATION_MS_MAX = 5 * 365 * DAY_MS

@@ -2,6 +2,7 @@
 import type { Severity } from '../../../api-types/advisories.ts'
 import { NO_ADVISORIES } from '../../../api-types/advisories-text.ts'
 import type { RefusedVersion } from '../../../api-types/advisory-methods.ts'
+import { DAY_MS } from '../../../base/duration.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { formatGav } from '../../model/coordinates.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
@@ -17,8 +18,6 @@ import type { Matcher } from './matcher.ts'
  * jar only rarely.
  */
 const PREVIEW_DAYS = 90
-
-const DAY_MS = 86_400_000
 
 /** Maximum number of versions in one response. */
 const VERSIONS_MAX = 1_000

@@ -1,5 +1,6 @@
 /** Downloads the advisories on an administrator's request, and daily if that is enabled. */
 import type { AdvisoryUpdate } from '../../../api-types/advisory-methods.ts'
+import { DAY_MS } from '../../../base/duration.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { retryOnConflict } from '../../../base/retry-on-conflict.ts'
 import type { Remotes } from '../../../slice/index.ts'
@@ -7,8 +8,6 @@ import { type Refusal, refusal } from '../../model/refusal.ts'
 import type { AdvisoryStore } from './advisory-store.ts'
 import { DOWNLOAD_KEY, type DownloadRecord } from './records.ts'
 import type { SetUpdate, UpdateRun } from './set-update.ts'
-
-const DAY_MS = 86_400_000
 
 /** Retry delay after a failed download, or after the downloading node has crashed. */
 const RETRY_MS = 3_600_000

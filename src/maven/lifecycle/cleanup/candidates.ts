@@ -1,3 +1,4 @@
+import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import type { Pace } from '../../../base/pace.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import { isUnknown, type Need, rangeOf } from '../../dependencies/needs.ts'
@@ -11,7 +12,7 @@ import {
 } from '../../dependencies/stored-needs.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
-import { artifactDirectoryOf, UNINDEXED_REPOSITORY } from '../../policy/access/scope.ts'
+import { artifactDirectoryOf } from '../../policy/access/scope.ts'
 import { listActiveStages, type StageStore } from '../../repositories/stage-store.ts'
 import type { Amount } from '../../store/entry-move.ts'
 import {
@@ -217,7 +218,7 @@ export class Candidates {
     // Cache only indexed versions: the search index deletes a version's cache entry with the
     // version, and it does not cover stages.
     const isIndexed =
-      repository !== UNINDEXED_REPOSITORY && this.#parts.repositories.find(repository).ok
+      repository !== INFRA_REPOSITORY && this.#parts.repositories.find(repository).ok
     if (this.#cache === undefined || !isIndexed) return this.#storedNeeds.of(dependent, entries)
     const key = { repository, artifactDirectory }
     const records = entries ? ok(entries) : await readWholeVersion(this.#parts, key, version)

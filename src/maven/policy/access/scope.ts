@@ -1,4 +1,6 @@
 /** Determines which repositories and artifacts a search or details request may see. */
+
+import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import type { Principal, Target } from '../../../slice/index.ts'
 import type { Refusal } from '../../model/refusal.ts'
@@ -8,11 +10,7 @@ import type { ArtifactKey } from '../../store/partition-key.ts'
 import { groupIdOfDirectory } from './group-id.ts'
 import { findBrowsable } from './readable.ts'
 
-/**
- * The repository of the platform's own services. Search does not index it, and no build resolves
- * artifacts from it.
- */
-export const UNINDEXED_REPOSITORY = 'infra'
+export const UNINDEXED_REPOSITORY = INFRA_REPOSITORY
 
 export type Ids = { readonly groupId: string; readonly artifactId: string }
 
@@ -29,7 +27,7 @@ export function idsOf(artifactDirectory: string): Ids {
 
 /**
  * Returns a scope with the members of the repository `name` that the principal may browse. Without
- * a name, the scope has the hosted repositories except `UNINDEXED_REPOSITORY`, followed by the
+ * a name, the scope has the hosted repositories except `INFRA_REPOSITORY`, followed by the
  * proxies.
  */
 export function scopeOf(
@@ -40,7 +38,7 @@ export function scopeOf(
   if (name === undefined) {
     const hosted = repositories
       .hosted()
-      .filter((repository) => repository.name !== UNINDEXED_REPOSITORY)
+      .filter((repository) => repository.name !== INFRA_REPOSITORY)
     return ok(new Scope(principal, [...hosted, ...repositories.proxies()]))
   }
   const found = findBrowsable(repositories, principal, name, '')

@@ -2,6 +2,7 @@ import type { Job, Jobs } from '../../../base/jobs.ts'
 import type { Pace } from '../../../base/pace.ts'
 import type { DistributedMap } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { CLAIM_SPACE } from '../../../base/stored-names.ts'
 import type { Hosting } from '../../../slice/index.ts'
 import { parseLayout } from '../../model/layout.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
@@ -83,7 +84,7 @@ export class ClaimDerivation {
     if (state.value === this.#completedState || isRestoreRunning(state.value)) return state
     const derivedGeneration = new JsonEntry<string>(
       store,
-      map.space('claims'),
+      map.space(CLAIM_SPACE),
       'derivation',
       'generation',
     )

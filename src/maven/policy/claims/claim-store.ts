@@ -2,6 +2,7 @@ import { text } from '../../../base/bytes.ts'
 import type { DistributedMap, MapSpace } from '../../../base/port.ts'
 import { err, ok } from '../../../base/result.ts'
 import { scanPages } from '../../../base/scan.ts'
+import { CLAIM_SPACE } from '../../../base/stored-names.ts'
 import { storeRefusal } from '../../model/refusal.ts'
 import type { ProxyRepository } from '../../repositories/repository.ts'
 import { JsonEntry } from '../../store/json-entry.ts'
@@ -46,7 +47,7 @@ export class ClaimStore {
 
   constructor({ store, map }: { readonly store: ArtifactStore; readonly map: DistributedMap }) {
     this.#store = store
-    this.#space = map.space('claims')
+    this.#space = map.space(CLAIM_SPACE)
   }
 
   entry({ name }: ClaimTarget): JsonEntry<ClaimEntry> {

@@ -1,6 +1,7 @@
 import type { RequestId } from '../../../base/ids.ts'
 import type { ControlOperation, ControlStore } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { COUNT_GAP_PREFIX } from '../../../base/stored-names.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
 
 type CountGapsParts = {
@@ -8,12 +9,6 @@ type CountGapsParts = {
   readonly newRequestId: () => RequestId
   readonly nowMs: () => number
 }
-
-/**
- * Key prefix of the markers. Each process with unwritten or dropped counts has one marker, which
- * stores roughly when it last had any.
- */
-const PREFIX = 'downloads/unwritten/'
 
 /**
  * Time for which writes may fail without a marker. Shorter failures are normal during a failover or
@@ -43,7 +38,7 @@ export class CountGaps {
 
   /** Returns the time of the latest marker of any node, or undefined if there is none. */
   async lastMs(): Promise<Result<number | undefined, Refusal>> {
-    const listed = await this.#parts.control.list(PREFIX)
+    const listed = await this.#parts.control.list(COUNT_GAP_PREFIX)
     if (!listed.ok) return err(storeRefusal(listed.error))
     const times = listed.value.map(({ value }) => Number(value))
     return ok(times.length === 0 ? undefined : Math.max(...times))
@@ -65,7 +60,7 @@ export class CountGaps {
       const isDeleted = await this.#write({ kind: 'delete', key: marker.key })
       if (isDeleted) this.#marker = undefined
     } else if (marker === undefined || Math.abs(timeMs - marker.timeMs) >= REFRESH_MS) {
-      const key = marker?.key ?? PREFIX + this.#parts.newRequestId()
+      const key = marker?.key ?? COUNT_GAP_PREFIX + this.#parts.newRequestId()
       const isStored = await this.#write({ kind: 'put', key, value: String(timeMs) })
       // After a failed write, the time 0 makes the next call write again.
       this.#marker = { key, timeMs: isStored ? timeMs : 0 }

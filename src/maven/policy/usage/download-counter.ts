@@ -1,5 +1,6 @@
 import type { Clock } from '../../../base/clock.ts'
 import { Mutex } from '../../../base/mutex.ts'
+import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import type { ArtifactPath, LayoutPath } from '../../model/layout.ts'
 import { versionOfFile, withCoordinates } from '../../model/version-membership.ts'
 import { type PartitionKey, parsePartitionKey, partitionKeyOf } from '../../store/partition-key.ts'
@@ -24,7 +25,7 @@ const PENDING_MAX = 50_000
  * Key prefix of the platform's own services. Their downloads are not counted, and do not make the
  * server count as in use.
  */
-const UNCOUNTED_PREFIX = partitionKeyOf('infra', '')
+const UNCOUNTED_PREFIX = partitionKeyOf(INFRA_REPOSITORY, '')
 
 /** Counts downloads in memory, and writes them in batches. A crash loses the unwritten counts. */
 export class DownloadCounter {

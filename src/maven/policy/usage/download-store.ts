@@ -3,6 +3,7 @@ import { text, utf8 } from '../../../base/bytes.ts'
 import { type DistributedMap, type MapSpace, OPERATIONS_MAX } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { retryOnConflict } from '../../../base/retry-on-conflict.ts'
+import { DOWNLOAD_SPACE } from '../../../base/stored-names.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
 import { JsonEntry } from '../../store/json-entry.ts'
 import type { ArtifactStore, WriteError } from '../../store/store.ts'
@@ -36,7 +37,7 @@ export class DownloadStore {
 
   constructor(store: ArtifactStore, map: DistributedMap) {
     this.#store = store
-    this.#space = map.space('downloads')
+    this.#space = map.space(DOWNLOAD_SPACE)
     this.#since = new JsonEntry(store, this.#space, 'all', 'since')
     this.#otherFilesSince = new JsonEntry(store, this.#space, 'all', 'other-files-since')
   }

@@ -71,3 +71,9 @@ export async function readSecretFile(path: string): Promise<string> {
   if (secret === '') throw new Error(`${path} is empty`)
   return secret
 }
+
+/** Error for both a wrong password and an unknown name, to prevent user enumeration. */
+export const WRONG_PASSWORD = {
+  kind: 'rejected',
+  reason: 'the name or the password is wrong',
+} as const

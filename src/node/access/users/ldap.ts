@@ -15,6 +15,7 @@ import {
   PROVIDER_TIMEOUT_MS,
   readSecretFile,
   type SignInResult,
+  WRONG_PASSWORD,
 } from './identity-provider.ts'
 import {
   accountIdOf,
@@ -25,9 +26,6 @@ import {
 } from './ldap-entry.ts'
 import { findGroups, PRIMARY_GROUP_ATTRIBUTES } from './ldap-groups.ts'
 import type { LdapSettings } from './settings.ts'
-
-/** Error for both a wrong password and an unknown name, to prevent user enumeration. */
-const WRONG_PASSWORD = { kind: 'rejected', reason: 'the name or the password is wrong' } as const
 
 /**
  * Reason for a missing entry. It lists three causes, because the directory's response is the same

@@ -8,6 +8,7 @@ import { type ControlAccess, ControlTable, type Unconfirmed } from '../control-t
 import { digestOf } from '../credential.ts'
 import { hashPassword, matchesHash } from '../password-hash.ts'
 import type { ClientAddress } from './client-address.ts'
+import { WRONG_PASSWORD } from './identity-provider.ts'
 import {
   afterLocalSignIn,
   afterReset,
@@ -60,9 +61,6 @@ const LINK_LIFETIME_MS = 7 * 86_400_000
 const WAITING_HASHES_MAX = 32
 
 const BUSY = { kind: 'unavailable', reason: 'Too many password checks are in progress' } as const
-
-/** Error for both a wrong password and an unknown name, to prevent user enumeration. */
-const WRONG_PASSWORD = { kind: 'rejected', reason: 'the name or the password is wrong' } as const
 
 /** Adds local users, and checks and sets their passwords. All names must be normalized. */
 export class LocalAccounts {

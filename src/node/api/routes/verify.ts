@@ -1,8 +1,9 @@
 import { getUnreadable, getVerification, startVerification } from '../../../api-types/verify.ts'
 import type { Unavailable } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { FILE_SPACE } from '../../../base/stored-names.ts'
 import type { MemberCheck, Unreadable, Verifier } from '../../../cluster/verify/index.ts'
-import { FILE_SPACE, fileOfRecord, recordName } from '../../backup/record-name.ts'
+import { fileOfRecord, recordName } from '../../backup/record-name.ts'
 import { clusterFailure } from '../api-refusal.ts'
 import { type Route, route } from '../route.ts'
 

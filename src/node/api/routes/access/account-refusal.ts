@@ -1,3 +1,4 @@
+import { HOUR_MS } from '../../../../base/duration.ts'
 import type { AccountRefusal } from '../../../access/users/accounts.ts'
 import { OWN_TOKENS_MAX } from '../../../access/users/user.ts'
 import {
@@ -17,8 +18,6 @@ export const NO_PROVIDER = conflict(
 )
 
 const SEE_TOKENS = 'See your tokens: aether token list --personal'
-
-const HOUR_MS = 3_600_000
 
 export function accountRefusal(refusal: AccountRefusal): ApiRefusal {
   const { kind } = refusal
