@@ -14,3 +14,8 @@ export function describeGranted(grant: AnyGrant): string {
 export function describeView(blueprint: string): string {
   return `view the application ${blueprint}`
 }
+
+/** Returns text such as `to token:ci to read everything`. */
+export function describeGrant(grant: AnyGrant): string {
+  return `to ${grant.subject} to ${describeGranted(grant)}`
+}

@@ -60,3 +60,8 @@ export async function* streamOf(
 ): AsyncGenerator<Uint8Array, undefined> {
   yield* pieces
 }
+
+/** Reads a big-endian integer of six bytes. */
+export function getUint48(view: DataView, offset: number): number {
+  return view.getUint16(offset) * 2 ** 32 + view.getUint32(offset + 2)
+}

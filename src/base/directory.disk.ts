@@ -1,4 +1,5 @@
 import { existsSync, mkdirSync } from 'node:fs'
+import { access } from 'node:fs/promises'
 import { dirname } from 'node:path'
 
 /**
@@ -18,4 +19,11 @@ export function makeDirectory(path: string): void {
     makeDirectory(parent)
     makeDirectory(path)
   }
+}
+
+export function exists(path: string): Promise<boolean> {
+  return access(path).then(
+    () => true,
+    () => false,
+  )
 }

@@ -29,3 +29,21 @@ export function compareText(a: string, b: string): number {
 export function snakeCase(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
 }
+
+/** Decodes the percent escapes of a URL path. Returns a malformed path unchanged. */
+export function decodePath(path: string): string {
+  try {
+    return decodeURIComponent(path)
+  } catch {
+    return path
+  }
+}
+
+export function simpleNameOf(className: string): string {
+  return className.slice(className.lastIndexOf('.') + 1)
+}
+
+/** Removes letter case and word separators, so that `max_age` and `maxAge` compare equal. */
+export function normalizeName(name: string): string {
+  return name.toLowerCase().replace(/[_-]/g, '')
+}

@@ -7,3 +7,8 @@ export function parseTimestamp(text: string): number {
   if (date !== undefined && new Date(date).getUTCDate() !== Number(day)) return Number.NaN
   return Date.parse(text)
 }
+
+/** Formats a time in UTC, such as `2024-01-31 14:05`. */
+export function formatUtcMinute(timeMs: number): string {
+  return new Date(timeMs).toISOString().slice(0, 'YYYY-MM-DDThh:mm'.length).replace('T', ' ')
+}

@@ -171,3 +171,7 @@ export const NEVER = 0
 export function spanOf(bytes: Uint8Array): Span {
   return { bytes, start: 0, end: bytes.length }
 }
+
+export function withoutFirstByte({ bytes, start, end }: Span): Span {
+  return { bytes, start: start + 1, end }
+}

@@ -1,6 +1,6 @@
 /** The model that `aether config` manages, shared by configuration files and server state. */
 
-import { describeGranted } from '../api-types/any-grant.ts'
+import { describeGrant } from '../api-types/any-grant.ts'
 import type { AnyGrant } from '../api-types/grants.ts'
 import type { RepositoryType, SettingValues } from '../api-types/repository-settings.ts'
 import type { TrustRule } from '../api-types/trust.ts'
@@ -52,7 +52,7 @@ export type ServerState = Configuration & {
 
 /** Returns a grant's unique key, such as `to group:payments to deploy com.acme in releases`. */
 export function grantKey(grant: AnyGrant): string {
-  return `to ${grant.subject} to ${describeGranted(grant)}`
+  return describeGrant(grant)
 }
 
 export function grantsByKey(grants: readonly AnyGrant[]): ReadonlyMap<string, AnyGrant> {

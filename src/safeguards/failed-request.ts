@@ -1,4 +1,6 @@
 /** Extracts a build's failed request from an error message, a URL or coordinates. */
+
+import { decodePath } from '../base/text.ts'
 import { artifactPath, baseVersionOf, parseCoordinates, readLayout } from '../maven/model/index.ts'
 
 export type FailedRequest = {
@@ -106,14 +108,6 @@ function findStatus(text: string): number | undefined {
 
 function findUrl(text: string): string {
   return ANY_URL.exec(text)?.[0].replace(/[.,:]+$/, '') ?? ''
-}
-
-function decodePath(path: string): string {
-  try {
-    return decodeURIComponent(path)
-  } catch {
-    return path
-  }
 }
 
 /** Extracts the coordinates from the path of a file or of a version directory. */

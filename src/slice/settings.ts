@@ -1,6 +1,6 @@
 import * as z from 'zod/mini'
 import { nearest } from '../base/nearest.ts'
-import { snakeCase } from '../base/text.ts'
+import { normalizeName, snakeCase } from '../base/text.ts'
 import type { Schema, SchemaIssue, SchemaResult } from './definition.ts'
 
 /**
@@ -37,10 +37,6 @@ export function readSettings<T>(schema: z.core.$ZodType<T>, input: unknown): Sch
 /** Reports whether two names differ only in letter case and word separators. */
 export function isSameName(a: string, b: string): boolean {
   return normalizeName(a) === normalizeName(b)
-}
-
-function normalizeName(name: string): string {
-  return name.toLowerCase().replace(/[_-]/g, '')
 }
 
 /**

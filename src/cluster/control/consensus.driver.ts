@@ -9,11 +9,11 @@ import type { NodeId } from '../../base/ids.ts'
 import { type Disk, IDENTITY_BYTES } from '../../storage/index.ts'
 import type { SnapshotFile } from '../../storage/snapshot.disk.ts'
 import {
-  decodeSnapshot,
   type Effect,
   type Input,
   type LogRecord,
   type Message,
+  parseSnapshot,
   Rabia,
   type RabiaLimits,
   type RabiaStatus,
@@ -376,8 +376,3 @@ const IDLE_AFTER_TICKS = 1_000 / TICK_MS
 const IDLE_TICK_MS = 1_000
 
 const BOOT_BYTES = 8
-
-function parseSnapshot(bytes: Uint8Array): Snapshot {
-  const { slot, digest } = decodeSnapshot(bytes)
-  return { slot, digest, bytes }
-}

@@ -17,7 +17,7 @@
  */
 import { timingSafeEqual } from 'node:crypto'
 import { assert } from '../../base/assert.ts'
-import { utf8 } from '../../base/bytes.ts'
+import { getUint48, utf8 } from '../../base/bytes.ts'
 import { gmac, hmacSha256, SHORT_MAC_BYTES_MAX, shortMac } from '../../base/hash.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { transientBytes } from '../../base/transient.ts'
@@ -194,10 +194,6 @@ const CHANNEL_BYTES = 1
 function setUint48(view: DataView, offset: number, value: number): void {
   view.setUint16(offset, Math.floor(value / 2 ** 32))
   view.setUint32(offset + 2, value % 2 ** 32)
-}
-
-function getUint48(view: DataView, offset: number): number {
-  return view.getUint16(offset) * 2 ** 32 + view.getUint32(offset + 2)
 }
 
 function parseMessages(body: Uint8Array): readonly Message[] | undefined {

@@ -1,4 +1,5 @@
 import type { ComponentChildren } from 'preact'
+import { Link } from 'wouter-preact'
 import { Icon, type IconName } from './icon.tsx'
 
 export type ButtonProps = {
@@ -31,5 +32,13 @@ export function Button(props: ButtonProps) {
       {icon && <Icon name={icon} />}
       {props.children}
     </button>
+  )
+}
+
+export function PageButton({ href, text }: { readonly href: string; readonly text: string }) {
+  return (
+    <Link class="button" href={href}>
+      {text}
+    </Link>
   )
 }

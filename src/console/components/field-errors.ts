@@ -1,6 +1,7 @@
 /** Maps the parts of an error message to form fields, and replaces field names with labels. */
 
 import { releasedInvalidInputs } from '../../base/released-wording.ts'
+import { normalizeName } from '../../base/text.ts'
 import type { InvalidInput } from '../../slice/index.ts'
 import type { Problem } from '../api/api-error.ts'
 
@@ -76,8 +77,4 @@ function withLabels(text: string, fields: readonly FormField[]): string {
     const field = fields.find(({ name }) => normalizeName(name) === normalizeName(word))
     return field === undefined ? word : `“${field.label}”`
   })
-}
-
-function normalizeName(name: string): string {
-  return name.toLowerCase().replace(/[_-]/g, '')
 }

@@ -4,6 +4,7 @@
 import { concurrently } from '../../base/concurrently.ts'
 import { parseDuration } from '../../base/quantity.ts'
 import { shellWord } from '../../base/shell-word.ts'
+import { formatUtcMinute } from '../../base/timestamp.ts'
 import { matchesArtifact } from '../model/artifact-pattern.ts'
 import {
   type ArtifactPath,
@@ -144,10 +145,6 @@ function releaseLinesOf(versions: readonly string[]): string[][] {
   const descending = sortVersions(versions.filter((version) => !isSnapshot(version))).reverse()
   const lines = Map.groupBy(descending, (version) => /^\d+(?:\.\d+)?/.exec(version)?.[0])
   return [...lines.values()]
-}
-
-function formatUtcMinute(timeMs: number): string {
-  return new Date(timeMs).toISOString().slice(0, 'YYYY-MM-DDThh:mm'.length).replace('T', ' ')
 }
 
 function isExempt(

@@ -38,10 +38,6 @@ export function classesIn(entryNames: Iterable<string>): string[] {
   return classes
 }
 
-export function simpleNameOf(className: string): string {
-  return className.slice(className.lastIndexOf('.') + 1)
-}
-
 /** Records that `version` contains these classes, keeping the highest version of each. */
 export function addClasses(list: ClassList, version: string, classes: readonly string[]): void {
   // Cached results of `compareVersions`, since many classes have the same version.

@@ -1,20 +1,14 @@
 /** Keeps a hosted artifact's class index current as versions are added and deleted. */
 import type { MapOperation, MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { simpleNameOf } from '../../base/text.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { sortVersions } from '../model/version.ts'
 import type { JarReader } from '../read/jar/stored-jar.ts'
 import { newestBuild, type VersionFile } from '../read/stored-versions.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import {
-  addClasses,
-  type ClassList,
-  classesIn,
-  packClasses,
-  simpleNameOf,
-  unpackClasses,
-} from './class-list.ts'
+import { addClasses, type ClassList, classesIn, packClasses, unpackClasses } from './class-list.ts'
 import { bucketOf, classTerm, entryKey, postingKey } from './index-store.ts'
 import { readNewestFiles } from './newest-files.ts'
 

@@ -1,12 +1,11 @@
 /** Matches a query against the index, and ranks the artifacts that it finds. */
 import type { MapSpace } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
-import { compareText } from '../../base/text.ts'
+import { compareText, simpleNameOf } from '../../base/text.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { Scope } from '../policy/access/scope.ts'
 import type { Stream } from '../store/walk.ts'
 import type { StoredCatalogEntry } from './catalog.ts'
-import { simpleNameOf } from './class-list.ts'
 import { checksumTerm, classTerm, type Posting, scanPostings } from './index-store.ts'
 import type { WantedArtifact, WantedClass } from './query.ts'
 import { matchesWildcard } from './wildcard.ts'

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto'
-import { access, mkdir, readdir, readFile, rm } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { concurrently } from '../../base/concurrently.ts'
+import { exists } from '../../base/directory.disk.ts'
 import { UNFINISHED_SUFFIX, writeDurably } from '../../base/durable-file.disk.ts'
 import { hashFile } from '../../base/file-digest.disk.ts'
 import type { Digest } from '../../base/ids.ts'
@@ -159,11 +160,4 @@ const RETENTION_MS = 10 * 60_000
 function reasonOf(error: { readonly kind: string; readonly reason?: string }): string {
   if (error.reason !== undefined) return error.reason
   return error.kind === 'missing' ? 'no node has it' : 'it is damaged'
-}
-
-function exists(path: string): Promise<boolean> {
-  return access(path).then(
-    () => true,
-    () => false,
-  )
 }

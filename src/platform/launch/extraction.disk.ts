@@ -1,10 +1,11 @@
 import { createReadStream, createWriteStream } from 'node:fs'
-import { access, chmod, link, mkdir, readdir, rm, stat } from 'node:fs/promises'
+import { chmod, link, mkdir, readdir, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import type { Entry, ZipFile } from 'yauzl'
 import { ZipFile as NewZipFile } from 'yazl'
+import { exists } from '../../base/directory.disk.ts'
 import { renameDurably, syncDirectory } from '../../base/durable-file.disk.ts'
 import { hashFile } from '../../base/file-digest.disk.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
@@ -233,13 +234,6 @@ async function syncDirectories(root: string): Promise<void> {
     if (entry.isDirectory()) await syncDirectory(join(entry.parentPath, entry.name))
   }
   await syncDirectory(root)
-}
-
-function exists(path: string): Promise<boolean> {
-  return access(path).then(
-    () => true,
-    () => false,
-  )
 }
 
 const APPLICATION = 'application.jar'

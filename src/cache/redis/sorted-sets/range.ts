@@ -1,4 +1,5 @@
 import type { Span } from '../../engine.ts'
+import { withoutFirstByte } from '../../engine.ts'
 import { NO_INTEGER } from '../errors.ts'
 import { parseDecimal, parseInteger } from '../protocol/number.ts'
 import type { Scored, SortedSet } from './sorted-set.ts'
@@ -47,8 +48,8 @@ function byRank(low: Span, high: Span): Finder | string {
 function byScore(low: Span, high: Span): Finder | string {
   const isLowExclusive = low.bytes[low.start] === EXCLUSIVE
   const isHighExclusive = high.bytes[high.start] === EXCLUSIVE
-  const first = parseDecimal(isLowExclusive ? withoutPrefix(low) : low)
-  const last = parseDecimal(isHighExclusive ? withoutPrefix(high) : high)
+  const first = parseDecimal(isLowExclusive ? withoutFirstByte(low) : low)
+  const last = parseDecimal(isHighExclusive ? withoutFirstByte(high) : high)
   if (first === undefined || last === undefined) return 'ERR min or max is not a float'
   return (set) => {
     const start = isLowExclusive ? set.countAtOrBelow(first) : set.countBelow(first)
@@ -73,7 +74,7 @@ function parseNameBound(
 ): ((set: SortedSet) => number) | undefined {
   if (bound.start === bound.end) return undefined
   const prefix = bound.bytes[bound.start]
-  const name = withoutPrefix(bound)
+  const name = withoutFirstByte(bound)
   const beforeName = (set: SortedSet) => set.countBefore(name)
   const afterName = (set: SortedSet) => set.countAtOrBefore(name)
   if (prefix === EXCLUSIVE) return side === 'low' ? afterName : beforeName
@@ -81,10 +82,6 @@ function parseNameBound(
   if (name.start !== name.end) return undefined
   if (prefix === MINUS) return () => 0
   return prefix === PLUS ? ({ count }) => count : undefined
-}
-
-function withoutPrefix({ bytes, start, end }: Span): Span {
-  return { bytes, start: start + 1, end }
 }
 
 function rangeOf(start: number, end: number, measure: Measure): Range {

@@ -1,4 +1,5 @@
 import type { Span } from '../../engine.ts'
+import { withoutFirstByte } from '../../engine.ts'
 import { decodeLatin1 } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import type { KeyCodec } from './section.ts'
@@ -46,7 +47,7 @@ export function idOf(ms: bigint, sequence: bigint): StreamId | undefined {
  */
 export function parseRangeStart(span: Span): StreamId | string {
   if (!isExclusive(span)) return parseBound(span, 0n) ?? INVALID_ID
-  const id = parseId(withoutParenthesis(span))
+  const id = parseId(withoutFirstByte(span))
   if (id === undefined) return INVALID_ID
   if (id === ID_MAX) return 'ERR invalid start ID for the interval'
   return id + 1n
@@ -55,7 +56,7 @@ export function parseRangeStart(span: Span): StreamId | string {
 /** Parses the end of a range, like `parseRangeStart`. Returns the last included id or an error. */
 export function parseRangeEnd(span: Span): StreamId | string {
   if (!isExclusive(span)) return parseBound(span, HALF_MAX) ?? INVALID_ID
-  const id = parseId(withoutParenthesis(span), HALF_MAX)
+  const id = parseId(withoutFirstByte(span), HALF_MAX)
   if (id === undefined) return INVALID_ID
   if (id === 0n) return 'ERR invalid end ID for the interval'
   return id - 1n
@@ -91,10 +92,6 @@ export const ID: KeyCodec<StreamId> = {
 
 function isExclusive({ bytes, start, end }: Span): boolean {
   return end - start > 1 && bytes[start] === PARENTHESIS
-}
-
-function withoutParenthesis({ bytes, start, end }: Span): Span {
-  return { bytes, start: start + 1, end }
 }
 
 const HALF_MAX = 2n ** 64n - 1n

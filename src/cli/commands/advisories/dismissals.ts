@@ -6,13 +6,13 @@ import {
   undismissFinding,
 } from '../../../api-types/advisory-methods.ts'
 import { err, ok } from '../../../base/result.ts'
+import { formatUtcMinute } from '../../../base/timestamp.ts'
 import { callRepository } from '../../../client/api.ts'
 import { badUsage } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
-import { showTime } from '../lifecycle/format.ts'
 
 export type DismissFlags = {
   readonly for: string
@@ -44,7 +44,7 @@ export async function dismiss(
   const { dismissal, isLibrary, warnings } = response.value
   for (const warning of warnings) warn(session, warning)
   const lines = [
-    `Dismissed ${dismissal.advisory} for ${artifact} until ${showTime(dismissal.untilMs)} UTC.`,
+    `Dismissed ${dismissal.advisory} for ${artifact} until ${formatUtcMinute(dismissal.untilMs)} UTC.`,
     isLibrary
       ? `${artifact} is the affected library itself, so the dismissal also applies to everything that uses it: the advisory is neither reported nor enforced.`
       : 'The advisory is still reported for other artifacts. The dismissal does not unblock downloads of the affected library.',
@@ -72,7 +72,13 @@ export async function list(session: Session): CommandOutcome {
   if (!listed.ok) return listed
   const rows = listed.value.dismissals.map(
     ({ advisory, artifact, untilMs, hasEnded, by, reason }) => {
-      return [advisory, artifact, showTime(untilMs) + (hasEnded ? ' (ended)' : ''), by, reason]
+      return [
+        advisory,
+        artifact,
+        formatUtcMinute(untilMs) + (hasEnded ? ' (ended)' : ''),
+        by,
+        reason,
+      ]
     },
   )
   const table = plainTable(['advisory', 'for', 'until (UTC)', 'by', 'reason'], rows)

@@ -11,13 +11,13 @@ import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import type { REFUSABLE } from '../../../api-types/repository-settings.ts'
 import { err, ok } from '../../../base/result.ts'
 import { showCount } from '../../../base/text.ts'
+import { formatUtcMinute } from '../../../base/timestamp.ts'
 import { badUsage } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
-import { showTime } from '../lifecycle/format.ts'
 
 export type ExemptFlags = {
   readonly inUse?: string
@@ -93,7 +93,7 @@ function describeExempted(exemptions: readonly Exemption[]): string {
   }
   const names = abbreviateList(exemptions.map(({ component }) => component))
   const count = showCount(exemptions.length, 'version')
-  return `Exempted ${count} until ${showTime(first.untilMs)} UTC: ${names}. All findings are still reported.`
+  return `Exempted ${count} until ${formatUtcMinute(first.untilMs)} UTC: ${names}. All findings are still reported.`
 }
 
 /** Runs `aether advisories unexempt`. */
@@ -108,7 +108,7 @@ export async function list(session: Session): CommandOutcome {
   const listed = await callAdmin(session, ARTIFACT_REPO, listExemptions, {})
   if (!listed.ok) return listed
   const rows = listed.value.exemptions.map(({ component, untilMs, hasEnded, by, reason }) => {
-    return [component, showTime(untilMs) + (hasEnded ? ' (ended)' : ''), by, reason]
+    return [component, formatUtcMinute(untilMs) + (hasEnded ? ' (ended)' : ''), by, reason]
   })
   const table = plainTable(['version', 'until (UTC)', 'by', 'reason'], rows)
   return ok({ data: listed.value, text: rows.length === 0 ? 'Nothing is exempt.' : table })

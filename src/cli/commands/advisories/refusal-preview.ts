@@ -4,13 +4,13 @@ import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { flagOf, REFUSABLE } from '../../../api-types/repository-settings.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
+import { formatUtcMinute } from '../../../base/timestamp.ts'
 import { badUsage } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
-import { showTime } from '../lifecycle/format.ts'
 import { describeSet } from './set-status.ts'
 
 /** Limit on printed rows: about two screens. `--json` lists up to a thousand. */
@@ -51,7 +51,7 @@ export async function refusalPreview(
       it.component,
       advisory,
       it.fixedIn ?? 'none',
-      showTime(it.lastUsedMs),
+      formatUtcMinute(it.lastUsedMs),
       abbreviateList(it.users),
     ]
   })

@@ -16,12 +16,12 @@ import {
 } from '../../../api-types/blueprints.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { showCount } from '../../../base/text.ts'
+import { formatUtcMinute } from '../../../base/timestamp.ts'
 import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure, fileFailure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
-import { showTime } from '../lifecycle/format.ts'
 import { formatStatus, redundantRoutesText } from './blueprint-format.ts'
 import { fetchBlueprintStatus, untilHealthy } from './blueprint-watch.ts'
 
@@ -147,7 +147,7 @@ export async function history(name: string, { server }: Session): CommandOutcome
   if (!response.ok) return response
   const rows = response.value.versions.map(({ revision, appliedMs, by, slices, hasFailed }) => [
     `${revision}${hasFailed ? ' (failed)' : ''}`,
-    showTime(appliedMs),
+    formatUtcMinute(appliedMs),
     by,
     slices.map(({ artifact, instances }) => `${instances} × ${artifact}`).join(', '),
   ])

@@ -1,8 +1,8 @@
 import type { BlueprintStatus } from '../../../api-types/blueprints.ts'
 import { shellWord } from '../../../base/shell-word.ts'
+import { formatUtcMinute } from '../../../base/timestamp.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
-import { showTime } from '../lifecycle/format.ts'
 import { quoteLogLine } from './blueprint-wait.ts'
 import { shownReasonOf, shownStateOf } from './instance-state.ts'
 
@@ -89,7 +89,7 @@ function taskText({ tasks = [], awaitedTask, canary, revision }: BlueprintStatus
 function crashText({ instances }: BlueprintStatus): readonly string[] {
   return instances.flatMap(({ id, lastCrash }) => {
     if (lastCrash === undefined) return []
-    return plain(`last crash of ${id}, ${showTime(lastCrash.atMs)} UTC: ${lastCrash.reason}`)
+    return plain(`last crash of ${id}, ${formatUtcMinute(lastCrash.atMs)} UTC: ${lastCrash.reason}`)
   })
 }
 
@@ -102,7 +102,12 @@ function detachedText({ detachedDirectories = [] }: BlueprintStatus): readonly s
 function scalingText({ scalingDecisions = [] }: BlueprintStatus): readonly string[] {
   const rows = scalingDecisions
     .slice(-DECISIONS_SHOWN)
-    .map(({ atMs, slice, from, to, reason }) => [showTime(atMs), slice, `${from} → ${to}`, reason])
+    .map(({ atMs, slice, from, to, reason }) => [
+      formatUtcMinute(atMs),
+      slice,
+      `${from} → ${to}`,
+      reason,
+    ])
   return rows.length === 0
     ? []
     : ['', plainTable(['scaled (UTC)', 'slice', 'instances', 'why'], rows)]

@@ -2,12 +2,12 @@ import type { Readable } from 'node:stream'
 import type { RequestError } from 'got'
 import { getBlueprintLog, type LogLine } from '../../../api-types/blueprints.ts'
 import { err, ok } from '../../../base/result.ts'
+import { formatUtcMinute } from '../../../base/timestamp.ts'
 import { targetOf, urlOf } from '../../../client/api.ts'
 import { refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { connectionFailure } from '../../../client/server-failure.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
-import { showTime } from '../lifecycle/format.ts'
 
 export type LogFlags = {
   readonly follow?: boolean
@@ -52,7 +52,7 @@ export async function logs(
     const next = 'Use another node, which serves the same logs: --server <url>.'
     return err({ kind: 'no-connection', message: `${server.url} is stopping`, next })
   }
-  const when = since === undefined ? 'yet' : `since ${showTime(since)} UTC`
+  const when = since === undefined ? 'yet' : `since ${formatUtcMinute(since)} UTC`
   const emptyMessage = count === 0 && !json ? `${blueprint} has no output ${when}.` : ''
   // The log lines were already printed as they arrived.
   return ok({ data: undefined, text: emptyMessage })

@@ -1,6 +1,7 @@
 import * as api from '../../../api-types/claims.ts'
 import { ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
+import { formatUtcMinute } from '../../../base/timestamp.ts'
 import { callRepository } from '../../../client/api.ts'
 import { plain } from '../../../client/plain.ts'
 import type { Server } from '../../../client/server.ts'
@@ -8,7 +9,6 @@ import { collectClaims } from '../../../safeguards/doctor/facts.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
-import { showTime } from '../lifecycle/format.ts'
 
 /** Reads pages of claims until there are at least `countMax` claims, or no more pages. */
 export function readClaims(server: Server, target?: string, countMax = Infinity) {
@@ -31,7 +31,7 @@ export async function list(target: string | undefined, session: Session): Comman
   const rows = listed.value.claims.map((claim) => [
     claim.isClaimed ? claim.target : `${claim.target} (only shared)`,
     claim.repository,
-    showTime(claim.timeMs),
+    formatUtcMinute(claim.timeMs),
     claim.by,
     claim.sharedWith.join(', '),
     claim.hides.join(', '),
@@ -98,7 +98,7 @@ export async function copies(session: Session): CommandOutcome {
   const rows = listed.value.copies.map((copy) => [
     copy.repository,
     copy.path,
-    showTime(copy.timeMs),
+    formatUtcMinute(copy.timeMs),
   ])
   if (!listed.value.isComplete) warn(session, `showing only the first ${rows.length}`)
   const table = plainTable(['repository', 'path', 'fetched (UTC)'], rows)

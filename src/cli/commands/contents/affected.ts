@@ -11,12 +11,12 @@ import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
+import { formatUtcMinute } from '../../../base/timestamp.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { describeSet } from '../advisories/set-status.ts'
-import { showTime } from '../lifecycle/format.ts'
 
 /**
  * Implements `aether affected`. The target is an advisory, such as `CVE-2021-44228`, or a library,
@@ -108,7 +108,7 @@ function downloadsSection({ downloads }: Affected): string {
     withoutGroupId(library),
     repository,
     String(downloads),
-    showTime(lastUsedMs),
+    formatUtcMinute(lastUsedMs),
     users?.map(({ name }) => name).join(', ') ?? '(not shown to you)',
   ])
   return `${title}:\n${plainTable(['library', 'repository', 'downloads', 'last (UTC)', 'by'], rows)}`

@@ -2,6 +2,7 @@ import { getAffected } from '../../../api-types/contents.ts'
 import { addBlock, listBlocks, removeBlock } from '../../../api-types/lifecycle.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { err, ok } from '../../../base/result.ts'
+import { formatUtcMinute } from '../../../base/timestamp.ts'
 import { badUsage } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
@@ -9,7 +10,6 @@ import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { describeAffected } from '../contents/affected.ts'
-import { showTime } from './format.ts'
 
 /** Implements `aether block`. Without arguments, it lists the blocks. */
 export async function block(
@@ -59,7 +59,7 @@ export async function blockList(session: Session): CommandOutcome {
   const rows = blocks.map(({ target, reason, timeMs, by }) => [
     target,
     reason,
-    showTime(timeMs),
+    formatUtcMinute(timeMs),
     by,
   ])
   const table = plainTable(['target', 'reason', 'since (UTC)', 'by'], rows)

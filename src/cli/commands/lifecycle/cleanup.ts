@@ -9,6 +9,7 @@ import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
+import { showAmount } from './format.ts'
 
 type CleanupRequest = {
   readonly repository: string
@@ -62,10 +63,6 @@ export async function cleanup(request: CleanupRequest, session: Session): Comman
     )
   }
   return ok({ data: response.value, text: lines.join('\n') })
-}
-
-function showAmount({ files, bytes }: { readonly files: number; readonly bytes: number }): string {
-  return `${showCount(files, 'file')}, ${showBytes(bytes)}`
 }
 
 function truncatedTable(

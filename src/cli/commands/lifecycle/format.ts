@@ -1,4 +1,12 @@
-/** Formats a time in UTC, such as `2024-01-31 14:05`. */
-export function showTime(timeMs: number): string {
-  return new Date(timeMs).toISOString().slice(0, 'YYYY-MM-DDThh:mm'.length).replace('T', ' ')
+import { showBytes } from '../../../base/quantity.ts'
+import { showCount } from '../../../base/text.ts'
+
+export function showAmount({
+  files,
+  bytes,
+}: {
+  readonly files: number
+  readonly bytes: number
+}): string {
+  return `${showCount(files, 'file')}, ${showBytes(bytes)}`
 }

@@ -10,13 +10,14 @@ import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
+import { formatUtcMinute } from '../../../base/timestamp.ts'
 import { badUsage } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import { warnUnlessHosted } from '../../session/hosted-repository.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
-import { showTime } from './format.ts'
+import { showAmount } from './format.ts'
 
 export type TrashFlags = {
   readonly deletion?: string
@@ -84,7 +85,7 @@ export async function list(
     item.name,
     item.repository,
     showBytes(item.bytes),
-    showTime(item.deletedMs),
+    formatUtcMinute(item.deletedMs),
     item.cause === 'delete' ? item.by : `${item.by} (clean-up)`,
     item.deletion,
   ])
@@ -146,8 +147,4 @@ export async function purge(
   if (purged.value.items === 0) await warnUnlessHosted(session)
   const text = `Purged ${showCount(purged.value.items, 'item')}: ${showAmount(purged.value)}.`
   return ok({ data: purged.value, text })
-}
-
-function showAmount({ files, bytes }: { readonly files: number; readonly bytes: number }): string {
-  return `${showCount(files, 'file')}, ${showBytes(bytes)}`
 }

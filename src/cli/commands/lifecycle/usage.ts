@@ -1,11 +1,11 @@
 import { getUsage } from '../../../api-types/lifecycle.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { ok } from '../../../base/result.ts'
+import { formatUtcMinute } from '../../../base/timestamp.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
-import { showTime } from './format.ts'
 
 type User = { readonly name: string; readonly lastUsedMs: number }
 
@@ -20,7 +20,7 @@ export async function usage(artifact: string | undefined, session: Session): Com
   })
   if (!found.ok) return found
   const { entries, sinceMs } = found.value
-  const since = sinceMs === undefined ? '' : ` since ${showTime(sinceMs)} UTC`
+  const since = sinceMs === undefined ? '' : ` since ${formatUtcMinute(sinceMs)} UTC`
   if (entries.length === 0) {
     const subject = artifact ? ` of ${artifact}` : ''
     return ok({ data: found.value, text: plain(`No downloads${subject}${since}.`) })
@@ -43,12 +43,12 @@ export async function usage(artifact: string | undefined, session: Session): Com
     entry.repository,
     String(entry.downloads),
     String(entry.pomDownloads),
-    showTime(entry.lastUsedMs),
+    formatUtcMinute(entry.lastUsedMs),
     ...(showsUsers ? [namesOf(entry.users ?? [])] : []),
   ])
   const tables = [plainTable(headings, rows)]
   const users = entries.flatMap(({ repository, users = [] }) =>
-    users.map(({ name, lastUsedMs }) => [name, repository, showTime(lastUsedMs)]),
+    users.map(({ name, lastUsedMs }) => [name, repository, formatUtcMinute(lastUsedMs)]),
   )
   if (isOneVersion && users.length > 0) {
     tables.push(plainTable(['user', 'repository', 'last use (UTC)'], users))

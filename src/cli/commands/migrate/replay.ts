@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline'
 import { pipeline, type Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { err, ok } from '../../../base/result.ts'
-import { showCount } from '../../../base/text.ts'
+import { decodePath, showCount } from '../../../base/text.ts'
 import { fileFailure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { parseLayout, repositoryNameFor } from '../../../maven/index.ts'
@@ -67,14 +67,6 @@ function parseLogLine(line: string): LoggedRead | undefined {
   if (NEXUS_API_URL.test(target) || AETHER_USER_AGENT.test(rest)) return undefined
   const isAnonymous = user === '-' || user === 'anonymous'
   return { target, repository: repositoryNameFor(name), path: decodePath(path), isAnonymous }
-}
-
-function decodePath(path: string): string {
-  try {
-    return decodeURIComponent(path)
-  } catch {
-    return path
-  }
 }
 
 /** Replays the logs, except for reads of the repositories in `otherFormats`. */

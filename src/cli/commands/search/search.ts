@@ -4,13 +4,13 @@ import { getAffected } from '../../../api-types/contents.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { ok } from '../../../base/result.ts'
 import { showCount } from '../../../base/text.ts'
+import { formatUtcMinute } from '../../../base/timestamp.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { describeAffected } from '../contents/affected.ts'
-import { showTime } from '../lifecycle/format.ts'
 
 export type SearchFlags = { readonly limit?: number; readonly reindex?: true }
 
@@ -46,7 +46,7 @@ export async function search(
   const rows = hits.map((hit) => [
     `${hit.groupId}:${hit.artifactId}:${hit.version}`,
     hit.repositories.join(', '),
-    showTime(hit.updatedMs),
+    formatUtcMinute(hit.updatedMs),
     noteOf(hit),
   ])
   const lines = [

@@ -15,10 +15,10 @@ import { stageCommand } from '../../../api-types/stages-text.ts'
 import { whoAmI } from '../../../api-types/users.ts'
 import { deployFlag } from '../../../base/build-settings/maven.ts'
 import { DEFAULT_ID } from '../../../base/build-settings/snippet.ts'
-import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
+import { formatUtcMinute } from '../../../base/timestamp.ts'
 import { callApi } from '../../../client/api.ts'
 import type { Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
@@ -30,7 +30,7 @@ import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import { savedToken } from '../../session/kept-tokens.ts'
 import type { Report, Session } from '../../session/session.ts'
-import { showTime } from '../lifecycle/format.ts'
+import { showAmount } from '../lifecycle/format.ts'
 
 export type OpenFlags = { readonly with?: readonly string[] }
 export type ListFlags = { readonly all?: true }
@@ -69,7 +69,7 @@ export async function open(flags: OpenFlags, session: Session) {
   const { id, repository, expiresMs } = opened.value
   const url = await stageUrl(session, opened.value)
   const lines = [
-    `Opened stage ${id} for ${repository}. It expires on ${showTime(expiresMs)} UTC.`,
+    `Opened stage ${id} for ${repository}. It expires on ${formatUtcMinute(expiresMs)} UTC.`,
     `Deploy to: ${url}`,
     `With Maven: mvn deploy ${shellWord(deployFlag({ id: DEFAULT_ID, url }))}`,
     `Then: aether stage publish ${shellWord(id)}`,
@@ -90,7 +90,7 @@ export async function list({ all }: ListFlags, session: Session) {
     repository,
     artifact,
     openedBy,
-    showTime(openedMs),
+    formatUtcMinute(openedMs),
   ])
   const headings = ['stage', 'state', 'repository', 'has', 'opened by', 'opened (UTC)']
   const emptyMessage = 'You have no open stages. To open one: aether stage open'
@@ -123,7 +123,7 @@ export async function reportStage(
       : [`It has ${showCount(faults.length, 'problem')}:`, ...problemLines]
   const details = [
     `URL: ${url}`,
-    `It can be used by ${[openedBy, ...shown.with].join(', ')}, and expires on ${showTime(expiresMs)} UTC.`,
+    `It can be used by ${[openedBy, ...shown.with].join(', ')}, and expires on ${formatUtcMinute(expiresMs)} UTC.`,
     ...artifactLines(shown),
     `To build a project against it: aether stage test ${shellWord(id)} -- mvn verify`,
     ...verdict,
@@ -179,10 +179,6 @@ function isTransient({ kind, statusCode = 0 }: Failure): boolean {
 
 function artifactLines({ artifacts }: PublishedStage): string[] {
   return artifacts.map((each) => `  ${each.artifact} (${showAmount(each)})`)
-}
-
-function showAmount({ files, bytes }: Pick<PublishedStage, 'files' | 'bytes'>): string {
-  return `${showCount(files, 'file')}, ${showBytes(bytes)}`
 }
 
 function joinPlainLines(lines: readonly string[]): string {

@@ -1,12 +1,12 @@
 import { listTasks, runTask, stopTask, type Task } from '../../../api-types/tasks.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
+import { formatUtcMinute } from '../../../base/timestamp.ts'
 import { callApi } from '../../../client/api.ts'
 import { plain } from '../../../client/plain.ts'
 import { parseEnvFlag } from '../../input/env-flag.ts'
 import { plainTable } from '../../output/table.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
-import { showTime } from '../lifecycle/format.ts'
 import { paramsOf, TaskPrinter } from './task-output.ts'
 
 /** Exit code for a task that has none of its own. Docker and `timeout` use it in the same way. */
@@ -66,7 +66,7 @@ export async function list(name: string, { server }: Session): CommandOutcome {
   if (!listed.ok) return listed
   const rows = listed.value.tasks.map((task) => [
     task.id,
-    showTime(task.createdMs),
+    formatUtcMinute(task.createdMs),
     task.by,
     task.exitCode ? `${task.state} (${task.exitCode})` : task.state,
     commandOf(task),

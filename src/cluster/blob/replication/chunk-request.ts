@@ -13,7 +13,7 @@
  * `keep` and `holds` require the feature `chunk-references`.
  */
 import { encodeBinary } from '../../../base/binary.ts'
-import { concat, decodeHex, hex, viewOf } from '../../../base/bytes.ts'
+import { concat, decodeHex, getUint48, hex, viewOf } from '../../../base/bytes.ts'
 import type { Digest } from '../../../base/ids.ts'
 import { CHUNK_BYTES, SEGMENT_BYTES } from '../../../storage/index.ts'
 
@@ -134,7 +134,7 @@ export function decodeRequest(request: Uint8Array): ChunkRequest | undefined {
       return decodeStore(request, view)
     case ABANDON: {
       if (request.length !== ABANDON_BYTES) return undefined
-      return { kind: 'abandon', transfer: uint48(view, TRANSFER_OFFSET) }
+      return { kind: 'abandon', transfer: getUint48(view, TRANSFER_OFFSET) }
     }
     case READ: {
       if (request.length !== READ_BYTES) return undefined
@@ -146,7 +146,7 @@ export function decodeRequest(request: Uint8Array): ChunkRequest | undefined {
     }
     case KEEP: {
       if (request.length !== KEEP_BYTES) return undefined
-      const transfer = uint48(view, TRANSFER_OFFSET)
+      const transfer = getUint48(view, TRANSFER_OFFSET)
       return { kind: 'keep', transfer, digest: digestAt(request, KEEP_DIGEST_OFFSET) }
     }
     case HOLDS: {
@@ -235,11 +235,7 @@ function decodeStore(request: Uint8Array, view: DataView): StoreRequest | undefi
     position % SEGMENT_BYTES === 0 &&
     bytes.length === segmentLength(sizeBytes, position)
   if (!isValid) return undefined
-  const transfer = uint48(view, TRANSFER_OFFSET)
+  const transfer = getUint48(view, TRANSFER_OFFSET)
   const digest = digestAt(request, STORE_OFFSETS.digest)
   return { kind: 'store', transfer, digest, sizeBytes, position, bytes }
-}
-
-function uint48(view: DataView, offset: number): number {
-  return view.getUint16(offset) * 2 ** 32 + view.getUint32(offset + 2)
 }

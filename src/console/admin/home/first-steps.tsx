@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { Link } from 'wouter-preact'
 import { RequireSignInButton } from '../../components/advice.tsx'
-import { Button } from '../../components/button.tsx'
+import { Button, PageButton } from '../../components/button.tsx'
 import { Dialog } from '../../components/dialog.tsx'
 import { Badge } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
@@ -94,14 +94,6 @@ export function FirstSteps({ steps, onChange }: StepsProps) {
         ))}
       </ol>
     </Card>
-  )
-}
-
-function PageButton({ href, text }: { readonly href: string; readonly text: string }) {
-  return (
-    <Link class="button" href={href}>
-      {text}
-    </Link>
   )
 }
 

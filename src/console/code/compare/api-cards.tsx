@@ -7,6 +7,7 @@ import type {
   Declaration,
 } from '../../../api-types/compare.ts'
 import { describeDetail, describeKind } from '../../../api-types/compare-text.ts'
+import { simpleNameOf } from '../../../base/text.ts'
 import { Badge } from '../../components/feedback.tsx'
 import type { Column } from '../../components/table.tsx'
 import { coordinatesHref } from '../../developer/links.ts'
@@ -71,10 +72,6 @@ function Member({ of: { member } }: { readonly of: Declaration }) {
   ) : (
     <span class="faint">the whole class</span>
   )
-}
-
-function simpleNameOf(className: string): string {
-  return className.slice(className.lastIndexOf('.') + 1)
 }
 
 function classColumn(version: SourceVersion | undefined): Column<Declaration> {

@@ -7,7 +7,7 @@ import { callRepository } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useAction } from '../../api/use-action.ts'
 import { Advice } from '../../components/advice.tsx'
-import { Button } from '../../components/button.tsx'
+import { Button, PageButton } from '../../components/button.tsx'
 import { ProblemNotice } from '../../components/feedback.tsx'
 import { toast } from '../../components/toast.tsx'
 import { href } from '../../location.ts'
@@ -65,14 +65,6 @@ function Remedy({ reason, versionHref, onRestored }: RemedyProps) {
     case 'missing':
       return null
   }
-}
-
-function PageButton({ href, text }: { readonly href: string; readonly text: string }) {
-  return (
-    <Link class="button" href={href}>
-      {text}
-    </Link>
-  )
 }
 
 type RestoreProps = Pick<ListProps, 'onRestored'> & { readonly deletion: Deletion }

@@ -1,4 +1,4 @@
-import { describeGranted, isRepositoryGrant } from '../../../../api-types/any-grant.ts'
+import { describeGrant, isRepositoryGrant } from '../../../../api-types/any-grant.ts'
 import {
   type AnyGrant,
   addGrant,
@@ -139,10 +139,6 @@ function missingBlueprintWarning(
   const names = [...platform.state.records.blueprints.keys()]
   if (names.includes(blueprint)) return undefined
   return `there is no blueprint ${blueprint} yet${suggestNear(blueprint, names)}`
-}
-
-function describeGrant(grant: AnyGrant): string {
-  return `to ${grant.subject} to ${describeGranted(grant)}`
 }
 
 function normalizeGrant<G extends AnyGrant>(grant: G): G {
