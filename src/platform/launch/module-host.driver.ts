@@ -25,6 +25,7 @@ import { keepNextTickFast } from '../../base/next-tick.driver.ts'
 import { retainModules } from '../../base/retained-modules.disk.ts'
 import { errorStack } from '../../base/text.ts'
 import type { CallServer } from '../../slice/calls/call-server.http.ts'
+import { FRAME_PROTOCOL, MULTIPLEXER_PROTOCOL } from '../../slice/calls/index.ts'
 import type { MultiplexerServer } from '../../slice/calls/multiplexer-server.http.ts'
 import { publicUrlOf } from './public-url.ts'
 import { contextOf, openServiceClient } from './slice-context.driver.ts'
@@ -44,74 +45,220 @@ type Exports = {
   readonly slice?: Slice
 }
 
-const { main, identity, configuration }: HostedModule = JSON.parse(
-  process.env['AETHER_SLICE'] ?? '{}',
-)
+const hosted: HostedModule = JSON.parse(process.env['AETHER_SLICE'] ?? '{}')
 const logAt = (level: string) => (fields: object, message: string) =>
   process.stdout.write(`${JSON.stringify({ level, message, ...fields })}\n`)
 const log = { info: logAt('info'), warn: logAt('warn'), error: logAt('error') }
 
-const MULTIPLEXER_PROTOCOL = 'aether-trunk/1'
-const offeredSockets = new WeakSet<Socket>()
+/** The grace period after SIGTERM, after which the runner kills the instance. */
+const STOP_TIMEOUT_MS = Number(process.env['AETHER_STOP_TIMEOUT_MS'] ?? 10_000)
 
-let listenerPromise: Promise<RequestListener> | undefined
-let callServerPromise: Promise<CallServer> | undefined
-let multiplexerServerPromise: Promise<MultiplexerServer> | undefined
-let registryPromise: Promise<RouteRegistry> | undefined
-let hasStarted = false
-/** Routes registered by the slice. Undefined until the first registration. */
-let routes: RouteRegistry | undefined
-const http: HttpRoutes = {
-  register: async (...args) => (await registry()).register(...args),
-  unregister: async (...args) => (await registry()).unregister(...args),
+/** Time for in-flight requests after SIGTERM. The rest of the grace period is for `stop`. */
+const DRAIN_TIMEOUT_MS = 0.7 * STOP_TIMEOUT_MS
+
+async function main(): Promise<void> {
+  keepNextTickFast()
+  // An instance keeps running while Aether is upgraded, which replaces the module files.
+  retainModules(import.meta.url)
+  const host = new ModuleHost()
+  await host.start()
+  // Write the compile cache now, since this process may be killed before it exits normally.
+  flushCompileCache()
+  releaseMemoryWhenIdle()
+  process.once('SIGTERM', async () => {
+    await host.stop()
+    process.exit(0)
+  })
 }
 
-/** The host's own HTTP server. Set just before it starts listening. */
-let server: Server | undefined
-let listensItself = false
-// Detects a module that listens on PORT itself. Node publishes this event before it binds, so the
-// host can still free the port.
-subscribe('tracing:net.server.listen:asyncStart', (message) => {
-  const { server: other, options } = message as { server: unknown; options: { port?: unknown } }
-  if (other === server || String(options.port) !== process.env['PORT']) return
-  listensItself = true
-  if (server === undefined) return
-  exitIfHostNeedsPort()
-  server.close().closeAllConnections()
-})
+class ModuleHost {
+  #slice: Slice | undefined
+  #methods: Slice['methods'] | undefined
+  #handler: Fetch | undefined
+  /** Routes registered by the slice. Undefined until the first registration. */
+  #routes: RouteRegistry | undefined
+  /** The host's own HTTP server. Set just before it starts listening. */
+  #server: Server | undefined
+  #hasStarted = false
+  #listensItself = false
+  readonly #offeredSockets = new WeakSet<Socket>()
 
-keepNextTickFast()
-// An instance keeps running while Aether is upgraded, which replaces the module files.
-retainModules(import.meta.url)
-const module: Exports = await import(pathToFileURL(main).href)
-const handler = handlerIn(module)
-const methods = module.slice?.methods
-for (const [name, method] of Object.entries(methods ?? {})) {
-  if (typeof method?.invoke === 'function') continue
-  process.stderr.write(
-    `methods.${name} is not a method: create it with defineMethod from aether/slice\n`,
-  )
-  process.exit(1)
+  // These parts are loaded on first use, to save memory and startup time.
+  #listener: Promise<RequestListener> | undefined
+  #callServer: Promise<CallServer> | undefined
+  #multiplexerServer: Promise<MultiplexerServer> | undefined
+  #registry: Promise<RouteRegistry> | undefined
+
+  /** Imports the module, and serves its exports if it has any. */
+  async start(): Promise<void> {
+    this.#watchPort()
+    const module: Exports = await import(pathToFileURL(hosted.main).href)
+    this.#slice = module.slice
+    this.#methods = module.slice?.methods
+    this.#handler = handlerIn(module)
+    exitUnlessMethods(this.#methods)
+    if (this.#handler === undefined && this.#slice === undefined) return
+    await this.#startSlice()
+    if (!this.#listensItself) await this.#listen()
+  }
+
+  /** Finishes in-flight requests, but aborts slow ones early enough for the slice's `stop`. */
+  async stop(): Promise<void> {
+    const serverClosed = this.#server && new Promise((resolve) => this.#server?.close(resolve))
+    const upgradeServers = await Promise.all([this.#callServer, this.#multiplexerServer])
+    for (const upgradeServer of upgradeServers) upgradeServer?.leave()
+    const abortTimer = setTimeout(() => {
+      this.#server?.closeAllConnections()
+      for (const upgradeServer of upgradeServers) upgradeServer?.destroy()
+    }, DRAIN_TIMEOUT_MS)
+    await serverClosed
+    clearTimeout(abortTimer)
+    await this.#slice?.stop?.()
+  }
+
+  /**
+   * Detects a module that listens on PORT itself. Node publishes this event before it binds, so the
+   * host can still free the port.
+   */
+  #watchPort(): void {
+    subscribe('tracing:net.server.listen:asyncStart', (message) => {
+      const { server, options } = message as { server: unknown; options: { port?: unknown } }
+      if (server === this.#server || String(options.port) !== process.env['PORT']) return
+      this.#listensItself = true
+      if (this.#server === undefined) return
+      this.#exitIfHostNeedsPort()
+      this.#server.close().closeAllConnections()
+    })
+  }
+
+  #exitIfHostNeedsPort(): void {
+    if (Object.keys(this.#methods ?? {}).length === 0 && this.#routes === undefined) return
+    const reason =
+      'the module must not listen on PORT, because Aether serves the slice methods and registered routes on that port'
+    process.stderr.write(
+      `${reason}: export a fetch function instead, or listen on an additional port declared in \`ports\`\n`,
+    )
+    process.exit(1)
+  }
+
+  async #startSlice(): Promise<void> {
+    const { identity, configuration } = hosted
+    const http: HttpRoutes = {
+      register: async (...args) => (await this.#openRegistry()).register(...args),
+      unregister: async (...args) => (await this.#openRegistry()).unregister(...args),
+    }
+    const client = await openServiceClient(identity.name, log)
+    await this.#slice?.start?.(contextOf({ identity, configuration, log, http }, client))
+    if (this.#slice?.admin !== undefined) client?.serveAdmin(this.#slice.admin)
+    const { blueprintMethods } = this.#slice ?? {}
+    if (blueprintMethods !== undefined) client?.serveMethods(identity.name, blueprintMethods)
+    const registered = await this.#registry
+    this.#hasStarted = true
+    if (this.#listensItself) this.#exitIfHostNeedsPort()
+    await registered?.begin().catch(({ message }: Error) => {
+      // No stack trace, since this is not a bug in the module.
+      process.stderr.write(`its routes were rejected: ${message}\n`)
+      process.exit(1)
+    })
+  }
+
+  async #listen(): Promise<void> {
+    const server = createServer({
+      shouldUpgradeCallback: (request) => this.#isSupportedUpgrade(request),
+    })
+    this.#server = server
+    server.on('request', (request, response) => {
+      this.#offerMultiplexer(request, response)
+      this.#dispatch(request, response)
+      response.on('close', () => {
+        if (response.errored) logFailure(response.errored)
+        if (!server.listening) server.closeIdleConnections()
+      })
+    })
+    server.on('upgrade', ({ headers }, socket: Socket, head) => {
+      socket.on('error', () => {})
+      const opening =
+        headers.upgrade === MULTIPLEXER_PROTOCOL
+          ? this.#openMultiplexerServer(server)
+          : this.#openCallServer()
+      void opening.then((upgradeServer) => upgradeServer.accept(socket, head))
+    })
+    await new Promise<void>((resolve) =>
+      server.listen(Number(process.env['PORT']), process.env['HOST'], resolve),
+    )
+  }
+
+  #isSupportedUpgrade({ headers }: IncomingMessage): boolean {
+    if (headers.upgrade === MULTIPLEXER_PROTOCOL) return true
+    return headers.upgrade === FRAME_PROTOCOL && this.#methods !== undefined
+  }
+
+  /** Offers the router a multiplexed connection, in the first response of each connection. */
+  #offerMultiplexer({ socket, headers }: IncomingMessage, response: ServerResponse): void {
+    if (this.#offeredSockets.has(socket)) return
+    this.#offeredSockets.add(socket)
+    if (headers['x-forwarded-port'] === undefined) return
+    response.setHeader('Connection', 'Upgrade').setHeader('Upgrade', MULTIPLEXER_PROTOCOL)
+  }
+
+  /**
+   * Dispatches a request. A request with the `aether-call` header goes to the call server, unless
+   * the module serves only HTTP. Other requests go to the HTTP handler, or get an empty response if
+   * there is none.
+   */
+  #dispatch(request: IncomingMessage, response: ServerResponse): void {
+    const hasHttp = this.#handler !== undefined || this.#routes !== undefined
+    const servesCalls = this.#methods !== undefined || !hasHttp
+    if (servesCalls && request.headers['aether-call'] !== undefined) {
+      this.#openCallServer()
+        .then((it) => it.handle(request, response))
+        .catch(logFailure)
+      return
+    }
+    if (!hasHttp) {
+      response.end()
+      return
+    }
+    request.url = publicUrlOf(request.url ?? '/', request.headers)
+    this.#listener ??= import('@hono/node-server').then(({ getRequestListener }) =>
+      getRequestListener((it) => this.#respond(it), { errorHandler: errorResponse }),
+    )
+    void this.#listener.then((listen) => listen(request, response))
+  }
+
+  /** Runs the matching route or the fetch handler. Not async, so synchronous handlers stay fast. */
+  #respond(request: Request): Response | Promise<Response> {
+    const routes = this.#routes
+    // A local variable, so that the module's function does not get the host as `this`.
+    const handler = this.#handler
+    const routed = routes?.matcher.answer(request, logFailure)
+    if (routed !== undefined) return routed
+    if (handler === undefined && routes !== undefined) return routes.matcher.refuse(request)
+    const result = handler?.(request)
+    return result instanceof Promise ? result.then(requireResponse) : requireResponse(result)
+  }
+
+  #openCallServer(): Promise<CallServer> {
+    this.#callServer ??= loadCallServer(this.#methods ?? {})
+    return this.#callServer
+  }
+
+  #openMultiplexerServer(server: Server): Promise<MultiplexerServer> {
+    this.#multiplexerServer ??= import('../../slice/calls/multiplexer-server.http.ts').then(
+      ({ MultiplexerServer }) => new MultiplexerServer(server),
+    )
+    return this.#multiplexerServer
+  }
+
+  #openRegistry(): Promise<RouteRegistry> {
+    this.#registry ??= import('./registered-routes.http.ts').then(({ registeredRoutes }) => {
+      this.#routes = registeredRoutes(log)
+      if (this.#hasStarted) void this.#routes.begin()
+      return this.#routes
+    })
+    return this.#registry
+  }
 }
-if (handler !== undefined || module.slice !== undefined) await serve()
-// Write the compile cache now, since this process may be killed before it exits normally.
-flushCompileCache()
-releaseMemoryWhenIdle()
-
-process.once('SIGTERM', async () => {
-  // Finish in-flight requests, but abort slow ones early enough to leave time for `stop`.
-  const serverClosed = server && new Promise((resolve) => server?.close(resolve))
-  const upgradeServers = await Promise.all([callServerPromise, multiplexerServerPromise])
-  for (const upgradeServer of upgradeServers) upgradeServer?.leave()
-  const abortTimer = setTimeout(() => {
-    server?.closeAllConnections()
-    for (const upgradeServer of upgradeServers) upgradeServer?.destroy()
-  }, DRAIN_TIMEOUT_MS)
-  await serverClosed
-  clearTimeout(abortTimer)
-  await module.slice?.stop?.()
-  process.exit(0)
-})
 
 function handlerIn({ default: app, fetch }: Exports): Fetch | undefined {
   if (typeof app === 'function') return app
@@ -119,128 +266,21 @@ function handlerIn({ default: app, fetch }: Exports): Fetch | undefined {
   return fetch
 }
 
-function exitIfHostNeedsPort(): void {
-  if (Object.keys(methods ?? {}).length === 0 && routes === undefined) return
-  const reason =
-    'the module must not listen on PORT, because Aether serves the slice methods and registered routes on that port'
-  process.stderr.write(
-    `${reason}: export a fetch function instead, or listen on an additional port declared in \`ports\`\n`,
-  )
-  process.exit(1)
-}
-
-async function serve(): Promise<void> {
-  const client = await openServiceClient(identity.name, log)
-  await module.slice?.start?.(contextOf({ identity, configuration, log, http }, client))
-  if (module.slice?.admin !== undefined) client?.serveAdmin(module.slice.admin)
-  const { blueprintMethods } = module.slice ?? {}
-  if (blueprintMethods !== undefined) client?.serveMethods(identity.name, blueprintMethods)
-  const registered = await registryPromise
-  hasStarted = true
-  if (listensItself) exitIfHostNeedsPort()
-  await registered?.begin().catch(({ message }: Error) => {
-    // No stack trace, since this is not a bug in the module.
-    process.stderr.write(`its routes were rejected: ${message}\n`)
+function exitUnlessMethods(methods: Slice['methods'] | undefined): void {
+  for (const [name, method] of Object.entries(methods ?? {})) {
+    if (typeof method?.invoke === 'function') continue
+    process.stderr.write(
+      `methods.${name} is not a method: create it with defineMethod from aether/slice\n`,
+    )
     process.exit(1)
-  })
-  if (listensItself) return
-  const hostServer = createServer({ shouldUpgradeCallback: isSupportedUpgrade })
-  server = hostServer
-  hostServer.on('request', offerMultiplexer)
-  hostServer.on('request', dispatch)
-  hostServer.on('request', (_, response) => {
-    response.on('close', () => {
-      if (response.errored) logFailure(response.errored)
-      if (!hostServer.listening) hostServer.closeIdleConnections()
-    })
-  })
-  hostServer.on('upgrade', ({ headers }, socket: Socket, head) => {
-    socket.on('error', () => {})
-    const opening =
-      headers.upgrade === MULTIPLEXER_PROTOCOL ? multiplexerServer(hostServer) : callServer()
-    void opening.then((upgradeServer) => upgradeServer.accept(socket, head))
-  })
-  await new Promise<void>((resolve) =>
-    hostServer.listen(Number(process.env['PORT']), process.env['HOST'], resolve),
-  )
-}
-
-function isSupportedUpgrade({ headers }: IncomingMessage): boolean {
-  if (headers.upgrade === MULTIPLEXER_PROTOCOL) return true
-  return headers.upgrade === 'aether-call/1' && methods !== undefined
-}
-
-/** Offers the router a multiplexed connection, in the first response of each connection. */
-function offerMultiplexer({ socket, headers }: IncomingMessage, response: ServerResponse): void {
-  if (offeredSockets.has(socket)) return
-  offeredSockets.add(socket)
-  if (headers['x-forwarded-port'] === undefined) return
-  response.setHeader('Connection', 'Upgrade').setHeader('Upgrade', MULTIPLEXER_PROTOCOL)
-}
-
-/**
- * Dispatches a request. A request with the `aether-call` header goes to the call server, unless the
- * module serves only HTTP. Other requests go to the HTTP handler, or get an empty response if there
- * is none. The code for each is loaded on first use, to save memory and startup time.
- */
-function dispatch(...[request, response]: Parameters<RequestListener>): void {
-  const hasHttp = handler !== undefined || routes !== undefined
-  const servesCalls = methods !== undefined || !hasHttp
-  if (servesCalls && request.headers['aether-call'] !== undefined) {
-    callServer()
-      .then((it) => it.handle(request, response))
-      .catch(logFailure)
-    return
   }
-  if (!hasHttp) {
-    response.end()
-    return
-  }
-  request.url = publicUrlOf(request.url ?? '/', request.headers)
-  listenerPromise ??= import('@hono/node-server').then(({ getRequestListener }) =>
-    getRequestListener(respond, { errorHandler: errorResponse }),
-  )
-  void listenerPromise.then((listen) => listen(request, response))
 }
 
-function callServer(): Promise<CallServer> {
-  callServerPromise ??= openCallServer()
-  return callServerPromise
-}
-
-async function openCallServer(): Promise<CallServer> {
+async function loadCallServer(methods: NonNullable<Slice['methods']>): Promise<CallServer> {
   const { Callee } = await import('../../slice/calls/callee.driver.ts')
   const { CallServer } = await import('../../slice/calls/call-server.http.ts')
   const failed = (method: string, cause: unknown) => logFailure(cause, `${method} failed`)
-  return new CallServer(new Callee({ name: identity.name, methods: methods ?? {}, failed }))
-}
-
-function multiplexerServer(httpServer: Server): Promise<MultiplexerServer> {
-  multiplexerServerPromise ??= openMultiplexerServer(httpServer)
-  return multiplexerServerPromise
-}
-
-async function openMultiplexerServer(httpServer: Server): Promise<MultiplexerServer> {
-  const { MultiplexerServer } = await import('../../slice/calls/multiplexer-server.http.ts')
-  return new MultiplexerServer(httpServer)
-}
-
-function registry(): Promise<RouteRegistry> {
-  registryPromise ??= import('./registered-routes.http.ts').then(({ registeredRoutes }) => {
-    routes = registeredRoutes(log)
-    if (hasStarted) void routes.begin()
-    return routes
-  })
-  return registryPromise
-}
-
-/** Runs the matching route or the fetch handler. Not async, so synchronous handlers stay fast. */
-function respond(request: Request): Response | Promise<Response> {
-  const routed = routes?.matcher.answer(request, logFailure)
-  if (routed !== undefined) return routed
-  if (handler === undefined && routes !== undefined) return routes.matcher.refuse(request)
-  const result = handler?.(request)
-  return result instanceof Promise ? result.then(requireResponse) : requireResponse(result)
+  return new CallServer(new Callee({ name: hosted.identity.name, methods, failed }))
 }
 
 function requireResponse(result: unknown): Response {
@@ -261,8 +301,4 @@ function logFailure(cause: unknown, message = 'a request failed'): void {
   log.error({ error: errorStack(cause) }, message)
 }
 
-/** The grace period after SIGTERM, after which the runner kills the instance. */
-const STOP_TIMEOUT_MS = Number(process.env['AETHER_STOP_TIMEOUT_MS'] ?? 10_000)
-
-/** Time for in-flight requests after SIGTERM. The rest of the grace period is for `stop`. */
-const DRAIN_TIMEOUT_MS = 0.7 * STOP_TIMEOUT_MS
+await main()

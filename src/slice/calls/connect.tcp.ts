@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import type { Socket } from 'node:net'
-import { FRAME_PROTOCOL } from './failure.ts'
 import { CallLink, type LinkOptions } from './link.driver.ts'
+import { FRAME_PROTOCOL } from './protocols.ts'
 import { requestUpgrade, type UpgradeTarget } from './upgrade.http.ts'
 
 /** Header of the upgrade response that lists the server's idempotent methods. */

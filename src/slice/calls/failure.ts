@@ -17,12 +17,6 @@ export const CALL_MS = 10_000
 /** Longest timeout, about 24 days, which is the limit of Node's timers. Longer ones are clamped. */
 export const CALL_MS_MAX = 2 ** 31 - 1
 
-/**
- * The `Upgrade` protocol that carries many calls on one connection. A new version gets a new
- * number, and both versions are offered.
- */
-export const FRAME_PROTOCOL = 'aether-call/1'
-
 /** The headers of a call over HTTP. */
 export const CALL_HEADER = 'Aether-Call'
 export const DEADLINE_HEADER = 'Aether-Deadline-Ms'

@@ -3,7 +3,7 @@ export {
   CALL_HEADER,
   type CallFailure,
   DEADLINE_HEADER,
-  FRAME_PROTOCOL,
   parseWaitMs,
   problemOf,
 } from './failure.ts'
+export { FRAME_PROTOCOL, MULTIPLEXER_PROTOCOL } from './protocols.ts'

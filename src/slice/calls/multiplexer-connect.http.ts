@@ -1,6 +1,7 @@
 import { request } from 'node:http'
 import type { Socket } from 'node:net'
-import { MULTIPLEXER_PROTOCOL, Multiplexer } from './multiplexer.tcp.ts'
+import { Multiplexer } from './multiplexer.tcp.ts'
+import { MULTIPLEXER_PROTOCOL } from './protocols.ts'
 
 /**
  * Opens a multiplexer. Resolves with undefined if the server rejects the upgrade or is unreachable.

@@ -1,6 +1,7 @@
 import type { Server } from 'node:http'
 import type { Socket } from 'node:net'
-import { MULTIPLEXER_PROTOCOL, Multiplexer } from './multiplexer.tcp.ts'
+import { Multiplexer } from './multiplexer.tcp.ts'
+import { MULTIPLEXER_PROTOCOL } from './protocols.ts'
 
 /**
  * Accepts multiplexers from routers, and hands each of their streams to an HTTP server as an

@@ -2,9 +2,6 @@ import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { type Frame, FrameReader, FrameWriter } from './frames.driver.ts'
 
-/** The protocol name in the `Upgrade` header. */
-export const MULTIPLEXER_PROTOCOL = 'aether-trunk/1'
-
 /** Frame kinds. Frames have the same format as call frames, with the stream id in `number`. */
 const KIND = {
   data: 1,
