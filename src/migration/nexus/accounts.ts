@@ -18,22 +18,21 @@ const LISTED_USERS_MAX = 100
 /** Nexus's built-in administrator. It gets no token, because builds should not use it. */
 const BUILT_IN_ADMIN = 'admin'
 
+/** The translated rights of a user or role. `who` names it in remarks. */
+type NamedRights = Rights & { readonly who: string }
+
 export class NexusAccounts {
   readonly #nexus: Nexus
   readonly #rights: NexusRights
-  readonly #remarks: string[]
   readonly #anonymousRoles: readonly string[]
   /** Active local users, excluding the anonymous user. */
   readonly #localUsers: readonly { readonly userId: string; readonly roles: readonly string[] }[]
   /** Whether a role's name can serve as a group name. See `#groupOf`. */
   readonly #areRolesGroups: boolean
-  /** Users and roles whose grants do not cover repositories that are added later. */
-  readonly #notCoveringFuture: string[] = []
 
-  constructor(nexus: Nexus, rights: NexusRights, remarks: string[]) {
+  constructor(nexus: Nexus, rights: NexusRights) {
     this.#nexus = nexus
     this.#rights = rights
-    this.#remarks = remarks
     const { enabled, userId } = nexus.anonymous
     const user = nexus.localUsers.find((each) => each.userId === userId)
     const allowsAnonymous = enabled && user !== undefined && isActive(user)
@@ -46,39 +45,45 @@ export class NexusAccounts {
     this.#areRolesGroups = directory === undefined || directory.ldapGroupsAsRoles === true
   }
 
-  grants(): readonly Grant[] {
+  grants(): { readonly grants: readonly Grant[]; readonly remarks: readonly string[] } {
     const { roles, ldapServers, ldapUsers } = this.#nexus
-    const anonymous = this.#translateRoles('Anonymous users', this.#anonymousRoles).permissions
+    const anonymous = this.#translateRoles('Anonymous users', this.#anonymousRoles)
     const assignedRoles = new Set(this.#localUsers.flatMap((user) => user.roles))
-    const groupGrants = roles
+    const groups = roles
       .filter(({ id, readOnly }) => {
         const mayBeDirectoryGroup = this.#areRolesGroups && !readOnly
         return assignedRoles.has(id) || mayBeDirectoryGroup
       })
-      .flatMap(({ id }) =>
-        grantsTo(`group:${this.#groupOf(id)}`, this.#translateRoles(`The role ${id}`, [id])),
-      )
+      .map(({ id }) => ({
+        subject: `group:${this.#groupOf(id)}`,
+        ...this.#translateRoles(`The role ${id}`, [id]),
+      }))
     const combinationGrants = this.#localUsers.flatMap((user) => {
       const { group, permissions } = this.#combinationOf(user.roles)
       return permissions.map((permission) => ({ subject: `group:${group}`, ...permission }))
     })
     // Skip roles that come from LDAP groups: a grant to the user would remain after the user leaves
     // the group.
-    const userGrants = ldapUsers.filter(isActive).flatMap(({ userId, roles, externalRoles }) => {
+    const users = ldapUsers.filter(isActive).map(({ userId, roles, externalRoles }) => {
       const directRoles = (roles ?? []).filter((role) => !externalRoles?.includes(role))
-      return grantsTo(
-        `user:${normalizeUserName(userId)}`,
-        this.#translateRoles(`The user ${userId}`, directRoles),
-      )
+      return {
+        subject: `user:${normalizeUserName(userId)}`,
+        ...this.#translateRoles(`The user ${userId}`, directRoles),
+      }
     })
-    if (groupGrants.length > 0 && ldapServers.length === 0)
-      this.#remarks.push(ROLES_ARE_GROUPS_REMARK)
-    if (ldapUsers.length >= LISTED_USERS_MAX) this.#remarks.push(MORE_USERS_REMARK)
-    this.#remarkOnPrivileges()
-    const anonymousGrants = anonymous.map((permission) => ({ subject: 'anonymous', ...permission }))
-    const grants = [...anonymousGrants, ...groupGrants, ...combinationGrants, ...userGrants]
-    this.#remarkOnFutureRepositories(grants)
-    return grants
+    const groupGrants = groups.flatMap(grantsOf)
+    const grants = [
+      ...anonymous.permissions.map((permission) => ({ subject: 'anonymous', ...permission })),
+      ...groupGrants,
+      ...combinationGrants,
+      ...users.flatMap(grantsOf),
+    ]
+    const translated = [anonymous, ...groups, ...users]
+    const remarks = translated.flatMap(remarksOnWithheld)
+    if (groupGrants.length > 0 && ldapServers.length === 0) remarks.push(ROLES_ARE_GROUPS_REMARK)
+    if (ldapUsers.length >= LISTED_USERS_MAX) remarks.push(MORE_USERS_REMARK)
+    remarks.push(...this.#remarksOnPrivileges(), ...remarksOnFutureRepositories(grants, translated))
+    return { grants, remarks }
   }
 
   /**
@@ -91,32 +96,38 @@ export class NexusAccounts {
   /**
    * Returns the local users. Each user is a member of the groups that stand for their Nexus roles.
    */
-  users(): readonly MigratedUser[] {
+  users(): { readonly users: readonly MigratedUser[]; readonly remarks: readonly string[] } {
     const taken = new Set(this.#nexus.ldapUsers.map(({ userId }) => normalizeUserName(userId)))
-    return this.#localUsers.flatMap(({ userId, roles }) => {
+    const users: MigratedUser[] = []
+    const remarks: string[] = []
+    for (const { userId, roles } of this.#localUsers) {
       const name = normalizeUserName(userId)
       const groups = roles.map((id) => this.#groupOf(id))
       const { group, permissions } = this.#combinationOf(roles)
       if (permissions.length > 0) groups.push(group)
       if (taken.has(name) || !LocalUserName.safeParse(name).success) {
-        this.#remarks.push(
+        remarks.push(
           `The user ${userId} is skipped, because the name is already taken or invalid in Aether. To add them: aether user add <name> --member-of ${shellWord(groups.join(','))}`,
         )
-        return []
+        continue
       }
       taken.add(name)
-      return [{ name, groups }]
-    })
+      users.push({ name, groups })
+    }
+    return { users, remarks }
   }
 
   /**
    * Returns idempotent shell commands that create a token with each local user's permissions. An
    * administrator's token gets only the deploy permission.
    */
-  tokenCommands(): readonly string[] {
+  tokenCommands(): { readonly commands: readonly string[]; readonly remarks: readonly string[] } {
     const taken = new Set(['admin', 'anonymous'])
-    const commands = this.#localUsers.flatMap(({ userId, roles }) => {
-      const { isAdmin, permissions } = this.#translateRoles(`The user ${userId}`, roles)
+    const users = this.#localUsers.map(({ userId, roles }) => ({
+      userId,
+      ...this.#translateRoles(`The user ${userId}`, roles),
+    }))
+    const commands = users.flatMap(({ userId, isAdmin, permissions }) => {
       if (userId === BUILT_IN_ADMIN || permissions.length === 0) return []
       const adminNote = isAdmin
         ? ' is an administrator in Nexus, but the token created for this user below gets only the deploy permission'
@@ -125,7 +136,10 @@ export class NexusAccounts {
       const granted = isAdmin ? [{ action: 'deploy' } as const] : permissions
       return ['', title, ...commandsFor(reserveTokenName(userId, taken), granted)]
     })
-    return commands.length === 0 ? [] : [...SCRIPT_HEAD, ...commands]
+    return {
+      commands: commands.length === 0 ? [] : [...SCRIPT_HEAD, ...commands],
+      remarks: users.flatMap(remarksOnWithheld),
+    }
   }
 
   /**
@@ -149,28 +163,12 @@ export class NexusAccounts {
     return { group: this.#groupOf(roles.join('+')), permissions }
   }
 
-  /** Translates roles into permissions, and adds remarks about `who` for anything not migrated. */
-  #translateRoles(who: string, roles: readonly string[]): Rights {
-    const rights = this.#rights.of(roles, this.#anonymousRoles)
-    if (rights.withheld.length > 0) {
-      this.#remarks.push(
-        `${who} may not ${rights.withheld.join(', ')} in Aether. These permissions were not migrated, because they would give more access than in Nexus: in Aether, deploy includes read, and delete includes deploy and read. To grant the permissions anyway: aether grant`,
-      )
-    }
-    if (rights.excludesFutureRepositories) this.#notCoveringFuture.push(who)
-    return rights
+  #translateRoles(who: string, roles: readonly string[]): NamedRights {
+    return { who, ...this.#rights.of(roles, this.#anonymousRoles) }
   }
 
-  #remarkOnFutureRepositories(grants: readonly Grant[]): void {
-    if (grants.some(({ action, repository }) => action !== 'administer' && !repository)) {
-      this.#remarks.push(ALL_REPOSITORIES_REMARK)
-    }
-    if (this.#notCoveringFuture.length === 0) return
-    const listed = this.#notCoveringFuture.map((who) => `  ${who}`)
-    this.#remarks.push([EXISTING_REPOSITORIES_REMARK, ...listed].join('\n'))
-  }
-
-  #remarkOnPrivileges(): void {
+  #remarksOnPrivileges(): readonly string[] {
+    const remarks: string[] = []
     const { roles, selectors, realms } = this.#nexus
     const used = this.#rights.privilegesOf(roles.map(({ id }) => id))
     for (const { name, expression } of selectors) {
@@ -179,17 +177,18 @@ export class NexusAccounts {
       // The root directory has an empty name, and is shown as "all".
       const allowed = directories.join(', ') || 'all'
       const effect = directories.length === 0 ? 'nothing' : `only ${allowed}`
-      this.#remarks.push(
+      remarks.push(
         `The content selector ${name} cannot be converted exactly to a list of groupIds: ${expression}\nIn Aether, the converted selector allows ${effect}. If users need other groupIds or artifacts, add grants for them.`,
       )
     }
     const selectorWildcards = used.filter(({ pattern }) => pattern?.includes('content-selector'))
     for (const { name } of selectorWildcards) {
-      this.#remarks.push(
+      remarks.push(
         `The privilege ${name} refers to content selectors by a pattern, so it is not migrated. Add equivalent grants.`,
       )
     }
-    if (realms.includes('DefaultRole')) this.#remarks.push(DEFAULT_ROLE_REMARK)
+    if (realms.includes('DefaultRole')) remarks.push(DEFAULT_ROLE_REMARK)
+    return remarks
   }
 }
 
@@ -218,7 +217,33 @@ function isActive({ status }: { readonly status: string }): boolean {
   return status !== 'disabled' && status !== 'locked'
 }
 
-function grantsTo(subject: string, { isAdmin, permissions }: Rights): readonly Grant[] {
+function remarksOnWithheld({ who, withheld }: NamedRights): readonly string[] {
+  if (withheld.length === 0) return []
+  return [
+    `${who} may not ${withheld.join(', ')} in Aether. These permissions were not migrated, because they would give more access than in Nexus: in Aether, deploy includes read, and delete includes deploy and read. To grant the permissions anyway: aether grant`,
+  ]
+}
+
+function remarksOnFutureRepositories(
+  grants: readonly Grant[],
+  translated: readonly NamedRights[],
+): readonly string[] {
+  const remarks: string[] = []
+  if (grants.some(({ action, repository }) => action !== 'administer' && !repository)) {
+    remarks.push(ALL_REPOSITORIES_REMARK)
+  }
+  const listed = translated
+    .filter((each) => each.excludesFutureRepositories)
+    .map(({ who }) => `  ${who}`)
+  if (listed.length > 0) remarks.push([EXISTING_REPOSITORIES_REMARK, ...listed].join('\n'))
+  return remarks
+}
+
+function grantsOf({
+  subject,
+  isAdmin,
+  permissions,
+}: Rights & { readonly subject: string }): readonly Grant[] {
   if (isAdmin) return [{ subject, action: 'administer' }]
   return permissions.map((permission) => ({ subject, ...permission }))
 }

@@ -53,7 +53,7 @@ export function translateNexus(
       ),
     )
   }
-  const accounts = new NexusAccounts(nexus, rights, remarks)
+  const accounts = new NexusAccounts(nexus, rights)
   const repositories = new Map(
     migrated.map((each) => {
       const settings = translateRepository(each, nexus, names, remarks)
@@ -66,9 +66,10 @@ export function translateNexus(
       ]
     }),
   )
-  const grants = grantsByKey(accounts.grants())
-  const users = accounts.users()
-  const tokenCommands = accounts.tokenCommands()
+  const { grants, remarks: grantRemarks } = accounts.grants()
+  const { users, remarks: userRemarks } = accounts.users()
+  const { commands: tokenCommands, remarks: tokenRemarks } = accounts.tokenCommands()
+  remarks.push(...grantRemarks, ...userRemarks, ...tokenRemarks)
   remarks.push(PERMISSIONS_REMARK, ...remarksOnLdap(nexus.ldapServers))
   const whyWithheld = withheldByPolicy(migrated)
   // A repository may be read-only just for the cutover.
@@ -78,7 +79,7 @@ export function translateNexus(
     .map(({ name }) => name)
   return ok({
     repositories,
-    grants,
+    grants: grantsByKey(grants),
     names,
     remarks,
     users,

@@ -31,9 +31,9 @@ function accountsOf(roles, users = {}, ldapServers = []) {
   })
   if (users.anonymous) nexus.anonymous = { enabled: true, userId: 'anonymous' }
   const names = new Map(['releases', 'snapshots', 'public', 'sites'].map((name) => [name, name]))
-  const remarks = []
-  const accounts = new NexusAccounts(nexus, new NexusRights(nexus, names), remarks)
-  const keys = [...new Set(accounts.grants().map(grantKey))]
+  const accounts = new NexusAccounts(nexus, new NexusRights(nexus, names))
+  const { grants, remarks } = accounts.grants()
+  const keys = [...new Set(grants.map(grantKey))]
   const rightsOf = (subject: string) =>
     keys.flatMap((key) => key.split(`to ${subject} to `).slice(1)).sort()
   return { accounts, rightsOf, remarks }
@@ -66,21 +66,23 @@ test('reading a member of a group is no right on the group', () => {
 test('users are in the groups of their roles, with what these allow only together', () => {
   const roles = { reader: ['maven2:releases:READ'], writer: ['maven2:releases:EDIT'] }
   const users = { Ann: ['writer', 'reader'], ann: [], 'a b': ['reader'], boss: ['nx-admin'] }
-  const { accounts, rightsOf, remarks } = accountsOf(roles, users)
-  expect(accounts.users()).toEqual([
+  const { accounts, rightsOf } = accountsOf(roles, users)
+  expect(accounts.users().users).toEqual([
     { name: 'ann', groups: ['reader', 'writer', 'reader+writer'] },
     { name: 'boss', groups: ['nx-admin'] },
   ])
   expect(rightsOf('group:reader+writer')).toEqual(['deploy everything in releases'])
   expect(rightsOf('group:nx-admin')).toEqual(['administer'])
-  expect(remarks.join('\n')).toMatch(/user a b is skipped.*\nThe user ann is skipped/)
-  expect(accounts.tokenCommands()).toContain('aether token create boss --role deploy')
+  expect(accounts.users().remarks.join('\n')).toMatch(
+    /user a b is skipped.*\nThe user ann is skipped/,
+  )
+  expect(accounts.tokenCommands().commands).toContain('aether token create boss --role deploy')
 })
 
 test("a directory's group that was no role gets no rights by a local user's role", () => {
   const ldap = [{ ldapGroupsAsRoles: false }]
   const { accounts, rightsOf } = accountsOf({ all: ['*:*:READ'] }, { ann: ['all'] }, ldap)
-  expect(accounts.users()).toEqual([{ name: 'ann', groups: ['nexus-all'] }])
+  expect(accounts.users().users).toEqual([{ name: 'ann', groups: ['nexus-all'] }])
   expect([rightsOf('group:all'), rightsOf('group:nexus-all')]).toEqual([[], ['read everything']])
 })
 
@@ -93,9 +95,9 @@ test('a second run brings new users, roles and rights, and undoes nothing', asyn
   const roles = { new: ['maven2:releases:READ'], old: ['maven2:snapshots:READ'], extra: [] }
   const run = async (users, earlier) => {
     const { accounts } = accountsOf(roles, users)
-    const plan = (await planUsers(accounts.users(), earlier, session.server)).value
+    const plan = (await planUsers(accounts.users().users, earlier, session.server)).value
     expect((await applyUserPlan(plan, 'links', session)).ok).toBe(true)
-    const script = accounts.tokenCommands().join('\n')
+    const script = accounts.tokenCommands().commands.join('\n')
     const { stdout } = await promisify(execFile)('sh', ['-ec', script], { env })
     return { ...plan, token: /aether_\S+/.exec(stdout)?.[0] }
   }
