@@ -1,8 +1,8 @@
-/** Distinguishes members that may be stopped from members that are running but unreachable. */
+/** Distinguishes members that are possibly not running from members that are running but unreachable. */
 import type { ClusterStatus } from './cluster.ts'
 
 /** Reports whether a member is disconnected for no known reason, so starting it could help. */
-export function mayBeStopped({
+export function isPossiblyNotRunning({
   isConnected,
   cause,
   conflict,

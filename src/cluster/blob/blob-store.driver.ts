@@ -35,8 +35,8 @@ import {
 } from './manifest.ts'
 import { type ManifestRefusal, Manifests } from './manifests.driver.ts'
 import type { OffloadedReads } from './offload/offloaded-reads.driver.ts'
+import { ReferenceReleaser } from './reference-releaser.driver.ts'
 import type { ChunkIndex } from './references/chunk-index.driver.ts'
-import { Releases } from './releases.driver.ts'
 import type { BlobReplication } from './replication/blob-replication.driver.ts'
 import { OutgoingMemory } from './replication/index.ts'
 import { receive } from './upload-source.driver.ts'
@@ -129,7 +129,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
   readonly #suspect: BlobStoreParts['suspect']
   readonly #onUse: BlobStoreParts['onUse']
   readonly #pause: DeletionPause | undefined
-  readonly #releases: Releases<ManifestRefusal>
+  readonly #releaser: ReferenceReleaser<ManifestRefusal>
   #openUploads = 0
 
   constructor({
@@ -153,7 +153,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     this.#chunks = chunks
     this.#cache = cache
     this.#replication = replication
-    this.#releases = new Releases(
+    this.#releaser = new ReferenceReleaser(
       (digest, references) => this.#releaseOrDefer(digest, references),
       jobs,
     )
@@ -161,7 +161,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
 
   /** Stops retrying failed releases. */
   close(): Promise<void> {
-    return this.#releases.close()
+    return this.#releaser.close()
   }
 
   async put(
@@ -213,7 +213,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     digest: Digest,
     reference: BlobReference,
   ): Promise<Result<void, Unavailable | OutcomeUnknown | NoSpace>> {
-    return this.#releases.release(digest, reference)
+    return this.#releaser.release(digest, reference)
   }
 
   async stat(digest: Digest): Promise<Result<Blob, Missing | Unavailable>> {

@@ -15,7 +15,7 @@ export class Duplicates {
     this.#report = report
   }
 
-  refused({ node, host }: Duplicate, nowMs: number): void {
+  recordRejection({ node, host }: Duplicate, nowMs: number): void {
     const isLogged = this.list(nowMs).some((duplicate) => duplicate.node === node)
     if (!isLogged) this.#report('warn', CLONE_REJECTED_MESSAGE, { member: node, host })
     this.#lastRejections.set(node, { host, atMs: nowMs })
@@ -28,7 +28,7 @@ export class Duplicates {
   }
 
   /** Logs a warning when other members start reporting a duplicate of this node. */
-  review(health: readonly MemberHealth[]): void {
+  warnIfCloned(health: readonly MemberHealth[]): void {
     const host = duplicateHost(this.#self, health)
     if (host !== undefined && !this.#isDuplicated)
       this.#report('warn', SELF_CLONED_MESSAGE, { host })

@@ -61,11 +61,11 @@ export class Liveness {
     const duplicates = this.#duplicates.list(performance.now())
     this.#vitals = { ...measured, duplicates, stalls: this.#stallMeter.recent }
     this.#step({ kind: 'vitals', vitals: this.#vitals })
-    this.#duplicates.review(this.health())
+    this.#duplicates.warnIfCloned(this.health())
   }
 
   refusedDuplicate(duplicate: Duplicate): void {
-    this.#duplicates.refused(duplicate, performance.now())
+    this.#duplicates.recordRejection(duplicate, performance.now())
   }
 
   /** Returns the members' current conditions and progress, together with `voters`. */

@@ -1,7 +1,7 @@
 /** Turns a request into the two sides of a comparison, and fills in the default versions. */
 import type { CompareRequest } from '../../api-types/compare.ts'
+import { type Ids } from '../model/artifact-ids.ts'
 import { compareVersions } from '../model/version.ts'
-import type { Ids } from '../policy/access/scope.ts'
 import { latestOf } from '../read/stored-versions.ts'
 import type { Pause } from './classes/steps.ts'
 import { type LocalJar, localSide } from './local-side.ts'

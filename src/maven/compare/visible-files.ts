@@ -3,6 +3,7 @@ import type { ArchiveLocation } from '../../api-types/sources.ts'
 import type { Pace } from '../../base/pace.ts'
 import type { Principal } from '../../slice/index.ts'
 import type { LibraryParts } from '../advisories/library/library-versions.ts'
+import { artifactDirectoryOf, type Ids } from '../model/artifact-ids.ts'
 import {
   artifactPath,
   type Coordinates,
@@ -17,7 +18,7 @@ import { parseArtifactSelector } from '../model/selector.ts'
 import { baseVersionOf } from '../model/version.ts'
 import { withoutHiddenBlock } from '../policy/access/hidden-blocks.ts'
 import { findReadableForFile, redact } from '../policy/access/readable.ts'
-import { artifactDirectoryOf, type Ids, type Scope, scopeOf } from '../policy/access/scope.ts'
+import { type Scope, scopeOf } from '../policy/access/scope.ts'
 import { type JarReader, zipSourceOf } from '../read/jar/stored-jar.ts'
 import type { FilePath } from '../read/member-search.ts'
 import { latestOf, readVersions, type VersionFile } from '../read/stored-versions.ts'

@@ -1,12 +1,12 @@
 /** Finds the stored POM and `.module` file that builds get for a version or a SNAPSHOT build. */
 import { ok, type Result } from '../../base/result.ts'
+import { idsOf } from '../model/artifact-ids.ts'
 import type { ArtifactFacts } from '../model/file-fact.ts'
 import { SnapshotBuilds } from '../model/metadata/snapshot-builds.ts'
 import { checkPath } from '../model/path.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { baseVersionOf, isSnapshot } from '../model/version.ts'
 import { sbtSuffixOf } from '../model/version-membership.ts'
-import { idsOf } from '../policy/access/scope.ts'
 import { decodeFactEntry, decodeFileFacts } from '../store/fact-entry.ts'
 import { type ArtifactKey, partitionKeyOf } from '../store/partition-key.ts'
 import { completeKey } from '../store/record.ts'

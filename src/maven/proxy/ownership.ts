@@ -1,12 +1,12 @@
 /** Guards against dependency confusion by deciding which upstreams may supply a path. */
 import { proposeExclusive } from '../../api-types/exclusive-text.ts'
 import { ok, type Result } from '../../base/result.ts'
+import { idsOf } from '../model/artifact-ids.ts'
 import type { FileFact } from '../model/file-fact.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import { METADATA_FILE, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { isVersionNumber } from '../model/version-membership.ts'
-import { idsOf } from '../policy/access/scope.ts'
 import { claimsTarget, isSharedWith } from '../policy/claims/claim-store.ts'
 import { targetAt, targetsCovering } from '../policy/claims/claim-target.ts'
 import type { Claims, FoundClaim } from '../policy/claims/claims.ts'

@@ -12,9 +12,10 @@ import {
   CatalogParser,
   renderArchetype,
 } from '../model/archetype-catalog.ts'
+import { idsOf } from '../model/artifact-ids.ts'
 import type { OtherPath } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
-import { idsOf, Scope } from '../policy/access/scope.ts'
+import { Scope } from '../policy/access/scope.ts'
 import type { Generated } from '../read/metadata-reader.ts'
 import type { Reader } from '../read/reader.ts'
 import { hostedOf, membersOf, type Repository } from '../repositories/repository.ts'

@@ -1,10 +1,11 @@
 /** Finds components in Nexus's sense: the files of one version, or of one SNAPSHOT build. */
 import { err, ok, type Result } from '../../base/result.ts'
 import { compareText } from '../../base/text.ts'
+import { artifactDirectoryOf, idsOf } from '../model/artifact-ids.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
 import { baseVersionOf, sortVersions } from '../model/version.ts'
-import { artifactDirectoryOf, idsOf, type Scope } from '../policy/access/scope.ts'
+import { type Scope } from '../policy/access/scope.ts'
 import type { RepositoryFile } from '../read/repository-files.ts'
 import {
   blockOnFile,

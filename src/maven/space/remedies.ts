@@ -3,8 +3,8 @@
  * when it is run exactly as printed. Pure.
  */
 import { shellWord } from '../../base/shell-word.ts'
+import { idsOf } from '../model/artifact-ids.ts'
 import { isSnapshot } from '../model/version.ts'
-import { idsOf } from '../policy/access/scope.ts'
 import { hasRules } from '../repositories/cleanup-rules.ts'
 import type { HostedRepository, Repositories } from '../repositories/repository.ts'
 import type { CatalogEntry } from '../search/catalog.ts'

@@ -17,8 +17,8 @@ import {
   type SourceModule,
 } from '../lifecycle/publication/module-plan.ts'
 import type { OnProgress } from '../lifecycle/publication/progress.ts'
+import { idsOf } from '../model/artifact-ids.ts'
 import type { Refusal } from '../model/refusal.ts'
-import { idsOf } from '../policy/access/scope.ts'
 import { contentOf } from '../read/stored-versions.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { joinParts } from '../store/whole-versions.ts'

@@ -1,8 +1,8 @@
 /** Builds the events that report a change to the audit log and the webhooks. */
 
 import type { ArtifactChange, AuditEvent } from '../../slice/index.ts'
+import { idsOf } from '../model/artifact-ids.ts'
 import { parseLayout } from '../model/layout.ts'
-import { idsOf } from '../policy/access/scope.ts'
 import { type Amount, describeAmount } from '../store/entry-move.ts'
 import type { Actor } from './entry-points.ts'
 

@@ -15,8 +15,8 @@ import {
   parseMetadataHint,
 } from '../../maven/index.ts'
 import { artifactAt, type Endpoint, holdsArtifact } from '../endpoints.ts'
+import { readSha1 } from '../import/checksums.ts'
 import { REQUESTS_MAX, type RemoteServer } from '../import/remote-server.ts'
-import { readSha1 } from '../import/sum.ts'
 import { someLines } from '../some-lines.ts'
 import { type MetadataDifference, metadataDifferences } from './metadata-differences.ts'
 import type { OwnReads, OwnResponse } from './own-reads.ts'

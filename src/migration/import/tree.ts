@@ -1,9 +1,9 @@
 import { checksumExtension, METADATA_FILE } from '../../maven/index.ts'
+import { readSidecarChecksum } from './checksums.ts'
 import type { Child, FileTree, Listed } from './file-tree.ts'
 import { readArtifactoryHistory, readNexus2History } from './history.ts'
 import { isHousekeepingFile, readOrigins } from './housekeeping-files.ts'
 import type { Finding, Origin, SourceFile, Summary } from './source.ts'
-import { readSidecarChecksum } from './sum.ts'
 
 /** A directory in a repository. */
 export type Position<At> = {

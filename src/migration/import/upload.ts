@@ -15,13 +15,13 @@ import {
   parseLayout,
   parseMetadataHint,
 } from '../../maven/index.ts'
+import { readSha1 } from './checksums.ts'
 import { concurrencyLimit } from './concurrency-limit.ts'
 import { FileBatches } from './file-batches.ts'
 import { dateOf, historyHeaders } from './history.ts'
 import { ServerGone } from './remote-server.ts'
 import type { KnownSum, Opened, SourceFile } from './source.ts'
 import type { StoredFile, StoredFiles } from './stored-files.ts'
-import { readSha1 } from './sum.ts'
 import { isProxyTarget, type Target, type Targets } from './target.ts'
 
 /**

@@ -59,7 +59,7 @@ export type Decision = {
   /** The new assignment. Undefined if the blueprint is deleted and has no instances left. */
   readonly assignment: Assignment | undefined
   readonly directories: readonly DataDirectory[]
-  /** Progress of the canary if there is one, otherwise of the desired version. */
+  /** Progress of the canary if there is one, otherwise of the desired deployment. */
   readonly progress: Progress & { readonly slice?: string }
 }
 
@@ -91,7 +91,7 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
   const record = world.blueprints.get(name)?.record
   const read = world.assignments.get(name)
   const assigned = read?.record ?? { next: 1, instances: [] }
-  const slices = revisionsInUse(name, world).flatMap((revision) => revision.slices)
+  const slices = revisionsInUse(name, world).flatMap((deployment) => deployment.slices)
   const hasData = ({ build }: Instance) => slices.some((it) => it.build === build && it.hasData)
   const directories = withAttached(directoriesOf(name, world), assigned.instances.filter(hasData))
   let nextNumber = Math.max(assigned.next, firstUnusedNumber(directories))
@@ -107,12 +107,12 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
   )
   const hasWork = regular.length > 0 || record?.desired.slices.length !== 0
   const task = awaitedTask(record?.canary?.version ?? record?.desired, world.tasks)
-  // Until the desired version's task has succeeded, the last healthy version is kept running.
+  // Until the desired deployment's task has succeeded, the last healthy one is kept running.
   const isAwaitingTask = task !== undefined && record?.canary === undefined
-  const active = isAwaitingTask ? withLastHealthyVersion(record) : record
-  const hasNoVersionToRun = isAwaitingTask && active === undefined
+  const active = isAwaitingTask ? withLastHealthyDeployment(record) : record
+  const hasNothingToRun = isAwaitingTask && active === undefined
   const waitsForService = hasWork && isServiceMissing(active?.desired, world)
-  const mustWait = hasNoVersionToRun || waitsForService
+  const mustWait = hasNothingToRun || waitsForService
   const steps = mustWait ? [waiting(regular)] : desiredSteps(active, regular, context)
   const staying = steps.flatMap((step) => step.instances).filter(({ isLeaving }) => !isLeaving)
   const canarySteps = canaries.map((canary) => {
@@ -154,18 +154,20 @@ function instanceQueries(
   }
 }
 
-/** Returns the record with its last healthy version as the desired version, if there is one. */
-function withLastHealthyVersion(record: BlueprintRecord | undefined): BlueprintRecord | undefined {
+/** Returns the record with its last healthy deployment as the desired one, if there is one. */
+function withLastHealthyDeployment(
+  record: BlueprintRecord | undefined,
+): BlueprintRecord | undefined {
   if (record?.good === undefined) return undefined
   return { ...record, desired: record.good }
 }
 
 /**
- * Reports whether a version requires a service that is not running. A missing service delays the
+ * Reports whether a deployment requires a service that is not running. A missing service delays the
  * start of instances, but never stops any.
  */
-function isServiceMissing(version: Deployment | undefined, world: World): boolean {
-  return version?.requires.some(({ service }) => !world.isActive(service)) ?? false
+function isServiceMissing(deployment: Deployment | undefined, world: World): boolean {
+  return deployment?.requires.some(({ service }) => !world.isActive(service)) ?? false
 }
 
 /**
@@ -255,9 +257,9 @@ function desiredSlices({ desired, good, state, scaled }: BlueprintRecord): reado
 
 function desiredCanarySlices(record: BlueprintRecord | undefined): readonly Wanted[] {
   if (record?.canary === undefined) return []
-  const { version, hasStarted } = record.canary
-  const minHealthyMs = minHealthyMsOf(version)
-  const workerMinHealthyMs = workerMinHealthyMsOf(version)
+  const { version: deployment, hasStarted } = record.canary
+  const minHealthyMs = minHealthyMsOf(deployment)
+  const workerMinHealthyMs = workerMinHealthyMsOf(deployment)
   return canarySlices(record).map((slice) => {
     return { ...wantedOf(slice), minHealthyMs, workerMinHealthyMs, isNew: !hasStarted }
   })

@@ -66,7 +66,7 @@ test('If-Modified-Since answers not modified to the exact second only', () => {
   }
 })
 
-test('a date says nothing of what can change without getting another one', () => {
+test('ignores date conditions for undated content', () => {
   expect(decideOn({ ifModifiedSince: modified }, false)).toEqual({ kind: 'full' })
   expect(decideOn({ range: 'bytes=50-', ifRange: modified }, false)).toEqual({ kind: 'full' })
 })

@@ -4,7 +4,7 @@ import {
   describeCauses,
   describeConflicts,
   describeSettingDifferences,
-  mayBeStopped,
+  isPossiblyNotRunning,
 } from '../../../api-types/member-causes.ts'
 import { describeStalls, STALL_ADVICE } from '../../../api-types/stalls.ts'
 import { roughDuration } from '../../../base/duration.ts'
@@ -89,7 +89,10 @@ function adviseOnAbsent({ members, waiting, hasQuorum }: ClusterStatus): string[
   const candidates = hasQuorum ? members.filter(({ state }) => state === 'down') : members
   const waitingIds = new Set(waiting.map(({ id }) => id))
   const absent = candidates
-    .filter((member) => mayBeStopped(member) && !member.isDiskStalled && !waitingIds.has(member.id))
+    .filter(
+      (member) =>
+        isPossiblyNotRunning(member) && !member.isDiskStalled && !waitingIds.has(member.id),
+    )
     .map(({ id }) => id)
   const last = absent.at(-1)
   if (last === undefined) return []
@@ -180,7 +183,7 @@ function describeQuorum({ self, members, hasQuorum }: ClusterStatus): string {
   if (members.some(({ id, isDiskStalled }) => id === self && isDiskStalled)) {
     return `NO QUORUM on ${self}: its disk has stalled. Try another node.`
   }
-  const missing = voters.filter(mayBeStopped).map(({ id }) => id)
+  const missing = voters.filter(isPossiblyNotRunning).map(({ id }) => id)
   const next = missing.length === 0 ? '' : ` Start ${missing.join(' or ')}. ${RECOVER_ADVICE}`
   return `NO QUORUM: ${voterCount} reachable, so the cluster cannot agree on changes.${next}`
 }

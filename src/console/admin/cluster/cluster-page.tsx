@@ -3,7 +3,7 @@ import { describeWeakness } from '../../../api-types/cluster-strength.ts'
 import {
   describeCauses,
   describeConflicts,
-  mayBeStopped,
+  isPossiblyNotRunning,
 } from '../../../api-types/member-causes.ts'
 import { describeStalls, STALL_ADVICE } from '../../../api-types/stalls.ts'
 import { call } from '../../api/client.ts'
@@ -72,7 +72,7 @@ function HealthNotice({ status }: { readonly status: ClusterStatus }) {
   const { hasQuorum, members, partitions, copies } = status
   if (!hasQuorum) {
     const missingVoters = members.filter(
-      (member) => member.role === 'voter' && mayBeStopped(member),
+      (member) => member.role === 'voter' && isPossiblyNotRunning(member),
     )
     return (
       <Notice tone="bad">

@@ -1,9 +1,10 @@
 /** Finds the users of a library: running applications, hosted artifacts and recent downloads. */
 import type { Affected, AffectedVersions, Contents, Match } from '../../../api-types/contents.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { type Ids, idsOf } from '../../model/artifact-ids.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { compareVersions } from '../../model/version.ts'
-import { type Ids, idsOf, type Scope } from '../../policy/access/scope.ts'
+import { type Scope } from '../../policy/access/scope.ts'
 import { parseBlockTarget } from '../../policy/blocks/blocks.ts'
 import { type Paging, pageOf } from '../../search/details/paging.ts'
 import { findByChecksum } from '../../search/ranking.ts'
@@ -11,7 +12,7 @@ import type { SearchParts } from '../../search/search.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { orRefusal, orThrow } from '../../store/read-failure.ts'
 import type { ContentsService } from './contents-service.ts'
-import { type Holder, type Holding, holdersIn, matchOf } from './holdings.ts'
+import { type LibraryUse, matchOf, type UsingVersion, versionsOfGroup } from './library-uses.ts'
 import { type DownloadParts, recentDownloads } from './recent-downloads.ts'
 import { suspectClasses } from './suspect-classes.ts'
 
@@ -132,23 +133,25 @@ type HostedQuery = {
 
 async function findHosted(contents: ContentsService, scope: Scope, query: HostedQuery) {
   const { wanted, latest, paging } = query
-  const holdings: Holding[][] = []
+  const uses: LibraryUse[][] = []
   for (const { groupId, artifactId, includes } of wanted) {
     const identified = { groupId, artifactId }
     const matchedByFileName = { groupId: '', artifactId }
     for (const library of [identified, matchedByFileName]) {
-      holdings.push(orThrow(await contents.holdings(scope, library, includes)))
+      uses.push(orThrow(await contents.libraryUses(scope, library, includes)))
     }
   }
-  const byArtifact = Map.groupBy(holdings.flat(), ({ artifact }) => nameOf(artifact))
+  const byArtifact = Map.groupBy(uses.flat(), ({ artifact }) => nameOf(artifact))
   const names = [...byArtifact.keys()].filter((name) => latest.has(name)).sort()
   const { items, total, next } = orThrow(pageOf(names, paging))
-  const groups = orThrow(await contents.holders(items.flatMap((it) => byArtifact.get(it) ?? [])))
-  const holdersByArtifact = Map.groupBy(groups.flatMap(holdersIn), ({ holding }) =>
-    nameOf(holding.artifact),
+  const groups = orThrow(
+    await contents.usingVersions(items.flatMap((it) => byArtifact.get(it) ?? [])),
+  )
+  const versionsByArtifact = Map.groupBy(groups.flatMap(versionsOfGroup), ({ use }) =>
+    nameOf(use.artifact),
   )
   const hosted = items.flatMap((name) =>
-    rowsOf(holdersByArtifact.get(name) ?? [], latest.get(name)),
+    rowsOf(versionsByArtifact.get(name) ?? [], latest.get(name)),
   )
   return { hosted, totalArtifacts: total, next }
 }
@@ -157,12 +160,15 @@ async function findHosted(contents: ContentsService, scope: Scope, query: Hosted
  * Groups an artifact's versions into rows. Versions share a row if they contain the same library
  * version through the same chains.
  */
-function rowsOf(holders: readonly Holder[], latest: string | undefined): AffectedVersions[] {
-  const sorted = holders.toSorted((a, b) => compareVersions(b.version, a.version))
-  const byRow = Map.groupBy(sorted, ({ holding, version }) => {
-    const occurrenceKey = JSON.stringify([holding.groupId, holding.artifactId, holding.occurrences])
-    // Remove the holder's own version from the file names, so that its versions compare equal.
-    return `${holding.version} ${occurrenceKey.replaceAll(`-${version}.`, '')}`
+function rowsOf(
+  usingVersions: readonly UsingVersion[],
+  latest: string | undefined,
+): AffectedVersions[] {
+  const sorted = usingVersions.toSorted((a, b) => compareVersions(b.version, a.version))
+  const byRow = Map.groupBy(sorted, ({ use, version }) => {
+    const occurrenceKey = JSON.stringify([use.groupId, use.artifactId, use.occurrences])
+    // Remove the artifact's own version from the file names, so that its versions compare equal.
+    return `${use.version} ${occurrenceKey.replaceAll(`-${version}.`, '')}`
   })
   return [...byRow.values()].flatMap(([first, ...others]) => {
     if (first === undefined) return []

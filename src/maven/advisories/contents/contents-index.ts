@@ -10,10 +10,11 @@ import {
   type ResolverParts,
   resolutionRulesOf,
 } from '../../dependencies/resolver.ts'
+import { idsOf } from '../../model/artifact-ids.ts'
 import { refusal } from '../../model/refusal.ts'
 import { baseVersionOf } from '../../model/version.ts'
 import { versionsAt } from '../../model/version-membership.ts'
-import { idsOf, type Scope } from '../../policy/access/scope.ts'
+import { type Scope } from '../../policy/access/scope.ts'
 import type { Blocks } from '../../policy/blocks/blocks.ts'
 import type { UpdateRequest } from '../../search/artifact-update.ts'
 import type { Catalog, CatalogEntry } from '../../search/catalog.ts'

@@ -6,12 +6,12 @@ import type { Contents, Coverage, RunningSlice } from '../../../api-types/conten
 import { err, ok, type Result } from '../../../base/result.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
 import type { Hosting, Principal, RunningBuild } from '../../../slice/index.ts'
+import { artifactDirectoryOf, type Ids } from '../../model/artifact-ids.ts'
 import type { Gav } from '../../model/coordinates.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import { parseArtifactSelector } from '../../model/selector.ts'
 import { baseVersionOf, sortVersions } from '../../model/version.ts'
-import type { Ids, Scope } from '../../policy/access/scope.ts'
-import { artifactDirectoryOf } from '../../policy/access/scope.ts'
+import type { Scope } from '../../policy/access/scope.ts'
 import {
   contentOf,
   fileOfKind,
@@ -30,8 +30,13 @@ import { areCurrent } from './analysis-inputs.ts'
 import { ContentsIndex, type ContentsIndexParts } from './contents-index.ts'
 import { HOLDS } from './contents-store.ts'
 import { isEntryFor } from './contents-update.ts'
-import { findHolderGroups, findHoldings, type HolderGroup, type Holding } from './holdings.ts'
 import { storedPackages } from './identifier.ts'
+import {
+  findLibraryUses,
+  findUsingVersions,
+  type LibraryUse,
+  type UsingVersionGroup,
+} from './library-uses.ts'
 import { buildLocalSubject, type LocalFile } from './local-subject.ts'
 import { parseSliceGav } from './names.ts'
 import { expectedPackages } from './packages.ts'
@@ -223,27 +228,27 @@ export class ContentsService {
 
   /**
    * Filters `g:a` names to the libraries that occur in the index. Much cheaper than calling
-   * `holdings` for each.
+   * `libraryUses` for each.
    */
   filterIndexed(libraries: Iterable<string>): AsyncResult<readonly string[]> {
     return orRefusal(this.index.store.namesWithPostings(HOLDS, libraries))
   }
 
-  holdings(
+  libraryUses(
     scope: Scope,
     library: Ids,
     includes?: (version: string) => boolean,
-  ): AsyncResult<Holding[]> {
-    return orRefusal(findHoldings(this.index.store, scope, library, includes))
+  ): AsyncResult<LibraryUse[]> {
+    return orRefusal(findLibraryUses(this.index.store, scope, library, includes))
   }
 
-  holders(holdings: readonly Holding[]): AsyncResult<HolderGroup[]> {
-    return orRefusal(findHolderGroups(this.index.store, holdings))
+  usingVersions(uses: readonly LibraryUse[]): AsyncResult<UsingVersionGroup[]> {
+    return orRefusal(findUsingVersions(this.index.store, uses))
   }
 
   /**
    * Waits briefly for the latest deploys of all nodes to be indexed, and returns the coverage. Call
-   * it before `holdings`.
+   * it before `libraryUses`.
    */
   async coverage(scope: Scope): AsyncResult<Coverage> {
     const caughtUp = await this.catchUp(scope)

@@ -2,10 +2,10 @@
 import type { GapWeight, Inventory } from '../../../api-types/contents.ts'
 import { encodeJson } from '../../../base/json.ts'
 import { type MapOperation, VALUE_BYTES_MAX } from '../../../base/port.ts'
+import { idsOf } from '../../model/artifact-ids.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
 import { parseLayout } from '../../model/layout.ts'
 import { newestTimeMs } from '../../model/metadata/metadata.ts'
-import { idsOf } from '../../policy/access/scope.ts'
 import {
   contentOf,
   latestOf,

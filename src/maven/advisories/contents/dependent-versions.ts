@@ -3,7 +3,7 @@
  * `ReadFailure`.
  */
 import { Batcher } from '../../../base/batcher.ts'
-import { idsOf } from '../../policy/access/scope.ts'
+import { idsOf } from '../../model/artifact-ids.ts'
 import type { UpdateRequest } from '../../search/artifact-update.ts'
 import { CONCURRENT_UPDATES_MAX } from '../../search/indexer.ts'
 import {

@@ -4,9 +4,9 @@
  */
 import { type ModuleRequest, runtimeRequestsOf } from '../../dependencies/gradle-module.ts'
 import { readDescriptor } from '../../dependencies/stored-poms.ts'
+import { artifactDirectoryOf } from '../../model/artifact-ids.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
 import { compareVersions } from '../../model/version.ts'
-import { artifactDirectoryOf } from '../../policy/access/scope.ts'
 import { fileOfKind, type VersionFile } from '../../read/stored-versions.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { ArtifactStore } from '../../store/store.ts'

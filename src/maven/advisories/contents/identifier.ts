@@ -13,9 +13,9 @@
  * Rule 3: classes that belong to none of these identities are a gap.
  */
 import type { Evidence, Inventory } from '../../../api-types/contents.ts'
+import { artifactDirectoryOf } from '../../model/artifact-ids.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
 import { baseVersionOf } from '../../model/version.ts'
-import { artifactDirectoryOf } from '../../policy/access/scope.ts'
 import { fileOfKind } from '../../read/stored-versions.ts'
 import { joinPlaces, type WithPlaces } from './analysis.ts'
 import type { AnalysisDraft } from './analysis-draft.ts'

@@ -4,8 +4,8 @@
  */
 import type { Inventory } from '../../../api-types/contents.ts'
 import type { Principal } from '../../../slice/index.ts'
+import { artifactDirectoryOf } from '../../model/artifact-ids.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
-import { artifactDirectoryOf } from '../../policy/access/scope.ts'
 import { readVersion, type VersionFile } from '../../read/stored-versions.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import { CONTENTS_FORMAT } from '../archive/inventory.ts'

@@ -10,9 +10,9 @@ import type { PomSource, Withheld } from '../../dependencies/pom-source.ts'
 import { systemPropertiesOf } from '../../dependencies/profile-activation.ts'
 import { Resolver, type ResolverParts } from '../../dependencies/resolver.ts'
 import { readDescriptor } from '../../dependencies/stored-poms.ts'
+import { artifactDirectoryOf, idsOf } from '../../model/artifact-ids.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
 import { baseVersionOf } from '../../model/version.ts'
-import { artifactDirectoryOf, idsOf } from '../../policy/access/scope.ts'
 import {
   fileOfKind,
   filesOf,

@@ -3,12 +3,13 @@
  */
 import type { SuspectClasses } from '../../../api-types/contents.ts'
 import { compareText } from '../../../base/text.ts'
+import { type Ids } from '../../model/artifact-ids.ts'
 import { sortVersions } from '../../model/version.ts'
-import type { Ids, Scope } from '../../policy/access/scope.ts'
+import type { Scope } from '../../policy/access/scope.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { ContentsService, RunningContents } from './contents-service.ts'
 import { CLASSES, withVersion } from './contents-store.ts'
-import type { HolderGroup, Holding } from './holdings.ts'
+import type { LibraryUse, UsingVersionGroup } from './library-uses.ts'
 import { organisationOf, parseSliceGav, shortPackage } from './names.ts'
 import { isWithin } from './packages.ts'
 
@@ -32,13 +33,13 @@ export async function suspectClasses(
 
   // The index stores unidentified classes like a library: the groupId is `CLASSES`, the artifactId
   // is the package's organisation, and the version is the package name.
-  const holdings: Holding[][] = []
+  const uses: LibraryUse[][] = []
   for (const artifactId of new Set(roots.map(organisationOf))) {
-    holdings.push(
-      orThrow(await contents.holdings(scope, { groupId: CLASSES, artifactId }, isSuspect)),
+    uses.push(
+      orThrow(await contents.libraryUses(scope, { groupId: CLASSES, artifactId }, isSuspect)),
     )
   }
-  const groups = orThrow(await contents.holders(holdings.flat()))
+  const groups = orThrow(await contents.usingVersions(uses.flat()))
   const byArtifact = Map.groupBy(groups, (it) => `${it.groupId}:${it.artifactId} ${it.repository}`)
   const hosted = [...byArtifact.values()].flatMap((it) => hostedSuspect(it) ?? [])
   return [...running, ...hosted.sort((a, b) => compareText(a.holder, b.holder))]
@@ -58,18 +59,18 @@ function runningSuspects(
 }
 
 /** Merges the groups of one artifact into a row, with a package of the highest version. */
-function hostedSuspect(groups: readonly HolderGroup[]): SuspectClasses | undefined {
+function hostedSuspect(groups: readonly UsingVersionGroup[]): SuspectClasses | undefined {
   const distinct = new Set(groups.flatMap((it) => it.versions.map(({ version }) => version)))
   const versions = sortVersions(distinct).toReversed()
   const [highest = ''] = versions
   const group = groups.find((it) => it.versions.some(({ version }) => version === highest))
-  const occurrence = group?.holding.occurrences[0]
+  const occurrence = group?.use.occurrences[0]
   if (group === undefined || occurrence === undefined) return undefined
   return {
     holder: `${group.groupId}:${group.artifactId}`,
     repository: group.repository,
     versions: versions.slice(0, VERSIONS_MAX),
-    package: group.holding.version,
+    package: group.use.version,
     chain: withVersion(occurrence, highest).chain,
   }
 }

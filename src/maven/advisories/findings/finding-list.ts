@@ -12,13 +12,13 @@ import type { Gav } from '../../model/coordinates.ts'
 import type { Scope } from '../../policy/access/scope.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { ContentsService } from '../contents/contents-service.ts'
-import type { HolderGroup } from '../contents/holdings.ts'
+import type { UsingVersionGroup } from '../contents/library-uses.ts'
 import { compareAdvisories } from '../osv/advisory-set.ts'
 import type { Matcher } from '../osv/matcher.ts'
 import { checkContents, isOpen } from './checked.ts'
-import { hostedHolders } from './hosted-holders.ts'
 import { latestVersionFilter } from './latest-versions.ts'
 import { ARTIFACTS_SHOWN, LibraryTally, runningFirst } from './library-tally.ts'
+import { scanUsingVersions } from './using-versions.ts'
 
 export type FindingQuery = {
   readonly scope: Scope
@@ -64,8 +64,8 @@ export async function findAll(
   if (hosted !== undefined) {
     const isWanted = (library: Gav) => matcher.findings([library]).length > 0
     const query = { scope, set: matcher.set, isWanted, signal }
-    for await (const groups of hostedHolders(contents, query)) {
-      addHolders({ tally, byLibrary }, matcher, hosted.keepLatest?.(groups) ?? groups)
+    for await (const groups of scanUsingVersions(contents, query)) {
+      addUsingVersions({ tally, byLibrary }, matcher, hosted.keepLatest?.(groups) ?? groups)
     }
   }
   const doubts = describeCoverage({
@@ -96,13 +96,13 @@ async function readIndexState(contents: ContentsService, scope: Scope, isLatestO
 
 const NO_VERSIONS = { versions: 0, notIndexed: 0, incomplete: 0, incompleteArtifacts: [] }
 
-function addHolders(
+function addUsingVersions(
   { tally, byLibrary }: { readonly tally: FindingTally; readonly byLibrary: LibraryTally },
   matcher: Matcher,
-  groups: readonly HolderGroup[],
+  groups: readonly UsingVersionGroup[],
 ): void {
   // Groups with the same versions share one array, so each array is split only once.
-  const versionSetCache = new Map<HolderGroup['versions'], readonly VersionSet[]>()
+  const versionSetCache = new Map<UsingVersionGroup['versions'], readonly VersionSet[]>()
   for (const [artifact, artifactGroups] of Map.groupBy(groups, nameOf)) {
     const addToLibraries = byLibrary.ofArtifact(artifact)
     const addToFindings = tally.ofArtifact(artifact)
@@ -110,7 +110,7 @@ function addHolders(
       const versionSets = versionSetCache.get(group.versions) ?? splitByFindings(matcher, group)
       versionSetCache.set(group.versions, versionSets)
       for (const { gav, versions: versionCount } of versionSets) {
-        const findings = matcher.findings([group.holding], gav)
+        const findings = matcher.findings([group.use], gav)
         addToLibraries(findings.filter(isOpen), versionCount)
         addToFindings(findings, versionCount)
       }
@@ -127,7 +127,7 @@ type VersionSet = { readonly gav: Gav; readonly versions: number }
  */
 function splitByFindings(
   { dismissals }: Matcher,
-  { groupId, artifactId, versions }: HolderGroup,
+  { groupId, artifactId, versions }: UsingVersionGroup,
 ): VersionSet[] {
   const gavs = versions.map(({ version }) => ({ groupId, artifactId, version }))
   const sets = Map.groupBy(gavs, (gav) => (dismissals.concerns(gav) ? gav.version : undefined))
@@ -138,7 +138,7 @@ function keyOf({ advisory, component, isProbable = false }: Finding): string {
   return `${advisory.id} ${component} ${isProbable}`
 }
 
-function nameOf({ groupId, artifactId }: HolderGroup): string {
+function nameOf({ groupId, artifactId }: UsingVersionGroup): string {
   return `${groupId}:${artifactId}`
 }
 

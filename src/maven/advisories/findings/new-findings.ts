@@ -10,13 +10,17 @@ import { baseVersionOf, isSnapshot } from '../../model/version.ts'
 import type { Scope } from '../../policy/access/scope.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { ContentsService } from '../contents/contents-service.ts'
-import { type Holder, type HolderGroup, holdersIn } from '../contents/holdings.ts'
+import {
+  type UsingVersion,
+  type UsingVersionGroup,
+  versionsOfGroup,
+} from '../contents/library-uses.ts'
 import { parseGav } from '../contents/names.ts'
 import { namesOf } from '../osv/advisory.ts'
 import { type AdvisorySet, compareAdvisories } from '../osv/advisory-set.ts'
 import type { Matcher } from '../osv/matcher.ts'
 import { checkContents, isOpen } from './checked.ts'
-import { hostedHolders } from './hosted-holders.ts'
+import { scanUsingVersions } from './using-versions.ts'
 
 export type Alert = {
   readonly advisory: AdvisorySummary
@@ -65,10 +69,10 @@ export async function findNewAlerts(
   orThrow(await contents.catchUp(scope))
   const isWanted = (library: Gav) => newFindingsIn(library).length > 0
   const query = { scope, set: matcher.set, isWanted, signal }
-  for await (const groups of hostedHolders(contents, query)) {
-    for (const holder of recentReleases(groups, releasedSinceMs)) {
-      const release = { repository: holder.repository, artifact: formatGav(holder) }
-      for (const finding of newFindingsIn(holder.holding, holder)) {
+  for await (const groups of scanUsingVersions(contents, query)) {
+    for (const usingVersion of recentReleases(groups, releasedSinceMs)) {
+      const release = { repository: usingVersion.repository, artifact: formatGav(usingVersion) }
+      for (const finding of newFindingsIn(usingVersion.use, usingVersion)) {
         alertOf(finding.advisory).released.push({ ...release, ...hitOf(finding) })
       }
     }
@@ -81,13 +85,13 @@ function hitOf({ component, fixedIn, isProbable }: Finding) {
 }
 
 /** Returns the releases that were updated since `sinceMs`, newest first. */
-function recentReleases(groups: readonly HolderGroup[], sinceMs: number): Holder[] {
+function recentReleases(groups: readonly UsingVersionGroup[], sinceMs: number): UsingVersion[] {
   return groups
     .flatMap((group) => {
       const versions = group.versions.filter(
         (it) => it.updatedMs >= sinceMs && !isSnapshot(it.version),
       )
-      return holdersIn({ ...group, versions })
+      return versionsOfGroup({ ...group, versions })
     })
     .sort((a, b) => b.updatedMs - a.updatedMs)
 }

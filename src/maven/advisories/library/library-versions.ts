@@ -1,13 +1,14 @@
 /** Lists the versions of a proxied library that are available to builds, cached or in use. */
 import type { Library, LibraryVersion } from '../../../api-types/library.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { type Ids, idsOf } from '../../model/artifact-ids.ts'
 import type { Gav } from '../../model/coordinates.ts'
 import { METADATA_FILE, parseLayout } from '../../model/layout.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import type { ArtifactSelector } from '../../model/selector.ts'
 import { sortVersions } from '../../model/version.ts'
 import { findReadable, redact } from '../../policy/access/readable.ts'
-import { type Ids, idsOf, type Scope } from '../../policy/access/scope.ts'
+import { type Scope } from '../../policy/access/scope.ts'
 import type { DownloadPolicy } from '../../policy/download-policy.ts'
 import type { Reader } from '../../read/reader.ts'
 import { blockOnVersion, readVersions, type VersionFile } from '../../read/stored-versions.ts'
@@ -153,8 +154,8 @@ async function usersByVersion(
 ) {
   const caughtUp = await contents.catchUp(scope)
   if (!caughtUp.ok) return caughtUp
-  const holdings = await contents.holdings(scope, library)
-  if (!holdings.ok) return holdings
+  const uses = await contents.libraryUses(scope, library)
+  if (!uses.ok) return uses
   const artifact = nameOf(library)
   const direct = await listDependents(search, scope, { artifact, limit: DEPENDENTS_MAX })
   if (!direct.ok) return direct
@@ -165,7 +166,7 @@ async function usersByVersion(
     users.add(nameOf(user))
     byVersion.set(version, users)
   }
-  for (const it of holdings.value) add(it.version, idsOf(it.artifact.artifactDirectory))
+  for (const it of uses.value) add(it.version, idsOf(it.artifact.artifactDirectory))
   for (const { requires, ...user } of direct.value.dependents) {
     // Skip version ranges and unresolved properties.
     const isExactVersion = requires !== undefined && /^\w[\w.+-]*$/.test(requires)

@@ -4,8 +4,8 @@
  */
 import type { ClassHolder } from '../../../api-types/sources.ts'
 import { topLevelClassOf } from '../../../base/stack-frames.ts'
+import { idsOf } from '../../model/artifact-ids.ts'
 import { sortVersions } from '../../model/version.ts'
-import { idsOf } from '../../policy/access/scope.ts'
 import { blockOnFile, fileOfKind, readVersions } from '../../read/stored-versions.ts'
 import { search } from '../../search/search.ts'
 import { orRefusal, orThrow, ReadFailure } from '../../store/read-failure.ts'

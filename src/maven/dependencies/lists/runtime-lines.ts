@@ -23,24 +23,25 @@ export function runtimeLines(
 ): readonly boolean[] | undefined {
   const configurations = new Set<string>()
   let currentConfiguration: string | undefined
-  const kept = lines.map((line, index) => {
+  const kept: boolean[] = []
+  for (const [index, line] of lines.entries()) {
     const lockedConfigurations = LOCKED.exec(line)?.[1]
       ?.split(',')
       .map((name) => name.trim())
     if (lockedConfigurations !== undefined) {
       for (const name of lockedConfigurations) configurations.add(name)
-      return lockedConfigurations.includes(RUNTIME)
-    }
-    if (isBranch(line)) {
+      kept.push(lockedConfigurations.includes(RUNTIME))
+    } else if (isBranch(line)) {
       const isRuntimeTree = currentConfiguration === undefined || currentConfiguration === RUNTIME
-      return isRuntimeTree && !hasNonRuntimeScope(line)
+      kept.push(isRuntimeTree && !hasNonRuntimeScope(line))
+    } else {
+      const next = lines[index + 1] ?? ''
+      const isHeading = isBranch(next) || next === 'No dependencies'
+      currentConfiguration = isHeading ? CONFIGURATION.exec(line)?.[1] : undefined
+      if (currentConfiguration !== undefined) configurations.add(currentConfiguration)
+      kept.push(!hasNonRuntimeScope(line))
     }
-    const next = lines[index + 1] ?? ''
-    const isHeading = isBranch(next) || next === 'No dependencies'
-    currentConfiguration = isHeading ? CONFIGURATION.exec(line)?.[1] : undefined
-    if (currentConfiguration !== undefined) configurations.add(currentConfiguration)
-    return !hasNonRuntimeScope(line)
-  })
+  }
   if (configurations.size > 0 && !configurations.has(RUNTIME)) return undefined
   return kept
 }

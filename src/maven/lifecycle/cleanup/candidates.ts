@@ -10,9 +10,9 @@ import {
   StoredNeeds,
   type StoredVersion,
 } from '../../dependencies/stored-needs.ts'
+import { artifactDirectoryOf } from '../../model/artifact-ids.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
-import { artifactDirectoryOf } from '../../policy/access/scope.ts'
 import { listActiveStages, type StageStore } from '../../repositories/stage-store.ts'
 import type { Amount } from '../../store/entry-move.ts'
 import {

@@ -2,8 +2,8 @@
 import { sha256Hex } from '../../../base/hash.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import type { Need } from '../../dependencies/needs.ts'
+import { artifactDirectoryOf } from '../../model/artifact-ids.ts'
 import type { Refusal } from '../../model/refusal.ts'
-import { artifactDirectoryOf } from '../../policy/access/scope.ts'
 import type { Repositories } from '../../repositories/repository.ts'
 import type { Tree } from '../../store/tree.ts'
 

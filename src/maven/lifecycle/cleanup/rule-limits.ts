@@ -1,6 +1,6 @@
 import { nearest } from '../../../base/nearest.ts'
+import { idsOf } from '../../model/artifact-ids.ts'
 import { matchesArtifact } from '../../model/artifact-pattern.ts'
-import { idsOf } from '../../policy/access/scope.ts'
 import type { CleanupRules, HostedRepository } from '../../repositories/repository.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'

@@ -1,9 +1,9 @@
 import { ok, type Result } from '../../../base/result.ts'
 import { type Need, rangeOf } from '../../dependencies/needs.ts'
 import { type Needed, reasonOf, type StoredNeeds } from '../../dependencies/stored-needs.ts'
+import { artifactDirectoryOf } from '../../model/artifact-ids.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
-import { artifactDirectoryOf } from '../../policy/access/scope.ts'
 import type { Build } from './modules.ts'
 
 type PromotedBuild = Build & {

@@ -1,5 +1,5 @@
 /** Determines which artifacts of one version were built together (Maven's reactor). No I/O. */
-import { idsOf } from '../../policy/access/scope.ts'
+import { idsOf } from '../../model/artifact-ids.ts'
 
 /** An artifact, with the parent and the modules that its POM declares. */
 export type Project = {

@@ -5,10 +5,10 @@
 import { ok, type Result } from '../../../base/result.ts'
 import { isUnknown, type Need, rangeOf } from '../../dependencies/needs.ts'
 import { reasonOf, type StoredNeeds } from '../../dependencies/stored-needs.ts'
+import { artifactDirectoryOf, idsOf } from '../../model/artifact-ids.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
 import { isSnapshot } from '../../model/version.ts'
-import { artifactDirectoryOf, idsOf } from '../../policy/access/scope.ts'
 import { membersOf, type Repositories } from '../../repositories/repository.ts'
 import { mapModules } from './module-plan.ts'
 

@@ -3,8 +3,8 @@
 import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import type { Principal, Target } from '../../../slice/index.ts'
+import { idsOf } from '../../model/artifact-ids.ts'
 import type { Refusal } from '../../model/refusal.ts'
-import { groupIdOfArtifact } from '../../model/selector.ts'
 import { type Member, membersOf, type Repositories } from '../../repositories/repository.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { groupIdOfDirectory } from './group-id.ts'
@@ -12,18 +12,7 @@ import { findBrowsable } from './readable.ts'
 
 export const UNINDEXED_REPOSITORY = INFRA_REPOSITORY
 
-export type Ids = { readonly groupId: string; readonly artifactId: string }
-
-export function artifactDirectoryOf({ groupId, artifactId }: Ids): string {
-  return `${groupId.replaceAll('.', '/')}/${artifactId}`
-}
-
-export function idsOf(artifactDirectory: string): Ids {
-  return {
-    groupId: groupIdOfArtifact(artifactDirectory),
-    artifactId: artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1),
-  }
-}
+export { artifactDirectoryOf } from '../../model/artifact-ids.ts'
 
 /**
  * Returns a scope with the members of the repository `name` that the principal may browse. Without

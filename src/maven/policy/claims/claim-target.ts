@@ -1,9 +1,9 @@
 /** Defines claim targets, and finds the targets that apply to a path. */
 import { ok, type Result } from '../../../base/result.ts'
+import { idsOf } from '../../model/artifact-ids.ts'
 import type { LayoutPath } from '../../model/layout.ts'
 import { invalidValue, type Refusal } from '../../model/refusal.ts'
 import { parentOf, parseSelector } from '../../model/selector.ts'
-import { idsOf } from '../access/scope.ts'
 
 export type ClaimTarget = {
   /** The target's kind. A `module` is an artifact in the Ivy or sbt layout. */

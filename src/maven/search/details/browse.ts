@@ -2,12 +2,13 @@
 import type { BrowseEntry, BrowsePage } from '../../../api-types/catalog.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { compareText } from '../../../base/text.ts'
+import { idsOf } from '../../model/artifact-ids.ts'
 import { parseLayout } from '../../model/layout.ts'
 import { checkPath } from '../../model/path.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { parentOf } from '../../model/selector.ts'
 import { sortVersions } from '../../model/version.ts'
-import { idsOf, type Scope } from '../../policy/access/scope.ts'
+import { type Scope } from '../../policy/access/scope.ts'
 import {
   blockOnFile,
   blockOnVersion,

@@ -4,24 +4,24 @@ import { err, type Result } from '../../base/result.ts'
 import { showCount } from '../../base/text.ts'
 
 /** Releases references to one blob, or returns an error. Must be idempotent. */
-export type Release<Refusal> = (
+export type Release<E> = (
   digest: Digest,
   references: readonly BlobReference[],
-) => Promise<Result<void, Refusal>>
+) => Promise<Result<void, E>>
 
 /**
  * Releases blob references, and retries if the disk was full or the cluster was unavailable.
  * Pending releases are recorded nowhere else, so their space is lost permanently if the node stops.
  */
-export class Releases<Refusal> {
-  readonly #release: Release<Refusal>
+export class ReferenceReleaser<E> {
+  readonly #release: Release<E>
   readonly #retryDelayMs: number
   /** Failed releases that await a retry. Each entry takes a few hundred bytes. */
   readonly #failed = new Map<BlobReference, Digest>()
-  readonly #batches = new Map<Digest, Batch<Refusal>>()
+  readonly #batches = new Map<Digest, Batch<E>>()
   readonly #job: Job
 
-  constructor(release: Release<Refusal>, jobs: Jobs, retryDelayMs = RETRY_DELAY_MS) {
+  constructor(release: Release<E>, jobs: Jobs, retryDelayMs = RETRY_DELAY_MS) {
     this.#release = release
     this.#retryDelayMs = retryDelayMs
     this.#job = jobs.start({
@@ -39,7 +39,7 @@ export class Releases<Refusal> {
    * Releases a reference, and returns the result of the first attempt. Concurrent releases of the
    * same blob are batched into one write.
    */
-  release(digest: Digest, reference: BlobReference): Promise<Result<void, Refusal>> {
+  release(digest: Digest, reference: BlobReference): Promise<Result<void, E>> {
     const batch = this.#batches.get(digest)
     if (batch !== undefined) {
       batch.references.push(reference)
@@ -58,7 +58,7 @@ export class Releases<Refusal> {
   async #releaseBatch(
     digest: Digest,
     references: readonly BlobReference[],
-  ): Promise<Result<void, Refusal>> {
+  ): Promise<Result<void, E>> {
     await new Promise((done) => setImmediate(done))
     this.#batches.delete(digest)
     const released = await this.#release(digest, references)
@@ -82,9 +82,9 @@ export class Releases<Refusal> {
   }
 }
 
-type Batch<Refusal> = {
+type Batch<E> = {
   readonly references: BlobReference[]
-  readonly released: Promise<Result<void, Refusal>>
+  readonly released: Promise<Result<void, E>>
 }
 
 const RETRY_DELAY_MS = 5_000

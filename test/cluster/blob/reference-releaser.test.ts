@@ -2,14 +2,14 @@ import { expect, test } from 'vitest'
 import type { BlobReference, Digest } from '../../../src/base/ids.ts'
 import { err, ok } from '../../../src/base/result.ts'
 import { systemJobs } from '../../../src/base/system-clock.driver.ts'
-import { Releases } from '../../../src/cluster/blob/releases.driver.ts'
+import { ReferenceReleaser } from '../../../src/cluster/blob/reference-releaser.driver.ts'
 
 test('releases what was refused once there is room, and nothing twice', async () => {
   const released: string[] = []
   const jobs = systemJobs(() => {})
   let isFull = true
   let attempts = 0
-  const releases = new Releases(
+  const releaser = new ReferenceReleaser(
     async (digest, references) => {
       attempts++
       if (isFull) return err({ kind: 'no-space' } as const)
@@ -20,11 +20,11 @@ test('releases what was refused once there is room, and nothing twice', async ()
     5,
   )
   const [a, b] = ['a', 'b'] as [BlobReference, BlobReference]
-  expect(await releases.release('x' as Digest, a)).toEqual({
+  expect(await releaser.release('x' as Digest, a)).toEqual({
     ok: false,
     error: { kind: 'no-space' },
   })
-  await releases.release('x' as Digest, b)
+  await releaser.release('x' as Digest, b)
   await expect.poll(() => attempts).toBeGreaterThan(4)
   expect(released).toEqual([])
   expect(jobs.statuses()[0].lastError).toBe('could not free the space of 2 deleted files')
@@ -38,7 +38,7 @@ test('releases what was refused once there is room, and nothing twice', async ()
 
 test('releases in one write what goes together', async () => {
   const writes: string[] = []
-  const releases = new Releases(
+  const releaser = new ReferenceReleaser(
     async (digest, references) => {
       writes.push(`${digest} ${references}`)
       return ok(undefined)
@@ -48,7 +48,7 @@ test('releases in one write what goes together', async () => {
   const names = ['x a', 'x b', 'y c', 'x d'].map(
     (name) => name.split(' ') as [Digest, BlobReference],
   )
-  await Promise.all(names.map(([digest, reference]) => releases.release(digest, reference)))
-  await releases.release('x' as Digest, 'e' as BlobReference)
+  await Promise.all(names.map(([digest, reference]) => releaser.release(digest, reference)))
+  await releaser.release('x' as Digest, 'e' as BlobReference)
   expect(writes).toEqual(['x a,b,d', 'y c', 'x e'])
 })

@@ -7,8 +7,9 @@ import { assert } from '../../../base/assert.ts'
 import { text } from '../../../base/bytes.ts'
 import { concurrently } from '../../../base/concurrently.ts'
 import { decodeJson } from '../../../base/json.ts'
+import { type Ids, idsOf } from '../../model/artifact-ids.ts'
 import { formatGav } from '../../model/coordinates.ts'
-import { type Ids, idsOf, type Scope } from '../../policy/access/scope.ts'
+import { type Scope } from '../../policy/access/scope.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { mayRead, mergeOccurrences } from './analysis.ts'
 import {
@@ -23,7 +24,7 @@ import {
  * A library version that occurs in a hosted artifact. `list` is the digest of the stored part of an
  * analysis that names the library. Several versions of the artifact may share that list.
  */
-export type Holding = Ids & {
+export type LibraryUse = Ids & {
   readonly version: string
   readonly artifact: ArtifactKey
   readonly list: string
@@ -32,19 +33,19 @@ export type Holding = Ids & {
 }
 
 /** A hosted version that contains a library. `updatedMs` is the time of its newest file. */
-export type Holder = Ids & {
+export type UsingVersion = Ids & {
   readonly version: string
   readonly repository: string
   readonly updatedMs: number
-  readonly holding: Holding
+  readonly use: LibraryUse
 }
 
-/** The versions of one artifact that share a holding. */
-export type HolderGroup = Ids & {
+/** The versions of one artifact that share a library use. */
+export type UsingVersionGroup = Ids & {
   readonly repository: string
-  readonly holding: Holding
+  readonly use: LibraryUse
   /** Never empty. Groups share this array when the same versions contain several libraries. */
-  readonly versions: readonly Pick<Holder, 'version' | 'updatedMs'>[]
+  readonly versions: readonly Pick<UsingVersion, 'version' | 'updatedMs'>[]
 }
 
 /** Limit on concurrent scans, so that builds are not delayed. */
@@ -56,15 +57,15 @@ const CONCURRENT_SCANS_MAX = 8
 const CACHED_OCCURRENCES_MAX = 1_000
 
 /**
- * Finds the holdings of a library. An empty `groupId` finds the unidentified jars whose file names
+ * Finds the uses of a library. An empty `groupId` finds the unidentified jars whose file names
  * suggest the `artifactId`.
  */
-export async function findHoldings(
+export async function findLibraryUses(
   index: ContentsStore,
   scope: Scope,
   { groupId, artifactId }: Ids,
   includes: (version: string) => boolean = () => true,
-): Promise<Holding[]> {
+): Promise<LibraryUse[]> {
   const inclusionByVersion = new Map<string, boolean>()
   // Most postings of a library have one of a few values, so decode each value once and share it.
   const occurrencesByJson = new Map<string, readonly Occurrence[]>()
@@ -89,54 +90,54 @@ export async function findHoldings(
 }
 
 /**
- * Finds the versions that use the holdings' lists, in no particular order. Scans each artifact's
+ * Finds the versions that have the lists of `uses`, in no particular order. Scans each artifact's
  * versions once. Most versions share their lists, so there are far fewer groups than pairs of
  * version and library.
  */
-export async function findHolderGroups(
+export async function findUsingVersions(
   index: ContentsStore,
-  holdings: readonly Holding[],
-): Promise<HolderGroup[]> {
-  const groups: HolderGroup[] = []
-  const byArtifact = Map.groupBy(holdings, ({ artifact }) => summaryKey(artifact))
-  await concurrently(byArtifact.values(), CONCURRENT_SCANS_MAX, async (artifactHoldings) => {
-    const artifact = artifactHoldings[0]?.artifact
+  uses: readonly LibraryUse[],
+): Promise<UsingVersionGroup[]> {
+  const groups: UsingVersionGroup[] = []
+  const byArtifact = Map.groupBy(uses, ({ artifact }) => summaryKey(artifact))
+  await concurrently(byArtifact.values(), CONCURRENT_SCANS_MAX, async (artifactUses) => {
+    const artifact = artifactUses[0]?.artifact
     if (artifact === undefined) return
     const { repository } = artifact
     const { groupId, artifactId } = idsOf(artifact.artifactDirectory)
-    const byList = Map.groupBy(artifactHoldings, ({ list }) => list)
+    const byList = Map.groupBy(artifactUses, ({ list }) => list)
     const versionsByLists = Map.groupBy(await index.versions(artifact), ([, { lists }]) =>
       lists.filter((list) => byList.has(list)).join(),
     )
     for (const [lists, entries] of versionsByLists) {
       const versions = entries.map(([version, { updatedMs }]) => ({ version, updatedMs }))
       const inLists = lists.split(',').flatMap((list) => byList.get(list) ?? [])
-      for (const holding of mergeHoldings(inLists)) {
-        groups.push({ groupId, artifactId, repository, holding, versions })
+      for (const use of mergeUses(inLists)) {
+        groups.push({ groupId, artifactId, repository, use, versions })
       }
     }
   })
   return groups
 }
 
-/** Expands a group into one holder per version. */
-export function holdersIn({ versions, ...shared }: HolderGroup): Holder[] {
+/** Expands a group into its versions. */
+export function versionsOfGroup({ versions, ...shared }: UsingVersionGroup): UsingVersion[] {
   return versions.map((each) => ({ ...shared, ...each }))
 }
 
-/** Merges the holdings of the same library, which may occur in several lists of a version. */
-function mergeHoldings(holdings: readonly Holding[]): readonly Holding[] {
-  if (holdings.length < 2) return holdings
-  return [...Map.groupBy(holdings, formatGav).values()].flatMap(([first, ...others]) =>
+/** Merges the uses of the same library, which may occur in several lists of a version. */
+function mergeUses(uses: readonly LibraryUse[]): readonly LibraryUse[] {
+  if (uses.length < 2) return uses
+  return [...Map.groupBy(uses, formatGav).values()].flatMap(([first, ...others]) =>
     first ? { ...first, occurrences: [first, ...others].flatMap((it) => it.occurrences) } : [],
   )
 }
 
-/** Returns the library match, with the chain that leads from the holder to the library. */
-export function matchOf({ holding, version: holderVersion }: Holder): Match {
-  const { groupId, artifactId, version, occurrences } = holding
+/** Returns the library match, with the chain that leads from the using version to the library. */
+export function matchOf({ use, version: usingVersion }: UsingVersion): Match {
+  const { groupId, artifactId, version, occurrences } = use
   const components = occurrences.map((occurrence) =>
-    withVersion({ groupId, artifactId, version, ...occurrence }, holderVersion),
+    withVersion({ groupId, artifactId, version, ...occurrence }, usingVersion),
   )
   const best = mergeOccurrences(components)
   assert(best !== undefined, 'an indexed library has no dependency path')

@@ -4,19 +4,19 @@ import type { Gav } from '../../model/coordinates.ts'
 import type { Scope } from '../../policy/access/scope.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { ContentsService } from '../contents/contents-service.ts'
-import type { HolderGroup, Holding } from '../contents/holdings.ts'
+import type { LibraryUse, UsingVersionGroup } from '../contents/library-uses.ts'
 import type { AdvisorySet } from '../osv/advisory-set.ts'
 
 /**
- * Number of holdings (occurrences of a library version in a hosted artifact) that are buffered
+ * Number of library uses (occurrences of a library version in a hosted artifact) that are buffered
  * before the artifacts' versions are read. With a smaller buffer, each artifact is read more often.
  */
-const BUFFERED_HOLDINGS_MAX = 50_000
+const BUFFERED_USES_MAX = 50_000
 
 /** Artifacts per batch. The versions of all these artifacts are in memory together. */
 const ARTIFACTS_PER_BATCH = 32
 
-export type HolderQuery = {
+export type UsingVersionQuery = {
   readonly scope: Scope
   readonly set: AdvisorySet
   readonly isWanted: (library: Gav) => boolean
@@ -25,31 +25,31 @@ export type HolderQuery = {
 }
 
 /**
- * Yields the holders in batches. All versions of an artifact that contain one library are in the
+ * Yields the using versions in batches. All versions of an artifact that contain one library are in the
  * same batch. Rejects with `ReadFailure`.
  */
-export async function* hostedHolders(
+export async function* scanUsingVersions(
   contents: ContentsService,
-  { scope, set, isWanted, signal }: HolderQuery,
-): AsyncGenerator<readonly HolderGroup[]> {
+  { scope, set, isWanted, signal }: UsingVersionQuery,
+): AsyncGenerator<readonly UsingVersionGroup[]> {
   const names = [...set.packages('low')]
   // The index lists an unidentified jar as `:<artifactId>`, guessed from the jar's file name.
   const namesWithoutGroup = new Set(names.map((name) => name.slice(name.indexOf(':'))))
   const libraries = orThrow(await contents.filterIndexed([...names, ...namesWithoutGroup]))
-  let holdings: Holding[] = []
+  let uses: LibraryUse[] = []
   for (const [index, name] of libraries.entries()) {
     if (signal.aborted) return
     const [groupId = '', artifactId = ''] = name.split(':')
     const includes = (version: string) => isWanted({ groupId, artifactId, version })
-    const found = orThrow(await contents.holdings(scope, { groupId, artifactId }, includes))
-    holdings = holdings.concat(found)
+    const found = orThrow(await contents.libraryUses(scope, { groupId, artifactId }, includes))
+    uses = uses.concat(found)
     const isLast = index === libraries.length - 1
-    if (holdings.length < BUFFERED_HOLDINGS_MAX && !isLast) continue
-    const artifacts = [...Map.groupBy(holdings, (it) => it.artifact.artifactDirectory).values()]
-    holdings = []
+    if (uses.length < BUFFERED_USES_MAX && !isLast) continue
+    const artifacts = [...Map.groupBy(uses, (it) => it.artifact.artifactDirectory).values()]
+    uses = []
     while (artifacts.length > 0 && !signal.aborted) {
       const batch = artifacts.splice(0, ARTIFACTS_PER_BATCH).flat()
-      yield orThrow(await contents.holders(batch))
+      yield orThrow(await contents.usingVersions(batch))
     }
   }
 }
