@@ -131,7 +131,8 @@ function describeUnavailable({ partitions, members }: ClusterStatus): string | u
   if (lost !== undefined) return `${lost} of ${total} partitions are lost`
   if (withoutMajority === undefined) return undefined
   const down = members.filter(({ state }) => state === 'down').map(({ id }) => id)
-  const cause = down.length > 0 ? ` while ${down.join(' and ')} is down` : ''
+  const verb = down.length === 1 ? 'is' : 'are'
+  const cause = down.length > 0 ? ` while ${down.join(' and ')} ${verb} down` : ''
   return `${withoutMajority} of ${total} partitions have no majority of their replicas available${cause}`
 }
 
