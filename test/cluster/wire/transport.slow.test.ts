@@ -26,8 +26,8 @@ test('two nodes tell each other things, in order', async () => {
   expect(b.say(a, 'back')).toBe(true)
   await b.sees('a: a99')
   await a.sees('b: back')
-  expect(b.log.filter((entry) => entry.startsWith('a: '))).toHaveLength(100)
-  expect(b.log.indexOf('a: a0')).toBeLessThan(b.log.indexOf('a: a1'))
+  const sent = Array.from({ length: 100 }, (_, i) => `a: a${i}`)
+  expect(b.log.filter((entry) => entry.startsWith('a: '))).toEqual(sent)
 })
 
 test('one payload goes to several peers, on any channel', async () => {
@@ -378,6 +378,7 @@ test('what waits for a peer that does not read is bounded, and consensus overtak
   await b.sees('a: last')
   const heard = b.log.filter((entry) => entry.startsWith('a: '))
   expect(heard.filter((entry) => entry === 'a: #5 100000')).toHaveLength(taken)
+  expect(heard).toContain('a: urgent')
   expect(heard.indexOf('a: urgent')).toBeLessThan(heard.lastIndexOf('a: #5 100000') - 10)
   await middleman.stop()
 })

@@ -214,12 +214,15 @@ describe('a connection', () => {
   })
 
   it('that is cut anywhere in a request does no harm', async () => {
-    const request = `${head(`PUT ${newTarget()}`, 'Transfer-Encoding: chunked')}5\r\nhello\r\n0\r\n`
+    const target = newTarget()
+    const request = `${head(`PUT ${target}`, 'Transfer-Encoding: chunked')}5\r\nhello\r\n0\r\n`
     for (let end = 1; end <= request.length; end += 7) {
       const wire = await Wire.connect(server.port)
       await wire.write(request.slice(0, end))
       wire.destroy()
     }
+    // This deploy of other content would conflict if a cut request had stored the file.
+    expect((await client.put(target.slice('/repository/'.length), 'other')).status).toBe(201)
   })
 })
 

@@ -8,8 +8,9 @@ import { run } from '../clients/maven.ts'
 const CACHE = join(ROOT, '.aether/test-packages')
 
 const SOURCES = [
-  '{bin,deploy,scripts,src,lib/slice}/**',
-  'package-lock.json',
+  '{bin,deploy,docs,scripts,src,lib/java/src,lib/slice}/**',
+  '{CHANGELOG.md,LICENSE,README.md,SECURITY.md,lib/java/pom.xml,package.json,package-lock.json}',
+  'test/support/fixture/{released-0.7.0/**,service-jar.ts}',
   'test/system/package/build-packages.ts',
 ]
 
