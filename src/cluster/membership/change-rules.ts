@@ -5,7 +5,7 @@
 
 import { VOTERS_MAX } from '../../base/cluster-limits.ts'
 import type { NodeId } from '../../base/ids.ts'
-import { type Member, type MembershipChange, type MembershipSnapshot } from '../control/index.ts'
+import type { Member, MembershipChange, MembershipSnapshot } from '../control/index.ts'
 import { FIRST_LEVEL, LEVEL } from '../feature.ts'
 import { contains, type PartitionTable } from '../partition/index.ts'
 import { majority, quorum } from '../rabia/index.ts'

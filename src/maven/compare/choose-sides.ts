@@ -1,6 +1,6 @@
 /** Turns a request into the two sides of a comparison, and fills in the default versions. */
 import type { CompareRequest } from '../../api-types/compare.ts'
-import { type Ids } from '../model/artifact-ids.ts'
+import type { Ids } from '../model/artifact-ids.ts'
 import { compareVersions } from '../model/version.ts'
 import { latestOf } from '../read/stored-versions.ts'
 import type { Pause } from './classes/steps.ts'

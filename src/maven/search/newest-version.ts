@@ -1,7 +1,7 @@
 import { ok, type Result } from '../../base/result.ts'
 import { idsOf } from '../model/artifact-ids.ts'
 import type { Refusal } from '../model/refusal.ts'
-import { type Scope } from '../policy/access/scope.ts'
+import type { Scope } from '../policy/access/scope.ts'
 import type { WantedVersions } from '../read/metadata-reader.ts'
 import type { Reader } from '../read/reader.ts'
 import { latestOf, type VersionFile } from '../read/stored-versions.ts'

@@ -5,7 +5,7 @@ import { artifactDirectoryOf, idsOf } from '../model/artifact-ids.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
 import { baseVersionOf, sortVersions } from '../model/version.ts'
-import { type Scope } from '../policy/access/scope.ts'
+import type { Scope } from '../policy/access/scope.ts'
 import type { RepositoryFile } from '../read/repository-files.ts'
 import {
   blockOnFile,

@@ -7,7 +7,7 @@ import { artifactDirectoryOf, idsOf } from '../model/artifact-ids.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
 import { compareVersions } from '../model/version.ts'
-import { type Scope } from '../policy/access/scope.ts'
+import type { Scope } from '../policy/access/scope.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import type { Reader } from '../read/reader.ts'
 import {

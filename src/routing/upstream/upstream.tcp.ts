@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net'
 import { MULTIPLEXER_PROTOCOL } from '../../slice/calls/index.ts'
-import { type MultiplexedStream, type Multiplexer } from '../../slice/calls/multiplexer.tcp.ts'
+import type { MultiplexedStream, Multiplexer } from '../../slice/calls/multiplexer.tcp.ts'
 import { connectMultiplexer } from '../../slice/calls/multiplexer-connect.http.ts'
 import type { InstanceTraffic } from '../../slice/route-table/index.ts'
 import type { UpstreamRequest } from '../proxy/response.http.ts'

@@ -5,7 +5,7 @@ import { decodeUserText } from '../../../base/user-text.ts'
 import { type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import { parsePom } from '../../../maven/index.ts'
 import { SLICE_NAME } from '../../../platform/blueprint/index.ts'
-import { type Project } from './project.ts'
+import type { Project } from './project.ts'
 
 export type JavaProject = Project & { readonly tool: 'Maven' | 'Gradle' }
 

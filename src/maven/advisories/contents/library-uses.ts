@@ -9,7 +9,7 @@ import { concurrently } from '../../../base/concurrently.ts'
 import { decodeJson } from '../../../base/json.ts'
 import { type Ids, idsOf } from '../../model/artifact-ids.ts'
 import { formatGav } from '../../model/coordinates.ts'
-import { type Scope } from '../../policy/access/scope.ts'
+import type { Scope } from '../../policy/access/scope.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { mayRead, mergeOccurrences } from './analysis.ts'
 import {

@@ -1,6 +1,6 @@
 /** Heuristics that attribute Java packages to libraries by name. */
 
-import { type Ids } from '../../model/artifact-ids.ts'
+import type { Ids } from '../../model/artifact-ids.ts'
 import { isReverseDomain, organisationOf, SHARED_ROOT } from './names.ts'
 
 /**

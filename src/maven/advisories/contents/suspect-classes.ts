@@ -3,7 +3,7 @@
  */
 import type { SuspectClasses } from '../../../api-types/contents.ts'
 import { compareText } from '../../../base/text.ts'
-import { type Ids } from '../../model/artifact-ids.ts'
+import type { Ids } from '../../model/artifact-ids.ts'
 import { sortVersions } from '../../model/version.ts'
 import type { Scope } from '../../policy/access/scope.ts'
 import { orThrow } from '../../store/read-failure.ts'

@@ -8,7 +8,7 @@ import { checkPath } from '../../model/path.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { parentOf } from '../../model/selector.ts'
 import { sortVersions } from '../../model/version.ts'
-import { type Scope } from '../../policy/access/scope.ts'
+import type { Scope } from '../../policy/access/scope.ts'
 import {
   blockOnFile,
   blockOnVersion,

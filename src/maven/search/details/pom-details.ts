@@ -11,7 +11,7 @@ import { formatGav } from '../../model/coordinates.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { spdxOf } from '../../model/spdx.ts'
 import { baseVersionOf } from '../../model/version.ts'
-import { type Scope } from '../../policy/access/scope.ts'
+import type { Scope } from '../../policy/access/scope.ts'
 import { blockOnVersion, readVersions } from '../../read/stored-versions.ts'
 import type { DetailsParts, FoundVersion } from './artifact-details.ts'
 
