@@ -1,8 +1,8 @@
+import { INFRA_REPOSITORY } from '../../base/names.ts'
 import { type Exchange, maySomewhere } from '../../slice/index.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
 import { repositoryNameFor } from '../model/repository-name.ts'
 import { visibleRepositories } from '../policy/access/readable.ts'
-import { UNINDEXED_REPOSITORY } from '../policy/access/scope.ts'
 import { type ComponentItemParts, handleItem } from './component-item.http.ts'
 import { listAsNexus } from './component-list.http.ts'
 import { type NexusSearchParts, searchAsNexus } from './component-search.http.ts'
@@ -66,7 +66,7 @@ function sendRepositories(
   if (!maySomewhere(principal, 'read')) return forbidden()
   const listed = visibleRepositories(repositories, principal)
     // Hide the internal repository that holds the node's own services.
-    .filter((repository) => repository.name !== UNINDEXED_REPOSITORY)
+    .filter((repository) => repository.name !== INFRA_REPOSITORY)
     .map((repository) => ({
       name: repository.name,
       format: 'maven2',

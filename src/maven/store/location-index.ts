@@ -16,6 +16,7 @@ import { boundedMap } from '../../base/bounded-map.ts'
 import { text } from '../../base/bytes.ts'
 import type { DistributedMap, MapSpace, Versioned } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
+import { LOCATION_SPACE } from '../../base/stored-names.ts'
 import type { ArtifactLocations, Hosting } from '../../slice/index.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { JsonEntry } from './json-entry.ts'
@@ -57,7 +58,7 @@ export class LocationIndex {
 
   constructor(parts: LocationIndexParts) {
     this.#parts = parts
-    this.#space = parts.map.space('locations')
+    this.#space = parts.map.space(LOCATION_SPACE)
   }
 
   /** Current generation. Undefined while files may be written without updating the index. */

@@ -18,6 +18,7 @@
 import { assert } from '../../base/assert.ts'
 import { text, utf8 } from '../../base/bytes.ts'
 import type { BlobReference, Digest } from '../../base/ids.ts'
+import { BODY_PREFIX } from '../../base/stored-names.ts'
 import type { ChecksumAlgorithm } from '../model/checksum.ts'
 import type { FileKind } from '../model/coordinates.ts'
 import type { VersionMark } from '../model/file-fact.ts'
@@ -124,7 +125,7 @@ export type Sums = {
 export type EarlySums = Readonly<Partial<Record<ChecksumAlgorithm, string>>>
 
 export function bodyKey(path: string): string {
-  return `body:${path}`
+  return `${BODY_PREFIX}${path}`
 }
 
 export function earlySumsKey(path: string): string {

@@ -2,6 +2,7 @@
 import { hex } from '../../base/bytes.ts'
 import { sha256 } from '../../base/hash.ts'
 import type { Digest } from '../../base/ids.ts'
+import { FILE_SPACE } from '../../base/stored-names.ts'
 import { type PartitionKey, parsePartitionKey } from './partition-key.ts'
 import { bodyKey, decodeRecord, isFileKey, isMarkKey } from './record.ts'
 
@@ -24,7 +25,6 @@ export type CheckedFiles = {
   readonly lost: readonly EntryName[]
 }
 
-const SPACE = 'artifacts'
 const BODY_PREFIX = bodyKey('')
 
 /**
@@ -36,8 +36,8 @@ export async function checkSalvagedFiles(salvaged: SalvagedData): Promise<Checke
   const lost: EntryName[] = []
   let intact = 0
   let newestMs = 0
-  for await (const { partitionKey, sortKey, value } of salvaged.entries(SPACE)) {
-    const nameOf = (key: string) => ({ space: SPACE, partitionKey, sortKey: key })
+  for await (const { partitionKey, sortKey, value } of salvaged.entries(FILE_SPACE)) {
+    const nameOf = (key: string) => ({ space: FILE_SPACE, partitionKey, sortKey: key })
     if (sortKey.startsWith(BODY_PREFIX)) {
       const recordName = nameOf(sortKey.slice(BODY_PREFIX.length))
       if (salvaged.get(recordName) === undefined) lost.push(recordName)
@@ -66,6 +66,6 @@ function hasDigest(body: Uint8Array | undefined, digest: Digest): boolean {
 /** Returns `<repository>/<path>` for a file's record or body, and undefined for other entries. */
 export function fileOfEntry({ space, partitionKey, sortKey }: EntryName): string | undefined {
   const path = sortKey.startsWith(BODY_PREFIX) ? sortKey.slice(BODY_PREFIX.length) : sortKey
-  if (space !== SPACE || !isFileKey(path)) return undefined
+  if (space !== FILE_SPACE || !isFileKey(path)) return undefined
   return `${parsePartitionKey(partitionKey as PartitionKey).repository}/${path}`
 }

@@ -19,6 +19,7 @@ import type {
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
+import { DIRECTORY_SPACE, FILE_SPACE } from '../../base/stored-names.ts'
 import { compareWriteVersions, isSameVersion } from '../../base/write-version.ts'
 import type { VersionMark } from '../model/file-fact.ts'
 import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
@@ -80,8 +81,8 @@ export class ArtifactStore {
   constructor(parts: StoreParts) {
     this.#parts = parts
     this.#clock = deletionClockOf(parts)
-    this.artifacts = parts.map.space('artifacts')
-    this.tree = parts.map.space('tree')
+    this.artifacts = parts.map.space(FILE_SPACE)
+    this.tree = parts.map.space(DIRECTORY_SPACE)
     this.mirror = parts.map.space('mirror')
     this.blobs = parts.blobs
   }

@@ -10,10 +10,6 @@ import type { ArtifactKey } from '../../store/partition-key.ts'
 import { groupIdOfDirectory } from './group-id.ts'
 import { findBrowsable } from './readable.ts'
 
-export const UNINDEXED_REPOSITORY = INFRA_REPOSITORY
-
-export { artifactDirectoryOf } from '../../model/artifact-ids.ts'
-
 /**
  * Returns a scope with the members of the repository `name` that the principal may browse. Without
  * a name, the scope has the hosted repositories except `INFRA_REPOSITORY`, followed by the

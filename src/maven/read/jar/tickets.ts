@@ -7,6 +7,7 @@ import { utf8 } from '../../../base/bytes.ts'
 import type { RequestId } from '../../../base/ids.ts'
 import type { ControlStore } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { TICKET_KEY } from '../../../base/stored-names.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
 
 export type JarName = {
@@ -22,9 +23,6 @@ export type TicketParts = {
   readonly newKey: () => string
   readonly nowMs: () => number
 }
-
-/** Key of the signing secret in the control state, where all nodes can read it. */
-const TICKET_KEY = 'tickets/key'
 
 /** Ticket lifetime. The holder of a revoked token can read the jar for at most this long. */
 const LIFETIME_MS = 60 * 60_000
