@@ -40,7 +40,7 @@ const POSTPONED_MS_MAX = 30_000
 const CONCURRENT_UPDATES_UNDER_LOAD = 8
 
 /** Concurrent updates on an idle node, as after an import. The updates also share reads. */
-export const CONCURRENT_UPDATES_MAX = 32
+const CONCURRENT_UPDATES_MAX = 32
 
 /** Maximum number of artifacts that a search indexes first, enough for a large build's modules. */
 const CATCH_UP_MAX = 32

@@ -24,14 +24,8 @@ import type { LocationIndex } from '../../store/location-index.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { orRefusal, orThrow, ReadFailure } from '../../store/read-failure.ts'
 import { CONTENTS_FORMAT } from '../archive/inventory.ts'
-import {
-  ContentsStore,
-  type ContentsSummary,
-  HOLDS,
-  READS,
-  SUMMARY,
-  summaryKey,
-} from './contents-store.ts'
+import { ChangeBatches } from './change-batches.ts'
+import { ContentsStore, type ContentsSummary, SUMMARY, summaryKey } from './contents-store.ts'
 import { type ContentsUpdateParts, updateContents } from './contents-update.ts'
 import { DependentVersions } from './dependent-versions.ts'
 import type { Inventories } from './inventories.ts'
@@ -93,6 +87,8 @@ export class ContentsIndex {
   readonly #fetcher: PomFetcher
   readonly #checkJob: Job
   readonly #dependents: DependentVersions
+  /** The changes whose dependents are yet to be found. */
+  readonly #changes: ChangeBatches
   /** Cached library lookups, keyed by the repository of the analysed versions. */
   #libraries: LibraryCache | undefined
   /** The resolution rules under which this node last revalidated the analyses. */
@@ -105,7 +101,13 @@ export class ContentsIndex {
     const { store, space, serverId, inventories, repositories, reader, jobs, sleep } = parts
     this.#parts = parts
     this.store = new ContentsStore(space)
-    this.#dependents = new DependentVersions(this.store, sleep)
+    this.#dependents = new DependentVersions({
+      index: this.store,
+      isHosted: (repository) => this.#isHosted(repository),
+      locationsOf: async (directory) => orThrow(await parts.locations.read(directory)),
+      pause: () => this.#pause(),
+    })
+    this.#changes = new ChangeBatches({ sleep, handle: (all) => this.#revalidateDependents(all) })
     const updateParts: ContentsUpdateParts = {
       store,
       space,
@@ -132,8 +134,8 @@ export class ContentsIndex {
       reader,
       jobs,
       sleep,
-      onFound: ({ artifactId, version }) =>
-        this.#revalidateWaiting(artifactId, [baseVersionOf(version)]),
+      onFound: async ({ artifactId, version }) =>
+        this.#revalidate(await this.#dependents.awaiting(artifactId, baseVersionOf(version))),
     })
     this.#checkJob = jobs.add({
       name: 'contents-index',
@@ -163,26 +165,23 @@ export class ContentsIndex {
    */
   async onIndexed(request: UpdateRequest): Promise<void> {
     const { repository, artifactDirectory, versions } = request
-    const isHosted = this.#isHosted(repository)
-    if (isHosted) this.#indexer.add({ repository, artifactDirectory, versions })
-    const { artifactId } = idsOf(artifactDirectory)
-    // Errors are ignored, because the daily sweep finds the outdated analyses.
-    await orRefusal(
-      Promise.all([
-        this.#revalidateWaiting(artifactId, versions),
-        isHosted ? this.#onHostedChange(request) : undefined,
-      ]),
-    )
+    if (this.#isHosted(repository)) {
+      this.#indexer.add({ repository, artifactDirectory, versions })
+      if (request.hasOtherFiles) this.#revalidate(ownersOf(request))
+    }
+    await this.#changes.add(request)
   }
 
-  async #onHostedChange(request: UpdateRequest): Promise<void> {
-    if (request.hasOtherFiles) this.#revalidate(ownersOf(request))
-    this.#revalidate(await this.#dependents.using(READS, request))
-    // A deployed version may replace an upstream's version. Only hosted inputs have `reads`
-    // postings, so the users of the upstream's version are found by their `holds` postings.
-    const repositoryNames = orThrow(await this.#parts.locations.read(request.artifactDirectory))
-    if (repositoryNames.every((name) => this.#isHosted(name))) return
-    this.#revalidate(await this.#dependents.using(HOLDS, request))
+  async #revalidateDependents(changes: readonly UpdateRequest[]): Promise<void> {
+    if (this.#isClosed) return
+    try {
+      // Read failures are ignored, because the daily sweep finds the outdated analyses.
+      const found = await orRefusal(this.#dependents.of(changes))
+      if (found.ok) this.#revalidate(found.value)
+    } catch (cause) {
+      const failure = 'the users of a changed artifact cannot be analysed again'
+      if (!this.#isClosed) this.#parts.log.error({ err: cause }, failure)
+    }
   }
 
   /**
@@ -213,6 +212,7 @@ export class ContentsIndex {
     const readVisible = async () =>
       (await this.#readArtifactStates()).filter((it) => scope.sees(it))
     await this.#checkRules()
+    const isFlushed = await this.#flushChanges()
     let all = await readVisible()
     const outdated = all.filter(isOutdated)
     if (outdated.length > 0 || this.#indexer.isBehind) {
@@ -231,7 +231,7 @@ export class ContentsIndex {
     })
     const coverage = coverageOf(all, partlyKnown)
     if (!this.#indexer.isBehind) this.#isRevalidating = false
-    return { coverage, current, partlyKnown, isRevalidating: this.#isRevalidating }
+    return { coverage, current, partlyKnown, isRevalidating: this.#isRevalidating || !isFlushed }
   }
 
   async #enqueueOutdated(): Promise<void> {
@@ -306,14 +306,11 @@ export class ContentsIndex {
     return [...all.values()]
   }
 
-  /**
-   * Queues the versions whose analysis is waiting for one of the given versions of the artifact.
-   */
-  async #revalidateWaiting(
-    artifactId: string,
-    versions: readonly string[] | undefined,
-  ): Promise<void> {
-    this.#revalidate(await this.#dependents.awaiting(artifactId, versions))
+  /** Queues the dependents of the changes so far. Returns false if that takes too long. */
+  async #flushChanges(): Promise<boolean> {
+    if (this.#changes.isEmpty) return true
+    const timedOut = this.#parts.sleep(CATCH_UP_WAIT_MS).then(() => false)
+    return Promise.race([this.#changes.flush().then(() => true), timedOut])
   }
 
   #sharedLibraries(repository: string): StoredLibraries {

@@ -2,104 +2,133 @@
  * Finds the indexed versions whose analysis may be outdated by a change. All methods reject with
  * `ReadFailure`.
  */
-import { Batcher } from '../../../base/batcher.ts'
 import { idsOf } from '../../model/artifact-ids.ts'
 import type { UpdateRequest } from '../../search/artifact-update.ts'
-import { CONCURRENT_UPDATES_MAX } from '../../search/indexer.ts'
-import {
-  AWAITS,
-  type ContentsStore,
-  HOLDS,
-  type PostingKind,
-  READS,
-  summaryKey,
-} from './contents-store.ts'
+import type { ArtifactKey } from '../../store/partition-key.ts'
+import { AWAITS, type ContentsStore, HOLDS, READS, summaryKey } from './contents-store.ts'
+
+/** The changed versions of an artifact. Undefined means all versions. */
+type Versions = readonly string[] | undefined
+
+export type DependentParts = {
+  readonly index: ContentsStore
+  readonly isHosted: (repository: string) => boolean
+  /** Returns the repositories that have releases of an artifact. */
+  readonly locationsOf: (artifactDirectory: string) => Promise<readonly string[]>
+  /** Yields to builds. */
+  readonly pause: () => Promise<void>
+}
+
+/** The lists with a matching posting, by the `summaryKey` of their artifact. */
+type Matches = Map<string, { readonly key: ArtifactKey; readonly lists: Set<string> }>
 
 export class DependentVersions {
-  readonly #index: ContentsStore
-  /**
-   * Batched checks for the existence of a posting. Most changed artifacts have none, and one lookup
-   * rules out several names.
-   */
-  readonly #hasPosting: Readonly<Record<PostingKind, Batcher<string, boolean>>>
+  readonly #parts: DependentParts
 
-  constructor(index: ContentsStore, sleep: (ms: number) => Promise<void>) {
-    const batcherOf = (kind: PostingKind) =>
-      new Batcher<string, boolean>({
-        run: async (names) => {
-          const found = await index.namesWithPostings(kind, names)
-          return names.map((name) => found.includes(name))
-        },
-        itemsMax: CONCURRENT_UPDATES_MAX,
-        gather: () => sleep(0),
-      })
-    this.#index = index
-    this.#hasPosting = {
-      [AWAITS]: batcherOf(AWAITS),
-      [READS]: batcherOf(READS),
-      [HOLDS]: batcherOf(HOLDS),
-    }
+  constructor(parts: DependentParts) {
+    this.#parts = parts
   }
 
   /**
-   * Finds the versions that wait for one of the artifact's `versions`, or for any if it is
-   * undefined.
+   * Finds the versions that wait for a changed version, or use a changed hosted version. The changes
+   * share their reads: most have no posting, and the modules of a build have the same dependents.
    */
-  async awaiting(
-    artifactId: string,
-    versions: readonly string[] | undefined,
-  ): Promise<UpdateRequest[]> {
-    if (!(await this.#hasPosting[AWAITS].add(artifactId))) return []
-    return this.#findByPosting(`${AWAITS}${artifactId}:`, ([awaited]) => {
-      // A version that was parsed from a file name may include a classifier, so match by prefix.
-      const isAwaited = (version: string) => `${awaited}-`.startsWith(`${version}-`)
-      return awaited === '*' || versions === undefined || versions.some(isAwaited)
+  async of(changes: readonly UpdateRequest[]): Promise<UpdateRequest[]> {
+    const hosted = changes.filter(({ repository }) => this.#parts.isHosted(repository))
+    const awaited = changes.map(({ artifactDirectory, versions }) => {
+      return { artifactId: idsOf(artifactDirectory).artifactId, versions }
     })
+    const matches: Matches = new Map()
+    await this.#matchAwaiting(matches, awaited)
+    await this.#matchUsing(matches, READS, hosted)
+    // A deployed version may replace an upstream's version. Only hosted inputs have `reads`
+    // postings, so the users of the upstream's version are found by their `holds` postings.
+    await this.#matchUsing(matches, HOLDS, await this.#alsoInProxies(hosted))
+    return this.#versionsOf(matches)
   }
 
-  /**
-   * Finds the versions that have one of the changed versions as an input (`READS`) or library
-   * (`HOLDS`).
-   */
-  async using(
-    kind: typeof READS | typeof HOLDS,
-    { artifactDirectory, versions }: UpdateRequest,
-  ): Promise<UpdateRequest[]> {
-    const { groupId, artifactId } = idsOf(artifactDirectory)
-    const artifact = `${groupId}:${artifactId}`
-    const names = versions?.map((version) => `${artifact}:${version}`) ?? [artifact]
-    const lookups = names.map(async (name) => {
-      const hasPosting = await this.#hasPosting[kind].add(name)
-      return hasPosting ? this.#findByPosting(`${kind}${name}:`, () => true) : []
-    })
-    return (await Promise.all(lookups)).flat()
+  /** Finds the versions that wait for this version of an artifact. */
+  async awaiting(artifactId: string, version: string): Promise<UpdateRequest[]> {
+    const matches: Matches = new Map()
+    await this.#matchAwaiting(matches, [{ artifactId, versions: [version] }])
+    return this.#versionsOf(matches)
   }
 
   /** Finds the versions whose analysis resolved a version range. */
-  withRanges(): Promise<UpdateRequest[]> {
-    return this.#findByPosting(AWAITS, ([, version]) => version === '*')
+  async withRanges(): Promise<UpdateRequest[]> {
+    const matches: Matches = new Map()
+    await this.#match(matches, AWAITS, ([, version]) => version === '*')
+    return this.#versionsOf(matches)
   }
 
-  /**
-   * Finds the versions with a matching posting. `matches` receives the key fields after `prefix`.
-   */
-  async #findByPosting(
-    prefix: string,
-    matches: (fields: readonly string[]) => boolean,
-  ): Promise<UpdateRequest[]> {
-    const postings = await this.#index.scanAllBuckets(prefix, ({ rest }) => {
-      const fields = rest.split(':')
-      const [artifactDirectory = '', repository = '', list = ''] = fields.slice(-3)
-      return matches(fields) ? { artifactDirectory, repository, list } : undefined
+  async #alsoInProxies(changes: readonly UpdateRequest[]): Promise<UpdateRequest[]> {
+    const { locationsOf, isHosted } = this.#parts
+    const locations = await Promise.all(changes.map((it) => locationsOf(it.artifactDirectory)))
+    return changes.filter((_, at) => !locations[at]?.every(isHosted))
+  }
+
+  async #matchAwaiting(
+    matches: Matches,
+    changes: readonly { readonly artifactId: string; readonly versions: Versions }[],
+  ): Promise<void> {
+    const byId = Map.groupBy(changes, ({ artifactId }) => artifactId)
+    for (const artifactId of await this.#parts.index.namesWithPostings(AWAITS, byId.keys())) {
+      const changed = byId.get(artifactId) ?? []
+      await this.#match(matches, `${AWAITS}${artifactId}:`, ([awaited = '']) =>
+        changed.some(({ versions }) => isAmong(awaited, versions)),
+      )
+      await this.#parts.pause()
+    }
+  }
+
+  /** Matches the lists that have a changed version as an input (`READS`) or library (`HOLDS`). */
+  async #matchUsing(
+    matches: Matches,
+    kind: typeof READS | typeof HOLDS,
+    changes: readonly UpdateRequest[],
+  ): Promise<void> {
+    const names = changes.flatMap(({ artifactDirectory, versions }) => {
+      const { groupId, artifactId } = idsOf(artifactDirectory)
+      const artifact = `${groupId}:${artifactId}`
+      return versions?.map((version) => `${artifact}:${version}`) ?? artifact
     })
+    for (const name of await this.#parts.index.namesWithPostings(kind, new Set(names))) {
+      await this.#match(matches, `${kind}${name}:`, () => true)
+      await this.#parts.pause()
+    }
+  }
+
+  /** Adds the lists with a matching posting. `isMatch` receives the key fields after `prefix`. */
+  async #match(
+    matches: Matches,
+    prefix: string,
+    isMatch: (fields: readonly string[]) => boolean,
+  ): Promise<void> {
+    const postings = await this.#parts.index.scanAllBuckets(prefix, ({ rest }) => {
+      const fields = rest.split(':')
+      return isMatch(fields) ? fields.slice(-3) : undefined
+    })
+    for (const [artifactDirectory = '', repository = '', list = ''] of postings) {
+      const key = { artifactDirectory, repository }
+      const match = matches.get(summaryKey(key)) ?? { key, lists: new Set() }
+      match.lists.add(list)
+      matches.set(summaryKey(key), match)
+    }
+  }
+
+  async #versionsOf(matches: Matches): Promise<UpdateRequest[]> {
     const requests: UpdateRequest[] = []
-    for (const [first, ...others] of Map.groupBy(postings, summaryKey).values()) {
-      if (first === undefined) continue
-      const lists = new Set([first, ...others].map(({ list }) => list))
-      const entries = [...(await this.#index.versions(first))]
+    for (const { key, lists } of matches.values()) {
+      const entries = [...(await this.#parts.index.versions(key))]
       const affected = entries.filter(([, entry]) => entry.lists.some((list) => lists.has(list)))
-      requests.push({ ...first, versions: affected.map(([version]) => version) })
+      requests.push({ ...key, versions: affected.map(([version]) => version) })
     }
     return requests
   }
+}
+
+function isAmong(awaited: string, versions: Versions): boolean {
+  if (awaited === '*' || versions === undefined) return true
+  // A version that was parsed from a file name may include a classifier, so match by prefix.
+  return versions.some((version) => `${awaited}-`.startsWith(`${version}-`))
 }

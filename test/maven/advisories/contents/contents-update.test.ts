@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { UNPACKERS } from '../../../../src/maven/advisories/archive/unpackers.driver.ts'
 import {
   ContentsStore,
@@ -8,6 +8,7 @@ import {
   summaryKey,
 } from '../../../../src/maven/advisories/contents/contents-store.ts'
 import { updateContents } from '../../../../src/maven/advisories/contents/contents-update.ts'
+import { DependentVersions } from '../../../../src/maven/advisories/contents/dependent-versions.ts'
 import { Inventories } from '../../../../src/maven/advisories/contents/inventories.ts'
 import { StoredLibraries } from '../../../../src/maven/advisories/contents/stored-libraries.ts'
 import { bucketOf } from '../../../../src/maven/search/index-store.ts'
@@ -123,4 +124,29 @@ test.each([
   expect(await entriesOf('kept')).not.toEqual(current)
   await update('kept', KEY)
   expect(await entriesOf('kept')).toEqual(current)
+})
+
+test('the changed modules of a chain share the reads that find their dependents', async () => {
+  const { deploy, update, map, close } = await openIndex()
+  onTestFinished(close)
+  const modules = Array.from({ length: 12 }, (_, at) => ({
+    repository: 'r',
+    artifactDirectory: `x/m${at}`,
+    versions: ['1'],
+  }))
+  for (const [at, module] of modules.entries()) {
+    await deploy(`x:m${at}:1`, at === 0 ? [] : [`x:m${at - 1}:1`])
+    await update('kept', module)
+  }
+  const index = new ContentsStore(map.space('kept'))
+  const versions = vi.spyOn(index, 'versions')
+  const dependents = new DependentVersions({
+    index,
+    isHosted: () => true,
+    locationsOf: async () => ['r'],
+    pause: async () => {},
+  })
+
+  expect(new Set(await dependents.of(modules))).toEqual(new Set(modules.slice(1)))
+  expect(versions).toHaveBeenCalledTimes(modules.length - 1)
 })
