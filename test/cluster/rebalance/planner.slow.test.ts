@@ -133,11 +133,12 @@ test('when all disks are filling nothing moves, but lost copies are still rebuil
   )
 })
 
-/** Returns members in zones of the given sizes, and the five of them that vote. */
-function sitesOf(zoneSizes: number[], firstVoter = 0) {
+/** Returns members in zones of the given sizes, and the voters: the first five that have joined. */
+function sitesOf(zoneSizes: number[], joinTimes: number[] = []) {
   const zones = zoneSizes.flatMap((size, zone) => Array(size).fill(`z${zone}`))
   const members = membersOf(zones.length).map((member, at) => ({ ...member, zone: zones[at] }))
-  const voters = members.filter((_, at) => (at + firstVoter) % members.length < 5)
+  const joinTimeOf = (member) => joinTimes[members.indexOf(member)] ?? 0
+  const voters = members.toSorted((a, b) => joinTimeOf(a) - joinTimeOf(b)).slice(0, 5)
   const voterIds = voters.map(({ id }) => id)
   return { voters, members: markMinorityZones(members, voterIds) }
 }
@@ -152,12 +153,12 @@ const countDependent = (placement, members, zone) =>
 
 test('every partition survives the loss of each zone that the voters survive', () => {
   const property = fc.property(
-    fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 1, maxLength: 3 }),
-    fc.nat(14),
+    fc.array(fc.integer({ min: 1, max: 7 }), { minLength: 1, maxLength: 3 }),
+    fc.array(fc.nat(100), { minLength: 21, maxLength: 21 }),
     fc.constantFrom(3, 5),
     fc.integer({ min: 1, max: 12 }),
-    (zoneSizes, firstVoter, factor, countBefore) => {
-      const { members, voters } = sitesOf(zoneSizes, firstVoter)
+    (zoneSizes, joinTimes, factor, countBefore) => {
+      const { members, voters } = sitesOf(zoneSizes, joinTimes)
       const options = { members, factor, sizes: sizesOf(2 * GB) }
       const next = planRebalance({ ...options, current: formed(countBefore) })
       for (const zone of ['z0', 'z1', 'z2'].filter((each) => keepsMajority(voters, each))) {
@@ -167,8 +168,10 @@ test('every partition survives the loss of each zone that the voters survive', (
     },
   )
   const examples = [
-    [[3, 2], 0, 3, 5],
-    [[3, 5], 0, 5, 8],
+    [[3, 2], [], 3, 5],
+    [[3, 5], [], 5, 8],
+    // Nodes that were added to the zones in turn, so that the voters survive the loss of each.
+    [[3, 3, 3], [0, 3, 6, 1, 4, 7, 2, 5, 8], 5, 5],
   ]
   fc.assert(property, { numRuns: rounds(15, 150), examples })
 })
