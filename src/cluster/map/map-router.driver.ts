@@ -169,9 +169,10 @@ export class MapRouter {
         request ??= encodeCall(call, this.#witness(location))
         firstSuccess ??= Promise.withResolvers()
         const attempt = { location, row, to, remainingMs, firstSuccess }
+        const sent = this.#mustOmitWitness(call, to) ? encodeCall(call) : request
         outcome = await Promise.race([
           firstSuccess.promise,
-          this.#callRemote(attempt, call.kind, request),
+          this.#callRemote(attempt, call.kind, sent),
         ])
       }
       if (outcome.ok) return outcome
@@ -196,6 +197,14 @@ export class MapRouter {
     const { cluster, local } = this.#options
     const mayConfirm = this.hasReplica(location) && cluster.isKnownByAll('read-witnesses')
     return mayConfirm ? local.witness(location.partition) : undefined
+  }
+
+  /**
+   * Reports whether a read goes through a relay. Only a direct connection shows the primary that
+   * the witness still has the disk on which it made its promises.
+   */
+  #mustOmitWitness(call: MapCall, to: NodeId): boolean {
+    return call.kind !== 'write' && this.#options.cluster.relaysTo(to).length > 0
   }
 
   #newDeadline(): FailoverWait {
