@@ -16,7 +16,7 @@ import type { Outcome, Running } from './bench.ts'
 import { atDistance } from './builds-distance.ts'
 import { put } from './cluster-http.ts'
 import { cpuMsOf } from './process.ts'
-import { round, table, times, verdict } from './report.ts'
+import { asPrinted, ratioText, round, spreadOf, table, times, verdict } from './report.ts'
 
 const JAR_KB = [20, 200]
 const ROUND_TRIP_MS = 30
@@ -29,18 +29,28 @@ const TIME_RATIO_MAX = 0.6
 /** Long enough for both indexes, the outbox and the purge of its tombstones. */
 const SETTLE_MS = 8_000
 
-/** A new node walks the whole repository in its first minute, which no deploy causes. */
-const FIRST_JOBS_MS = 65_000
+/** Time over which the CPU use of idle nodes is measured. */
+const IDLE_MS = 5_000
 
-/** Builds that wait for a distant node use little CPU, so a few can run at once. */
-const DISTANT_BUILDS = 4
+/** The warm-up is not measured, so it runs several builds at once. */
+const WARM_UP_BUILDS = 4
 
-/** The counts are valid on a busy machine too, where seven nodes start slowly. */
+/** Seven nodes start slowly on two cores. */
 const READY_MS = 120_000
 
+/**
+ * Takes about four minutes. A new node walks the whole repository in its first minute, which no
+ * deploy causes, so the costs are measured only after `firstJobsMs`.
+ */
+const FULL = { rounds: 3, modules: 40, distantModules: 9, firstJobsMs: 65_000 }
+/** Shows that everything runs; too short to tell how fast. */
+const QUICK = { rounds: 1, modules: 10, distantModules: 3, firstJobsMs: 0 }
+
+type Options = typeof FULL
 type Start = (name: string, options: SideOptions) => Promise<ClusterFixture>
 type SideOptions = { isReleased?: boolean; isAlone?: boolean; isDistant?: boolean }
-type Release = { version: string; modules: number; jarKb: number; builds?: number }
+type Release = { groupId: string; version: string; modules: number; jarKb: number }
+type Cost = { cpuMs: number; reads: number }
 type Row = { title: string; before: string; now: string; bar: string; passed: boolean }
 
 export async function measureModules(
@@ -48,6 +58,7 @@ export async function measureModules(
   running: Running,
   { quick }: { readonly quick: boolean },
 ): Promise<Outcome> {
+  const options = quick ? QUICK : FULL
   const released = join(unpackReleased070Program(scratch), 'bin/aether.mjs')
   const start: Start = async (name, { isReleased, isAlone, isDistant }) => {
     const directory = join(scratch, `modules-${name}`)
@@ -72,12 +83,11 @@ export async function measureModules(
     start('released', { isReleased: true }),
     start('current', {}),
   ])
-  const firstJobs = sleep(quick ? 0 : FIRST_JOBS_MS)
-  const timeRows = await measureTimes(start, quick ? 8 : 24)
-  const modules = quick ? 30 : 200
-  await warmUp(sides, modules)
-  await firstJobs
-  const rows = [...(await measureCosts(sides, modules)), ...timeRows]
+  const firstJobs = sleep(options.firstJobsMs)
+  const timeRows = await measureTimes(start, options)
+  await warmUp(sides, options.modules)
+  await Promise.all([firstJobs, sleep(SETTLE_MS)])
+  const rows = [...(await measureCosts(sides, options)), ...timeRows]
   const cells = rows.map(({ title, before, now, bar, passed }) => [
     title,
     before,
@@ -94,76 +104,118 @@ export async function measureModules(
 
 async function warmUp(sides: readonly ClusterFixture[], modules: number): Promise<void> {
   console.log('… warm-up')
-  await Promise.all(
-    sides.map((side) => deploy(side, { version: '0', modules, jarKb: 200, builds: 4 })),
-  )
-  await sleep(SETTLE_MS)
+  for (const jarKb of JAR_KB) {
+    const release = { groupId: 'bench', version: `0.${jarKb}`, modules, jarKb }
+    await Promise.all(sides.map((side) => deploy(side, release, WARM_UP_BUILDS)))
+  }
 }
 
-async function measureCosts(sides: readonly ClusterFixture[], modules: number): Promise<Row[]> {
+async function measureCosts(
+  sides: readonly ClusterFixture[],
+  { rounds, modules }: Options,
+): Promise<Row[]> {
+  const idleShares = await Promise.all(sides.map(idleCpuShareOf))
   const rows: Row[] = []
   for (const jarKb of JAR_KB) {
     console.log(`… CPU and reads per module of ${jarKb} KB`)
-    const costs = []
-    for (const side of sides)
-      costs.push(await costOf(side, { version: `1.${jarKb}`, modules, jarKb }))
-    const [one, before, now] = costs
-    const cpuText = ({ cpuMs }) => `${round(cpuMs)} ms, ${times(cpuMs / one.cpuMs)}`
-    rows.push(
-      {
-        title: `${jarKb} KB: confirmed reads, with background work`,
-        before: 'not counted',
-        now: round(now.reads),
-        bar: `${READS_MAX}`,
-        passed: now.reads <= READS_MAX,
-      },
-      {
-        title: `${jarKb} KB: CPU, against ${round(one.cpuMs)} ms on one node of 0.7.0`,
-        before: cpuText(before),
-        now: cpuText(now),
-        bar: times(CPU_RATIO_MAX),
-        passed: now.cpuMs / one.cpuMs <= CPU_RATIO_MAX,
-      },
-    )
+    const measured: Cost[][] = []
+    for (let at = 1; at <= rounds; at++) {
+      const release = { groupId: 'bench', version: `${at}.${jarKb}`, modules, jarKb }
+      // One side settles while the next one deploys.
+      const costs: Promise<Cost>[] = []
+      for (const [index, side] of sides.entries()) {
+        const meter = await startMeter(side, idleShares[index], modules)
+        await deploy(side, release)
+        costs.push(sleep(SETTLE_MS).then(meter))
+      }
+      measured.push(await Promise.all(costs))
+    }
+    rows.push(...costRows(jarKb, measured))
   }
   for (const side of sides) await side.close()
   return rows
 }
 
-async function measureTimes(start: Start, modules: number): Promise<Row[]> {
-  console.log(`… time per module, with ${ROUND_TRIP_MS} ms between the nodes`)
-  const sides = [
-    await start('distant-released', { isReleased: true, isDistant: true }),
-    await start('distant-current', { isDistant: true }),
+/** Each round has the costs of one node of 0.7.0, of three such nodes, and of three current ones. */
+function costRows(jarKb: number, rounds: readonly Cost[][]): Row[] {
+  const [one, before, now] = [0, 1, 2].map((side) => ({
+    cpu: `${round(spreadOf(rounds.map((costs) => costs[side].cpuMs)).median)} ms`,
+    ratio: spreadOf(rounds.map((costs) => costs[side].cpuMs / costs[0].cpuMs)),
+    reads: spreadOf(rounds.map((costs) => costs[side].reads)),
+  }))
+  return [
+    {
+      title: `${jarKb} KB: confirmed reads, with background work`,
+      before: 'not counted',
+      now: `${round(now.reads.median)} (${round(now.reads.min)}–${round(now.reads.max)})`,
+      bar: `${READS_MAX}`,
+      passed: now.reads.median <= READS_MAX,
+    },
+    {
+      title: `${jarKb} KB: CPU, against ${one.cpu} on one node of 0.7.0`,
+      before: `${before.cpu}, ${ratioText(before.ratio)}`,
+      now: `${now.cpu}, ${ratioText(now.ratio)}`,
+      bar: times(CPU_RATIO_MAX),
+      passed: asPrinted(now.ratio) <= CPU_RATIO_MAX,
+    },
   ]
-  // This claims the group, which happens only once.
-  await Promise.all(sides.map((side) => deploy(side, { version: '0', modules: 1, jarKb: 200 })))
+}
+
+/** Both sides deploy at once, since they mostly wait. More builds would wait for the CPU instead. */
+async function measureTimes(start: Start, { distantModules: modules }: Options): Promise<Row[]> {
+  console.log(`… time per module, with ${ROUND_TRIP_MS} ms between the nodes`)
+  const sides = await Promise.all([
+    start('distant-released', { isReleased: true, isDistant: true }),
+    start('distant-current', { isDistant: true }),
+  ])
+  const warmUpRelease = { groupId: 'warm', version: '1', modules, jarKb: Math.max(...JAR_KB) }
+  await Promise.all(sides.map((side) => deploy(side, warmUpRelease, WARM_UP_BUILDS)))
   const rows: Row[] = []
-  for (const [at, jarKb] of [JAR_KB[0], ...JAR_KB].entries()) {
-    const release = { version: `1.${at}`, modules, jarKb, builds: DISTANT_BUILDS }
-    const [beforeMs, nowMs] = await Promise.all(sides.map((side) => deploy(side, release)))
-    rows.push({
-      title: `${jarKb} KB: time at ${ROUND_TRIP_MS} ms, ${at === 0 ? 'first' : 'later'} version`,
-      before: `${round(beforeMs)} ms`,
-      now: `${round(nowMs)} ms, ${times(nowMs / beforeMs)}`,
-      bar: times(TIME_RATIO_MAX),
-      passed: nowMs / beforeMs <= TIME_RATIO_MAX,
-    })
+  for (const jarKb of JAR_KB) {
+    for (const version of ['1', '2']) {
+      const release = { groupId: `bench.kb${jarKb}`, version, modules, jarKb }
+      const [before, now] = await Promise.all(sides.map((side) => deploy(side, release)))
+      const ratio = spreadOf(now.map((ms, at) => ms / before[at]))
+      const kind = version === '1' ? 'first' : 'later'
+      rows.push({
+        title: `${jarKb} KB: time at ${ROUND_TRIP_MS} ms, ${kind} version`,
+        before: `${round(spreadOf(before).median)} ms`,
+        now: `${round(spreadOf(now).median)} ms, ${ratioText(ratio)}`,
+        bar: times(TIME_RATIO_MAX),
+        passed: asPrinted(ratio) <= TIME_RATIO_MAX,
+      })
+    }
   }
   for (const side of sides) await side.close()
   return rows
 }
 
-/** Returns the cost per module, including whatever else the nodes do until they have settled. */
-async function costOf(cluster: ClusterFixture, release: Release) {
-  const cpuMs = () => cluster.running().reduce((sum, { pid }) => sum + cpuMsOf(pid), 0)
-  const before = { reads: await readCount(cluster), cpuMs: cpuMs() }
-  await deploy(cluster, release)
-  await sleep(SETTLE_MS)
-  return {
-    cpuMs: (cpuMs() - before.cpuMs) / release.modules,
-    reads: ((await readCount(cluster)) - before.reads) / release.modules,
+/**
+ * Returns a function that gives the cost per module since this call. The CPU time omits what idle
+ * nodes use, mostly for heartbeats, because that share would depend on the size of the release.
+ */
+async function startMeter(cluster: ClusterFixture, idleShare: number, modules: number) {
+  const reads = await readCount(cluster)
+  const cpuMs = totalCpuMs(cluster)
+  const startMs = performance.now()
+  return async (): Promise<Cost> => {
+    const idleCpuMs = idleShare * (performance.now() - startMs)
+    return {
+      cpuMs: (totalCpuMs(cluster) - cpuMs - idleCpuMs) / modules,
+      reads: ((await readCount(cluster)) - reads) / modules,
+    }
   }
+}
+
+/** Returns the share of one core that the idle nodes use together. */
+async function idleCpuShareOf(cluster: ClusterFixture): Promise<number> {
+  const beforeMs = totalCpuMs(cluster)
+  await sleep(IDLE_MS)
+  return (totalCpuMs(cluster) - beforeMs) / IDLE_MS
+}
+
+function totalCpuMs(cluster: ClusterFixture): number {
+  return cluster.running().reduce((sum, { pid }) => sum + cpuMsOf(pid), 0)
 }
 
 /** Returns NaN for 0.7.0, which lacks the metric. */
@@ -176,20 +228,21 @@ async function readCount(cluster: ClusterFixture): Promise<number> {
   return count
 }
 
-/** Deploys a release, checks that another node lists it, and returns the mean time per module. */
-async function deploy(cluster: ClusterFixture, release: Release): Promise<number> {
-  const { version, modules, jarKb, builds = 1 } = release
+/** Deploys a release, checks that another node lists it, and returns the time of each module. */
+async function deploy(cluster: ClusterFixture, release: Release, builds = 1): Promise<number[]> {
+  const { groupId, version, modules, jarKb } = release
   const urls = cluster.running().map(({ origin }) => `${origin}/repository/releases`)
   const names = Array.from({ length: modules }, (_, at) => `m${at}`)
-  let totalMs = 0
+  const timesMs: number[] = []
   await concurrently(names, builds, async (artifactId) => {
     const jar = await jarOf([], [['data.bin', randomBytes(jarKb * 1_000)]])
-    const uploads = uploadsOf({ groupId: 'bench', artifactId, version, jar })
+    const uploads = uploadsOf({ groupId, artifactId, version, jar })
     const startMs = performance.now()
     for (const [path, body] of uploads) await put(`${urls[0]}/${path}`, body)
-    totalMs += performance.now() - startMs
+    timesMs.push(performance.now() - startMs)
   })
-  const listed = await (await fetch(`${urls.at(-1)}/bench/m0/maven-metadata.xml`)).text()
+  const metadata = `${urls.at(-1)}/${groupId.replaceAll('.', '/')}/m0/maven-metadata.xml`
+  const listed = await (await fetch(metadata)).text()
   if (!listed.includes(`<version>${version}<`)) throw new Error(`${version} is not listed`)
-  return totalMs / modules
+  return timesMs
 }
