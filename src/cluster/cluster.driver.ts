@@ -13,6 +13,7 @@ import { ChunkCache } from '../storage/chunk-cache.disk.ts'
 import { localDisk } from '../storage/disk.ts'
 import { DiskWatch } from '../storage/disk-watch.disk.ts'
 import { BlobCache, type Disk } from '../storage/index.ts'
+import type { ReadMeter } from '../storage/reads.disk.ts'
 import type { ObjectStore } from '../storage/s3-client/index.ts'
 import { openStorage, type Storage } from '../storage/storage.disk.ts'
 import type { MissingStoreStatus } from './blob/offload/missing-store.driver.ts'
@@ -65,6 +66,7 @@ export type ClusterOptions = {
   readonly meter: ConsensusMeter
   /** Callback that receives the duration of each sync in the data directory. */
   readonly onSynced: (durationMs: number) => void
+  readonly onRead?: ReadMeter
   readonly report: Report
 }
 
@@ -110,6 +112,8 @@ export type Cluster = {
   health(): ReplicationHealth
   /** The sync latency of this node's disk, and whether the disk is stalled. */
   readonly disk: Pick<DiskWatch, 'waitMs' | 'isStalled'>
+  /** How often the memory cache had a file's content. */
+  readonly cache: Pick<BlobCache, 'hitCount' | 'missCount'>
   /** The state at the last quorum, for serving reads after a start without a quorum. */
   readonly lastQuorum: Pick<LastQuorum, 'useForReads'>
   /** Returns the offload status, or undefined without an object store. */
@@ -167,7 +171,7 @@ export async function openCluster(
     onSynced: options.onSynced,
     report: options.report,
   })
-  const { disk, openStore } = createDevices(watch.time)
+  const { disk, openStore } = createDevices(watch, { directory, onRead: options.onRead })
   const storage = await openStorage({ disk, directory, openStore, clock: systemClock })
   try {
     return await openOnStorage(storage, disk, watch, { ...options, directory })
@@ -252,6 +256,7 @@ async function openOnStorage(
         scrubbedMs: checks.scrubbedMs,
       }),
       disk: watch,
+      cache,
       lastQuorum,
       offloadStatus: () => blobs.maintenance.offload?.status,
       checkedOffloadStatus: async () => blobs.maintenance.offload?.checkedStatus(),

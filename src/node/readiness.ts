@@ -29,7 +29,7 @@ export class NodeReadiness {
     const cluster = this.#cluster
     if (this.isStopping) return 'the node is stopping'
     if (cluster.disk.isStalled) {
-      return 'the disk of this node has stalled: fsync calls are not completing'
+      return 'the disk of this node has stalled: fsync calls or reads are not completing'
     }
     const reason =
       cluster.unavailableReason() ?? cluster.catchUpReason() ?? this.#slices.notReadyReason()

@@ -28,6 +28,9 @@ type Entry = { readonly bytes: Uint8Array; pinCount: number }
  * the limit.
  */
 export class BlobCache {
+  /** Reads that `get` has served, and reads that were reported to `shouldCache` instead. */
+  hitCount = 0
+  missCount = 0
   readonly #capacityBytes: number
   /** Entries in LRU order, least recently used first. */
   readonly #entries = new Map<Digest, Entry>()
@@ -49,15 +52,21 @@ export class BlobCache {
   get(digest: Digest): Uint8Array | undefined {
     const entry = this.#entries.get(digest)
     if (entry === undefined) return undefined
+    this.hitCount++
     this.#reads.add(digest)
     this.#entries.delete(digest)
     this.#entries.set(digest, entry)
     return entry.bytes
   }
 
+  /** Returns a blob like `get`, for a read that has been counted already. */
+  peek(digest: Digest): Uint8Array | undefined {
+    return this.#entries.get(digest)?.bytes
+  }
+
   /**
-   * Protects a blob from eviction until the returned function is called, exactly once. `get` must
-   * have just returned the blob.
+   * Protects a blob from eviction until the returned function is called, exactly once. `get` or `peek`
+   * must have just returned the blob.
    */
   pin(digest: Digest): () => void {
     const entry = this.#entries.get(digest)
@@ -73,6 +82,7 @@ export class BlobCache {
 
   /** Counts a read of an uncached blob, and reports whether the blob is worth caching. */
   shouldCache(digest: Digest, sizeBytes: number): boolean {
+    this.missCount++
     if (!this.#fits(sizeBytes)) return false
     const isFull = this.#usedBytes + sizeBytes + ENTRY_OVERHEAD_BYTES > this.#capacityBytes
     const victim = isFull ? this.#findVictim() : undefined
@@ -104,7 +114,7 @@ export class BlobCache {
 
   /**
    * Turns a filled reservation into an entry. Its bytes must not change afterwards. A concurrent
-   * read may have admitted the blob first, so continue with the bytes that `get` returns.
+   * read may have admitted the blob first, so continue with the bytes that `peek` returns.
    */
   admit(digest: Digest, reserved: Uint8Array): void {
     const chargedBytes = reserved.length + ENTRY_OVERHEAD_BYTES

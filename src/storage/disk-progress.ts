@@ -1,6 +1,7 @@
 /**
- * Measures how long a disk takes to complete its syncs. Sans-IO: time advances only through `tick`,
- * so that a pause of the whole process is not attributed to the disk.
+ * Measures how long a disk takes to complete its syncs. A read in the thread pool counts as a sync.
+ * Sans-IO: time advances only through `tick`, so that a pause of the whole process is not
+ * attributed to the disk.
  */
 export class DiskProgress {
   /** Start time of each pending sync, oldest first. */

@@ -4,8 +4,8 @@ import { DiskProgress, STALLED_MS } from './disk-progress.ts'
 import type { TimeSync } from './file-system.ts'
 
 /**
- * Times the syncs of a data directory, and detects stalls. It relies only on timers, since a hung
- * disk may block all threads of libuv's pool.
+ * Times the syncs of a data directory, and detects stalls of its syncs and reads. It relies only on
+ * timers, since a hung disk may block all threads of libuv's pool.
  */
 export class DiskWatch {
   readonly #options: DiskWatchOptions
@@ -20,7 +20,7 @@ export class DiskWatch {
     this.#options = options
   }
 
-  /** Longest duration of a recent or pending sync. See `DiskProgress.waitMs`. */
+  /** Longest duration of a recent or pending sync or read. See `DiskProgress.waitMs`. */
   get waitMs(): number {
     return this.#progress.waitMs
   }
@@ -39,6 +39,13 @@ export class DiskWatch {
     }
     syncing.then(end, end)
     return syncing
+  }
+
+  /** Counts a read that does not complete as a stall. Commits wait for reads too. */
+  readonly watchRead = (reading: Promise<unknown>): void => {
+    const id = this.#progress.begin()
+    const end = (): void => this.#progress.end(id)
+    reading.then(end, end)
   }
 
   start(): void {
@@ -83,7 +90,7 @@ export type DiskWatchOptions = {
   readonly report: (level: 'info' | 'warn', message: string, detail: { directory: string }) => void
 }
 
-const STALLED_MESSAGE = `the disk has stalled: an fsync call is taking more than ${STALLED_MS / 1_000} s`
+const STALLED_MESSAGE = `the disk has stalled: an fsync call or a read is taking more than ${STALLED_MS / 1_000} s`
 
 const TICK_MS = 250
 

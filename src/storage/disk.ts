@@ -1,5 +1,5 @@
 import fs from 'node:fs'
-import { mkdir, readdir, rename, unlink } from 'node:fs/promises'
+import { mkdir, readdir, rename, stat, unlink } from 'node:fs/promises'
 import {
   type Disk,
   type DiskFile,
@@ -8,68 +8,76 @@ import {
   type TimeSync,
   UNTIMED,
 } from './file-system.ts'
+import { DiskReads } from './reads.disk.ts'
+import { SEGMENT_BYTES } from './segment-pool.ts'
+
+/** The local file system, for callers that measure nothing. */
+export const localDisk: Disk = timedDisk(UNTIMED, new DiskReads())
 
 /**
- * The local file system. It uses file descriptors, which cost half as much per read as FileHandle
- * objects.
+ * Returns the local file system, with every sync passed through `time` and every read through
+ * `reads`. It uses file descriptors, which cost half as much per read as FileHandle objects.
+ *
+ * While `reads.mayBlock`, short calls are synchronous, which is faster than a round trip to the
+ * thread pool.
  */
-export const localDisk: Disk = {
-  open: (path, mode) => openFile(path, mode, UNTIMED),
-  async exists(path) {
-    // Synchronous: reading the cached directory is faster than a round trip to the thread pool.
-    return fs.statSync(path, { throwIfNoEntry: false }) !== undefined
-  },
-  rename,
-  unlink,
-  // macOS's Finder writes this file into every folder that it shows.
-  list: async (directory) => (await readdir(directory)).filter((name) => name !== '.DS_Store'),
-  async makeDirectory(path) {
-    try {
-      await mkdir(path)
-    } catch (error) {
-      if (errorCode(error) !== 'EEXIST') throw error
-    }
-  },
-  async syncDirectory(directory) {
-    // Open and close are synchronous, which is faster than a round trip to the thread pool. Only
-    // the sync takes time.
-    const descriptor = fs.openSync(directory, 'r')
-    try {
-      await fromCallback((done) => fs.fsync(descriptor, done))
-    } finally {
-      fs.closeSync(descriptor)
-    }
-  },
-  async freeSpace(path) {
-    // Synchronous: the kernel keeps these figures in memory. Blocks are counted in `frsize`, which
-    // Node 26.0 does not report. The fallback `bsize` is the optimal transfer size, which is 256
-    // times as large for folders that a host shares with its containers.
-    const { bavail, blocks, bsize, frsize = bsize } = fs.statfsSync(path)
-    return {
-      freeBytes: clampToSafeInteger(bavail * frsize),
-      totalBytes: clampToSafeInteger(blocks * frsize),
-    }
-  },
-}
-
-/** Returns `localDisk` with every sync passed through `time`. */
-export function timedDisk(time: TimeSync): Disk {
+export function timedDisk(time: TimeSync, reads: DiskReads): Disk {
   return {
-    ...localDisk,
-    open: (path, mode) => openFile(path, mode, time),
-    syncDirectory: (directory) => time(localDisk.syncDirectory(directory)),
+    async open(path, mode) {
+      if (mode === 'read') return new LocalFile(await openExisting(path, 'r', reads), time, reads)
+      const descriptor = await openDescriptor(path, 'wx+')
+      const direct = mode === 'create-uncached' ? await openDirect(path, reads) : undefined
+      return new LocalFile(descriptor, time, reads, direct)
+    },
+    async exists(path) {
+      const found = reads.mayBlock
+        ? reads.blocking(() => fs.statSync(path, { throwIfNoEntry: false }))
+        : await reads.pooled(() => stat(path).catch(undefinedIfMissing))
+      return found !== undefined
+    },
+    rename,
+    unlink,
+    async list(directory) {
+      const names = await reads.pooled(() => readdir(directory))
+      // macOS's Finder writes this file into every folder that it shows.
+      return names.filter((name) => name !== '.DS_Store')
+    },
+    async makeDirectory(path) {
+      try {
+        await mkdir(path)
+      } catch (error) {
+        if (errorCode(error) !== 'EEXIST') throw error
+      }
+    },
+    async syncDirectory(directory) {
+      // A sync must not wait behind the reads of downloads.
+      const descriptor = reads.mayBlock
+        ? fs.openSync(directory, 'r')
+        : await openDescriptor(directory, 'r')
+      try {
+        await time(fromCallback((done) => fs.fsync(descriptor, done)))
+      } finally {
+        fs.closeSync(descriptor)
+      }
+    },
+    async freeSpace(path) {
+      // Synchronous: the kernel keeps these figures in memory. Blocks are counted in `frsize`,
+      // which Node 26.0 does not report. The fallback `bsize` is the optimal transfer size, which
+      // is 256 times as large for folders that a host shares with its containers.
+      const { bavail, blocks, bsize, frsize = bsize } = fs.statfsSync(path)
+      return {
+        freeBytes: clampToSafeInteger(bavail * frsize),
+        totalBytes: clampToSafeInteger(blocks * frsize),
+      }
+    },
   }
 }
 
-async function openFile(
-  path: string,
-  mode: Parameters<Disk['open']>[1],
-  time: TimeSync,
-): Promise<DiskFile> {
-  const flags = mode === 'read' ? 'r' : 'wx+'
-  const descriptor = await openDescriptor(path, flags)
-  const directDescriptor = mode === 'create-uncached' ? openDirect(path) : undefined
-  return new LocalFile(descriptor, time, directDescriptor)
+/** Handles the errors for which `statSync` returns undefined. */
+function undefinedIfMissing(error: unknown): undefined {
+  const code = errorCode(error)
+  if (code === 'ENOENT' || code === 'ENOTDIR') return undefined
+  throw error
 }
 
 /**
@@ -86,40 +94,37 @@ function clampToSafeInteger(bytes: number): number {
  */
 const SYNCHRONOUS_WRITE_BYTES_MAX = 64 * 1_024
 
+/**
+ * Size from which a read is never synchronous. Loops over a large file read at least this much at a
+ * time, so they let other requests run in between.
+ */
+const POOLED_READ_BYTES_MIN = SEGMENT_BYTES
+
 class LocalFile implements DiskFile {
   readonly #descriptor: number
   readonly #time: TimeSync
+  readonly #reads: DiskReads
   /**
    * Descriptor of the same file for direct writes, which bypass the page cache. Undefined if they
    * were not requested, or the file system has rejected them.
    */
   #directDescriptor: number | undefined
 
-  constructor(descriptor: number, time: TimeSync, directDescriptor?: number) {
+  constructor(descriptor: number, time: TimeSync, reads: DiskReads, directDescriptor?: number) {
     this.#time = time
+    this.#reads = reads
     this.#descriptor = descriptor
     this.#directDescriptor = directDescriptor
   }
 
   async read(into: Uint8Array, position: number): Promise<number> {
-    let filled = 0
-    while (filled < into.length) {
-      const count = await this.#readOnce(into, filled, position + filled)
-      if (count === 0) break
-      filled += count
-    }
-    return filled
+    const mayBlock = this.#reads.mayBlock && into.length < POOLED_READ_BYTES_MIN
+    if (mayBlock) return this.readSync(into, position)
+    return await this.#reads.pooled(() => this.#fill(into, position), into.length)
   }
 
   readSync(into: Uint8Array, position: number): number {
-    let filled = 0
-    while (filled < into.length) {
-      const length = into.length - filled
-      const count = fs.readSync(this.#descriptor, into, filled, length, position + filled)
-      if (count === 0) break
-      filled += count
-    }
-    return filled
+    return this.#reads.blocking(() => this.#fillSync(into, position), into.length)
   }
 
   async size(): Promise<number> {
@@ -131,9 +136,8 @@ class LocalFile implements DiskFile {
     const isDirect = this.#directDescriptor !== undefined && position % PAGE_BYTES === 0
     let written = isDirect ? await this.#writePages(bytes, position) : 0
     const restBytes = bytes.length - written
-    if (restBytes > 0 && restBytes <= SYNCHRONOUS_WRITE_BYTES_MAX) {
-      // Synchronous: a small copy into the page cache is faster than a round trip to the thread
-      // pool.
+    // A write to a part of a page may have to read that page first.
+    if (restBytes > 0 && restBytes <= SYNCHRONOUS_WRITE_BYTES_MAX && this.#reads.mayBlock) {
       written += fs.writeSync(this.#descriptor, bytes, written, restBytes, position + written)
     }
     while (written < bytes.length) {
@@ -173,6 +177,27 @@ class LocalFile implements DiskFile {
     this.#directDescriptor = undefined
   }
 
+  async #fill(into: Uint8Array, position: number): Promise<number> {
+    let filled = 0
+    while (filled < into.length) {
+      const count = await this.#readOnce(into, filled, position + filled)
+      if (count === 0) break
+      filled += count
+    }
+    return filled
+  }
+
+  #fillSync(into: Uint8Array, position: number): number {
+    let filled = 0
+    while (filled < into.length) {
+      const length = into.length - filled
+      const count = fs.readSync(this.#descriptor, into, filled, length, position + filled)
+      if (count === 0) break
+      filled += count
+    }
+    return filled
+  }
+
   #readOnce(into: Uint8Array, offset: number, position: number): Promise<number> {
     return new Promise((resolve, reject) => {
       const length = into.length - offset
@@ -197,17 +222,19 @@ function writeOnce(descriptor: number, bytes: Uint8Array, position: number): Pro
  * Opens a file for direct writes, or returns undefined if that is not possible. Direct writes are
  * only an optimisation, so errors are ignored.
  */
-function openDirect(path: string): number | undefined {
+async function openDirect(path: string, reads: DiskReads): Promise<number | undefined> {
   const { O_DIRECT, O_WRONLY } = fs.constants
   if (O_DIRECT === undefined) return undefined
-  try {
-    return fs.openSync(path, O_WRONLY | O_DIRECT)
-  } catch {
-    return undefined
-  }
+  return openExisting(path, O_WRONLY | O_DIRECT, reads).catch(() => undefined)
 }
 
-function openDescriptor(path: string, flags: string): Promise<number> {
+async function openExisting(path: string, flags: fs.OpenMode, reads: DiskReads): Promise<number> {
+  return reads.mayBlock
+    ? reads.blocking(() => fs.openSync(path, flags))
+    : await reads.pooled(() => openDescriptor(path, flags))
+}
+
+function openDescriptor(path: string, flags: fs.OpenMode): Promise<number> {
   return new Promise((resolve, reject) => {
     fs.open(path, flags, 0o640, (error, descriptor) => {
       if (error === null) resolve(descriptor)

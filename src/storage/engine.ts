@@ -74,9 +74,14 @@ export interface EngineSnapshot {
 export interface Engine {
   /**
    * Returns the value of a key. Synchronous, since a replica must check a condition and order the
-   * write in one step.
+   * write in one step. Call `prefetch` first, unless the key was used a moment ago.
    */
   get(key: Uint8Array): Uint8Array | undefined
+  /**
+   * Reads the keys in the background, so that a following `get` does not block on the disk. Returns
+   * undefined if reads are fast anyway. It only warms caches, and never rejects.
+   */
+  prefetch(keys: readonly Uint8Array[]): Promise<void> | undefined
   /** Returns the entries as of the call, even if commits follow before it resolves. */
   scan(range: EngineRange): Promise<readonly EngineEntry[]>
   /**

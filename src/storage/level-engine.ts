@@ -93,8 +93,8 @@ class LevelEngine implements Engine {
     this.#write(operations, sizeBytes),
   )
   /**
-   * Scans, snapshots and compactions in progress. Files with moved or replaced values are kept
-   * until these have finished.
+   * Scans, prefetches, snapshots and compactions in progress. Files with moved or replaced values
+   * are kept until these have finished.
    */
   readonly #readers = new Set<Promise<unknown>>()
   readonly #images: BeforeImages
@@ -127,6 +127,12 @@ class LevelEngine implements Engine {
     if (sealed === undefined) return undefined
     const value = openSealed(key, sealed)
     return value instanceof Uint8Array ? value : this.#values.read(value)
+  }
+
+  prefetch(keys: readonly Uint8Array[]): Promise<void> | undefined {
+    if (this.#isClosed || keys.length === 0) return undefined
+    const seeking = this.#store.prefetch(keys)
+    return seeking && this.#track(seeking.then(() => this.#prefetchLargeValues(keys)))
   }
 
   scan(range: EngineRange): Promise<readonly EngineEntry[]> {
@@ -180,6 +186,14 @@ class LevelEngine implements Engine {
     const tracked = reading.finally(() => this.#readers.delete(tracked))
     this.#readers.add(tracked)
     return tracked
+  }
+
+  #prefetchLargeValues(keys: readonly Uint8Array[]): Promise<void> | undefined {
+    const pointers = keys.flatMap((key) => this.#storedPointer(key) ?? [])
+    if (pointers.length === 0) return undefined
+    return concurrently(pointers, Math.min(pointers.length, LOAD_CONCURRENCY), (pointer) =>
+      this.#values.load(pointer).then(ignore, ignore),
+    )
   }
 
   async #scan(range: EngineRange): Promise<readonly EngineEntry[]> {
@@ -237,8 +251,12 @@ class LevelEngine implements Engine {
   ): Promise<Result<void, NoSpace>> {
     this.#failStop.check()
     try {
+      // The values that the group replaces are read below.
+      const keys = operations.map(({ key }) => key)
+      const prefetching = this.#store.prefetch(keys, { isForWrite: true })
       const isAdmitted = await this.#space.admit(sizeBytes, spaceKindOf(operations))
       const sealed = isAdmitted ? await this.#seal(this.#resolveMoves(operations)) : NO_SPACE
+      if (prefetching !== undefined) await prefetching
       if (!sealed.ok) {
         this.#collector.collectWhenDue({ isFull: true })
         return sealed

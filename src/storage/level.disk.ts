@@ -4,7 +4,7 @@
  *
  * So the only snapshot is `#visible`. It lags by at most one write, which is still in the memtable.
  * LevelDB flushes the memtable only at the start of a write or of `compactRange`, and both wait
- * until `#visible` is current. A scan does not keep its snapshot open.
+ * until `#visible` is current. Neither a scan nor a prefetch keeps its snapshot open.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Level } from 'level'
@@ -22,6 +22,7 @@ import {
   newestLog,
 } from './level-directory.disk.ts'
 import type { LevelStore } from './level-store.ts'
+import { DiskReads } from './reads.disk.ts'
 
 /**
  * Memtable size. LevelDB keeps at most two memtables. Large enough that flushes are rare, and small
@@ -63,6 +64,13 @@ const RETAINED_ENTRIES_MAX = 4
 const ENTRY_OVERHEAD_BYTES = 400
 
 /**
+ * Threads that share the keys of one prefetch, and the fewest keys that are worth a thread. A
+ * commit's keys belong to many partitions, so each may need its own read.
+ */
+const PREFETCH_THREADS_MAX = 3
+const PREFETCH_KEYS_MIN = 8
+
+/**
  * Poll interval while writes wait for a compaction to start. The wait is usually shorter than one
  * interval.
  */
@@ -73,7 +81,11 @@ const FLUSH_POLL_MS = 1
  * process holds the lock, with `data-damaged` if the files are corrupt, and with `disk-failed`
  * otherwise.
  */
-export async function openLevelStore(directory: string, time = UNTIMED): Promise<LevelStore> {
+export async function openLevelStore(
+  directory: string,
+  time = UNTIMED,
+  reads = new DiskReads(),
+): Promise<LevelStore> {
   let database: Database | undefined
   try {
     const { isChecked, isUnfinished, missingFile } = await inspectDirectory(directory)
@@ -89,7 +101,7 @@ export async function openLevelStore(directory: string, time = UNTIMED): Promise
     if (!isChecked) await repairMisplacedKeys(database)
     // A full disk must not prevent the start. Without the mark, the next start checks again.
     await markChecked(directory).catch(ignore)
-    return new ClassicLevelStore(database, time)
+    return new ClassicLevelStore(database, time, reads)
   } catch (error) {
     await database?.close()
     throw toOpenError(directory, error)
@@ -157,6 +169,7 @@ async function repairMisplacedKeys(database: Database): Promise<void> {
 class ClassicLevelStore implements LevelStore {
   readonly #database: Database
   readonly #time: TimeSync
+  readonly #reads: DiskReads
   /** Serializes writes and the start of compactions. */
   readonly #mutex = new Mutex()
   /**
@@ -170,18 +183,34 @@ class ClassicLevelStore implements LevelStore {
    */
   #writeFailure: unknown
 
-  constructor(database: Database, time: TimeSync) {
+  constructor(database: Database, time: TimeSync, reads: DiskReads) {
     this.#database = database
     this.#time = time
+    this.#reads = reads
     this.#visible = takeSnapshot(database)
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
     try {
-      return this.#database.getSync<Uint8Array, Uint8Array>(key, this.#visible)
+      return this.#reads.blocking(() =>
+        this.#database.getSync<Uint8Array, Uint8Array>(key, this.#visible),
+      )
     } catch (error) {
       throw toReadError(error)
     }
+  }
+
+  prefetch(keys: readonly Uint8Array[], { isForWrite } = { isForWrite: false }) {
+    if (this.#reads.mayBlock) return undefined
+    const sliceLength = Math.max(PREFETCH_KEYS_MIN, Math.ceil(keys.length / PREFETCH_THREADS_MAX))
+    const slices: Promise<unknown>[] = []
+    for (let start = 0; start < keys.length; start += sliceLength) {
+      const slice = keys.slice(start, start + sliceLength)
+      // `hasMany` seeks with an iterator. `getMany` would hold a snapshot until the disk responds.
+      const seek = () => this.#database.hasMany<Uint8Array>(slice, this.#visible)
+      slices.push(isForWrite ? this.#reads.urgent(seek) : this.#reads.pooled(seek))
+    }
+    return Promise.allSettled(slices).then(ignore)
   }
 
   async scan(range: EngineRange): Promise<EngineEntry[]> {
@@ -193,8 +222,12 @@ class ClassicLevelStore implements LevelStore {
       highWaterMarkBytes: SCAN_STEP_BYTES,
     }
     const iterator = this.#database.iterator(options)
+    const cursor: Cursor = {
+      nextv: (size) => this.#reads.pooled(() => iterator.nextv(size), SCAN_STEP_BYTES),
+      seek: (key) => iterator.seek(key),
+    }
     try {
-      return await readEntries(iterator, range.limit)
+      return await readEntries(cursor, range.limit)
     } catch (error) {
       throw toReadError(error)
     } finally {

@@ -161,6 +161,27 @@ test('a scan under way keeps its state, but keeps no old version in a compaction
   expect(versionsInOneTable(directory, 'm')).toBe(1)
 })
 
+test('a prefetch under way keeps no old version in a compaction', async () => {
+  const directory = temporaryDirectory()
+  const store = await openLevelStore(directory)
+  const many = Array.from({ length: 2_000 }, (_, n) => put(`a${n}`, seededBytes(n, 100)))
+  await store.write(many, { sync: false })
+  await store.compact(utf8('a'), utf8('b'))
+  await store.write([put('m', utf8('old'))], { sync: false })
+  await store.compact(utf8('l'), utf8('n'))
+
+  // So many keys take longer than the write and the compaction.
+  const keys = Array.from({ length: 1_000_000 }, (_, n) => many[n % many.length].key)
+  const prefetching = store.prefetch(keys)
+  expect(prefetching).toBeInstanceOf(Promise)
+  await store.write([put('m', utf8('new'))], { sync: false })
+  await store.compact(utf8('l'), utf8('n'))
+  await prefetching
+  expect(text(store.get(utf8('m')))).toBe('new')
+  await store.close()
+  expect(versionsInOneTable(directory, 'm')).toBe(1)
+})
+
 /** Lets pending calls reach LevelDB, whose threads then work while no result is delivered. */
 async function blockEventLoop(durationMs: number): Promise<void> {
   for (let turn = 0; turn < 20; turn++) await Promise.resolve()

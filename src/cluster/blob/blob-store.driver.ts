@@ -239,8 +239,8 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     range?: ByteRange,
   ): Promise<Result<BlobReader, Missing | Corrupt | Unavailable>> {
     this.#onUse?.()
-    const cached = this.#cachedReader(digest, range)
-    if (cached !== undefined) return ok(cached)
+    const cached = this.#cache.get(digest)
+    if (cached !== undefined) return ok(this.#cachedReader(digest, cached, range))
     const first = await this.#manifests.page(digest, 0)
     if (!first.ok) return first
     const { blob, inline } = decodeFirstPage(digest, first.value)
@@ -254,7 +254,8 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     if (!shouldCache) return ok(open(resolvedRange))
     const loaded = await this.#loadIntoCache(blob, open)
     if (!loaded.ok) return loaded
-    return ok(this.#cachedReader(digest, range) ?? open(resolvedRange))
+    const admitted = this.#cache.peek(digest)
+    return ok(admitted ? this.#cachedReader(digest, admitted, range) : open(resolvedRange))
   }
 
   async readInto(
@@ -312,9 +313,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     return deferred.value ? ok(undefined) : this.releaseNow(digest, references)
   }
 
-  #cachedReader(digest: Digest, range: ByteRange | undefined): BlobReader | undefined {
-    const bytes = this.#cache.get(digest)
-    if (bytes === undefined) return undefined
+  #cachedReader(digest: Digest, bytes: Uint8Array, range: ByteRange | undefined): BlobReader {
     const resolvedRange = resolveRange(bytes.length, range)
     const unpin = this.#cache.pin(digest)
     return memoryReader(bytes, resolvedRange, unpin)

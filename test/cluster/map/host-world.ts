@@ -139,6 +139,7 @@ export class HostWorld {
   #heldEngine(id: NodeId, engine: Engine): Engine {
     return {
       get: (key) => engine.get(key),
+      prefetch: (keys) => engine.prefetch(keys),
       scan: (range) => engine.scan(range),
       snapshot: (bounds) => engine.snapshot(bounds),
       commit: async (operations) => {

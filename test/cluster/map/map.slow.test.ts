@@ -63,6 +63,7 @@ test('a scan reads little more than its page, also behind tombstones', async () 
     return openMap({
       engine: {
         get: (key) => engine.get(key),
+        prefetch: (keys) => engine.prefetch(keys),
         scan,
         commit: (operations) => engine.commit(operations),
         close: () => engine.close(),

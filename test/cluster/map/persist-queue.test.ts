@@ -11,6 +11,7 @@ test('commits as one what is pushed until the turn ends and while a commit is un
   const commits: number[] = []
   const counted: Engine = {
     get: (key) => engine.get(key),
+    prefetch: (keys) => engine.prefetch(keys),
     scan: (range) => engine.scan(range),
     snapshot: (bounds) => engine.snapshot(bounds),
     commit(operations: readonly EngineOperation[]): Promise<Result<void, NoSpace>> {

@@ -22,9 +22,14 @@ export type DiskTwinOptions = {
   readonly capacityBytes?: number
   /** Awaited before each step; what it throws is the outcome of the call. */
   readonly before?: (call: DiskCall) => void | Promise<void>
+  /** Awaited before each read completes. By default, reads overtake each other at random. */
+  readonly beforeRead?: () => Promise<void>
   /** A sync for which this answers true reports success and does nothing. */
   readonly isSuppressed?: (call: DiskCall) => boolean
 }
+
+/** Turns of the microtask queue. That is more than a commit takes, so reads overtake writes too. */
+const READ_TURNS_MAX = 64
 
 /**
  * A disk in memory with the worst behaviour that the port allows at power loss: of what was not synced, each 4 KiB
@@ -36,6 +41,7 @@ export class DiskTwin implements Disk {
   readonly #halt = Promise.withResolvers<void>()
   #haltAfter = Number.POSITIVE_INFINITY
   #isHalted = false
+  readonly #readOrder: () => number
   #usedBytes: number
   /** Steps so far, the one that the machine stopped at included. */
   steps = 0
@@ -44,6 +50,7 @@ export class DiskTwin implements Disk {
   constructor(options: DiskTwinOptions = {}, root = directory()) {
     this.#options = options
     this.#root = root
+    this.#readOrder = seededRandom(options.seed ?? 1)
     this.#usedBytes = root.sizeBytes()
     this.capacityBytes = options.capacityBytes ?? 2 ** 40
   }
@@ -174,8 +181,20 @@ export class DiskTwin implements Disk {
   }
 
   async read(file: File, into: Uint8Array, position: number): Promise<number> {
-    await this.#pause()
+    await this.waitForRead()
     return file.read(into, position)
+  }
+
+  /** Returns undefined now and then, as when a node has found that its reads are fast. */
+  prefetch(): Promise<void> | undefined {
+    const isSkipped = this.#options.beforeRead === undefined && this.#readOrder() < 0.25
+    return isSkipped ? undefined : this.waitForRead()
+  }
+
+  async waitForRead(): Promise<void> {
+    await this.#options.beforeRead?.()
+    for (let turn = this.#readOrder() * READ_TURNS_MAX; turn >= 1; turn--) await Promise.resolve()
+    await this.#pause()
   }
 
   #successor(options: DiskTwinOptions, root: Directory): DiskTwin {

@@ -19,15 +19,17 @@ export async function openLevelTwin(disk: DiskTwin, directory: string): Promise<
   await table.datasync('LevelDB itself')
   await table.close()
   const log = await disk.open(`${directory}/log-${number}`, 'create')
-  return new LevelTwin(log, entries)
+  return new LevelTwin(disk, log, entries)
 }
 
 class LevelTwin implements LevelStore {
+  readonly #disk: DiskTwin
   readonly #log: TwinFile
   readonly #entries: EngineEntry[]
   #sizeBytes = 0
 
-  constructor(log: TwinFile, entries: EngineEntry[]) {
+  constructor(disk: DiskTwin, log: TwinFile, entries: EngineEntry[]) {
+    this.#disk = disk
     this.#log = log
     this.#entries = entries
   }
@@ -36,6 +38,10 @@ class LevelTwin implements LevelStore {
     const entries = this.#entries
     const { index, isFound } = find(entries, key)
     return isFound ? entries[index]?.value : undefined
+  }
+
+  prefetch(): Promise<void> | undefined {
+    return this.#disk.prefetch()
   }
 
   async scan({ gte, lt, limit, reverse }: EngineRange): Promise<EngineEntry[]> {

@@ -201,7 +201,7 @@ export class Machine {
         this.#trace(line)
       },
     }
-    const cluster = await openCluster(options, (timeSync) => this.#devices(timeSync))
+    const cluster = await openCluster(options, ({ time }) => this.#devices(time))
     const vitals = new VitalSigns({
       version: '0.0.0',
       isReady: () => this.isReady,
@@ -218,7 +218,11 @@ export class Machine {
 
   #emptyDisk(): DiskTwin {
     const seed = this.#random.int(1, 2 ** 30)
-    return new DiskTwin({ seed, before: (call) => this.#beforeDiskCall(call) })
+    return new DiskTwin({
+      seed,
+      before: (call) => this.#beforeDiskCall(call),
+      beforeRead: () => this.#read(),
+    })
   }
 
   #devices(timeSync: TimeSync): Devices {
@@ -249,6 +253,14 @@ export class Machine {
   #beforeDiskCall({ kind }: DiskCall): Promise<void> {
     const isSync = kind === 'datasync' || kind === 'syncDirectory'
     return isSync ? this.#timeSync(this.sync()) : this.#whileHung()
+  }
+
+  /** Most reads come from the page cache. The others take as long as on a network disk. */
+  async #read(): Promise<void> {
+    if (this.#random.int(1, 4) > 1) return
+    await this.#whileHung()
+    const latencyUs = this.#random.skewed(MILLISECOND / 2, 4 * MILLISECOND) * this.slowness
+    await sleep(Math.min(latencyUs, SYNC_MAX_US) / MILLISECOND)
   }
 
   async #whileHung(): Promise<void> {
