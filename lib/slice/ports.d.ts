@@ -106,6 +106,12 @@ export interface MapSpace {
    */
   peek(partitionKey: string, sortKey: string): Versioned | undefined
   /**
+   * Runs `read` so that its calls of `peek` and `writtenBetween`, on any space, do not block the
+   * process on the disk. If a call would, its data is loaded in the background and `read` runs
+   * again, so `read` must have no side effects. Absent in processes that hold no replica.
+   */
+  withoutBlocking?<T>(read: () => T): T | Promise<T>
+  /**
    * Reports whether this node holds a replica of the partition key. If it does, an entry that
    * `peek` misses is probably absent. Absent in processes that hold no replica.
    */

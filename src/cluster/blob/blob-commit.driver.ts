@@ -46,7 +46,7 @@ export async function commitBlob(commit: BlobCommit): Promise<Result<void, Manif
       committed = await storeUnindexed(commit)
     } else if (!index.isEnabled) {
       committed = await storeDuringUpgrade(commit, index)
-    } else if (conflicts === 0 && manifests.seemsIndexed(blob.digest)) {
+    } else if (conflicts === 0 && (await manifests.seemsIndexed(blob.digest))) {
       committed = await storeExisting(commit)
     } else {
       committed = await storeIndexed(commit, index, chunks)

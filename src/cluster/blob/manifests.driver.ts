@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { BlobReference, Digest, RequestId } from '../../base/ids.ts'
+import { readLocal, withoutBlocking } from '../../base/peek.ts'
 import type {
   Condition,
   MapOperation,
@@ -49,7 +50,7 @@ export class Manifests {
   }
 
   async page(digest: Digest, index: number): Promise<Result<Uint8Array, Missing | Unavailable>> {
-    const local = this.#space.peek(digest, pageKey(index))
+    const local = await readLocal(this.#space, digest, pageKey(index))
     if (local !== undefined) return ok(local.value)
     const found = await this.#space.get(digest, pageKey(index))
     if (!found.ok) return found
@@ -89,8 +90,8 @@ export class Manifests {
   /**
    * Reports whether the blob has a generation. Reads only local data, so the result may be stale.
    */
-  seemsIndexed(digest: Digest): boolean {
-    return this.#space.peek(digest, GENERATION_KEY) !== undefined
+  async seemsIndexed(digest: Digest): Promise<boolean> {
+    return (await readLocal(this.#space, digest, GENERATION_KEY)) !== undefined
   }
 
   /** Returns the blob's generation, or undefined if the blob is missing or has no generation. */
@@ -152,7 +153,9 @@ export class Manifests {
     digest: Digest,
     references: readonly BlobReference[],
   ): Promise<Result<boolean, ManifestRefusal>> {
-    const planned = this.#planRetainLocally(digest, references)
+    const planned = await withoutBlocking(this.#space, () =>
+      this.#planRetainLocally(digest, references),
+    )
     const written = planned ? await this.#write(digest, planned) : 'conflict'
     if (written !== 'conflict') return wasWritten(written)
     return retryOnContention(async () => {

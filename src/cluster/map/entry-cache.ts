@@ -1,11 +1,12 @@
 import { type BoundedMap, boundedMap } from '../../base/bounded-map.ts'
+import { CacheAdmission } from '../../base/cache-admission.ts'
 import type { Versioned } from '../../base/port.ts'
 import type { Result } from '../../base/result.ts'
 
-/** A cached entry. `result` is what `MapSpace.get` returns, allocated once and reused. */
+/** A cached entry. `result` is what `MapSpace.get` returns, allocated at its first use. */
 export type CachedEntry = {
   readonly entry: Versioned
-  readonly result: Promise<Result<Versioned, never>>
+  result?: Promise<Result<Versioned, never>>
 }
 
 /**
@@ -34,6 +35,7 @@ const MISSING_MAX = 1_024
 export class EntryCache {
   readonly #records: BoundedMap<string, CachedEntry>
   readonly #largeValues: BoundedMap<string, CachedEntry>
+  readonly #admission = new CacheAdmission()
   readonly #missing = new Set<string>()
   readonly #missingMax: number
 
@@ -50,9 +52,14 @@ export class EntryCache {
 
   set(name: string, cached: CachedEntry): void {
     this.delete(name)
-    const isRecord = cached.entry.value.length <= RECORD_BYTES_MAX
-    const entries = isRecord ? this.#records : this.#largeValues
-    entries.set(name, cached)
+    this.#shareOf(cached).set(name, cached)
+  }
+
+  /** Caches an entry that was read and is not cached, if `CacheAdmission` allows it. */
+  offer(name: string, cached: CachedEntry): void {
+    const { calculatedSize, maxSize } = this.#shareOf(cached)
+    const isFull = calculatedSize + sizeOf(cached, name) > maxSize
+    if (this.#admission.admits(isFull)) this.set(name, cached)
   }
 
   isMissing(name: string): boolean {
@@ -72,6 +79,10 @@ export class EntryCache {
     this.#missing.delete(name)
     this.#records.delete(name)
     this.#largeValues.delete(name)
+  }
+
+  #shareOf({ entry }: CachedEntry): BoundedMap<string, CachedEntry> {
+    return entry.value.length <= RECORD_BYTES_MAX ? this.#records : this.#largeValues
   }
 }
 

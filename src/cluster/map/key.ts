@@ -122,6 +122,17 @@ export function recordKey(partition: PartitionId, seq: number, retained: number)
   )
 }
 
+/** Returns the engine keys of the retained records after `afterSeq` and up to `lastSeq`. */
+export function recordKeys(
+  partition: PartitionId,
+  afterSeq: number,
+  lastSeq: number,
+  retained: number,
+): Uint8Array[] {
+  const length = Math.min(lastSeq - afterSeq, retained)
+  return Array.from({ length }, (_, age) => recordKey(partition, lastSeq - age, retained))
+}
+
 /** Returns the key prefix of all records of a partition. */
 export function recordPrefix(partition: PartitionId): Uint8Array {
   return encodeBinary((writer) => writer.uint8(RECORD).uint16(partition))

@@ -21,22 +21,33 @@ import { decodeEntry, isTombstone } from './entry.ts'
 import { type EntryCache, RECORD_BYTES_MAX } from './entry-cache.ts'
 import type { ExportCall } from './export-call.ts'
 import type { ReplicaHost } from './host/replica-host.driver.ts'
-import { entryKey, entryName, keyAfter, prefixEnd, sortKeyOf } from './key.ts'
+import { entryKey, entryName, keyAfter, prefixEnd, recordKeys, sortKeyOf } from './key.ts'
 import type { KeyLocation } from './key-location.ts'
 import type { MapCall, MapRefusal, MapResponses, ScanRange } from './map-call.ts'
+import { PeekRetries } from './peek-retries.ts'
 import type { RecordRepair } from './repair/record-repair.driver.ts'
-import type { MapWrite, NotServing, Replica, Witness } from './replica/index.ts'
+import {
+  type MapWrite,
+  type NotServing,
+  RECORDS_RETAINED,
+  type Replica,
+  type Witness,
+} from './replica/index.ts'
 import type { TombstonePurger } from './tombstone-purger.driver.ts'
+import { WritePrefetcher } from './write-prefetcher.driver.ts'
 
 export class LocalMap {
   /** Returns a version that was committed before this start. `peek` trusts entries up to it. */
   committedBeforeStart: ((partition: PartitionId) => Version | undefined) | undefined
   /** The stale replicas, for which the caller must not use `peek`; undefined on a single node. */
   staleness: Staleness | undefined
+  readonly peeks = new PeekRetries()
   readonly #parts: LocalMapParts
+  readonly #writePrefetcher: WritePrefetcher
 
   constructor(parts: LocalMapParts) {
     this.#parts = parts
+    this.#writePrefetcher = new WritePrefetcher(parts.host, parts.engine)
   }
 
   /**
@@ -71,10 +82,15 @@ export class LocalMap {
   }
 
   async #get(location: KeyLocation, sortKey: string, witness?: Witness): LocalResponse<'get'> {
-    const opened = this.#parts.host.replica(location.partition)
+    const { host } = this.#parts
+    const prefetching = this.prefetch(location, sortKey)
+    const opened = host.replica(location.partition)
     const replica = opened instanceof Promise ? await opened : opened
+    if (prefetching !== undefined) await prefetching
+    const refusal = host.refusal()
+    if (refusal !== undefined) return err(refusal)
     const confirmation = this.#confirm(location, replica, witness, sortKey)
-    const entry = this.#lookUp(location, sortKey, replica)
+    const entry = this.#lookUp(location, sortKey, locatedEntryName(location, sortKey), replica)
     const outcome = confirmation instanceof Promise ? await confirmation : confirmation
     return outcome.ok ? ok(entry) : outcome
   }
@@ -123,7 +139,7 @@ export class LocalMap {
 
   async write(location: KeyLocation, write: MapWrite): LocalResponse<'write'> {
     const { host, cache, purger } = this.#parts
-    const opened = host.replica(location.partition)
+    const opened = this.#writePrefetcher.replicaFor(location, write)
     const replica = opened instanceof Promise ? await opened : opened
     for (const { kind, sortKey } of write.operations) {
       if (kind !== 'check') cache.delete(locatedEntryName(location, sortKey))
@@ -141,6 +157,13 @@ export class LocalMap {
       isSameVersion(replica.orderedVersionOf(location.space, location.partitionKey), version)
     if (isLatest) this.#cacheWritten(location, write, version)
     return ok({ version, previous })
+  }
+
+  /** Loads an entry that is not cached, like `Engine.prefetch`. */
+  prefetch(location: KeyLocation, sortKey: string): Promise<void> | undefined {
+    const { engine, cache } = this.#parts
+    if (cache.get(locatedEntryName(location, sortKey)) !== undefined) return undefined
+    return engine.prefetch([entryKey(location.keys, sortKey)])
   }
 
   /** Executes another node's call on a local primary. */
@@ -177,23 +200,36 @@ export class LocalMap {
    * undefined if the replica is closed or does not have all those records.
    */
   writtenBetween(location: KeyLocation, from: Version, to: Version): readonly string[] | undefined {
-    const { space, partitionKey } = location
+    const { space, partitionKey, partition } = location
+    const prefetch = () =>
+      this.#parts.engine.prefetch(recordKeys(partition, from.seq, to.seq, RECORDS_RETAINED))
+    if (this.peeks.defers(`records of ${partition}`, prefetch)) return undefined
     const sortKeys = this.#replicaIfOpen(location)?.writtenBetween(space, partitionKey, from, to)
     return sortKeys && [...new Set(sortKeys)]
   }
 
   /**
    * Returns the local entry if it is known to be committed, without contacting the primary. If the
-   * replica is closed, starts opening it and returns undefined.
+   * replica is closed, starts opening it and returns undefined. `name` is the `entryName`.
    */
-  peek(location: KeyLocation, sortKey: string): Versioned | undefined {
+  peek(location: KeyLocation, sortKey: string, name: string): Versioned | undefined {
+    if (this.peeks.defers(name, () => this.#preparePeek(location, sortKey))) return undefined
     const replica = this.#replicaIfOpen(location)
     if (replica === undefined) return undefined
-    const entry = this.#lookUpIntact(location, sortKey, replica)
+    const entry = this.#lookUpIntact(location, sortKey, name, replica)
     if (entry === undefined) return undefined
     if (replica.isCommitted(entry.version)) return entry
     const committedBeforeStart = this.committedBeforeStart?.(location.partition) ?? VERSION_NONE
     return compareWriteVersions(entry.version, committedBeforeStart) <= 0 ? entry : undefined
+  }
+
+  /** Opens the replica and loads the entry. Returns undefined if `peek` need not wait. */
+  #preparePeek(location: KeyLocation, sortKey: string): Promise<unknown> | undefined {
+    const { host, engine } = this.#parts
+    const { partition, keys } = location
+    const prefetching = engine.prefetch([entryKey(keys, sortKey)])
+    const mustOpen = host.opened(partition) === undefined && host.isUsed(partition)
+    return mustOpen ? Promise.allSettled([host.replica(partition), prefetching]) : prefetching
   }
 
   /**
@@ -203,15 +239,17 @@ export class LocalMap {
   learn(location: KeyLocation, sortKey: string, entry: Versioned): Versioned {
     const replica = this.#replicaIfOpen(location)
     if (replica === undefined) return entry
-    const localEntry = this.#lookUpIntact(location, sortKey, replica)
-    if (localEntry === undefined || !isSameVersion(localEntry.version, entry.version)) return entry
     const name = locatedEntryName(location, sortKey)
-    if (!replica.isPending(name)) this.#cacheEntry(name, localEntry)
+    const localEntry = this.#lookUpIntact(location, sortKey, name, replica)
+    if (localEntry === undefined || !isSameVersion(localEntry.version, entry.version)) return entry
+    if (!replica.isPending(name)) this.#parts.cache.set(name, { entry: localEntry })
     return localEntry
   }
 
   /** Returns the replica if it is open. Otherwise starts opening it and returns undefined. */
   #replicaIfOpen({ partition }: KeyLocation): Replica | undefined {
+    // The node may have stopped while the caller waited for the disk.
+    if (this.#parts.host.refusal() !== undefined) return undefined
     const replica = this.#parts.host.replica(partition)
     if (!(replica instanceof Promise)) return replica
     // Calls that wait for the replica report the error.
@@ -239,9 +277,14 @@ export class LocalMap {
   }
 
   /** Like `#lookUp`, but for a damaged entry it starts a repair and returns undefined. */
-  #lookUpIntact(location: KeyLocation, sortKey: string, replica: Replica): Versioned | undefined {
+  #lookUpIntact(
+    location: KeyLocation,
+    sortKey: string,
+    name: string,
+    replica: Replica,
+  ): Versioned | undefined {
     try {
-      return this.#lookUp(location, sortKey, replica)
+      return this.#lookUp(location, sortKey, name, replica)
     } catch (error) {
       if (!isDamage(error)) throw error
       void this.#repairEntry(location, sortKey)
@@ -258,9 +301,13 @@ export class LocalMap {
    * Returns the engine's current entry, whether or not it is committed. Caches it if it is
    * committed and no write to it is in flight.
    */
-  #lookUp(location: KeyLocation, sortKey: string, replica: Replica): Versioned | undefined {
+  #lookUp(
+    location: KeyLocation,
+    sortKey: string,
+    name: string,
+    replica: Replica,
+  ): Versioned | undefined {
     const { engine, cache, isAlone } = this.#parts
-    const name = locatedEntryName(location, sortKey)
     const cached = cache.get(name)
     if (cached !== undefined) return cached.entry
     const bytes = engine.get(entryKey(location.keys, sortKey))
@@ -272,7 +319,7 @@ export class LocalMap {
     if (value === undefined) return undefined
     const entry = { value, version }
     const isCacheable = !replica.isPending(name) && replica.isCommitted(version)
-    if (isCacheable) this.#cacheEntry(name, entry)
+    if (isCacheable) cache.offer(name, { entry })
     return entry
   }
 
@@ -282,12 +329,8 @@ export class LocalMap {
       if (operation.kind !== 'put' || operation.value.length > RECORD_BYTES_MAX) continue
       // Copy the value, because it may be a view of a larger message buffer.
       const entry = { value: new Uint8Array(operation.value), version }
-      this.#cacheEntry(locatedEntryName(location, operation.sortKey), entry)
+      this.#parts.cache.set(locatedEntryName(location, operation.sortKey), { entry })
     }
-  }
-
-  #cacheEntry(name: string, entry: Versioned): void {
-    this.#parts.cache.set(name, { entry, result: Promise.resolve(ok(entry)) })
   }
 }
 

@@ -43,6 +43,7 @@ import {
   partitionRange,
   prefixEnd,
   recordKey,
+  recordKeys,
   spacePrefix,
   tryParseEntryKey,
 } from './key.ts'
@@ -100,7 +101,9 @@ export class PartitionExport {
   /** Returns the cursor of the partition's committed state. */
   async cursor(partition: PartitionId): ExportResult<string> {
     const { host, engine } = this.#parts
-    if (host.opened(partition) === undefined && isUnused(engine, partition)) return ok(CURSOR_EMPTY)
+    if (host.opened(partition) === undefined && (await isUnused(engine, partition)))
+      return ok(CURSOR_EMPTY)
+    await this.#prefetch(partition)
     return this.#readCommitted(partition, ({ seq }) => this.#cursorAt(partition, seq))
   }
 
@@ -136,6 +139,7 @@ export class PartitionExport {
       const last = concat([partitionPrefix(partition), suffix])
       return ok(await this.#scan(id, partition, query, keyAfter(last)))
     }
+    await this.#prefetch(partition, query)
     if (this.#openExports.size >= SNAPSHOTS_MAX) {
       return err({ kind: 'unavailable', reason: 'too many backups are reading from this node' })
     }
@@ -162,6 +166,23 @@ export class PartitionExport {
   close(): void {
     this.#isClosed = true
     for (const id of this.#openExports.keys()) this.#release(id)
+  }
+
+  /** Loads the retained records, and the entries that an incremental export would read. */
+  async #prefetch(partition: PartitionId, query?: ExportQuery): Promise<void> {
+    const { host, engine } = this.#parts
+    const { seq } = (await host.replica(partition)).version()
+    const prefetching = engine.prefetch(recordKeys(partition, 0, seq, RECORDS_RETAINED))
+    await prefetching
+    if (prefetching === undefined || query?.since === undefined || this.#isClosed) return
+    const keys: Uint8Array[] = []
+    for (const { record, cursor } of this.#readRecords(partition, seq)) {
+      if (cursor === query.since) break
+      if (!isWanted(record.space, query)) continue
+      const prefix = entryPrefix(partition, record.space, record.partitionKey)
+      keys.push(...record.sortKeys.map((sortKey) => entryKey(prefix, sortKey)))
+    }
+    await engine.prefetch(keys)
   }
 
   /** Calls `read` with the engine's last version, and resolves once that state is committed. */

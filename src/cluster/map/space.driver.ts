@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.ts'
-import { boundedMap } from '../../base/bounded-map.ts'
+import { memoize } from '../../base/memoize.ts'
 import {
   type MapOperation,
   type MapSpace,
@@ -27,7 +27,9 @@ export class Space implements MapSpace {
   readonly #name: string
   readonly #parts: SpaceParts
   /** Cached locations. Computing a location needs a hash, and few keys are in use at a time. */
-  readonly #locations = boundedMap<string, KeyLocation>(LOCATIONS_MAX)
+  readonly #locationOf = memoize(LOCATIONS_MAX, (partitionKey) =>
+    locationOf(this.#name, partitionKey, this.consistency),
+  )
 
   constructor(name: string, consistency: Consistency, parts: SpaceParts) {
     this.#name = name
@@ -40,7 +42,10 @@ export class Space implements MapSpace {
     if (router !== undefined) return this.#get(partitionKey, sortKey)
     const name = entryName(this.#name, partitionKey, sortKey)
     if (local.isMissing(name)) return MISSING_RESULT
-    return cache.get(name)?.result ?? this.#get(partitionKey, sortKey)
+    const cached = cache.get(name)
+    if (cached === undefined) return this.#get(partitionKey, sortKey)
+    cached.result ??= Promise.resolve(ok(cached.entry))
+    return cached.result
   }
 
   peek(partitionKey: string, sortKey: string): Versioned | undefined {
@@ -53,7 +58,11 @@ export class Space implements MapSpace {
     if (cached !== undefined || this.#parts.cache.isMissing(name)) return cached?.entry
     assertKey(partitionKey)
     assertKey(sortKey)
-    return this.#parts.local.peek(this.#locationOf(partitionKey), sortKey)
+    return this.#parts.local.peek(this.#locationOf(partitionKey), sortKey, name)
+  }
+
+  withoutBlocking<T>(read: () => T): T | Promise<T> {
+    return this.#parts.local.peeks.run(read)
   }
 
   hasReplica(partitionKey: string): boolean {
@@ -118,6 +127,7 @@ export class Space implements MapSpace {
     const call = { kind: 'get', ...targetOf(location), sortKey } as const
     const found = readResult(await this.#route(location, call, () => local.get(location, sortKey)))
     if (!found.ok || found.value === undefined) return found
+    if (router.hasReplica(location)) await local.prefetch(location, sortKey)
     return ok(local.learn(location, sortKey, found.value))
   }
 
@@ -131,14 +141,6 @@ export class Space implements MapSpace {
     return router === undefined
       ? toRoutedResult(await callLocally())
       : router.route(location, call, callLocally)
-  }
-
-  #locationOf(partitionKey: string): KeyLocation {
-    const cachedLocation = this.#locations.get(partitionKey)
-    if (cachedLocation !== undefined) return cachedLocation
-    const location = locationOf(this.#name, partitionKey, this.consistency)
-    this.#locations.set(partitionKey, location)
-    return location
   }
 }
 

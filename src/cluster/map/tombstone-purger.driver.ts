@@ -127,6 +127,7 @@ export class TombstonePurger {
     let failure: JobResult
     while (waiting.size >= keysMin && !this.#isClosed) {
       const keys = firstBatch(waiting)
+      await this.#options.engine.prefetch(keys)
       const outcome = await this.#options.host.maintain(partition, { kind: 'purge', keys })
       if (!outcome.ok && outcome.error.kind !== 'not-primary') {
         failure = err({

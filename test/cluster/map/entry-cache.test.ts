@@ -19,6 +19,15 @@ test('file bodies do not evict records', () => {
   expect(cache.get(bodies.at(-1))).toBeDefined()
 })
 
+test('entries that are read once evict few others from a full cache', () => {
+  const cache = new EntryCache(CAPACITY_BYTES)
+  const kept = fill(cache, 5_000, 400).filter((name) => cache.get(name) !== undefined)
+  for (const name of kept) cache.offer(`once/${name}`, entryOf(400))
+  const evicted = kept.filter((name) => cache.get(name) === undefined)
+  expect(evicted.length).toBeGreaterThan(0)
+  expect(evicted.length).toBeLessThan(kept.length / 5)
+})
+
 test('records and bodies together stay within the capacity', () => {
   const cache = new EntryCache(CAPACITY_BYTES)
   const names = [...fill(cache, 5_000, 1_000), ...fill(cache, 500, 10_000)]

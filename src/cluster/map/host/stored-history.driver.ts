@@ -78,9 +78,10 @@ export function hasRecord(engine: Engine, partition: PartitionId, version: Versi
  * Reports whether this is an eventual partition without write records on this node. Most eventual
  * partitions are never written, and opening one would make its primary write to it.
  */
-export function isUnused(engine: Engine, partition: PartitionId): boolean {
+export async function isUnused(engine: Engine, partition: PartitionId): Promise<boolean> {
   if (consistencyOf(partition) === 'strong') return false
   // Later records reuse the slot of the first write, so every complete history has a record there.
   const firstRecordKey = recordKey(partition, 1, RECORDS_RETAINED)
+  await engine.prefetch([firstRecordKey])
   return readOrEmpty((key) => engine.get(key), firstRecordKey) === undefined
 }

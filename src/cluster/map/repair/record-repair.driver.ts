@@ -219,7 +219,7 @@ export class RecordRepair {
       if (this.#isAborted(options)) return check
       const partition = index as PartitionId
       if (this.#peersOf(partition) === undefined) continue
-      if (host.opened(partition) === undefined && isUnused(engine, partition)) continue
+      if (host.opened(partition) === undefined && (await isUnused(engine, partition))) continue
       await this.#check(partition, rangesOf(partition), check, options)
     }
     if (check.uncompared === 0 && this.#calls !== undefined) this.#comparedAtMs = Date.now()

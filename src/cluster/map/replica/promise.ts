@@ -56,6 +56,11 @@ export function readPromise(
   }
 }
 
+/** Returns the keys that `readPromise` reads. */
+export function promiseKeys(partition: PartitionId): Uint8Array[] {
+  return [sealedKey(partition), incompleteKey(partition)]
+}
+
 /**
  * The stored promise. `epoch` is 0 if there is none. `completeUpTo` is undefined for a complete
  * replica.

@@ -4,7 +4,13 @@ import type { Engine, EngineOperation } from '../../../storage/index.ts'
 import { isDamagedValue } from '../entry.ts'
 import { prefixEnd, recordPrefix } from '../key.ts'
 import { RECORDS_RETAINED, type RetainedRecord, recoverHistory } from './history.ts'
-import { incompleteOperation, readPromise, sealOperation, VERSION_UNKNOWN } from './promise.ts'
+import {
+  incompleteOperation,
+  promiseKeys,
+  readPromise,
+  sealOperation,
+  VERSION_UNKNOWN,
+} from './promise.ts'
 import { decodeRecord } from './record.ts'
 
 /**
@@ -18,9 +24,10 @@ export async function readHistory(
 ): Promise<RetainedRecord[]> {
   const prefix = recordPrefix(partition)
   const range = { gte: prefix, lt: prefixEnd(prefix), limit: RECORDS_RETAINED }
+  const [records] = await Promise.all([engine.scan(range), engine.prefetch(promiseKeys(partition))])
   const promise = readPromise(partition, (key) => engine.get(key))
   const options = { isComplete: promise.completeUpTo === undefined, promised: promise.epoch }
-  return recoverHistory(partition, await engine.scan(range), mark, options)
+  return recoverHistory(partition, records, mark, options)
 }
 
 /**
