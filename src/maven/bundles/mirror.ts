@@ -173,7 +173,7 @@ export class Mirror {
       for (const file of files) {
         const { repository, path, sha256 } = file
         const place = recordKeyOf(repository, parseLayout(path))
-        const local = store.peekFile(place)
+        const local = await store.localFile(place)
         const stored = local === undefined ? await store.file(place) : ok(local)
         if (!stored.ok) return stored
         if (stored.value?.record.sums.sha256 === sha256) continue

@@ -230,7 +230,7 @@ export class PartImport {
     const place = recordKeyOf(file.repository, layout)
     // Check the local replica first, because after an earlier import it has most of the part's
     // files.
-    const local = store.peekFile(place)
+    const local = await store.localFile(place)
     if (local?.record.sums.sha256 === file.sha256) return ok(local)
     const existing = await store.file(place)
     if (!existing.ok || existing.value === undefined) return existing

@@ -42,11 +42,15 @@ export class FileSender {
       const isSent = sendCached(exchange, head, blobs, sums.sha256)
       return isSent ? undefined : sendFile(exchange, head, blobs, sums.sha256)
     }
-    const isHead = exchange.request.method === 'HEAD'
-    const bytes = isHead ? NO_BYTES : this.#peekInlineBody(found)
-    if (bytes === undefined) return this.#sendInline(exchange, found, head)
-    sendBytes(exchange, head, bytes)
-    return undefined
+    const inMemory = exchange.request.method === 'HEAD' ? NO_BYTES : blobs.cached(sums.sha256)
+    if (inMemory !== undefined) {
+      sendBytes(exchange, head, inMemory)
+      return undefined
+    }
+    const local = this.#store.withoutBlocking(() => this.#store.peekBody(found.place, found.stored))
+    return local instanceof Promise
+      ? local.then((loaded) => this.#sendInline(exchange, found, head, loaded))
+      : this.#sendInline(exchange, found, head, local)
   }
 
   checksum(exchange: Exchange, sum: string): undefined {
@@ -63,27 +67,29 @@ export class FileSender {
     sendBytes(exchange, head, generated.bytes)
   }
 
-  /** Returns an inline file's content from the memory cache or from this node's replica. */
-  #peekInlineBody({ place, stored }: FoundFile): Uint8Array | undefined {
-    const cached = this.#store.blobs.cached(stored.record.sums.sha256)
-    if (cached !== undefined) return cached
-    const bytes = this.#store.peekBody(place, stored)
-    if (bytes !== undefined) this.#store.blobs.offerToCache?.(stored.record.sums.sha256, bytes)
-    return bytes
+  /** Sends an inline file. `local` is its content, if this node's replica has that. */
+  #sendInline(
+    exchange: Exchange,
+    found: FoundFile,
+    head: Head,
+    local: Uint8Array | undefined,
+  ): SendResult {
+    if (local === undefined) return this.#readAndSendInline(exchange, found, head)
+    this.#store.blobs.offerToCache?.(found.stored.record.sums.sha256, local)
+    sendBytes(exchange, head, local)
+    return undefined
   }
 
-  async #sendInline(
+  async #readAndSendInline(
     exchange: Exchange,
-    { place, stored }: FoundFile,
+    found: FoundFile,
     head: Head,
   ): Promise<Refusal | undefined> {
-    const source = await this.#store.readSource(place, stored)
+    const source = await this.#store.readSource(found.place, found.stored)
     if (!source.ok) return source.error
     // An inline record always has an inline source, so this check only narrows the type.
     if (source.value.kind !== 'inline') return undefined
-    this.#store.blobs.offerToCache?.(stored.record.sums.sha256, source.value.bytes)
-    sendBytes(exchange, head, source.value.bytes)
-    return undefined
+    return this.#sendInline(exchange, found, head, source.value.bytes)
   }
 
   /**

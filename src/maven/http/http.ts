@@ -20,6 +20,7 @@ import { findWritable } from '../policy/access/writable.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import { type CacheImport, hasPassed, viaOf, withVia } from '../proxy/index.ts'
 import { isVisibleDirectory } from '../read/listing.ts'
+import type { LocalResult } from '../read/member-search.ts'
 import type { Reader } from '../read/reader.ts'
 import type { HostedRepository, Repository } from '../repositories/repository.ts'
 import type { Archetypes } from '../search/archetypes.ts'
@@ -76,8 +77,6 @@ const UPLOADS_MAX = 512
 const PREFIXES_PATH = '.meta/prefixes.txt'
 const NO_PREFIXES = Buffer.from('## repository-prefixes/2.0\n@ unsupported\n')
 
-const NOT_LOCAL = Symbol('not local')
-
 const METHODS = 'GET, HEAD, PUT, DELETE'
 
 /** Serves `/repository/<name>/<path>`, the protocol of Maven, Gradle and other build tools. */
@@ -98,35 +97,39 @@ export class MavenHttp {
    * saves most requests a dozen promises.
    */
   readonly handle = (exchange: Exchange): Promise<void> | undefined => {
-    const sent = this.#trySendLocal(exchange)
-    const pending = sent === NOT_LOCAL ? this.#dispatch(exchange) : sent
-    return pending?.then((denial) => {
+    return this.#respond(exchange)?.then((denial) => {
       if (denial !== undefined) refuse(exchange, denial)
     })
   }
 
   /**
-   * Fast path: sends a locally stored release file or its checksum. Returns `NOT_LOCAL` for
-   * everything else, including errors, which `#dispatch` then handles.
+   * Fast path: sends a locally stored release file or its checksum. Leaves everything else,
+   * including errors, to `#dispatch`.
    */
-  #trySendLocal(exchange: Exchange): SendResult | typeof NOT_LOCAL {
+  #respond(exchange: Exchange): SendResult {
     const { request, principal } = exchange
     const { repositories, reader } = this.#parts
-    if (!isReading(request)) return NOT_LOCAL
+    if (!isReading(request)) return this.#dispatch(exchange)
     const target = parseRequestUrl(request.url ?? '')
-    if (!target.ok || target.value.isDirectory) return NOT_LOCAL
+    if (!target.ok || target.value.isDirectory) return this.#dispatch(exchange)
     const { repository: name, path } = withCurrentName(target.value)
     const layout = parseLayout(path)
     const file = layout.kind === 'checksum' ? layout.target : layout
-    if (!isRelease(file)) return NOT_LOCAL
+    if (!isRelease(file)) return this.#dispatch(exchange)
     const repository = findReadableForFile(repositories, principal, name, file)
-    if (!repository.ok) return NOT_LOCAL
-    if (layout.kind !== 'checksum') {
-      const found = reader.cachedFile(repository.value, file, useOf(exchange))
-      return found === undefined ? NOT_LOCAL : this.#sender.file(exchange, found, path)
-    }
-    const sum = reader.cachedFile(repository.value, file)?.stored.record.sums[layout.algorithm]
-    return sum === undefined ? NOT_LOCAL : this.#sender.checksum(exchange, sum)
+    if (!repository.ok) return this.#dispatch(exchange)
+    const use = layout.kind === 'checksum' ? undefined : useOf(exchange)
+    const found = reader.cachedFile(repository.value, file, use)
+    return found instanceof Promise
+      ? found.then((loaded) => this.#sendLocal(exchange, layout, loaded))
+      : this.#sendLocal(exchange, layout, found)
+  }
+
+  #sendLocal(exchange: Exchange, layout: LayoutPath, found: LocalResult): SendResult {
+    if (found === undefined) return this.#dispatch(exchange)
+    if (layout.kind !== 'checksum') return this.#sender.file(exchange, found, layout.path)
+    const sum = found.stored.record.sums[layout.algorithm]
+    return sum === undefined ? this.#dispatch(exchange) : this.#sender.checksum(exchange, sum)
   }
 
   /** Handles any request. Sends the response, or returns an error for the caller to send. */

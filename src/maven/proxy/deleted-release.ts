@@ -28,7 +28,7 @@ export async function explainDeletion(
   for (const member of hostedOf(repository)) {
     const place = recordKeyOf(member.name, layout)
     if (member.versions === 'snapshot') continue
-    if (!isClaimed && !hasLocalRemovalNote(store, place)) continue
+    if (!isClaimed && !(await hasLocalRemovalNote(store, place))) continue
     if (!(await isInTrash(store, place))) continue
     const name = versionName(layout.artifactDirectory, layout.baseVersion)
     const restore = `aether trash restore ${shellWord(name)} --repository ${shellWord(member.name)}`

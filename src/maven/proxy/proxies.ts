@@ -120,7 +120,7 @@ export class Proxies {
    */
   async fetchForAge(proxy: ProxyRepository, pom: ArtifactPath): Promise<ProxyRepository> {
     const { store, repositories } = this.#parts
-    if (store.peekFile(placeOf(proxy, pom)) !== undefined) return proxy
+    if ((await store.localFile(placeOf(proxy, pom))) !== undefined) return proxy
     for (const each of repositories.proxies()) {
       const copy = await store.file(placeOf(each, pom))
       if (copy.ok && copy.value?.record.origin?.standsInFor?.includes(proxy.name)) return each

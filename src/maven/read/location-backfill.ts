@@ -86,7 +86,8 @@ export class LocationBackfill {
 
   async #indexDirectory(repository: string, directory: string): Promise<Result<unknown, Refusal>> {
     const { store, locations } = this.#parts
-    if (locations.peek(directory)?.includes(repository)) return ok(undefined)
+    const holders = await store.withoutBlocking(() => locations.peek(directory))
+    if (holders?.includes(repository)) return ok(undefined)
     for await (const files of streamVersions(store, repository, directory)) {
       if (!files.ok) return files
       const { version } = files.value

@@ -1,4 +1,5 @@
 import { ok, type Result } from '../../base/result.ts'
+import type { VersionMark } from '../model/file-fact.ts'
 import { type ArtifactPath, isRelease, type OtherPath } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { type Member, membersOf, type Repository } from '../repositories/repository.ts'
@@ -12,6 +13,8 @@ import type { ReaderParts } from './metadata-reader.ts'
 export type FilePath = ArtifactPath | OtherPath
 
 type MemberSearchParts = Pick<ReaderParts, 'store' | 'locations' | 'policy'>
+
+export type LocalResult = FoundFile | undefined
 
 type SearchResult = Result<FoundFile | undefined, Refusal>
 
@@ -30,8 +33,15 @@ export class MemberSearch {
     this.#parts = parts
   }
 
-  /** Returns the result of `find` if the local replica is enough to determine it. */
-  findLocal(repository: Repository, layout: FilePath): FoundFile | undefined {
+  /**
+   * Returns the result of `find` if the local replica is enough to determine it. The result is a
+   * promise only if the disk has to be read first.
+   */
+  findLocal(repository: Repository, layout: FilePath): LocalResult | Promise<LocalResult> {
+    return this.#parts.store.withoutBlocking(() => this.#findLocal(repository, layout))
+  }
+
+  #findLocal(repository: Repository, layout: FilePath): LocalResult {
     if (!isRelease(layout)) return undefined
     if (repository.type !== 'group') return this.#findLocalIn(repository, layout)
     const { locations } = this.#parts
@@ -52,7 +62,7 @@ export class MemberSearch {
    * from quarantined files and copies that the download policy restricts.
    */
   async find(repository: Repository, layout: FilePath): Promise<SearchResult> {
-    const local = this.findLocal(repository, layout)
+    const local = await this.findLocal(repository, layout)
     if (local !== undefined) return ok(local)
     const members = membersOf(repository)
     const likely = await this.#likelyMembers(members, layout)
@@ -86,23 +96,24 @@ export class MemberSearch {
     layout: FilePath,
   ): Promise<Result<readonly Member[], Refusal>> {
     if (members.length < 2 || !isRelease(layout)) return ok(members)
-    const { locations } = this.#parts
-    const cached = locations.peek(layout.artifactDirectory)
+    const { store, locations } = this.#parts
+    const cached = await store.withoutBlocking(() => locations.peek(layout.artifactDirectory))
     const holders =
       cached === undefined ? await locations.read(layout.artifactDirectory) : ok(cached)
     if (!holders.ok) return holders
-    return ok(members.filter(({ name }) => locations.mayHave(name, holders.value)))
+    const isLikely = ({ name }: Member) => locations.mayHave(name, holders.value)
+    return ok(await store.withoutBlocking(() => members.filter(isLikely)))
   }
 
   async #findIn(member: Member, layout: FilePath): Promise<SearchResult> {
-    const local = this.#findLocalIn(member, layout)
+    const { store } = this.#parts
+    const local = await store.withoutBlocking(() => this.#findLocalIn(member, layout))
     if (local !== undefined) return ok(local)
     const found = await this.#readRecord(member, layout)
     if (!found.ok || found.value === undefined) return found
     const { place, stored } = found.value
     if (found.value.isFinal || layout.kind !== 'artifact') return found
     // The local replica may not have the version's completion mark yet, so query the cluster.
-    const { store } = this.#parts
     const marked = await store.mark(place, layout.baseVersion)
     if (!marked.ok) return marked
     const isFileFinal = isFinal(stored.record, marked.value.mark, store.nowMs())
@@ -116,7 +127,9 @@ export class MemberSearch {
     const stored = found.value
     if (stored === undefined || isQuarantined(stored.record)) return ok(undefined)
     if (this.#parts.policy.restrictionOnCopy(layout, stored.record)) return ok(undefined)
-    const isFinal = this.#isFinal(place, layout, stored)
+    const isFinal = await this.#parts.store.withoutBlocking(() =>
+      this.#isFinal(place, layout, stored),
+    )
     return ok({ kind: 'stored', repository: member.name, place, stored, isFinal })
   }
 
@@ -129,8 +142,11 @@ export class MemberSearch {
     if (this.#finalFiles.has(stored)) return true
     if (isArtifact && layout.snapshot !== undefined) return true
     const { store } = this.#parts
-    const mark = isArtifact ? store.peekMark(place, layout.baseVersion) : undefined
-    if (!isFinal(stored.record, mark, store.nowMs())) return false
+    const isFinalWith = (mark?: VersionMark) => isFinal(stored.record, mark, store.nowMs())
+    // Most files are final without their mark, which saves a read.
+    const isFileFinal =
+      isFinalWith() || (isArtifact && isFinalWith(store.peekMark(place, layout.baseVersion)))
+    if (!isFileFinal) return false
     this.#finalFiles.add(stored)
     return true
   }

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { boundedMap } from '../../base/bounded-map.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { ChecksumAlgorithm } from '../model/checksum.ts'
 import {
@@ -15,8 +16,7 @@ import type { ArrivingFile } from '../proxy/index.ts'
 import { proxiesOf, type Repository } from '../repositories/repository.ts'
 import { readChecksum, type Source } from '../store/content.ts'
 import type { FoundFile } from '../store/found-file.ts'
-import type { StoredFile } from '../store/store.ts'
-import { type FilePath, MemberSearch } from './member-search.ts'
+import { type FilePath, type LocalResult, MemberSearch } from './member-search.ts'
 import {
   type Generated,
   MetadataReader,
@@ -28,10 +28,14 @@ import {
 /** The result if no member has the file. `layout` is the path to request from upstreams. */
 type Missing = { readonly kind: 'lacking'; readonly layout: FilePath }
 
+/** Limit on cached checksums, about 400 bytes each. It covers a few dozen projects. */
+const COMPUTED_CHECKSUMS_MAX = 8_192
+
 /** Reads files from repositories, and returns only those that `DownloadPolicy` allows. */
 export class Reader {
   readonly #parts: ReaderParts
-  readonly #computedChecksums = new WeakMap<StoredFile, ReadonlyMap<ChecksumAlgorithm, string>>()
+  /** By algorithm and SHA-256 of the content. */
+  readonly #computedChecksums = boundedMap<string, string>(COMPUTED_CHECKSUMS_MAX)
   readonly #metadata: MetadataReader
   readonly #members: MemberSearch
 
@@ -74,11 +78,22 @@ export class Reader {
   }
 
   /**
-   * Returns the result of `file` synchronously if this node can tell that the file is served. This
-   * fast path covers most requests: any complete release in the local replica.
+   * Returns the result of `file` if this node can tell that the file is served. This fast path
+   * covers most requests: any complete release in the local replica. It is synchronous unless the
+   * disk has to be read first.
    */
-  cachedFile(repository: Repository, layout: FilePath, use?: Use): FoundFile | undefined {
+  cachedFile(
+    repository: Repository,
+    layout: FilePath,
+    use?: Use,
+  ): LocalResult | Promise<LocalResult> {
     const found = this.#members.findLocal(repository, layout)
+    return found instanceof Promise
+      ? found.then((loaded) => this.#serveLocal(layout, loaded, use))
+      : this.#serveLocal(layout, found, use)
+  }
+
+  #serveLocal(layout: FilePath, found: LocalResult, use: Use | undefined): LocalResult {
     if (found === undefined) return undefined
     const judged = judgedFileOf(layout, found)
     if (this.#parts.policy.decide(judged).kind !== 'served') return undefined
@@ -220,21 +235,21 @@ export class Reader {
 
   /**
    * Returns a file's checksum. A checksum that is not in the record is computed from the file, and
-   * cached until the record changes.
+   * cached.
    */
   async #readOrComputeChecksum(
     found: FoundFile,
     algorithm: ChecksumAlgorithm,
   ): Promise<Result<string, Refusal>> {
     const { stored } = found
-    const computed = this.#computedChecksums.get(stored)
-    const existing = stored.record.sums[algorithm] ?? computed?.get(algorithm)
+    const key = `${algorithm} ${stored.record.sums.sha256}`
+    const existing = stored.record.sums[algorithm] ?? this.#computedChecksums.get(key)
     if (existing !== undefined) return ok(existing)
     const source = await this.source(found)
     if (!source.ok) return source
     const { blobs } = this.#parts.store
     const sum = await readChecksum(blobs, source.value, stored.record.sums, algorithm)
-    if (sum.ok) this.#computedChecksums.set(stored, new Map(computed).set(algorithm, sum.value))
+    if (sum.ok) this.#computedChecksums.set(key, sum.value)
     return sum
   }
 

@@ -3,6 +3,7 @@
  */
 
 import { decodeJson, encodeJson } from '../../base/json.ts'
+import { readLocal } from '../../base/peek.ts'
 import {
   type Condition,
   type MapOperation,
@@ -119,7 +120,7 @@ export class IndexWriter {
       const { space } = this.#parts
       const bucket = bucketOf(this.#key.artifactDirectory)
       // The write is conditional on the shard, so the first attempt may use a stale one.
-      const local = conflicts === 0 ? space.peek(bucket, sortKey) : undefined
+      const local = conflicts === 0 ? await readLocal(space, bucket, sortKey) : undefined
       const shard = local ? ok(local) : await space.get(bucket, sortKey)
       if (!shard.ok) return err(storeRefusal(shard.error))
       const value = withLines(shard.value?.value, this.#key, lines)

@@ -139,8 +139,10 @@ export class LocationIndex {
     walk: () => Promise<Result<unknown, Refusal>>,
   ): Promise<Result<unknown, Refusal>> {
     const { generation } = this
-    if (generation === undefined || this.isBackfilled(repository)) return ok(undefined)
-    const entry = new JsonEntry<string>(this.#parts.store, this.#space, repository, GENERATION_KEY)
+    const { store } = this.#parts
+    if (generation === undefined) return ok(undefined)
+    if (await store.withoutBlocking(() => this.isBackfilled(repository))) return ok(undefined)
+    const entry = new JsonEntry<string>(store, this.#space, repository, GENERATION_KEY)
     const stored = await entry.read()
     if (!stored.ok) return stored
     if (stored.value !== generation) {

@@ -3,6 +3,7 @@ import type { Clock } from '../../base/clock.ts'
 import { type DeletionClock, deletionClockOf } from '../../base/deletion-clock.ts'
 import { sha256 } from '../../base/hash.ts'
 import type { BlobReference, RequestId } from '../../base/ids.ts'
+import { readLocal, withoutBlocking } from '../../base/peek.ts'
 import type {
   BlobStore,
   Condition,
@@ -116,22 +117,31 @@ export class ArtifactStore {
     return ok(found.value === undefined ? undefined : this.decode(found.value))
   }
 
+  /** Runs a function that only peeks, such as `peekFile`. See `MapSpace.withoutBlocking`. */
+  withoutBlocking<T>(read: () => T): T | Promise<T> {
+    return withoutBlocking(this.artifacts, read)
+  }
+
+  /** Returns the result of `peekFile`, without blocking the process on the disk. */
+  async localFile(place: RecordKey): Promise<StoredFile | undefined> {
+    return await this.withoutBlocking(() => this.peekFile(place))
+  }
+
   /** Reads a record from the local replica, without contacting other nodes. It may be stale. */
   peekFile({ partitionKey, path }: RecordKey): StoredFile | undefined {
     const found = this.artifacts.peek(partitionKey, path)
     return found && this.decode(found)
   }
 
-  /**
-   * Reads a small file's bytes from the local replica. They match `stored` only if `peekFile`
-   * returns that record too, because one write stores both.
-   */
-  peekBody(place: RecordKey, stored: StoredFile): Uint8Array | undefined {
-    if (this.peekFile(place) !== stored) return undefined
-    const body = this.artifacts.peek(place.partitionKey, bodyKey(place.path))
-    if (body === undefined) return undefined
-    const isNewerThanRecord = compareWriteVersions(body.version, stored.version) > 0
-    return isNewerThanRecord ? undefined : body.value
+  /** Reads a small file's bytes from the local replica, if it has those of `stored`. */
+  peekBody({ partitionKey, path }: RecordKey, stored: StoredFile): Uint8Array | undefined {
+    const body = this.artifacts.peek(partitionKey, bodyKey(path))
+    if (body === undefined || compareWriteVersions(body.version, stored.version) > 0)
+      return undefined
+    if (isSameVersion(body.version, stored.version)) return body.value
+    // The record has changed since the body was written. A stale replica may have another body.
+    const record = this.artifacts.peek(partitionKey, path)
+    return record && isSameVersion(record.version, stored.version) ? body.value : undefined
   }
 
   decode(versioned: Versioned): StoredFile {
@@ -147,12 +157,9 @@ export class ArtifactStore {
   async readSource(place: RecordKey, stored: StoredFile): Promise<Result<Source, Refusal>> {
     const { record, version } = stored
     if (!record.inline) return ok({ kind: 'blob', digest: record.sums.sha256 })
-    const local = this.artifacts.peek(place.partitionKey, bodyKey(place.path))
-    // Usually the body has the record's write version, so the local record need not be read.
-    if (local && isSameVersion(local.version, version))
-      return ok({ kind: 'inline', bytes: local.value })
-    const localBody = this.peekBody(place, stored)
+    const localBody = await this.withoutBlocking(() => this.peekBody(place, stored))
     if (localBody !== undefined) return ok({ kind: 'inline', bytes: localBody })
+    const local = await readLocal(this.artifacts, place.partitionKey, bodyKey(place.path))
     // Bytes with the record's digest are right, however stale the replica is.
     if (local && hex(sha256(local.value)) === record.sums.sha256)
       return ok({ kind: 'inline', bytes: local.value })
@@ -256,7 +263,8 @@ export class ArtifactStore {
     partitionKey: string,
     { sortKey, value }: Pick<Entry, 'sortKey' | 'value'>,
   ): Promise<Result<boolean, Refusal>> {
-    const seemsAbsent = space.hasReplica?.(partitionKey) && !space.peek(partitionKey, sortKey)
+    const seemsAbsent =
+      space.hasReplica?.(partitionKey) && !(await readLocal(space, partitionKey, sortKey))
     if (!seemsAbsent) return ok(false)
     const written = await this.write(space, partitionKey, [
       { kind: 'put', sortKey, value, condition: 'absent' },

@@ -1,3 +1,4 @@
+import { readLocal } from '../../base/peek.ts'
 import type { MapOperation, Version, Written } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { SampledCache, type Weight } from '../../base/sampled-cache.ts'
@@ -120,7 +121,7 @@ export class ViewCache<Value> {
     const to = confirmed ? ok(confirmed) : await artifacts.version(partitionKey)
     if (!to.ok) return err(storeRefusal(to.error))
     if (isSameVersion(to.value, cached.version)) return ok(true)
-    const keys = artifacts.writtenBetween?.(partitionKey, from, to.value)
+    const keys = await this.#writtenBetween(partitionKey, from, to.value)
     if (keys === undefined) return ok(false)
     const relevantKeys = keys.filter((sortKey) => cached.view.dependsOn(sortKey))
     const found = await Promise.all(
@@ -145,11 +146,16 @@ export class ViewCache<Value> {
    */
   async #readEntry(partitionKey: PartitionKey, sortKey: string, confirmed: Version) {
     const { artifacts } = this.#store
-    const local = artifacts.peek(partitionKey, sortKey)
+    const local = await readLocal(artifacts, partitionKey, sortKey)
     if (local && isSameVersion(local.version, confirmed)) return ok(local)
-    const laterKeys = local && artifacts.writtenBetween?.(partitionKey, local.version, confirmed)
+    const laterKeys = local && (await this.#writtenBetween(partitionKey, local.version, confirmed))
     const isCurrent = laterKeys !== undefined && !laterKeys.includes(sortKey)
     return isCurrent ? ok(local) : artifacts.get(partitionKey, sortKey)
+  }
+
+  #writtenBetween(partitionKey: PartitionKey, from: Version, to: Version) {
+    const { artifacts } = this.#store
+    return this.#store.withoutBlocking(() => artifacts.writtenBetween?.(partitionKey, from, to))
   }
 
   #advance(cached: Cached<Value>, changes: readonly FactEntry[], version: Version): boolean {

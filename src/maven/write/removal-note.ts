@@ -53,13 +53,12 @@ export async function wasRemovedDeliberately(
 /**
  * Reports whether the local replica has a note for the file. The replica may be stale or absent.
  */
-export function hasLocalRemovalNote(
+export async function hasLocalRemovalNote(
   store: ArtifactStore,
   { partitionKey, path }: RecordKey,
-): boolean {
-  return [path, parentOf(path)].some((notePath) =>
-    store.artifacts.peek(partitionKey, keyOf(notePath)),
-  )
+): Promise<boolean> {
+  const hasNote = (notePath: string) => store.artifacts.peek(partitionKey, keyOf(notePath))
+  return await store.withoutBlocking(() => [path, parentOf(path)].some(hasNote))
 }
 
 /**

@@ -47,7 +47,7 @@ async function openGroup() {
     },
     backfill: () => new LocationBackfill({ ...node, pace }).run(new AbortController().signal),
     /** The member whose file is served without asking another node. */
-    atHand: (path = JAR) => node.reader.cachedFile(find('public'), parseLayout(path))?.repository,
+    atHand: async (path = JAR) => (await node.reader.cachedFile(find('public'), parseLayout(path)))?.repository,
     async read(path = JAR) {
       const found = await node.reader.file(find('public'), parseLayout(path))
       if (!found.ok) return found.error.kind
@@ -65,7 +65,7 @@ test.each(NAMES)('a complete release of the %s member is at hand', async (name) 
   const { deploy, backfill, atHand, state } = await openGroup()
   await backfill()
   await deploy(name)
-  expect(atHand()).toBe(name)
+  expect(await atHand()).toBe(name)
   expect(state.announced).toEqual([])
 })
 
@@ -74,7 +74,7 @@ test('an earlier member that gets the same path wins from then on', async () => 
   await backfill()
   await deploy('third')
   await deploy('second')
-  expect(atHand()).toBe('second')
+  expect(await atHand()).toBe('second')
   expect(await read()).toBe('from second')
 })
 
@@ -83,7 +83,7 @@ test('a later member serves the versions that an earlier one with the artifact l
   await backfill()
   await deploy('third')
   await deploy('first', 'com/acme/app/2.0/app-2.0.jar')
-  expect(atHand()).toBeUndefined()
+  expect(await atHand()).toBeUndefined()
   expect(await read()).toBe('from third')
 })
 
@@ -92,7 +92,7 @@ test('builds of a SNAPSHOT in an earlier member leave a release at hand', async 
   await deploy('first', 'com/acme/app/2.0-SNAPSHOT/app-2.0-20240102.030405-1.jar')
   await deploy('third')
   await backfill()
-  expect(atHand()).toBe('third')
+  expect(await atHand()).toBe('third')
 })
 
 test('a second repository gets no release of an artifact before all nodes are told', async () => {
@@ -115,7 +115,7 @@ test('a node whose replica lags goes by what it was told', async () => {
   await backfill()
   await deploy('third')
   node.locations.learn({ artifactDirectory: 'com/acme/app', repositories: ['third', 'first'] })
-  expect(atHand()).toBeUndefined()
+  expect(await atHand()).toBeUndefined()
 })
 
 test('files from before the index win until and after they are added to it', async () => {
@@ -126,11 +126,11 @@ test('files from before the index win until and after they are added to it', asy
   await forget()
   await deploy('third')
   await backfill()
-  expect([atHand(), await read()]).toEqual([undefined, 'from second'])
+  expect([await atHand(), await read()]).toEqual([undefined, 'from second'])
   state.generation = 'two'
-  expect([atHand(), await read()]).toEqual([undefined, 'from second'])
+  expect([await atHand(), await read()]).toEqual([undefined, 'from second'])
   await backfill()
-  expect([atHand(), await read()]).toEqual(['second', 'from second'])
+  expect([await atHand(), await read()]).toEqual(['second', 'from second'])
 })
 
 test('a file that the index has lost is still found', async () => {

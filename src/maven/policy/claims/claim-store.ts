@@ -1,4 +1,5 @@
 import { text } from '../../../base/bytes.ts'
+import { readLocal } from '../../../base/peek.ts'
 import type { DistributedMap, MapSpace } from '../../../base/port.ts'
 import { err, ok } from '../../../base/result.ts'
 import { scanPages } from '../../../base/scan.ts'
@@ -63,8 +64,8 @@ export class ClaimStore {
   }
 
   /** Reads an entry from the local replica, without contacting other nodes. It may be stale. */
-  peek({ name }: ClaimTarget): ClaimEntry | undefined {
-    const found = this.#space.peek(PARTITION_KEY, name)
+  async readLocal({ name }: ClaimTarget): Promise<ClaimEntry | undefined> {
+    const found = await readLocal(this.#space, PARTITION_KEY, name)
     return found && (JSON.parse(text(found.value)) as ClaimEntry)
   }
 

@@ -77,11 +77,9 @@ export class Claims {
     const targets = new Map(files.flatMap(targetsClaimedBy).map((target) => [target.name, target]))
     // The local replica is checked first, so a deploy with existing claims does not wait for the
     // claims partition. If it races with the removal of its claim, the deploy counts as earlier.
-    const unsettled = [...targets.values()].filter(
-      (target) => !isSettled(target, this.#parts.claimStore.peek(target)),
-    )
     const results = await Promise.all(
-      unsettled.map(async (target) => {
+      [...targets.values()].map(async (target) => {
+        if (isSettled(target, await this.#parts.claimStore.readLocal(target))) return ok(undefined)
         const created = await this.#tryCreate(target, cause)
         if (!created.ok || created.value) return created
         const stored = await this.#parts.claimStore.entry(target).read()

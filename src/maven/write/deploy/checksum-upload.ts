@@ -53,7 +53,7 @@ export class ChecksumUpload implements Upload {
     const places = await this.#findCandidateKeys(target)
     if (!places.ok) return places
     const [place, ...earlier] = places.value
-    const local = isFirstAttempt ? this.#parts.store.peekFile(place) : undefined
+    const local = isFirstAttempt ? await this.#parts.store.localFile(place) : undefined
     // The local record may be stale, so it is used only for a write that is conditional on it.
     if (local && this.#isFirstMatch(local.record, claimed)) {
       return this.#writeMatch(place, local, claimed)

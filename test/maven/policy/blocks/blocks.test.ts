@@ -33,7 +33,7 @@ test('a range blocks all files of its versions, and takes them out of the metada
   for (const name of ['a-2.0.jar', 'a-2.0.pom', 'notes.txt', 'a-2.0-never-deployed.jar']) {
     expect(await get(`g/a/2.0/${name}`)).toBe('blocked')
   }
-  expect(reader.cachedFile(repository, parseLayout('g/a/2.0/a-2.0.jar'))).toBeUndefined()
+  expect(await reader.cachedFile(repository, parseLayout('g/a/2.0/a-2.0.jar'))).toBeUndefined()
   expect(await jar('g:a:2.17.1')).toBe('jar of g:a:2.17.1')
   const xml = await get('g/a/maven-metadata.xml')
   expect(listed(xml)).toEqual(['1.9', '2.17.1'])
