@@ -26,6 +26,7 @@ import { Invitations } from './joining/invitations.ts'
 import { isLocalOnly } from './local-only.ts'
 import { consensusMeter, syncMeter } from './metrics/cluster-metrics.ts'
 import { NodeMetrics } from './metrics/metrics.ts'
+import { readMeter } from './metrics/read-metrics.ts'
 import { createAccess } from './node-access.ts'
 import { createHttpServer, mountApi, mountConsole, publicAddressOf } from './node-http.ts'
 import type { NodeOptions, NodeParts } from './node-parts.ts'
@@ -132,6 +133,7 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
     encryptionKeys: config.encryptionKeys,
     meter: consensusMeter(metrics.registry),
     onSynced: syncMeter(metrics.registry),
+    onRead: readMeter(metrics.registry),
     report,
   })
   try {

@@ -8,6 +8,7 @@ import { registerInstanceMetrics } from './metrics/instance-metrics.ts'
 import { registerLinkMetrics } from './metrics/link-metrics.ts'
 import type { NodeMetrics } from './metrics/metrics.ts'
 import { registerObjectStorageMetrics } from './metrics/object-storage-metrics.ts'
+import { registerCacheMetrics } from './metrics/read-metrics.ts'
 import { registerCopyMetrics, registerReplicationMetrics } from './metrics/replication-metrics.ts'
 import { RouteMetrics } from './metrics/route-metrics.ts'
 import { registerServiceMetrics } from './metrics/service-metrics.ts'
@@ -37,6 +38,7 @@ export function registerMetrics(
     dropped: cluster.dropped,
     partitions: cluster.partitions,
   })
+  registerCacheMetrics(registry, cluster.cache)
   registerCertificateMetrics(registry, () => services.certificateExpiries())
   registerClockMetrics(registry, cluster.clockStatus)
   registerReplicationMetrics(registry, () => cluster.health())
