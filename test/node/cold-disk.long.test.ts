@@ -1,0 +1,113 @@
+/** A node as a process, on a disk whose reads wait until the test releases them. */
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { concurrently } from '../../src/base/concurrently.ts'
+import { uploadsOf } from '../maven/module-deploy.ts'
+import { type Server, startServer, temporaryDirectory } from '../support/fixture/server.ts'
+import { canMountSlowDisk, type HeldRead, SlowDisk } from '../support/fixture/slow-disk.ts'
+import { seededBytes } from '../support/twin/random.ts'
+
+/** Enough for LevelDB's tables to be far larger than what the kernel reads ahead. */
+const MODULES = 300
+
+/** So slow that the node expects further slow reads for as long as it ever does. */
+const READ_MS = 50
+
+/** Every tenth jar is stored as a chunk, and the others in a value file. */
+const jarOf = (module: number) => seededBytes(module, module % 10 === 1 ? 100_000 : 30_000)
+const jarPath = (module: number, version = '1.0') =>
+  `com/acme/m${module}/${version}/m${module}-${version}.jar`
+
+let disk: SlowDisk
+let server: Server
+
+async function request(path: string, init?: RequestInit): Promise<Uint8Array> {
+  const response = await fetch(`${server.url}/repository/${path}`, init)
+  expect(response.ok, `${path}: ${response.status}`).toBe(true)
+  return response.bytes()
+}
+
+async function deploy(module: number, version: string): Promise<void> {
+  const jar = jarOf(module)
+  const uploads = uploadsOf({ groupId: 'com.acme', artifactId: `m${module}`, version, jar })
+  for (const [path, body] of uploads) await request(`releases/${path}`, { method: 'PUT', body })
+}
+
+async function download(module: number, version?: string): Promise<void> {
+  const bytes = await request(`public/${jarPath(module, version)}`)
+  expect(Buffer.compare(bytes, jarOf(module))).toBe(0)
+}
+
+/**
+ * Holds each read of `work` until a file from memory has been downloaded. Returns the folders of
+ * the data directory that were read.
+ */
+async function readWhileServing(work: () => Promise<unknown>): Promise<string[]> {
+  const held: HeldRead[] = []
+  let serving = Promise.resolve()
+  disk.onHeld = (read) => {
+    held.push(read)
+    serving = serving.then(async () => {
+      // That download would never end.
+      if (read.threadId !== server.pid) await download(0)
+      await disk.release()
+    })
+  }
+  await disk.hold()
+  await work().finally(() => disk.resume())
+  await serving
+  expect(held.filter(({ threadId }) => threadId === server.pid)).toEqual([])
+  return held.map(({ path }) => path.split('/')[2])
+}
+
+describe('a file in memory is served while the disk holds the reads', {
+  tags: ['ci'],
+  skip: !canMountSlowDisk,
+  shuffle: false,
+}, () => {
+  beforeAll(async () => {
+    disk = await SlowDisk.mount(temporaryDirectory())
+    const data = join(disk.directory, 'data')
+    server = await startServer({ data })
+    await concurrently(Array(MODULES).keys(), 16, (module) => deploy(module, '1.0'))
+    await server.stop()
+    // This start moves LevelDB's log into a table.
+    await (await startServer({ data })).stop()
+    await disk.evict()
+    server = await startServer({ data })
+    await disk.delay(READ_MS)
+    for (let count = 0; count < 5; count++) await download(0)
+    // The node learns from this read that its disk is slow.
+    await download(1)
+  }, 300_000)
+
+  afterAll(async () => {
+    await server?.kill()
+    await disk?.close()
+  })
+
+  test('of downloads', async () => {
+    const modules = [11, 21, 40, 80, 120, 160, 200, 240, 280]
+    const folders = await readWhileServing(async () => {
+      for (const module of modules) await download(module)
+    })
+    expect(folders).toEqual(expect.arrayContaining(['engine', 'values', 'chunks']))
+  })
+
+  test('of deploys', async () => {
+    await readWhileServing(async () => {
+      for (const module of [31, 60, 141, 220]) await deploy(module, '2.0')
+      await download(31, '2.0')
+    })
+  })
+
+  test('and the metrics show the slow reads and the hits of the cache', async () => {
+    const metrics = await (await fetch(`${server.url}/metrics`)).text()
+    const sampleOf = (series: string) => Number(metrics.split(`\n${series} `)[1]?.split('\n')[0])
+    const reads = 'aether_disk_read_duration_seconds'
+    const fastReads = sampleOf(`${reads}_bucket{le="0.03",thread="pool"}`)
+    expect(sampleOf(`${reads}_count{thread="pool"}`)).toBeGreaterThan(fastReads)
+    expect(sampleOf('aether_memory_cache_reads_total{result="hit"}')).toBeGreaterThan(0)
+    expect(sampleOf('aether_memory_cache_reads_total{result="miss"}')).toBeGreaterThan(9)
+  })
+})
