@@ -2,6 +2,7 @@
 const BENCHMARKS = {
   access: () => import('./access.ts'),
   archives: () => import('./archives.ts'),
+  'beyond-cache': () => import('./beyond-cache.ts'),
   builds: () => import('./builds.ts'),
   cache: () => import('./cache.ts'),
   'cache-links': () => import('./cache-links.ts'),
@@ -29,6 +30,7 @@ const BENCHMARKS = {
   rules: () => import('./rules.ts'),
   run: () => import('./instances.ts'),
   scale: () => import('./scale.ts'),
+  'slow-disk': () => import('./slow-disk.ts'),
   soak: () => import('./soak.ts'),
   stages: () => import('./stages.ts'),
   storage: () => import('./storage.ts'),

@@ -9,9 +9,10 @@ import type { Contender } from './server.ts'
 export async function startNexusRepository(options: {
   readonly core?: number
   readonly upstreamUrl?: string
-}): Promise<Contender> {
-  const { core, upstreamUrl } = options
-  const nexus = await startNexus({ isFullSpeed: true, core })
+  readonly data?: string
+}): Promise<Contender & { restart(): Promise<void> }> {
+  const { core, upstreamUrl, data } = options
+  const nexus = await startNexus({ isFullSpeed: true, core, data })
   await nexus.addHosted('releases')
   await nexus.addHosted('snapshots', { maven: { versionPolicy: 'SNAPSHOT' } })
   const members = ['releases', 'snapshots']
@@ -28,6 +29,7 @@ export async function startNexusRepository(options: {
     origin: nexus.url,
     process: { cpuMs: () => cpuMsOf(nexus.pid), assertAlive: () => process.kill(nexus.pid, 0) },
     discard: async () => {},
-    stop: nexus.stop,
+    restart: () => nexus.restart(),
+    stop: () => nexus.stop(),
   }
 }

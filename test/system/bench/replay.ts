@@ -67,6 +67,7 @@ const COMPARISONS = [
     bar: 0.4,
     requests: MANY_BUILDS,
   },
+  { name: 'released', title: 'against 0.7.0', ours: 'one', peer: 'released', bar: 1 },
   { name: 'nexus', title: 'against Nexus', ours: 'one', peer: 'nexus' },
   {
     name: 'nexus-small',
@@ -138,6 +139,7 @@ async function prepareSides(scratch: string, running: Running) {
     nginx: async () => nginx,
     'nginx-tls': async () => ({ ...nginx, origin: `https://127.0.0.1:${tlsPort}` }),
     one: () => startNode('one', setting),
+    released: () => startNode('released', setting, { isReleased: true }),
     'small-cache': () => startNode('small-cache', setting, { cacheBytesMax: SMALL_CACHE_BYTES }),
     tls: () => startNode('tls', setting, { hasTls: true }),
     rules: () => startNode('rules', setting, { hasAllRules: true }),

@@ -141,3 +141,17 @@ export function sendBy(agent: Agent) {
       outgoing.on('error', reject).end(body)
     })
 }
+
+/** Sends a GET, or a PUT if there is a body, and discards the response. Rejects unless it is 2xx. */
+export function drainBy(agent: Agent) {
+  return (url: string, body?: Buffer): Promise<void> =>
+    new Promise((resolve, reject) => {
+      const method = body === undefined ? 'GET' : 'PUT'
+      const outgoing = request(url, { method, agent }, (response) => {
+        if (response.statusCode >= 300)
+          reject(new Error(`${method} ${url}: ${response.statusCode}`))
+        response.on('error', reject).on('end', resolve).resume()
+      })
+      outgoing.on('error', reject).end(body)
+    })
+}

@@ -7,7 +7,7 @@ export type WrkOptions = {
   /** Who answers, for the person who reads that it failed. */
   readonly name: string
   /** One of our scripts; `args` are what it takes. */
-  readonly script: 'get' | 'paced' | 'put' | 'deploy' | 'value-put' | 'etcd-put'
+  readonly script: 'get' | 'paths' | 'paced' | 'put' | 'deploy' | 'value-put' | 'etcd-put'
   readonly args?: readonly string[]
   readonly url: string
   readonly headers?: Readonly<Record<string, string>>
