@@ -1,5 +1,6 @@
 /** A node as a process, on a disk whose reads wait until the test releases them. */
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { concurrently } from '../../src/base/concurrently.ts'
 import { uploadsOf } from '../maven/module-deploy.ts'
@@ -10,13 +11,14 @@ import { seededBytes } from '../support/twin/random.ts'
 /** Enough for LevelDB's tables to be far larger than what the kernel reads ahead. */
 const MODULES = 300
 
-/** So slow that the node expects further slow reads for as long as it ever does. */
+/** So slow that the node then expects slow reads for as long as it ever does. */
+const FIRST_READ_MS = 500
 const READ_MS = 50
+
+const READS = 'aether_disk_read_duration_seconds'
 
 /** Every tenth jar is stored as a chunk, and the others in a value file. */
 const jarOf = (module: number) => seededBytes(module, module % 10 === 1 ? 100_000 : 30_000)
-const jarPath = (module: number, version = '1.0') =>
-  `com/acme/m${module}/${version}/m${module}-${version}.jar`
 
 let disk: SlowDisk
 let server: Server
@@ -33,9 +35,31 @@ async function deploy(module: number, version: string): Promise<void> {
   for (const [path, body] of uploads) await request(`releases/${path}`, { method: 'PUT', body })
 }
 
-async function download(module: number, version?: string): Promise<void> {
-  const bytes = await request(`public/${jarPath(module, version)}`)
+async function download(module: number): Promise<void> {
+  const bytes = await request(`public/com/acme/m${module}/1.0/m${module}-1.0.jar`)
   expect(Buffer.compare(bytes, jarOf(module))).toBe(0)
+}
+
+async function metric(series: string): Promise<number> {
+  const metrics = await (await fetch(`${server.url}/metrics`)).text()
+  return Number(metrics.split(`\n${series} `)[1]?.split('\n')[0])
+}
+
+/** The jobs after a start read so much from the page cache that the disk would look fast. */
+async function untilJobsHaveRead(): Promise<void> {
+  const readsInOneSecond = async () => {
+    const before = await metric(`${READS}_count{thread="pool"}`)
+    await sleep(1_000)
+    return (await metric(`${READS}_count{thread="pool"}`)) - before
+  }
+  await expect.poll(readsInOneSecond, { timeout: 120_000 }).toBeLessThan(20)
+}
+
+/** Only a slow read tells the node that its disk is slow, so that read may block. */
+async function showSlowDisk(coldModule: number): Promise<void> {
+  await disk.delay(FIRST_READ_MS)
+  await download(coldModule)
+  await disk.delay(READ_MS)
 }
 
 /**
@@ -75,10 +99,8 @@ describe('a file in memory is served while the disk holds the reads', {
     await (await startServer({ data })).stop()
     await disk.evict()
     server = await startServer({ data })
-    await disk.delay(READ_MS)
     for (let count = 0; count < 5; count++) await download(0)
-    // The node learns from this read that its disk is slow.
-    await download(1)
+    await untilJobsHaveRead()
   }, 300_000)
 
   afterAll(async () => {
@@ -87,6 +109,7 @@ describe('a file in memory is served while the disk holds the reads', {
   })
 
   test('of downloads', async () => {
+    await showSlowDisk(1)
     const modules = [11, 21, 40, 80, 120, 160, 200, 240, 280]
     const folders = await readWhileServing(async () => {
       for (const module of modules) await download(module)
@@ -95,19 +118,18 @@ describe('a file in memory is served while the disk holds the reads', {
   })
 
   test('of deploys', async () => {
-    await readWhileServing(async () => {
+    await showSlowDisk(51)
+    const folders = await readWhileServing(async () => {
       for (const module of [31, 60, 141, 220]) await deploy(module, '2.0')
-      await download(31, '2.0')
+      await download(31)
     })
+    expect(folders).not.toEqual([])
   })
 
   test('and the metrics show the slow reads and the hits of the cache', async () => {
-    const metrics = await (await fetch(`${server.url}/metrics`)).text()
-    const sampleOf = (series: string) => Number(metrics.split(`\n${series} `)[1]?.split('\n')[0])
-    const reads = 'aether_disk_read_duration_seconds'
-    const fastReads = sampleOf(`${reads}_bucket{le="0.03",thread="pool"}`)
-    expect(sampleOf(`${reads}_count{thread="pool"}`)).toBeGreaterThan(fastReads)
-    expect(sampleOf('aether_memory_cache_reads_total{result="hit"}')).toBeGreaterThan(0)
-    expect(sampleOf('aether_memory_cache_reads_total{result="miss"}')).toBeGreaterThan(9)
+    const fastReads = await metric(`${READS}_bucket{le="0.03",thread="pool"}`)
+    expect(await metric(`${READS}_count{thread="pool"}`)).toBeGreaterThan(fastReads + 9)
+    expect(await metric('aether_memory_cache_reads_total{result="hit"}')).toBeGreaterThan(0)
+    expect(await metric('aether_memory_cache_reads_total{result="miss"}')).toBeGreaterThan(9)
   })
 })

@@ -47,7 +47,8 @@ async function openGroup() {
     },
     backfill: () => new LocationBackfill({ ...node, pace }).run(new AbortController().signal),
     /** The member whose file is served without asking another node. */
-    atHand: async (path = JAR) => (await node.reader.cachedFile(find('public'), parseLayout(path)))?.repository,
+    atHand: async (path = JAR) =>
+      (await node.reader.cachedFile(find('public'), parseLayout(path)))?.repository,
     async read(path = JAR) {
       const found = await node.reader.file(find('public'), parseLayout(path))
       if (!found.ok) return found.error.kind
