@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- beyond-cache`: 16 clients download the POMs, and then the jars, of 3,000 proxied
  * libraries through `public` with a token. The files take a hundred times the node's memory cache,
- * and come from the page cache, as those of nginx do. Takes three minutes.
+ * and come from the page cache, as those of nginx and of 0.7.0 do. Takes six minutes.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { Agent } from 'node:http'
@@ -23,7 +23,8 @@ const LIBRARIES = 3_000
 const CACHE_BYTES = 8 * 1_024 ** 2
 const CLIENTS = 16
 const PAIRS = flags.quick ? 3 : 7
-const RUN_S = 3
+const RUN_S = 2
+const WARM_UP_RUNS = 5
 const BARS: Record<Kind, number> = { pom: 0.3, jar: 0.5 }
 
 process.exitCode = await runBench({
@@ -40,36 +41,54 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   const upstreamUrl = `${nginx.origin}/repository/public`
   const setting = { scratch, running, upstreamUrl, nodeFlags: flags['node-flag'], requests: [] }
   const node = await startNode('node', setting, { cacheBytesMax: CACHE_BYTES })
+  const released = await startNode('released', setting, {
+    cacheBytesMax: CACHE_BYTES,
+    isReleased: true,
+  })
   const download = drainBy(new Agent({ keepAlive: true }))
-  const rows = []
-  for (const [kind, bar] of Object.entries(BARS)) {
-    const paths = writeLibraries(repository, kind as Kind, LIBRARIES)
-    await concurrently(paths, 8, (path) => download(`${node.origin}/repository/public/${path}`))
-    const list = join(scratch, kind)
-    writeFileSync(list, `${paths.join('\n')}\n`)
-    await untilQuiet(node)
-    await rateOf(node, list, 2 * RUN_S)
-    const pairs = await alternate(
-      PAIRS,
-      () => rateOf(node, list, RUN_S),
-      () => rateOf(nginx, list, RUN_S),
-    )
-    const ratio = spreadOf(pairs.map(({ ours, theirs }) => ours / theirs))
-    rows.push({ kind, bar, pairs, ratio, passed: asPrinted(ratio) >= bar })
+  const kinds = Object.keys(BARS) as Kind[]
+  for (const kind of kinds) {
+    const paths = writeLibraries(repository, kind, LIBRARIES)
+    writeFileSync(join(scratch, kind), `${paths.join('\n')}\n`)
+    for (const { origin } of [node, released]) {
+      await concurrently(paths, 8, (path) => download(`${origin}/repository/public/${path}`))
+    }
   }
-  const cells = rows.map(({ kind, bar, pairs, ratio, passed }) => [
-    kind,
+  const rows = []
+  for (const kind of kinds) {
+    const measureOn = (side: Side) => () => rateOf(side, join(scratch, kind))
+    for (const side of [node, released]) {
+      await untilQuiet(side)
+      for (let run = 0; run < WARM_UP_RUNS; run++) await measureOn(side)()
+    }
+    for (const [peer, side, bar] of [
+      ['nginx', nginx, BARS[kind]],
+      ['0.7.0', released, 1],
+    ] as const) {
+      const pairs = await alternate(PAIRS, measureOn(node), measureOn(side))
+      const ratio = spreadOf(pairs.map(({ ours, theirs }) => ours / theirs))
+      rows.push({
+        title: `${kind}, against ${peer}`,
+        bar,
+        pairs,
+        ratio,
+        passed: asPrinted(ratio) >= bar,
+      })
+    }
+  }
+  const cells = rows.map(({ title, bar, pairs, ratio, passed }) => [
+    title,
     round(spreadOf(pairs.map(({ ours }) => ours)).median),
     round(spreadOf(pairs.map(({ theirs }) => theirs)).median),
     ratioText(ratio),
     `≥ ${times(bar)}`,
     verdict(passed),
   ])
-  const text = `\n${table(['', 'each second', 'nginx', 'ratio', 'bar', ''], cells)}\n`
+  const text = `\n${table(['', 'each second', 'peer', 'ratio', 'bar', ''], cells)}\n`
   return { passed: rows.every(({ passed }) => passed), text, report: { rows } }
 }
 
-async function rateOf({ name, origin, token = '' }: Side, list: string, durationS: number) {
+async function rateOf({ name, origin, token = '' }: Side, list: string) {
   const { requests, durationUs } = await startWrk({
     name,
     script: 'paths',
@@ -77,7 +96,7 @@ async function rateOf({ name, origin, token = '' }: Side, list: string, duration
     url: `${origin}/repository/public/`,
     headers: { Authorization: `Basic ${btoa(`ci:${token}`)}` },
     connections: CLIENTS,
-    durationS,
+    durationS: RUN_S,
   }).totals
   return (1e6 * requests) / durationUs
 }

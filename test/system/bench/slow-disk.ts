@@ -2,7 +2,7 @@
  * `npm run bench -- slow-disk`: a node and Nexus on a disk on which each read that misses the page
  * cache, and the first open of each file, takes 2 ms. In each round the server restarts, and the
  * page cache is emptied before each load. Meanwhile one client requests a file that is in memory.
- * Needs root. Takes 15 minutes, or 3 with `--alone`, which leaves Nexus out.
+ * Needs root. Takes 20 minutes, or 5 with `--alone`, which leaves Nexus out.
  */
 import { mkdirSync } from 'node:fs'
 import { Agent } from 'node:http'
