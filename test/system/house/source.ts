@@ -128,13 +128,20 @@ const DECLARATIONS = new Set([
 /** Below these keys there are types, which vanish. */
 const TYPE_KEYS = new Set(['typeAnnotation', 'typeArguments', 'typeParameters', 'returnType'])
 
+/** Uses plain loops, because it runs for millions of nodes. */
 function childrenOf(node: Node): [string, Node][] {
-  return Object.entries(node).flatMap(([key, value]) =>
-    (Array.isArray(value) ? value : [value]).filter(isNode).map((child): [string, Node] => {
-      const isLabel = (key === 'property' || key === 'key') && node['computed'] !== true
-      return [key, isLabel && child.type === 'Identifier' ? { ...child, type: 'Label' } : child]
-    }),
-  )
+  const children: [string, Node][] = []
+  for (const key in node) {
+    const value = node[key]
+    if (typeof value !== 'object' || value === null) continue
+    const isLabel = (key === 'property' || key === 'key') && node['computed'] !== true
+    for (const child of Array.isArray(value) ? value : [value]) {
+      if (!isNode(child)) continue
+      const isName = isLabel && child.type === 'Identifier'
+      children.push([key, isName ? { ...child, type: 'Label' } : child])
+    }
+  }
+  return children
 }
 
 function isNode(value: unknown): value is Node {
