@@ -10,7 +10,6 @@ import type { BlobStore, ControlStore, DistributedMap } from '../base/port.ts'
 import { systemClock, systemJobs } from '../base/system-clock.driver.ts'
 import { errorMessage } from '../base/text.ts'
 import { ChunkCache } from '../storage/chunk-cache.disk.ts'
-import { localDisk } from '../storage/disk.ts'
 import { DiskWatch } from '../storage/disk-watch.disk.ts'
 import { BlobCache, type Disk } from '../storage/index.ts'
 import type { ReadMeter } from '../storage/reads.disk.ts'
@@ -190,7 +189,7 @@ async function openOnStorage(
   const { chunks } = storage
   const { directory, peering, report } = options
   const { self } = namesOf(peering)
-  const externalStore = await openExternalStore(storage, options)
+  const externalStore = await openExternalStore(storage, disk, options)
   const keyring = new Keyring(options.encryptionKeys)
   const member = await openMember(storage, disk, keyring, options)
   try {
@@ -306,12 +305,13 @@ function watchReplicas(self: NodeId, member: ClusterMember, map: ReplicatedMap):
 
 async function openExternalStore(
   { space }: Storage,
+  disk: Disk,
   { directory, objectStorage, peering }: ClusterOptions,
 ): Promise<ExternalStore | undefined> {
   if (objectStorage === undefined) return undefined
   const { store, cacheBytesMax: bytesMax, isMovingBack, requireOutside } = objectStorage
   const cache = await ChunkCache.open({
-    disk: localDisk,
+    disk,
     directory: `${directory}/chunk-cache`,
     space,
     bytesMax,
