@@ -70,6 +70,9 @@ const SNAPSHOTS_MAX = 64
 /** Idle time after which a snapshot is released. An open snapshot keeps deleted values on disk. */
 const SNAPSHOT_IDLE_MS = 60_000
 
+/** Records that are prefetched for a cursor. It needs more only after many purges in a row. */
+const CURSOR_RECORDS = 4
+
 /** Number of bytes of a record's SHA-256 that form its cursor. */
 const CURSOR_BYTES = 16
 
@@ -168,21 +171,21 @@ export class PartitionExport {
     for (const id of this.#openExports.keys()) this.#release(id)
   }
 
-  /** Loads the retained records, and the entries that an incremental export would read. */
+  /** Loads the records that a cursor needs, and what an incremental export would read. */
   async #prefetch(partition: PartitionId, query?: ExportQuery): Promise<void> {
     const { host, engine } = this.#parts
     const { seq } = (await host.replica(partition)).version()
-    const prefetching = engine.prefetch(recordKeys(partition, 0, seq, RECORDS_RETAINED))
+    const afterSeq = query?.since === undefined ? Math.max(0, seq - CURSOR_RECORDS) : 0
+    const prefetching = engine.prefetch(recordKeys(partition, afterSeq, seq, RECORDS_RETAINED))
     await prefetching
     if (prefetching === undefined || query?.since === undefined || this.#isClosed) return
     const keys: Uint8Array[] = []
     for (const { record, cursor } of this.#readRecords(partition, seq)) {
-      if (cursor === query.since) break
+      if (cursor === query.since) return await engine.prefetch(keys)
       if (!isWanted(record.space, query)) continue
       const prefix = entryPrefix(partition, record.space, record.partitionKey)
       keys.push(...record.sortKeys.map((sortKey) => entryKey(prefix, sortKey)))
     }
-    await engine.prefetch(keys)
   }
 
   /** Calls `read` with the engine's last version, and resolves once that state is committed. */
