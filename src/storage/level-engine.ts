@@ -255,6 +255,8 @@ class LevelEngine implements Engine {
       const keys = operations.map(({ key }) => key)
       const prefetching = this.#store.prefetch(keys, { isForWrite: true })
       const isAdmitted = await this.#space.admit(sizeBytes, spaceKindOf(operations))
+      // Other reads can wait until the large values are synced, but those of moves come first.
+      if (operations.some(({ kind }) => kind === 'move')) await prefetching
       const sealed = isAdmitted ? await this.#seal(this.#resolveMoves(operations)) : NO_SPACE
       if (prefetching !== undefined) await prefetching
       if (!sealed.ok) {
