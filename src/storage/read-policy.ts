@@ -30,13 +30,7 @@ const POOLED_READS_AT_START = 1_000
  * cache. After a slow read they go to the thread pool, until many were fast again.
  */
 export class ReadPolicy {
-  readonly #mayHaveReadDisk: () => boolean
   #pooledReadsLeft = POOLED_READS_AT_START
-
-  /** A slow read is ignored if `mayHaveReadDisk` then returns false. */
-  constructor(mayHaveReadDisk: () => boolean = () => true) {
-    this.#mayHaveReadDisk = mayHaveReadDisk
-  }
 
   get mayBlock(): boolean {
     return this.#pooledReadsLeft === 0
@@ -54,7 +48,6 @@ export class ReadPolicy {
   }
 
   #add(reads: number): void {
-    if (!this.#mayHaveReadDisk()) return
     this.#pooledReadsLeft = Math.min(this.#pooledReadsLeft + Math.ceil(reads), POOLED_READS_MAX)
   }
 }

@@ -1,7 +1,7 @@
 import { Semaphore } from '../base/semaphore.ts'
 import { ReadPolicy } from './read-policy.ts'
 
-/** Receives the duration of each read, and the kind of thread that waited for it. */
+/** Receives the duration of each read from the disk, and the kind of thread that waited for it. */
 export type ReadMeter = (thread: 'main' | 'pool', durationMs: number) => void
 
 export type DiskReadsOptions = {
@@ -18,16 +18,18 @@ const POOL_THREADS = Number(process.env['UV_THREADPOOL_SIZE']) || 4
 /** Limit on the reads in flight. The other threads stay free for commits and syncs. */
 export const READS_IN_FLIGHT_MAX = Math.max(1, Math.floor((POOL_THREADS * 5) / 8))
 
+/** Faster reads come from memory. */
+const DISK_READ_MS_MIN = 0.1
+
 /** Runs and times the reads of a data directory, including those that open a file. */
 export class DiskReads {
   readonly #options: DiskReadsOptions
-  readonly #policy: ReadPolicy
+  readonly #policy = new ReadPolicy()
   /** The queue needs no limit of its own: each request or job waits for a few reads at most. */
   readonly #permits = new Semaphore(READS_IN_FLIGHT_MAX, Number.POSITIVE_INFINITY)
 
   constructor(options: DiskReadsOptions = {}) {
     this.#options = options
-    this.#policy = new ReadPolicy(options.mayHaveReadDisk)
   }
 
   /** Whether recent reads were so fast that the next one should use `blocking`. */
@@ -40,6 +42,7 @@ export class DiskReads {
     const startMs = performance.now()
     const value = read()
     const durationMs = performance.now() - startMs
+    if (!this.#wasFromDisk(durationMs)) return value
     this.#policy.recordBlocking(durationMs, sizeBytes)
     this.#options.meter?.('main', durationMs)
     return value
@@ -57,9 +60,16 @@ export class DiskReads {
     const reading = read()
     this.#options.watch?.(reading)
     const value = await reading
+    const durationMs = performance.now() - startMs
+    const wasFromDisk = this.#wasFromDisk(durationMs)
     // A busy event loop delays the result too. Only its idle time is certainly due to the read.
-    this.#policy.recordPooled(performance.nodeTiming.idleTime - startIdleMs, sizeBytes)
-    this.#options.meter?.('pool', performance.now() - startMs)
+    const waitedMs = wasFromDisk ? performance.nodeTiming.idleTime - startIdleMs : 0
+    this.#policy.recordPooled(waitedMs, sizeBytes)
+    if (wasFromDisk) this.#options.meter?.('pool', durationMs)
     return value
+  }
+
+  #wasFromDisk(durationMs: number): boolean {
+    return durationMs >= DISK_READ_MS_MIN && (this.#options.mayHaveReadDisk?.() ?? true)
   }
 }

@@ -33,13 +33,6 @@ describe('the read policy', () => {
     expect(pooledReads(policy)).toBe(read.expected)
   })
 
-  test('ignores a slow read that has not used the disk', () => {
-    const policy = new ReadPolicy(() => false)
-    pooledReads(policy)
-    policy.recordBlocking(50, 0)
-    expect(policy.mayBlock).toBe(true)
-  })
-
   test.each([
     { slowOneIn: 4, mayBlock: false },
     { slowOneIn: 50, mayBlock: true },
@@ -51,6 +44,18 @@ describe('the read policy', () => {
     expect(policy.mayBlock).toBe(load.mayBlock)
   })
 })
+
+test.each([true, false])(
+  'a slow read counts only if it may have read the disk: %s',
+  async (may) => {
+    const meter = vi.fn()
+    const reads = new DiskReads({ meter, mayHaveReadDisk: () => may })
+    while (!reads.mayBlock) await reads.pooled(async () => {})
+    meter.mockClear()
+    reads.blocking(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2))
+    expect([reads.mayBlock, meter.mock.calls.length]).toEqual(may ? [false, 1] : [true, 0])
+  },
+)
 
 test('reads in flight are bounded, and the read of a commit does not queue', async () => {
   const reads = new DiskReads()
