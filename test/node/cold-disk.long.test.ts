@@ -1,7 +1,7 @@
 /** A node as a process, on a disk whose reads wait until the test releases them. */
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { concurrently } from '../../src/base/concurrently.ts'
 import { uploadsOf } from '../maven/module-deploy.ts'
 import { type Server, startServer, temporaryDirectory } from '../support/fixture/server.ts'
@@ -21,6 +21,7 @@ const READS = 'aether_disk_read_duration_seconds'
 const jarOf = (module: number) => seededBytes(module, module % 10 === 1 ? 100_000 : 30_000)
 
 let disk: SlowDisk
+let data: string
 let server: Server
 
 async function request(path: string, init?: RequestInit): Promise<Uint8Array> {
@@ -55,13 +56,6 @@ async function untilJobsHaveRead(): Promise<void> {
   await expect.poll(readsInOneSecond, { timeout: 120_000 }).toBeLessThan(20)
 }
 
-/** Only a slow read tells the node that its disk is slow, so that read may block. */
-async function showSlowDisk(coldModule: number): Promise<void> {
-  await disk.delay(FIRST_READ_MS)
-  await download(coldModule)
-  await disk.delay(READ_MS)
-}
-
 /**
  * Holds each read of `work` until a file from memory has been downloaded. Returns the folders of
  * the data directory that were read.
@@ -87,49 +81,51 @@ async function readWhileServing(work: () => Promise<unknown>): Promise<string[]>
 describe('a file in memory is served while the disk holds the reads', {
   tags: ['ci'],
   skip: !canMountSlowDisk,
-  shuffle: false,
 }, () => {
   beforeAll(async () => {
     disk = await SlowDisk.mount(temporaryDirectory())
-    const data = join(disk.directory, 'data')
+    data = join(disk.directory, 'data')
     server = await startServer({ data })
     await concurrently(Array(MODULES).keys(), 16, (module) => deploy(module, '1.0'))
     await server.stop()
     // This start moves LevelDB's log into a table.
     await (await startServer({ data })).stop()
+  }, 300_000)
+
+  beforeEach(async () => {
     await disk.evict()
     server = await startServer({ data })
     for (let count = 0; count < 5; count++) await download(0)
     await untilJobsHaveRead()
+    // Only a slow read tells the node that its disk is slow, so this read may block.
+    await disk.delay(FIRST_READ_MS)
+    await download(1)
+    await disk.delay(READ_MS)
   }, 300_000)
 
-  afterAll(async () => {
-    await server?.kill()
-    await disk?.close()
+  afterEach(async () => {
+    await disk.delay(0)
+    await server.kill()
   })
 
-  test('of downloads', async () => {
-    await showSlowDisk(1)
+  afterAll(() => disk?.close())
+
+  test('of downloads, which the metrics show', async () => {
     const modules = [11, 21, 40, 80, 120, 160, 200, 240, 280]
     const folders = await readWhileServing(async () => {
       for (const module of modules) await download(module)
     })
     expect(folders).toEqual(expect.arrayContaining(['engine', 'values', 'chunks']))
-  })
-
-  test('of deploys', async () => {
-    await showSlowDisk(51)
-    const folders = await readWhileServing(async () => {
-      for (const module of [31, 60, 141, 220]) await deploy(module, '2.0')
-      await download(31)
-    })
-    expect(folders).not.toEqual([])
-  })
-
-  test('and the metrics show the slow reads and the hits of the cache', async () => {
     const fastReads = await metric(`${READS}_bucket{le="0.03",thread="pool"}`)
     expect(await metric(`${READS}_count{thread="pool"}`)).toBeGreaterThan(fastReads + 9)
     expect(await metric('aether_memory_cache_reads_total{result="hit"}')).toBeGreaterThan(0)
     expect(await metric('aether_memory_cache_reads_total{result="miss"}')).toBeGreaterThan(9)
+  })
+
+  test('of deploys', async () => {
+    const folders = await readWhileServing(async () => {
+      for (const module of [31, 60, 141, 220]) await deploy(module, '2.0')
+    })
+    expect(folders).toContain('engine')
   })
 })
