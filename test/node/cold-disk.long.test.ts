@@ -1,14 +1,27 @@
 /** A node as a process, on a disk whose reads wait until the test releases them. */
-import { join } from 'node:path'
+import { hash } from 'node:crypto'
+import { mkdir } from 'node:fs/promises'
+import { extname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import {
+  afterAll,
+  afterEach,
+  beforeAll,
+  beforeEach,
+  describe,
+  expect,
+  onTestFinished,
+  test,
+} from 'vitest'
+import { utf8 } from '../../src/base/bytes.ts'
 import { concurrently } from '../../src/base/concurrently.ts'
+import { openLevelStore } from '../../src/storage/level.disk.ts'
 import { uploadsOf } from '../maven/module-deploy.ts'
 import { type Server, startServer, temporaryDirectory } from '../support/fixture/server.ts'
 import { canMountSlowDisk, type HeldRead, SlowDisk } from '../support/fixture/slow-disk.ts'
 import { seededBytes } from '../support/twin/random.ts'
 
-/** Enough for LevelDB's tables to be far larger than what the kernel reads ahead. */
+/** Enough for the value file to be far larger than what the kernel reads ahead. */
 const MODULES = 300
 
 /** So slow that the node then expects slow reads for as long as it ever does. */
@@ -19,6 +32,7 @@ const READS = 'aether_disk_read_duration_seconds'
 
 /** Every tenth jar is stored as a chunk, and the others in a value file. */
 const jarOf = (module: number) => seededBytes(module, module % 10 === 1 ? 100_000 : 30_000)
+const jarPathOf = (module: number) => `com/acme/m${module}/1.0/m${module}-1.0.jar`
 
 let disk: SlowDisk
 let data: string
@@ -37,7 +51,7 @@ async function deploy(module: number, version: string): Promise<void> {
 }
 
 async function download(module: number): Promise<void> {
-  const bytes = await request(`public/com/acme/m${module}/1.0/m${module}-1.0.jar`)
+  const bytes = await request(`public/${jarPathOf(module)}`)
   expect(Buffer.compare(bytes, jarOf(module))).toBe(0)
 }
 
@@ -115,7 +129,7 @@ describe('a file in memory is served while the disk holds the reads', {
     const folders = await readWhileServing(async () => {
       for (const module of modules) await download(module)
     })
-    expect(folders).toEqual(expect.arrayContaining(['engine', 'values', 'chunks']))
+    expect(folders).toEqual(expect.arrayContaining(['values', 'chunks']))
     const fastReads = await metric(`${READS}_bucket{le="0.03",thread="pool"}`)
     expect(await metric(`${READS}_count{thread="pool"}`)).toBeGreaterThan(fastReads + 9)
     expect(await metric('aether_memory_cache_reads_total{result="hit"}')).toBeGreaterThan(0)
@@ -124,8 +138,50 @@ describe('a file in memory is served while the disk holds the reads', {
 
   test('of deploys', async () => {
     const folders = await readWhileServing(async () => {
-      for (const module of [31, 60, 141, 220]) await deploy(module, '2.0')
+      for (const module of [31, 60, 141, 220]) {
+        await deploy(module, '2.0')
+        // The node has to read the jar to check this.
+        const body = hash('sha512', jarOf(module))
+        await request(`releases/${jarPathOf(module)}.sha512`, { method: 'PUT', body })
+      }
     })
-    expect(folders).toContain('engine')
+    expect(folders).toContain('values')
   })
+})
+
+// A node's jobs read all tables of so small a repository at its start, so this uses the store alone.
+test("LevelDB's tables are read in the pool, and a following get needs no disk", {
+  tags: ['ci'],
+  skip: !canMountSlowDisk,
+}, async () => {
+  const slowDisk = await SlowDisk.mount(temporaryDirectory())
+  onTestFinished(() => slowDisk.close())
+  const directory = join(slowDisk.directory, 'engine')
+  await mkdir(directory)
+  const puts = Array.from({ length: 10_000 }, (_, n) => {
+    return { kind: 'put', key: utf8(`k${n}`), value: seededBytes(n, 500) } as const
+  })
+  const writer = await openLevelStore(directory)
+  await writer.write(puts, { sync: true })
+  await writer.compact(utf8('a'), utf8('z'))
+  await writer.close()
+  const store = await openLevelStore(directory)
+  await slowDisk.evict()
+  const held: HeldRead[] = []
+  slowDisk.onHeld = (read) => {
+    held.push(read)
+    void slowDisk.release()
+  }
+  const { key, value } = puts[5_000]
+  await slowDisk.hold()
+  await store.prefetch([key])
+  await slowDisk.resume()
+  expect(held.map(({ path }) => extname(path))).toContain('.ldb')
+
+  await slowDisk.delay(10_000)
+  const startMs = performance.now()
+  expect(Buffer.compare(store.get(key), value)).toBe(0)
+  expect(performance.now() - startMs).toBeLessThan(10_000)
+  await slowDisk.delay(0)
+  await store.close()
 })
