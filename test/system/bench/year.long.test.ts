@@ -16,6 +16,9 @@ const MONTHS = 3
 /** LevelDB keeps up to two logs of 8 MiB, whatever the content. */
 const DISK_BYTES_FIXED = 16 * 2 ** 20
 
+/** Each month waits until the node is idle, which takes minutes on a busy machine. */
+const PATIENCE = { timeout: 10 * 60_000 }
+
 // The benchmark's nodes inherit the environment, and would reject the test run's variables.
 beforeAll(() => {
   const clean = cleanEnvironment()
@@ -25,7 +28,7 @@ beforeAll(() => {
 test.concurrent.for([
   ['default settings', false],
   ['retention rules', true],
-])('a node with %s costs no more than its content', async ([, hasRules], context) => {
+])('a node with %s costs no more than its content', PATIENCE, async ([, hasRules], context) => {
   const { expect, onTestFinished } = context
   const directory = mkdtempSync(join(tmpdir(), 'aether-year-'))
   const year = await Year.begin({ directory, size: SIZE, hasRules })
