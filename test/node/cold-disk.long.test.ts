@@ -60,6 +60,12 @@ async function metric(series: string): Promise<number> {
   return Number(metrics.split(`\n${series} `)[1]?.split('\n')[0])
 }
 
+async function isIndexed(): Promise<boolean> {
+  const response = await fetch(`${server.url}/api/v1/affected?target=no:library`)
+  const { coverage, isIndexing } = await response.json()
+  return !isIndexing && coverage.notIndexed === 0
+}
+
 /** The jobs after a start read so much from the page cache that the disk would look fast. */
 async function untilJobsHaveRead(): Promise<void> {
   const readsInOneSecond = async () => {
@@ -101,16 +107,19 @@ describe('a file in memory is served while the disk holds the reads', {
     data = join(disk.directory, 'data')
     server = await startServer({ data })
     await concurrently(Array(MODULES).keys(), 16, (module) => deploy(module, '1.0'))
+    // Otherwise the next start indexes the jars, and so has them in memory.
+    while (!(await isIndexed())) await sleep(1_000)
     await server.stop()
     // This start moves LevelDB's log into a table.
     await (await startServer({ data })).stop()
   }, 300_000)
 
   beforeEach(async () => {
-    await disk.evict()
     server = await startServer({ data })
     for (let count = 0; count < 5; count++) await download(0)
     await untilJobsHaveRead()
+    await disk.evict('data/values')
+    await disk.evict('data/chunks')
     // Only a slow read tells the node that its disk is slow, so this read may block.
     await disk.delay(FIRST_READ_MS)
     await download(1)
