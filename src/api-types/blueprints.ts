@@ -1,6 +1,7 @@
 import * as z from 'zod/mini'
+import { JSON_LINES } from '../base/json.ts'
 import { ListedDirectory } from './data-directories.ts'
-import { endpoint, type Infer, JSON_LINES } from './endpoint.ts'
+import { endpoint, type Infer } from './endpoint.ts'
 import { Task } from './tasks.ts'
 
 /** The lifecycle states of slices and services. */

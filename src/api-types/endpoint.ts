@@ -30,9 +30,6 @@ export type Payload = { readonly mediaType: string; readonly schema?: JsonSchema
 
 export const BYTES = { mediaType: 'application/octet-stream' } as const
 
-/** Media type for one JSON document per line. */
-export const JSON_LINES = 'application/x-ndjson'
-
 export type Endpoint = {
   /**
    * Path relative to `/api/v1`. `{name}` matches one segment, `{key+}` the non-empty rest of the

@@ -5,6 +5,7 @@
  *     flags (1)  sized(space)  sized(partition key)  sized(sort key)  version (10)  sized(value)
  */
 import { BinaryReader, encodeBinary } from '../base/binary.ts'
+import { UTF8_BYTES_PER_UNIT } from '../base/bytes.ts'
 import type { Version } from '../base/port.ts'
 import { compareWriteVersions, readVersion, writeVersion } from '../base/write-version.ts'
 
@@ -30,9 +31,6 @@ const ENTRY_OVERHEAD_BYTES = 27
 
 /** Maximum size of a space name. */
 const SPACE_BYTES_MAX = 64
-
-/** Maximum UTF-8 bytes per UTF-16 code unit. */
-const UTF8_BYTES_PER_UNIT = 3
 
 export function deletionOf({ space, partitionKey, sortKey }: EntryKey): Entry {
   const empty = { isEventual: false, version: { epoch: 0, seq: 0 }, value: new Uint8Array() }

@@ -1,5 +1,5 @@
 import { assert } from './assert.ts'
-import { text } from './bytes.ts'
+import { text, UTF8_BYTES_PER_UNIT } from './bytes.ts'
 import { transientBytes } from './transient.ts'
 
 const encoder = new TextEncoder()
@@ -221,6 +221,3 @@ export class BinaryReader {
 const SHORT_TEXT_LENGTH_MAX = 64
 const ASCII_MAX = 0x7f
 const LENGTH_PREFIX_BYTES = 4
-
-/** Maximum UTF-8 bytes per UTF-16 code unit. A surrogate pair takes four bytes for two units. */
-const UTF8_BYTES_PER_UNIT = 3

@@ -65,3 +65,14 @@ export async function* streamOf(
 export function getUint48(view: DataView, offset: number): number {
   return view.getUint16(offset) * 2 ** 32 + view.getUint32(offset + 2)
 }
+
+/** Returns the smallest key that is greater than `key`, at which the next page of a scan starts. */
+export function keyAfter(key: Uint8Array): Uint8Array {
+  return concat([key, Uint8Array.of(0)])
+}
+
+/**
+ * Maximum UTF-8 bytes per UTF-16 code unit: a surrogate pair takes four bytes for two units. A
+ * string that fits at this ratio does not have to be encoded to check its size.
+ */
+export const UTF8_BYTES_PER_UNIT = 3

@@ -76,3 +76,5 @@ export function fastChecksum(bytes: Uint8Array): number {
 
 const CHECKSUM_KEY = new Uint8Array(KEY_BYTES)
 const CHECKSUM_NONCE = new Uint8Array(12)
+
+export const SHA256_BYTES = 32

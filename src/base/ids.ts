@@ -25,3 +25,6 @@ export type Digest = Brand<string, 'Digest'>
 export function isDigest(text: string): text is Digest {
   return /^[0-9a-f]{64}$/.test(text)
 }
+
+/** Maximum length of an id in a message, in UTF-16 units. Node, batch and round ids are shorter. */
+export const NAME_UNITS_MAX = 512

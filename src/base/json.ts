@@ -29,3 +29,6 @@ export function encodeJson(value: unknown): Uint8Array {
 export function decodeJson<T>(bytes: Uint8Array): T {
   return JSON.parse(text(bytes)) as T
 }
+
+/** Media type for one JSON document per line. */
+export const JSON_LINES = 'application/x-ndjson'

@@ -47,3 +47,6 @@ export function simpleNameOf(className: string): string {
 export function normalizeName(name: string): string {
   return name.toLowerCase().replace(/[_-]/g, '')
 }
+
+/** Highest code point, which sorts after every other character. */
+export const LAST_CHARACTER = '\u{10ffff}'

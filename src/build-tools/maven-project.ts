@@ -1,12 +1,12 @@
 /** Reads the POMs of a project's modules and their parents, without starting Maven. */
 import { readFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
+import { POM_BYTES_MAX } from '../base/pom-limit.ts'
 import {
   artifactPath,
   childrenOf,
   type Gav,
   isValidGav,
-  POM_BYTES_MAX,
   parseXml,
   textOf,
   type XmlElement,

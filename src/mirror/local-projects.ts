@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { POM_BYTES_MAX } from '../base/pom-limit.ts'
 import {
   childrenOf,
-  POM_BYTES_MAX,
   type Project,
   parseXml,
   textOf,

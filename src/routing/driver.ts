@@ -1,4 +1,5 @@
 import type { Slice } from 'aether/slice'
+import { FIRST_SOCKET_FD } from '../base/sockets.ts'
 import { serviceJobs } from '../slice/service/service-jobs.driver.ts'
 import { blueprintMethods } from './control/blueprint-methods.ts'
 import { NodeLink } from './control/node-link.driver.ts'
@@ -45,15 +46,12 @@ export const slice: Slice = {
 
 const LISTENERS = ['http', 'https', 'internal']
 
-/** The first file descriptor after standard error. */
-const FIRST_FD = 3
-
 /**
  * Reports whether the runner has passed the socket to this process. An older runner passes fewer
  * sockets, and `LISTEN_FDS` has their number.
  */
 function isPassed(socket: { readonly fd: number } | undefined): socket is { readonly fd: number } {
-  return socket !== undefined && socket.fd < FIRST_FD + Number(process.env['LISTEN_FDS'])
+  return socket !== undefined && socket.fd < FIRST_SOCKET_FD + Number(process.env['LISTEN_FDS'])
 }
 
 function describeMissingListener(port: number | undefined): string {

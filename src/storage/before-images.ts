@@ -3,8 +3,8 @@
  * snapshot's range first changes, its value is copied. This copy is the before-image. A scan reads
  * the current entries, and replaces the changed entries with their before-images.
  */
-import { compareBytes, decodeHex, hex } from '../base/bytes.ts'
-import { type EngineBounds, type EngineEntry, type EngineOperation, keyAfter } from './engine.ts'
+import { compareBytes, decodeHex, hex, keyAfter } from '../base/bytes.ts'
+import type { EngineBounds, EngineEntry, EngineOperation } from './engine.ts'
 import type { LevelStore } from './level-store.ts'
 
 /**

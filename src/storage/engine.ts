@@ -1,4 +1,3 @@
-import { concat } from '../base/bytes.ts'
 import type { NoSpace } from '../base/port.ts'
 import type { Result } from '../base/result.ts'
 
@@ -33,11 +32,6 @@ export function isTruncated(
 ): boolean {
   if (entries.length >= limit) return true
   return bytesMax !== undefined && entriesBytes(entries) > bytesMax
-}
-
-/** Returns the smallest key that is greater than `key`, at which the next page of a scan starts. */
-export function keyAfter(key: Uint8Array): Uint8Array {
-  return concat([key, Uint8Array.of(0)])
 }
 
 /** Returns the total size of the keys and values. */

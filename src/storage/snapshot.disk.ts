@@ -14,6 +14,7 @@ import { createHash } from 'node:crypto'
 import { assert } from '../base/assert.ts'
 import { compareBytes, concat } from '../base/bytes.ts'
 import { AetherError } from '../base/fault.ts'
+import { SHA256_BYTES } from '../base/hash.ts'
 import type { NoSpace } from '../base/port.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import type { FailStop } from './fail-stop.ts'
@@ -81,8 +82,7 @@ export type OpenedSnapshot = {
 }
 
 const FORMAT = 1
-const DIGEST_BYTES = 32
-const HEADER_BYTES = 1 + DIGEST_BYTES
+const HEADER_BYTES = 1 + SHA256_BYTES
 
 /** Read size. The file is read in steps until a read comes up short. */
 const READ_BYTES = 1_024 * 1_024

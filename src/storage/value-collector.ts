@@ -2,10 +2,12 @@
  * Garbage collector for the value files (`value-files.ts`): frees the space of replaced and deleted
  * values.
  */
+
+import { keyAfter } from '../base/bytes.ts'
 import { isDamage } from '../base/fault.ts'
 import type { NoSpace } from '../base/port.ts'
 import type { Result } from '../base/result.ts'
-import { ALL_KEYS, type EngineEntry, type EngineRange, keyAfter } from './engine.ts'
+import { ALL_KEYS, type EngineEntry, type EngineRange } from './engine.ts'
 import type { FailStop } from './fail-stop.ts'
 import type { SpaceGuard } from './free-space.ts'
 import {

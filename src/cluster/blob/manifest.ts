@@ -16,7 +16,7 @@
 import { assert } from '../../base/assert.ts'
 import { concat, decodeHex, hex, viewOf } from '../../base/bytes.ts'
 import { AetherError } from '../../base/fault.ts'
-import { crc32, fastChecksum } from '../../base/hash.ts'
+import { crc32, fastChecksum, SHA256_BYTES } from '../../base/hash.ts'
 import type { BlobReference, Digest } from '../../base/ids.ts'
 import { type Blob, VALUE_BYTES_MAX } from '../../base/port.ts'
 import { CHUNK_BYTES, SEGMENT_BYTES } from '../../storage/index.ts'
@@ -33,8 +33,7 @@ export const INLINE_BLOB_BYTES_MAX = 64 * 1_024
 const SEGMENTS_PER_CHUNK = CHUNK_BYTES / SEGMENT_BYTES
 
 /** The layout of a chunk entry, which begins with the digest. */
-const DIGEST_BYTES = 32
-const CHUNK_SIZE_OFFSET = DIGEST_BYTES
+const CHUNK_SIZE_OFFSET = SHA256_BYTES
 const CHECKSUMS_OFFSET = 36
 const CHECKSUM_BYTES = 4
 const ENTRY_BYTES = CHECKSUMS_OFFSET + CHECKSUM_BYTES * SEGMENTS_PER_CHUNK
@@ -241,7 +240,7 @@ export function decodeEntry(page: Uint8Array, index: number): ChunkEntry {
   const checksums = Array.from({ length: Math.ceil(sizeBytes / SEGMENT_BYTES) }, (_, i) =>
     view.getUint32(start + CHECKSUMS_OFFSET + CHECKSUM_BYTES * i),
   )
-  const digest = hex(page.subarray(start, start + DIGEST_BYTES)) as Digest
+  const digest = hex(page.subarray(start, start + SHA256_BYTES)) as Digest
   return { digest, sizeBytes, format: page[0] as ManifestFormat, checksums }
 }
 

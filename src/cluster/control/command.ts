@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.ts'
-import { utf8 } from '../../base/bytes.ts'
+import { UTF8_BYTES_PER_UNIT, utf8 } from '../../base/bytes.ts'
 import { CONTROL_VALUE_BYTES_MAX } from '../../base/cluster-limits.ts'
 import type { RequestId } from '../../base/ids.ts'
 import {
@@ -15,12 +15,6 @@ export type ControlCommand = {
   readonly preconditions: readonly ControlPrecondition[]
   readonly requestId: RequestId
 }
-
-/**
- * Maximum number of UTF-8 bytes per UTF-16 code unit. A string that fits at this ratio does not
- * have to be encoded to check its size.
- */
-const UTF8_BYTES_MAX = 3
 
 /** Asserts the limits of `ControlStore.write`. Exceeding them is a bug in the caller. */
 export function assertCommand({ operations, preconditions, requestId }: ControlCommand): void {
@@ -46,7 +40,7 @@ export function assertCommand({ operations, preconditions, requestId }: ControlC
 
 function assertText(text: string, bytesMax: number, label: string): void {
   assert(text.isWellFormed(), `the ${label} is not valid Unicode (unpaired surrogate)`)
-  const fitsWithoutEncoding = text.length * UTF8_BYTES_MAX <= bytesMax
+  const fitsWithoutEncoding = text.length * UTF8_BYTES_PER_UNIT <= bytesMax
   assert(
     fitsWithoutEncoding || (text.length <= bytesMax && utf8(text).length <= bytesMax),
     `the ${label} exceeds ${bytesMax} bytes`,

@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.ts'
-import { utf8 } from '../../base/bytes.ts'
+import { UTF8_BYTES_PER_UNIT, utf8 } from '../../base/bytes.ts'
 import type { NodeId, RequestId } from '../../base/ids.ts'
 import type {
   ControlConflict,
@@ -128,10 +128,7 @@ function fromWriteList([
  */
 const COMMAND_BYTES_MAX = FRAME_PAYLOAD_BYTES_MAX - 64 * 1_024
 
-/** Maximum number of UTF-8 bytes per UTF-16 code unit. */
-const UTF8_BYTES_MAX = 3
-
 function fitsIntoRecord(text: string): boolean {
-  if (text.length * UTF8_BYTES_MAX <= COMMAND_BYTES_MAX) return true
+  if (text.length * UTF8_BYTES_PER_UNIT <= COMMAND_BYTES_MAX) return true
   return utf8(text).length <= COMMAND_BYTES_MAX
 }

@@ -146,8 +146,3 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
   end[last] = (end[last] as number) + 1
   return end
 }
-
-/** Returns the smallest key that is greater than `key`. */
-export function keyAfter(key: Uint8Array): Uint8Array {
-  return concat([key, Uint8Array.of(0)])
-}

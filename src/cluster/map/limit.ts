@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.ts'
-import { utf8 } from '../../base/bytes.ts'
+import { UTF8_BYTES_PER_UNIT, utf8 } from '../../base/bytes.ts'
 import {
   KEY_BYTES_MAX,
   type MapOperation,
@@ -74,10 +74,7 @@ function keyViolation(key: string): string | undefined {
   return fitsInBytes(key, KEY_BYTES_MAX) ? undefined : `the key exceeds ${KEY_BYTES_MAX} bytes`
 }
 
-/** Maximum number of UTF-8 bytes per UTF-16 code unit. */
-const UTF8_BYTES_MAX = 3
-
 /** Reports whether the text fits in `bytesMax` as UTF-8. Short texts need not be encoded. */
 function fitsInBytes(text: string, bytesMax: number): boolean {
-  return text.length * UTF8_BYTES_MAX <= bytesMax || utf8(text).length <= bytesMax
+  return text.length * UTF8_BYTES_PER_UNIT <= bytesMax || utf8(text).length <= bytesMax
 }

@@ -4,7 +4,7 @@
  * Cached entries are committed and identical to the engine's entries, because every change to an
  * entry evicts it from the cache.
  */
-import { compareBytes } from '../../base/bytes.ts'
+import { compareBytes, keyAfter } from '../../base/bytes.ts'
 import { isDamage } from '../../base/fault.ts'
 import type { PartitionId } from '../../base/ids.ts'
 import {
@@ -21,7 +21,7 @@ import { decodeEntry, isTombstone } from './entry.ts'
 import { type EntryCache, RECORD_BYTES_MAX } from './entry-cache.ts'
 import type { ExportCall } from './export-call.ts'
 import type { ReplicaHost } from './host/replica-host.driver.ts'
-import { entryKey, entryName, keyAfter, prefixEnd, recordKeys, sortKeyOf } from './key.ts'
+import { entryKey, entryName, prefixEnd, recordKeys, sortKeyOf } from './key.ts'
 import type { KeyLocation } from './key-location.ts'
 import type { MapCall, MapRefusal, MapResponses, ScanRange } from './map-call.ts'
 import { PeekRetries } from './peek-retries.ts'

@@ -11,7 +11,7 @@
  */
 
 import { randomUUID } from 'node:crypto'
-import { concat, hex, utf8 } from '../../base/bytes.ts'
+import { concat, hex, keyAfter, utf8 } from '../../base/bytes.ts'
 import { isDamage } from '../../base/fault.ts'
 import { sha256 } from '../../base/hash.ts'
 import type { PartitionId } from '../../base/ids.ts'
@@ -36,7 +36,6 @@ import { isUnused } from './host/stored-history.driver.ts'
 import {
   entryKey,
   entryPrefix,
-  keyAfter,
   keySuffix,
   parseEntryKey,
   partitionPrefix,

@@ -1,7 +1,8 @@
+import { keyAfter } from '../../base/bytes.ts'
 import type { PartitionId } from '../../base/ids.ts'
 import type { Engine } from '../../storage/index.ts'
 import { decodeEntry } from './entry.ts'
-import { entryKey, entryPrefix, keyAfter, parseEntryKey, prefixEnd, spacePrefix } from './key.ts'
+import { entryKey, entryPrefix, parseEntryKey, prefixEnd, spacePrefix } from './key.ts'
 import { PARTITIONS_MAX, partitionOf } from './partitioning.ts'
 
 /** Number of values held in memory at a time, which is at most 16 MiB. */

@@ -1,6 +1,7 @@
 import { Packr } from 'msgpackr'
 import { concat } from '../../base/bytes.ts'
 import type { NodeId } from '../../base/ids.ts'
+import { NAME_UNITS_MAX } from '../../base/ids.ts'
 import { KEY_BYTES_MAX } from '../../base/port.ts'
 import { type Batch, type BatchId, bundle, bundledIn, PARTS_MAX, type Request } from './batch.ts'
 
@@ -45,9 +46,6 @@ const packr = new Packr({ useRecords: false })
 
 /** Cache of each batch's encoding. */
 const encodings = new WeakMap<Batch, Uint8Array>()
-
-/** Maximum id length in UTF-16 units. Node ids and batch ids (`origin/boot/seq`) are shorter. */
-const NAME_UNITS_MAX = 512
 
 /** Encodes a single batch as one list, with its requests flattened into a nested list. */
 function encodePart({ id, origin, seq, stamp, requests }: Batch): Uint8Array {

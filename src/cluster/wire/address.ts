@@ -1,3 +1,4 @@
+import { PORT_MAX } from '../../base/sockets.ts'
 import type { Address } from './transport.ts'
 
 /** Parses `host:port`, or returns undefined if `text` is invalid. Port 0 means any free port. */
@@ -14,8 +15,6 @@ export function parseAddress(text: string): Address | undefined {
 export function formatAddress({ host, port }: Address): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 }
-
-const PORT_MAX = 65_535
 
 /** Maximum address length. A host name has at most 253 characters (RFC 1035). */
 const ADDRESS_UNITS_MAX = 264

@@ -1,5 +1,5 @@
 import { Packr } from 'msgpackr'
-import { isDigest } from '../../base/ids.ts'
+import { isDigest, NAME_UNITS_MAX } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import {
   type Ballot,
@@ -53,9 +53,6 @@ export function decodeMessage(bytes: Uint8Array): Result<Message, Malformed> {
  * because a replica that is fetching a snapshot would otherwise keep whole frames in memory.
  */
 const packr = new Packr({ useRecords: false, copyBuffers: true })
-
-/** Maximum name length in UTF-16 units. Node ids, batch ids and read round names are shorter. */
-const NAME_UNITS_MAX = 512
 
 const slot = whole(0)
 /** A slot that can have ballots. Slot 0 is the genesis state, which has none. */

@@ -3,10 +3,11 @@
  * as types, so no schema is bundled for the browser, yet the compiler checks each method and path.
  */
 import type { Endpoint, Infer, PathParams, Schema, Sent } from '../../api-types/endpoint.ts'
+import { JSON_LINES } from '../../base/json.ts'
 import type { AdminSpec } from '../../slice/index.ts'
 import { encodePath, NODE_URL } from '../location.ts'
 import { ApiError, NO_RESPONSE, type Problem, parseApiError, problemOf } from './api-error.ts'
-import { JSON_LINES, readResult } from './progress.ts'
+import { readResult } from './progress.ts'
 import { expireToken, storedToken } from './stored-token.ts'
 
 export type RequestOptions = {

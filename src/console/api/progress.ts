@@ -1,3 +1,4 @@
+import { JSON_LINES } from '../../base/json.ts'
 import type { AdminProgress } from '../../slice/index.ts'
 import { toast } from '../components/toast.tsx'
 import { showNumber } from '../format.ts'
@@ -8,8 +9,6 @@ type Line = {
   readonly problem?: Problem
   readonly result?: unknown
 }
-
-export const JSON_LINES = 'application/x-ndjson'
 
 /**
  * Reads the result of a JSON response. A long-running call streams JSON lines instead, and its

@@ -1,5 +1,6 @@
 import { SCAN_LIMIT_MAX } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
+import { LAST_CHARACTER } from '../../base/text.ts'
 import type { S3Result } from '../refusal.ts'
 import type { Partition, Row } from './partition.ts'
 import type { Table } from './records.ts'
@@ -23,9 +24,6 @@ export type Listing<Value> = {
   /** Last listed key with its value, or last common prefix. Set only if more entries follow. */
   readonly last?: { readonly key: string; readonly value?: Value }
 }
-
-/** Highest code point, which sorts after every other character. */
-const LAST_CHARACTER = '\u{10ffff}'
 
 /**
  * Rows to request in a scan for each entry that the previous scan added to the listing. If one

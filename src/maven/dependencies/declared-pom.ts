@@ -1,6 +1,6 @@
+import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { Gav } from '../model/coordinates.ts'
-import { POM_BYTES_MAX } from '../model/pom.ts'
 import { childrenOf, parseXml, textOf, type XmlElement, type XmlRefusal } from '../model/xml.ts'
 import type { Dependency } from './dependency.ts'
 import type { Withheld } from './pom-source.ts'

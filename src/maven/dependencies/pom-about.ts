@@ -1,5 +1,5 @@
+import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import type { Licence, PomMetadata } from '../../bundle-format/index.ts'
-import { POM_BYTES_MAX } from '../model/pom.ts'
 import { spdxOf } from '../model/spdx.ts'
 import { childrenOf, parseXml, textOf } from '../model/xml.ts'
 

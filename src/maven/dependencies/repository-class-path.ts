@@ -1,3 +1,4 @@
+import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { Semaphore } from '../../base/semaphore.ts'
 import type { ClassPathQuery, ResolvedClassPath, Target } from '../../slice/index.ts'
@@ -11,7 +12,6 @@ import {
 } from '../model/coordinates.ts'
 import { METADATA_FILE, parseLayout } from '../model/layout.ts'
 import { parseMetadataHint } from '../model/metadata/metadata-hint.ts'
-import { POM_BYTES_MAX } from '../model/pom.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { withoutHiddenBlock } from '../policy/access/hidden-blocks.ts'
 import type { Reader } from '../read/reader.ts'

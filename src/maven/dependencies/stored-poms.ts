@@ -1,9 +1,10 @@
 /** Reads the POMs stored on this server, without contacting any upstream. */
 import { hash } from 'node:crypto'
+import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { artifactDirectoryOf, idsOf } from '../model/artifact-ids.ts'
 import { formatGav } from '../model/coordinates.ts'
-import { POM_BYTES_MAX, type PomFacts, parsePom } from '../model/pom.ts'
+import { type PomFacts, parsePom } from '../model/pom.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { baseVersionOf } from '../model/version.ts'
 import { fileOfKind, readVersion, type VersionFile } from '../read/stored-versions.ts'

@@ -1,3 +1,4 @@
+import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { Coordinates } from './coordinates.ts'
 import { childrenOf, parseXml, textOf, type XmlElement, type XmlRefusal } from './xml.ts'
@@ -76,12 +77,6 @@ export type Relocation = {
   readonly version: string | undefined
   readonly message: string | undefined
 }
-
-/**
- * Size limit for parsing. A larger POM is still stored and served. The POMs of the largest
- * platforms are about 1 MiB.
- */
-export const POM_BYTES_MAX = 2 * 1_024 * 1_024
 
 /** The top-level elements to parse. The rest, such as thousands of dependencies, is skipped. */
 const PARSED_ELEMENTS = [

@@ -1,5 +1,6 @@
 /** Reads the records that a listing needs, without the history of SNAPSHOT builds. */
 import { err, ok, type Result } from '../../base/result.ts'
+import { LAST_CHARACTER } from '../../base/text.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { isSnapshot } from '../model/version.ts'
 import type { FileBelow } from '../repositories/directories.ts'
@@ -15,11 +16,6 @@ export type ListedFiles = {
 
 /** Page size of the scan. It limits how many records of a SNAPSHOT version are read needlessly. */
 const PAGE_ENTRIES = 128
-
-/**
- * A character that sorts after every name. Appended to a prefix, it makes a scan skip that prefix.
- */
-const LAST_CHARACTER = '\u{10ffff}'
 
 /**
  * Returns the files below `directory` that are stored under the artifact's partition key, except

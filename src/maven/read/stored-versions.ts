@@ -3,6 +3,7 @@ import { ok, type Result } from '../../base/result.ts'
 import { compareText } from '../../base/text.ts'
 import { artifactPath } from '../model/coordinates.ts'
 import { type ArtifactPath, parseLayout } from '../model/layout.ts'
+import { BUILD_NUMBER_DIGITS } from '../model/metadata/build-list-parser.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { isSnapshot, sortVersions } from '../model/version.ts'
 import { sbtSuffixOf, withCoordinates } from '../model/version-membership.ts'
@@ -164,9 +165,6 @@ export function blockOnFile(policy: DownloadPolicy, { layout, stored }: VersionF
     policy.restrictionOnCopy(layout, stored.record)
   )
 }
-
-/** Width to which build numbers are padded, so that they can be compared as text. */
-const BUILD_NUMBER_DIGITS = 15
 
 /** Sorts SNAPSHOT files by build, newest first. The files of one build keep their order. */
 export function newestFirst(files: readonly VersionFile[]): VersionFile[] {

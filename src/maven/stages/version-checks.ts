@@ -1,10 +1,11 @@
 /** Checks that consumers can use a staged version: its POM, its main file and its coordinates. */
+
+import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { readDescriptor } from '../dependencies/stored-poms.ts'
 import { moduleName, type SourceModule } from '../lifecycle/publication/module-plan.ts'
 import { idsOf } from '../model/artifact-ids.ts'
 import { isMainFile } from '../model/file-fact.ts'
-import { POM_BYTES_MAX } from '../model/pom.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { childrenOf, parseXml, textOf, type XmlElement } from '../model/xml.ts'
 import { contentOf, fileOfKind, type VersionFile } from '../read/stored-versions.ts'

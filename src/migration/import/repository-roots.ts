@@ -1,10 +1,8 @@
+import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import { type PomFacts, parsePom } from '../../maven/index.ts'
 import type { Child, FileTree } from './file-tree.ts'
 import { isHousekeepingFile } from './housekeeping-files.ts'
 import type { Position } from './tree.ts'
-
-/** Maximum POM size. Larger POMs are skipped, since any one POM is enough. */
-const POM_BYTES_MAX = 1_024 * 1_024
 
 /**
  * Maximum POMs examined. Some POMs do not match their path, so the search continues until one does.

@@ -1,5 +1,5 @@
 import type { ServerResponse } from 'node:http'
-import { JSON_LINES } from '../../api-types/endpoint.ts'
+import { JSON_LINES } from '../../base/json.ts'
 
 /** Sends `value` as a JSON response. Node omits the body for HEAD requests. */
 export function sendJson(response: ServerResponse, status: number, value: object): void {

@@ -1,5 +1,6 @@
 /** Determines the addresses to which a service's listeners bind on this node. */
 import { hostname } from 'node:os'
+import { FIRST_SOCKET_FD, PORT_MAX } from '../../base/sockets.ts'
 import { formatAddress, parseAddress } from '../../cluster/wire/index.ts'
 import type { ServiceSetup } from '../../platform/index.ts'
 import {
@@ -7,7 +8,6 @@ import {
   INTERNAL_LISTENER,
   isGiven,
   type Listener,
-  PORT_MAX,
   type ServiceDescriptor,
   type SettingValues,
   servesInternalRoutes,
@@ -23,12 +23,6 @@ export type NodeAddresses = {
 }
 
 const LOOPBACK = '127.0.0.1'
-
-/**
- * First file descriptor of the sockets that the runner passes to a process, right after standard
- * error.
- */
-const FIRST_FD = 3
 
 /**
  * Number of consecutive ports to try: one for each node that users might start on a single machine.
@@ -55,7 +49,7 @@ export function bindListeners(
       const port = fixedPortOf(listener, settings, node.httpPort)
       listeners[name] = bindFixed(port, configuredPort, node)
     } else {
-      listeners[name] = { bind: [{ fd: FIRST_FD + sockets.length }] }
+      listeners[name] = { bind: [{ fd: FIRST_SOCKET_FD + sockets.length }] }
       const candidates = Array.from({ length: PORTS_TRIED }, (_, index) => firstPort + index)
       sockets.push(configuredPort ? [configuredPort] : candidates)
     }
@@ -65,7 +59,7 @@ export function bindListeners(
   const listen = { host: node.host, ports, tlsPorts }
   if (!servesInternalRoutes(descriptor)) return { listeners, listen }
   const loopbackPort = fixedPortOf(INTERNAL_LISTENER, settings, node.httpPort)
-  listeners['internal'] = { bind: [{ fd: FIRST_FD + sockets.length }], port: loopbackPort }
+  listeners['internal'] = { bind: [{ fd: FIRST_SOCKET_FD + sockets.length }], port: loopbackPort }
   return { listeners, listen: { ...listen, loopbackPort } }
 }
 

@@ -1,6 +1,7 @@
 import { stat } from 'node:fs/promises'
 import type { Entry, ZipFile } from 'yauzl'
 import { boundedMap } from '../../base/bounded-map.ts'
+import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
 import { errorMessage } from '../../base/text.ts'
@@ -183,9 +184,6 @@ export function readDependencyList(
 const LIST_BYTES_MAX = 8 * 1_024 * 1_024
 
 const EMBEDDED_POM = /^META-INF\/maven\/[^/]+\/[^/]+\/pom\.xml$/
-
-/** Size limit of a POM, the same as in the repository. */
-const POM_BYTES_MAX = 2 * 1_024 * 1_024
 
 /**
  * Reads the start of the manifest, and unfolds its lines. Only the main section is needed, and many

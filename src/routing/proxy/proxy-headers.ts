@@ -1,3 +1,4 @@
+import { PORT_MAX } from '../../base/sockets.ts'
 import { isHost } from './request-fault.ts'
 
 /**
@@ -99,8 +100,6 @@ function parsePort(value: string | undefined): string | undefined {
   if (value === undefined || !/^[1-9]\d{0,4}$/.test(value)) return undefined
   return Number(value) <= PORT_MAX ? value : undefined
 }
-
-const PORT_MAX = 65_535
 
 /**
  * Pattern for a safe prefix. Prefixes end up in redirects and cookies, so they must not contain

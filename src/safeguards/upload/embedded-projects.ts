@@ -1,6 +1,7 @@
+import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import { parseProperties } from '../../base/properties.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { POM_BYTES_MAX, parsePom } from '../../maven/model/index.ts'
+import { parsePom } from '../../maven/model/index.ts'
 import type { EmbeddedProject } from './project-choice.ts'
 
 /** An archive entry. `read` rejects if the entry is damaged or too large. */

@@ -1,3 +1,4 @@
+import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import type { Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { EffectivePoms, isUnknown } from '../../maven/dependencies/index.ts'
@@ -7,7 +8,6 @@ import {
   formatGav,
   type Gav,
   METADATA_FILE,
-  POM_BYTES_MAX,
   parseMetadataHint,
   parseXml,
   textOf,

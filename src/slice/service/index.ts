@@ -24,7 +24,6 @@ export { JobReport, readServiceReport } from './report.ts'
 export {
   isGiven,
   isReloaded,
-  PORT_MAX,
   type SettingValues,
   schemaOfSettings,
   validSettings,

@@ -2,6 +2,7 @@
 import type { SettingValues } from 'aether/slice'
 import * as z from 'zod/mini'
 import { parseBytes, parseDuration } from '../../base/quantity.ts'
+import { PORT_MAX } from '../../base/sockets.ts'
 import { boolean, integer, quantity } from '../setting-types.ts'
 import { isSameName } from '../settings.ts'
 
@@ -136,8 +137,6 @@ function isNetwork(text: string): boolean {
   const formats = [z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()]
   return formats.some((format) => z.safeParse(format, text).success)
 }
-
-export const PORT_MAX = 65_535
 
 const LIST_RULE = 'must be text in quotes, or a list like ["a", "b"]'
 const NETWORK_RULE = 'must be an address or a network such as 10.0.0.0/8'

@@ -4,10 +4,10 @@
  */
 import { rm } from 'node:fs/promises'
 import { BinaryReader, encodeBinary } from '../../base/binary.ts'
-import { text } from '../../base/bytes.ts'
+import { keyAfter, text } from '../../base/bytes.ts'
 import { AetherError, isDamage } from '../../base/fault.ts'
 import { localDisk } from '../disk.ts'
-import { ALL_KEYS, type Engine, type EngineOperation, keyAfter } from '../engine.ts'
+import { ALL_KEYS, type Engine, type EngineOperation } from '../engine.ts'
 import { openLevelStore } from '../level.disk.ts'
 import type { LevelStore } from '../level-store.ts'
 import { openSealed } from '../sealed-value.ts'

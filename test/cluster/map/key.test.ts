@@ -1,12 +1,11 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { compareBytes, hex, utf8 } from '../../../src/base/bytes.ts'
+import { compareBytes, hex, keyAfter, utf8 } from '../../../src/base/bytes.ts'
 import type { PartitionId } from '../../../src/base/ids.ts'
 import {
   entryKey,
   entryName,
   entryPrefix,
-  keyAfter,
   prefixEnd,
   recordKey,
   recordPrefix,

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { utf8 } from '../../../src/base/bytes.ts'
-import { POM_BYTES_MAX, parsePom } from '../../../src/maven/model/pom.ts'
+import { POM_BYTES_MAX } from '../../../src/base/pom-limit.ts'
+import { parsePom } from '../../../src/maven/model/pom.ts'
 import { platformPom } from '../large-inputs.ts'
 
 function facts(content: string) {

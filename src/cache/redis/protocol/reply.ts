@@ -1,3 +1,4 @@
+import { UTF8_BYTES_PER_UNIT } from '../../../base/bytes.ts'
 import { bytesOfText } from '../../byte-text.ts'
 import type { Engine, Entry, Span } from '../../engine.ts'
 import { doubleText } from './number.ts'
@@ -209,7 +210,7 @@ export class Reply {
   }
 
   #writeLine(type: number, text: string): undefined {
-    this.#reserve(text.length * UTF8_BYTES_PER_UNIT_MAX + LINE_OVERHEAD_BYTES)
+    this.#reserve(text.length * UTF8_BYTES_PER_UNIT + LINE_OVERHEAD_BYTES)
     this.bytes[this.size++] = type
     this.size += encoder.encodeInto(text, this.bytes.subarray(this.size)).written
     this.#writeCrlf()
@@ -268,8 +269,6 @@ const NUMBER_BYTES = 20
 const CRLF_BYTES = 2
 /** Size of a line's type byte and CRLF. */
 const LINE_OVERHEAD_BYTES = 1 + CRLF_BYTES
-/** Maximum size in UTF-8 of one UTF-16 code unit. */
-const UTF8_BYTES_PER_UNIT_MAX = 3
 
 const CR = 0x0d
 const LF = 0x0a

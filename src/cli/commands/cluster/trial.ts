@@ -6,6 +6,7 @@ import { makeDirectory } from '../../../base/directory.disk.ts'
 import { writeDurablySync } from '../../../base/durable-file.disk.ts'
 import { parseJsonObject } from '../../../base/json.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { PORT_MAX } from '../../../base/sockets.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../../client/failure.ts'
 
 /**
@@ -60,8 +61,6 @@ export function openTrial(directory: string, requested: Partial<Plan>): Result<T
 }
 
 const DEFAULTS: Plan = { nodes: 3, port: 8080 }
-
-const PORT_MAX = 65_535
 
 const PLAN_FILE = 'cluster.json'
 const PLAN_FORMAT = 1

@@ -14,6 +14,7 @@
  */
 import { encodeBinary } from '../../../base/binary.ts'
 import { concat, decodeHex, getUint48, hex, viewOf } from '../../../base/bytes.ts'
+import { SHA256_BYTES } from '../../../base/hash.ts'
 import type { Digest } from '../../../base/ids.ts'
 import { CHUNK_BYTES, SEGMENT_BYTES } from '../../../storage/index.ts'
 
@@ -150,10 +151,10 @@ export function decodeRequest(request: Uint8Array): ChunkRequest | undefined {
       return { kind: 'keep', transfer, digest: digestAt(request, KEEP_DIGEST_OFFSET) }
     }
     case HOLDS: {
-      const count = (request.length - HOLDS_DIGESTS_OFFSET) / DIGEST_BYTES
+      const count = (request.length - HOLDS_DIGESTS_OFFSET) / SHA256_BYTES
       if (!Number.isInteger(count) || count === 0 || count > HOLDS_MAX) return undefined
       const digests = Array.from({ length: count }, (_, index) =>
-        digestAt(request, HOLDS_DIGESTS_OFFSET + index * DIGEST_BYTES),
+        digestAt(request, HOLDS_DIGESTS_OFFSET + index * SHA256_BYTES),
       )
       return { kind: 'holds', digests }
     }
@@ -212,7 +213,6 @@ const STORE_HEAD_BYTES = 47
 const ABANDON_BYTES = 7
 const READ_BYTES = 41
 const KEEP_BYTES = 39
-const DIGEST_BYTES = 32
 
 /** Byte offsets of the request fields. */
 const TRANSFER_OFFSET = 1
@@ -222,7 +222,7 @@ const KEEP_DIGEST_OFFSET = 7
 const HOLDS_DIGESTS_OFFSET = 1
 
 function digestAt(request: Uint8Array, start: number): Digest {
-  return hex(request.subarray(start, start + DIGEST_BYTES)) as Digest
+  return hex(request.subarray(start, start + SHA256_BYTES)) as Digest
 }
 
 function decodeStore(request: Uint8Array, view: DataView): StoreRequest | undefined {

@@ -1,4 +1,4 @@
-import { compareBytes, hex } from '../../../base/bytes.ts'
+import { compareBytes, hex, keyAfter } from '../../../base/bytes.ts'
 import type { NodeId, PartitionId } from '../../../base/ids.ts'
 import type { Version } from '../../../base/port.ts'
 import {
@@ -9,7 +9,7 @@ import {
 } from '../../../base/write-version.ts'
 import type { EngineEntry, EngineOperation, EngineRange } from '../../../storage/index.ts'
 import { decodeEntry } from '../entry.ts'
-import { keyAfter, partitionPrefix, partitionRange, recordKey } from '../key.ts'
+import { partitionPrefix, partitionRange, recordKey } from '../key.ts'
 import { PULLED_BYTES_MAX, type ReplicaBounds } from './bound.ts'
 import type { RetainedRecord } from './history.ts'
 import { endOf, type Log, type Run } from './log.ts'

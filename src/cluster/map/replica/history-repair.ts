@@ -2,14 +2,14 @@
  * Plans the repair of the history of a partition's only replica, so that it can serve again after
  * data loss.
  */
-import { hex } from '../../../base/bytes.ts'
+import { hex, keyAfter } from '../../../base/bytes.ts'
 import { isDamage } from '../../../base/fault.ts'
 import type { PartitionId } from '../../../base/ids.ts'
 import type { Version } from '../../../base/port.ts'
 import { compareWriteVersions, laterOf, VERSION_NONE } from '../../../base/write-version.ts'
 import type { Engine, EngineOperation } from '../../../storage/index.ts'
 import { decodeEntry } from '../entry.ts'
-import { keyAfter, partitionRange, prefixEnd, recordPrefix } from '../key.ts'
+import { partitionRange, prefixEnd, recordPrefix } from '../key.ts'
 import { RECORDS_RETAINED } from './history.ts'
 import { decodeEntryKeys, decodeRecord, type WriteRecord } from './record.ts'
 import { readHistory } from './recovery.ts'

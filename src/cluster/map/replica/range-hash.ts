@@ -6,13 +6,13 @@
  * and verifies the stored bytes.
  */
 import { encodeBinary } from '../../../base/binary.ts'
-import { compareBytes, hex } from '../../../base/bytes.ts'
+import { compareBytes, hex, keyAfter } from '../../../base/bytes.ts'
 import { sha256 } from '../../../base/hash.ts'
 import type { Version } from '../../../base/port.ts'
 import { isSameVersion, VERSION_NONE, writeVersion } from '../../../base/write-version.ts'
 import { type EngineEntry, type EngineRange, isTruncated } from '../../../storage/index.ts'
 import { decodeEntry, isDamagedValue } from '../entry.ts'
-import { type KeyRange, keyAfter } from '../key.ts'
+import type { KeyRange } from '../key.ts'
 import type { ReplicaBounds } from './bound.ts'
 
 /** An entry without its value. A damaged entry has the version `VERSION_NONE`. */

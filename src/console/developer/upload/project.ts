@@ -1,5 +1,7 @@
 /** Infers Maven coordinates from the selected files, to prefill the upload form. */
-import { type Gav, POM_BYTES_MAX, parsePom } from '../../../maven/model/index.ts'
+
+import { POM_BYTES_MAX } from '../../../base/pom-limit.ts'
+import { type Gav, parsePom } from '../../../maven/model/index.ts'
 import { DESCRIPTOR, listEmbeddedProjects } from '../../../safeguards/upload/embedded-projects.ts'
 import {
   chooseProject,

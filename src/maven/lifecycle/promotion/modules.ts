@@ -2,11 +2,12 @@
  * Finds the artifacts of a multi-module build. They share its version, and are in its group or a
  * subgroup.
  */
+
+import { POM_BYTES_MAX } from '../../../base/pom-limit.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { parseDeclaredPom } from '../../dependencies/declared-pom.ts'
 import { isUnknown } from '../../dependencies/needs.ts'
 import { artifactDirectoryOf, idsOf } from '../../model/artifact-ids.ts'
-import { POM_BYTES_MAX } from '../../model/pom.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { isPattern, parentOf, parseArtifactSelector } from '../../model/selector.ts'
 import { isSnapshot } from '../../model/version.ts'

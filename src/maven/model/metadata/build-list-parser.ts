@@ -134,7 +134,7 @@ export class BuildListParser {
 }
 
 /** Digits of the longest build number that `sortKeyOf` matches. */
-const BUILD_NUMBER_DIGITS = 15
+export const BUILD_NUMBER_DIGITS = 15
 
 /** Returns a key that sorts builds by their timestamp, and then by their build number. */
 function sortKeyOf({ value, updated }: SnapshotVersion): string {

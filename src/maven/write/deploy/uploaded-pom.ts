@@ -1,6 +1,7 @@
+import { POM_BYTES_MAX } from '../../../base/pom-limit.ts'
 import type { BlobStore } from '../../../base/port.ts'
 import { ok, type Result } from '../../../base/result.ts'
-import { POM_BYTES_MAX, type PomFacts, parsePom } from '../../model/pom.ts'
+import { type PomFacts, parsePom } from '../../model/pom.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { readContent } from '../../store/content.ts'
 import type { Content } from './request-body.ts'

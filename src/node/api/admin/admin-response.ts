@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { BYTES, JSON_LINES } from '../../../api-types/endpoint.ts'
+import { BYTES } from '../../../api-types/endpoint.ts'
+import { JSON_LINES } from '../../../base/json.ts'
 import type { AdminProgress, Download, Exchange } from '../../../slice/index.ts'
 import { HEARTBEAT_MS, JSON_LINES_HEADERS, jsonLine, sendJson } from '../../http/json.ts'
 import type { ApiRefusal } from '../api-refusal.ts'
