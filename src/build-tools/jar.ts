@@ -5,7 +5,7 @@ import { errorMessage } from '../base/text.ts'
 import { type Failure, fileFailure, refused } from '../client/failure.ts'
 import { type ArchivedFile, listEmbeddedProjects } from '../safeguards/upload/embedded-projects.ts'
 import type { EmbeddedProject } from '../safeguards/upload/project-choice.ts'
-import { openZip, readEntry } from '../slice/zip.disk.ts'
+import { openZip, readEntry, readEntryStart } from '../slice/zip.disk.ts'
 
 /**
  * Reads the Maven projects embedded under `META-INF/maven` in a jar. Other entries are not read.
@@ -39,7 +39,9 @@ export async function readFromJar(path: string, name: RegExp): Promise<Uint8Arra
   if (zip === undefined) return undefined
   try {
     for await (const entry of zip.eachEntry()) {
-      if (name.test(entry.fileName)) return await readEntry(zip, entry, POM_BYTES_MAX)
+      if (!name.test(entry.fileName)) continue
+      if (entry.uncompressedSize > POM_BYTES_MAX) return undefined
+      return await readEntryStart(zip, entry, POM_BYTES_MAX)
     }
     return undefined
   } catch {

@@ -1,6 +1,7 @@
 import { createReadStream } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import type { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
 import { setImmediate } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import { type Entry, fromRandomAccessReaderPromise, RandomAccessReader, type ZipFile } from 'yauzl'
@@ -49,15 +50,16 @@ export async function readEntry(
   entry: Entry | undefined,
   bytesMax: number,
 ): Promise<Buffer> {
-  if (entry !== undefined && entry.uncompressedSize > bytesMax) {
+  if (entry === undefined) return Buffer.alloc(0)
+  if (entry.uncompressedSize > bytesMax) {
     throw new Error(`${entry.fileName} has ${entry.uncompressedSize} bytes, ${bytesMax} at most`)
   }
-  return readEntryStart(zip, entry, bytesMax)
+  return buffer(streamEntry(zip, entry))
 }
 
 /**
- * Reads at most `bytesMax` bytes of an entry, or no bytes if it is missing. Only an entry that fits
- * is checked for damage.
+ * Reads at most `bytesMax` bytes of an entry, or no bytes if it is missing. Like Java, it ignores
+ * the CRC-32, so use it only to look into a jar, and never to copy content.
  */
 export async function readEntryStart(
   zip: ZipFile,
@@ -67,10 +69,10 @@ export async function readEntryStart(
   if (entry === undefined) return Buffer.alloc(0)
   const chunks: Buffer[] = []
   let sizeBytes = 0
-  for await (const chunk of streamEntry(zip, entry)) {
+  for await (const chunk of (await zip.openReadStreamPromise(entry)) as AsyncIterable<Buffer>) {
     chunks.push(chunk)
     sizeBytes += chunk.length
-    if (sizeBytes > bytesMax) break
+    if (sizeBytes >= bytesMax) break
   }
   return Buffer.concat(chunks).subarray(0, bytesMax)
 }

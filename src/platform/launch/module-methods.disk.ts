@@ -1,5 +1,4 @@
-import { text } from 'node:stream/consumers'
-import { streamEntry } from '../../slice/zip.disk.ts'
+import { readEntryStart } from '../../slice/zip.disk.ts'
 import { inspectJar, withJar } from './jar.disk.ts'
 
 /**
@@ -17,7 +16,7 @@ export async function missingMethods(
   const source = await withJar(path, async (zip, entries) => {
     const entry = entries.get(main)
     if (entry === undefined || entry.uncompressedSize > SOURCE_BYTES_MAX) return undefined
-    return text(streamEntry(zip, entry))
+    return (await readEntryStart(zip, entry, SOURCE_BYTES_MAX)).toString()
   })
   if (source === undefined || RELATIVE_IMPORT.test(source)) return []
   const words = new Set(source.match(/[\w$-]+/g))

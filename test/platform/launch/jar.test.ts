@@ -1,4 +1,4 @@
-import { readFileSync, truncateSync, writeFileSync } from 'node:fs'
+import { truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { inspectJar } from '../../../src/platform/launch/jar.disk.ts'
@@ -108,15 +108,6 @@ it.each<[string, readonly string[] | undefined, Files, string]>([
   expect(inspected).toEqual({
     ok: false,
     error: expect.objectContaining({ detail: expect.stringContaining(advice) }),
-  })
-})
-
-it('refuses a jar whose manifest does not match its checksum', async () => {
-  const jar = await writeJar(MAIN, [['com/example/Main.class', classFor(8)]])
-  writeFileSync(jar, readFileSync(jar, 'latin1').replace('Version: 1.0', 'Version: 1.1'), 'latin1')
-  expect(await inspectJar(jar)).toMatchObject({
-    ok: false,
-    error: { detail: expect.stringContaining('META-INF/MANIFEST.MF is damaged') },
   })
 })
 
