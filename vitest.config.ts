@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
+import { InterleavingSequencer } from './scripts/test-order.ts'
 
 type Suite = NonNullable<TestProjectInlineConfiguration['test']>
 
@@ -48,6 +49,15 @@ const PLATFORM_SERIAL = [`${PLATFORM}/upgrade.test.ts`, `${PLATFORM}/visitors.te
 
 const MINUTE = 60_000
 
+/**
+ * Makes full garbage collections rarer in a process that many files share. By default they take a
+ * fifth of its time, because every 64 MiB of buffers makes V8 mark all loaded modules.
+ */
+const SHARED_PROCESS: Suite = {
+  isolate: false,
+  execArgv: ['--initial-old-space-size=384', '--external-memory-accounted-in-global-limit'],
+}
+
 /** The suites of `npm test` and `test:slow`. Many tests wait for a process or a disk, so workers exceed cores. */
 const QUICK: Suite = {
   testTimeout: MINUTE,
@@ -64,6 +74,7 @@ export default defineConfig({
     experimental: { viteModuleRunner: false, nodeLoader: false },
     setupFiles: ['test/support/fixture/setup.ts'],
     maxWorkers: availableParallelism() + extraWorkers,
+    sequence: { sequencer: InterleavingSequencer },
     // Time limits only end tests that hang: they are far above what a busy machine needs.
     expect: { poll: { timeout: 20_000 } },
     hookTimeout: 2 * MINUTE,
@@ -81,7 +92,7 @@ export default defineConfig({
           ...[HOUSE, CLIENTS, CLUSTER, PLATFORM, CONTAINERS].map(testsIn),
         ],
         // A new process for each file would take longer than most of these tests.
-        isolate: false,
+        ...SHARED_PROCESS,
       }),
       project({ ...QUICK, name: 'isolated', include: [ISOLATED] }),
       project({
@@ -89,7 +100,7 @@ export default defineConfig({
         name: 'slow',
         include: [SLOW, testsIn(HOUSE)],
         exclude: [LONG],
-        isolate: false,
+        ...SHARED_PROCESS,
       }),
       project({ name: 'long', include: [LONG], exclude: LONG_SERIAL, testTimeout: 5 * MINUTE }),
       project({ ...SERIAL, name: 'long-serial', include: LONG_SERIAL }),

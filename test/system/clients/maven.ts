@@ -35,7 +35,7 @@ export function run(
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, {
       cwd: options.cwd,
-      env: { ...process.env, ...options.env },
+      env: { MAVEN_OPTS: SHORT_LIVED, ...process.env, ...options.env },
       stdio: ['ignore', 'pipe', 'pipe'],
     })
     let output = ''
@@ -77,7 +77,8 @@ const SITE_WAGON = `<build><extensions><extension>
   </extension></extensions></build>`
 
 /** A JVM that lives for seconds is faster without the optimising compiler. */
-const MAVEN_OPTS = '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m'
+const SHORT_LIVED = '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'
+const MAVEN_OPTS = `${SHORT_LIVED} -Xmx256m`
 
 /**
  * Maven 3.10 and 4 contact every repository that any POM names. This extends Maven's own blocker of

@@ -1,0 +1,23 @@
+import { BaseSequencer, type TestSpecification } from 'vitest/node'
+
+/**
+ * Spreads the files of each heavy suite over the whole run. Vitest would run one suite after
+ * another, and so leave cores idle: Maven's tests wait for downloads and for each other's lock, and
+ * those of clusters wait for deadlines.
+ */
+export class InterleavingSequencer extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const sorted = await super.sort(files)
+    const suites = Map.groupBy(sorted.filter(isHeavy), ({ project }) => project.name)
+    const heavy = [...suites.values()]
+      .flatMap((suite) => suite.map((file, at) => ({ file, position: at / suite.length })))
+      .sort((a, b) => a.position - b.position)
+      .map(({ file }) => file)
+    return [...heavy, ...sorted.filter((file) => !isHeavy(file))]
+  }
+}
+
+/** The quick suites keep their order, because only consecutive files can share a process. */
+function isHeavy({ project }: TestSpecification): boolean {
+  return (project.config.sequence.groupOrder ?? 0) === 0
+}
