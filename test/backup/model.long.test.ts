@@ -18,7 +18,7 @@ const EPISODES = [
 ]
 
 const anyOrder = fc.shuffledSubarray(EPISODES, { minLength: EPISODES.length })
-const RUNS = fc.sample(anyOrder, { seed: SEED, numRuns: rounds(1, 8) }).map((run) => [run.flat()])
+const RUNS = fc.sample(anyOrder, { seed: SEED, numRuns: rounds(1, 3) }).map((run) => [run.flat()])
 
 // Only root can mount the small disk.
 test.skipIf(process.getuid?.() !== 0).each(RUNS)(

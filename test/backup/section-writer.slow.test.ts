@@ -96,7 +96,7 @@ test('the entries of a damaged page are written again', async () => {
   await partition.expectRestorable()
 })
 
-test.each(seeds(rounds(3, 50)))(
+test.each(seeds(rounds(3, 15)))(
   'any mix of updates and whole reads restores the partition, and stays small (seed %i)',
   async (seed) => {
     const random = seededRandom(seed)

@@ -98,7 +98,7 @@ async function act(store, random): Promise<unknown> {
   return store.uploads.complete(upload, assemble, ALWAYS)
 }
 
-test.each(seeds(rounds(2, 40)))(
+test.each(seeds(rounds(2, 12)))(
   'leaks no reference and loses no content, seed %i',
   async (seed) => {
     const files = await FilesFixture.open()

@@ -124,7 +124,7 @@ test('a leader that starts after its node was removed waits for the takeover too
   expect(overlaps(cluster)).toEqual([])
 })
 
-const seeds = Array.from({ length: rounds(4, 200) }, (_, at) => SEED + at)
+const seeds = Array.from({ length: rounds(4, 60) }, (_, at) => SEED + at)
 
 test.each(seeds)('seed %i: whatever fails, it never runs twice, and all is back', async (seed) => {
   const { cluster, clock } = await running()

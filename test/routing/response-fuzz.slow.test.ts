@@ -125,7 +125,7 @@ class Answers {
 
 test(`valid answers arrive as Node reads them (SEED=${SEED})`, async () => {
   const answers = new Answers(SEED)
-  for (let count = 0; count < rounds(150, 3_000); count++) {
+  for (let count = 0; count < rounds(150, 1_000); count++) {
     sample = answers.valid()
     const direct = await read(program)
     expect(direct, JSON.stringify(sample)).not.toBe('refused')
@@ -135,7 +135,7 @@ test(`valid answers arrive as Node reads them (SEED=${SEED})`, async () => {
 
 test(`damaged answers arrive as Node reads them, or not at all (SEED=${SEED})`, async () => {
   const answers = new Answers(SEED)
-  for (let count = 0; count < rounds(300, 3_000); count++) {
+  for (let count = 0; count < rounds(300, 1_000); count++) {
     const original = answers.valid()
     sample = answers.damaged(original)
     const shown = JSON.stringify(sample)

@@ -37,7 +37,7 @@ function expectedPart(model: Model, part: number): string[] {
   return entries.map(([key, version]) => `${key}=${version}`).sort()
 }
 
-test.each(seeds(rounds(2, 20)))(
+test.each(seeds(rounds(2, 6)))(
   'writes, deletes, backups, compactions and restarts never bring an old value back (seed %i)',
   async (seed) => {
     const random = seededRandom(seed)

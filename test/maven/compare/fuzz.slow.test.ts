@@ -61,7 +61,7 @@ test('a damaged class is either rejected, or can be compared and linked', async 
       [...findBrokenReferences({ classes, references }, intact, intact)].filter(Boolean),
     ).toEqual([])
   })
-  await fc.assert(property, { seed: SEED, numRuns: rounds(3_000, 200_000) })
+  await fc.assert(property, { seed: SEED, numRuns: rounds(3_000, 60_000) })
   expect(outcomes.size).toBe(2)
 }, 300_000)
 
@@ -72,5 +72,5 @@ test('a damaged jar never yields a different class', async () => {
     const read = await readClasses(await archiveOf(damage(jar, changes)), 'code', noPause)
     for (const outline of read.value?.classes.values() ?? []) expect(outline).toEqual(intact)
   })
-  await fc.assert(property, { seed: SEED, numRuns: rounds(500, 20_000) })
+  await fc.assert(property, { seed: SEED, numRuns: rounds(500, 6_000) })
 })

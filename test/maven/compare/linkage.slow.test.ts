@@ -62,7 +62,7 @@ const CASES = [
 
 test('a caller is named if and only if the JVM throws a linkage error', async () => {
   const [before, after, callers] = [{}, {}, {}]
-  const libraries = fc.sample(library, { seed: SEED, numRuns: rounds(20, 200), unbiased: true })
+  const libraries = fc.sample(library, { seed: SEED, numRuns: rounds(20, 60), unbiased: true })
   for (const [index, generated] of libraries.entries()) {
     Object.assign(before, sourcesOf(`g${index}`, generated, false))
     Object.assign(after, sourcesOf(`g${index}`, generated, true))

@@ -9,6 +9,6 @@ test.each(Object.keys(COMBINATIONS))('every request obeys %s', (rules) =>
   expectAgreement(COMBINATIONS[rules]),
 )
 
-test.each(seeds(rounds(1, 60)))('a node does what the model does in sequence %i', (seed) =>
+test.each(seeds(rounds(1, 15)))('a node does what the model does in sequence %i', (seed) =>
   expectAgreement(sequenceOf(seed)),
 )

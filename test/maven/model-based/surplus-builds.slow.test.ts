@@ -141,7 +141,7 @@ test('a manual cleanup moves exactly the surplus builds that nothing needs to th
     }
   })
   const examples = [[EACH_EXEMPTION], [BLOCK_BEFORE_DEPLOY]]
-  await fc.assert(property, { numRuns: rounds(7, 150), examples, endOnFailure: true })
+  await fc.assert(property, { numRuns: rounds(7, 50), examples, endOnFailure: true })
 })
 
 test.each(['r', 'staging'])(

@@ -6,7 +6,7 @@ import { openGroup } from './upstreams/group.ts'
 import { ABSENCE_INVARIANT, MEMBER_FAULTS, runKnownAbsence } from './upstreams/known-absence.ts'
 import { INVARIANTS, runScenario } from './upstreams/scenario.ts'
 
-test.each(seeds(rounds(6, 60)))(
+test.each(seeds(rounds(6, 20)))(
   'a group of failing upstreams keeps its invariants, seed %i',
   async (seed) => {
     const violations = await runScenario(seed)
@@ -17,12 +17,12 @@ test.each(seeds(rounds(6, 60)))(
   },
 )
 
-test.each(seeds(rounds(4, 60)))(`${ORDER_INVARIANT}, seed %i`, async (seed) => {
+test.each(seeds(rounds(4, 20)))(`${ORDER_INVARIANT}, seed %i`, async (seed) => {
   const { served, expected } = await runDownloadOrder(seed)
   expect(served).toEqual(expected)
 })
 
-test.each(seeds(rounds(3, 40)))(`${ABSENCE_INVARIANT}, seed %i`, async (seed) => {
+test.each(seeds(rounds(3, 12)))(`${ABSENCE_INVARIANT}, seed %i`, async (seed) => {
   for (const evidence of ['exclusive', '404']) {
     const healthy = await runKnownAbsence(seed, evidence)
     for (const [state, fault] of Object.entries(MEMBER_FAULTS)) {

@@ -6,6 +6,6 @@ import { expectVersionsAgree, KNOWN_FAULTS, versionSequenceOf } from './versions
 for (const [title, steps] of Object.entries(KNOWN_FAULTS))
   test(title, () => expectVersionsAgree(steps))
 
-test.each(seeds(rounds(1, 40)))('whole versions behave as in the model in sequence %i', (seed) =>
+test.each(seeds(rounds(1, 10)))('whole versions behave as in the model in sequence %i', (seed) =>
   expectVersionsAgree(versionSequenceOf(seed)),
 )

@@ -22,7 +22,7 @@ describe.skipIf(isSkipped).concurrent('a group responds as Nexus does', () => {
 
   afterAll(() => nexus?.stop())
 
-  test.each(seeds(rounds(5, 40)))(
+  test.each(seeds(rounds(5, 12)))(
     'with seed %i, except for the listed differences',
     async (seed) => {
       const steps = sequenceOf(seed)

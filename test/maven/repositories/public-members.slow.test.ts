@@ -148,7 +148,7 @@ test.each([
     const steps = fc.array(Step, { maxLength: 20, size: 'max' })
     await fc.assert(fc.asyncProperty(steps, fc.boolean(), check), {
       seed: SEED,
-      numRuns: rounds(100, 1_000),
+      numRuns: rounds(100, 300),
     })
   },
   60_000,

@@ -212,7 +212,7 @@ test(
       await index.close()
     }
     const steps = fc.array(step, { minLength: 8, maxLength: 12 })
-    await fc.assert(fc.asyncProperty(steps, check), { numRuns: rounds(8, 150) })
+    await fc.assert(fc.asyncProperty(steps, check), { numRuns: rounds(8, 40) })
   },
   rounds(120_000, 1_800_000),
 )

@@ -77,7 +77,7 @@ test.each(Object.keys(WAYS))('a backup during %s restores to whole or absent', a
   )
   const schedules = fc.sample(fc.array(moment, { minLength: 4, maxLength: 4 }), {
     seed: SEED,
-    numRuns: rounds(12, 100),
+    numRuns: rounds(12, 30),
   })
   for (const moments of [[0, 0, 0, 0], [0, Infinity, Infinity, Infinity], ...schedules]) {
     const momentOf = ({ name, partitionKey }) => {

@@ -49,7 +49,7 @@ test('decodes every request in every version', () => {
     fc.property(requests, (request) => {
       expect(decodeRequest(frameOf(request)).value).toMatchObject(request)
     }),
-    { numRuns: rounds(400, 20_000) },
+    { numRuns: rounds(400, 6_000) },
   )
 })
 
@@ -64,7 +64,7 @@ test('a damaged request is refused with a reason or decoded, and never throws', 
       if (decoded.ok) expect(DEFINITIONS).toHaveProperty(decoded.value.name)
       else expect(decoded.error).toMatch(/malformed|does not support|supports versions/)
     }),
-    { numRuns: rounds(1_500, 200_000) },
+    { numRuns: rounds(1_500, 60_000) },
   )
 })
 

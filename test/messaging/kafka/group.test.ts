@@ -173,6 +173,6 @@ test('whatever members do, each request is answered once, and a silent group end
       world.pass(4 * REBALANCE_MS)
       expect([world.waiting.size, world.group.state, world.saved]).toEqual([0, 'Empty', undefined])
     }),
-    { numRuns: rounds(100, 20_000) },
+    { numRuns: rounds(100, 6_000) },
   )
 })

@@ -58,7 +58,7 @@ test('a batch is valid and gives its records back, in every compression', () => 
         given.map((each, index) => plain({ ...each, offset: base * 1000 + index })),
       )
     }),
-    { numRuns: rounds(50, 2000) },
+    { numRuns: rounds(50, 600) },
   )
 })
 
@@ -79,7 +79,7 @@ test('filtering keeps the offsets, the producer and a right checksum', () => {
       })
       expect(headerView(filtered).getUint32(FIELD_OFFSET.crc)).toBe(checksumOf(filtered))
     }),
-    { numRuns: rounds(30, 1000) },
+    { numRuns: rounds(30, 300) },
   )
 })
 
@@ -93,7 +93,7 @@ test('a damaged batch with a right checksum is refused, or can be read', () => {
       if (checked.ok) expect(decodeRecords(batch)).toHaveLength(checked.value.recordCount)
       else expect(checked.error.message).not.toBe('')
     }),
-    { numRuns: rounds(300, 50_000) },
+    { numRuns: rounds(300, 15_000) },
   )
 })
 

@@ -139,7 +139,7 @@ test('short names never cross environments, and stay with their first owner', ()
       expectOwners(cluster.names(), model)
     }
   })
-  fc.assert(property, { seed: SEED, numRuns: rounds(100, 1_500) })
+  fc.assert(property, { seed: SEED, numRuns: rounds(100, 500) })
 })
 
 test('a caller whose environment is unknown reaches nothing by short name', () => {

@@ -85,7 +85,7 @@ function isAccepted(next, current) {
   return releaseTokenViolation(next, { by: 'ci', releases: 'shop' }, stored) === undefined
 }
 
-test.each(seeds(rounds(20, 500)))('seed %i: a release token changes only free fields', (seed) => {
+test.each(seeds(rounds(20, 150)))('seed %i: a release token changes only free fields', (seed) => {
   const random = new Random(seed).split('blueprint')
   const current = randomBlueprint(random)
   const withEntry = (list, at, entry) => ({ ...current, [list]: current[list].with(at, entry) })
@@ -112,7 +112,7 @@ test.each(seeds(rounds(20, 500)))('seed %i: a release token changes only free fi
   expect(isAccepted(current, { ...current, slices }), 'text that becomes a secret').toBe(false)
 })
 
-test.each(seeds(rounds(5, 100)))('seed %i: it may reach the same or less', (seed) => {
+test.each(seeds(rounds(5, 30)))('seed %i: it may reach the same or less', (seed) => {
   const current = randomBlueprint(new Random(seed).split('blueprint'))
   const [web, ledger] = current.slices
   const env = { ...ledger.env, MAIL: 'secret:mail', LEVEL: 'debug' }

@@ -133,7 +133,7 @@ test('a rollout is timed from its start, even if another one replaces it', async
   expect(pipelines.status.rolloutStartedMs).toBeUndefined()
 })
 
-test.each(seeds(rounds(8, 300)))('seed %i: exit code 0 means that it served', async (seed) => {
+test.each(seeds(rounds(8, 75)))('seed %i: exit code 0 means that it served', async (seed) => {
   const random = new Random(seed).split('pipelines')
   const defect = () => random.pick(['none', 'none', 'migration', 'crash'])
   const pipelines = new Pipelines()

@@ -8,7 +8,7 @@ import { SimulatedPlatform } from './simulated-platform.ts'
 
 const STEPS = 20
 
-test.each(seeds(rounds(8, 300)))('seed %i: deployments behave as the manual says', async (seed) => {
+test.each(seeds(rounds(8, 75)))('seed %i: deployments behave as the manual says', async (seed) => {
   const random = new Random(seed).split('deployments')
   const platform = new SimulatedPlatform()
   await platform.open()

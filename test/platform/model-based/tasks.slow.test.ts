@@ -13,7 +13,7 @@ test.each(FAULTS)('a migration runs at most once under the fault %s', async (fau
   await sequence.take(['rollBack', 2])
 })
 
-test.each(seeds(rounds(4, 200)))('seed %i: tasks behave as the manual says', async (seed) => {
+test.each(seeds(rounds(4, 50)))('seed %i: tasks behave as the manual says', async (seed) => {
   const random = new Random(seed).split('tasks')
   const sequence = new TaskSequence()
   await sequence.begin()

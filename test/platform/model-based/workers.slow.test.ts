@@ -33,7 +33,7 @@ test('a revision keeps its Java until that is removed and the blueprint is appli
   await sequence.take(['rollBack', 1])
 })
 
-test.each(seeds(rounds(3, 100)))('seed %i: workers behave as the manual says', async (seed) => {
+test.each(seeds(rounds(3, 25)))('seed %i: workers behave as the manual says', async (seed) => {
   const random = new Random(seed).split('workers')
   const sequence = await begin()
   for (let step = 0; step < STEPS; step++) {

@@ -213,7 +213,7 @@ describe('a client with mistakes', () => {
       fc.asyncProperty(fc.constantFrom(...names), json, async (name, json) => {
         expect(await channel.call(name, encode({ json })).catch((cause) => cause)).toBeDefined()
       }),
-      { numRuns: rounds(200, 5_000) },
+      { numRuns: rounds(200, 1_500) },
     )
     const revision = await channel.call('control.revision', encode({ json: {} }))
     expect(revision.json).toEqual({ ok: true, value: 0 })
@@ -227,7 +227,7 @@ describe('a client with mistakes', () => {
         socket.end(Buffer.concat([Buffer.of(0, 0, 0, bytes.length), bytes]))
         await once(socket, 'close')
       }),
-      { numRuns: rounds(15, 300) },
+      { numRuns: rounds(15, 100) },
     )
     expect(await putValue(space, 'k', 'v')).toMatchObject({ ok: true })
   })

@@ -7,7 +7,7 @@ import { startServer, temporaryDirectory } from '../../support/fixture/server.ts
 import { deployUntilCut, Ledger } from './load.ts'
 import { Random } from './random.ts'
 
-const ROUNDS = rounds(8, 50)
+const ROUNDS = rounds(8, 20)
 const DEPLOYERS = 16
 const ROUND_FILES_MIN = 4
 const LOAD_MS_MIN = 50

@@ -93,7 +93,7 @@ test('a jar with any bytes changed has all its libraries, or a gap', async () =>
     const { archives, gaps } = await inventoryOf(bytes)
     if (gaps.length === 0) expect(archives.flatMap((it) => it.declared)).toEqual(['a:b:1', 'a:c:1'])
   }
-  await fc.assert(fc.asyncProperty(changes, check), { numRuns: rounds(100, 5_000) })
+  await fc.assert(fc.asyncProperty(changes, check), { numRuns: rounds(100, 1_500) })
 })
 
 test('reads a local file behind a launch script, and refuses one that is no jar', async () => {

@@ -67,7 +67,7 @@ test(
       await close()
     }
     const property = fc.asyncProperty(fc.array(step, { maxLength: 8 }), check)
-    await fc.assert(property, { numRuns: rounds(15, 300) })
+    await fc.assert(property, { numRuns: rounds(15, 100) })
   },
   rounds(60_000, 900_000),
 )

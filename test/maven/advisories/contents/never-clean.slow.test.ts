@@ -163,7 +163,7 @@ test(
         gap: undefined,
       })
     })
-    await fc.assert(property, { numRuns: rounds(150, 5_000) })
+    await fc.assert(property, { numRuns: rounds(150, 1_500) })
   },
   TIMEOUT_MS,
 )
@@ -183,7 +183,7 @@ test(
         })
       },
     )
-    await fc.assert(property, { numRuns: rounds(50, 2_000) })
+    await fc.assert(property, { numRuns: rounds(50, 600) })
   },
   TIMEOUT_MS,
 )

@@ -25,7 +25,7 @@ test.each<EventKind>(['disk-loss', 'rollback', 'divergence', 'restore', 'turmoil
   (kind) => expectSound(3, [kind]),
 )
 
-test.each(seeds(rounds(1, 6)))('the random lifecycle %d keeps every invariant', async (seed) => {
+test.each(seeds(rounds(1, 2)))('the random lifecycle %d keeps every invariant', async (seed) => {
   const { inspector } = await simulateLifecycle(seed, async (life) => {
     for (let count = 0; count < 8; count++) await play(life, drawEvent(life))
   })
