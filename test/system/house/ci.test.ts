@@ -122,6 +122,14 @@ describe('npm run test:all', () => {
     ])
   })
 
+  test('repeats a test of CI on which other tests depend', async () => {
+    const root = temporaryRoot()
+    mkdirSync(join(root, 'test/platform'), { recursive: true })
+    writeFileSync(join(root, 'test/platform/steps.long.test.ts'), "shuffle: false\ntags: ['ci']")
+    const { calls } = await run(['.ci/all', 'platform'], { root })
+    expect(calls.slice(1)).toEqual([expect.stringMatching(/!containers \S+steps.long.test.ts$/)])
+  })
+
   test('has a part for every folder with tests', () => {
     const table = /FOLDERS=\((.*?)\)/s.exec(readFileSync(join(ROOT, '.ci/all'), 'utf8'))[1]
     const listed = table.match(/'.*'/g).flatMap((folders) => folders.slice(1, -1).split(' '))
