@@ -1,6 +1,6 @@
 /**
  * Puts one deliberate bug at a time into a copy of the shipped sources and shows which property notices; on every core at once.
- * Each copy has to pass the type checker. Fails unless every mutant is killed: a run that times out is
+ * Each changed file has to pass the type checker. Fails unless every mutant is killed: a run that times out is
  * inconclusive.
  *
  * npm run mutants -- [pattern of names] [--shard 1/3] [--changed]
@@ -42,21 +42,12 @@ const COPIED = [
   ...['src', 'lib/slice', 'test', 'types', 'bin', 'scripts', 'lib/java', 'LICENSE'],
   ...['package.json', 'tsconfig.json', 'vitest.config.ts'],
 ]
-const TYPE_CHECKED = [
-  'rabia',
-  'control',
-  'membership',
-  'partition',
-  'rebalance',
-  'map',
-  'blob',
-].map((name) => `src/cluster/${name}`)
 
 /** A mutant that removes a check may leave a name unused. */
 const TSCONFIG = {
   extends: './tsconfig.json',
   compilerOptions: { noUnusedLocals: false, noUnusedParameters: false },
-  include: [...TYPE_CHECKED, 'src/maven'],
+  include: ['src/**/*.d.ts'],
 }
 
 /** The properties of consensus, of replicated partitions, and of their moves. */
@@ -237,7 +228,6 @@ function copySources(): string {
   const directory = mkdtempSync(join(tmpdir(), 'aether-mutants-'))
   for (const name of COPIED) cpSync(join(ROOT, name), join(directory, name), { recursive: true })
   symlinkSync(join(ROOT, 'node_modules'), join(directory, 'node_modules'))
-  writeFileSync(join(directory, 'tsconfig.mutants.json'), JSON.stringify(TSCONFIG))
   return directory
 }
 
@@ -259,6 +249,8 @@ async function tryMutant(mutant: Mutant, directory: string): Promise<Verdict> {
         source.replace(find, () => put),
       )
     }
+    const config = { ...TSCONFIG, files: [...originals.keys()] }
+    writeFileSync(join(directory, 'tsconfig.mutants.json'), JSON.stringify(config))
     const check = ['node_modules/typescript/bin/tsc', '--noEmit', '-p', 'tsconfig.mutants.json']
     const { status, output } = await run(directory, check)
     if (status !== 0) throw new Error(`${mutant.name} is no program:\n${output}`)
