@@ -104,7 +104,7 @@ test('a setting of the new version can be added with the upgrade', async () => {
     slice.settings = { names: [...names, 'novelty'], schema: { '~standard': { ...standard, validate } } }
   }`
   writeFileSync(join(admin.home, 'aether.toml'), 'novelty = true')
-  expect(await check()).toMatchObject({ code: 2 })
+  expect(await check()).toEqual({ code: 2, output: expect.stringContaining('novelty') })
   await unpack('1.1.0', withSetting)
   expect(await check()).toEqual({ code: 0, output: expect.stringContaining('only the bundled') })
   await install('1.1.0', withSetting)

@@ -11,6 +11,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
+import { withoutSettings } from '../../support/fixture/environment.ts'
 import { withLock } from '../../support/fixture/port.ts'
 
 /** Why Maven cannot be run here; undefined when it can. */
@@ -35,7 +36,7 @@ export function run(
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, {
       cwd: options.cwd,
-      env: { MAVEN_OPTS: SHORT_LIVED, ...process.env, ...options.env },
+      env: { MAVEN_OPTS: SHORT_LIVED, ...withoutSettings(), ...options.env },
       stdio: ['ignore', 'pipe', 'pipe'],
     })
     let output = ''
