@@ -109,6 +109,10 @@ const SEQUENCES = {
     ...deploy('2.0'),
     { kind: 'cleanUp', repository: 'staging' },
   ],
+  'a version that has all files but no metadata is promoted': [
+    ...deploy().filter(({ kind }) => kind !== 'putMetadata'),
+    { kind: 'promote', ...VERSION, to: 'releases' },
+  ],
   'a clean-up spares what a closed network needs': [
     ...DELIVERY,
     ...deploy('2.0'),

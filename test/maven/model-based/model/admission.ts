@@ -68,6 +68,7 @@ export const ADMISSION_RULES = {
     const sources = site.filesAt(step)
     const target = { ...step, repository: to }
     const files = sources.map((file) => ({ ...file, repository: to, complete: 'yes' }))
+    const lacksFiles = sources.length < EXTENSIONS.length
     const refusals = [
       ...denials(site, step.by, 'read', step),
       ...writerRefusals(site, target),
@@ -75,7 +76,7 @@ export const ADMISSION_RULES = {
       ...when(files.length === 0, 404),
       ...contentRefusals(site, files),
       ...when(replacedBy(site, files).length > 0, 409),
-      ...when(files.length > 0 && sources.every(({ complete }) => complete === 'no'), 409),
+      ...when(lacksFiles && sources.every(({ complete }) => complete === 'no'), 409),
     ]
     const effect = () => {
       const added = files.filter((file) => isNew(site, file))
@@ -83,11 +84,9 @@ export const ADMISSION_RULES = {
       doubtCompleteness(site.filesAt(target))
       for (const file of added) site.store(file)
     }
-    const isWhole =
-      sources.filter(({ complete }) => complete === 'yes').length === EXTENSIONS.length
     return refusedAs('refused', [
       ...unless(refusals, { answer: 'promoted', effect }),
-      ...when(!isWhole, { answer: 409 }),
+      ...when(lacksFiles, { answer: 409 }),
     ])
   },
 }
