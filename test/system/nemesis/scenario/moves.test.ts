@@ -68,8 +68,8 @@ test('the copies of a node that stays down are rebuilt, and it gets its share ag
     const rebuilt = await arena.settle('n1')
     expect(rebuilt.members.map(({ replicas }) => replicas)).toEqual([1_024, 1_024, 1_024, 0])
     await arena.start()
-    await arena.until('n1', ({ members }) => (members[3]?.replicas ?? 0) > 600)
-    await arena.settle('n1')
+    await arena.until('n1', ({ members }) => (members[3]?.replicas ?? 0) > 0)
+    expect((await arena.settle('n1')).members[3].replicas).toBeGreaterThan(600)
   }))
 
 test('with five copies the files survive the loss of two nodes at once', () =>
