@@ -126,7 +126,8 @@ describe.skipIf(lacksGradle)('a new project for Gradle', { timeout: 600_000 }, (
   async function newGradleProject() {
     const project = await newProject('--gradle')
     const { cwd, env, repository } = project
-    const flags = `--no-daemon -g ${join(tmpdir(), 'aether-test-gradle-project')}`
+    const jvmArgs = `'-Dorg.gradle.jvmargs=${SHORT_LIVED.join(' ')} -Xmx512m'`
+    const flags = `--no-daemon ${jvmArgs} -g ${join(tmpdir(), 'aether-test-gradle-project')}`
     const script = `#!/bin/sh\nexec gradle-current ${flags} -Dmaven.repo.local=${repository} "$@"\n`
     writeFileSync(join(cwd, 'gradlew'), script, { mode: 0o755 })
     const gradle = async (task) => {
