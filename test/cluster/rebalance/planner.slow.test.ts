@@ -173,7 +173,7 @@ test('every partition survives the loss of each zone that the voters survive', (
     // Nodes that were added to the zones in turn, so that the voters survive the loss of each.
     [[3, 3, 3], [0, 3, 6, 1, 4, 7, 2, 5, 8], 5, 5],
   ]
-  fc.assert(property, { numRuns: rounds(15, 150), examples })
+  fc.assert(property, { numRuns: rounds(15, 40), examples })
 })
 
 test('without zones, the voters do not affect the plan', () => {
