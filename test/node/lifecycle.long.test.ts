@@ -94,6 +94,19 @@ async function untilDone(admin: Admin, ...args: string[]) {
   await expect.poll(failure, { timeout: 120_000, interval: 200 }).toBeUndefined()
 }
 
+/** Restores until the trash is empty. While primaries change, a restore may ask for a retry. */
+async function restoreAll(admin: Admin, repository: string) {
+  const restoreListed = async () => {
+    const { items } = await admin.json('trash', '--repository', repository, '--limit', '1000')
+    const outputs = []
+    for (const deletion of new Set(items.map((item) => item.deletion))) {
+      outputs.push(await admin.run('trash', 'restore', '--deletion', deletion))
+    }
+    return outputs
+  }
+  await expect.poll(restoreListed, { timeout: 120_000, interval: 200 }).toEqual([])
+}
+
 test('a promotion that is killed leaves each version whole or absent', {
   tags: ['ci'],
 }, async () => {
@@ -163,10 +176,7 @@ test('a clean-up that is killed loses nothing, and the next goes on', {
     victim.launch()
     await victim.ready()
     const back = adminOf(victim.id)
-    const { items } = await back.json('trash', '--repository', repository, '--limit', '1000')
-    for (const deletion of new Set(items.map((item) => item.deletion))) {
-      await back.run('trash', 'restore', '--deletion', deletion)
-    }
+    await restoreAll(back, repository)
     expect(await wholeOnes(back, repository, names)).toEqual(names)
   }
 })
