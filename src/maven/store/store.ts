@@ -255,8 +255,8 @@ export class ArtifactStore {
   }
 
   /**
-   * Creates an entry that the local replica lacks, without a confirmed read. Returns false if
-   * nothing was written. That says nothing about the entry, which the caller must then read.
+   * Creates an entry that the local replica lacks, without a confirmed read. Returns true if the
+   * entry was certainly created. False says nothing about it, so the caller must then read it.
    */
   async tryCreate(
     space: MapSpace,
@@ -271,10 +271,9 @@ export class ArtifactStore {
     ])
     if (written.ok) return ok(true)
     const { error } = written
-    if (error.kind === 'conflict') return ok(false)
-    if (error.kind === 'no-space') return err(storeRefusal(error))
-    // Fail as the read would have. After an unknown outcome, callers would keep their file's blob.
-    return err(storeRefusal({ kind: 'unavailable', reason: error.reason }))
+    // The map reports a conflict as an unknown outcome if a failover has made it retry the write.
+    const mayExist = error.kind === 'conflict' || error.kind === 'outcome-unknown'
+    return mayExist ? ok(false) : err(storeRefusal(error))
   }
 
   /**

@@ -1,5 +1,6 @@
 /** The model is a single node, whose local reads are never stale. */
 import { createHash } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { decodeReferences, REFERENCES_KEY } from '../../../src/cluster/blob/manifest.ts'
@@ -66,6 +67,31 @@ test(
   },
   rounds(60_000, 200_000),
 )
+
+test('a failover fails no write that a stale replica has made seem necessary', async () => {
+  await using cluster = await openReplicatedRepository()
+  const { world, nodes } = cluster
+  const place = placeOf('a', USUAL)
+  await perform(cluster, nodes[0], place, step('file'))
+  await expect.poll(() => nodes[LAGGING].store.localFile(place)).toBeDefined()
+  using _disk = holdCommits(world.engine(LAGGING + 1))
+  const writeThrough = (node) =>
+    Promise.all([
+      node.tree.add('r', 'org'),
+      node.locations.add('r', 'org/b'),
+      perform(cluster, node, place, step('sha1')),
+    ])
+  await writeThrough(nodes[0])
+
+  // The first attempts get no response, and their retries meet a conflict.
+  world.network.pause(world.id(1))
+  const repeated = writeThrough(nodes[LAGGING])
+  await sleep(100)
+  world.elect(2)
+  world.network.resume(world.id(1))
+
+  expect(await repeated).toMatchObject([{ ok: true }, { ok: true }, 'unchanged'])
+})
 
 /** Makes a disk hang, while its node stays connected. */
 function holdCommits(engine) {

@@ -56,7 +56,9 @@ export class ChecksumUpload implements Upload {
     const local = isFirstAttempt ? await this.#parts.store.localFile(place) : undefined
     // The local record may be stale, so it is used only for a write that is conditional on it.
     if (local && this.#isFirstMatch(local.record, claimed)) {
-      return this.#writeMatch(place, local, claimed)
+      const written = await this.#writeMatch(place, local, claimed)
+      // During a failover, the conflict with a stale record is reported as an unknown outcome.
+      if (written.ok || written.error.kind !== 'outcome-unknown') return written
     }
     const found = await this.#parts.store.file(place)
     if (!found.ok) return found
