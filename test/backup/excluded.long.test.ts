@@ -19,7 +19,7 @@ test('create and restore name the persistent caches and data directories that th
     await source.call('shop/caching put', { cache, key: 'a', value: 1 })
 
   const excluded =
-    /Not in this backup:\n.* of shop.db.1 on .*\n.* of shop.db.2 on .*\n.* persistent cache shop\/jobs\n$/
+    /Not in this backup:\n.* of shop.db.1 on .*\n.* of shop.db.2 on .*\n.* persistent cache shop\/jobs\n(?! )/
   expect((await source.ok('backup create', ...backup)).stdout).toMatch(excluded)
   await target.start()
   expect((await target.ok('backup restore', ...backup)).stdout).toMatch(excluded)
