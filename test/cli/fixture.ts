@@ -130,6 +130,7 @@ export function problem(
 export type Ran = { readonly exitCode: number; readonly stdout: string; readonly stderr: string }
 
 export type RunOptions = {
+  readonly onStderr?: (text: string) => void
   readonly cwd?: string
   readonly env?: Record<string, string>
   readonly isTTY?: boolean
@@ -141,7 +142,7 @@ export type RunOptions = {
 
 /** Runs a command line in this process. */
 export async function aether(args: readonly string[], options: RunOptions = {}): Promise<Ran> {
-  const [stdout, stderr] = [collector(), collector()]
+  const [stdout, stderr] = [collector(), collector(options.onStderr)]
   const exitCode = await runCli(args, {
     stdin: Object.assign(Readable.from(options.stdin === undefined ? [] : [options.stdin]), {
       isTTY: options.isTyped,
@@ -155,11 +156,12 @@ export async function aether(args: readonly string[], options: RunOptions = {}):
   return { exitCode, stdout: stdout.text(), stderr: stderr.text() }
 }
 
-function collector(): { stream: Writable; text(): string } {
+function collector(onText?: (text: string) => void): { stream: Writable; text(): string } {
   const chunks: Buffer[] = []
   const stream = new Writable({
     write(chunk: Buffer, _encoding, done) {
       chunks.push(chunk)
+      onText?.(chunk.toString())
       done()
     },
   })

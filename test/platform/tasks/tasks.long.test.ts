@@ -142,12 +142,15 @@ describe('tasks', { shuffle: false }, () => {
     expect(await serving()).toBe('1')
 
     // The same file again waits for the same task.
-    const applying = apply(2, ['wait'])
-    await expect.poll(async () => (await node.json('blueprint status shop')).revision).toBe(3)
+    const printed = []
+    const applying = runAs(node.server.token, `blueprint apply ${fileOf(2, ['wait'])}`, {
+      onStderr: (text) => printed.push(text),
+    })
+    await expect.poll(() => printed.join('')).toContain('"version":"2"')
+    expect((await node.json('blueprint status shop')).revision).toBe(3)
     release()
     const { exitCode, stderr } = await applying
     expect(exitCode, stderr).toBe(0)
-    expect(stderr).toContain('"version":"2"')
     expect(witness.starts.at(-1)).toBe(id)
     expect(await serving()).toBe('2')
   })
