@@ -43,7 +43,8 @@ test.skipIf(process.platform !== 'linux')('returns freed memory without a warnin
 
 test.skipIf(process.platform !== 'linux')('threads keep no large freed allocation', async () => {
   const keptBytes = async (setUp) => Number.parseInt((await run(threadProgram(setUp))).stdout, 10)
-  expect(await keptBytes('')).toBeGreaterThan(12e6)
+  // Without the limit, the amount depends on how many threads the scheduler gives work to.
+  await expect.poll(() => keptBytes('')).toBeGreaterThan(12e6)
   expect(await keptBytes('limitMallocReserve()')).toBeLessThan(8e6)
 })
 
