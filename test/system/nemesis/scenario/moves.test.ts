@@ -166,7 +166,9 @@ async function killDuringMoves(arena: Arena, id: string): Promise<void> {
     return partitions?.moves !== undefined && partitions.tableVersion > before + 2
   })
   await arena.node(id).kill()
-  await arena.start([id])
+  await arena.node(id).start()
+  // A node that is being drained never becomes ready.
+  if (arena.members.includes(id)) await arena.node(id).ready()
 }
 
 function cluster(arena: Arena, through: string, ...args: readonly string[]) {
