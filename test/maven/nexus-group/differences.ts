@@ -53,6 +53,9 @@ export const DIFFERENCES = {
   'An upstream is down, and no other member has the file': (situation) => {
     const { step, nexus, aether, isAnyMemberDown, fetchableVersions } = situation
     if (!isAnyMemberDown) return false
+    if (step.kind === 'download' && nexus.status === 200) {
+      return aether.status === 503 && isCachedOnlyByNexus(situation)
+    }
     if (step.kind !== 'versions' || nexus.status !== 200) {
       return nexus.status === 404 && aether.status === 503
     }
@@ -137,6 +140,11 @@ class History {
 }
 
 const isSnapshot = ({ version }) => version?.endsWith('-SNAPSHOT') === true
+
+/** Nexus also caches the files that Aether has rejected, for example for a wrong checksum. */
+function isCachedOnlyByNexus({ deployed, cachedSource, finalMember }): boolean {
+  return deployed.length === 0 && cachedSource === undefined && finalMember === undefined
+}
 
 function requestPathOf(step): string {
   if (step.kind === 'versions') return versionsPathOf(step)
