@@ -29,6 +29,9 @@ const LONG = { timeout: 1_200_000 }
 /** The minimum that the manual states and the chart requests. */
 const MINIMUM_CORES = 0.25
 
+/** The default off loopback. Without it, a node closes while the balancer still sends requests. */
+const STOP_DELAY = 'stop_delay_seconds = 7'
+
 const missing = missingCpuQuota()
 if (missing !== undefined) console.log(`skipped: ${missing}, so no node runs under a CPU quota`)
 
@@ -105,7 +108,10 @@ async function startCluster(program: string) {
   install(program)
   const cluster = await ClusterFixture.found(NODES, { directory, launcher: () => link })
   const nodes = NODES.map((id) => cluster.node(id))
-  for (const node of nodes) node.launch()
+  for (const node of nodes) {
+    writeFileSync(node.config, `${STOP_DELAY}\n${readFileSync(node.config, 'utf8')}`)
+    node.launch()
+  }
   const quotas = nodes.map(({ pid }) => new CpuQuota(pid))
   onTestFinished(async () => {
     await cluster.close()
