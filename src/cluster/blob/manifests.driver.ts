@@ -157,7 +157,17 @@ export class Manifests {
       this.#planRetainLocally(digest, references),
     )
     const written = planned ? await this.#write(digest, planned) : 'conflict'
-    if (written !== 'conflict') return wasWritten(written)
+    if (written === 'conflict') return this.#readAndRetain(digest, references)
+    if (written.ok || written.error.kind !== 'outcome-unknown') return wasWritten(written)
+    // During a failover, the conflict with a stale replica is reported as an unknown outcome.
+    const retained = await this.#readAndRetain(digest, references)
+    return retained.ok ? retained : written
+  }
+
+  #readAndRetain(
+    digest: Digest,
+    references: readonly BlobReference[],
+  ): Promise<Result<boolean, ManifestRefusal>> {
     return retryOnContention(async () => {
       const firstPage = await this.#space.get(digest, pageKey(0))
       if (!firstPage.ok) return firstPage

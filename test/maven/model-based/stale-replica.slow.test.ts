@@ -73,12 +73,17 @@ test('a failover fails no write that a stale replica has made seem necessary', a
   const { world, nodes } = cluster
   const place = placeOf('a', USUAL)
   await perform(cluster, nodes[0], place, step('file'))
+  await perform(cluster, nodes[0], placeOf('large', USUAL), step('file', { content: 2 }))
   await expect.poll(() => nodes[LAGGING].store.localFile(place)).toBeDefined()
+  const digest = createHash('sha256').update(CONTENTS[2]).digest('hex')
+  const referencesOn = (node) => node.map.space('blobs').peek(digest, REFERENCES_KEY)
+  await expect.poll(() => referencesOn(nodes[LAGGING])).toBeDefined()
   using _disk = holdCommits(world.engine(LAGGING + 1))
   const writeThrough = (node) =>
     Promise.all([
       node.tree.add('r', 'org'),
       node.locations.add('r', 'org/b'),
+      node.store.blobs.retain(digest),
       perform(cluster, node, place, step('sha1')),
     ])
   await writeThrough(nodes[0])
@@ -90,7 +95,9 @@ test('a failover fails no write that a stale replica has made seem necessary', a
   world.elect(2)
   world.network.resume(world.id(1))
 
-  expect(await repeated).toMatchObject([{ ok: true }, { ok: true }, 'unchanged'])
+  expect(await repeated).toMatchObject([{ ok: true }, { ok: true }, { ok: true }, 'unchanged'])
+  const references = await nodes[1].map.space('blobs').get(digest, REFERENCES_KEY)
+  expect(decodeReferences(references.value.value)).toHaveLength(3)
 })
 
 /** Makes a disk hang, while its node stays connected. */
