@@ -47,6 +47,8 @@ test('a prepared node has no problem, and its bundle has no secret', async () =>
   await aether([...add, '--password'], { env: node.env, stdin: 'upstream password' })
   await node.send('PUT', '/api/v1/secrets/db', 'application secret')
   const problems = async () => (await findingsOf(node)).filter((it) => it.endsWith('problem'))
+  // The first backup begins only after the schedule has noticed that the server has data.
+  await expect.poll(() => findingsOf(node), SLOW).toContain('backup: ok')
   await expect.poll(problems, SLOW).toEqual(['tls: problem'])
   expect(await findingsOf(node)).toEqual(
     expect.arrayContaining([
