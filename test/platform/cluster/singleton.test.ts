@@ -61,7 +61,10 @@ test('a singleton whose node is stopped gets its stop_timeout before it starts e
     const delayMs = readFileSync('${notes}').length === 0 ? 12_000 : 0
     const stop = () => setTimeout(finish, delayMs)
     note('started')
-    setInterval(() => process.removeAllListeners('SIGTERM').on('SIGTERM', stop), 50)`
+    // Node drops a pending signal when its last listener is removed, so this one must stay.
+    process.on('SIGTERM', stop)
+    const others = () => process.listeners('SIGTERM').filter((listener) => listener !== stop)
+    setInterval(() => others().forEach((listener) => process.off('SIGTERM', listener)), 50)`
   await running('slow', job, 'singleton = true\nstop_timeout = "1m"')
   const [{ node: home }] = await site.healthy('slow')
   const node = site.arena.node(home)
