@@ -21,6 +21,8 @@
   <properties>
     <revision>1.0.0</revision>
     <java.version>17</java.version>
+    <!-- With H2 2.5.252, a kill can lose committed rows despite WRITE_DELAY=0. -->
+    <h2.version>2.4.240</h2.version>
     <!-- Where the node is. -->
     <aether>http://127.0.0.1:8080</aether>
   </properties>
