@@ -86,6 +86,12 @@ test('an artifact and an application show their findings, which can be dismissed
 })
 
 test('shows probable findings, unknown classes, and the versions with gaps', async () => {
+  // These files would add findings to those that the other tests count.
+  const server = await startServer()
+  onTestFinished(() => server.stop())
+  const node = clientOf(() => server.url, server.token)
+  const open = (path) => openConsole(server.url, path, { token: server.token })
+  await node.load(LOG4SHELL)
   const bare = packZip({ 'org/apache/logging/log4j/core/Logger.class': '' })
   await node.send(
     'PUT',
