@@ -1,6 +1,7 @@
 /** @module-tag ci */
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
+import { decodeRequest } from '../../../src/cluster/blob/replication/chunk-request.ts'
 import {
   blobOf,
   blobStoreConformance,
@@ -12,6 +13,7 @@ import { seededRandom } from '../../support/twin/random.ts'
 import { BlobWorld, type BlobWorldOptions, chunkFiles, openOn, rot } from './blob-world.ts'
 
 const MIB = 1_024 * 1_024
+const CALL_HEADER_BYTES = 7
 const [n1, n2, n3] = ['n1', 'n2', 'n3'] as string[] as [NodeId, NodeId, NodeId]
 
 const worlds: BlobWorld[] = []
@@ -229,6 +231,28 @@ describe('uploads', () => {
     await eventually(async () => expect(await chunkFiles(disk)).toEqual([]))
   })
 
+  test.each([
+    { breaks: 3, waitMs: 60_000, outcome: { ok: true } },
+    { breaks: Infinity, waitMs: 1_000, outcome: { error: { kind: 'unavailable' } } },
+  ])(
+    'repeat $breaks lost confirmations until the deadline',
+    async ({ breaks, waitMs, outcome }) => {
+      const world = await openWorld({ waitMs })
+      const { network } = world
+      network.cut(n1, n3)
+      let confirmations = 0
+      network.observe = async (from, to, payload) => {
+        const isKeep = decodeRequest(payload.subarray(CALL_HEADER_BYTES))?.kind === 'keep'
+        if (!isKeep || ++confirmations > breaks) return
+        await new Promise(setImmediate)
+        network.cut(from, to)
+        network.heal(from, to)
+      }
+      expect(await put(world, 'n1', blobOf(4, 200_000))).toMatchObject(outcome)
+      expect(confirmations).toBeGreaterThan(1)
+    },
+  )
+
   test('survive connections that break', async () => {
     const random = seededRandom(11)
     // Each break restarts all transfers on that connection, so a busy machine needs long.
@@ -236,13 +260,12 @@ describe('uploads', () => {
     const blobs = Array.from({ length: rounds(3, 12) }, (_, i) =>
       blobOf(50 + i, 1 + random() * 6 * MIB),
     )
-    await Promise.all(
-      blobs.map(async ({ bytes }, i) => {
-        const name = `n${1 + (i % 3)}`
-        const outcome = await world.node(name).store.put(inPieces(bytes, 300_000))
-        expect(outcome.error).toBeUndefined()
-      }),
+    const outcomes = await Promise.all(
+      blobs.map(({ bytes }, i) =>
+        world.node(`n${1 + (i % 3)}`).store.put(inPieces(bytes, 300_000)),
+      ),
     )
+    expect(outcomes.filter(({ ok }) => !ok)).toEqual([])
     const { store } = world.node('n2')
     for (const { bytes, digest } of blobs) {
       await eventually(async () => expect((await readAll(store, digest)).equals(bytes)).toBe(true))

@@ -278,8 +278,12 @@ class ChunkCopy {
     const kept = await this.#requestKeep(to, await this.#attempts.get(to))
     if (kept !== undefined) return kept
     if (round === undefined || round.hasMajority) return undefined
-    const transfer = await this.#copyTo(to, this.#newTransfer(1), round)
-    return this.#requestKeep(to, transfer)
+    do {
+      const transfer = await this.#copyTo(to, this.#newTransfer(1), round)
+      if (transfer === undefined) return undefined
+      if ((await this.#requestKeep(to, transfer)) !== undefined) return transfer
+    } while (await this.#waitToRetry(round))
+    return undefined
   }
 
   /** Sends a `keep` request. Returns the transfer id if the peer confirms that it has the chunk. */
@@ -303,12 +307,15 @@ class ChunkCopy {
         this.stored.push({ to, transfer: chunk.transfer })
         return chunk.transfer
       }
-      const isPastDeadline = performance.now() > round.deadlineMs
-      if (outcome === 'no-space' || round.hasMajority || this.#isStopped || isPastDeadline) {
-        return undefined
-      }
-      await Promise.race([pause(RETRY_MS, undefined, { ref: false }), this.#stop.promise])
+      if (outcome === 'no-space' || !(await this.#waitToRetry(round))) return undefined
     }
+  }
+
+  /** Waits for the next attempt. Returns false immediately if the round is over. */
+  async #waitToRetry({ hasMajority, deadlineMs }: Round): Promise<boolean> {
+    if (hasMajority || this.#isStopped || performance.now() > deadlineMs) return false
+    await Promise.race([pause(RETRY_MS, undefined, { ref: false }), this.#stop.promise])
+    return true
   }
 
   /**
