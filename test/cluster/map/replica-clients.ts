@@ -136,6 +136,14 @@ export class ReplicaClients {
     }
   }
 
+  /**
+   * Returns the acknowledged writes that the primary of an epoch must have. A late acknowledgement
+   * can complete its takeover after a later primary has begun to write.
+   */
+  acknowledgedUpTo(epoch: number) {
+    return this.acknowledged.filter(({ version }) => version.epoch <= epoch)
+  }
+
   /** The newest write that was ever acknowledged. */
   get acknowledgedLast(): Version {
     return this.acknowledged.map(({ version }) => version).reduce(laterOf, VERSION_NONE)

@@ -264,7 +264,7 @@ class Explorer {
         this.#clients.reply(effect)
         break
       case 'role':
-        if (effect.role === 'primary') this.#checkPrimary(node)
+        if (effect.role === 'primary') this.#checkPrimary(node, effect.epoch)
         break
     }
   }
@@ -325,17 +325,17 @@ class Explorer {
   }
 
   /** A primary that begins to serve has all that was ever acknowledged, and nothing else. */
-  #checkPrimary(node: ReplicaNode): void {
+  #checkPrimary(node: ReplicaNode, epoch: number): void {
     this.#counts.takeovers++
     this.#history.checkEntries(node.engine)
-    if (this.#isStrong) this.#checkAcknowledged(node)
+    if (this.#isStrong) this.#checkAcknowledged(node, epoch)
   }
 
-  #checkAcknowledged(node: ReplicaNode): void {
+  #checkAcknowledged(node: ReplicaNode, epoch = Infinity): void {
     const has = new Map(
       this.#history.of(node.engine).map((link) => [nameOf(link.version), link.requestId]),
     )
-    for (const { version, requestId } of this.#clients.acknowledged) {
+    for (const { version, requestId } of this.#clients.acknowledgedUpTo(epoch)) {
       if (has.get(nameOf(version)) !== requestId) {
         throw new Error(`durability: ${node.self} lacks ${requestId} at ${nameOf(version)}`)
       }

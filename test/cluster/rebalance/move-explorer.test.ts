@@ -17,3 +17,7 @@ test('a partition that keeps moving loses nothing and has one primary, under any
     expect(sums[name], name).toBeGreaterThan(10)
   }
 })
+
+test('a takeover that completes after the next primary has written loses nothing', () => {
+  expect(() => exploreMoves(628_481_357)).not.toThrow()
+})

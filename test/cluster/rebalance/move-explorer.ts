@@ -289,14 +289,14 @@ class MoveExplorer {
       this.#clients.reply(effect)
     } else if (effect.kind === 'role' && effect.role === 'primary') {
       this.#served.set(node.self, effect.epoch)
-      this.#checkHasAll(node)
+      this.#checkHasAll(node, effect.epoch)
     }
   }
 
-  #checkHasAll({ self, engine }: ReplicaNode): void {
+  #checkHasAll({ self, engine }: ReplicaNode, epoch = Infinity): void {
     this.#history.checkEntries(engine)
     const has = new Map(this.#history.of(engine).map((it) => [nameOf(it.version), it.requestId]))
-    for (const { version, requestId } of this.#clients.acknowledged) {
+    for (const { version, requestId } of this.#clients.acknowledgedUpTo(epoch)) {
       if (has.get(nameOf(version)) !== requestId) {
         throw new Error(`durability: ${self} lacks ${requestId} at ${nameOf(version)}`)
       }
