@@ -64,7 +64,9 @@ class Load {
     this.#deletedMax = wanted + DELETIONS_AHEAD
     this.#more.resolve()
     this.#more = Promise.withResolvers()
-    await expect.poll(() => this.deleted.size >= wanted, { timeout: 120_000 }).toBe(true)
+    for (let done = this.deleted.size; done < wanted; done = this.deleted.size) {
+      await expect.poll(() => this.deleted.size, { timeout: 120_000 }).toBeGreaterThan(done)
+    }
   }
 
   async #run(admin: Admin) {
