@@ -34,6 +34,8 @@ export type CreateOptions = {
     store: ObjectStore,
     read: (key: string) => Promise<string | undefined>,
   ) => Promise<void>
+  /** Called directly before the directory is created or changed. Rejects to prevent that. */
+  readonly checkDirectory?: () => Promise<void>
   /** Called for each pruned backup, even if this backup fails afterwards. */
   readonly onRemoved?: (id: string) => void
   readonly onProgress?: OnProgress
@@ -81,6 +83,7 @@ export async function createBackup(options: CreateOptions): Promise<CreatedBacku
     const control = await source.control()
     const read = async (key: string) => control.find((record) => record.key === key)?.value
     if (directory.store !== undefined) await options.requireOutside(directory.store, read)
+    await options.checkDirectory?.()
     await directory.prepare()
     lock = await DirectoryLock.acquire(directory.storage)
     created = await pruneAndWrite(lock, { ...start, createdMs, control }, options)

@@ -47,6 +47,15 @@ export async function findPause(
     await lastDestination.set(directory.path)
     return undefined
   }
+  await requireEarlierBackups(directory, lastDestination)
+  return (await findData(parts)) === undefined ? 'empty' : undefined
+}
+
+/** Rejects with `BackupsVanished` if the directory had backups and has none. */
+export async function requireEarlierBackups(
+  directory: BackupDirectory,
+  lastDestination: LastDestination,
+): Promise<void> {
   if ((await lastDestination.is(directory.path)) && (await directory.ids()).length === 0) {
     throw new BackupsVanished(
       'backup-failed',
@@ -54,7 +63,6 @@ export async function findPause(
       `Mount the disk. Or, to start again in this place: aether backup setup ${shellWord(directory.path)}`,
     )
   }
-  return (await findData(parts)) === undefined ? 'empty' : undefined
 }
 
 async function findNewest(directory: BackupDirectory, origin: string): Promise<Backup | undefined> {

@@ -13,7 +13,12 @@ import type { AuditRecorder } from '../../slice/index.ts'
 import type { BackupSchedule } from '../config/backup-section.ts'
 import { ClusterSource } from './cluster-source.ts'
 import { requireOutsideStore } from './outside-store.ts'
-import { BackupsVanished, findPause, type ScheduleCheckParts } from './schedule-check.ts'
+import {
+  BackupsVanished,
+  findPause,
+  requireEarlierBackups,
+  type ScheduleCheckParts,
+} from './schedule-check.ts'
 
 /**
  * Counters of requests for an immediate backup. A request during a backup triggers another backup.
@@ -140,6 +145,10 @@ async function backUpIfDue(
       concurrency: CONCURRENCY,
       requireOutside: requireOutsideStore,
       signal,
+      async checkDirectory() {
+        // The disk may have been unmounted since `findPause`, which also makes a backup seem due.
+        if (!isRequested) await requireEarlierBackups(backups, options.lastDestination)
+      },
       onRemoved(old) {
         const detail = `beyond keep = ${keep}, from ${directory}`
         options.audit.enqueue({ by: 'aether', action: 'purge', subject: `backup ${old}`, detail })
