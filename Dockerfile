@@ -33,8 +33,9 @@ COPY --from=build --chown=10001:10001 /image/volume /var/lib/aether
 COPY --from=build --chown=10001:10001 /image/volume /var/lib/aether-backup-key
 COPY --from=build --chown=10001:10001 /image/volume /var/backups/aether
 ENV PATH=/usr/bin AETHER_HOST=0.0.0.0 AETHER_DATA=/var/lib/aether
-USER 10001:10001
+# After USER, BuildKit would make that user the owner of the settings directory.
 WORKDIR /etc/aether
+USER 10001:10001
 VOLUME /var/lib/aether
 EXPOSE 8080 8090
 ENTRYPOINT ["aether"]
