@@ -30,8 +30,10 @@ export function docker(args: string, options = {}): Promise<string> {
 /** Returns `docker compose` for a new project, which is removed when the test finishes. */
 export function composeIn(cwd: string) {
   const project = `aether-${randomUUID()}`
+  // Compose rejects conda-forge's Buildx, which reports its version as 0.0.0.
+  const env = { ...process.env, DOCKER_BUILDKIT: '0' }
   const compose = (args: string) =>
-    run('compose-current', ['--project-name', project, ...args.split(' ')], { cwd })
+    run('compose-current', ['--project-name', project, ...args.split(' ')], { cwd, env })
   onTestFinished(() => compose('down --volumes --rmi local --timeout 0'))
   return { compose, project }
 }
