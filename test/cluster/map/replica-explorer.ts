@@ -324,7 +324,7 @@ class Explorer {
     if (!node.isServing) throw new Error('a node answers that is not the primary')
   }
 
-  /** A primary that begins to serve has all that was ever acknowledged, and nothing else. */
+  /** A new primary has all acknowledged writes up to its epoch, and nothing else. */
   #checkPrimary(node: ReplicaNode, epoch: number): void {
     this.#counts.takeovers++
     this.#history.checkEntries(node.engine)
