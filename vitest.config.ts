@@ -2,6 +2,20 @@ import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
 import { InterleavingSequencer } from './scripts/test-order.ts'
+import {
+  ALL_TESTS,
+  CLIENTS,
+  CLUSTER,
+  CONTAINERS,
+  HEAVY_TIER,
+  HOUSE,
+  ISOLATED,
+  LONG,
+  PLATFORM,
+  SLOW,
+  SLOW_TIER,
+  testsIn,
+} from './scripts/test-suites.ts'
 
 type Suite = NonNullable<TestProjectInlineConfiguration['test']>
 
@@ -11,32 +25,8 @@ const report = process.env['AETHER_TEST_REPORT']
 /** `npm test` prints only its failures and sums, which fit on one screen. */
 const reporter = process.env['npm_lifecycle_event'] === 'test' ? 'minimal' : 'default'
 
-/**
- * Long tests often wait for a deadline or a disk, so CI runs one more than it has cores. The other
- * long tests include those that need an idle machine.
- */
-const extraWorkers = process.env['npm_lifecycle_event'] === 'test:tagged' ? 1 : 0
-
 /** Workers and nodes share what one of them has compiled. */
 process.env['NODE_COMPILE_CACHE'] ??= join(import.meta.dirname, 'node_modules/.cache/compiled')
-
-/** Files that take seconds, mostly since they start nodes. Without them `npm test` stays quick. */
-const SLOW = 'test/**/*.slow.test.ts'
-
-/** The checks of the source, which parse all of it. */
-const HOUSE = 'test/system/house'
-
-/** Proofs that take many seconds: simulations, exhaustive models, and nodes as processes. */
-const LONG = 'test/**/*.long.test.ts'
-
-/** Tests that count the memory, timers or objects of their process, and so need their own. */
-const ISOLATED = 'test/**/*.isolated.test.ts'
-
-/** The folders of the suites that need real clients, several nodes or containers. */
-const CLIENTS = 'test/system/clients'
-const CLUSTER = 'test/system/nemesis/scenario'
-const PLATFORM = 'test/platform/cluster'
-const CONTAINERS = 'test/system/containers'
 
 /** Runs alone: it runs `npm test`, which occupies every core. */
 const LONG_SERIAL = ['test/system/first-commands/fresh-clone.long.test.ts']
@@ -73,24 +63,19 @@ export default defineConfig({
     // Node runs the source as it is, which takes a third less time than through Vite.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     setupFiles: ['test/support/fixture/setup.ts'],
-    maxWorkers: availableParallelism() + extraWorkers,
+    maxWorkers: availableParallelism(),
     sequence: { sequencer: InterleavingSequencer },
     // Time limits only end tests that hang: they are far above what a busy machine needs.
     expect: { poll: { timeout: 20_000 } },
     hookTimeout: 2 * MINUTE,
     reporters: report === undefined ? [reporter] : [reporter, ['json', { outputFile: report }]],
-    tags: [{ name: 'ci', description: 'A test outside of `npm test` that `.ci/run` runs too.' }],
+    tags: [{ name: 'ci', description: 'A journey: a heavy test that `.ci/run` runs too.' }],
     projects: [
       project({
         ...QUICK,
         name: 'unit',
-        include: ['test/**/*.test.ts'],
-        exclude: [
-          SLOW,
-          LONG,
-          ISOLATED,
-          ...[HOUSE, CLIENTS, CLUSTER, PLATFORM, CONTAINERS].map(testsIn),
-        ],
+        include: [ALL_TESTS],
+        exclude: [...SLOW_TIER, ...HEAVY_TIER],
         // A new process for each file would take longer than most of these tests.
         ...SHARED_PROCESS,
       }),
@@ -135,8 +120,4 @@ export default defineConfig({
 
 function project(test: Suite): TestProjectInlineConfiguration {
   return { extends: true, test }
-}
-
-function testsIn(folder: string): string {
-  return `${folder}/**/*.test.ts`
 }

@@ -139,7 +139,7 @@ async function backUpUnderLoad(admin: Admin, load: Load, meanwhile = async () =>
   }
 }
 
-test('a backup of three nodes under load restores into one', { tags: ['ci'] }, async () => {
+test('a backup of three nodes under load restores into one', async () => {
   const home = temporaryDirectory()
   const [{ admins }, single] = await Promise.all([startCluster(home), startNode(home)])
   const load = new Load(admins)

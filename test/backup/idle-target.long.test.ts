@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { aether } from '../cli/fixture.ts'
 import { cleanEnvironment } from '../support/fixture/environment.ts'

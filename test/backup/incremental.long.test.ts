@@ -76,7 +76,7 @@ test('the bytes of a deleted small file leave the backups of an unchanged partit
   await expectVersions(node, id, 3, (at) => at !== 2)
 })
 
-test('backups of 0.6.0 and of this version share a directory', { tags: ['ci'] }, async () => {
+test('backups of 0.6.0 and of this version share a directory', async () => {
   const launcher = join(unpackReleased060Program(temporaryDirectory()), 'bin/aether.mjs')
   const old = await startNode(temporaryDirectory(), { launcher })
   async function createWith060({ env, home }: Admin): Promise<{ id: string }> {

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import fc from 'fast-check'
 import { test } from 'vitest'
 import { rounds, SEED } from '../support/fixture/seed.ts'

@@ -39,9 +39,7 @@ test('an idle process with a small heap gives back what its old objects took', a
   expect(busyBytes).toBeGreaterThan(60e6)
 }, 30_000)
 
-test('an idle process with a small heap frees the buffers of dead objects', {
-  tags: ['ci'],
-}, async () => {
+test('an idle process with a small heap frees the buffers of dead objects', async () => {
   const busyBytes = await printedBy(`
     const bufferBytes = () => process.memoryUsage().arrayBuffers
     // V8 would collect by itself some time after a heap has grown.

@@ -102,9 +102,7 @@ async function startError(node, fault: keyof typeof FAULTS) {
 }
 
 for (const fault of Object.keys(FAULTS) as (keyof typeof FAULTS)[]) {
-  const tags = fault === 'a damaged disk' ? ['ci'] : []
-
-  test(`one of two nodes has ${fault}: recover, stop, invite, join`, { tags }, async () => {
+  test(`one of two nodes has ${fault}: recover, stop, invite, join`, async () => {
     const { lost, admin, recover, moveAside, invite, expectHealthy } = await startCluster(2)
     const advice = await startError(lost, fault)
     const { stderr } = await admin.run(...commandIn(advice, 'cluster remove'))

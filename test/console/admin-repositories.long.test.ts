@@ -174,9 +174,7 @@ test('blocks a version, and shows its reason as text', async () => {
   expect(await admin.status(path)).toBe(200)
 })
 
-test('creates a token, grants it more, explains that, and revokes it', {
-  tags: ['ci'],
-}, async () => {
+test('creates a token, grants it more, explains that, and revokes it', async () => {
   const page = await open('/access/tokens')
   await submit(page, 'Create token', {
     Name: 'build',
@@ -331,7 +329,7 @@ test('shows scheduled backups, and why they fail', async () => {
   await server.stop()
 })
 
-test('offers a reader and a team only what they may do', { tags: ['ci'] }, async () => {
+test('offers a reader and a team only what they may do', async () => {
   const [reader, team] = [
     await admin.createToken('reader --role read'),
     await admin.createToken('team --role read'),

@@ -20,9 +20,7 @@ const open = (path, refusals = []) =>
   openConsole(server.url, path, { token: server.token, refusals })
 const marked = (page, text) => page.locator('.marked', { hasText: text }).waitFor()
 
-test('a pasted stack frame leads to its line, and the source stays text', {
-  tags: ['ci'],
-}, async () => {
+test('a pasted stack frame leads to its line, and the source stays text', async () => {
   const page = await open('/search')
   await page.getByLabel('Search artifacts').fill(`java.lang.ArithmeticException: overflow
     at java.base/java.lang.Math.multiplyExact(Math.java:1004)
@@ -45,7 +43,7 @@ test('a pasted stack frame leads to its line, and the source stays text', {
   expect(page.url()).toContain('#L13-L14')
 })
 
-test('a comparison shows who would break, and the changed lines', { tags: ['ci'] }, async () => {
+test('a comparison shows who would break, and the changed lines', async () => {
   const page = await open('/compare/com.acme/money')
   await see(page, '2 of 3 checked dependents would break')
   await rows(page, 'Dependents', 'checkout', 'Cart', 'times(int)').waitFor()
@@ -60,7 +58,7 @@ test('a comparison shows who would break, and the changed lines', { tags: ['ci']
   await see(page, 'The sources are identical')
 })
 
-test('the oldest version is compared with the newest', { tags: ['ci'] }, async () => {
+test('the oldest version is compared with the newest', async () => {
   const page = await open('/compare/com.acme/money?to=1.4', [404])
   await see(page, '2 of 3 checked dependents would break')
 })

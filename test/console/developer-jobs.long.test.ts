@@ -79,9 +79,7 @@ test("reads a POM and a jar's entries", async () => {
   await checkPage(page, 'file-jar')
 })
 
-test('a link to a private file opens for a colleague, and HTML does not run', {
-  tags: ['ci'],
-}, async () => {
+test('a link to a private file opens for a colleague, and HTML does not run', async () => {
   const path = 'releases/com/acme/site/r%C3%A9sum%C3%A9.html'
   const html = '<script>document.title = "ran"</script>'
   expect((await admin.send('PUT', path, html)).status).toBe(201)

@@ -2,9 +2,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { startCompany } from '../node/access/fixture.ts'
 import { checkPage, openConsole } from './fixture.ts'
 
-test('the console links to the manual, which needs no token and has a search', {
-  tags: ['ci'],
-}, async () => {
+test('the console links to the manual, which needs no token and has a search', async () => {
   const { server, admin } = await startCompany()
   onTestFinished(async () => void (await server.stop()))
   expect((await fetch(`${admin.url}/console/manual`)).status).toBe(200)

@@ -268,7 +268,7 @@ test('a new member of a group names the readers who would not get it', async () 
   await admin.ok('access check group:partners read staging')
 })
 
-test('a delete never guesses the repository', { tags: ['ci'] }, async () => {
+test('a delete never guesses the repository', async () => {
   const warning = 'is in releases and staging: choose one'
   expect(await runOnTerminal(admin, 'delete com.acme:twice:1')).toContain(warning)
   const page = await open('/artifacts/com.acme/twice/1')

@@ -8,9 +8,7 @@ import { freePort } from '../support/fixture/port.ts'
 import { rows } from './admin-fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 
-test('asks for a token, refuses a wrong one, and asks again when it is revoked', {
-  tags: ['ci'],
-}, async () => {
+test('asks for a token, refuses a wrong one, and asks again when it is revoked', async () => {
   const { admin } = await startCompany()
   const { token } = await admin.createToken('laptop --role read')
   const page = await openConsole(admin.url, '/', { refusals: [401] })
@@ -137,9 +135,7 @@ async function startPrefixProxy(port: number): Promise<string> {
   return `http://127.0.0.1:${proxy.address().port}${prefix}`
 }
 
-test('below a path prefix, a link leads through OpenID Connect to its page', {
-  tags: ['ci'],
-}, async () => {
+test('below a path prefix, a link leads through OpenID Connect to its page', async () => {
   const port = await freePort()
   const url = await startPrefixProxy(port)
   const provider = await startProvider([url])

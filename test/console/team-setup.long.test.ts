@@ -1,7 +1,5 @@
 /**
  * A team lead accepts every default of the console, and a developer builds with what Home shows.
- *
- * @module-tag ci
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'

@@ -19,7 +19,7 @@ beforeEach(async () => {
 })
 afterAll(() => site?.close())
 
-test('what was confirmed is there after a node has lost its power', { tags: ['ci'] }, async () => {
+test('what was confirmed is there after a node has lost its power', async () => {
   const Bucket = 'uploads'
   const clients = NODES.map((id) => site.client(id))
   await clients[0].createBucket({ Bucket })

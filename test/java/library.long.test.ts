@@ -93,7 +93,7 @@ describe.skipIf(isMissing)('the Java library', () => {
     await until(async () => (await sendTo(router, `${router}/nothing`)).status === 204)
   })
 
-  describe('calls a slice in TypeScript', { tags: ['ci'] }, () => {
+  describe('calls a slice in TypeScript', () => {
     const ask = askOf('java/java-probe')
     describeSliceContext(ask)
     describeSliceLibrary(ask)
@@ -103,7 +103,7 @@ describe.skipIf(isMissing)('the Java library', () => {
     })
   })
 
-  describe('behind the router', { tags: ['ci'] }, () => {
+  describe('behind the router', () => {
     describeRoutes((url, init) => sendTo(router, url, init), { hasSchemas: false })
 
     test('reads the JSON that JavaScript reads, and no other', async () => {
@@ -140,11 +140,11 @@ describe.skipIf(isMissing)('the Java library', () => {
       await apply('mixed', { probe: BLUE, 'java-probe': BLUE }, [], java)
     })
 
-    describe('by a slice in TypeScript', { tags: ['ci'] }, () => {
+    describe('by a slice in TypeScript', () => {
       describeSliceContext(askOf('mixed/probe'))
     })
 
-    test('by a slice in Java, many times at once', { tags: ['ci'] }, async () => {
+    test('by a slice in Java, many times at once', async () => {
       await askOf('mixed/java-probe')('callEcho', 1)
       expect(await askOf('mixed/java-probe')('callMany', 2_000)).toBe(2_000)
     })
@@ -164,7 +164,7 @@ describe.skipIf(isMissing)('the Java library', () => {
     })
   })
 
-  describe('the services', { tags: ['ci'] }, () => {
+  describe('the services', () => {
     const book = { item: 'bü', cents: 7 }
     const cached = [book, true, false, 0, 'refused-input']
     const EXPECTED = {

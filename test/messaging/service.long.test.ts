@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'

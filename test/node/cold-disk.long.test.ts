@@ -99,7 +99,6 @@ async function readWhileServing(work: () => Promise<unknown>): Promise<string[]>
 }
 
 describe('a file in memory is served while the disk holds the reads', {
-  tags: ['ci'],
   skip: !canMountSlowDisk,
 }, () => {
   beforeAll(async () => {
@@ -160,7 +159,6 @@ describe('a file in memory is served while the disk holds the reads', {
 
 // A node's jobs read all tables of so small a repository at its start, so this uses the store alone.
 test("LevelDB's tables are read in the pool, and a following get needs no disk", {
-  tags: ['ci'],
   skip: !canMountSlowDisk,
 }, async () => {
   const slowDisk = await SlowDisk.mount(temporaryDirectory())

@@ -46,9 +46,7 @@ async function storeSecrets(admin: Admin, mark: string): Promise<string[]> {
   return [...texts, secret]
 }
 
-test('switching it on leaves no clear text on the disk, and a backup needs only its own key', {
-  tags: ['ci'],
-}, async () => {
+test('switching it on leaves no clear text on the disk, and a backup needs only its own key', async () => {
   const home = temporaryDirectory()
   const plain = await startNode(home)
   const { data } = plain.server

@@ -107,9 +107,7 @@ async function restoreAll(admin: Admin, repository: string) {
   await expect.poll(restoreListed, { timeout: 120_000, interval: 200 }).toEqual([])
 }
 
-test('a promotion that is killed leaves each version whole or absent', {
-  tags: ['ci'],
-}, async () => {
+test('a promotion that is killed leaves each version whole or absent', async () => {
   await untilDone(adminOf('n1'), 'repo', 'add', 'staging', '--type', 'hosted')
   for (let round = 0; round < rounds(1, 4); round++) {
     const names = Array.from({ length: 24 }, (_, index) => `m${index + 10}/${round}`)
@@ -139,9 +137,7 @@ test('a promotion that is killed leaves each version whole or absent', {
   }
 })
 
-test('a clean-up that is killed loses nothing, and the next goes on', {
-  tags: ['ci'],
-}, async () => {
+test('a clean-up that is killed loses nothing, and the next goes on', async () => {
   for (let round = 0; round < rounds(1, 4); round++) {
     const repository = `nightly${round}`
     await untilDone(

@@ -8,7 +8,7 @@ import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
 import { canMountImages, VolatileDisk } from '../support/fixture/volatile-disk.ts'
 import { TeamNode } from './team-node.ts'
 
-const IN_CI = { tags: ['ci'], skip: !canMountImages }
+const WITH_IMAGES = { skip: !canMountImages }
 
 /** Counts its starts in a file that only its user can read. */
 const APPLICATION = `
@@ -26,18 +26,22 @@ const BLUEPRINT = `
   [routing]
   "/app" = "app"`
 
-test('a durable file survives a power loss, and an ordinary file does not', IN_CI, async () => {
-  const root = join(temporaryDirectory(), 'disk')
-  using disk = new VolatileDisk(root)
-  await writeDurably(join(root, 'a'), 'kept')
-  writeDurablySync(join(root, 'b'), 'kept')
-  writeFileSync(join(root, 'c'), 'lost')
-  disk.losePower()
-  const contents = ['a', 'b', 'c'].map((name) => readFileSync(join(root, name), 'utf8'))
-  expect(contents).toEqual(['kept', 'kept', ''])
-})
+test(
+  'a durable file survives a power loss, and an ordinary file does not',
+  WITH_IMAGES,
+  async () => {
+    const root = join(temporaryDirectory(), 'disk')
+    using disk = new VolatileDisk(root)
+    await writeDurably(join(root, 'a'), 'kept')
+    writeDurablySync(join(root, 'b'), 'kept')
+    writeFileSync(join(root, 'c'), 'lost')
+    disk.losePower()
+    const contents = ['a', 'b', 'c'].map((name) => readFileSync(join(root, name), 'utf8'))
+    expect(contents).toEqual(['kept', 'kept', ''])
+  },
+)
 
-test('a rollout survives a power loss, and empty files are repaired', IN_CI, async () => {
+test('a rollout survives a power loss, and empty files are repaired', WITH_IMAGES, async () => {
   const node = new TeamNode()
   const data = join(node.directory, 'data')
   using disk = new VolatileDisk(data)

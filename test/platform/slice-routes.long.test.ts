@@ -52,7 +52,7 @@ function apply(name: string): Promise<Ran> {
   return run('blueprint', 'apply', `${name}.toml`)
 }
 
-describe('behind the router', { tags: ['ci'] }, () => {
+describe('behind the router', () => {
   describeRoutes((url, init) => sendTo(router, url, init))
 })
 

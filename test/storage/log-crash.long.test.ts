@@ -158,7 +158,7 @@ function* failedSyncs(lives: Lives): Generator<Plan> {
         yield { seed, killAt: NEVER, crashAt, failedSync }
 }
 
-test('keeps every promise when the power goes at any step', { tags: ['ci'] }, async () => {
+test('keeps every promise when the power goes at any step', async () => {
   const lives = await run({ seed: 1, killAt: NEVER, crashAt: NEVER })
   expect(lives[0].steps).toBeGreaterThan(40)
   for (const plan of firstLife(lives)) await run(plan)

@@ -74,9 +74,7 @@ async function* plans(): AsyncGenerator<Plan> {
         yield { seed: killAt * 1_000 + crashAt * 10 + luck, killAt, crashAt }
 }
 
-test('keeps every promise when the process dies and the power goes at any step', {
-  tags: ['ci'],
-}, async () => {
+test('keeps every promise when the process dies and the power goes at any step', async () => {
   let count = 0
   for await (const plan of plans()) {
     await run(plan)

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { expect, test } from 'vitest'
 import {
   compileScript,

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 /** No client takes the process of the caches down, or more of its memory than its share. */
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'

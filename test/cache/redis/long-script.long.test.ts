@@ -1,4 +1,3 @@
-/** @module-tag ci */
 /** A script runs to its end, or is stopped at a limit and undone. */
 import { Queue } from 'bullmq'
 import fc from 'fast-check'
@@ -99,9 +98,7 @@ test('a script that keeps too much is stopped and undone', async () => {
   expect(await client.ask('exists', 'a')).toBe(':0')
 })
 
-test('a script is undone when the reply to one of its commands is too large', {
-  tags: ['ci'],
-}, async () => {
+test('a script is undone when the reply to one of its commands is too large', async () => {
   const client = await start({ scriptLimits: { ...SCRIPT_LIMITS, memoryBytes: 1_024 ** 3 } })
   const source = `redis.call('set', 'a', ('x'):rep(1e6))
     local keys = {} for i = 1, 200 do keys[i] = 'a' end

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connectToPeer } from 'aether/slice/service'
 import { afterEach, expect, test } from 'vitest'

@@ -69,8 +69,7 @@ class Readers {
 
 const TITLE = 'a cache with a quorum is like a single copy while nodes die and are cut off: seed %i'
 
-test.each([1])(TITLE, { tags: ['ci'] }, expectLinearizable)
-test.each([2, 3, 4, 5, 6])(TITLE, expectLinearizable)
+test.each([1, 2, 3, 4, 5, 6])(TITLE, expectLinearizable)
 
 async function expectLinearizable(seed: number): Promise<void> {
   const random = new Random(seed)

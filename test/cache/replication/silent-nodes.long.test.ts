@@ -2,9 +2,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { Administration } from '../../../src/cache/control/administration.driver.ts'
 import { Circle } from './circle.ts'
 
-test('a cache on a node that does not answer is unavailable, not absent', {
-  tags: ['ci'],
-}, async () => {
+test('a cache on a node that does not answer is unavailable, not absent', async () => {
   const circle = new Circle()
   onTestFinished(() => circle.end())
   await (await circle.start('a', 'b', 'c')).settled()

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
 import { decodeRequest } from '../../../src/cluster/blob/replication/chunk-request.ts'

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import type { RequestId } from '../../../src/base/ids.ts'

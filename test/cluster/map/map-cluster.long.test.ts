@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { describe } from 'vitest'
 import type { DistributedMap } from '../../../src/base/port.ts'
 import type { Harness } from '../../support/conformance/harness.ts'

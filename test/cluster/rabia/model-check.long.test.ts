@@ -11,7 +11,7 @@ test.each<[string, Model]>([
   ['2 members, 3 phases', { members: 2, phases: 3 }],
   ['3 members, 2 phases', { members: 3, phases: 2 }],
   ['2 slots, 1 member growing to 2, 3 phases', { members: 1, phases: 3, growth: true }],
-])('a slot is safe in every state of %s', { tags: ['ci'] }, checkEveryState)
+])('a slot is safe in every state of %s', checkEveryState)
 
 test.each<[string, Model]>([
   ['2 members, 3 phases, ballots one by one', { members: 2, phases: 3, singly: true }],

@@ -1,7 +1,5 @@
 /**
  * Sequences in which the server once differed from the model. A short random round can miss them.
- *
- * @module-tag ci
  */
 import { test } from 'vitest'
 import { expectAgreement } from './agreement.ts'

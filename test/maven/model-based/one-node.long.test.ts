@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { test } from 'vitest'
 import { rounds, seeds } from '../../support/fixture/seed.ts'
 import { expectAgreement } from './agreement.ts'

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { expect, test } from 'vitest'
 import { rounds, seeds } from '../../support/fixture/seed.ts'
 import { ORDER_INVARIANT, runDownloadOrder } from './upstreams/download-order.ts'

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { compare, DIFFERENCES } from './differences.ts'

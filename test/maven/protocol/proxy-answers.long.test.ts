@@ -1,4 +1,3 @@
-/** @module-tag ci */
 /** What clients are told when another server fails them, as the table in docs/repository/proxy-repositories.md has it. */
 import { writeFileSync } from 'node:fs'
 import type { ServerResponse } from 'node:http'

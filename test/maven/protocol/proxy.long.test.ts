@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'

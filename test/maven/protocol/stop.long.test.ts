@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'

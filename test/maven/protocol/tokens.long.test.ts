@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { aether } from '../../cli/fixture.ts'
 import { freePort } from '../../support/fixture/port.ts'

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { hash } from 'node:crypto'
 import { readdirSync, statSync, writeFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'

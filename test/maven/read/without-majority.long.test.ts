@@ -1,4 +1,3 @@
-/** @module-tag ci */
 /** What three real nodes serve through a group, and what one of them serves alone. */
 import { afterAll, expect, test } from 'vitest'
 import { sharedCluster } from '../../support/fixture/shared-cluster.ts'

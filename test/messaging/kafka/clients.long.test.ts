@@ -33,26 +33,18 @@ describe.skipIf(!isInstalled('kcat', '-V') && !isRequired)('librdkafka', () => {
     return output
   }
 
-  test.each(CODECS)(
-    'produces idempotently with %s, and consumes in a group',
-    {
-      tags: ['ci'],
-    },
-    async (codec) => {
-      const lines = Array.from(
-        { length: 5_000 },
-        (_, index) => `line ${index} ${'of text '.repeat(9)}\n`,
-      )
-      writeFileSync(join(aether.site.directory, 'lines'), lines.join(''))
-      await kcat(
-        `-P -t c-${codec} -z ${codec} -X enable.idempotence=true -X linger.ms=200 -l lines`,
-      )
-      expect(await compressionOf(`c-${codec}`)).toBe(codec)
-      const consume = `-G g-${codec} -X auto.offset.reset=earliest -X fetch.wait.max.ms=50 -X check.crcs=true -e c-${codec}`
-      expect(await kcat(consume)).toBe(lines.join(''))
-      expect(await kcat(consume)).toBe('')
-    },
-  )
+  test.each(CODECS)('produces idempotently with %s, and consumes in a group', async (codec) => {
+    const lines = Array.from(
+      { length: 5_000 },
+      (_, index) => `line ${index} ${'of text '.repeat(9)}\n`,
+    )
+    writeFileSync(join(aether.site.directory, 'lines'), lines.join(''))
+    await kcat(`-P -t c-${codec} -z ${codec} -X enable.idempotence=true -X linger.ms=200 -l lines`)
+    expect(await compressionOf(`c-${codec}`)).toBe(codec)
+    const consume = `-G g-${codec} -X auto.offset.reset=earliest -X fetch.wait.max.ms=50 -X check.crcs=true -e c-${codec}`
+    expect(await kcat(consume)).toBe(lines.join(''))
+    expect(await kcat(consume)).toBe('')
+  })
 })
 
 describe.skipIf(missingMaven() !== undefined && !isRequired)("Kafka's tools", () => {

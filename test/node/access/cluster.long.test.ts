@@ -24,9 +24,7 @@ async function found(options = {}) {
   return { nodes, start }
 }
 
-test('a sign-in holds on all nodes, without a quorum, and in a backup', {
-  tags: ['ci'],
-}, async () => {
+test('a sign-in holds on all nodes, without a quorum, and in a backup', async () => {
   const { nodes, start } = await found()
   const [n1, n2, n3] = nodes
   const provider = await startProvider([n1.origin])

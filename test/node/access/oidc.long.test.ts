@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { hash } from 'node:crypto'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { freePort } from '../../support/fixture/port.ts'

@@ -41,9 +41,7 @@ async function closeAll(): Promise<void> {
   rmSync(directory, { recursive: true, force: true })
 }
 
-test('every reader sees the members, and only administrators change them', {
-  tags: ['ci'],
-}, async () => {
+test('every reader sees the members, and only administrators change them', async () => {
   const anonymous = new Client({ port: client.port })
   // Where it is reached the node has the log say itself, a moment after it is up.
   const seen = async () => statusOf(await anonymous.send('GET', '/api/v1/cluster'))

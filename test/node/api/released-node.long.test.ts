@@ -7,7 +7,7 @@ import { unpackReleased020Program } from '../../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 import { useRepository } from './repository-scenario.ts'
 
-test('a node of 0.2.0 keeps its routes with this repository', { tags: ['ci'] }, async () => {
+test('a node of 0.2.0 keeps its routes with this repository', async () => {
   const root = unpackReleased020Program(temporaryDirectory())
   const [theirs, ours] = [root, join(import.meta.dirname, '../../..')].map(
     (it) => `${it}/lib/infra`,

@@ -3,9 +3,7 @@ import { aether } from '../../cli/fixture.ts'
 import { startServer } from '../../support/fixture/server.ts'
 import { startReceiver } from './receiver.ts'
 
-test('a killed node audits each deploy once, and its webhooks keep their ids', {
-  tags: ['ci'],
-}, async () => {
+test('a killed node audits each deploy once, and its webhooks keep their ids', async () => {
   let server = await startServer()
   onTestFinished(() => server.stop())
   const { token, data } = server

@@ -4,7 +4,7 @@ import { ClusterFixture, sendRequest } from '../../support/fixture/cluster.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { startReceiver } from './receiver.ts'
 
-test('another node sends the webhooks of one that was killed', { tags: ['ci'] }, async () => {
+test('another node sends the webhooks of one that was killed', async () => {
   const ids = ['n1', 'n2', 'n3']
   const cluster = await ClusterFixture.found(ids, { directory: temporaryDirectory() })
   onTestFinished(() => cluster.close())

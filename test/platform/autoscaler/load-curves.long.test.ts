@@ -1,4 +1,3 @@
-/** @module-tag ci */
 /** Load curves against three nodes in virtual time, with the real consensus and scheduler. */
 import { expect, test } from 'vitest'
 import { NODES, VirtualCluster } from '../virtual/cluster.ts'

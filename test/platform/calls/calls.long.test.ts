@@ -75,7 +75,7 @@ function askOf(service: string): Ask {
   }
 }
 
-describe('a slice in a process of its own', { tags: ['ci'] }, () => {
+describe('a slice in a process of its own', () => {
   describeSliceContext(askOf('probe'))
   describeSliceLibrary(askOf('probe'))
 
@@ -119,7 +119,7 @@ test('the node shows the metrics of a slice', async () => {
   expect(await metrics()).toContain('# TYPE probe_calls_total counter')
 })
 
-test('a command calls a slice and prints what it gives', { tags: ['ci'] }, async () => {
+test('a command calls a slice and prints what it gives', async () => {
   const called = await run('call', 'probe', 'callEcho', '{"item":"book"}')
   expect(called).toMatchObject({ exitCode: 0, stderr: '' })
   expect(JSON.parse(called.stdout)).toEqual({ item: 'book' })

@@ -29,7 +29,7 @@ async function processOf(service) {
   return instances.find(({ slice }) => slice === service)
 }
 
-describe('a call to a service', { tags: ['ci'], shuffle: false }, () => {
+describe('a call to a service', { shuffle: false }, () => {
   const book = { cache: 'prices', key: 'book' }
 
   beforeAll(async () => {

@@ -21,9 +21,7 @@ async function startWithPeer(): Promise<Server> {
   return server
 }
 
-test('a call whose input arrives during the stop is answered, and the node ends', {
-  tags: ['ci'],
-}, async () => {
+test('a call whose input arrives during the stop is answered, and the node ends', async () => {
   const server = await startWithPeer()
   const call = request(`${server.url}/api/v1/call/peer/echo`, {
     method: 'POST',

@@ -73,7 +73,7 @@ test('calls reach whole and partitioned caches through every node', async () => 
   }
 })
 
-test('three nodes are one Redis with the settings of the blueprint', { tags: ['ci'] }, async () => {
+test('three nodes are one Redis with the settings of the blueprint', async () => {
   await apply('[caches]\nreplicas = 3\nwrite_quorum = 3\n')
   for (const node of NODES) await open(node, '0')
   await write(await open('n3', '5'), 'set', 'session', 'ann')

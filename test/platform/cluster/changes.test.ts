@@ -35,7 +35,7 @@ async function running(name: string, instances = 3): Promise<void> {
   await site.routed(`/${name}/`)
 }
 
-describe.concurrent('a blueprint on three nodes', { tags: ['ci'] }, () => {
+describe.concurrent('a blueprint on three nodes', () => {
   test('starts an instance on each, which every router reaches', async () => {
     await running('spread')
     const { instances } = await site.status('spread')

@@ -80,7 +80,7 @@ test('a single instance answers all routers and calls in a rolling restart', asy
   }
 })
 
-test('what a lost node ran runs elsewhere', { tags: ['ci'] }, async () => {
+test('what a lost node ran runs elsewhere', async () => {
   await running('moved')
   await underLoad(site, 'moved', async (traffic) => {
     await traffic.leave(`${site.router('n3')}/moved/`)

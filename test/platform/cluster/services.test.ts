@@ -120,7 +120,7 @@ test.each(['loaded', 'started', 'active', 'noted'])(
   },
 )
 
-test('a node that is killed when it is ready keeps its new version', { tags: ['ci'] }, async () => {
+test('a node that is killed when it is ready keeps its new version', async () => {
   await killWhileUpgrading('noted', SLOW_DISK)
   await site.arena.start(['n1'])
   for (const id of ['n1', 'n2']) await site.arena.node(id).kill()

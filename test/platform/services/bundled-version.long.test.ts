@@ -45,9 +45,7 @@ async function installation(firstVersion: string) {
   return { admin, unpack, check, install, stored, running, doctor }
 }
 
-test('a refused or failing version is not used, and doctor says why', {
-  tags: ['ci'],
-}, async () => {
+test('a refused or failing version is not used, and doctor says why', async () => {
   const { admin, install, stored, running, doctor } = await installation('1.0.0')
   await install('1.1.0', "slice.start = async () => { throw new Error('a bad release') }")
   expect(await running()).toBe('1.0.0')

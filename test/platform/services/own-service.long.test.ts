@@ -109,9 +109,7 @@ test('a blueprint is refused when the descriptor does not allow its settings', a
   expect(stderr).toMatch(/7: \[services.queue\] quota: .*"1GB"/)
 })
 
-test('a service gives credentials to a blueprint, and deletes its data', {
-  tags: ['ci'],
-}, async () => {
+test('a service gives credentials to a blueprint, and deletes its data', async () => {
   const applied = await apply('shop', 'quota = "2MB"')
   expect(applied.exitCode, applied.stderr).toBe(0)
   const answer = JSON.parse(await succeed('call', 'shop/client', 'ask'))

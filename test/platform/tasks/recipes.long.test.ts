@@ -65,9 +65,7 @@ describe.skipIf(isMissing)(
       await expect.poll(logs).toContain('the job has run')
     }
 
-    test('with Liquibase in the newest Spring Boot, whose links keep their prefix', {
-      tags: ['ci'],
-    }, async () => {
+    test('with Liquibase in the newest Spring Boot, whose links keep their prefix', async () => {
       await release('SPRING', 'LIQUIBASE', await springLiquibaseJar())
       expect(await node.get('/spring-liquibase/link')).toBe(`${node.router}/spring-liquibase/users`)
     })

@@ -130,9 +130,7 @@ describe('tasks', { shuffle: false }, () => {
     expect((await running).exitCode).toBe(125)
   })
 
-  test('a rollout waits for its task, even across a crash of the node', {
-    tags: ['ci'],
-  }, async () => {
+  test('a rollout waits for its task, even across a crash of the node', async () => {
     await node.ok('blueprint apply --no-wait', fileOf(2, ['wait']))
     const { id, release } = await witness.next()
     const { stdout } = await node.ok('blueprint status shop')
@@ -206,9 +204,7 @@ describe('tasks', { shuffle: false }, () => {
     expect(witness.starts).toHaveLength(before)
   })
 
-  test('a release token stops its migration, which the metrics show meanwhile', {
-    tags: ['ci'],
-  }, async () => {
+  test('a release token stops its migration, which the metrics show meanwhile', async () => {
     const { token } = await node.json('token create cd --role release --blueprint shop')
     const applying = runAs(token, `blueprint apply ${fileOf(1, ['wait'])}`)
     const { id } = await witness.next()
@@ -219,9 +215,7 @@ describe('tasks', { shuffle: false }, () => {
     expect((await applying).exitCode).toBe(1)
   })
 
-  test('a migration has its own secret, and is stopped at its timeout', {
-    tags: ['ci'],
-  }, async () => {
+  test('a migration has its own secret, and is stopped at its timeout', async () => {
     const settings = 'timeout = "10s"\nenv = { PASSWORD = "secret:owner" }'
     expect((await apply(1, ['wait'], 'shop', settings)).stderr).toContain('secret set owner')
     await runAs(node.server.token, 'secret set owner', { stdin: 'almighty' })
@@ -235,9 +229,7 @@ describe('tasks', { shuffle: false }, () => {
     expect(await serving()).toBe('2')
   })
 
-  test('task run adds variables, whose secrets are checked and kept', {
-    tags: ['ci'],
-  }, async () => {
+  test('task run adds variables, whose secrets are checked and kept', async () => {
     expect((await node.run('task run shop --env A=secret:no')).stderr).toContain('secret set no')
     const running = node.run('task run shop --env PASSWORD=secret:owner --env A=hush web -- wait')
     const { release } = await witness.next()
@@ -252,7 +244,6 @@ describe('tasks', { shuffle: false }, () => {
 
   test.each(['width=70000', 'width=30000000'])(
     'task run fails if it loses output at %s',
-    { tags: ['ci'] },
     async (width) => {
       const { exitCode, stdout } = await node.run('task run shop --json --', width)
       expect(exitCode).toBe(125)
@@ -260,9 +251,7 @@ describe('tasks', { shuffle: false }, () => {
     },
   )
 
-  test('apply and doctor say that internal routes need a newer runner', {
-    tags: ['ci'],
-  }, async () => {
+  test('apply and doctor say that internal routes need a newer runner', async () => {
     await node.ok('infra upgrade http-routing')
     await expect
       .poll(runnerFindings)

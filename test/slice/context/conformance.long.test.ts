@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { afterEach, describe } from 'vitest'
 import { blobStoreConformance } from '../../support/conformance/blob-store.ts'
 import { describeControlStore } from '../../support/conformance/control.ts'

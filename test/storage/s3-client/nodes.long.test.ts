@@ -148,9 +148,7 @@ describe.each(SERVERS)('with %s as the store', (server) => {
     })
   })
 
-  const tags = server === 'files' ? ['ci'] : []
-
-  test('a backup goes there, is pruned, verified and restored', { tags }, async () => {
+  test('a backup goes there, is pruned, verified and restored', async () => {
     const url = `s3://${BUCKET}/back ups`
     const node = await startNode()
     const bytes = bytesOf('app', 5 * MiB)

@@ -17,9 +17,7 @@ const SWEEP = { interval: 20, timeout: 120_000 }
 const CACHE = '/data/chunk-cache'
 
 for (const server of SERVERS) {
-  describe(`chunks in ${server}`, { tags: server === 'files' ? ['ci'] : [] }, () =>
-    testsWith(server),
-  )
+  describe(`chunks in ${server}`, () => testsWith(server))
 }
 
 function testsWith(server: string) {

@@ -13,9 +13,7 @@ const PATIENCE = { timeout: 120_000, interval: 300 }
 const pathOf = (name) => jarPath(name).replace('/releases/', '/infra/')
 const contentOf = (name) => bytesOf(name, 200_000)
 
-test('only a store that is silent as a whole makes reads fail early', {
-  tags: ['ci'],
-}, async () => {
+test('only a store that is silent as a whole makes reads fail early', async () => {
   const provider = await startProvider()
   const cwd = temporaryDirectory()
   writeFileSync(join(cwd, 'aether.toml'), '[storage]\ns3 = "s3://bucket/chunks"\n')

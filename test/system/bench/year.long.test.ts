@@ -1,7 +1,6 @@
 /**
  * The short form of `npm run bench -- year`. It asserts counts and bytes, which do not depend on
  * the machine's speed.
- * @module-tag ci
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

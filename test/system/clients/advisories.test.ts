@@ -40,9 +40,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Builds and a refusal by a
 
   afterAll(() => Promise.all([server.stop(), central.upstream.close()]))
 
-  it('Maven shows the advisory and the fix, and builds once the fix wins the conflict', {
-    tags: ['ci'],
-  }, async () => {
+  it('Maven shows the advisory and the fix, and builds once the fix wins the conflict', async () => {
     const build = (...dependencies) => {
       const body = dependencies.join('').replaceAll('</dependencies><dependencies>', '')
       const project = maven.project({

@@ -217,7 +217,6 @@ describe.skipIf(missing !== undefined && !isRequired)('a build cache on three no
 
   it('lets Maven install and deploy a module that it has restored', {
     ...BUILDS,
-    tags: ['ci'],
   }, async () => {
     const files = library('restored', FLATTEN)
     const installed = join(PLUGIN_CACHE, GROUP_PATH, 'restored')

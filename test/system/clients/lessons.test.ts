@@ -114,7 +114,7 @@ describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
     expect(output).toContain('Hello from Aether')
   })
 
-  test('publishes and resolves a library with Maven and Gradle', { tags: ['ci'] }, async () => {
+  test('publishes and resolves a library with Maven and Gradle', async () => {
     const { home, follow } = newcomer()
     const maven = await serveCentralTo(home)
     await maven.fetchLibraries(['org.apache.commons:commons-lang3:3.18.0'])
@@ -124,7 +124,7 @@ describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
     expect(output).toMatch(/com\.acme:greeting/)
   })
 
-  test('runs a Spring service with a cache, messages and files', { tags: ['ci'] }, async () => {
+  test('runs a Spring service with a cache, messages and files', async () => {
     const { work, follow } = newcomer()
     const filter = (path: string) => !path.endsWith('target')
     cpSync(join(ROOT, 'examples/bookstore'), work, { recursive: true, filter })
@@ -136,7 +136,7 @@ describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
     expect(output).toMatch(/bookstore +receipts +1 /)
   })
 
-  test('sets up three nodes with TLS, sign-in and a backup', { tags: ['ci'] }, async () => {
+  test('sets up three nodes with TLS, sign-in and a backup', async () => {
     // The lesson appends a node's number to the first digits of its port. The nodes' own ports are
     // ten above.
     const tens = Math.ceil((await freePort(24)) / 10)

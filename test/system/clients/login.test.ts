@@ -44,7 +44,7 @@ describe.skipIf(isSlapdMissing || missingMaven() !== undefined)('builds after ae
     return maven.mvn(project, ['deploy', '--settings', settingsFile])
   }
 
-  test('Maven resolves and deploys with the settings.xml', { tags: ['ci'] }, async () => {
+  test('Maven resolves and deploys with the settings.xml', async () => {
     expect(statSync(settings).mode & 0o077).toBe(0)
     const { code, output } = await deploy(GROUP, settings)
     expect(code, output.slice(-3_000)).toBe(0)

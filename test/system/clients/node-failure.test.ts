@@ -57,7 +57,7 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
       },
     )
 
-    test('with every download when all nodes stall', { tags: ['ci'] }, async () => {
+    test('with every download when all nodes stall', async () => {
       const url = `${PUBLIC_URL}/repository/releases/org/stall/1/stall-1.zip`
       await until(async () => (await upload(url)).stderr || undefined)
       const download = () => bed.curl(['-u', `:${bed.token}`, url])
@@ -65,7 +65,7 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
       expect(await errorsDuring(failure, download)).toEqual([])
     })
 
-    test('with every upload of curl when a node is drained', { tags: ['ci'] }, async () => {
+    test('with every upload of curl when a node is drained', async () => {
       const send = (at) =>
         upload(`${PUBLIC_URL}/repository/releases/org/drain/${at}/drain-${at}.zip`)
       expect(await errorsDuring(NODE_FAILURES['is drained'], send)).toEqual([])

@@ -94,7 +94,7 @@ describe.skipIf(isSkipped)('setup maven --parallel', () => {
     mvn = await installMaven('3.9.16')
   }, 600_000)
 
-  test('makes Maven 3.9 fetch 16 files concurrently, and no others', { tags: ['ci'] }, async () => {
+  test('makes Maven 3.9 fetch 16 files concurrently, and no others', async () => {
     const { upstream, barriers, build } = await prepare()
     const log = await build(`${mvn} -B validate`)
     expect(barriers).toMatchObject(ALL_CONCURRENT)

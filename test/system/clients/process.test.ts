@@ -27,9 +27,7 @@ async function start(data?: string): Promise<Server> {
 }
 
 describe('SIGTERM', () => {
-  it('lets an upload in flight end, takes no new connection, and exits with 0', {
-    tags: ['ci'],
-  }, async () => {
+  it('lets an upload in flight end, takes no new connection, and exits with 0', async () => {
     const server = await start()
     const wire = await Wire.connect(server.port)
     const idle = await Wire.connect(server.port)

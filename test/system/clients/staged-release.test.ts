@@ -86,9 +86,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
     expect([code, await ci.status('payroll/com/failed/')]).toEqual([1, 404])
   })
 
-  test('release:perform is held, tested behind a mirror, and published', {
-    tags: ['ci'],
-  }, async () => {
+  test('release:perform is held, tested behind a mirror, and published', async () => {
     const { code, output } = await withPlugins(
       mavenProject('com.shop'),
       `git init -q; git add .; git -c user.name=CI -c user.email=ci@shop.test commit -qm 1; git tag v1
@@ -138,7 +136,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
     expect([staged.code, stopped.code, await ci.status('payroll/com/old/')]).toEqual([0, 1, 404])
   })
 
-  test.each(MAVEN_VERSIONS)('Maven %s is staged', { tags: ['ci'] }, async (version) =>
+  test.each(MAVEN_VERSIONS)('Maven %s is staged', async (version) =>
     expectHeld(`com.v${version.replace(/\W/g, '')}`, await deployWith(version)),
   )
 
@@ -169,7 +167,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
     expect([code, await ci.status(`payroll/com/${name}/`)], output).toEqual([0, 404])
   })
 
-  test('a nested build keeps its destination', { tags: ['ci'] }, async () => {
+  test('a nested build keeps its destination', async () => {
     const mvn = await deployWith('3.9.16')
     const pom = pomFor('org.fixture:dummy:1', deployingTo(`file://\${project.basedir}/out`))
     const fixture = maven.project({ 'pom.xml': pom })
@@ -186,9 +184,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
     return cwd
   }
 
-  test('Gradle with two repositories is held, tested, and published', {
-    tags: ['ci'],
-  }, async () => {
+  test('Gradle with two repositories is held, tested, and published', async () => {
     const cwd = gradleProject({
       'settings.gradle': "rootProject.name = 'app'; include 'api'",
       'api/build.gradle': '',

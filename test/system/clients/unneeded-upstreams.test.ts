@@ -50,7 +50,7 @@ async function expectRebuild(tool: string, build) {
   ])
 }
 
-describe("while a vendor is down and a partner's password has expired", { tags: ['ci'] }, () => {
+describe("while a vendor is down and a partner's password has expired", () => {
   test.skipIf(missingMaven() !== undefined && !isRequired)('Maven gets a new library', async () => {
     expect(await maven.fetchPlugins()).toMatchObject({ code: 0 })
     await expectRebuild('maven', async (user, dependencies) => {

@@ -7,7 +7,7 @@ import { readConfig } from '../../../src/node/config/config.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { CHART, lacks } from './tools.ts'
 
-describe.skipIf(lacks('helm'))('the chart', { tags: ['ci'] }, () => {
+describe.skipIf(lacks('helm'))('the chart', () => {
   test('passes the strict lint', () => {
     expect(spawnSync('helm', ['lint', '--strict', CHART]).status).toBe(0)
   })

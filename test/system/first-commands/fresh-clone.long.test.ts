@@ -68,7 +68,7 @@ describe.each(RELEASES)('with Node $node and npm $npm', { shuffle: false }, (rel
     await expect(sendRequest(url)).rejects.toThrow()
   })
 
-  test("the README's second command passes the tests", { tags }, async () => {
+  test("the README's second command passes the tests", async () => {
     const output = await machine.run(commandOf('README.md', 'npm ci && npm test'))
     expect(output).toMatch(/Tests +\d{4,} passed/)
   })
@@ -80,7 +80,7 @@ describe.each(RELEASES)('with Node $node and npm $npm', { shuffle: false }, (rel
     expect(gte(node, bundled)).toBe(true)
   })
 
-  test('a new slice project runs its test', { tags }, async () => {
+  test('a new slice project runs its test', async () => {
     const command = commandOf('docs/platform/typescript.md', 'npm install && npm test')
     const output = await machine.run(`npx aether slice new ~/demo && cd ~/demo && ${command}`)
     expect(output).toMatch(/ pass 1$/m)

@@ -23,7 +23,7 @@ import {
 const PAGE = 'operate/install.md'
 const RESOLVE = `sudo aether resolve ${GROUP}:first:pom:1.0-SNAPSHOT -o -`
 
-describe('the .deb on a bare system', { ...SUITE, tags: ['ci'] }, () => {
+describe('the .deb on a bare system', SUITE, () => {
   const machine = machineForSuite()
   let deb = ''
   let applicationPid = ''

@@ -19,7 +19,7 @@ const FOUND_CLUSTER = `mkdir /srv/founder && cd /srv/founder
   systemd-run --quiet --unit founder --same-dir aether start
   timeout 120 sh -c 'until aether cluster invite 2>log; do sleep 1; done'`
 
-describe('the .deb on a machine with a history', { ...SUITE, tags: ['ci'] }, () => {
+describe('the .deb on a machine with a history', SUITE, () => {
   const machine = machineForSuite()
   const secrets = new Set<string>()
 

@@ -10,7 +10,7 @@ import { ASK_APPLICATION, machineForSuite, manualBlocks, runApplication, SUITE }
 const PAGE = 'operate/backup.md'
 const JAR = '127.0.0.1:8080/repository/releases/com/acme/hello/1/hello-1.jar'
 
-describe('a lost server', { ...SUITE, tags: ['ci'] }, () => {
+describe('a lost server', SUITE, () => {
   const lost = machineForSuite()
   const next = machineForSuite()
 

@@ -24,7 +24,7 @@ async function machine(id: string) {
   return { directory, node, cluster, ask, start }
 }
 
-test('a single node with data grows to three, and is replaced', { tags: ['ci'] }, async () => {
+test('a single node with data grows to three, and is replaced', async () => {
   const [a, b, c] = [await machine('a'), await machine('b'), await machine('c')]
   a.node.runAlone()
   await a.start()

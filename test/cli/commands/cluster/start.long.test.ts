@@ -133,7 +133,7 @@ describe('a trial of three nodes', () => {
     expect(trial.stderr()).toMatch(/ \S*aether\S* start --config \S+\/n2\.toml\n/)
   })
 
-  test('leaves no node behind when it is killed', { tags: ['ci'] }, async () => {
+  test('leaves no node behind when it is killed', async () => {
     const remaining = () =>
       execFileSync('ps', ['-A', '-o', 'args'], { encoding: 'utf8' })
         .split('\n')

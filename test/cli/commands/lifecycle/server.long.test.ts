@@ -17,7 +17,7 @@ import { SmallDisk } from '../../../system/nemesis/small-disk.ts'
 import { writeJar } from '../../fixture.ts'
 import { Publisher, Side } from '../mirror/sides.ts'
 
-test('everything survives a backup and a restore', { tags: ['ci'] }, async () => {
+test('everything survives a backup and a restore', async () => {
   const old = await startNode()
   const jars = ['1', '2', '3'].map((version) => bytesOf(version, 100_000))
   await old.json('repo', 'add', 'staging', '--type', 'hosted')
@@ -162,9 +162,7 @@ test('limits of rules, weeks and exemptions exclude the artifact-repo 0.3.0, and
   }
 })
 
-test('exclusive, even an empty list, excludes the artifact-repo 0.6.0', {
-  tags: ['ci'],
-}, async () => {
+test('exclusive, even an empty list, excludes the artifact-repo 0.6.0', async () => {
   const home = temporaryDirectory()
   const infra = join(unpackReleased060Program(home), 'lib/infra')
   const old = readdirSync(infra).find((name) => name.startsWith('artifact-repo-'))!
@@ -191,7 +189,7 @@ test('exclusive, even an empty list, excludes the artifact-repo 0.6.0', {
   expect((await node.run(...add)).stderr).toMatch(/would ignore this|unknown key exclusive/)
 })
 
-test('a preview says that 0.6.0 omits the limit of builds', { tags: ['ci'] }, async () => {
+test('a preview says that 0.6.0 omits the limit of builds', async () => {
   const launcher = join(unpackReleased060Program(temporaryDirectory()), 'bin/aether.mjs')
   const old = await startNode(temporaryDirectory(), { launcher })
   const limits = ['--keep-versions', '5', '--snapshot-builds-max', '2']

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { pomOf } from '../../fixture.ts'

@@ -45,9 +45,7 @@ async function stopIn(cwd: string, variables = {}) {
 }
 
 describe.concurrent('aether stop', () => {
-  test('ends the server with all that it runs, for administrators only', {
-    tags: ['ci'],
-  }, async () => {
+  test('ends the server with all that it runs, for administrators only', async () => {
     const { server, cwd, env, running, address } = await busyNode()
     const made = await aether(['token', 'create', 'ci', '--role', 'deploy', '--json'], { env })
     const { token } = JSON.parse(made.stdout)

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { hash } from 'node:crypto'
 import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'

@@ -62,9 +62,7 @@ test(`of ${DEPLOYS} deploys, during which a node is killed and started again, ev
   }
 }, 300_000)
 
-test('of concurrent deploys of one release with different bytes exactly one is taken', {
-  tags: ['ci'],
-}, async () => {
+test('of concurrent deploys of one release with different bytes exactly one is taken', async () => {
   for (let round = 0; round < 30; round++) {
     const path = `releases/org/contest/app/1.${round}/app-1.${round}.jar`
     const bodies = Array.from({ length: 6 }, (_, at) => Buffer.from(`bytes ${at} of ${round}`))
@@ -83,9 +81,7 @@ test('of concurrent deploys of one release with different bytes exactly one is t
   }
 })
 
-test('a node that was killed and is started again resolves at once, and never says that nothing is there', {
-  tags: ['ci'],
-}, async () => {
+test('a node that was killed and is started again resolves at once, and never says that nothing is there', async () => {
   const paths = Array.from(
     { length: 20 },
     (_, at) => `releases/org/back/app/1.${at}/app-1.${at}.jar`,

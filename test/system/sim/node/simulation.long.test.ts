@@ -3,8 +3,7 @@ import { simulatePlatform } from './platform-simulation.ts'
 import { tryPlatformTwice } from './platform-trial.ts'
 
 for (const seed of [2, 3, 6]) {
-  const tags = seed === 2 ? ['ci'] : []
-  test(`seed ${seed} of whole nodes keeps every promise, and does so again`, { tags }, async () => {
+  test(`seed ${seed} of whole nodes keeps every promise, and does so again`, async () => {
     const { history, failure, replay } = await tryPlatformTwice(seed)
     expect(failure, replay).toBeUndefined()
     expect(history.acknowledged).toBeGreaterThan(50)

@@ -12,13 +12,11 @@ async function expectSound(nodes: number, events: readonly EventKind[]): Promise
   expect(workload.acknowledged.length).toBeGreaterThan(5)
 }
 
-test('a second node that dies while it joins fails no request', { tags: ['ci'] }, () =>
-  expectSound(1, ['interrupted-join']),
-)
+test('a second node that dies while it joins fails no request', () =>
+  expectSound(1, ['interrupted-join']))
 
-test('rolled-back nodes stop, and their witness keeps its copy', { tags: ['ci'] }, () =>
-  expectSound(3, ['founder-rollback', 'majority-rollback']),
-)
+test('rolled-back nodes stop, and their witness keeps its copy', () =>
+  expectSound(3, ['founder-rollback', 'majority-rollback']))
 
 test.each<EventKind>(['disk-loss', 'rollback', 'divergence', 'restore', 'turmoil'])(
   'three joined nodes get over the event %s',

@@ -12,7 +12,7 @@ async function expectSound(plan: Plan, seed = SEED): Promise<void> {
   expect(goodStatuses).toBeGreaterThan(10)
 }
 
-test('three nodes are at full strength again after each kind of fault', { tags: ['ci'] }, () =>
+test('three nodes are at full strength again after each kind of fault', () =>
   expectSound({
     founders: 3,
     steps: [
@@ -21,8 +21,7 @@ test('three nodes are at full strength again after each kind of fault', { tags: 
       { faults: ['clone'] },
       { change: 'replace', faults: ['flipped-packets', 'power-loss'] },
     ],
-  }),
-)
+  }))
 
 test.each(Object.keys(FAULTS) as FaultKind[])('five nodes recover from %s', (kind) =>
   expectSound({ founders: 5, steps: [{ faults: [kind] }] }),

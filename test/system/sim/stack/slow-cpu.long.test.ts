@@ -65,31 +65,25 @@ test.each([1, 2, 3])('no read fails while %d nodes are slow', (count) =>
   }),
 )
 
-test(
-  'slow nodes name their stalls, and accuse neither each other nor the network',
-  { tags: ['ci'] },
-  () =>
-    onThreeNodes(async (site, workload) => {
-      slowDown(site, site.machines)
-      const failedAtOnset = await readAndWrite(site, workload, ONSET_SECONDS)
-      const atOnset = site.machines.flatMap(({ warnings }) => warnings.splice(0))
-      const failed = await readAndWrite(site, workload, SLOW_SECONDS)
-      expect([...failedAtOnset, ...failed]).toEqual([])
-      expect(atOnset.join('\n')).not.toContain('MTU')
-      for (const machine of site.machines) {
-        expect(machine.warnings.filter((line) => !line.includes('this node has stalled'))).toEqual(
-          [],
-        )
-        expect(machine.warnings.length).toBeGreaterThan(0)
-        for (const { state, vitals } of site.statusAt(machine).members) {
-          expect(state).toBe('up')
-          expect(vitals.stalls.longestMs).toBeGreaterThan(1_000)
-        }
+test('slow nodes name their stalls, and accuse neither each other nor the network', () =>
+  onThreeNodes(async (site, workload) => {
+    slowDown(site, site.machines)
+    const failedAtOnset = await readAndWrite(site, workload, ONSET_SECONDS)
+    const atOnset = site.machines.flatMap(({ warnings }) => warnings.splice(0))
+    const failed = await readAndWrite(site, workload, SLOW_SECONDS)
+    expect([...failedAtOnset, ...failed]).toEqual([])
+    expect(atOnset.join('\n')).not.toContain('MTU')
+    for (const machine of site.machines) {
+      expect(machine.warnings.filter((line) => !line.includes('this node has stalled'))).toEqual([])
+      expect(machine.warnings.length).toBeGreaterThan(0)
+      for (const { state, vitals } of site.statusAt(machine).members) {
+        expect(state).toBe('up')
+        expect(vitals.stalls.longestMs).toBeGreaterThan(1_000)
       }
-    }),
-)
+    }
+  }))
 
-test('the recovery from a stall causes no burst of traffic', { tags: ['ci'] }, () =>
+test('the recovery from a stall causes no burst of traffic', () =>
   onThreeNodes(async ({ network, machines: [stalled] }) => {
     const bytesDuring = async (work: () => Promise<void>) => {
       const before = network.deliveredBytes
@@ -106,8 +100,7 @@ test('the recovery from a stall causes no burst of traffic', { tags: ['ci'] }, (
       }
     })
     expect(stalledBytes / idleBytes).toBeLessThan(1.2)
-  }),
-)
+  }))
 
 test('a slow node that dies is replaced within three seconds if the others are fast', () =>
   onThreeNodes(async (site) => {

@@ -20,26 +20,23 @@ async function onThreeNodes(scenario: (site: Site, workload: Workload) => Promis
   })
 }
 
-test.each([0, 2])(
-  'a slow disk of node %d fails no write through any node',
-  { tags: ['ci'] },
-  (at) =>
-    onThreeNodes(async (site, workload) => {
-      const slow = site.machines[at]!
-      const led = () => partitionsLed(site.table!).get(slow.id) ?? 0
-      slow.syncDelayMs = SYNC_MS
-      await workload.write(25, site.world.random.split('writes'))
-      expect(workload.unacknowledged).toBe(0)
-      expect(led()).toBe(0)
-      expect(slow.notReadyReason()).toBeUndefined()
-      slow.syncDelayMs = 0
-      await site.until('progress', () => (led() > 300 ? undefined : 'it does not lead again'))
-      await site.untilFullStrength()
-      await workload.readEverywhere()
-    }),
+test.each([0, 2])('a slow disk of node %d fails no write through any node', (at) =>
+  onThreeNodes(async (site, workload) => {
+    const slow = site.machines[at]!
+    const led = () => partitionsLed(site.table!).get(slow.id) ?? 0
+    slow.syncDelayMs = SYNC_MS
+    await workload.write(25, site.world.random.split('writes'))
+    expect(workload.unacknowledged).toBe(0)
+    expect(led()).toBe(0)
+    expect(slow.notReadyReason()).toBeUndefined()
+    slow.syncDelayMs = 0
+    await site.until('progress', () => (led() > 300 ? undefined : 'it does not lead again'))
+    await site.untilFullStrength()
+    await workload.readEverywhere()
+  }),
 )
 
-test('nothing moves when all disks are slow', { tags: ['ci'] }, () =>
+test('nothing moves when all disks are slow', () =>
   onThreeNodes(async (site, workload) => {
     const { version } = site.table!
     for (const machine of site.machines) machine.syncDelayMs = SYNC_MS
@@ -48,8 +45,7 @@ test('nothing moves when all disks are slow', { tags: ['ci'] }, () =>
     await site.untilFullStrength()
     expect(site.table?.version).toBe(version)
     await workload.readEverywhere()
-  }),
-)
+  }))
 
 test('nothing moves for a single sync of two seconds', () =>
   onThreeNodes(async (site) => {

@@ -46,15 +46,14 @@ async function onThreeNodes(scenario: (site: Site, ...machines: Machine[]) => Pr
   })
 }
 
-test('a paused node serves nothing that was replaced meanwhile', { tags: ['ci'] }, () =>
+test('a paused node serves nothing that was replaced meanwhile', () =>
   onThreeNodes(async (_, writer, paused) => {
     paused.process.pause()
     await sleep(5_000)
     await writeAll(writer, 'new')
     paused.process.resume()
     await expectCatchUp(paused)
-  }),
-)
+  }))
 
 test('a paused node serves nothing old if it stalls again while it reconnects', () =>
   onThreeNodes(async ({ network }, writer, paused) => {
@@ -71,7 +70,7 @@ test('a paused node serves nothing old if it stalls again while it reconnects', 
     await expectCatchUp(paused)
   }))
 
-test('a paused node serves nothing old while slow peers reconnect', { tags: ['ci'] }, () =>
+test('a paused node serves nothing old while slow peers reconnect', () =>
   onThreeNodes(async ({ network }, writer, paused) => {
     for (let stalls = 0; stalls < 3; stalls++) {
       writer.process.pause()
@@ -90,8 +89,7 @@ test('a paused node serves nothing old while slow peers reconnect', { tags: ['ci
     }
     network.isolated.clear()
     await expectCatchUp(paused)
-  }),
-)
+  }))
 
 test('replicas that nobody reads become current too', () =>
   onThreeNodes(async (_, paused) => {
