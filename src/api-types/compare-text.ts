@@ -1,6 +1,6 @@
 /** The wording of a comparison, shared by the command line and the console. */
 import { showCount } from '../base/text.ts'
-import type { BreakingChange, Comparison } from './compare.ts'
+import type { ApiChanges, BreakingChange, CheckedDependents, Comparison } from './compare.ts'
 
 export function describeKind({ kind, unlessInheritedFrom }: BreakingChange): string {
   const words = kind === 'descriptor-changed' ? 'signature changed' : kind.replaceAll('-', ' ')
@@ -20,32 +20,92 @@ type Verdict = {
   readonly details: readonly string[]
 }
 
+/** Counts the breaking changes, of which a higher Java level is one. */
+export function countBreaking({ totalBreaking, java }: ApiChanges): number {
+  return totalBreaking + (java ? 1 : 0)
+}
+
+/** Reports whether a dependent that was not checked could break. */
+export function mayBreak({ api, isFromUsed }: Pick<Comparison, 'api' | 'isFromUsed'>): boolean {
+  return isFromUsed || api === undefined || countBreaking(api) + api.totalUncertain > 0
+}
+
 /** Sums up a comparison. The tone is good only if the classes and all dependents were checked. */
-export function verdictOf({ api, dependents, notChecked }: Comparison): Verdict {
+export function verdictOf(comparison: Comparison): Verdict {
+  const { api, apiProblem, dependents, managed, isFromUsed, ignored } = comparison
+  if (isFromUsed && dependents) return upgradeVerdict(comparison, dependents)
   if (api === undefined) {
-    const details = notChecked.slice(0, 1)
-    return { tone: 'warning', headline: 'Compatibility was not checked.', details }
+    const unchecked = 'Compatibility was not checked.'
+    if (managed === undefined) {
+      return { tone: 'warning', headline: unchecked, details: apiProblem ? [apiProblem] : [] }
+    }
+    const headline = `${showCount(managed.length, 'managed version')} changed.`
+    return { tone: 'warning', headline, details: [unchecked] }
   }
-  const { totalBreaking, totalUncertain, java } = api
-  const count = totalBreaking ? showCount(totalBreaking, 'breaking change') : 'No breaking changes'
+  const { totalUncertain, java } = api
+  const breaking = countBreaking(api)
+  const count = breaking ? showCount(breaking, 'breaking change') : 'No breaking changes'
   const headline = `${count} found in public classes and members.`
-  const warnings: string[] = []
+  const warnings = dependents ? warningsOf(dependents) : []
   if (totalUncertain > 0) {
     warnings.push(`${showCount(totalUncertain, 'possible change')} could not be checked.`)
   }
   if (java) warnings.push(`The new version needs Java ${java.to} instead of ${java.from}.`)
-  if (dependents?.isComplete === false) warnings.push('Not all dependents were checked.')
-  const details = [...describeDependents(dependents), ...warnings]
+  const details = [describeDependents(dependents), warnings, describeIgnored(ignored)].flat()
   const breaksDependent = dependents?.releases.some(({ status }) => status === 'affected')
-  if (totalBreaking > 0 || breaksDependent) return { tone: 'bad', headline, details }
+  if (breaking > 0 || breaksDependent) return { tone: 'bad', headline, details }
   return { tone: warnings.length > 0 ? 'warning' : 'good', headline, details }
 }
 
-function describeDependents(dependents: Comparison['dependents']): string[] {
+function upgradeVerdict({ to, ignored }: Comparison, dependents: CheckedDependents): Verdict {
+  const { releases } = dependents
+  const { affected = [], unaffected = [] } = Object.groupBy(releases, ({ status }) => status)
+  const linking = unaffected.length - countThirdPartyOnly(dependents)
+  const verb = linking === 1 || releases.length === 1 ? 'links' : 'link'
+  const headline =
+    releases.length === 0
+      ? `No application was found that uses a version before ${to}.`
+      : `${linking} of ${showCount(releases.length, 'application')} ${verb} against ${to}.`
+  const warnings = warningsOf(dependents)
+  const details = [...warnings, ...describeIgnored(ignored)]
+  if (affected.length > 0) {
+    return { tone: 'bad', headline, details: [`${affected.length} would break.`, ...details] }
+  }
+  return { tone: warnings.length > 0 ? 'warning' : 'good', headline, details }
+}
+
+/** Counts the dependents whose only broken references are in third-party libraries. */
+function countThirdPartyOnly({ releases, thirdParty = [] }: CheckedDependents): number {
+  const named = new Set(thirdParty.flatMap(({ dependents }) => dependents))
+  return releases.filter((it) => it.status === 'unaffected' && named.has(it.dependent)).length
+}
+
+function warningsOf(dependents: CheckedDependents): string[] {
+  const { isComplete, neededGrant, uncheckedLibraries = [] } = dependents
+  const warnings: string[] = []
+  const atRisk = countThirdPartyOnly(dependents)
+  if (atRisk > 0) warnings.push(`${atRisk} may break in a third-party library.`)
+  if (!isComplete) warnings.push('Not all dependents were checked.')
+  if (neededGrant) warnings.push(`To see all of them, you need this grant: ${neededGrant}`)
+  if (uncheckedLibraries.length > 0) {
+    const count = showCount(uncheckedLibraries.length, 'third-party jar')
+    warnings.push(`${count} could not be checked.`)
+  }
+  return warnings
+}
+
+function describeDependents(dependents: CheckedDependents | undefined): string[] {
   if (dependents === undefined) return []
   const { releases, isComplete } = dependents
   const checked = releases.filter(({ status }) => status !== 'not-checked')
-  if (checked.length === 0) return isComplete ? ['No released dependents were found.'] : []
+  if (checked.length === 0) return isComplete ? ['No dependents were found.'] : []
   const affected = checked.filter(({ status }) => status === 'affected')
   return [`${affected.length} of ${showCount(checked.length, 'checked dependent')} would break.`]
+}
+
+function describeIgnored(ignored: Comparison['ignored']): string[] {
+  if (ignored === undefined) return []
+  const changes = showCount(ignored.changes, 'change')
+  const references = showCount(ignored.references, 'broken reference')
+  return [`Ignored: ${changes}, ${references} and ${showCount(ignored.dependents, 'dependent')}.`]
 }

@@ -9,6 +9,7 @@ import { ArchiveLocation } from './sources.ts'
 
 const Name = z.string().check(z.minLength(1), z.maxLength(1_024))
 const OptionalText = z.optional(z.string())
+const Texts = z.array(z.string())
 
 /** A class, or one of its members. */
 export const Declaration = z.object({
@@ -31,14 +32,23 @@ export const BreakingChange = z.extend(Declaration, {
 export type BreakingChange = Infer<typeof BreakingChange>
 
 /** A reference that no longer links. `caller` is the class that contains it. */
-export const BrokenReference = z.extend(BreakingChange, { caller: z.string() })
+export const BrokenReference = z.extend(BreakingChange, {
+  caller: z.string(),
+  /** The company's library that contains `caller`. Absent for the dependent's own classes. */
+  library: OptionalText,
+})
 export type BrokenReference = Infer<typeof BrokenReference>
 
 export const CheckedDependent = z.object({
-  /** The dependent's latest release, as `g:a:v`. */
+  /** A latest release, or the jar of a running application, as `g:a:v`. */
   dependent: z.string(),
-  /** The version of the library that its POM declares. */
+  /** Where it runs, as `<blueprint>.<slice>`. */
+  running: z.optional(Texts),
+  /** The version of the library on its class path. */
   requires: OptionalText,
+  /** The dependencies that bring the library, as `g:a:v`. Absent for a direct dependency. */
+  via: z.optional(Texts),
+  /** Covers its own classes and the company's libraries, but no third-party libraries. */
   status: z.enum(['affected', 'not-checked', 'unaffected']),
   /** The first 50 of `totalReferences`, certain ones first. */
   references: z.array(BrokenReference),
@@ -47,6 +57,36 @@ export const CheckedDependent = z.object({
   problem: OptionalText,
 })
 export type CheckedDependent = Infer<typeof CheckedDependent>
+
+/** A third-party library of some dependents. It never changes their `status`. */
+const ThirdPartyLibrary = z.object({
+  /** Its `g:a:v`, or the file name of an unidentified jar. */
+  library: z.string(),
+  dependents: Texts,
+})
+
+export const ThirdPartyCaller = z.extend(ThirdPartyLibrary, {
+  /** The first 50 of `totalReferences`, certain ones first. */
+  references: z.array(BrokenReference),
+  totalReferences: z.int(),
+})
+export type ThirdPartyCaller = Infer<typeof ThirdPartyCaller>
+
+export const UncheckedLibrary = z.extend(ThirdPartyLibrary, { problem: z.string() })
+export type UncheckedLibrary = Infer<typeof UncheckedLibrary>
+
+export const CheckedDependents = z.object({
+  /** Affected dependents come first. */
+  releases: z.array(CheckedDependent),
+  isComplete: z.boolean(),
+  /** Third-party libraries with references that no longer link, which may be on optional paths. */
+  thirdParty: z.optional(z.array(ThirdPartyCaller)),
+  /** Third-party libraries that were not checked, usually because their jars are not stored. */
+  uncheckedLibraries: z.optional(z.array(UncheckedLibrary)),
+  /** The command that lets the caller see all dependents. Set only if a change could break one. */
+  neededGrant: OptionalText,
+})
+export type CheckedDependents = Infer<typeof CheckedDependents>
 
 /** Changes to public and protected declarations. Each list has up to 5,000 entries. */
 export const ApiChanges = z.object({
@@ -57,13 +97,29 @@ export const ApiChanges = z.object({
   totalUncertain: z.int(),
   added: z.array(Declaration),
   totalAdded: z.int(),
-  /** The Java versions that the classes need, if the new version needs a higher one. */
+  /** The dependencies, as `g:a:v`, to which classes have moved. These are not removed. */
+  moved: z.optional(z.array(z.object({ library: z.string(), classes: z.int() }))),
+  /** Set if the new version needs a higher Java. It is breaking, but not in `totalBreaking`. */
   java: z.optional(z.object({ from: z.int(), to: z.int() })),
 })
 export type ApiChanges = Infer<typeof ApiChanges>
 
-/** A direct dependency, with its version and scope on each side that has it. */
-export const DependencyChange = z.object({ name: z.string(), from: OptionalText, to: OptionalText })
+export const Requirement = z.object({
+  version: OptionalText,
+  scope: OptionalText,
+  isOptional: z.boolean(),
+})
+export type Requirement = Infer<typeof Requirement>
+
+/** A direct or managed dependency, on each side that has it. */
+export const DependencyChange = z.object({
+  name: z.string(),
+  before: z.optional(Requirement),
+  after: z.optional(Requirement),
+  /** `before` and `after` as text, such as `2.1, runtime`. */
+  from: OptionalText,
+  to: OptionalText,
+})
 export type DependencyChange = Infer<typeof DependencyChange>
 
 export const SourceChange = z.object({
@@ -78,12 +134,20 @@ export const Comparison = z.object({
   /** The old and the new version. A local jar appears under its file name. */
   from: z.string(),
   to: z.string(),
+  /** Whether each dependent was compared from the version that it uses, instead of `from`. */
+  isFromUsed: z.optional(z.boolean()),
   api: z.optional(ApiChanges),
-  /** The direct dependents, affected ones first. Only hosted libraries have this part. */
-  dependents: z.optional(
-    z.object({ releases: z.array(CheckedDependent), isComplete: z.boolean() }),
+  /** Why `api` is absent. */
+  apiProblem: OptionalText,
+  /** The latest releases and running applications that have the library on their class path. */
+  dependents: z.optional(CheckedDependents),
+  /** What the request's `ignore` has hidden, and its entries that matched nothing. */
+  ignored: z.optional(
+    z.object({ changes: z.int(), references: z.int(), dependents: z.int(), unused: Texts }),
   ),
   dependencies: z.optional(z.array(DependencyChange)),
+  /** The changed managed versions, including imported ones. Only BOMs and parent POMs have them. */
+  managed: z.optional(z.array(DependencyChange)),
   findings: z.optional(
     z.object({ added: z.array(Finding), removed: z.array(Finding), unchanged: z.int() }),
   ),
@@ -108,6 +172,10 @@ export const CompareRequest = z.strictObject({
   /** The new version. The default is the latest stored release. */
   to: z.optional(Name),
   repository: z.optional(Name),
+  /** Compare each dependent from its own version. `from` then defaults to the lowest in use. */
+  fromUsed: z.optional(z.boolean()),
+  /** Classes and packages of the library, and dependents as `g:a` or `g:a:v`, to leave out. */
+  ignore: z.optional(z.array(Name).check(z.maxLength(1_000))),
 })
 export type CompareRequest = Infer<typeof CompareRequest>
 
@@ -120,8 +188,16 @@ export const compareReleases = adminSpec({
   output: Comparison,
 })
 
+/** Set if the JVM sees a public declaration that Kotlin keeps within its module. */
+const IsInternal = z.optional(z.boolean())
+
 /** A field or method, with the access flags of its class file. */
-export const ClassMember = z.object({ name: z.string(), descriptor: z.string(), flags: z.int() })
+export const ClassMember = z.object({
+  name: z.string(),
+  descriptor: z.string(),
+  flags: z.int(),
+  isInternal: IsInternal,
+})
 export type ClassMember = Infer<typeof ClassMember>
 
 /** The declarations of a class file, without code. Class names have slashes. */
@@ -132,6 +208,7 @@ export const ClassOutline = z.object({
   /** The flags in the source, which differ for a nested class. An anonymous class has none. */
   declaredFlags: z.int(),
   isSealed: z.boolean(),
+  isInternal: IsInternal,
   java: z.int(),
   superclass: OptionalText,
   interfaces: z.array(z.string()),
@@ -142,7 +219,7 @@ export type ClassOutline = Infer<typeof ClassOutline>
 /** The first line of the request body of `compare-jar`. */
 export const LocalJarHead = z.object({
   request: CompareRequest,
-  /** The side that the jar takes. The other side defaults to the latest stored release. */
+  /** The side that the jar takes. The other side is a stored version. */
   side: z.enum(['from', 'to']),
   inventory: Inventory,
   isMultiRelease: z.boolean(),
