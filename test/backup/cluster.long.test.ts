@@ -3,7 +3,7 @@ import { dirname } from 'node:path/posix'
 import { fileURLToPath } from 'node:url'
 import { expect, onTestFinished, test } from 'vitest'
 import { ClusterFixture } from '../support/fixture/cluster.ts'
-import { unpackReleased020Program } from '../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../support/fixture/released.ts'
 import { rounds } from '../support/fixture/seed.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
 import { Admin, bytesOf, jarPath, MiB, sha256, startNode, through } from './fixture.ts'
@@ -191,7 +191,7 @@ test('a backup of five nodes has what lies on other nodes than the one that is a
 
 test('a cluster with a node of 0.2.0 deletes files as before, and refuses backups', async () => {
   const home = temporaryDirectory()
-  const released = `${unpackReleased020Program(home)}/bin/aether.mjs`
+  const released = `${unpackReleasedProgram('0.2.0', home)}/bin/aether.mjs`
   const { admins } = await startCluster(home, 3, released)
   await new Load(admins).progress(6)
   for (const [admin, message] of [

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
-import { unpackReleased060Program } from '../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../support/fixture/released.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
 import { type Admin, bytesOf, filesIn, jarPath, sha256, startNode } from './fixture.ts'
 
@@ -77,7 +77,7 @@ test('the bytes of a deleted small file leave the backups of an unchanged partit
 })
 
 test('backups of 0.6.0 and of this version share a directory', async () => {
-  const launcher = join(unpackReleased060Program(temporaryDirectory()), 'bin/aether.mjs')
+  const launcher = join(unpackReleasedProgram('0.6.0', temporaryDirectory()), 'bin/aether.mjs')
   const old = await startNode(temporaryDirectory(), { launcher })
   async function createWith060({ env, home }: Admin): Promise<{ id: string }> {
     const args = [launcher, 'backup', 'create', 'out', '--json']

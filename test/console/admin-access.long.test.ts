@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { Actor, startCompany } from '../node/access/fixture.ts'
 import { login } from '../node/access/openid-provider.ts'
 import { startStandIn } from '../node/access/provider-stand-in.ts'
-import { unpackReleased030Program } from '../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../support/fixture/released.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
 import { rows, submit } from './admin-fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
@@ -12,7 +12,7 @@ test('shows suspended users, missing groups and a rule that trusts strangers', a
   const entra = await startStandIn('entra')
   onTestFinished(entra.close)
   // Only a released version still accepts such a rule.
-  const launcher = join(unpackReleased030Program(temporaryDirectory()), 'bin/aether.mjs')
+  const launcher = join(unpackReleasedProgram('0.3.0', temporaryDirectory()), 'bin/aether.mjs')
   const old = await startCompany('', { launcher })
   await old.admin.ok('trust add open --issuer https://gitlab.com --claim user_access_level=owner')
   await old.server.stop()

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { VERSION } from '../../src/node/program-version.ts'
 import { aether } from '../cli/fixture.ts'
-import { unpackReleased030Program } from '../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
 import { missingMaven } from '../system/clients/maven.ts'
 import { compile, sliceFiles } from './fixture.ts'
@@ -38,7 +38,7 @@ test.skipIf(missingMaven())('runs with either library, and keeps its values', as
   const cwd = temporaryDirectory()
   // Slices have users of their own where those can reach the data directory.
   chmodSync(cwd, 0o755)
-  const library = join(unpackReleased030Program(cwd), 'lib/maven/aether-slice-0.3.0')
+  const library = join(unpackReleasedProgram('0.3.0', cwd), 'lib/maven/aether-slice-0.3.0')
   writeFileSync(join(cwd, 'Rota.java'), SOURCE)
   compile(cwd, join(cwd, 'classes'), `${library}.jar`)
   const { url, token } = await startServer({ data: join(cwd, 'data'), cwd })

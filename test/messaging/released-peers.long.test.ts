@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { slice as current } from '../../src/messaging/driver.ts'
 import { postMessaging } from '../support/fixture/messaging.ts'
 import { freePort } from '../support/fixture/port.ts'
-import { unpackReleased030Program } from '../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../support/fixture/released.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
 import { DEFAULTS, World } from './fixture.ts'
 import { WireClient } from './kafka/wire-client.ts'
@@ -23,7 +23,7 @@ const host = '127.0.0.1'
 
 async function releasedSlice() {
   const directory = temporaryDirectory()
-  const jar = join(unpackReleased030Program(directory), 'lib/infra/messaging-0.3.0.jar')
+  const jar = join(unpackReleasedProgram('0.3.0', directory), 'lib/infra/messaging-0.3.0.jar')
   execFileSync('jar', ['xf', jar, 'messaging.mjs'], { cwd: directory })
   return (await import(join(directory, 'messaging.mjs'))).slice
 }

@@ -7,9 +7,10 @@ import { aether } from '../cli/fixture.ts'
 import { searchFiles } from '../support/fixture/disk-search.ts'
 import { freePort } from '../support/fixture/port.ts'
 import {
-  released030,
-  unpackReleased030Data,
-  unpackReleased030Program,
+  findRelease,
+  releasedAnswers,
+  unpackReleasedProgram,
+  unpackReleasedSample,
 } from '../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
 
@@ -77,7 +78,7 @@ test('the data of 0.3.0 is encrypted, gets another key, and keeps its applicatio
   const directory = temporaryDirectory()
   // Slices have users of their own where those can reach the data directory.
   chmodSync(directory, 0o755)
-  const data = unpackReleased030Data(directory)
+  const data = unpackReleasedSample('0.3.0', 'data', directory)
   const first = await freePort(5)
   const sections = ['routing', 'services.messaging', 'services.files', 'caching']
   const ports = sections.map((section, at) => `[${section}]\nport = ${first + at}\n`)
@@ -87,7 +88,7 @@ test('the data of 0.3.0 is encrypted, gets another key, and keeps its applicatio
     // The application outlives the node, and finds the next one at the same port.
     const server = await startServer({ data, cwd: directory, env, port: first + 4 })
     onTestFinished(async () => void (await server.kill()))
-    return { server, admin: new Admin(server.url, released030.tokens.admin, directory) }
+    return { server, admin: new Admin(server.url, findRelease('0.3.0').adminToken, directory) }
   }
   const answer = () => fetch(`http://127.0.0.1:${first}/ledger/first`).then((it) => it.text())
 
@@ -96,11 +97,11 @@ test('the data of 0.3.0 is encrypted, gets another key, and keeps its applicatio
   await expect.poll(answer, SLOW).toContain('written by 0.3.0')
   await node.server.stop()
   // The application and its services still run.
-  expect(searchFiles(data, [platformKey, released030.filesSecret])).toEqual([])
+  expect(searchFiles(data, [platformKey, releasedAnswers('0.3.0').filesSecret])).toEqual([])
 
   await expect(start({})).rejects.toThrow(/exit 2[\s\S]*this node has none/)
   await expect(start({ AETHER_ENCRYPTION_KEY: SECOND })).rejects.toThrow('this node has only')
-  const launcher = join(unpackReleased030Program(temporaryDirectory()), 'bin/aether.mjs')
+  const launcher = join(unpackReleasedProgram('0.3.0', temporaryDirectory()), 'bin/aether.mjs')
   await expect(startServer({ data, launcher })).rejects.toThrow('a snapshot has format 2')
 
   node = await start({ AETHER_ENCRYPTION_KEY: SECOND, AETHER_PREVIOUS_ENCRYPTION_KEY: FIRST })
@@ -109,7 +110,7 @@ test('the data of 0.3.0 is encrypted, gets another key, and keeps its applicatio
   node = await start({ AETHER_ENCRYPTION_KEY: SECOND })
   await statusOf(node.admin).toMatch(ON)
   const filesKey = async () => (await node.admin.run('files', 'key', 'ledger')).stdout
-  await expect.poll(filesKey, SLOW).toContain(released030.filesSecret)
+  await expect.poll(filesKey, SLOW).toContain(releasedAnswers('0.3.0').filesSecret)
   await expect.poll(answer, SLOW).toContain('written by 0.3.0')
 })
 

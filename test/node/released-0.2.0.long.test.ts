@@ -4,15 +4,15 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { Admin, sha256 } from '../backup/fixture.ts'
 import { freePort } from '../support/fixture/port.ts'
-import { released020, unpackReleased020Data } from '../support/fixture/released.ts'
+import { releasedAnswers, unpackReleasedSample } from '../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
 
-const { tokens, libSha256 } = released020
+const { tokens, libSha256 } = releasedAnswers('0.2.0')
 const NOTES = { map: 'written by 0.2.0', cache: 'written by 0.2.0', secret: 'open sesame' }
 
-test('the data of 0.2.0 opens whole, and its backup restores', { tags: ['ci'] }, async () => {
+test('the data of 0.2.0 opens whole, and its backup restores', async () => {
   const home = temporaryDirectory()
-  const opened = await start(home, unpackReleased020Data)
+  const opened = await start(home, (directory) => unpackReleasedSample('0.2.0', 'data', directory))
   expect(opened.server.token).toBeUndefined()
   await expectWhole(opened, NOTES)
   await opened.admin.untilBackupsWork()

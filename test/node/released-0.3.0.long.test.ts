@@ -1,4 +1,3 @@
-/** @module-tag ci */
 /** What the release 0.3.0 stored, as `fixture/released-0.3.0/README.md` lists it. Needs Java. */
 import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,14 +6,10 @@ import { Admin, jarPath, sha256 } from '../backup/fixture.ts'
 import { download, s3Client } from '../files/client.ts'
 import { useEndpoint } from '../storage/s3-client/fixture.ts'
 import { freePort } from '../support/fixture/port.ts'
-import {
-  released030,
-  unpackReleased030Backup,
-  unpackReleased030Data,
-} from '../support/fixture/released.ts'
+import { releasedAnswers, unpackReleasedSample } from '../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
 
-const { tokens, filesSecret } = released030
+const { tokens, filesSecret } = releasedAnswers('0.3.0')
 
 const FILES_KEY = { accessKeyId: 'ledger', secretAccessKey: filesSecret }
 
@@ -24,7 +19,7 @@ const SLOW = { timeout: 120_000, interval: 200 }
 const SET_CLOCK = `const { now } = Date, shift = Date.parse('2026-12-27') - now(); Date.now = () => now() + shift`
 
 test('the data directory of 0.3.0 opens whole, and its own bucket takes no backup', async () => {
-  const node = await start(unpackReleased030Data)
+  const node = await start((directory) => unpackReleasedSample('0.3.0', 'data', directory))
   expect(node.server.token).toBeUndefined()
   await expectWhole(node)
   onTestFinished(useEndpoint(node.files, FILES_KEY))
@@ -35,7 +30,7 @@ test('the data directory of 0.3.0 opens whole, and its own bucket takes no backu
 test('the backup of 0.3.0 restores whole, and its Java application starts by itself', async () => {
   const node = await start((directory) => join(directory, 'data'))
   const fresh = new Admin(node.server.url, node.server.token, temporaryDirectory())
-  unpackReleased030Backup(fresh.home)
+  unpackReleasedSample('0.3.0', 'backup', fresh.home)
   await fresh.untilBackupsWork()
   await fresh.json('backup', 'verify', 'backup', '--key', 'backup.key')
   await fresh.json('backup', 'restore', 'backup', '--key', 'backup.key')

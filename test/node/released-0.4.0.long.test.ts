@@ -6,9 +6,10 @@ import { Admin } from '../backup/fixture.ts'
 import { aether } from '../cli/fixture.ts'
 import { freePort } from '../support/fixture/port.ts'
 import {
-  released040,
-  unpackReleased040,
-  unpackReleased040Program,
+  findRelease,
+  releasedFile,
+  unpackReleasedProgram,
+  unpackReleasedSample,
 } from '../support/fixture/released.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
 import { run } from '../system/clients/maven.ts'
@@ -20,36 +21,34 @@ const LIBRARY = 'public/org/lib/lib/1.0/lib-1.0.jar'
 /** The node runs on the day after the data was written, so that nothing has expired. */
 const SET_CLOCK = `const { now } = Date, shift = Date.parse('2026-12-29') - now(); Date.now = () => now() + shift`
 
-const IN_CI = { tags: ['ci'] }
-
-test('the encrypted data directory of 0.4.0 opens whole', IN_CI, async () => {
+test('the encrypted data directory of 0.4.0 opens whole', async () => {
   const directory = temporaryDirectory()
-  const data = unpackReleased040('data', directory)
+  const data = unpackReleasedSample('0.4.0', 'data', directory)
   const { url } = await start(`encryption_key_file = "${directory}/encryption.key"`, { data })
-  const admin = new Actor(url, released040.tokens.admin)
+  const admin = new Actor(url, findRelease('0.4.0').adminToken)
   await expectWhole(admin)
   await admin.ok('infra upgrade artifact-repo')
   await expectWhole(admin)
   expect((await admin.get(CACHE_ENTRY)).text).toContain('written by 0.4.0')
 })
 
-test('the backup of 0.4.0 restores whole', IN_CI, async () => {
+test('the backup of 0.4.0 restores whole', async () => {
   const fresh = await start()
-  unpackReleased040('backup', fresh.home)
+  unpackReleasedSample('0.4.0', 'backup', fresh.home)
   await untilBackupsWork(fresh)
   await fresh.ok('backup verify backup --key backup.key')
   await fresh.ok('backup restore backup --key backup.key')
-  const admin = new Actor(fresh.url, released040.tokens.admin)
+  const admin = new Actor(fresh.url, findRelease('0.4.0').adminToken)
   await expectWhole(admin)
   expect(await admin.status(CACHE_ENTRY)).toBe(404)
 })
 
-test('a new server takes the configuration and the bundle of 0.4.0', IN_CI, async () => {
-  const bundle = unpackReleased040('bundle', temporaryDirectory())
+test('a new server takes the configuration and the bundle of 0.4.0', async () => {
+  const bundle = unpackReleasedSample('0.4.0', 'bundle', temporaryDirectory())
   const key = readFileSync(join(bundle, 'outside.pub'), 'utf8').trim()
   const admin = await start(`[mirror]\ntrusted_keys = ["${key}"]`)
   const env = { ...admin.env, VENDOR_PASSWORD: 'upstream-password' }
-  const applied = await aether(['config', 'apply', released040.configuration], { env })
+  const applied = await aether(['config', 'apply', releasedFile('0.4.0', 'company.toml')], { env })
   const onlyProposal = /^aether: warning: vendor: exclusive is not set.*\n$/
   expect(applied).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(onlyProposal) })
   for (const part of readdirSync(bundle).filter((name) => name.endsWith('.zip'))) {
@@ -60,7 +59,7 @@ test('a new server takes the configuration and the bundle of 0.4.0', IN_CI, asyn
 })
 
 test('a backup that 0.4.0 takes keeps staging out of public, and its commands work here', async () => {
-  const launcher = join(unpackReleased040Program(temporaryDirectory()), 'bin/aether.mjs')
+  const launcher = join(unpackReleasedProgram('0.4.0', temporaryDirectory()), 'bin/aether.mjs')
   const [old, fresh] = [await start('', { launcher }), await start()]
   const runOld = async ({ env }, command) => {
     const ran = await run(process.execPath, [launcher, ...command.split(' ')], {
@@ -119,7 +118,7 @@ async function expectWhole(admin: Actor) {
   const deployed = await admin.send('PUT', 'releases/com/acme/kept/1/kept-1.jar', 'jar', jenkins)
   expect(deployed.status).toBeLessThan(300)
   expect(await admin.ok('secret list')).toMatch(/\bdb\b/)
-  copyFileSync(released040.configuration, join(admin.home, 'company.toml'))
+  copyFileSync(releasedFile('0.4.0', 'company.toml'), join(admin.home, 'company.toml'))
   expect(await admin.json('config plan company.toml --prune')).toEqual({ changes: [] })
   expect((await admin.json('verify')).isIntact).toBe(true)
 }

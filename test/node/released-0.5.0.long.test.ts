@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { Admin } from '../backup/fixture.ts'
 import { freePort } from '../support/fixture/port.ts'
-import { released050, unpackReleased050 } from '../support/fixture/released.ts'
+import { findRelease, releasedFile, unpackReleasedSample } from '../support/fixture/released.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
 import { Actor, pomPath, startCompany } from './access/fixture.ts'
 
@@ -13,15 +13,15 @@ const SET_CLOCK = `const { now } = Date, shift = Date.parse('2026-12-31') - now(
 
 const inPublic = (coordinates: string) => `public/${pomPath(coordinates)}`
 
-test('the data directory of 0.5.0 opens whole with its settings', { tags: ['ci'] }, async () => {
+test('the data directory of 0.5.0 opens whole with its settings', async () => {
   const directory = temporaryDirectory()
-  const data = unpackReleased050('data', directory)
+  const data = unpackReleasedSample('0.5.0', 'data', directory)
   const settings = readFileSync(join(directory, 'aether.toml'), 'utf8')
     .replace(/^(data|port) = .*/gm, '')
     .replaceAll('_file = "', `_file = "${directory}/`)
     .replace(':18405', `:${await freePort()}`)
   const { url } = await start(settings, { data })
-  const admin = new Actor(url, released050.adminToken)
+  const admin = new Actor(url, findRelease('0.5.0').adminToken)
   await expectWhole(admin)
   await admin.ok('infra upgrade artifact-repo')
   await expectWhole(admin)
@@ -29,13 +29,13 @@ test('the data directory of 0.5.0 opens whole with its settings', { tags: ['ci']
   expect(await admin.status(inPublic('com.acme:one:2'))).toBe(200)
 })
 
-test('the backup of 0.5.0 restores whole', { tags: ['ci'] }, async () => {
+test('the backup of 0.5.0 restores whole', async () => {
   const fresh = await start()
-  unpackReleased050('backup', fresh.home)
+  unpackReleasedSample('0.5.0', 'backup', fresh.home)
   await new Admin(fresh.url, fresh.token, fresh.home).untilBackupsWork()
   await fresh.ok('backup verify backup --key backup.key')
   await fresh.ok('backup restore backup --key backup.key')
-  await expectWhole(new Actor(fresh.url, released050.adminToken))
+  await expectWhole(new Actor(fresh.url, findRelease('0.5.0').adminToken))
 })
 
 /** Starts a node offline, because anything may listen on the port of the former upstream. */
@@ -61,7 +61,7 @@ async function expectWhole(admin: Actor) {
     body: JSON.stringify({ username: 'ann', password: 'password-of-ann' }),
   })
   expect(signIn.ok, await signIn.text()).toBe(true)
-  const plan = await admin.json(`config plan ${released050.configuration} --prune`)
+  const plan = await admin.json(`config plan ${releasedFile('0.5.0', 'company.toml')} --prune`)
   expect(plan).toEqual({ changes: [] })
   expect((await admin.json('verify')).isIntact).toBe(true)
 }

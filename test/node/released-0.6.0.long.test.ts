@@ -1,60 +1,30 @@
 /** What the release 0.6.0 stored, as `fixture/released-0.6.0/README.md` lists it. */
-import { hash } from 'node:crypto'
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
-import { Admin } from '../backup/fixture.ts'
-import { freePort } from '../support/fixture/port.ts'
-import { released060, unpackReleased060 } from '../support/fixture/released.ts'
-import { temporaryDirectory } from '../support/fixture/server.ts'
-import { Actor, pomPath, startCompany } from './access/fixture.ts'
+import { expect, test } from 'vitest'
+import { findRelease, releasedFile, releasedToken } from '../support/fixture/released.ts'
+import { Actor, pomPath } from './access/fixture.ts'
+import { digestOf, openReleasedData, restoreReleasedBackup } from './released-samples.ts'
 
-const JAR_SHA256 = 'ea3e1f8101b49aaca7ed23f9d7c81f7faac968c425eca72a38abe8a7f1262f54'
-
-test('the data directory of 0.6.0 opens whole with its settings', { tags: ['ci'] }, async () => {
-  const directory = temporaryDirectory()
-  const data = unpackReleased060('data', directory)
-  const routerPort = await freePort()
-  const settings = readFileSync(join(directory, 'aether.toml'), 'utf8')
-    .replace('port = 18401', `port=${routerPort}`)
-    .replace(/^(data|port) = .*/gm, '')
-    .replaceAll('_file = "', `_file = "${directory}/`)
-    .replace(':18405', `:${await freePort()}`)
-  const { url } = await start(settings, { data })
-  const admin = new Actor(url, released060.adminToken)
+test('the data directory of 0.6.0 opens whole with its settings', async () => {
+  const { admin, router } = await openReleasedData('0.6.0')
   await expectWhole(admin)
-  const shop = async () => (await fetch(`http://127.0.0.1:${routerPort}/`)).json()
+  const shop = async () => (await fetch(`${router}/`)).json()
   await expect.poll(shop, { timeout: 120_000 }).toEqual({ files: ['orders.db'], password: 'first' })
   await admin.ok('infra upgrade artifact-repo')
   await expectWhole(admin)
 })
 
-test('the backup of 0.6.0 restores whole', { tags: ['ci'] }, async () => {
-  const fresh = await start()
-  unpackReleased060('backup', fresh.home)
-  await new Admin(fresh.url, fresh.token, fresh.home).untilBackupsWork()
-  await fresh.ok('backup verify backup --key backup.key')
-  await fresh.ok('backup restore backup --key backup.key')
-  await expectWhole(new Actor(fresh.url, released060.adminToken))
+test('the backup of 0.6.0 restores whole', async () => {
+  await expectWhole(await restoreReleasedBackup('0.6.0'))
 })
-
-/** Starts a node offline, because anything may listen on the port of the former upstream. */
-async function start(settings = '', options = {}) {
-  const port = await freePort()
-  const company = await startCompany(`offline = true\n${settings}`, { port, ...options })
-  onTestFinished(async () => void (await company.server.kill()))
-  return company.admin
-}
 
 async function expectWhole(admin: Actor) {
   await expect.poll(() => admin.status(`public/${pomPath('org.lib:lib:1.0')}`)).toBe(200)
-  const jar = await fetch(`${admin.url}/repository/public/com/acme/lib/1.0/lib-1.0.jar`, {
-    headers: { authorization: `Bearer ${released060.ciToken}` },
-  })
-  expect(hash('sha256', await jar.bytes())).toBe(JAR_SHA256)
+  const { file, sha256 } = findRelease('0.6.0')
+  const ci = new Actor(admin.url, releasedToken('0.6.0', 'ci'))
+  expect(await digestOf(ci, file)).toBe(sha256)
   expect((await admin.get('public/com/acme/lib/maven-metadata.xml')).text).toContain('1.1-SNAPSHOT')
   expect(await admin.status('public/com/acme/lib/1.1-SNAPSHOT/maven-metadata.xml')).toBe(200)
-  const plan = await admin.json(`config plan ${released060.configuration} --prune`)
+  const plan = await admin.json(`config plan ${releasedFile('0.6.0', 'company.toml')} --prune`)
   expect(plan).toEqual({ changes: [] })
   expect((await admin.json('verify')).isIntact).toBe(true)
 }

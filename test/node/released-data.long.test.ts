@@ -1,4 +1,3 @@
-/** @module-tag ci */
 /** The data directory of the released version, opened by this one and restored from a backup. */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -6,13 +5,13 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { startNode } from '../backup/fixture.ts'
-import { released, unpackReleasedData } from '../support/fixture/released.ts'
+import { releasedAnswers, unpackReleasedSample } from '../support/fixture/released.ts'
 import { type Server, startServer, temporaryDirectory } from '../support/fixture/server.ts'
 
-const { tokens, answers, deleted } = released
+const { tokens, answers, deleted } = releasedAnswers('0.1.0')
 
 test('a data directory of the released version opens whole, and is written to and opened again', async () => {
-  const data = unpackReleasedData(temporaryDirectory())
+  const data = unpackReleasedSample('0.1.0', 'data', temporaryDirectory())
   const first = await startServer({ data })
   expect(first.token).toBeUndefined()
   await expectWhole(first)

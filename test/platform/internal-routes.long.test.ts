@@ -6,7 +6,7 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { freePort } from '../support/fixture/port.ts'
-import { unpackReleased060Program } from '../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../support/fixture/released.ts'
 import { writeServiceJar } from '../support/fixture/service-jar.ts'
 import { lacks } from '../system/deploy/tools.ts'
 import { Traffic } from './cluster/traffic.ts'
@@ -56,7 +56,7 @@ test('internal calls survive an update and a router upgrade, and prevent a route
   const { version } = (await node.json('infra list')).services.find(
     ({ name }) => name === 'http-routing',
   )
-  const released = unpackReleased060Program(node.directory)
+  const released = unpackReleasedProgram('0.6.0', node.directory)
   const jars = join(released, 'lib/infra')
   await node.ok('infra install', join(jars, 'http-routing-0.6.0.jar'))
   await node.ok('infra upgrade http-routing 0.6.0')

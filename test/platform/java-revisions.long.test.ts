@@ -7,7 +7,7 @@ import { findJavas, type Java } from '../../src/platform/launch/javas.process.ts
 import { aether } from '../cli/fixture.ts'
 import { jarOf } from '../support/fixture/jar.ts'
 import { freePort } from '../support/fixture/port.ts'
-import { unpackReleased060Program } from '../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../support/fixture/released.ts'
 import { type Server, startServer, temporaryDirectory } from '../support/fixture/server.ts'
 import { FakeJavas } from './launch/fake-javas.ts'
 import { TeamNode } from './team-node.ts'
@@ -80,7 +80,7 @@ beforeAll(async () => {
     [['App.class', readFileSync(join(cwd, 'App.class'))]],
   )
   writeFileSync(join(cwd, 'app.jar'), jar)
-  await start(join(realpathSync(unpackReleased060Program(cwd)), 'bin/aether.mjs'))
+  await start(join(realpathSync(unpackReleasedProgram('0.6.0', cwd)), 'bin/aether.mjs'))
   await succeed('deploy app.jar --group g --artifact app --version 1 --classifier runner')
 })
 

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { unpackReleased050Program } from '../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../support/fixture/released.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const MODULES = ['index', 'messaging', 'placement', 'service']
@@ -65,7 +65,7 @@ function testKitProgram(released: string, current: string): string {
 test('every value and type that 0.5.0 exports has a compatible declaration', () => {
   const directory = mkdtempSync(join(tmpdir(), 'aether-released-types-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
-  const released = unpackReleased050Program(directory)
+  const released = unpackReleasedProgram('0.5.0', directory)
   for (const name of MODULES) {
     const path = `lib/slice/${name}.js`
     const program = comparisonProgram(join(released, path), join(ROOT, path))

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { connectToPeer, ServiceListener } from 'aether/slice/service'
 import { expect, onTestFinished, test } from 'vitest'
 import { freePort } from '../../support/fixture/port.ts'
-import { unpackReleased030Program } from '../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { RawClient } from '../redis/place.ts'
 
@@ -23,7 +23,7 @@ test.each([
   ['with TLS', { cluster }],
 ])('%s, each accepts the other as a peer', async (_, tls) => {
   const [before, cwd] = [process.cwd(), temporaryDirectory()]
-  const jar = join(unpackReleased030Program(cwd), 'lib/infra/caching-0.3.0.jar')
+  const jar = join(unpackReleasedProgram('0.3.0', cwd), 'lib/infra/caching-0.3.0.jar')
   execFileSync('jar', ['xf', jar, 'caching.mjs'], { cwd })
   const { slice } = await import(join(cwd, 'caching.mjs'))
   // The service keeps its files in its working directory.

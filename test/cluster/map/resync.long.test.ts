@@ -9,7 +9,7 @@ import { localDisk } from '../../../src/storage/disk.ts'
 import { openLevelStore } from '../../../src/storage/level.disk.ts'
 import { openStorage } from '../../../src/storage/storage.disk.ts'
 import { ClusterFixture, sendRequest } from '../../support/fixture/cluster.ts'
-import { unpackReleased020Program } from '../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 const CURRENT = join(import.meta.dirname, '../../..')
@@ -19,7 +19,7 @@ test.each([{ older: ['n1', 'n2'] }, { older: ['n3'] }, { older: [] }])(
   'n3 catches up on deploys and deletes, with $older of 0.2.0',
   async ({ older }) => {
     const directory = temporaryDirectory()
-    const released = unpackReleased020Program(directory)
+    const released = unpackReleasedProgram('0.2.0', directory)
     const launcher = (id: string) => join(older.includes(id) ? released : CURRENT, 'bin/aether.mjs')
     const cluster = await ClusterFixture.found(['n1', 'n2', 'n3'], { directory, launcher })
     onTestFinished(() => cluster.close())

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { MiB, startNode } from '../../backup/fixture.ts'
 import { Actor } from '../../node/access/fixture.ts'
 import { ClusterFixture } from '../../support/fixture/cluster.ts'
-import { unpackReleased030Program } from '../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { noise } from '../protocol/client.ts'
 
@@ -91,7 +91,7 @@ test('without a quorum reads miss, and uploads are discarded', async () => {
 })
 
 test('no cache is added while a node of 0.3.0 is a member', async () => {
-  const old = join(unpackReleased030Program(temporaryDirectory()), 'bin/aether.mjs')
+  const old = join(unpackReleasedProgram('0.3.0', temporaryDirectory()), 'bin/aether.mjs')
   const { admins } = await startCluster((id) => (id === 'n3' ? old : LAUNCHER))
   expect((await admins[0].run(ADD)).stderr).toContain('does not support this')
   expect((await admins[2].run(ADD)).exitCode).not.toBe(0)
@@ -99,7 +99,7 @@ test('no cache is added while a node of 0.3.0 is a member', async () => {
 })
 
 test('a cache excludes the artifact-repo 0.3.0, and the other way round', async () => {
-  const infra = join(unpackReleased030Program(temporaryDirectory()), 'lib/infra')
+  const infra = join(unpackReleasedProgram('0.3.0', temporaryDirectory()), 'lib/infra')
   const old = readdirSync(infra).find((name) => name.startsWith('artifact-repo-'))
   const admin = await startNode()
   await admin.json('infra', 'install', join(infra, old))

@@ -2,18 +2,15 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { Admin } from '../../backup/fixture.ts'
 import { ClusterFixture } from '../../support/fixture/cluster.ts'
-import {
-  unpackReleased040Program,
-  unpackReleased050Program,
-} from '../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { chainOf, directoryOf, filesOf, uploadsOf, versionsIn } from './release.ts'
 
 const LAUNCHER = join(import.meta.dirname, '../../../bin/aether.mjs')
 const SOON = { timeout: 40_000, interval: 200 }
 
-async function startMixedCluster(unpack = unpackReleased040Program) {
-  const old = join(unpack(temporaryDirectory()), 'bin/aether.mjs')
+async function startMixedCluster(release = '0.4.0') {
+  const old = join(unpackReleasedProgram(release, temporaryDirectory()), 'bin/aether.mjs')
   const cluster = await ClusterFixture.found(['n1', 'n2', 'n3'], {
     directory: temporaryDirectory(),
     launcher: (id) => (id === 'n3' ? old : LAUNCHER),
@@ -55,7 +52,7 @@ test('beside a node of 0.4.0 modules are promoted, and stages are refused', asyn
 }, 200_000)
 
 test('beside a node of 0.5.0 stage run uses a plain stage, and says so', async () => {
-  const [current, , old] = await startMixedCluster(unpackReleased050Program)
+  const [current, , old] = await startMixedCluster('0.5.0')
   await expect.poll(() => current.run('stage', 'open'), SOON).toMatchObject({ exitCode: 0 })
   for (const [version, node] of [current, old].entries()) {
     const files = filesOf({ [`com.acme:a:${version}`]: {} })

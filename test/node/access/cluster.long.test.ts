@@ -4,7 +4,7 @@ import { setTimeout } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { Admin } from '../../backup/fixture.ts'
 import { ClusterFixture } from '../../support/fixture/cluster.ts'
-import { unpackReleased020Program } from '../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Actor, pomPath, startCompany } from './fixture.ts'
 import { login, startProvider } from './openid-provider.ts'
@@ -73,7 +73,7 @@ test('a sign-in holds on all nodes, without a quorum, and in a backup', async ()
 })
 
 test('beside nodes and an artifact-repo of 0.2.0 a limited token gets less, never more', async () => {
-  const old = join(unpackReleased020Program(temporaryDirectory()), 'bin/aether.mjs')
+  const old = join(unpackReleasedProgram('0.2.0', temporaryDirectory()), 'bin/aether.mjs')
   const current = join(import.meta.dirname, '../../../bin/aether.mjs')
   // Each node starts through a file that can be pointed to the other program.
   const directory = temporaryDirectory()

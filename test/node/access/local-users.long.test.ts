@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { Admin } from '../../backup/fixture.ts'
 import { ClusterFixture } from '../../support/fixture/cluster.ts'
 import { freePort } from '../../support/fixture/port.ts'
-import { unpackReleased040Program } from '../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Actor, startCompany } from './fixture.ts'
 import { login, startProvider } from './openid-provider.ts'
@@ -13,7 +13,7 @@ const NODES = ['n1', 'n2', 'n3']
 const CURRENT = join(import.meta.dirname, '../../../bin/aether.mjs')
 
 test('local users wait for the last node of 0.4.0, and then hold on all nodes and in a backup', async () => {
-  const old = join(unpackReleased040Program(temporaryDirectory()), 'bin/aether.mjs')
+  const old = join(unpackReleasedProgram('0.4.0', temporaryDirectory()), 'bin/aether.mjs')
   const directory = temporaryDirectory()
   const launcher = (id: string) => join(directory, `${id}.mjs`)
   for (const id of NODES) symlinkSync(id === 'n3' ? old : CURRENT, launcher(id))

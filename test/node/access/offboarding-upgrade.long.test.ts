@@ -2,7 +2,7 @@ import { rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { ClusterFixture } from '../../support/fixture/cluster.ts'
-import { unpackReleased050Program } from '../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Actor, addLocalUser } from './fixture.ts'
 
@@ -10,7 +10,7 @@ const NODES = ['n1', 'n2', 'n3']
 const CURRENT = join(import.meta.dirname, '../../../bin/aether.mjs')
 
 test('offboarding works beside nodes of 0.5.0, and on all nodes after the upgrade', async () => {
-  const old = join(unpackReleased050Program(temporaryDirectory()), 'bin/aether.mjs')
+  const old = join(unpackReleasedProgram('0.5.0', temporaryDirectory()), 'bin/aether.mjs')
   const directory = temporaryDirectory()
   const launcher = (id: string) => join(directory, `${id}.mjs`)
   for (const id of NODES) symlinkSync(old, launcher(id))

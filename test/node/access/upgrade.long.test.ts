@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { ClusterFixture } from '../../support/fixture/cluster.ts'
-import { unpackReleased030Program } from '../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { startIssuer } from './ci-issuer.ts'
 import { Actor, pomPath } from './fixture.ts'
@@ -15,7 +15,7 @@ const NODES = ['n1', 'n2', 'n3']
 const CURRENT = join(import.meta.dirname, '../../../bin/aether.mjs')
 
 test('beside nodes, an artifact-repo and commands of 0.3.0 nobody gets more', async () => {
-  const old = join(unpackReleased030Program(temporaryDirectory()), 'bin/aether.mjs')
+  const old = join(unpackReleasedProgram('0.3.0', temporaryDirectory()), 'bin/aether.mjs')
   const directory = temporaryDirectory()
   const launcher = (id: string) => join(directory, `${id}.mjs`)
   for (const id of NODES) symlinkSync(old, launcher(id))

@@ -6,7 +6,7 @@ import { readConfig } from '../../../src/node/config/config.ts'
 import { type AetherNode, openNode } from '../../../src/node/node.ts'
 import { writeJar } from '../../cli/fixture.ts'
 import { head, Wire } from '../../maven/protocol/client.ts'
-import { unpackReleased020Program } from '../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { DocumentedApi } from './documented-api.ts'
 import { useRepository } from './repository-scenario.ts'
@@ -103,7 +103,9 @@ describe('the OpenAPI document', () => {
   test('describes the answers of the repository', () => useRepository(api, node.url, token))
 
   test('describes those of the repository of release 0.2.0 on this node', async () => {
-    const upgraded = await open(join(unpackReleased020Program(temporaryDirectory()), 'lib/infra'))
+    const upgraded = await open(
+      join(unpackReleasedProgram('0.2.0', temporaryDirectory()), 'lib/infra'),
+    )
     try {
       const { freshToken } = await upgraded.ready
       const older = await DocumentedApi.open(upgraded.url, freshToken)

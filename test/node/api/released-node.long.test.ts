@@ -3,12 +3,12 @@ import { copyFileSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { aether } from '../../cli/fixture.ts'
-import { unpackReleased020Program } from '../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 import { useRepository } from './repository-scenario.ts'
 
 test('a node of 0.2.0 keeps its routes with this repository', async () => {
-  const root = unpackReleased020Program(temporaryDirectory())
+  const root = unpackReleasedProgram('0.2.0', temporaryDirectory())
   const [theirs, ours] = [root, join(import.meta.dirname, '../../..')].map(
     (it) => `${it}/lib/infra`,
   )

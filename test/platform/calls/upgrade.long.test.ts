@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { unpackReleased050Program } from '../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { startServer } from '../../support/fixture/server.ts'
 import { TeamNode } from '../team-node.ts'
 
@@ -15,7 +15,7 @@ export const slice = {
 
 test('an instance of 0.5.0 keeps its name, and calls a service once that is upgraded', async () => {
   const node = new TeamNode()
-  await node.start(join(unpackReleased050Program(node.directory), 'bin/aether.mjs'))
+  await node.start(join(unpackReleasedProgram('0.5.0', node.directory), 'bin/aether.mjs'))
   await node.ok('infra install caching')
   await node.deploy('com.acme:billing:1', BILLING)
   const blueprint = 'requires = ["caching"]\n[slices."com.acme:billing:1"]'

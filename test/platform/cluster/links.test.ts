@@ -5,7 +5,7 @@ import { connectToPeer } from 'aether/slice/service'
 import { Redis } from 'ioredis'
 import { expect, onTestFinished, test } from 'vitest'
 import { derivePreSharedKey } from '#pre-shared-key'
-import { unpackReleased040Program } from '../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { hello, underLoad } from './hello.ts'
 import { NODES, Site } from './site.ts'
@@ -29,7 +29,7 @@ test('services of 0.4.0 are named as clear, encrypt after their upgrade, and fol
       renameSync(join(programs, 'next'), join(programs, id))
     }
   }
-  install(unpackReleased040Program(programs))
+  install(unpackReleasedProgram('0.4.0', programs))
   const site = new Site()
   await site.start(NODES, (id) => join(programs, id, 'bin/aether.mjs'))
   onTestFinished(() => site.close())

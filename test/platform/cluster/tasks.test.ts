@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { taskDirectory } from '../../../src/platform/runner/paths.disk.ts'
 import { killRunner } from '../../../src/platform/runner/start.process.ts'
-import { unpackReleased060Program } from '../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { programOf, Witness } from '../tasks/program.ts'
 import { NODES, Site } from './site.ts'
@@ -15,7 +15,7 @@ test('tasks need all nodes upgraded, and the loss of their machine fails the rol
   const programs = temporaryDirectory()
   chmodSync(programs, 0o755)
   for (const id of ['n1', 'n2']) symlinkSync(THIS_VERSION, join(programs, id))
-  symlinkSync(unpackReleased060Program(programs), join(programs, 'n3'))
+  symlinkSync(unpackReleasedProgram('0.6.0', programs), join(programs, 'n3'))
   const site = new Site()
   await site.start(NODES, (id) => join(programs, id, 'bin/aether.mjs'))
   onTestFinished(() => site.close())

@@ -3,10 +3,7 @@ import { chmodSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Redis } from 'ioredis'
 import { expect, onTestFinished, test } from 'vitest'
-import {
-  unpackReleased020Program,
-  unpackReleased060Program,
-} from '../../support/fixture/released.ts'
+import { PREVIOUS_RELEASE, unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { expectSeamlessUpgrade } from '../model-based/real-sequences.ts'
 import { applyHello, hello, underLoad } from './hello.ts'
@@ -23,17 +20,16 @@ const BLUEPRINT = `[blueprint]
   [routing]
   "/shop/*" = "hello"`
 
-test.each([
-  ['0.2.0', unpackReleased020Program],
-  ['0.6.0', unpackReleased060Program],
-])('nodes and services of %s are upgraded under load', async (release, unpack) => {
+const VERSIONS = ['0.2.0', '0.6.0', PREVIOUS_RELEASE]
+
+test.each(VERSIONS)('nodes and services of %s are upgraded under load', async (release) => {
   const programs = temporaryDirectory()
   chmodSync(programs, 0o755)
   const install = (id: string, version: string) => {
     symlinkSync(version, join(programs, 'next'))
     renameSync(join(programs, 'next'), join(programs, id))
   }
-  const released = unpack(programs)
+  const released = unpackReleasedProgram(release, programs)
   for (const id of NODES) install(id, released)
   const site = new Site()
   await site.start(NODES, (id) => join(programs, id, 'bin/aether.mjs'))

@@ -2,7 +2,7 @@ import { chmodSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
 import { freePort } from '../../support/fixture/port.ts'
-import { unpackReleased050Program } from '../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Site } from '../cluster/site.ts'
 import { RealPlatform } from './real-platform.ts'
@@ -30,7 +30,7 @@ export async function expectSeamlessUpgrade(nodes) {
   const programs = temporaryDirectory()
   chmodSync(programs, 0o755)
   const installed = join(programs, 'installed')
-  symlinkSync(unpackReleased050Program(programs), installed)
+  symlinkSync(unpackReleasedProgram('0.5.0', programs), installed)
   const { site, platform, sequence } = await begin(nodes, () => join(installed, 'bin/aether.mjs'))
   // 0.5.0 leaves the second directory on the disk, and forgets it.
   await sequence.take(['apply', { back: { instances: 1 } }])

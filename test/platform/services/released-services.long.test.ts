@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { RawClient } from '../../cache/redis/place.ts'
 import { aether, writeJar } from '../../cli/fixture.ts'
 import { freePort } from '../../support/fixture/port.ts'
-import { unpackReleased020Program } from '../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 
 /** It listens only when the node has acted on its descriptor. */
@@ -30,7 +30,7 @@ test('its caches keep their entries, and a newer jar gets its descriptor', async
   const options = { cwd, port, data: join(cwd, 'data') }
   const settings = `[caching]\nport = ${cachePort}\n`
   writeFileSync(join(cwd, 'aether.toml'), settings)
-  const launcher = join(unpackReleased020Program(cwd), 'bin/aether.mjs')
+  const launcher = join(unpackReleasedProgram('0.2.0', cwd), 'bin/aether.mjs')
   const old = await startServer({ ...options, launcher })
   const run = async (...args: string[]) => {
     const env = { AETHER_SERVER: old.url, AETHER_TOKEN: old.token }

@@ -9,7 +9,7 @@ import { chmodSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs, promisify } from 'node:util'
 import { NODES, Site, until } from '../../platform/cluster/site.ts'
-import { unpackReleased040Program } from '../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { alternate, FLAGS, type Outcome, type Running, runBench } from './bench.ts'
 import { describeMachine } from './machine.ts'
 import { cpuMsOf } from './process.ts'
@@ -41,7 +41,7 @@ process.exitCode = await runBench({
 
 async function measure(scratch: string, running: Running): Promise<Outcome> {
   chmodSync(scratch, 0o755)
-  const released = join(unpackReleased040Program(scratch), 'bin/aether.mjs')
+  const released = join(unpackReleasedProgram('0.4.0', scratch), 'bin/aether.mjs')
   const encrypted = await startCaches(running)
   const clear = await startCaches(running, () => released)
   await until(async () => {

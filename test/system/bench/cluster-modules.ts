@@ -10,7 +10,7 @@ import { concurrently } from '../../../src/base/concurrently.ts'
 import { uploadsOf } from '../../maven/module-deploy.ts'
 import { ClusterFixture } from '../../support/fixture/cluster.ts'
 import { jarOf } from '../../support/fixture/jar.ts'
-import { unpackReleased070Program } from '../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { LAUNCHER } from './aether.ts'
 import type { Outcome, Running } from './bench.ts'
 import { atDistance } from './builds-distance.ts'
@@ -59,7 +59,7 @@ export async function measureModules(
   { quick }: { readonly quick: boolean },
 ): Promise<Outcome> {
   const options = quick ? QUICK : FULL
-  const released = join(unpackReleased070Program(scratch), 'bin/aether.mjs')
+  const released = join(unpackReleasedProgram('0.7.0', scratch), 'bin/aether.mjs')
   const start: Start = async (name, { isReleased, isAlone, isDistant }) => {
     const directory = join(scratch, `modules-${name}`)
     mkdirSync(directory)

@@ -10,7 +10,7 @@ import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { parseArgs, promisify } from 'node:util'
-import { unpackReleased050Program } from '../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { type AetherServer, LAUNCHER, startAether } from './aether.ts'
 import { alternate, FLAGS, type Outcome, runBench } from './bench.ts'
 import { describeMachine } from './machine.ts'
@@ -40,7 +40,7 @@ async function measure(scratch: string): Promise<Outcome> {
   const repository = join(scratch, 'upstream')
   const paths = writeLibraries(repository)
   const nginx = await startNginx({ directory: scratch, repository, core: 'any' })
-  const released = join(unpackReleased050Program(scratch), 'bin/aether.mjs')
+  const released = join(unpackReleasedProgram('0.5.0', scratch), 'bin/aether.mjs')
   const run = async (launcher: string) => {
     const directory = mkdtempSync(join(scratch, 'node-'))
     const program = [process.execPath, ...flags['node-flag'], launcher]

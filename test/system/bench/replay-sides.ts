@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { affected, exportOf, record } from '../../maven/advisories/osv/osv.ts'
 import { ClusterFixture } from '../../support/fixture/cluster.ts'
-import { unpackReleased070Program } from '../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { LAUNCHER, startAether } from './aether.ts'
 import type { Running } from './bench.ts'
 import { cpuMsOf } from './process.ts'
@@ -53,7 +53,7 @@ export async function startNode(name: string, setting: Setting, variant: Variant
 }
 
 function releasedProgram(directory: string): string[] {
-  return [process.execPath, join(unpackReleased070Program(directory), 'bin/aether.mjs')]
+  return [process.execPath, join(unpackReleasedProgram('0.7.0', directory), 'bin/aether.mjs')]
 }
 
 /** One of three nodes gets all requests. The processor time is that of all three. */

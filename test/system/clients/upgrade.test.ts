@@ -8,11 +8,7 @@ import { pomOf } from '../../maven/dependencies/poms.ts'
 import { Actor, pomPath, startCompany } from '../../node/access/fixture.ts'
 import { ClusterFixture } from '../../support/fixture/cluster.ts'
 import { freePort } from '../../support/fixture/port.ts'
-import {
-  unpackReleased040Program,
-  unpackReleased050Program,
-  unpackReleased060Program,
-} from '../../support/fixture/released.ts'
+import { PREVIOUS_RELEASE, unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
 import { gradle } from './gradle.ts'
@@ -28,12 +24,13 @@ const missing =
 const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
 if (missing !== undefined) console.log(`skipped: ${missing}, so no build runs during an upgrade`)
 
-describe.skipIf(missing !== undefined && !isRequired).each([
-  { version: '0.4.0', unpack: unpackReleased040Program },
-  { version: '0.5.0', unpack: unpackReleased050Program },
-  { version: '0.6.0', unpack: unpackReleased060Program },
-])('builds during an upgrade from $version', ({ version, unpack }) => {
-  const releasedLauncher = () => join(unpack(temporaryDirectory()), 'bin/aether.mjs')
+const describeEachRelease = describe
+  .skipIf(missing !== undefined && !isRequired)
+  .each(['0.4.0', '0.5.0', '0.6.0', PREVIOUS_RELEASE])
+
+describeEachRelease('builds during an upgrade from %s', (version) => {
+  const releasedLauncher = () =>
+    join(unpackReleasedProgram(version, temporaryDirectory()), 'bin/aether.mjs')
 
   test('deploy and resolve on one node', BUILDS, async () => {
     const { server, admin } = await startCompany('', { launcher: releasedLauncher() })

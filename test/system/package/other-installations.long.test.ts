@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ROOT, VERSION } from '../../../scripts/packages.ts'
-import { unpackReleased060Program } from '../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Network } from '../hosts/network.ts'
 import type { SystemdMachine } from './machine.ts'
@@ -102,7 +102,7 @@ describe('a manual installation of 0.6.0', SUITE, () => {
 
   test('keeps running untouched when the package is installed', async () => {
     mkdirSync(dirname(machine().path(home)), { recursive: true })
-    cpSync(unpackReleased060Program(temporaryDirectory()), machine().path(home), {
+    cpSync(unpackReleasedProgram('0.6.0', temporaryDirectory()), machine().path(home), {
       recursive: true,
     })
     copyFileSync(process.execPath, machine().path('/usr/local/bin/node'))

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { Admin, startNode } from '../../../backup/fixture.ts'
 import { freePort } from '../../../support/fixture/port.ts'
-import { unpackReleased030Program } from '../../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../../../support/fixture/server.ts'
 import { Arena } from '../../../system/nemesis/arena.ts'
 import { aether, writeJar } from '../../fixture.ts'
@@ -103,7 +103,7 @@ test('a node that is down is not checked, and the others are', async () => {
 
 test('after an upgrade, doctor and the commands that need a newer service name infra upgrade', async () => {
   const home = temporaryDirectory()
-  const launcher = join(unpackReleased030Program(home), 'bin/aether.mjs')
+  const launcher = join(unpackReleasedProgram('0.3.0', home), 'bin/aether.mjs')
   const old = await startNode(home, { launcher })
   const manifest = 'Slice-Artifact: com.acme:idle:1.0\nSlice-Main: main.mjs\n'
   const jar = await writeJar(home, 'idle-1.0.jar', {

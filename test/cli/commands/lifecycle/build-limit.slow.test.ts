@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { detailOf } from '../../../maven/protocol/client.ts'
-import { unpackReleased060Program } from '../../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { Side } from '../mirror/sides.ts'
 
@@ -26,7 +26,7 @@ const output = async (line: string) => (await node.run(line.split(' '))).stdout
 /** Returns what the command of 0.6.0 writes to stderr. */
 async function warningsOf060(line: string): Promise<string> {
   const home = temporaryDirectory()
-  const launcher = join(unpackReleased060Program(home), 'bin/aether.mjs')
+  const launcher = join(unpackReleasedProgram('0.6.0', home), 'bin/aether.mjs')
   const env = { HOME: home, AETHER_SERVER: node.server.url, AETHER_TOKEN: node.server.token }
   const args = [launcher, ...line.split(' ')]
   return (await promisify(execFile)(process.execPath, args, { env })).stderr

@@ -6,11 +6,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { Admin, bytesOf, jarPath, sha256, startNode } from '../../../backup/fixture.ts'
 import { ClusterFixture } from '../../../support/fixture/cluster.ts'
 import { freePort } from '../../../support/fixture/port.ts'
-import {
-  unpackReleased020Program,
-  unpackReleased030Program,
-  unpackReleased060Program,
-} from '../../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../../../support/fixture/server.ts'
 import { LAUNCHER } from '../../../system/bench/aether.ts'
 import { SmallDisk } from '../../../system/nemesis/small-disk.ts'
@@ -107,7 +103,7 @@ test('a clean-up spares what a blueprint runs', async () => {
 
 test('blocks and quotas exclude an older artifact-repo, and the other way round', async () => {
   const home = temporaryDirectory()
-  const infra = join(unpackReleased020Program(home), 'lib/infra')
+  const infra = join(unpackReleasedProgram('0.2.0', home), 'lib/infra')
   const old = readdirSync(infra).find((name) => name.startsWith('artifact-repo-'))!
   const node = await startNode(home)
   await node.json('infra', 'install', join(infra, old))
@@ -134,7 +130,7 @@ test('blocks and quotas exclude an older artifact-repo, and the other way round'
 
 test('limits of rules, weeks and exemptions exclude the artifact-repo 0.3.0, and the other way round', async () => {
   const home = temporaryDirectory()
-  const infra = join(unpackReleased030Program(home), 'lib/infra')
+  const infra = join(unpackReleasedProgram('0.3.0', home), 'lib/infra')
   const old = readdirSync(infra).find((name) => name.startsWith('artifact-repo-'))!
   const node = await startNode(home)
   await node.json('infra', 'install', join(infra, old))
@@ -164,7 +160,7 @@ test('limits of rules, weeks and exemptions exclude the artifact-repo 0.3.0, and
 
 test('exclusive, even an empty list, excludes the artifact-repo 0.6.0', async () => {
   const home = temporaryDirectory()
-  const infra = join(unpackReleased060Program(home), 'lib/infra')
+  const infra = join(unpackReleasedProgram('0.6.0', home), 'lib/infra')
   const old = readdirSync(infra).find((name) => name.startsWith('artifact-repo-'))!
   const node = await startNode(home)
   await node.json('infra', 'install', join(infra, old))
@@ -190,7 +186,7 @@ test('exclusive, even an empty list, excludes the artifact-repo 0.6.0', async ()
 })
 
 test('a preview says that 0.6.0 omits the limit of builds', async () => {
-  const launcher = join(unpackReleased060Program(temporaryDirectory()), 'bin/aether.mjs')
+  const launcher = join(unpackReleasedProgram('0.6.0', temporaryDirectory()), 'bin/aether.mjs')
   const old = await startNode(temporaryDirectory(), { launcher })
   const limits = ['--keep-versions', '5', '--snapshot-builds-max', '2']
   const preview = await old.run('repo', 'set', 'snapshots', ...limits, '--dry-run')
@@ -202,7 +198,7 @@ test('a preview says that 0.6.0 omits the limit of builds', async () => {
 
 test('no rule is limited while a node of 0.3.0 would run it without the limit', async () => {
   const directory = temporaryDirectory()
-  const released = `${unpackReleased030Program(temporaryDirectory())}/bin/aether.mjs`
+  const released = `${unpackReleasedProgram('0.3.0', temporaryDirectory())}/bin/aether.mjs`
   let isUpgraded = false
   const launcher = (id: string) => (id === 'n1' && isUpgraded ? LAUNCHER : released)
   const cluster = await ClusterFixture.found(['n1', 'n2', 'n3'], { directory, launcher })
@@ -222,7 +218,7 @@ test('no rule is limited while a node of 0.3.0 would run it without the limit', 
 
 test('nothing is blocked while a node of 0.2.0 runs', async () => {
   const directory = temporaryDirectory()
-  const released = `${unpackReleased020Program(temporaryDirectory())}/bin/aether.mjs`
+  const released = `${unpackReleasedProgram('0.2.0', temporaryDirectory())}/bin/aether.mjs`
   const launcher = (id: string) => (id === 'n3' ? released : LAUNCHER)
   const cluster = await ClusterFixture.found(['n1', 'n2', 'n3'], { directory, launcher })
   onTestFinished(() => cluster.close())

@@ -6,7 +6,7 @@ import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { Publisher } from '../../../cli/commands/mirror/sides.ts'
 import { aether } from '../../../cli/fixture.ts'
 import { startReceiver } from '../../../node/audit/receiver.ts'
-import { unpackReleased030Program } from '../../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../../../support/fixture/server.ts'
 import { NODES, sharedCluster } from '../../../support/fixture/shared-cluster.ts'
 import { blueprintOf, clientOf, deploySlice, fileOf, indexed } from './fixture.ts'
@@ -177,7 +177,7 @@ test('a site gets the advisories in a signed part, which older programs refuse b
     attribution: outside.attribution,
   })
 
-  const launcher = join(unpackReleased030Program(temporaryDirectory()), 'bin/aether.mjs')
+  const launcher = join(unpackReleasedProgram('0.3.0', temporaryDirectory()), 'bin/aether.mjs')
   const oldSite = await singleNode({ launcher })
   const oldCli = (url, token, ...args) => {
     const env = { PATH: process.env.PATH, AETHER_SERVER: url, AETHER_TOKEN: token }

@@ -9,7 +9,7 @@ import { aether } from '../../../cli/fixture.ts'
 import { ClusterFixture, sendRequest } from '../../../support/fixture/cluster.ts'
 import { CpuQuota, missingCpuQuota } from '../../../support/fixture/cpu-quota.ts'
 import { freePort } from '../../../support/fixture/port.ts'
-import { unpackReleased060Program } from '../../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { SteadyBuilds } from '../steady-builds.ts'
 
@@ -66,7 +66,7 @@ describe.skipIf(missing !== undefined)('under a CPU quota', () => {
   })
 
   test('an upgrade from 0.6.0 at the minimum fails no request', LONG, async () => {
-    const released = join(unpackReleased060Program(temporaryDirectory()), 'bin/aether.mjs')
+    const released = join(unpackReleasedProgram('0.6.0', temporaryDirectory()), 'bin/aether.mjs')
     const { cluster, nodes, limitTo, install, run } = await startCluster(released)
     const balancer = await startBalancer(nodes)
     const builds = new SteadyBuilds([balancer], cluster.credentials)

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { aether } from '../../../cli/fixture.ts'
 import { chunkFile, chunksIn, flipByte } from '../../../support/fixture/damage.ts'
-import { unpackReleased020Program } from '../../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../../support/fixture/released.ts'
 import { SEED } from '../../../support/fixture/seed.ts'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { seededBytes } from '../../../support/twin/random.ts'
@@ -147,7 +147,7 @@ test(
       symlinkSync(version, join(directory, 'next'))
       renameSync(join(directory, 'next'), join(directory, id))
     }
-    const released = unpackReleased020Program(directory)
+    const released = unpackReleasedProgram('0.2.0', directory)
     for (const id of FIVE) install(id, released)
     const launcher = (id: string) => join(directory, id, 'bin/aether.mjs')
     const arena = await openFilled({ launcher })

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { aether } from '../../../cli/fixture.ts'
 import { searchFiles } from '../../../support/fixture/disk-search.ts'
-import { unpackReleased030Program } from '../../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { Random } from '../../sim/random.ts'
 import type { Arena } from '../arena.ts'
@@ -70,7 +70,7 @@ test('encryption waits for a node of 0.3.0, and then leaves no clear text on any
     symlinkSync(version, join(directory, 'next'))
     renameSync(join(directory, 'next'), join(directory, id))
   }
-  const released = unpackReleased030Program(directory)
+  const released = unpackReleasedProgram('0.3.0', directory)
   for (const id of NODES) install(id, released)
 
   const scenario = async ({ arena, commits }: Trial) => {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { aether } from '../../../cli/fixture.ts'
 import { sendRequest } from '../../../support/fixture/cluster.ts'
-import { unpackReleased040Program } from '../../../support/fixture/released.ts'
+import { unpackReleasedProgram } from '../../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { Arena } from '../arena.ts'
 import { type Trial, trial } from './trial.ts'
@@ -70,7 +70,7 @@ test('the links of 0.4.0 become encrypted as its nodes are upgraded, while clien
     symlinkSync(version, join(directory, 'next'))
     renameSync(join(directory, 'next'), join(directory, id))
   }
-  const released = unpackReleased040Program(directory)
+  const released = unpackReleasedProgram('0.4.0', directory)
   for (const id of NODES) install(id, released)
 
   const scenario = async ({ arena, commits }: Trial) => {

@@ -4,11 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { aether } from '../../../cli/fixture.ts'
 import { sendRequest } from '../../../support/fixture/cluster.ts'
-import {
-  unpackReleased060Program,
-  unpackReleased070Program,
-  unpackReleasedProgram,
-} from '../../../support/fixture/released.ts'
+import { PREVIOUS_RELEASE, unpackReleasedProgram } from '../../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { Random } from '../../sim/random.ts'
 import type { Arena } from '../arena.ts'
@@ -38,24 +34,26 @@ const applyBlueprint = ({ cluster }: Arena) =>
 const timeout = 10 * 60_000
 
 test(
-  'an upgrade from 0.7.0 may stop half-way and go back, and loses nothing',
+  `an upgrade from ${PREVIOUS_RELEASE} may stop half-way and go back, and loses nothing`,
   { tags: ['ci'], timeout },
-  () => upgradeFrom(unpackReleased070Program, { status: 422 }),
+  () => upgradeFrom(PREVIOUS_RELEASE, { status: 422 }),
 )
 
-test('an upgrade from 0.6.0 may stop half-way and go back, and loses nothing', { timeout }, () =>
-  upgradeFrom(unpackReleased060Program, { status: 422 }),
+test.each(['0.6.0', '0.7.0'])(
+  'an upgrade from %s may stop half-way and go back, and loses nothing',
+  { timeout },
+  (version) => upgradeFrom(version, { status: 422 }),
 )
 
 test('an upgrade from 0.1.0 may stop half-way and go back, and loses nothing', () =>
-  upgradeFrom(unpackReleasedProgram, {
+  upgradeFrom('0.1.0', {
     status: 503,
     body: expect.stringContaining('some nodes are down, or run a version'),
   }))
 
-async function upgradeFrom(unpack: (directory: string) => string, blueprintWhileMixed: object) {
+async function upgradeFrom(release: string, blueprintWhileMixed: object) {
   const directory = temporaryDirectory()
-  const released = unpack(directory)
+  const released = unpackReleasedProgram(release, directory)
   /** Where the version of a node is installed, as a link that leads to another one after an upgrade. */
   const install = (id: string, version: string) => {
     symlinkSync(version, join(directory, 'next'))
