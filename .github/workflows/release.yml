@@ -32,7 +32,7 @@ jobs:
             exit 1
           fi
       - uses: ./.github/actions/prepare
-      - run: .ci/install-tools --docker
+      - run: .ci/install-tools --all --docker
       - run: npm ci
       - run: .ci/with-docker npm run release
       - uses: actions/upload-artifact@v6
