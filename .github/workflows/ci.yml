@@ -18,10 +18,18 @@ jobs:
     timeout-minutes: 5
     outputs:
       parts: ${{ steps.list.outputs.parts || '["ci"]' }}
+      is-tested: ${{ steps.night.outputs.cache-hit }}
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      # A night takes hundreds of minutes, so it skips a commit that an earlier night has tested.
+      - id: night
+        if: github.event_name == 'schedule'
+        uses: actions/cache@v5
+        with:
+          path: LICENSE
+          key: night-${{ github.sha }}
       - id: list
         if: github.event_name == 'schedule' || github.ref_type == 'tag'
         shell: bash
@@ -29,6 +37,7 @@ jobs:
 
   test:
     needs: plan
+    if: needs.plan.outputs.is-tested != 'true'
     strategy:
       fail-fast: false
       matrix:
@@ -67,3 +76,31 @@ jobs:
         env:
           PART: ${{ matrix.part }}
         run: npm ci && npm run test:all -- "$PART"
+
+  # These two jobs block nothing. Remove `continue-on-error` from each once it has passed.
+  macos:
+    if: github.event_name != 'schedule'
+    runs-on: macos-15
+    timeout-minutes: 30
+    continue-on-error: true
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      # A step that reaches its limit fails, whereas a job would cancel the release.
+      - run: npm ci && npm test
+        timeout-minutes: 20
+
+  windows:
+    if: github.event_name != 'schedule'
+    runs-on: windows-2025
+    timeout-minutes: 30
+    continue-on-error: true
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: Run the client commands
+        shell: bash
+        timeout-minutes: 20
+        run: npm ci && .ci/client-commands
