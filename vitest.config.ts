@@ -1,7 +1,9 @@
-import { availableParallelism } from 'node:os'
+import { realpathSync } from 'node:fs'
+import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
-import { InterleavingSequencer } from './scripts/test-order.ts'
+import { InterleavingSequencer } from './scripts/testing/order.ts'
+import { ProgressReporter } from './scripts/testing/progress.ts'
 import {
   ALL_TESTS,
   CLIENTS,
@@ -15,15 +17,22 @@ import {
   SLOW,
   SLOW_TIER,
   testsIn,
-} from './scripts/test-suites.ts'
+} from './scripts/testing/suites.ts'
 
 type Suite = NonNullable<TestProjectInlineConfiguration['test']>
 
 /** Where `.ci/run` wants the results as JSON, to count them. */
 const report = process.env['AETHER_TEST_REPORT']
 
-/** `npm test` prints only its failures and sums, which fit on one screen. */
-const reporter = process.env['npm_lifecycle_event'] === 'test' ? 'minimal' : 'default'
+/** A bare `npm test` prints only its progress, failures and sums, which fit on one screen. */
+const reporters = process.env['AETHER_TEST_BRIEF']
+  ? ['minimal', new ProgressReporter()]
+  : ['default']
+// A node rejects unknown variables with this prefix.
+delete process.env['AETHER_TEST_BRIEF']
+
+/** On macOS the directory is behind a link, and programs report their real paths. */
+process.env['TMPDIR'] = realpathSync(tmpdir())
 
 /** Workers and nodes share what one of them has compiled. */
 process.env['NODE_COMPILE_CACHE'] ??= join(import.meta.dirname, 'node_modules/.cache/compiled')
@@ -62,13 +71,22 @@ export default defineConfig({
   test: {
     // Node runs the source as it is, which takes a third less time than through Vite.
     experimental: { viteModuleRunner: false, nodeLoader: false },
+    globalSetup: ['scripts/testing/rebuild.ts'],
+    // A test that starts a node does not import the code that it checks.
+    forceRerunTriggers: ['src/**', 'lib/slice/**'].map((path) => join(import.meta.dirname, path)),
+    coverage: {
+      include: ['src/**/*.ts', 'lib/slice/*.js'],
+      exclude: ['**/*.d.ts'],
+      reporter: ['text-summary', 'html', 'lcovonly'],
+      reportOnFailure: true,
+    },
     setupFiles: ['test/support/fixture/setup.ts'],
     maxWorkers: availableParallelism(),
     sequence: { sequencer: InterleavingSequencer },
     // Time limits only end tests that hang: they are far above what a busy machine needs.
     expect: { poll: { timeout: 20_000 } },
     hookTimeout: 2 * MINUTE,
-    reporters: report === undefined ? [reporter] : [reporter, ['json', { outputFile: report }]],
+    reporters: report === undefined ? reporters : [...reporters, ['json', { outputFile: report }]],
     tags: [{ name: 'ci', description: 'A journey: a heavy test that `.ci/run` runs too.' }],
     projects: [
       project({

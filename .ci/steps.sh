@@ -21,6 +21,15 @@ step() {
   return "$status"
 }
 
+# install_tools FLAGS...: the first step, and the only one that may ask a question.
+install_tools() {
+  local start=$SECONDS status=0
+  .ci/install-tools "$@" || status=$?
+  echo "tools $status $((SECONDS - start))" >>"$results/steps"
+  exec </dev/null
+  return "$status"
+}
+
 # `timeout` has a process group of its own, which Ctrl-C does not reach.
 interrupt() {
   kill "${running:-}" 2>/dev/null && wait "$running"

@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 
 /** Steps that prove nothing unless tests have run. */
-const TEST_STEPS = ['unit', 'slow', 'tagged', 'containers']
+const TEST_STEPS = ['unit', 'slow', 'journeys', 'containers']
 
 /** The exit code of `timeout` when the limit was reached. */
 const TIMED_OUT = 124
@@ -101,7 +101,7 @@ function failuresIn({ name, status, assertionResults }, step) {
 /** Reports whether the step selects the test and installs its tools, so that it must run. */
 function isRequired(test, step) {
   const isTagged = test.tags?.includes('ci') === true
-  if (step === 'tagged') return isTagged
+  if (step === 'journeys') return isTagged
   if (step.endsWith('-untagged')) return !isTagged
   return step === 'containers' || step.startsWith('test-')
 }

@@ -45,10 +45,7 @@ export class Builds {
 
   /** Fetches Maven's deploy plugin, and deploys the POMs that the builds download. */
   async prepare(maven: Maven): Promise<void> {
-    const project = maven.project({ 'file.zip': 'text' })
-    const args = [...deployArguments('warm-up'), `-Durl=file://${project}/deployed`]
-    const fetched = await maven.mvn(project, args, PLUGIN_CACHE)
-    if (fetched.code !== 0) throw new Error(`the plugin cannot be fetched:\n${fetched.output}`)
+    await fetchDeployPlugin(maven)
     this.#localRepository = maven.localRepository()
 
     const { client, authority, token } = this.#bed
@@ -191,6 +188,13 @@ export class Builds {
 }
 
 const GRADLE_HOLD = `println '${HELD}'; while (!file('../resumed').exists()) Thread.sleep(50)`
+
+export async function fetchDeployPlugin(maven: Maven): Promise<void> {
+  const project = maven.project({ 'file.zip': 'text' })
+  const args = [...deployArguments('warm-up'), `-Durl=file://${project}/deployed`]
+  const fetched = await maven.mvn(project, args, PLUGIN_CACHE)
+  if (fetched.code !== 0) throw new Error(`the plugin cannot be fetched:\n${fetched.output}`)
+}
 
 function deployArguments(name: string): string[] {
   const coordinates = [`-DgroupId=${GROUP}`, `-DartifactId=${name}`, '-Dversion=1']

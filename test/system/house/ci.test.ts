@@ -1,5 +1,5 @@
 /** The scripts in `.ci`, with `npm`, `docker` and the tools replaced by scripts that do as they are told. */
-import { execFile } from 'node:child_process'
+import { execFile, execFileSync } from 'node:child_process'
 import {
   cpSync,
   existsSync,
@@ -16,7 +16,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 
 const ROOT = join(import.meta.dirname, '../../..')
 
-const STEPS = ['tools', 'install', 'lint', 'types', 'unused', 'unit', 'slow', 'tagged']
+const STEPS = ['tools', 'install', 'fetch', 'lint', 'types', 'unused', 'unit', 'slow', 'journeys']
 
 /** What `npm` does for arguments that match the key: it leaves a report, if any, and ends. */
 const GREEN = {
@@ -68,7 +68,7 @@ describe('.ci/run', () => {
   test.each([
     ['npm ci fails', { ci: { exitCode: 1 } }, 'install: exit code 1'],
     ['a step hangs', { test: { exitCode: 124 } }, 'unit: reached its time limit'],
-    ['a suite leaves no report', { '*test:tagged': {} }, 'tagged: no test ran'],
+    ['a suite leaves no report', { '*test:tagged': {} }, 'journeys: no test ran'],
     ['no test runs', { test: { report: report({}) } }, 'unit: no test ran'],
     [
       'a test file cannot be loaded',
@@ -78,7 +78,7 @@ describe('.ci/run', () => {
     [
       'a tagged test is skipped',
       { '*test:tagged': { report: report({ passed: 1, skipped: 1, tags: ['ci'] }) } },
-      'tagged: a.test.ts: skipped 1 was skipped',
+      'journeys: a.test.ts: skipped 1 was skipped',
     ],
   ])('fails when %s', async (_case, npm, failure) => {
     const { exitCode, summary } = await run(['.ci/run'], { npm })
@@ -93,7 +93,7 @@ describe('npm run test:all', () => {
   test('runs all parts with all rounds, and with another seed each time', async () => {
     const [first, second] = await Promise.all([run(['.ci/all']), run(['.ci/all'])])
     expect(stepsOf(first.summary).join(' ')).toBe(
-      'tools compile test-maven-1-untagged test-maven-2-seeded test-sim-seeded rules sim nemesis-control nemesis-repository nemesis-services nemesis-hosts mutants-1 mutants-2 mutants-3 containers',
+      'tools compile fetch test-maven-1-untagged test-maven-2-seeded test-sim-seeded rules sim nemesis-control nemesis-repository nemesis-services nemesis-hosts mutants-1 mutants-2 mutants-3 containers',
     )
     expect(first.summary.at(-1)).toBe('188 passed, 0 failed')
     expect(first.calls[1]).toMatch(/^SEED=(\d+) ALL=1 .*--sequence.seed \1 /)
@@ -154,7 +154,7 @@ describe('npm run test:all', () => {
     mkdirSync(join(root, 'test/system/clients'), { recursive: true })
     for (const name of 'abc') writeFileSync(join(root, `test/system/clients/${name}.test.ts`), '')
     const { summary, calls } = await run(['.ci/all', 'clients'], { root })
-    expect(stepsOf(summary).slice(2)).toEqual([
+    expect(stepsOf(summary).slice(3)).toEqual([
       'test-clients-1-untagged',
       'test-clients-2-untagged',
     ])
@@ -162,6 +162,22 @@ describe('npm run test:all', () => {
       ['a.test.ts', 'c.test.ts'],
       ['b.test.ts'],
     ])
+  })
+
+  test('runs the heavy tests of the areas that differ from a commit', async () => {
+    const root = temporaryRoot()
+    cpSync(join(ROOT, 'scripts/testing'), join(root, 'scripts/testing'), { recursive: true })
+    const changedSince = (commit) => run(['.ci/all', '--changed', commit], { root })
+    expect(await changedSince('nowhere')).toMatchObject({ exitCode: 2 })
+    const commit = 'git -c user.name=test -c user.email=test@example.com commit --no-gpg-sign -qm 1'
+    execFileSync('sh', ['-ec', `git init -q; git add .; ${commit}`], { cwd: root })
+    expect(await changedSince('HEAD')).toMatchObject({ exitCode: 0, calls: [] })
+
+    mkdirSync(join(root, 'src/maven'), { recursive: true })
+    writeFileSync(join(root, 'src/maven/new.ts'), '')
+    const { exitCode, calls } = await changedSince('HEAD')
+    expect(exitCode).toBe(0)
+    expect(calls.join('\n').match(/test\/\S+/g)).toEqual(['test/maven/fixed.long.test.ts'])
   })
 
   test('rejects a second folder instead of ignoring it', async () => {
@@ -259,7 +275,8 @@ async function run(
   )
   script(
     'npm',
-    `echo "SEED=$SEED ALL=$AETHER_TEST_ALL $*" >> ${log}
+    `case "$*" in *test:fetch*) exit ;; esac
+    echo "SEED=$SEED ALL=$AETHER_TEST_ALL $*" >> ${log}
     case "$*" in ${cases.join('\n')} esac`,
   )
   script('sudo', 'shift; exec "$@"')

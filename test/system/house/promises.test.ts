@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { tierOf } from '../../../scripts/test-suites.ts'
+import { tierOf } from '../../../scripts/testing/suites.ts'
 import { readSources } from './source.ts'
 
 /** The gate does not grow: a new journey extends or replaces one. */
