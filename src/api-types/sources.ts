@@ -55,6 +55,10 @@ export const ClassHolder = z.object({
   version: z.string(),
   /** Whether the request's `jar` names this version. */
   isNamed: z.boolean(),
+  /** Whether a hosted repository has this version. Absent before 0.9.0, like `source`. */
+  isHosted: z.optional(z.boolean()),
+  /** Whether a stored sources jar has the class. With `not-fetched`, an upstream may have one. */
+  source: z.optional(z.enum(['stored', 'not-fetched', 'none'])),
 })
 export type ClassHolder = Infer<typeof ClassHolder>
 
@@ -69,4 +73,16 @@ export const findClass = adminSpec({
     jar: z.optional(Name),
   }),
   output: z.object({ libraries: z.array(ClassHolder) }),
+})
+
+/** Classes in one request. A trace through Spring, Hibernate and Tomcat has about a hundred. */
+export const OWN_CLASSES_MAX = 500
+
+export const findOwnClasses = adminSpec({
+  name: 'own-classes',
+  description: 'Select the classes that belong to hosted artifacts, and not to their dependencies',
+  right: 'read:somewhere',
+  readOnly: true,
+  input: z.strictObject({ classNames: z.array(Name).check(z.maxLength(OWN_CLASSES_MAX)) }),
+  output: z.object({ classNames: z.array(z.string()) }),
 })

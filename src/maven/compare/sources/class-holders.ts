@@ -4,16 +4,24 @@
  */
 import type { ClassHolder } from '../../../api-types/sources.ts'
 import { topLevelClassOf } from '../../../base/stack-frames.ts'
-import { idsOf } from '../../model/artifact-ids.ts'
+import { artifactDirectoryOf, idsOf } from '../../model/artifact-ids.ts'
 import { sortVersions } from '../../model/version.ts'
-import { blockOnFile, fileOfKind, readVersions } from '../../read/stored-versions.ts'
+import {
+  blockOnFile,
+  fileOfKind,
+  readVersions,
+  type VersionFile,
+} from '../../read/stored-versions.ts'
 import { search } from '../../search/search.ts'
-import { orRefusal, orThrow, ReadFailure } from '../../store/read-failure.ts'
+import { orThrow } from '../../store/read-failure.ts'
 import type { Pause } from '../classes/steps.ts'
 import type { VisibleFiles } from '../visible-files.ts'
-import { classEntryOf } from './source-files.ts'
+import { classEntryOf, hasSourceOf, openStored } from './source-files.ts'
 
-/** Libraries that one request examines. Opening a jar takes a few milliseconds. */
+/** Hosted jars that one request lists: a shaded jar for each service of a large company. */
+const HOSTED_MAX = 500
+
+/** Further libraries that one request examines. Opening a jar takes a few milliseconds. */
 const CANDIDATES_MAX = 40
 
 /** Words that say nothing about which library a package belongs to. */
@@ -24,24 +32,38 @@ const NAMED_SCORE = 1_000
 
 type Wanted = { readonly className: string; readonly jar?: string | undefined }
 
+const SOURCE_ORDER: readonly ClassHolder['source'][] = ['stored', 'not-fetched', 'none']
+
+/** Lists the libraries with the class: those with sources first, and among them the most used. */
 export async function findClassHolders(
   files: VisibleFiles,
   request: Wanted,
   pause: Pause,
 ): Promise<ClassHolder[]> {
   const wanted = { ...request, className: topLevelClassOf(request.className) }
-  const query = { text: wanted.className, limit: CANDIDATES_MAX }
+  const query = { text: wanted.className, limit: HOSTED_MAX }
   const { hits } = orThrow(await search(files.parts.search, files.scope, query))
-  const hosted = hits
-    .filter(({ classes }) => classes?.includes(wanted.className))
-    .map(({ groupId, artifactId, version }) => ({ groupId, artifactId, version, isNamed: false }))
-  if (hosted.length > 0 && wanted.jar === undefined) return hosted
-  for (const artifactDirectory of await rankCandidates(files, wanted)) {
+  const hosted = hits.filter(({ classes }) => classes?.includes(wanted.className))
+  const indexed = new Map(hosted.map((hit) => [artifactDirectoryOf(hit), hit.version]))
+  const candidates = await rankCandidates(files, wanted)
+  const others = candidates.filter((it) => !indexed.has(it)).slice(0, CANDIDATES_MAX)
+  const popularityOf = await files.parts.search.popularity.current()
+  const found: { holder: ClassHolder; rank: number; popularity: number }[] = []
+  for (const artifactDirectory of [...indexed.keys(), ...others]) {
     await pause()
-    const holder = await examine(files, artifactDirectory, wanted)
-    if (holder !== undefined) return [holder]
+    const holder = await examine(files, artifactDirectory, wanted, indexed.get(artifactDirectory))
+    if (holder === undefined) continue
+    const { repositories } = files.scope.placesOf(artifactDirectory)
+    const scores = repositories.map((repository) => popularityOf({ repository, artifactDirectory }))
+    found.push({ holder, rank: rankOf(holder), popularity: Math.max(...scores) })
   }
-  return hosted
+  found.sort((a, b) => a.rank - b.rank || b.popularity - a.popularity)
+  return found.map(({ holder }) => holder)
+}
+
+/** Ranks the frame's own jar first, unless it lacks the source, as a shaded jar does. */
+function rankOf({ isNamed, source }: ClassHolder): number {
+  return isNamed && source !== 'none' ? -1 : SOURCE_ORDER.indexOf(source)
 }
 
 function wordsOf(name: string): Set<string> {
@@ -64,27 +86,51 @@ async function rankCandidates({ parts, scope }: VisibleFiles, { className, jar }
   })
   orThrow(listed)
   const ranked = [...scores].sort(([, a], [, b]) => b - a)
-  return ranked.slice(0, CANDIDATES_MAX).map(([artifactDirectory]) => artifactDirectory)
+  return ranked.map(([artifactDirectory]) => artifactDirectory)
 }
 
-/** Looks for the class in the version that the jar's name gives, or else in the highest version. */
+/**
+ * Looks for the class in the version that the jar's name gives, or else in the version for which it
+ * is indexed, or else in the highest version.
+ */
 async function examine(
   files: VisibleFiles,
   artifactDirectory: string,
-  wanted: Wanted,
+  { className, jar }: Wanted,
+  indexedVersion: string | undefined,
 ): Promise<ClassHolder | undefined> {
   const { store, policy } = files.parts
   const ids = idsOf(artifactDirectory)
-  const stored = orThrow(await readVersions(store, files.scope.placesOf(artifactDirectory)))
-  const jars = sortVersions(stored.keys()).flatMap((version) => {
-    const file = fileOfKind(stored.get(version) ?? [], 'jar')
-    if (file === undefined || blockOnFile(policy, file) !== undefined) return []
-    return { version, file, isNamed: wanted.jar === `${ids.artifactId}-${version}.jar` }
+  const only = jar?.startsWith(`${ids.artifactId}-`) ? undefined : indexedVersion
+  const versions = orThrow(await readVersions(store, files.scope.placesOf(artifactDirectory), only))
+  const usable = sortVersions(versions.keys()).filter((version) => {
+    const file = fileOfKind(versions.get(version) ?? [], 'jar')
+    return file !== undefined && blockOnFile(policy, file) === undefined
   })
-  const chosen = jars.find(({ isNamed }) => isNamed) ?? jars.at(-1)
-  if (chosen === undefined) return undefined
-  const jar = await orRefusal(files.open(chosen.file))
-  if (!jar.ok && jar.error.kind === 'unavailable') throw new ReadFailure(jar.error)
-  if (!jar.ok || classEntryOf(jar.value, wanted.className) === undefined) return undefined
-  return { ...ids, version: chosen.version, isNamed: chosen.isNamed }
+  const named = usable.find((version) => jar === `${ids.artifactId}-${version}.jar`)
+  for (const version of new Set([named, indexedVersion ?? usable.at(-1)])) {
+    if (version === undefined) continue
+    const stored = versions.get(version) ?? []
+    if (version !== indexedVersion) {
+      const archive = await openStored(files, stored)
+      if (archive === undefined || classEntryOf(archive, className) === undefined) continue
+    }
+    const { isHosted, source } = await locateSource(files, stored, className)
+    return { ...ids, version, isNamed: version === named, isHosted, source }
+  }
+  return undefined
+}
+
+async function locateSource(
+  files: VisibleFiles,
+  stored: readonly VersionFile[],
+  className: string,
+): Promise<Pick<ClassHolder, 'isHosted' | 'source'>> {
+  const isHosted = files.parts.repositories
+    .hosted()
+    .some(({ name }) => name === stored[0]?.repository)
+  const sources = await openStored(files, stored, 'sources')
+  if (sources === undefined) return { isHosted, source: isHosted ? 'none' : 'not-fetched' }
+  const hasSource = await hasSourceOf(sources, className, () => openStored(files, stored))
+  return { isHosted, source: hasSource ? 'stored' : 'none' }
 }
