@@ -91,8 +91,8 @@ export class Preflight {
 
   /**
    * Checks that a blueprint can run, and retains its jars if so. Otherwise returns all errors,
-   * including `fileFaults`. Also records the required services that have no record yet, unless this
-   * is a dry run or there are `fileFaults`.
+   * including `fileFaults`. If it can run and this is no dry run, also records the required
+   * services that have no record yet, which fixes their versions.
    */
   async check(
     { blueprint, lineOf }: ParsedBlueprint,
@@ -101,8 +101,7 @@ export class Preflight {
     { isDryRun, percent }: { readonly isDryRun: boolean; readonly percent: number | undefined },
   ): Promise<Result<Checked, PlatformRefusal>> {
     const { services, statusReports, state, jars, artifacts, isKnownByAll } = this.#options
-    const onlyChecksServices = isDryRun || fileFaults.length > 0
-    const requiredServices = await services.ensure(blueprint.requires, onlyChecksServices)
+    let requiredServices = await services.ensure(blueprint.requires, true)
     if (!requiredServices.ok && !isBlueprintError(requiredServices.error)) return requiredServices
     await statusReports.ask()
     const read = await state.read()
@@ -155,6 +154,10 @@ export class Preflight {
       ...fault,
     }))
     const faults = sortByLine([...fileFaults, ...faultsWithLines])
+    const hasNewService = [...descriptors.keys()].some((name) => !records.services.has(name))
+    if (hasNewService && !isDryRun && faults.length === 0 && nextRecord.ok) {
+      requiredServices = await services.ensure(blueprint.requires, false)
+    }
     if (faults.length === 0 && requiredServices.ok && nextRecord.ok && task.ok) {
       const { taskId, created } = task.value
       return ok({ deployment: { ...deployment, taskId }, resolved, records, task: created })

@@ -295,10 +295,7 @@ export class Services {
     const lifecycle = this.lifecycleOf(name)
     const outages = this.#outagesOf(name)
     const { compare } = this.#options.catalog
-    const newest = stored.at(-1) ?? bundled.at(-1) ?? ''
-    // If the newest version has several builds, prefer the build bundled with this program.
-    const build = bundled.find((it) => compare(it, newest) === 0)
-    const version = record?.current.version ?? build ?? newest
+    const version = record?.current.version ?? this.#firstVersion(stored, bundled)
     const descriptor = record?.current.descriptor ?? bundledJars[0]?.descriptor
     const isInside = name === this.#options.inside
     const pinned = record && isInside && this.#standalone ? isPinned(record, compare) : undefined
@@ -323,6 +320,15 @@ export class Services {
       next: next && { version: next.version, nodes: next.nodes },
       failure,
     }
+  }
+
+  /** Returns the version in which a service without a record would start. */
+  #firstVersion(stored: readonly string[], bundled: readonly string[]): string {
+    const { catalog, isKnownByAll } = this.#options
+    // The sort is stable, so among the builds of one version the bundled build wins.
+    const newest = [...stored, ...bundled].sort(catalog.compare).at(-1) ?? ''
+    // Nodes that know no descriptors cannot run the bundled version.
+    return isKnownByAll('service-descriptors') ? newest : (stored.at(-1) ?? newest)
   }
 
   #outagesOf(name: string): readonly Outage[] {

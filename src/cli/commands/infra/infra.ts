@@ -98,7 +98,9 @@ export async function upgrade(
     const isRunning = targetVersion === service.version
     const pins = isNamed || targetVersion !== service.bundled
     const changesPin = service.isPinned === !pins
-    if (isRunning && !changesPin) continue
+    // A service that has never run follows the newest version, until one is named.
+    const namesUnused = isNamed && service.state === 'AVAILABLE'
+    if (isRunning && !changesPin && !namesUnused) continue
     if (!isRunning) restart.print(`${service.name}: ${service.version} → ${targetVersion}`)
     const changed = await changeVersion(service, targetVersion, session, isNamed)
     if (!changed.ok) return changed
