@@ -36,7 +36,15 @@ export type Unavailable = { readonly kind: 'unavailable'; readonly reason: strin
  * The write was sent but not acknowledged, so it may or may not have happened. A retry with the
  * same request id reveals the outcome, as long as the partition still remembers that id.
  */
-export type OutcomeUnknown = { readonly kind: 'outcome-unknown'; readonly reason: string }
+export type OutcomeUnknown = {
+  readonly kind: 'outcome-unknown'
+  readonly reason: string
+  /**
+   * Set if a retry of the write has met a conflict, but a delayed attempt could still succeed, as
+   * when an entry that had to be absent is deleted. Keep what the write refers to, and read again.
+   */
+  readonly isConflict?: true
+}
 
 /** A condition did not hold, and nothing was written. `current` is the entry's version, if any. */
 export type Conflict = {

@@ -26,3 +26,15 @@ export async function retryOnConflict<T, Contended>(
   }
   return contended
 }
+
+/**
+ * Reports whether a write has lost to another write, so that the caller should read again. Unless
+ * the kind is `conflict`, a delayed attempt may still succeed: the caller must keep whatever the
+ * write refers to, such as a blob.
+ */
+export function hasMetConflict(error: {
+  readonly kind: string
+  readonly isConflict?: true
+}): boolean {
+  return error.kind === 'conflict' || error.isConflict === true
+}

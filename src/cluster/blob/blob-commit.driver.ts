@@ -11,6 +11,7 @@
 import type { BlobReference } from '../../base/ids.ts'
 import type { Blob } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { hasMetConflict } from '../../base/retry-on-conflict.ts'
 import type { BlobUpload } from './blob-upload.driver.ts'
 import { type ChunkEntry, distinctEntries } from './manifest.ts'
 import { type ManifestRefusal, type Manifests, retryOnContention } from './manifests.driver.ts'
@@ -40,7 +41,8 @@ type Attempt = Promise<Result<boolean, ManifestRefusal>>
 export async function commitBlob(commit: BlobCommit): Promise<Result<void, ManifestRefusal>> {
   const { manifests, index, blob, pages } = commit
   const chunks = distinctEntries(pages)
-  return retryOnContention(async (conflicts) => {
+  let undecided: ManifestRefusal | undefined
+  const result = await retryOnContention(async (conflicts) => {
     let committed: Awaited<Attempt>
     if (index === undefined || chunks.length === 0) {
       committed = await storeUnindexed(commit)
@@ -51,9 +53,14 @@ export async function commitBlob(commit: BlobCommit): Promise<Result<void, Manif
     } else {
       committed = await storeIndexed(commit, index, chunks)
     }
-    if (!committed.ok) return committed
-    return committed.value ? ok(undefined) : 'conflict'
+    if (committed.ok) return committed.value ? ok(undefined) : 'conflict'
+    if (!hasMetConflict(committed.error)) return committed
+    // The attempt may still write its manifest, so its chunk references stay until the scrub fences
+    // its generation.
+    undecided = committed.error
+    return 'conflict'
   })
+  return result.ok ? result : err(undecided ?? result.error)
 }
 
 async function storeIndexed(

@@ -13,7 +13,7 @@ import type {
   Versioned,
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { retryOnConflict } from '../../base/retry-on-conflict.ts'
+import { hasMetConflict, retryOnConflict } from '../../base/retry-on-conflict.ts'
 import {
   decodeFirstPage,
   decodeGeneration,
@@ -157,11 +157,7 @@ export class Manifests {
       this.#planRetainLocally(digest, references),
     )
     const written = planned ? await this.#write(digest, planned) : 'conflict'
-    if (written === 'conflict') return this.#readAndRetain(digest, references)
-    if (written.ok || written.error.kind !== 'outcome-unknown') return wasWritten(written)
-    // During a failover, the conflict with a stale replica is reported as an unknown outcome.
-    const retained = await this.#readAndRetain(digest, references)
-    return retained.ok ? retained : written
+    return written === 'conflict' ? this.#readAndRetain(digest, references) : wasWritten(written)
   }
 
   #readAndRetain(
@@ -173,8 +169,9 @@ export class Manifests {
       if (!firstPage.ok) return firstPage
       if (firstPage.value === undefined) return ok(false)
       const retained = await this.#addReferences(digest, references)
-      if (retained === 'conflict' || !retained.ok) return retained
-      return ok(true)
+      if (retained === 'conflict') return retained
+      if (retained.ok) return ok(true)
+      return hasMetConflict(retained.error) ? 'conflict' : retained
     })
   }
 

@@ -6,7 +6,8 @@
  * 2. A write is retried with its request id and its original `since` version, so it takes effect at
  *    most once, even if an attempt arrives late. Its outcome is unknown if an attempt may have
  *    succeeded and no later attempt can find out, because the deadline has passed or the retained
- *    records do not reach back far enough.
+ *    records do not reach back far enough. It is also unknown if a retry meets a conflict that a
+ *    delayed attempt might not meet; see `isConflictFinal`.
  * 3. A call in flight is retried immediately when its partition gets a new primary.
  * 4. If a node responds that it is not the primary, the other replicas are tried in turn. The local
  *    table may be outdated, for example while this node's disk has no room for the log.
@@ -41,9 +42,10 @@ import {
   type ReceivedCall,
 } from './map-call.ts'
 import type { PartitionExport } from './partition-export.driver.ts'
-import { rowNumberOf } from './partitioning.ts'
+import { consistencyOf, rowNumberOf } from './partitioning.ts'
 import { PrimaryCalls, type RelaysTo } from './primary-calls.driver.ts'
 import type { Forgotten, MapWrite, Witness } from './replica/index.ts'
+import { isConflictFinal } from './retry-conflict.ts'
 
 export class MapRouter {
   readonly #options: MapRouterOptions
@@ -180,7 +182,10 @@ export class MapRouter {
       const isMiss = error.kind === 'not-primary' || to !== row?.primary
       if (isMiss) misses++
       const mayHaveSucceeded = refusal.kind === 'outcome-unknown'
-      // A final error applies only to this attempt, so it must not hide an earlier unknown outcome.
+      if (mayHaveSucceeded && error.kind === 'conflict') {
+        return err(conflictOfRetry(call, error, refusal.reason))
+      }
+      // Other final errors apply only to this attempt, and must not hide an unknown outcome.
       if (isFinal(error)) return err(mayHaveSucceeded ? refusal : error)
       if (call.kind === 'write' && error.kind === 'outcome-unknown') {
         refusal = error
@@ -354,6 +359,14 @@ export function toRoutedResult<T>(outcome: Result<T, MapRefusal>): Result<T, Rou
     default:
       return err(error)
   }
+}
+
+/** Returns the error of a write that has met a conflict after an unanswered attempt. */
+function conflictOfRetry(call: MapCall, conflict: Conflict, reason: string): RoutedRefusal {
+  const isSettled =
+    call.kind === 'write' &&
+    isConflictFinal(conflict, call.operations, consistencyOf(call.partition))
+  return isSettled ? conflict : { kind: 'outcome-unknown', reason, isConflict: true }
 }
 
 /** Reports whether retrying the call cannot help. */

@@ -39,6 +39,8 @@ export type Refusal = {
    * the file. A group ignores this error if the upstream is known to lack the file.
    */
   readonly isUpstreamDown?: boolean
+  /** Set if a write with an unknown outcome has lost to another write. See `hasMetConflict`. */
+  readonly isConflict?: true
 }
 
 export type RefusalKind =
@@ -110,11 +112,13 @@ export function storeRefusal(
         'no-space',
         "The server's disk is full; nothing was stored. Try again after freeing space.",
       )
-    case 'outcome-unknown':
-      return refusal(
+    case 'outcome-unknown': {
+      const unknown = refusal(
         'outcome-unknown',
         `The server could not confirm whether the change was stored: ${error.reason}. Send the request again.`,
       )
+      return error.isConflict ? { ...unknown, isConflict: true } : unknown
+    }
     case 'unavailable':
       return refusal('unavailable', `${error.reason}. Try again.`)
     case 'conflict':

@@ -1,7 +1,7 @@
 import { text, utf8 } from '../../base/bytes.ts'
 import type { MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { retryOnConflict } from '../../base/retry-on-conflict.ts'
+import { hasMetConflict, retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { ArtifactStore } from './store.ts'
 
@@ -52,7 +52,7 @@ export class JsonEntry<T> {
         { kind: 'put', sortKey, value: utf8(JSON.stringify(after)), condition },
       ])
       if (written.ok) return ok(after)
-      return written.error.kind === 'conflict' ? 'conflict' : err(storeRefusal(written.error))
+      return hasMetConflict(written.error) ? 'conflict' : err(storeRefusal(written.error))
     })
   }
 }

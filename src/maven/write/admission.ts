@@ -1,6 +1,7 @@
 import { assert } from '../../base/assert.ts'
 import { type MapOperation, OPERATIONS_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { hasMetConflict } from '../../base/retry-on-conflict.ts'
 import type { AuditEvent } from '../../slice/index.ts'
 import { isRelease, type LayoutPath } from '../model/layout.ts'
 import { fitsXml } from '../model/metadata/xml-characters.ts'
@@ -192,7 +193,7 @@ export class Admission {
       ? admitted.value === 'written'
       : admitted.error.kind === 'outcome-unknown'
     if (!mayBeRecorded) await this.#parts.store.release(record)
-    return admitted
+    return !admitted.ok && hasMetConflict(admitted.error) ? ok('conflict') : admitted
   }
 
   /**

@@ -160,6 +160,35 @@ describe('a write whose answer is lost', () => {
   })
 })
 
+describe('a retry that meets a conflict', () => {
+  async function loseRace(condition: Condition) {
+    world.network.pause(world.id(1))
+    const writing = write(3, 'k', 'loser', condition)
+    world.network.cut(world.id(3), world.id(2))
+    world.network.silence(world.id(1), world.id(3))
+    world.elect(2)
+    world.network.resume(world.id(1))
+    await written(2, 'k', 'winner')
+    world.network.healAll()
+    return writing
+  }
+
+  test('has failed for good if it needed a version', async () => {
+    await openWorld({ waitMs: 20_000 })
+    expect(await loseRace(await written(3, 'k', 'first'))).toMatchObject(refusal('conflict'))
+    expect(await read(3, 'k')).toBe('winner')
+  })
+
+  test('stays unknown if it needed the entry to be absent', async () => {
+    await openWorld({ waitMs: 20_000 })
+    await written(3, 'l', 'first')
+    expect((await loseRace('absent')).error).toMatchObject({
+      kind: 'outcome-unknown',
+      isConflict: true,
+    })
+  })
+})
+
 describe('a cut between two nodes that a third one reaches', () => {
   /** Longer than it takes to notice the cut. */
   const waitMs = 4_000

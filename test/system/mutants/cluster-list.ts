@@ -35,6 +35,12 @@ export const ROUTING_MUTANTS: readonly Mutant[] = [
     "return err(mayHaveSucceeded && error.kind !== 'forgotten' ? refusal : error)",
   ),
   mutant(
+    'call a conflict final although the entry can become absent again',
+    ROUTER,
+    'return isSettled ? conflict :',
+    'return isSettled || reason ? conflict :',
+  ),
+  mutant(
     'begin an attempt when the time is up',
     ROUTER,
     'if (remainingMs <= 0 ||',

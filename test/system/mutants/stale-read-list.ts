@@ -8,8 +8,8 @@ export const STALE_READ_MUTANTS: readonly Mutant[] = [
   mutant(
     'stale: answer a checksum from the local record',
     CHECKSUM,
-    'this.#isFirstMatch(local.record, claimed)) {\n      const written = await this.#writeMatch(',
-    'Object.values(local.record.sums).includes(claimed)) {\n      const written = await this.#recordMatch(',
+    'this.#isFirstMatch(local.record, claimed)) {\n      return this.#writeMatch(',
+    'Object.values(local.record.sums).includes(claimed)) {\n      return this.#recordMatch(',
   ),
   mutant(
     'stale: write the local record back without a condition',

@@ -1,7 +1,7 @@
 import { text } from '../../../base/bytes.ts'
 import type { Condition, MapOperation } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { retryOnConflict } from '../../../base/retry-on-conflict.ts'
+import { hasMetConflict, retryOnConflict } from '../../../base/retry-on-conflict.ts'
 import { CHECKSUM_FILE_BYTES_MAX, parseChecksumFile } from '../../model/checksum.ts'
 import type { ArtifactPath, ChecksumPath, OtherPath } from '../../model/layout.ts'
 import { isImmutable } from '../../model/media-type.ts'
@@ -56,9 +56,7 @@ export class ChecksumUpload implements Upload {
     const local = isFirstAttempt ? await this.#parts.store.localFile(place) : undefined
     // The local record may be stale, so it is used only for a write that is conditional on it.
     if (local && this.#isFirstMatch(local.record, claimed)) {
-      const written = await this.#writeMatch(place, local, claimed)
-      // During a failover, the conflict with a stale record is reported as an unknown outcome.
-      if (written.ok || written.error.kind !== 'outcome-unknown') return written
+      return this.#writeMatch(place, local, claimed)
     }
     const found = await this.#parts.store.file(place)
     if (!found.ok) return found
@@ -248,7 +246,7 @@ export class ChecksumUpload implements Upload {
     const { store } = this.#parts
     const written = await store.write(store.artifacts, place.partitionKey, operations)
     if (written.ok) return ok({ outcome, path: place.path })
-    return written.error.kind === 'conflict' ? ok('conflict') : err(storeRefusal(written.error))
+    return hasMetConflict(written.error) ? ok('conflict') : err(storeRefusal(written.error))
   }
 }
 

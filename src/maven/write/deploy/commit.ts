@@ -1,8 +1,8 @@
 /** Writes the records for the uploaded files of one version. */
 
 import type { MapOperation } from '../../../base/port.ts'
-import { ok, type Result } from '../../../base/result.ts'
-import { retryOnConflict } from '../../../base/retry-on-conflict.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { hasMetConflict, retryOnConflict } from '../../../base/retry-on-conflict.ts'
 import { FILE_CONTENDED, type Refusal } from '../../model/refusal.ts'
 import { ADMITTED_OPERATIONS_MAX, type AdmittedWrite } from '../admission.ts'
 import type { FilePlan, PendingFile } from './pending-file.ts'
@@ -23,6 +23,7 @@ export async function commitFiles(
   if (first === undefined) return ok([])
   const { actor, repository, layout, writer } = first.request
   const results = new Map<PendingFile, Stored>()
+  let undecided: Refusal | undefined
   const admitted = await retryOnConflict(FILE_CONTENDED, async (conflicts) => {
     const remaining = files.filter((file) => !results.has(file))
     const isFirstAttempt = conflicts === 0
@@ -33,10 +34,20 @@ export async function commitFiles(
       writeOf(layout.artifactDirectory, batch, results),
     )
     const written = await parts.admission.admit({ actor, repository, writes, writer })
-    return written.ok && written.value === 'conflict' ? 'conflict' : written
+    if (written.ok) return written.value === 'conflict' ? 'conflict' : written
+    if (!hasMetConflict(written.error)) return written
+    undecided = written.error
+    for (const file of files.filter((each) => !results.has(each))) {
+      if (!(await file.renewReference())) return written
+    }
+    return 'conflict'
   })
   for (const file of files) await file.releaseUnlessRecorded()
-  if (!admitted.ok) return admitted
+  if (!admitted.ok) {
+    // Only another file at the path explains an undecided write.
+    const hasLost = admitted.error.kind === 'exists' || admitted.error.kind === 'precondition'
+    return undecided === undefined || hasLost ? admitted : err(undecided)
+  }
   if (layout.kind === 'artifact' && layout.snapshot?.kind === 'literal') {
     const { artifactDirectory, baseVersion } = layout
     parts.pruneQueue.recordDeploy(repository, artifactDirectory, baseVersion)
@@ -95,10 +106,10 @@ function writeOf(
     artifactDirectory,
     files: batch.map(({ file }) => file),
     operations: async () => ok(operationsOf(batch)),
-    onRecorded() {
+    onRecorded(outcome) {
       for (const { pending, stored } of batch) {
         pending.keepsBlob = true
-        results.set(pending, stored)
+        if (outcome === 'written') results.set(pending, stored)
       }
     },
   }

@@ -64,7 +64,7 @@ export class PendingFile {
   /** Set once a record may refer to the content, which must then not be released. */
   keepsBlob = false
   readonly #parts: DeployerParts
-  readonly #received: Received
+  #received: Received
 
   constructor(parts: DeployerParts, received: Received) {
     this.request = received.request
@@ -75,6 +75,21 @@ export class PendingFile {
   /** Releases the content, unless a record may refer to it. Call it exactly once. */
   async releaseUnlessRecorded(): Promise<void> {
     if (!this.keepsBlob) await this.#parts.store.release(this.#received.content)
+  }
+
+  /**
+   * Takes a new blob reference if a delayed write may still record the current one. Two records
+   * must not share a reference, because removing either releases it. Returns false on failure.
+   */
+  async renewReference(): Promise<boolean> {
+    const { content } = this.#received
+    if (!this.keepsBlob || content.reference === undefined) return true
+    const retained = await this.#parts.store.blobs.retain(content.sums.sha256)
+    if (!retained.ok) return false
+    const renewed = { ...content, reference: retained.value.reference }
+    this.#received = { ...this.#received, content: renewed }
+    this.keepsBlob = false
+    return true
   }
 
   /**

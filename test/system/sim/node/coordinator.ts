@@ -10,6 +10,7 @@ import { VERSION_NONE } from '../../../../src/base/write-version.ts'
 import { decodeEntry } from '../../../../src/cluster/map/entry.ts'
 import { entryPrefix, prefixEnd, sortKeyOf } from '../../../../src/cluster/map/key.ts'
 import type { Forgotten, MapRead, MapWrite } from '../../../../src/cluster/map/replica/effect.ts'
+import { isConflictFinal } from '../../../../src/cluster/map/retry-conflict.ts'
 import type { EngineTwin } from '../../../cluster/map/replica-node.ts'
 import type { RabiaMachine } from '../cluster.ts'
 import { MILLISECOND, SECOND } from '../world.ts'
@@ -86,9 +87,11 @@ export class Coordinator {
         this.#known.set(waiting.request.partition, result.version)
         waiting.reply({ ...result, isRepeated: waiting.sent > 1 })
         break
-      case 'conflict':
-        waiting.reply({ kind: 'conflict', isRepeated: waiting.sent > 1 })
+      case 'conflict': {
+        const isFinal = isConflictFinal(result, waiting.request.write?.operations ?? [], 'strong')
+        waiting.reply({ kind: 'conflict', isRepeated: waiting.sent > 1 && !isFinal })
         break
+      }
       case 'unknown':
         waiting.isUncertain = true
         this.#again(waiting)
@@ -119,7 +122,7 @@ export class Coordinator {
       if (result.ok) {
         if (write !== undefined) this.#options.acknowledged(partition)
         reply({ kind: 'done', version: result.value, found })
-      } else if (result.error.kind === 'conflict') reply({ kind: 'conflict' })
+      } else if (result.error.kind === 'conflict') reply(result.error)
       else if (result.error.kind === 'forgotten') reply(result.error)
       else reply({ kind: result.error.kind === 'outcome-unknown' ? 'unknown' : 'refused' })
     }
@@ -164,10 +167,11 @@ export type Found = readonly [sortKey: string, value: string, version: Version]
 
 export type CallResult =
   | { readonly kind: 'done'; readonly version: Version; readonly found: readonly Found[] }
-  | { readonly kind: 'conflict' | 'unknown' | 'refused' }
+  | { readonly kind: 'conflict'; readonly key: string }
+  | { readonly kind: 'unknown' | 'refused' }
   | Forgotten
 
-/** `isRepeated`: an earlier copy of the request may still be under way. */
+/** `isRepeated`: an earlier copy of the request may still be under way and take effect. */
 export type MapOutcome =
   | {
       readonly kind: 'done'
