@@ -118,9 +118,9 @@ export const slice: Slice = {
 function joinGroup(
   view: ClusterView,
   service: Service,
-  options: Omit<GroupOptions, 'loadedScripts'>,
+  options: Omit<GroupOptions, 'scripts'>,
 ): Group {
-  const joined = new Group(view, { ...options, loadedScripts: service.loadedScripts })
+  const joined = new Group(view, { ...options, scripts: service.scripts })
   service.places = joined
   service.peerCommands = copyCommands({
     caches: options.caches,

@@ -7,16 +7,19 @@ import type { NamedCache } from '../named-cache.ts'
 import { PARTITIONS_FEATURE } from '../partitions.ts'
 import {
   type Argument,
+  type LoadedScript,
   type Location,
   type Locations,
   type PeerAddress,
   type PeerAnswers,
   ReplyError,
+  type ScriptCache,
 } from '../redis/index.ts'
 import { DATABASES, isDatabase, spaceOf } from '../settings.ts'
 import { Copies, Copy } from './copies.driver.ts'
 import { Leadership } from './leadership.ts'
 import { Peer } from './peer.driver.ts'
+import { sendScript } from './send-script.ts'
 import { adoptLatest } from './takeover.driver.ts'
 
 export type GroupOptions = {
@@ -26,8 +29,7 @@ export type GroupOptions = {
   readonly links: Locations['links']
   /** Called when the result of `report` changes. */
   readonly changed: () => void
-  /** Scripts that are shared with all processes. */
-  readonly loadedScripts: ReadonlyMap<string, Uint8Array>
+  readonly scripts: ScriptCache
 }
 
 /**
@@ -151,6 +153,10 @@ export class Group implements Locations {
 
   broadcast(...request: readonly Argument[]): void {
     for (const { link } of this.#peers.values()) link?.request(request, () => {})
+  }
+
+  shareScript(script: LoadedScript): void {
+    for (const { link } of this.#peers.values()) if (link) sendScript(link, script)
   }
 
   confirm(cache: NamedCache): Promise<boolean> | undefined {
@@ -371,9 +377,7 @@ export class Group implements Locations {
 
   /** Sends the loaded scripts and the cache settings to a process that has just connected. */
   #sendSharedState(link: NonNullable<Peer['link']>): void {
-    for (const script of this.#options.loadedScripts.values()) {
-      link.request(['aether.script', script], () => {})
-    }
+    for (const script of this.#options.scripts.loaded()) sendScript(link, script)
     for (const [cache, opened] of this.#options.caches.registry.opened) {
       link.request(['aether.opened', cache, JSON.stringify(opened)], () => {})
     }

@@ -213,7 +213,7 @@ class Member {
     const service = new Service({
       caches: this.caches,
       valueBytesMax: LIMIT,
-      userOf: (name) => ({ name, space: 'default' }),
+      userOf: (name) => ({ name, space: name === 'billing' ? name : 'default' }),
       random: () => Math.floor(random() * 2 ** 32),
       scriptGuard: scriptGuards(QUICK_LIMITS),
     })
@@ -230,7 +230,7 @@ class Member {
       caches: this.caches,
       links: this.links,
       changed: () => {},
-      loadedScripts: service.loadedScripts,
+      scripts: service.scripts,
     })
     service.places = this.group
     service.peerCommands = copyCommands({

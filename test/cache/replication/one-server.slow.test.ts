@@ -1,4 +1,5 @@
 /** Whichever node a client asks, the answer is that of one Redis. */
+import { hash } from 'node:crypto'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { DATABASES } from '../../../src/cache/settings.ts'
 import type { RawClient } from '../redis/place.ts'
@@ -99,11 +100,18 @@ describe.each([
     expect([replica.engine.count, replica.engine.sizeBytes]).toEqual([1, primary.engine.sizeBytes])
   })
 
-  test('SCRIPT FLUSH reaches all nodes', async () => {
-    await client.ask('script', 'load', 'return 1')
-    const counts = () => [...circle.members.values()].map((it) => it.service.loadedScripts.size)
-    await expect.poll(counts).toEqual([1, 1, 1])
+  test('SCRIPT FLUSH reaches all nodes, but no other blueprint', async () => {
+    await other.ask('auth', 'billing', 'password')
+    for (const each of [client, other]) await each.ask('script', 'load', 'return 1')
+    const counts = () =>
+      [...circle.members.values()].map((it) => [...it.service.scripts.loaded()].length)
+    await expect.poll(counts).toEqual([2, 2, 2])
     await client.ask('script', 'flush')
+    await expect.poll(counts).toEqual([1, 1, 1])
+    const digest = hash('sha1', 'return 1')
+    expect(await client.ask('evalsha', digest, '0')).toContain('NOSCRIPT')
+    expect(await other.ask('evalsha', digest, '0')).toBe(':1')
+    await other.ask('script', 'flush')
     await expect.poll(counts).toEqual([0, 0, 0])
   })
 

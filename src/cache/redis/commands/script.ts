@@ -22,8 +22,8 @@ import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import { OK, Reply } from '../protocol/reply.ts'
 import { replyWith } from '../script-reply.ts'
 import type { Client } from '../server/client.ts'
-import type { ServerState } from '../server/server-state.ts'
-import { copyOf } from '../values.ts'
+import { type LoadedScript, SOURCE_BYTES_MAX } from '../server/script-cache.ts'
+import { copyOf, decodeUtf8 } from '../values.ts'
 
 /** Commands for Lua 5.1 scripts. A script runs atomically. */
 export const SCRIPT_COMMANDS: Commands = {
@@ -34,35 +34,40 @@ export const SCRIPT_COMMANDS: Commands = {
   script: { arity: -2, run: (client) => runSubcommand(client, 'script', SUBCOMMANDS) },
   /** Loads a script that a client has loaded on another process. */
   'aether.script': {
-    arity: 2,
+    arity: -2,
     isLocal: true,
     isPeerOnly: true,
     run: (client) => {
-      load(client, client.arg(1))
+      load(client, spaceAt(client, 2), client.arg(1))
     },
   },
-  /** Flushes the scripts after a client has sent SCRIPT FLUSH to another process. */
+  /** Flushes a space's scripts after a client has sent SCRIPT FLUSH to another process. */
   'aether.flush-scripts': {
-    arity: 1,
+    arity: -1,
     isLocal: true,
     isPeerOnly: true,
-    run: ({ service, reply }) => {
-      flushScripts(service)
-      reply.raw(OK)
+    run: (client) => {
+      client.service.scripts.flush(spaceAt(client, 1))
+      client.reply.raw(OK)
     },
   },
+}
+
+/** Returns the space in a peer's request. Processes up to 0.8.0 send none. */
+function spaceAt(client: Client, index: number): string | undefined {
+  return index < client.count ? decodeUtf8(client.arg(index)) : undefined
 }
 
 function evaluateSource(client: Client): undefined {
   const source = client.arg(1)
   const digest = computeDigest(source)
-  const script = compileCached(client, source, digest)
+  const script = compileCached(client, client.space, source, digest)
   return typeof script === 'string' ? client.reply.error(script) : evaluate(client, script, digest)
 }
 
 function evaluateDigest(client: Client): undefined {
   const digest = decodeLatin1(client.arg(1)).toLowerCase()
-  const cached = client.service.scripts.get(digest)
+  const cached = client.service.scripts.find(client.space, digest)
   if (cached !== undefined) return evaluate(client, cached, digest)
   return client.reply.error('NOSCRIPT No matching script. Please use EVAL.')
 }
@@ -78,8 +83,8 @@ const SUBCOMMANDS: Subcommands = {
     arity: 3,
     usage: 'LOAD <script>',
     run: (client) => {
-      const newSource = load(client, client.arg(2))
-      if (newSource !== undefined) client.service.places?.broadcast('aether.script', newSource)
+      const loaded = load(client, client.space, client.arg(2))
+      if (loaded !== undefined) client.service.places?.shareScript(loaded)
     },
   },
   exists: {
@@ -88,9 +93,8 @@ const SUBCOMMANDS: Subcommands = {
     run: (client) => {
       client.reply.array(client.count - 2)
       for (let at = 2; at < client.count; at++) {
-        client.reply.zeroOrOne(
-          client.service.scripts.has(decodeLatin1(client.arg(at)).toLowerCase()),
-        )
+        const digest = decodeLatin1(client.arg(at)).toLowerCase()
+        client.reply.zeroOrOne(client.service.scripts.find(client.space, digest) !== undefined)
       }
     },
   },
@@ -102,8 +106,9 @@ const SUBCOMMANDS: Subcommands = {
       if (client.count > 3 || !/^a?sync$/i.test(mode)) {
         return client.reply.error('ERR SCRIPT FLUSH only support SYNC|ASYNC option')
       }
-      flushScripts(client.service)
-      client.service.places?.broadcast('aether.flush-scripts')
+      client.service.scripts.flush(client.space)
+      // An older process rejects the space, and keeps its scripts rather than lose everybody's.
+      client.service.places?.broadcast('aether.flush-scripts', client.space)
       client.reply.raw(OK)
     },
   },
@@ -114,59 +119,35 @@ const SUBCOMMANDS: Subcommands = {
   },
 }
 
-/** Loads a script, and replies with its digest. Returns the source if it was not loaded before. */
-function load(client: Client, source: Span): Uint8Array | undefined {
+/** Loads a script, and replies with its digest. Returns it if it was not loaded before. */
+function load(client: Client, space: string | undefined, source: Span): LoadedScript | undefined {
   const { reply, service } = client
   const digest = computeDigest(source)
-  const result = compileCached(client, source, digest)
+  const result = compileCached(client, space, source, digest)
   if (typeof result === 'string') return reply.error(result)
   reply.text(digest)
-  if (service.loadedScripts.has(digest)) return
-  const sourceCopy = copyOf(source)
-  service.loadedScripts.set(digest, sourceCopy)
-  return sourceCopy
-}
-
-function flushScripts({ scripts, loadedScripts }: ServerState<Client>): void {
-  scripts.clear()
-  loadedScripts.clear()
+  const loaded = { source: copyOf(source), space }
+  return service.scripts.markLoaded(digest, loaded) ? loaded : undefined
 }
 
 /** Compiles a script and caches it, unless it is already cached. Returns the script or an error. */
-function compileCached({ service }: Client, source: Span, digest: string): Script | string {
-  const { scripts } = service
-  const cached = scripts.get(digest)
-  if (cached !== undefined) return cached
+function compileCached(
+  { service }: Client,
+  space: string | undefined,
+  source: Span,
+  digest: string,
+): Script | string {
   const sourceBytes = source.end - source.start
   if (sourceBytes > SOURCE_BYTES_MAX) {
     return `ERR the script is longer than ${SOURCE_BYTES_MAX} bytes`
   }
   try {
-    const compiled = compileScript(decodeLatin1(source))
-    const totalBytes = [...scripts.values()].reduce(
-      (sum, script) => sum + script.sourceLength,
-      sourceBytes,
-    )
-    // Evicting all scripts is safe: a client that gets NOSCRIPT sends its script again.
-    if (totalBytes > CACHED_SOURCE_BYTES_MAX || scripts.size >= SCRIPTS_MAX) flushScripts(service)
-    scripts.set(digest, compiled)
-    return compiled
+    return service.scripts.add(space, digest, () => compileScript(decodeLatin1(source)))
   } catch (cause) {
     const fault = toScriptFault(cause)
     return `ERR Error compiling script (new function): ${fault.message}`
   }
 }
-
-/**
- * Maximum script size: several times the longest script of a job queue library. A compiled script
- * takes up to 200 bytes of memory per source byte.
- */
-const SOURCE_BYTES_MAX = 256 * 1_024
-/**
- * Maximum source size of all cached scripts: twice the total size of a job queue library's scripts.
- */
-const CACHED_SOURCE_BYTES_MAX = 3 * SOURCE_BYTES_MAX
-const SCRIPTS_MAX = 1_000
 
 function computeDigest({ bytes, start, end }: Span): string {
   return createHash('sha1').update(bytes.subarray(start, end)).digest('hex')

@@ -1,6 +1,7 @@
 import type { PeerLinks } from 'aether/slice/service'
 import type { NamedCache } from '../../named-cache.ts'
 import type { Argument } from '../protocol/request-writer.ts'
+import type { LoadedScript } from './script-cache.ts'
 
 /** The location of a cache's primary: this process, currently none, or another process. */
 export type Location = 'here' | 'nowhere' | PeerAddress
@@ -21,6 +22,8 @@ export type Locations = {
    * message is lost if the primary is unreachable.
    */
   publish(cache: string, command: string, channel: string, message: Uint8Array): void
+  /** Loads a script on all other reachable processes. */
+  shareScript(script: LoadedScript): void
   /** Sends a request to all other reachable processes without waiting for replies. */
   broadcast(...request: readonly Argument[]): void
   /** Sends a request to all other processes, and collects the replies that arrive in time. */

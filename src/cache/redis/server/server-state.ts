@@ -1,8 +1,8 @@
-import type { Script } from '../../lua/index.ts'
 import type { Channels } from './channels.ts'
 import type { CommandSpec } from './command-spec.ts'
 import type { Cursors } from './cursors.ts'
 import type { Locations } from './locations.ts'
+import type { ScriptCache } from './script-cache.ts'
 import type { ServiceOptions } from './service-options.ts'
 import type { Waiters } from './waiters.ts'
 
@@ -15,9 +15,7 @@ export interface ServerState<Client> extends ServiceOptions {
   readonly peerCommands: Readonly<Record<string, CommandSpec<Client>>>
   /** The locations of caches in the cluster. Undefined on a single node. */
   readonly places: Locations | undefined
-  /** Compiled scripts by SHA-1 digest. */
-  readonly scripts: Map<string, Script>
-  readonly loadedScripts: Map<string, Uint8Array>
+  readonly scripts: ScriptCache
   readonly redisVersion: string
   readonly startMs: number
   readonly runId: string

@@ -1,6 +1,5 @@
 import { ownValue } from '../../../base/own-value.ts'
 import type { Caches } from '../../caches.ts'
-import type { Script } from '../../lua/index.ts'
 import { LimitError } from '../../undo-log.ts'
 import type { Command, Commands } from '../command.ts'
 import { BIT_COMMANDS } from '../commands/bit.ts'
@@ -33,6 +32,7 @@ import { Cursors } from './cursors.ts'
 import { refusalWhileFull } from './full-cache.ts'
 import type { Locations } from './locations.ts'
 import { refusalOfPartitioning } from './partition-check.ts'
+import { ScriptCache } from './script-cache.ts'
 import type { ServerState } from './server-state.ts'
 import type { ServiceOptions } from './service-options.ts'
 import { Waiters } from './waiters.ts'
@@ -52,13 +52,7 @@ export class Service implements ServerState<Client> {
   places: Locations | undefined
   /** The replication commands, which a process in a cluster has in addition to `commands`. */
   peerCommands: Commands = {}
-  /** Compiled scripts by SHA-1 digest. */
-  readonly scripts = new Map<string, Script>()
-  /**
-   * Sources from SCRIPT LOAD by digest. All processes have them, so that EVALSHA still works when
-   * another process takes over.
-   */
-  readonly loadedScripts = new Map<string, Uint8Array>()
+  readonly scripts = new ScriptCache()
   /** The reported Redis version, from which clients infer the available features. */
   readonly redisVersion = '7.2.0'
   readonly #clients = new Set<Client>()
