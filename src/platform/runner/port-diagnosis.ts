@@ -27,7 +27,9 @@ export class PortDiagnosis {
    * program may still be starting, and a healthy result if it turns out to be a worker.
    */
   diagnose({ ageMs, cpuMs, listening }: Observation, portName?: string): Health | undefined {
-    const { startTimeoutMs, mayBeWorker } = this.#spec
+    const { startTimeoutMs, mayBeWorker, env } = this.#spec
+    // A service opens its own ports while it starts, and its host then opens the assigned port.
+    if (env['AETHER_SERVICE'] !== undefined) return undefined
     const { port, named } = this.#ports
     if (cpuMs - this.#lastBusy.cpuMs > IDLE_CPU_MS) this.#lastBusy = { ageMs, cpuMs }
     const idleMs = ageMs - this.#lastBusy.ageMs

@@ -43,6 +43,10 @@ test('another port is named at once, and is final when the program has long been
   expect(judged(60, [5005], debugged).isHopeless).toBe(false)
 })
 
+test.each([[[6379]], [[]]])('a starting service with the ports %j gets no advice', (listening) => {
+  expect(judged(20, listening, { env: { AETHER_SERVICE: '{}' } })).toBeUndefined()
+})
+
 test('its own port on another address is explained', () => {
   expect(judged(1, [20_001]).advice).toMatch(/HOST/)
 })
