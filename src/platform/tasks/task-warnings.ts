@@ -26,9 +26,26 @@ export function taskWarnings({ slices, beforeRollout: task }: Blueprint): readon
     )
 }
 
-/** Returns the options that `after` lacks. An option with another value counts as intended. */
+/** Returns the arguments that `after` lacks. An argument with another value counts as intended. */
 function droppedNames(before: readonly string[], after: readonly string[]): readonly string[] {
-  const nameOf = (option: string) => option.replace(/=.*/s, '')
   const kept = new Set(after.map(nameOf))
-  return before.map(nameOf).filter((name) => !kept.has(name))
+  const names = before.flatMap((arg) => nameOf(arg) ?? []).filter((name) => !kept.has(name))
+  const missing = positionalsOf(before).filter((arg) => !after.includes(arg))
+  const replacements = positionalsOf(after).filter((arg) => !before.includes(arg))
+  return [...names, ...missing.slice(replacements.length)]
+}
+
+/** Returns an option without its value, or undefined if the argument is only a value. */
+function nameOf(arg: string): string | undefined {
+  if (!/^(-\D|[\w.-]+=)/.test(arg)) return undefined
+  return JOINED_OPTION.exec(arg)?.[0] ?? arg.replace(/=.*/s, '').replace(/^-XX:[+-]/, '-XX:')
+}
+
+/** An option that is directly followed by its value, as in `-Xmx1g`, `-Xlog:gc` or `-p80`. */
+const JOINED_OPTION = /^(-[A-Za-z]+(?=\d+[kmgKMG]?$)|-X[a-z]+(?=:))/
+
+/** Returns the arguments that are neither an option, nor the value in `--profile staging`. */
+function positionalsOf(args: readonly string[]): readonly string[] {
+  const takesValue = (arg = '') => nameOf(arg) === arg
+  return args.filter((arg, index) => nameOf(arg) === undefined && !takesValue(args[index - 1]))
 }

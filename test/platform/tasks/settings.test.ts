@@ -46,6 +46,12 @@ test("a task's secrets must exist, and be text", () => {
 test.each([
   ['args = ["--profile=staging"]', '', ['without --profile from the "args" of web']],
   ['args = ["--profile=staging"]', 'args = ["--profile=staging,migrate"]', []],
+  ['args = ["--profile", "staging"]', 'args = ["--profile", "migrate"]', []],
+  ['args = ["--profile", "staging"]', 'args = ["--profile=migrate"]', []],
+  ['args = ["--profile", "staging"]', 'args = ["migrate"]', ['without --profile from']],
+  ['args = ["serve", "app.yml"]', 'args = ["migrate", "app.yml"]', []],
+  ['args = ["serve", "app.yml"]', 'args = ["migrate"]', ['without app.yml from']],
+  ['env.JDK_JAVA_OPTIONS = "-Xmx1g -XX:+A"', 'env.JDK_JAVA_OPTIONS = "-Xmx2g -XX:-A"', []],
   ['env.JDK_JAVA_OPTIONS = "-Da=1"', 'env.JDK_JAVA_OPTIONS = "-Db=1"', ['-Da from the "env"']],
   ['env.JAVA_TOOL_OPTIONS = "-Da=1"', 'env.JDK_JAVA_OPTIONS = "-Db=1"', []],
 ])('a slice with %s and a task with %j get the warnings %j', (slice, task, warnings) => {
