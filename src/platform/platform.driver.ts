@@ -410,8 +410,10 @@ export class Platform {
         return this.#serviceParts.dataDeletion.deleteDirectories(request.blueprint)
       case 'task-log':
         return this.#taskParts.readLocalLog(request.id, request.from)
-      case 'log':
-        return this.logs.readLocal(request.owner, request.lines, request.afterMs)
+      case 'log': {
+        const logs = request.omitsServices ? this.logs.withoutServices() : this.logs
+        return logs.readLocal(request.owner, request.lines, request.afterMs)
+      }
       default:
         return undefined
     }

@@ -8,6 +8,7 @@ import { readLog } from '../runner/logs/log-file.disk.ts'
 import { logDirectory, taskDirectory } from '../runner/paths.disk.ts'
 import type { PlatformPeers } from '../state/peers.driver.ts'
 import { selectFailureLines } from './log-excerpt.ts'
+import { isApplicationId } from './workloads.ts'
 
 export type InstanceLine = LogLine & { readonly instance: string }
 
@@ -17,6 +18,7 @@ export type LogsOptions = {
   readonly peers: PlatformPeers
   /** Returns the other nodes that are up. */
   readonly others: () => readonly NodeId[]
+  readonly omitsServices?: boolean
 }
 
 /**
@@ -28,6 +30,11 @@ export class InstanceLogs {
 
   constructor(options: LogsOptions) {
     this.#options = options
+  }
+
+  /** Returns a reader of only applications' logs. A service and a blueprint can share a name. */
+  withoutServices(): InstanceLogs {
+    return new InstanceLogs({ ...this.#options, omitsServices: true })
   }
 
   /**
@@ -45,6 +52,7 @@ export class InstanceLogs {
     const logsByRunner = await Promise.all([directory, taskDirectory(directory)].map(listLogs))
     const logs = logsByRunner
       .flat()
+      .filter((log) => this.#isVisible(log))
       .filter(({ instance: id }) => id === owner || id.startsWith(`${owner}.`))
     let lines: readonly InstanceLine[] = []
     // Read the logs sequentially: together they may not fit in memory.
@@ -126,13 +134,18 @@ export class InstanceLogs {
     }
   }
 
+  #isVisible({ instance }: { readonly instance: string }): boolean {
+    return !this.#options.omitsServices || isApplicationId(instance)
+  }
+
   #sources(): readonly Source[] {
-    const { peers, others } = this.#options
+    const { peers, others, omitsServices } = this.#options
     const remoteSources = others().map((node): Source => {
       const read: Source['read'] = async (owner, lines, afterMs) => {
-        const request = { kind: 'log', owner, lines, afterMs } as const
+        const request = { kind: 'log', owner, lines, afterMs, omitsServices } as const
         const response = await peers.ask<readonly InstanceLine[]>(node, request)
-        return response.ok ? response.value : undefined
+        // Older nodes send the lines of services too.
+        return response.ok ? response.value.filter((line) => this.#isVisible(line)) : undefined
       }
       return { node, read }
     })

@@ -140,6 +140,14 @@ export function classPathListsIn({ blueprints, tasks }: Records): readonly Diges
   ]
 }
 
+/**
+ * Reports whether an id is that of an application's instance or task. The id of a service's process
+ * has no third part, or eight hex digits, which may all be decimal.
+ */
+export function isApplicationId(id: string): boolean {
+  return /^[^.]+\.[^.]+\.(?![0-9a-f]{8}$)/.test(id)
+}
+
 /** Pseudo-blueprint that owns the instances of services. It is not a valid blueprint name. */
 export const SERVICE_OWNER = '(platform)'
 

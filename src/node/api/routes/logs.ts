@@ -10,7 +10,7 @@ import { HEARTBEAT_MS, JSON_LINES_HEADERS, jsonLine } from '../../http/json.ts'
 import { type ApiRefusal, notFound } from '../api-refusal.ts'
 import { platformRefusal } from '../platform-refusal.ts'
 import { type Route, rawRoute } from '../route.ts'
-import { isOnlyViewer, unknownBlueprint } from '../viewers.ts'
+import { unknownBlueprint } from '../viewers.ts'
 
 const LINES_DEFAULT = 100
 
@@ -18,12 +18,14 @@ const LINES_DEFAULT = 100
 const LINES_MAX = 10_000
 
 export function logRoutes(platform: Platform, authenticator: Authenticator): Route[] {
-  const { logs } = platform
   return [
     rawRoute(getBlueprintLog, async ({ params: { name }, query, exchange }) => {
       const { request, response, principal } = exchange
       // The processes of a service log under its name, as those of a blueprint do.
-      if (platform.state.records.services.has(name) && isOnlyViewer(principal, name)) {
+      const isAdministrator = principal.may('administer')
+      const logs = isAdministrator ? platform.logs : platform.logs.withoutServices()
+      const { services, blueprints } = platform.state.records
+      if (!isAdministrator && services.has(name) && !blueprints.has(name)) {
         const detail = `${name} is the name of a service, whose logs require an administrator`
         return platformRefusal({ kind: 'forbidden', detail })
       }
@@ -42,7 +44,7 @@ export function logRoutes(platform: Platform, authenticator: Authenticator): Rou
       response.write(notices.map(jsonLine).join(''))
       if (query.follow && request.method !== 'HEAD') {
         closeWhenUnauthorized(authenticator, exchange, (current) =>
-          isAllowed(current, 'view', { name }),
+          isAllowed(current, isAdministrator ? 'administer' : 'view', { name }),
         )
         await follow(response, platform, (signal) => logs.follow(owner, count, signal, sinceMs))
       }
