@@ -50,7 +50,7 @@ export class BlueprintStore {
     change: (
       found: BlueprintRecord | undefined,
     ) => Result<BlueprintRecord | undefined, PlatformRefusal>,
-    related?: (records: Records) => ControlChange,
+    related?: (records: Records, after: BlueprintRecord | undefined) => ControlChange,
   ): Promise<Result<RecordChange, PlatformRefusal>> {
     const { control, state, newRequestId } = this.#options
     const key = BLUEPRINTS + name
@@ -73,7 +73,7 @@ export class BlueprintStore {
       const pins = pinConditions(found?.record, after, read.value.secrets)
       if (!pins.ok) return pins
       preconditions.push(...pins.value)
-      const relatedChange = related?.(read.value)
+      const relatedChange = related?.(read.value, after)
       operations.push(...(relatedChange?.operations ?? []))
       preconditions.push(...(relatedChange?.preconditions ?? []))
       // The first blueprint creates the key from which instance tokens are derived.

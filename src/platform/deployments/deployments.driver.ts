@@ -18,22 +18,23 @@ import {
   encodeRecord,
   RETAINED,
   type Records,
-  versionsIn,
 } from '../state/records.ts'
 import type { TaskRecord } from '../state/task-record.ts'
 import { waitForFeature } from '../state/wait-for-feature.driver.ts'
 import { auditEventOf, putTask } from '../tasks/new-task.ts'
 import { awaitedTask, heldBackError } from '../tasks/rollout-gate.ts'
 import { BlueprintStore } from './blueprint-store.driver.ts'
-import { isEquivalent, withoutCanary, withVersion } from './canary.ts'
+import { withoutCanary, withVersion } from './canary.ts'
 import { type Author, unknownSecrets } from './checks.ts'
 import type { PastVersion, PlatformHistory } from './history.driver.ts'
+import { defaultRollbackTarget, expiredVersions, historyEntryOf } from './history-rules.ts'
 import { javaContextOf, withAvailableJava } from './java-versions.ts'
 import { KeptJars } from './kept-jars.driver.ts'
 import { type DeploymentPlan, planDeployment } from './plan.driver.ts'
 import { CANNOT_BE_APPLIED, Preflight, type PreflightOptions } from './preflight.driver.ts'
 import { releaseTokenViolation } from './release-token.ts'
 import { withCurrentSecrets } from './secret-versions.ts'
+import { addedVersion, type Submission, withSubmission } from './submission.ts'
 
 export type DeploymentsOptions = PreflightOptions & {
   readonly control: ControlStore
@@ -50,7 +51,13 @@ export type DeploymentsOptions = PreflightOptions & {
 
 type ApplyOptions = { readonly isDryRun?: boolean; readonly percent?: number | undefined }
 
-export type Applied = Deployment & DeploymentPlan
+export type Applied = Deployment &
+  DeploymentPlan & {
+    /** Set if the apply has added no revision, because it equals the current one. */
+    readonly isUnchanged?: true | undefined
+    /** The id of the task that the apply has created. */
+    readonly startedTask?: string | undefined
+  }
 
 export type RolledBack = Deployment & { readonly notes?: readonly string[] }
 
@@ -110,19 +117,21 @@ export class Deployments {
       await release()
       return ok({ ...deployment, ...plan })
     }
-    const written = await this.#commit(deployment, text, author, percent, task)
-    if (written.ok) {
-      const action = percent === undefined ? 'apply' : `apply as a canary with ${percent}%`
-      await this.#audit(action, written.value, author)
-      if (task) await this.#options.audit.record(auditEventOf('run-task', task, author))
+    const written = await this.#commit({ action: 'apply', deployment, text, author, percent }, task)
+    if (!written.ok) {
+      // Keep the jar references if the record may have been written.
+      if (written.error.kind !== 'outcome-unknown') await release()
+      return written
     }
-    // Keep the jar references if the record was or may have been written. If only the canary's
-    // share changed, the record still uses its earlier references.
-    const mayUseJars = written.ok
-      ? written.value.slices === slices
-      : written.error.kind === 'outcome-unknown'
-    if (!mayUseJars) await release()
-    return written.ok ? ok({ ...written.value, ...plan }) : written
+    const { version, isAdded } = written.value
+    const action = percent === undefined ? 'apply' : `apply as a canary with ${percent}%`
+    await this.#audit(action, version, author)
+    if (!isAdded) {
+      await release()
+      return ok({ ...version, ...plan, isUnchanged: percent === undefined || undefined })
+    }
+    if (task) await this.#options.audit.record(auditEventOf('run-task', task, author))
+    return ok({ ...version, ...plan, startedTask: task?.id })
   }
 
   /** Makes the canary the desired version. */
@@ -134,7 +143,7 @@ export class Deployments {
         return err({ kind: 'conflict', detail: `${name} has no canary`, next })
       }
       const { version } = found.canary
-      const violation = releaseTokenViolation(version, author, found.desired)
+      const violation = releaseTokenViolation(version, author, found.desired, 'promote')
       if (violation !== undefined) return err({ kind: 'forbidden', detail: violation })
       return withVersion(found, version, undefined)
     })
@@ -145,9 +154,8 @@ export class Deployments {
   }
 
   /**
-   * Cancels the canary if there is one and no `revision` is given. Otherwise reapplies `revision`.
-   * The default is the latest earlier version that differs from the current version, did not fail,
-   * and is not held back by its `[before_rollout]` task.
+   * Cancels the canary if there is one and no `revision` is given. Otherwise reapplies `revision`,
+   * or the `defaultRollbackTarget`.
    */
   async rollback(
     name: string,
@@ -163,17 +171,10 @@ export class Deployments {
       return this.#cancelCanary(name, author)
     const versionHistory = await history.versions(name)
     if (!versionHistory.ok) return err(unavailable(versionHistory.error.reason))
-    const failed = new Set(current.failed)
     const { tasks } = read.value
-    const isDefaultTarget = (version: PastVersion) => {
-      const isEarlier = version.revision < current.desired.revision
-      if (!isEarlier || failed.has(version.revision)) return false
-      const isWaitingForTask = awaitedTask(version, tasks) !== undefined
-      return !isWaitingForTask && !isEquivalent(version, current.desired)
-    }
     const past =
       revision === undefined
-        ? versionHistory.value.findLast(isDefaultTarget)
+        ? defaultRollbackTarget(versionHistory.value, current, tasks)
         : versionHistory.value.find((version) => version.revision === revision)
     if (past === undefined) {
       const available = versionHistory.value.map((version) => version.revision).join(', ')
@@ -205,7 +206,7 @@ export class Deployments {
     await statusReports.ask()
     const { records } = state
     const javaContext = javaContextOf(past.name, records, statusReports.hosts())
-    const { text, ...deployment } = past
+    const { text, lastHealthyRevision: _, ...deployment } = past
     const notes = new Set(directoryNotes(past, records))
     const slices: DeployedSlice[] = []
     const release = () => this.#keptJars.release(slices)
@@ -235,13 +236,14 @@ export class Deployments {
       }
     }
     const reapplied = { ...deployment, slices, appliedMs: Date.now(), by: author.by }
-    const written = await this.#commit(reapplied, text, author)
+    const written = await this.#commit({ action: 'rollback', deployment: reapplied, text, author })
     if (!written.ok) {
       if (written.error.kind !== 'outcome-unknown') await release()
       return written
     }
-    await this.#audit('rollback', written.value, author, `to revision ${past.revision}`)
-    return ok({ ...written.value, notes: [...notes] })
+    const { version } = written.value
+    await this.#audit('rollback', version, author, `to revision ${past.revision}`)
+    return ok({ ...version, notes: [...notes] })
   }
 
   /**
@@ -318,7 +320,7 @@ export class Deployments {
   async #cancelCanary(name: string, author: Author): Promise<Result<Deployment, PlatformRefusal>> {
     const canceled = await this.#store.change(name, (found) => {
       if (found === undefined) return err(this.unknown(name))
-      const violation = releaseTokenViolation(found.desired, author, found.desired)
+      const violation = releaseTokenViolation(found.desired, author, found.desired, 'rollback')
       return violation === undefined
         ? ok(withoutCanary(found))
         : err({ kind: 'forbidden', detail: violation })
@@ -331,43 +333,37 @@ export class Deployments {
 
   /**
    * Writes the desired version or the canary as the next revision, and adds it to the history with
-   * its source text. Changing only the canary's share creates no revision.
+   * its source text. An unchanged apply, or a change of only the canary's share, adds no revision.
    */
   async #commit(
-    deployment: Omit<Deployment, 'revision'>,
-    text: string,
-    author: Author,
-    percent?: number,
+    submission: Submission,
     task?: TaskRecord,
-  ): Promise<Result<Deployment, PlatformRefusal>> {
-    const { history, report } = this.#options
-    const { name } = deployment
-    const versionHistory = await history.versions(name)
-    if (!versionHistory.ok) return err(unavailable(versionHistory.error.reason))
-    const change = (
-      found: BlueprintRecord | undefined,
-    ): Result<BlueprintRecord, PlatformRefusal> => {
-      const violation = releaseTokenViolation(deployment, author, found?.desired)
-      if (violation !== undefined) return err({ kind: 'forbidden', detail: violation })
-      const currentVersions = found === undefined ? [] : versionsIn(found)
-      const allVersions = [...currentVersions, ...versionHistory.value]
-      const revision = 1 + Math.max(0, ...allVersions.map((version) => version.revision))
-      return withVersion(found, { ...deployment, revision, historyRevision: revision }, percent)
-    }
-    const operations = task === undefined ? [] : [putTask(task)]
-    const written = await this.#store.change(name, change, () => ({
-      operations,
-      preconditions: [],
-    }))
+  ): Promise<Result<{ version: Deployment; isAdded: boolean }, PlatformRefusal>> {
+    const { history, state, report } = this.#options
+    const { name } = submission.deployment
+    const past = await history.versions(name)
+    if (!past.ok) return err(unavailable(past.error.reason))
+    const written = await this.#store.change(
+      name,
+      (found) =>
+        withSubmission(found, submission, { history: past.value, tasks: state.records.tasks }),
+      (_, after) => ({
+        operations: task && addedVersion(after, submission) ? [putTask(task)] : [],
+        preconditions: [],
+      }),
+    )
     if (!written.ok) return written
     const after = written.value.after as BlueprintRecord
-    const version = after.canary?.version ?? after.desired
-    const hasOnlyCanaryShareChanged = version.slices !== deployment.slices
-    if (hasOnlyCanaryShareChanged) return ok(version)
-    const isSaved = await history.keep({ ...version, text })
+    const version = addedVersion(after, submission)
+    if (version === undefined) {
+      return ok({ version: after.canary?.version ?? after.desired, isAdded: false })
+    }
+    const entry = historyEntryOf(version, submission.text, after)
+    const isSaved = await history.keep(entry)
     if (!isSaved) report('warn', HISTORY_WRITE_FAILED, { blueprint: name })
-    this.#inBackground(this.#pruneHistory(versionHistory.value, versionsIn(after)))
-    return ok(version)
+    const expired = expiredVersions([...past.value, entry], after, state.records.tasks)
+    this.#inBackground(this.#removeVersions(expired))
+    return ok({ version, isAdded: true })
   }
 
   /** Logs the failure of a history cleanup that nothing awaits. */
@@ -375,21 +371,6 @@ export class Deployments {
     work.catch((cause: Error) => {
       this.#options.report('warn', HISTORY_CLEANUP_FAILED, { reason: cause.message })
     })
-  }
-
-  /**
-   * Removes the oldest versions beyond `VERSIONS_KEPT`, except versions that are in use.
-   * `versionHistory` does not yet include the version that was just added.
-   */
-  async #pruneHistory(
-    versionHistory: readonly PastVersion[],
-    current: readonly Deployment[],
-  ): Promise<void> {
-    const versionCount = versionHistory.length + 1
-    const oldest = versionHistory.slice(0, Math.max(0, versionCount - VERSIONS_KEPT))
-    const used = new Set(current.flatMap(({ slices }) => slices.map(({ jar }) => jar.reference)))
-    const isInUse = ({ slices }: PastVersion) => slices.some(({ jar }) => used.has(jar.reference))
-    await this.#removeVersions(oldest.filter((version) => !isInUse(version)))
   }
 
   /** Removes versions from the history and releases their jars. */
@@ -423,6 +404,3 @@ const NO_REVISION = { revision: 0, appliedMs: 0, by: '', slices: [], requires: [
 const HISTORY_WRITE_FAILED =
   'a blueprint revision is missing from the history, so it is not available for rollback'
 const HISTORY_CLEANUP_FAILED = 'old versions of a blueprint could not be removed'
-
-/** Number of versions in the history. Each version retains its jars. */
-const VERSIONS_KEPT = 10

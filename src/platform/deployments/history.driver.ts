@@ -5,7 +5,11 @@ import { scanAll } from '../../base/scan.ts'
 import type { Deployment } from '../state/records.ts'
 
 /** An applied version of a blueprint, with its source text. */
-export type PastVersion = Deployment & { readonly text: string }
+export type PastVersion = Deployment & {
+  readonly text: string
+  /** The entry of the last healthy version when this one was applied. Absent up to 0.8.0. */
+  readonly lastHealthyRevision?: number | undefined
+}
 
 /**
  * The past versions of blueprints. They are stored in the map, since the control state has to stay

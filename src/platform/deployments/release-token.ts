@@ -1,12 +1,15 @@
 /** Decides which changes to a blueprint a `release` token may apply. */
 import { isDeepStrictEqual } from 'node:util'
+import { sha256Hex } from '../../base/hash.ts'
 import { type Blueprint, type Route, routeText, type SliceSpec } from '../blueprint/index.ts'
-import type { Deployment } from '../state/records.ts'
+import type { BlueprintRecord, Deployment } from '../state/records.ts'
 import { type Author, secretsIn } from './checks.ts'
 
 /** Who may change a field. */
 type Rule<Owner> =
   | 'free'
+  /** An apply must have the value that an administrator last applied. */
+  | 'approved'
   /** Every change needs an administrator. The text names the setting in the error. */
   | { readonly fixed: string }
   /** Lists what the field gives access to. Adding to that list needs an administrator. */
@@ -25,7 +28,7 @@ export const BLUEPRINT_RULES: Rules<Blueprint> = {
   requires: { reaches: ({ requires }) => requires.map(({ service }) => service) },
   routes: { reaches: ({ routes }) => routes.map(describeRoute) },
   minHealthyMs: 'free',
-  beforeRollout: { fixed: 'the [before_rollout] section' },
+  beforeRollout: 'approved',
   caches: { fixed: 'the [caches] section' },
   services: { fixed: 'the [services] section' },
 }
@@ -60,12 +63,13 @@ export const SLICE_RULES: Rules<SliceSpec> = {
 
 /**
  * Returns the reason why a `release` token may not make this change, or undefined if the change is
- * allowed.
+ * allowed. Rollbacks and promotions run no task, so their `[before_rollout]` does not matter.
  */
 export function releaseTokenViolation(
   blueprint: Blueprint,
   { by, releases }: Author,
   current: Deployment | undefined,
+  action: 'apply' | 'rollback' | 'promote' = 'apply',
 ): string | undefined {
   if (releases === undefined) return undefined
   const { name, slices } = blueprint
@@ -73,11 +77,49 @@ export function releaseTokenViolation(
     return `the token '${by}' can only update the blueprint ${releases}, not ${name}`
   if (current === undefined)
     return `${name} is a new blueprint: an administrator has to apply it first`
+  if (action === 'apply' && taskDigestOf(blueprint) !== approvedTaskOf(current)) {
+    return `the token cannot change the [before_rollout] section of ${name} from the one that an administrator last applied: an administrator must apply this change`
+  }
   const [change] = [
     ...forbiddenChanges(BLUEPRINT_RULES, blueprint, [current]),
     ...slices.flatMap((slice) => forbiddenChanges(SLICE_RULES, slice, current.slices)),
   ]
   return change && `the token cannot ${change}: an administrator must apply this change`
+}
+
+/** Returns the digest of the only `[before_rollout]` that a `release` token may apply. */
+export function approvedTaskOf(current: Deployment): string {
+  return current.approvedTask ?? taskDigestOf(current)
+}
+
+/** Returns a digest of `[before_rollout]` that does not depend on the order of its keys. */
+export function taskDigestOf({ beforeRollout }: Pick<Blueprint, 'beforeRollout'>): string {
+  const keys = Object.keys({ ...beforeRollout, ...beforeRollout?.env }).sort()
+  return sha256Hex(JSON.stringify(beforeRollout ?? null, keys))
+}
+
+/**
+ * Records what an administrator has approved: the task, and the revision that was just written if
+ * `author` is one.
+ */
+export function withApprovals(
+  record: BlueprintRecord,
+  approvedTask: string,
+  author: Author,
+): BlueprintRecord {
+  const { desired, good, canary } = record
+  const { revision } = canary?.version ?? desired
+  const mark = (version: Deployment): Deployment => {
+    const isApproved = author.releases === undefined && version.revision === revision
+    const isByReleaseToken = isApproved ? undefined : version.isByReleaseToken
+    return { ...version, approvedTask, isByReleaseToken }
+  }
+  return {
+    ...record,
+    desired: mark(desired),
+    good: good && mark(good),
+    canary: canary && { ...canary, version: mark(canary.version) },
+  }
 }
 
 /**
@@ -92,7 +134,7 @@ function forbiddenChanges<Owner extends { readonly name: string }>(
   const previous = current.find(({ name }) => name === next.name)
   return (Object.keys(rules) as (keyof Owner)[]).flatMap((field) => {
     const rule: Rule<Owner> = rules[field]
-    if (rule === 'free') return []
+    if (rule === 'free' || rule === 'approved') return []
     if ('fixed' in rule) {
       const isSame = isDeepStrictEqual(asStored(next[field]), asStored(previous?.[field]))
       return isSame ? [] : `change ${rule.fixed} of ${next.name}`

@@ -92,6 +92,15 @@ export type Deployment = Omit<Blueprint, 'slices'> & {
   readonly nameRanks?: readonly { readonly name: string; readonly rank: number }[] | undefined
   /** The task that must succeed before this revision's instances start. */
   readonly taskId?: string | undefined
+  /** SHA-256 of the blueprint's text. Absent if it was applied by 0.8.0 or older. */
+  readonly textDigest?: string | undefined
+  /** Set if only a `release` token has applied this revision. Never set by 0.8.0 or older. */
+  readonly isByReleaseToken?: true | undefined
+  /**
+   * Digest of the `[before_rollout]` that an administrator last applied. All versions of a record
+   * carry it, since older nodes drop unknown fields of the record itself.
+   */
+  readonly approvedTask?: string | undefined
   readonly appliedMs: number
   readonly by: string
 }
@@ -245,7 +254,14 @@ export type ServiceFailure = {
 }
 
 /** The routes registered by the instances of one build. */
-export type RoutesRecord = { readonly routes: readonly RegisteredRoute[] }
+export type RoutesRecord = {
+  readonly routes: readonly RegisteredRoute[]
+  /**
+   * Keys of routes that the build may register although they take another blueprint's requests,
+   * because it or its predecessor has had them.
+   */
+  readonly held?: readonly string[] | undefined
+}
 
 export type SecretRecord = {
   readonly value: string

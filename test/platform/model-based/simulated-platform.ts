@@ -87,16 +87,16 @@ export class SimulatedPlatform {
     return (await this.applyFile(blueprintOf(release), percent)).revision
   }
 
-  applyFile(text, percent) {
-    return this.#deploy((it) => it.apply(Buffer.from(text), AUTHOR, { percent }))
+  applyFile(text, percent, author = AUTHOR) {
+    return this.#deploy((it) => it.apply(Buffer.from(text), author, { percent }))
   }
 
-  promote() {
-    return this.#deploy((it) => it.promote('shop', AUTHOR))
+  promote(author = AUTHOR) {
+    return this.#deploy((it) => it.promote('shop', author))
   }
 
-  rollBack(revision) {
-    return this.#deploy((it) => it.rollback('shop', revision, AUTHOR))
+  rollBack(revision, author = AUTHOR) {
+    return this.#deploy((it) => it.rollback('shop', revision, author))
   }
 
   scale(slice, instances) {

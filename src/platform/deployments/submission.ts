@@ -1,0 +1,91 @@
+/** Decides how an apply or a rollback changes a blueprint's record. */
+import { isDeepStrictEqual } from 'node:util'
+import { sha256Hex } from '../../base/hash.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import type { PlatformRefusal } from '../refusal.ts'
+import {
+  type BlueprintRecord,
+  type Deployment,
+  type Records,
+  versionsIn,
+} from '../state/records.ts'
+import { isFinished } from '../state/task-record.ts'
+import { awaitedTask } from '../tasks/rollout-gate.ts'
+import { isEquivalent, withVersion } from './canary.ts'
+import type { Author } from './checks.ts'
+import type { PastVersion } from './history.driver.ts'
+import {
+  approvedTaskOf,
+  releaseTokenViolation,
+  taskDigestOf,
+  withApprovals,
+} from './release-token.ts'
+
+/** A version that is to become the desired version or, with `percent`, the canary. */
+export type Submission = {
+  readonly action: 'apply' | 'rollback'
+  readonly deployment: Deployment
+  readonly text: string
+  readonly author: Author
+  readonly percent?: number | undefined
+}
+
+type Past = { readonly history: readonly PastVersion[]; readonly tasks: Records['tasks'] }
+
+/** Returns the record with the submission as its next revision, unless nothing has changed. */
+export function withSubmission(
+  record: BlueprintRecord | undefined,
+  submission: Submission,
+  past: Past,
+): Result<BlueprintRecord, PlatformRefusal> {
+  const { action, deployment, text, author, percent } = submission
+  const violation = releaseTokenViolation(deployment, author, record?.desired, action)
+  if (violation !== undefined) return err({ kind: 'forbidden', detail: violation })
+  const approvedTask =
+    record && action === 'rollback' ? approvedTaskOf(record.desired) : taskDigestOf(deployment)
+  if (record && isUnchanged(record, submission, past)) {
+    return ok(withApprovals(record, approvedTask, author))
+  }
+  const versions = record === undefined ? past.history : [...versionsIn(record), ...past.history]
+  const revision = 1 + Math.max(0, ...versions.map((version) => version.revision))
+  const version: Deployment = {
+    ...deployment,
+    revision,
+    historyRevision: revision,
+    textDigest: sha256Hex(text),
+    isByReleaseToken: author.releases !== undefined || undefined,
+  }
+  const changed = withVersion(record, version, percent)
+  return changed.ok ? ok(withApprovals(changed.value, approvedTask, author)) : changed
+}
+
+/** Returns the submission's revision, or undefined if `record` has kept its earlier revisions. */
+export function addedVersion(
+  record: BlueprintRecord | undefined,
+  { deployment }: Submission,
+): Deployment | undefined {
+  return record && versionsIn(record).find(({ slices }) => slices === deployment.slices)
+}
+
+/** Reports whether an apply asks for what already runs, or is being rolled out. */
+function isUnchanged(
+  { desired, canary, failure }: BlueprintRecord,
+  { action, deployment, text, percent }: Submission,
+  { history, tasks }: Past,
+): boolean {
+  if (action !== 'apply' || percent !== undefined || canary !== undefined) return false
+  const task = awaitedTask(desired, tasks)
+  const hasFailed = failure !== undefined || (task !== undefined && isFinished(task))
+  if (hasFailed || !hasText(desired, text, history)) return false
+  // Equivalence covers the jars, but ignores manual scaling.
+  const stateOf = ({ slices }: Deployment) => slices.map((it) => [it.instances, it.secretVersions])
+  return (
+    isEquivalent(desired, deployment) && isDeepStrictEqual(stateOf(desired), stateOf(deployment))
+  )
+}
+
+/** Prefers the digest, since a concurrent apply may not have written its history entry yet. */
+function hasText(version: Deployment, text: string, history: readonly PastVersion[]): boolean {
+  if (version.textDigest !== undefined) return version.textDigest === sha256Hex(text)
+  return history.some((it) => it.revision === version.historyRevision && it.text === text)
+}
