@@ -1,5 +1,5 @@
 import type { RequestId } from '../../base/ids.ts'
-import type { ControlStore } from '../../base/port.ts'
+import type { ControlOperation, ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { Semaphore } from '../../base/semaphore.ts'
@@ -17,19 +17,18 @@ import {
 import type { PlatformState } from '../state/state.driver.ts'
 import { waitForFeature } from '../state/wait-for-feature.driver.ts'
 import { conflictingRoute, describeRouteConflict, mayRun, reservedRoutes } from './owned-routes.ts'
+import {
+  type Registrar,
+  registrarKey,
+  routesRecordOf,
+  takeoverViolation,
+} from './takeover-rules.ts'
 
 export type RouteRegistryOptions = {
   readonly control: ControlStore
   readonly state: PlatformState
   readonly newRequestId: () => RequestId
   readonly isKnownByAll: (feature: 'routes') => boolean
-}
-
-/** The build that registers routes. All its instances have the same routes. */
-export type Registrar = {
-  readonly blueprint: string
-  readonly slice: string
-  readonly build: string
 }
 
 /** Stores the routes that instances register in the control state. */
@@ -44,7 +43,8 @@ export class RouteRegistry {
 
   /**
    * Replaces a build's routes with `input`, and resolves when the change is committed. Fails if
-   * `input` is not a valid route list, or if another slice owns one of the routes.
+   * `input` is not a valid route list, another slice owns one of the routes, or a route may not
+   * take another blueprint's requests.
    */
   async register(registrar: Registrar, input: unknown): Promise<Result<void, PlatformRefusal>> {
     const isSupported = await waitForFeature(() => this.#options.isKnownByAll('routes'))
@@ -53,12 +53,12 @@ export class RouteRegistry {
     return result ?? err(BUSY)
   }
 
-  /** Deletes the routes of builds that can no longer run. */
+  /** Deletes the routes of builds that can no longer run. Their successors may still register them. */
   async tidy(): Promise<void> {
     const { control, state, newRequestId } = this.#options
     const { records } = state
-    for (const [name, { revision }] of records.routes) {
-      const [blueprint = '', , build = ''] = name.split('/')
+    for (const [name, { record, revision }] of records.routes) {
+      const [blueprint = '', slice = '', build = ''] = name.split('/')
       if (mayRun(records, blueprint, build)) continue
       const key = ROUTES + name
       const preconditions = [
@@ -68,17 +68,27 @@ export class RouteRegistry {
         unchanged(BLUEPRINTS + blueprint, records.blueprints.get(blueprint)?.revision),
         unchanged(ASSIGNMENTS + blueprint, records.assignments.get(blueprint)?.revision),
       ]
-      const requestId = newRequestId()
-      await control.write([{ kind: 'delete', key }], { preconditions, requestId })
+      const operations: ControlOperation[] = [{ kind: 'delete', key }]
+      const slices = records.blueprints.get(blueprint)?.record.desired.slices
+      const successor = slices?.find((it) => it.name === slice)
+      if (successor !== undefined) {
+        const heir = { blueprint, slice, build: successor.build }
+        const existing = records.routes.get(registrarKey(heir))
+        const next = routesRecordOf(heir, existing?.record.routes ?? [], record.routes, records)
+        if (next.held !== undefined) {
+          const heirKey = ROUTES + registrarKey(heir)
+          operations.push({ kind: 'put', key: heirKey, value: encodeRecord(next) })
+          preconditions.push(unchanged(heirKey, existing?.revision))
+        }
+      }
+      await control.write(operations, { preconditions, requestId: newRequestId() })
     }
   }
 
-  async #replace(
-    { blueprint, slice, build }: Registrar,
-    input: unknown,
-  ): Promise<Result<void, PlatformRefusal>> {
+  async #replace(registrar: Registrar, input: unknown): Promise<Result<void, PlatformRefusal>> {
     const { control, state, newRequestId } = this.#options
-    const name = `${blueprint}/${slice}/${build}`
+    const { blueprint, slice, build } = registrar
+    const name = registrarKey(registrar)
     const key = ROUTES + name
     return retryOnConflict(err(BUSY), async () => {
       const read = await state.read()
@@ -93,9 +103,8 @@ export class RouteRegistry {
       const parsed = registeredRoutes(input, routeHost)
       if (!parsed.ok) return err({ kind: 'invalid', detail: parsed.error })
       const routes = parsed.value
-      const value = encodeRecord({ routes })
-      const existingValue = encodeRecord(existing?.record ?? { routes: [] })
-      if (existingValue === value) return ok(undefined)
+      const former = existing?.record.routes ?? []
+      if (JSON.stringify(former) === JSON.stringify(routes)) return ok(undefined)
       const owned = reservedRoutes(blueprint, build, records)
       for (const route of routes) {
         const conflict = conflictingRoute(route, { blueprint, slice }, owned)
@@ -103,6 +112,9 @@ export class RouteRegistry {
         const next = `aether blueprint status ${shellWord(conflict.blueprint)}`
         return err({ kind: 'conflict', detail: describeRouteConflict(conflict), next })
       }
+      const violation = takeoverViolation(registrar, routes, records)
+      if (violation !== undefined) return err({ kind: 'conflict', detail: violation })
+      const value = encodeRecord(routesRecordOf(registrar, routes, former, records))
       const written = await control.write(
         [
           { kind: 'put', key, value },

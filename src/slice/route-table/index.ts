@@ -1,3 +1,4 @@
+export { encodePath } from './path-finder.ts'
 export * from './request-target.ts'
 export * from './route-finder.ts'
 export * from './route-table.ts'

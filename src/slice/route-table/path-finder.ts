@@ -24,8 +24,7 @@ export class PathFinder {
 
   constructor(routes: readonly Route[]) {
     for (const route of routes) {
-      // Percent-encode the path as clients do.
-      const path = route.path.replace(/[^\x21-\x7e]+/g, encodeURIComponent)
+      const path = encodePath(route.path)
       if (path.includes('/{')) {
         this.#addTemplate(path, route)
         continue
@@ -79,6 +78,11 @@ export class PathFinder {
     }
     branch.routes = [...branch.routes, route]
   }
+}
+
+/** Percent-encodes a route's path as clients do. */
+export function encodePath(path: string): string {
+  return path.replace(/[^\x21-\x7e]+/g, encodeURIComponent)
 }
 
 function newBranch(): Branch {

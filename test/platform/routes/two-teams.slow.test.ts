@@ -1,0 +1,140 @@
+/** What billing's release token can do to the requests of the shop. */
+import { expect, test } from 'vitest'
+import { routeKey } from '../../../src/platform/blueprint/index.ts'
+import { rounds, seeds } from '../../support/fixture/seed.ts'
+import { Random } from '../../system/sim/random.ts'
+import { ADMIN, CI, twoTeams } from './two-teams.ts'
+
+const STEPS = 25
+const ORDER = { method: 'GET', path: '/api/orders/{id}' }
+
+function randomRoute(random) {
+  const isPrefix = random.chance(0.5)
+  const segments = Array.from({ length: random.int(0, 2) }, (_, at) =>
+    random.pick(isPrefix ? ['a', 'é'] : ['a', 'é', `{p${at}}`]),
+  )
+  return {
+    method: random.pick([undefined, undefined, 'GET', 'HEAD', 'POST']),
+    host: random.pick([undefined, undefined, undefined, 'a.b.test', '*.b.test', '*.test']),
+    path: `/${(isPrefix ? [...segments, '*'] : segments).join('/')}`,
+  }
+}
+
+/** A request of every kind that the random routes can tell apart. */
+const SEGMENTS = ['/a', '/%C3%A9', '/z']
+const PAIRS = SEGMENTS.flatMap((first) => SEGMENTS.map((second) => first + second))
+const PATHS = ['/', SEGMENTS, PAIRS, PAIRS.map((path) => `${path}/z`)].flat()
+const REQUESTS = ['GET', 'HEAD', 'POST', 'PUT'].flatMap((method) =>
+  ['a.b.test', 'z.b.test', 'z.test', 'z'].flatMap((host) => PATHS.map((it) => [method, it, host])),
+)
+
+/** Returns the requests that have left the shop, except from a `/*` without a host. */
+function lostRequests(before, after) {
+  return REQUESTS.filter((request) => {
+    const { blueprint, host, path } = before.find(...request)?.route ?? {}
+    if (blueprint !== 'shop' || (host === undefined && path === '/*')) return false
+    return after.find(...request)?.route.blueprint !== 'shop'
+  })
+}
+
+test.each(seeds(rounds(20, 400)))('seed %i: the shop keeps its requests', async (seed) => {
+  const random = new Random(seed).split('routes')
+  const { shop, billing, finder, routes } = await twoTeams()
+  const draw = (max) => Array.from({ length: random.int(1, max) }, () => randomRoute(random))
+  for (const team of [shop, billing]) {
+    await team.apply(ADMIN)
+    await team.apply(ADMIN, draw(3))
+    await team.register(...draw(2))
+    await team.finishRollout()
+  }
+  const own = (source) =>
+    routes().filter((it) => it.blueprint === 'billing' && it.source === source)
+  expect((await billing.apply(CI, own('blueprint'))).error).toBeUndefined()
+  const existing = new Set(own('registered').map(routeKey))
+
+  async function registerOne() {
+    const route = randomRoute(random)
+    const isDuplicate = routes().some((it) => routeKey(it) === routeKey(route))
+    const isHarmless = lostRequests(finder(), finder(route)).length === 0
+    const { error } = await billing.register(route)
+    if (isHarmless && !isDuplicate) expect(error, routeKey(route)).toBeUndefined()
+  }
+
+  const actions = [
+    registerOne,
+    registerOne,
+    () => billing.register(...draw(3)),
+    () => billing.apply(CI, own('blueprint').slice(random.int(0, 1)), random.pick([undefined, 50])),
+    () => billing.apply(CI, draw(1)),
+    () => random.pick([billing.rollBack, billing.promote])(CI),
+    () => billing.finishRollout(),
+  ]
+  for (let step = 0; step < STEPS; step++) {
+    const before = finder()
+    await random.pick(actions)()
+    const after = finder()
+    const isNew = (request) => !existing.has(routeKey(after.find(...request).route))
+    expect(lostRequests(before, after).filter(isNew).slice(0, 3), `step ${step}`).toEqual([])
+    for (const route of own('registered')) existing.add(routeKey(route))
+  }
+})
+
+async function billingBeside(path) {
+  const { shop, billing, warnings } = await twoTeams()
+  await shop.apply(ADMIN, [{ path }])
+  await billing.apply(ADMIN)
+  await billing.finishRollout()
+  return { ...billing, warnings }
+}
+
+test('the error names the other route, until an administrator applies the same file', async () => {
+  const billing = await billingBeside('/api/*')
+  await billing.apply(CI)
+  expect((await billing.register(ORDER)).error).toMatchObject({
+    kind: 'conflict',
+    detail: expect.stringContaining('/api/* of the blueprint "shop"'),
+  })
+  await billing.applyAgain(ADMIN)
+  await billing.applyAgain(CI)
+  expect((await billing.register(ORDER)).error).toBeUndefined()
+})
+
+test.each([
+  ['/*', CI],
+  ['/api/*', ADMIN],
+])('taking requests from %s as %j only warns', async (path, author) => {
+  const billing = await billingBeside(path)
+  await billing.apply(author)
+  await billing.register(ORDER)
+  expect(billing.warnings()).toEqual([
+    `GET:/api/orders/{id} takes requests from ${path} of the blueprint "shop"`,
+  ])
+})
+
+test.each([
+  ['/é', '/%C3%A9'],
+  ['/api/*', '/api//*'],
+  ['/api/*', '/api/'],
+])('%s does not lose requests to %s', async (served, path) => {
+  const billing = await billingBeside(served)
+  await billing.apply(CI)
+  expect((await billing.register({ path })).error?.kind).toBe('conflict')
+})
+
+test('a registration stays in later releases, until a release does without it', async () => {
+  const billing = await billingBeside('/api/*')
+  await billing.register(ORDER)
+  for (const isLate of [false, true, true, false]) {
+    await billing.apply(CI)
+    if (isLate) await billing.finishRollout()
+    expect((await billing.register(ORDER)).error).toBeUndefined()
+    await billing.finishRollout()
+    // A restarted instance registers its routes one by one.
+    await billing.register({ path: '/invoices' })
+    expect((await billing.register({ path: '/invoices' }, ORDER)).error).toBeUndefined()
+  }
+  await billing.apply(CI)
+  await billing.finishRollout()
+  await billing.apply(CI)
+  expect((await billing.register(ORDER)).error?.kind).toBe('conflict')
+})

@@ -1,0 +1,87 @@
+/** Blueprints that are applied and register routes, on a real control state without processes. */
+import { expect, onTestFinished } from 'vitest'
+import { ok } from '../../../src/base/result.ts'
+import { routeText } from '../../../src/platform/blueprint/index.ts'
+import { BlueprintStore } from '../../../src/platform/deployments/blueprint-store.driver.ts'
+import { Deployments } from '../../../src/platform/deployments/deployments.driver.ts'
+import { PlatformHistory } from '../../../src/platform/deployments/history.driver.ts'
+import { ownedRoutes } from '../../../src/platform/routes/owned-routes.ts'
+import { RouteRegistry } from '../../../src/platform/routes/route-registry.driver.ts'
+import { takeoverWarnings } from '../../../src/platform/routes/takeover-rules.ts'
+import { nextRecord } from '../../../src/platform/scheduler/rollback.ts'
+import { PlatformState } from '../../../src/platform/state/state.driver.ts'
+import { RouteFinder } from '../../../src/slice/route-table/index.ts'
+import { hostReplicated } from '../../cluster/control/replicated-host.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
+import { simulatedStores } from '../model-based/simulated-stores.ts'
+import { newRequestId } from '../virtual/platform.ts'
+
+export const ADMIN = { by: 'admin' }
+export const CI = { by: 'ci', releases: 'billing' }
+
+const directory = temporaryDirectory()
+const NO_REPORTS = { reports: [], ask() {}, hosts: () => [], nodes: () => [], instances: () => [] }
+
+export async function twoTeams() {
+  const host = hostReplicated(1)
+  onTestFinished(() => host.close())
+  const state = new PlatformState(host.tenant)
+  const parts = { control: host.tenant, state, newRequestId, isKnownByAll: () => true }
+  const registry = new RouteRegistry(parts)
+  const store = new BlueprintStore(parts)
+  let version = 0
+
+  async function team(name) {
+    const { publish, map, artifacts, blobs, jars } = simulatedStores(directory)
+    await publish('g:web:1')
+    const deployments = new Deployments({
+      ...parts,
+      artifacts,
+      blobs,
+      jars,
+      history: new PlatformHistory(map, newRequestId),
+      statusReports: NO_REPORTS,
+      services: { ensure: async () => ok(new Map()) },
+      audit: { record() {} },
+    })
+    let file: Buffer
+    return {
+      apply(author, routes = [], percent = undefined) {
+        const lines = new Set(routes.map((route) => `"${routeText(route)}" = "web"`))
+        file = Buffer.from(`[blueprint]
+          name = "${name}"
+          requires = ["http-routing"]
+          [slices."g:web:1"]
+          instances = 0
+          args = ["${++version}"]
+          [routing]
+          ${[...lines].join('\n')}`)
+        return deployments.apply(file, author, { percent })
+      },
+      applyAgain: (author) => deployments.apply(file, author),
+      rollBack: (author) => deployments.rollback(name, undefined, author),
+      promote: (author) => deployments.promote(name, author),
+      /** Registers routes as the latest revision. */
+      register(...routes) {
+        const { desired, canary } = state.records.blueprints.get(name).record
+        const [{ build }] = (canary?.version ?? desired).slices
+        return registry.register({ blueprint: name, slice: 'web', build }, { routes })
+      },
+      async finishRollout() {
+        const done = { progress: { kind: 'done' } }
+        const changed = await store.change(name, (it) => ok(nextRecord(it, done, []) ?? it))
+        expect(changed.error).toBeUndefined()
+        await registry.tidy()
+        await state.read()
+      },
+    }
+  }
+
+  return {
+    shop: await team('shop'),
+    billing: await team('billing'),
+    warnings: () => takeoverWarnings('billing', state.records),
+    routes: () => ownedRoutes(state.records),
+    finder: (...added) => new RouteFinder([...added, ...ownedRoutes(state.records)]),
+  }
+}
