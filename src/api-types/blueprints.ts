@@ -122,6 +122,8 @@ export const BlueprintStatus = z.extend(BlueprintSummary, {
   urls: Texts,
   /** Entries of `[routing]` that can be removed, because slices register the same routes. */
   superfluous: z.optional(Texts),
+  /** Registered routes that take requests from other blueprints. Absent for a viewer. */
+  routeWarnings: z.optional(Texts),
   instances: z.array(Instance),
   /** How long instances of the latest revision, which may be the canary, must stay healthy. */
   minHealthyMs: z.optional(z.number()),
@@ -202,6 +204,10 @@ export const AppliedRevision = z.extend(Revision, {
   settings: z.optional(z.record(z.string(), z.unknown())),
   /** The dependency coordinates of each thin slice in class path order, by slice name. */
   classPaths: z.optional(z.record(z.string(), Texts)),
+  /** Set if nothing has changed, so that `revision` is the existing revision. */
+  isUnchanged: z.optional(z.boolean()),
+  /** The id of the `[before_rollout]` task that this request has started. */
+  startedTask: z.optional(z.string()),
   /** Warnings. */
   notes: z.optional(Texts),
 })
@@ -264,14 +270,17 @@ export const deleteBlueprint = endpoint({
   right: 'administer',
   audit: { action: 'delete' },
   query: z.object({ data: BooleanParameter }),
-  response: Revision,
+  response: z.extend(Revision, {
+    /** With `data`, the logs, tokens and grants that remain. */
+    notes: z.optional(Texts),
+  }),
 })
 
 export const getBlueprintHistory = endpoint({
   method: 'GET',
   path: '/blueprints/{name}/history',
   summary: 'List the retained revisions',
-  right: 'administer',
+  right: 'release',
   response: z.object({
     versions: z.array(z.extend(Revision, { hasFailed: z.boolean(), text: z.string() })),
   }),

@@ -34,8 +34,8 @@ export function isAllowed(
     case 'view': {
       const { name } = params
       // If the path has no name, the handler filters its list.
-      if (name === undefined) return principal.may('administer') || views.length > 0
-      return views.includes(name) || isAllowed(principal, 'release', params)
+      const isViewer = name === undefined ? views.length > 0 : views.includes(name)
+      return isViewer || isAllowed(principal, 'release', params)
     }
     default:
       if (!right.startsWith(SERVICE)) return principal.may(right as Action)

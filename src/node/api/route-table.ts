@@ -73,7 +73,7 @@ export function routeTable(parts: ApiParts): Route[] {
     ...auditRoutes(parts.auditor),
     ...webhookRoutes(parts.auditor.webhooks),
     ...backupRoutes(parts),
-    ...requireBlueprints(blueprintRoutes(parts.platform), parts),
+    ...requireBlueprints(blueprintRoutes(parts.platform, parts.access), parts),
     ...requireBlueprints(logRoutes(parts.platform, parts.authenticator), parts),
     ...requireBlueprints(taskRoutes(parts.platform), parts),
     ...requireBlueprints(instanceMetricsRoutes(parts.platform, parts.members), parts),

@@ -8,7 +8,6 @@ import {
   getBlueprintHistory,
   listBlueprints,
   promoteCanary,
-  type Revision,
   restartBlueprint,
   rollBackBlueprint,
   type SliceChange,
@@ -74,6 +73,9 @@ export async function applyText(
   if (!applied.ok) return applied
   const { name, revision, slices, notes = [], changes = [], superfluous } = applied.value
   printNotes(notes, session)
+  if (applied.value.isUnchanged) {
+    printNotes([`nothing has changed, so ${name} stays at revision ${revision}`], session)
+  }
   const sliceSummary = plain(
     slices.map(({ artifact, instances }) => `${instances} × ${artifact}`).join(', '),
   )
@@ -198,16 +200,21 @@ export async function rollback(
   return ok({ data: { ...rollout.value, notes }, text: formatStatus(rollout.value) })
 }
 
-async function awaitRollout(applied: Result<Revision, Failure>, session: Session): CommandOutcome {
+async function awaitRollout(
+  applied: Result<AppliedRevision, Failure>,
+  session: Session,
+): CommandOutcome {
   if (!applied.ok) return applied
-  const rollout = await untilHealthy(applied.value.name, applied.value.revision, session)
+  const { name, revision, startedTask } = applied.value
+  const rollout = await untilHealthy(name, revision, session, { startedTask })
   return rollout.ok ? ok({ data: rollout.value, text: formatStatus(rollout.value) }) : rollout
 }
 
-export async function remove(name: string, withData: boolean, { server }: Session): CommandOutcome {
+export async function remove(name: string, withData: boolean, session: Session): CommandOutcome {
   const query = { data: withData || undefined }
-  const removed = await callApi(server, deleteBlueprint, { params: { name }, query })
+  const removed = await callApi(session.server, deleteBlueprint, { params: { name }, query })
   if (!removed.ok) return removed
+  printNotes(removed.value.notes ?? [], session)
   const wasAlreadyDeleted = removed.value.revision === 0
   const text = wasAlreadyDeleted
     ? `The data of ${name} is being deleted.`

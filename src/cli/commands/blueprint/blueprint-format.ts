@@ -39,6 +39,7 @@ export function formatStatus(status: BlueprintStatus): string {
   lines.push(...detachedText(status), ...scalingText(status))
   if (urls.length > 0) lines.push('', ...urls.map(plain))
   lines.push(...redundantRoutesText(status.superfluous))
+  for (const warning of status.routeWarnings ?? []) lines.push(plain(`warning: ${warning}`))
   if (canary !== undefined) {
     lines.push(
       '',

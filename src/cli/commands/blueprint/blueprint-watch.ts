@@ -17,21 +17,28 @@ export function fetchBlueprintStatus(
   return callApi(server, getBlueprint, { params: { name } })
 }
 
+type WaitOptions = {
+  /** The wait fails as soon as this returns false. */
+  readonly isAwaited?: () => boolean
+  /** The revision's new task, which may have finished before the first status arrives. */
+  readonly startedTask?: string | undefined
+}
+
 /**
  * Waits until `revision` of the blueprint is healthy, possibly as a canary, and reports each
  * instance's progress on stderr. If the rollout fails or stalls, the error contains the reason and
- * the last log lines. Also fails as soon as `isAwaited` returns false.
+ * the last log lines.
  */
 export async function untilHealthy(
   name: string,
   revision: number,
   session: Session,
-  isAwaited = () => true,
+  { isAwaited = () => true, startedTask }: WaitOptions = {},
 ): Promise<Result<BlueprintStatus, Failure>> {
   const printed = new Map<string, string>()
   let unavailableSinceMs: number | undefined
   const rollout = new RolloutWait(revision)
-  const printTaskOutput = taskOutputPrinter(session)
+  const printTaskOutput = taskOutputPrinter(session, startedTask)
   for (;;) {
     if (!isAwaited()) return err(refused(`stopped waiting for revision ${revision}`))
     const status = await fetchBlueprintStatus(name, session)
@@ -54,11 +61,15 @@ export async function untilHealthy(
 }
 
 /** Returns a function that prints the new output of the task that a rollout is waiting for. */
-function taskOutputPrinter({ server, json, environment: { stderr } }: Session) {
+function taskOutputPrinter(
+  { server, json, environment: { stderr } }: Session,
+  startedTask: string | undefined,
+) {
   const printers = new Map<string, TaskPrinter | 'finished'>()
-  return async ({ awaitedTask: task }: BlueprintStatus): Promise<void> => {
-    if (task !== undefined && !json && !printers.has(task.id)) {
-      printers.set(task.id, new TaskPrinter(task.id, server, { stdout: stderr, stderr }))
+  return async ({ awaitedTask }: BlueprintStatus): Promise<void> => {
+    for (const id of [startedTask, awaitedTask?.id]) {
+      if (id === undefined || json || printers.has(id)) continue
+      printers.set(id, new TaskPrinter(id, server, { stdout: stderr, stderr }))
     }
     for (const [id, printer] of printers) {
       if (printer === 'finished') continue

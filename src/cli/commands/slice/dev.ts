@@ -281,7 +281,7 @@ class DevLoop {
     if (!this.#isFollowingLog) void followLog(name, projects, this.#session, this.#abort.signal)
     this.#isFollowingLog = true
     const isLatest = () => this.#revision === revision && !this.#abort.signal.aborted
-    const status = await untilHealthy(name, revision, this.#session, isLatest)
+    const status = await untilHealthy(name, revision, this.#session, { isAwaited: isLatest })
     if (!isLatest()) return
     if (!status.ok) {
       // Omit the log lines, which `followLog` has already printed.

@@ -12,15 +12,17 @@ import {
   scaleBlueprint,
 } from '../../../api-types/blueprints.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import type { Author, PlatformRefusal } from '../../../platform/index.ts'
+import { type Author, type PlatformRefusal, takeoverWarnings } from '../../../platform/index.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
 import type { Exchange } from '../../../slice/index.ts'
+import type { AccessControl } from '../../access/access-control.ts'
 import { isAllowed } from '../../access/rights.ts'
 import type { ApiRefusal } from '../api-refusal.ts'
+import { leftoverNotes, serviceNameWarnings } from '../blueprint-notes.ts'
 import { fromPlatform, platformRefusal } from '../platform-refusal.ts'
 import { readBytes } from '../request.ts'
 import { type Route, route } from '../route.ts'
-import { unknownBlueprint, visibleTask } from '../viewers.ts'
+import { isOnlyViewer, unknownBlueprint, visibleTask } from '../viewers.ts'
 
 /**
  * Size limit of a blueprint file. It is enough for dozens of slices, and leaves room within the 64
@@ -38,8 +40,8 @@ const PROCESSING_INTERVAL_MS = 60_000
 const STATES_WITH_LOG: ReadonlySet<string> = new Set(['waiting', 'failed'])
 const EXCERPT_LINES = 10
 
-export function blueprintRoutes(platform: Platform): Route[] {
-  return [...readRoutes(platform), ...changeRoutes(platform), ...operationRoutes(platform)]
+export function blueprintRoutes(platform: Platform, access: AccessControl): Route[] {
+  return [...readRoutes(platform), ...changeRoutes(platform, access), ...operationRoutes(platform)]
 }
 
 function readRoutes(platform: Platform): Route[] {
@@ -73,8 +75,10 @@ function readRoutes(platform: Platform): Route[] {
         const { id, reason } = instance
         return { ...instance, log: await platform.logs.excerpt(id, EXCERPT_LINES, reason) }
       })
+      const { records } = platform.state
       return ok({
         ...found,
+        routeWarnings: isOnlyViewer(principal, name) ? undefined : takeoverWarnings(name, records),
         tasks: tasks?.map((task) => visibleTask(task, principal)),
         awaitedTask: awaitedTask && visibleTask(awaitedTask, principal),
         instances: await Promise.all(instances),
@@ -100,7 +104,7 @@ function readRoutes(platform: Platform): Route[] {
 }
 
 /** Returns the routes that change blueprints. `Deployments` audits them, with the revision. */
-function changeRoutes(platform: Platform): Route[] {
+function changeRoutes(platform: Platform, access: AccessControl): Route[] {
   const { deployments } = platform
   return [
     route(applyBlueprint, async ({ query, exchange }) => {
@@ -115,17 +119,31 @@ function changeRoutes(platform: Platform): Route[] {
         .apply(file.value, authorOf(exchange), { isDryRun, percent })
         .finally(() => clearInterval(keepAlive))
       if (!applied.ok) return fromPlatform(applied)
-      const { changes, superfluous, settings, classPaths } = applied.value
-      const notes = [...applied.value.notes, ...platform.statusReports.notes()]
+      const { changes, superfluous, settings, classPaths, isUnchanged, startedTask } = applied.value
+      const notes = [
+        ...applied.value.notes,
+        ...(await serviceNameWarnings(applied.value.name, platform)),
+        ...platform.statusReports.notes(),
+      ]
       if (isDryRun) exchange.response.statusCode = 200
-      return ok({ ...summaryOf(applied.value), changes, superfluous, settings, classPaths, notes })
+      return ok({
+        ...summaryOf(applied.value),
+        changes,
+        superfluous,
+        settings,
+        classPaths,
+        isUnchanged,
+        startedTask,
+        notes,
+      })
     }),
 
-    route(deleteBlueprint, async ({ params, query, exchange }) =>
-      toSummaryReply(
-        await deployments.delete(params.name, authorOf(exchange), query.data === true),
-      ),
-    ),
+    route(deleteBlueprint, async ({ params: { name }, query, exchange }) => {
+      const deleted = await deployments.delete(name, authorOf(exchange), query.data === true)
+      if (!deleted.ok) return fromPlatform(deleted)
+      const notes = query.data ? await leftoverNotes(name, access) : undefined
+      return ok({ ...summaryOf(deleted.value), notes })
+    }),
 
     route(promoteCanary, async ({ params, exchange }) =>
       toSummaryReply(await deployments.promote(params.name, authorOf(exchange))),

@@ -1,0 +1,93 @@
+/** What a pipeline's token sees and does through the command line, beside another team. */
+import { once } from 'node:events'
+import { cpSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { logDirectory, taskDirectory } from '../../../src/platform/runner/paths.disk.ts'
+import { openTeamNode } from '../../platform/open-team-node.ts'
+import { moduleJarOf } from '../../support/fixture/jar.ts'
+import { Actor } from './fixture.ts'
+
+const { admin, data, close } = await openTeamNode()
+afterAll(close)
+
+beforeAll(async () => {
+  const jar = await moduleJarOf(`process.exit(console.log('migrated'))`)
+  await admin.send('PUT', 'releases/g/web/1/web-1.jar', jar)
+  await apply(admin, 'other')
+})
+
+function apply(actor, name, more = '') {
+  const text = `[blueprint]\nname = "${name}"\n[slices."g:web:1"]\ninstances = 0\nmemory = "128MB"\n${more}`
+  writeFileSync(join(actor.home, 'blueprint.toml'), text)
+  return actor.run('blueprint apply blueprint.toml')
+}
+
+function pipelineOf(name) {
+  return admin.createToken(`${name}-ci --role release --blueprint ${name} --group g`)
+}
+
+test('it lists only its blueprint and history, and deploys only to its group', async () => {
+  await apply(admin, 'shop')
+  const ci = await pipelineOf('shop')
+  expect((await apply(ci, 'shop')).stderr).toContain('shop stays at revision 1')
+  expect((await ci.json('blueprint list')).blueprints).toMatchObject([{ name: 'shop' }])
+  expect((await ci.json('blueprint history shop')).versions).toMatchObject([{ revision: 1 }])
+  expect(await ci.status('/api/v1/blueprints/other/history')).toBe(403)
+  expect([await ci.deploy('g:lib:1'), await ci.deploy('other:lib:1')]).toEqual([201, 403])
+})
+
+test('equal applies at the same time share one revision and one task', async () => {
+  const actors = [1, 2, 3].map(() => new Actor(admin.url, admin.token))
+  const runs = await Promise.all(actors.map((it) => apply(it, 'race', '[before_rollout]')))
+  expect(runs.map(({ exitCode }) => exitCode)).toEqual([0, 0, 0])
+  expect(await admin.json('blueprint status race')).toMatchObject({ revision: 1, tasks: [{}] })
+})
+
+test('apply prints the output of a task that has finished before the first status', async () => {
+  const slowLink = createServer(async (request, response) => {
+    const { method, url } = request
+    const body = method === 'POST' ? await buffer(request) : undefined
+    const answer = await admin.send(method, url, body)
+    if (method === 'POST') {
+      const { tasks } = await admin.json('task list short')
+      await admin.ok(`task logs ${tasks[0].id}`)
+    }
+    response.writeHead(answer.status, Object.fromEntries(answer.headers)).end(answer.text)
+  })
+  await using _listening = slowLink.listen(0, '127.0.0.1')
+  await once(slowLink, 'listening')
+  const distant = admin.at(`http://127.0.0.1:${slowLink.address().port}`)
+  expect((await apply(distant, 'short', '[before_rollout]')).stderr).toContain('migrated')
+})
+
+test("an application with a service's name gets a warning, and only its own log", async () => {
+  const { stderr } = await apply(admin, 'messaging', '[before_rollout]')
+  expect(stderr).toContain('also the name of a service')
+  const [task] = (await admin.json('task list messaging')).tasks
+  const serviceIds = ['messaging.node-1', 'messaging.node-1.12345678']
+  for (const id of serviceIds) {
+    cpSync(logDirectory(taskDirectory(data), task.id), logDirectory(data, id), { recursive: true })
+  }
+  const ci = await pipelineOf('messaging')
+  const path = '/api/v1/blueprints/messaging/log'
+  for (const id of serviceIds) expect((await admin.get(path)).text).toContain(`"${id}"`)
+  expect((await ci.get(path)).text).toContain('migrated')
+  for (const query of ['', '?slice=node-1', '?instance=node-1.12345678']) {
+    expect((await ci.get(path + query)).text).not.toContain('messaging.node-1')
+  }
+})
+
+test('delete --data names what remains', async () => {
+  await apply(admin, 'gone')
+  await Promise.all(['gone', 'other'].map(pipelineOf))
+  await admin.ok('grant group:support view --blueprint gone')
+  await admin.ok('grant blueprint:gone read')
+  const { stderr } = await admin.run('blueprint delete gone --data')
+  for (const text of ['logs gone', 'token revoke gone-ci', 'group:support', 'blueprint:gone']) {
+    expect(stderr).toContain(text)
+  }
+  expect(stderr).not.toContain('other-ci')
+})
