@@ -19,7 +19,7 @@ import type {
   Written,
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { hasMetConflict, retryOnConflict } from '../../base/retry-on-conflict.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { DIRECTORY_SPACE, FILE_SPACE } from '../../base/stored-names.ts'
 import { compareWriteVersions, isSameVersion } from '../../base/write-version.ts'
 import type { VersionMark } from '../model/file-fact.ts'
@@ -270,7 +270,10 @@ export class ArtifactStore {
       { kind: 'put', sortKey, value, condition: 'absent' },
     ])
     if (written.ok) return ok(true)
-    return hasMetConflict(written.error) ? ok(false) : err(storeRefusal(written.error))
+    const { error } = written
+    // The caller's read settles an unknown outcome too, or reports the outage.
+    const mayExist = error.kind === 'conflict' || error.kind === 'outcome-unknown'
+    return mayExist ? ok(false) : err(storeRefusal(error))
   }
 
   /**
