@@ -157,7 +157,7 @@ function createPolicy(
 
 function createWrites(stores: Stores, { claims, policy, counter }: Rules) {
   const { store, tree, facts, locations, repositories, uploadBytesMax } = stores
-  const { hosting, audit, jobs } = stores
+  const { hosting, audit, jobs, sleep } = stores
   const quotas = new Quotas(stores)
   // The callback breaks a dependency cycle: `storage` needs `removal`, which needs `accounting`.
   const accounting = new Accounting(quotas, (proxy, change) => storage.add(proxy, change))
@@ -209,7 +209,7 @@ function createWrites(stores: Stores, { claims, policy, counter }: Rules) {
     pruneQueue,
     storage,
     trash: new Trash({ store, tree, repositories, hosting, admission }),
-    deployer: new Deployer({ store, tree, facts, uploadBytesMax, admission, pruneQueue }),
+    deployer: new Deployer({ store, tree, facts, uploadBytesMax, admission, pruneQueue, sleep }),
     cacheImport: new CacheImport({ store, repositories, policy, uploadBytesMax, admission }),
   }
 }

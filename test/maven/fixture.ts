@@ -12,6 +12,7 @@ import type { Metadata } from '../../src/maven/model/metadata/metadata.ts'
 import { decompress } from '../../src/maven/proxy/decompress.driver.ts'
 import type { HostedRepository } from '../../src/maven/repositories/repository.ts'
 import type { Precondition } from '../../src/maven/store/precondition.ts'
+import { POLL_MS } from '../../src/maven/write/deploy/replacement-wait.ts'
 import { clientActor } from '../../src/maven/write/entry-points.ts'
 import { newRemovalCause } from '../../src/maven/write/removal.ts'
 import { createPrincipal } from '../../src/slice/index.ts'
@@ -83,7 +84,8 @@ export async function openRepository(
       },
       {
         jobs: new Jobs({ clock: { nowMs: () => 0, after: () => ({ cancel() {} }) } }),
-        sleep,
+        // A replacement waits for its version to be quiet, which need not take real time.
+        sleep: async (ms) => (ms === POLL_MS ? undefined : sleep(ms)),
         decompress,
         ...runtime,
       },

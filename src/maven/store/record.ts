@@ -75,6 +75,11 @@ export type FileRecord = {
   readonly usedMs?: number
   /** Set if someone other than the publisher downloaded the file while it was still replaceable. */
   readonly isDownloaded?: true
+  /**
+   * Set if the file replaced that of an interrupted deploy. The version's files up to this time are
+   * leftovers of that deploy.
+   */
+  readonly leftoversUntilMs?: number
   /** Present if the file was imported with its history from another server. */
   readonly imported?: Imported
   /** Id of the multi-module publication that added the file. */

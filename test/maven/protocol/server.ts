@@ -1,5 +1,6 @@
 import { afterAll, beforeAll } from 'vitest'
 import { type Server, type ServerOptions, startServer } from '../../support/fixture/server.ts'
+import { FAST_QUIET } from '../fast-quiet.ts'
 import { Client } from './client.ts'
 
 /**
@@ -10,7 +11,8 @@ export function useServer(options: ServerOptions = {}): { server: Server; client
   const server = {} as Server
   const client = new Client(server)
   beforeAll(async () => {
-    Object.assign(server, await startServer(options))
+    const env = { NODE_OPTIONS: FAST_QUIET, ...options.env }
+    Object.assign(server, await startServer({ ...options, env }))
   })
   afterAll(async () => {
     client.close()

@@ -5,7 +5,8 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { hasMetConflict, retryOnConflict } from '../../../base/retry-on-conflict.ts'
 import { FILE_CONTENDED, type Refusal } from '../../model/refusal.ts'
 import { ADMITTED_OPERATIONS_MAX, type AdmittedWrite } from '../admission.ts'
-import type { FilePlan, PendingFile } from './pending-file.ts'
+import type { FilePlan, PendingFile, PlanAttempt } from './pending-file.ts'
+import { ReplacementWait } from './replacement-wait.ts'
 import type { DeployerParts, Stored } from './upload.ts'
 
 type Planned = Extract<FilePlan, { kind: 'write' }> & { readonly pending: PendingFile }
@@ -23,11 +24,12 @@ export async function commitFiles(
   if (first === undefined) return ok([])
   const { actor, repository, layout, writer } = first.request
   const results = new Map<PendingFile, Stored>()
+  const wait = new ReplacementWait(parts, first.request)
   let undecided: Refusal | undefined
   const admitted = await retryOnConflict(FILE_CONTENDED, async (conflicts) => {
     const remaining = files.filter((file) => !results.has(file))
     const isFirstAttempt = conflicts === 0
-    const planned = await planAll(remaining, isFirstAttempt, results)
+    const planned = await planAll(remaining, { isFirstAttempt, wait }, results)
     if (!planned.ok) return planned
     if (planned.value === 'build-taken') return 'conflict'
     const writes = batchesOf(planned.value).map((batch) =>
@@ -58,7 +60,7 @@ export async function commitFiles(
 /** Plans the write of each file. Files that need no write are added to `results`. */
 async function planAll(
   files: readonly PendingFile[],
-  isFirstAttempt: boolean,
+  attempt: PlanAttempt,
   results: Map<PendingFile, Stored>,
 ): Promise<Result<readonly Planned[] | 'build-taken', Refusal>> {
   const planned: Planned[] = []
@@ -66,7 +68,7 @@ async function planAll(
     // Files with a literal SNAPSHOT name join the build of the first file.
     const firstLayout = planned[0]?.file.layout
     const build = firstLayout?.kind === 'artifact' ? firstLayout.fileVersion : undefined
-    const plan = await pending.plan(isFirstAttempt, build)
+    const plan = await pending.plan(attempt, build)
     if (!plan.ok) return plan
     if (plan.value.kind === 'build-taken') return ok('build-taken')
     if (plan.value.kind === 'unchanged') results.set(pending, plan.value.stored)

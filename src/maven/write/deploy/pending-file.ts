@@ -1,7 +1,6 @@
 import type { Digest } from '../../../base/ids.ts'
 import type { MapOperation } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { isSameVersion } from '../../../base/write-version.ts'
 import { CHECKSUM_ALGORITHMS, type ChecksumAlgorithm } from '../../model/checksum.ts'
 import { artifactPath } from '../../model/coordinates.ts'
 import { type ArtifactPath, type OtherPath, parseLayout } from '../../model/layout.ts'
@@ -19,6 +18,7 @@ import type { ArtifactStore, StoredEarlySums, StoredFile } from '../../store/sto
 import type { NewFile } from '../admission.ts'
 import { importedFields } from './imported-fields.ts'
 import { checkReplacement, existsRefusal } from './replacement.ts'
+import { needsQuiet, type ReplacementWait } from './replacement-wait.ts'
 import type { Content } from './request-body.ts'
 import type { DeployerParts, Stored, UploadOf } from './upload.ts'
 import { readUploadedPom } from './uploaded-pom.ts'
@@ -44,6 +44,8 @@ export type FilePlan =
   /** A concurrent upload of the literal SNAPSHOT name has taken the same build number. */
   | { readonly kind: 'build-taken' }
 
+export type PlanAttempt = { readonly isFirstAttempt: boolean; readonly wait: ReplacementWait }
+
 /** The path under which a file is stored, and its time. */
 type Target = { readonly path: string; readonly timeMs: number }
 
@@ -54,6 +56,7 @@ type ObservedState = {
   readonly checks: readonly MapOperation[]
   readonly storedSums: StoredEarlySums
   readonly timeMs: number
+  readonly leftoversUntilMs: number | undefined
 }
 
 const NO_EARLY_SUMS: StoredEarlySums = { earlySums: {}, condition: 'absent' }
@@ -95,12 +98,10 @@ export class PendingFile {
   /**
    * Plans the write. Its operations are conditional on everything that was read, so the first
    * attempt can skip most reads and assume that nothing exists. A file with a literal SNAPSHOT name
-   * joins `build`, if that is given.
+   * joins `build`, if that is given. A replacement is planned again until its version is quiet.
    */
-  async plan(
-    isFirstAttempt: boolean,
-    build: string | undefined,
-  ): Promise<Result<FilePlan, Refusal>> {
+  async plan(attempt: PlanAttempt, build: string | undefined): Promise<Result<FilePlan, Refusal>> {
+    const { isFirstAttempt, wait } = attempt
     const { store } = this.#parts
     const { request, before, content } = this.#received
     const target = await this.#chooseTarget(build)
@@ -119,6 +120,13 @@ export class PendingFile {
     if (checks.value === 'unchanged') {
       return ok({ kind: 'unchanged', stored: { outcome: 'unchanged', path } })
     }
+    const mustBeLeftover = existing !== undefined && needsQuiet(request, existing.record)
+    const leftovers = mustBeLeftover ? await wait.findLeftovers(existing.record) : ok(undefined)
+    if (!leftovers.ok) return leftovers
+    if (leftovers.value === 'busy') {
+      const paused = await wait.pause()
+      return paused.ok ? this.plan(attempt, build) : paused
+    }
     const storedSums = isFirstAttempt
       ? ok(NO_EARLY_SUMS)
       : await store.earlySums(placeOf(request, request.path))
@@ -128,6 +136,7 @@ export class PendingFile {
       checks: checks.value,
       storedSums: storedSums.value,
       timeMs,
+      leftoversUntilMs: leftovers.value,
     })
   }
 
@@ -140,12 +149,13 @@ export class PendingFile {
     digest: Digest,
   ): Promise<Result<readonly MapOperation[] | 'unchanged', Refusal>> {
     if (existing === undefined) return ok([])
-    const { record, version } = existing
+    const { record } = existing
     if (isImmutable(this.request.layout) && !isQuarantined(record)) {
       if (record.sums.sha256 === digest) return ok('unchanged')
       // A file that appeared after this upload began is from a concurrent upload, which wins.
-      const { before } = this.#received
-      const existedBefore = before !== undefined && isSameVersion(version, before.version)
+      const before = this.#received.before?.record
+      const existedBefore =
+        before?.timeMs === record.timeMs && before.sums.sha256 === record.sums.sha256
       if (!existedBefore) return err(existsRefusal(this.request, 'concurrent-upload'))
     }
     const allowed = await checkReplacement(this.#parts, this.request, record)
@@ -156,7 +166,7 @@ export class PendingFile {
 
   async #planWrite(
     place: RecordKey,
-    { existing, checks, storedSums, timeMs }: ObservedState,
+    { existing, checks, storedSums, timeMs, leftoversUntilMs }: ObservedState,
   ): Promise<Result<FilePlan, Refusal>> {
     const { store } = this.#parts
     const { content, checksums } = this.#received
@@ -168,15 +178,19 @@ export class PendingFile {
     if (!checked.ok) return checked
     const isPathAssigned = place.path !== path
     const newHistory = existing === undefined ? history : undefined
+    // A replacement must not look like a leftover, even if this node's clock is behind.
+    const earliestMs =
+      leftoversUntilMs === undefined ? existing?.record.timeMs : leftoversUntilMs + 1
     const record: FileRecord = {
       sizeBytes: content.sizeBytes,
-      timeMs: existing === undefined ? timeMs : Math.max(store.nowMs(), existing.record.timeMs),
+      timeMs: earliestMs === undefined ? timeMs : Math.max(store.nowMs(), earliestMs),
       inline: content.source.kind === 'inline',
       sums: content.sums,
       ...checked.value,
       publisher: actor.name,
       ...(packaging.value === undefined ? {} : { packaging: packaging.value }),
       ...(isPathAssigned ? { assigned: true } : {}),
+      ...(leftoversUntilMs === undefined ? {} : { leftoversUntilMs }),
       ...(needsKind ? { kind } : {}),
       ...(content.reference === undefined ? {} : { reference: content.reference }),
       ...(newHistory === undefined ? {} : importedFields(newHistory, store.nowMs())),

@@ -2,7 +2,8 @@
  * Decides which stored files may be replaced. A release file is immutable once its version is
  * complete, which is when uploaded metadata lists it. Some clients send no metadata, so a version
  * is also complete once it is in use (`isInUse`), or no file has arrived for an hour. Until then
- * its publisher may upload rebuilt files, for example after an interrupted deploy.
+ * its publisher may upload rebuilt files, for example after an interrupted deploy. Such an upload
+ * first waits for other deploys of the version; see `replacement-wait.ts`.
  *
  * There are two exceptions. Staged files can always be replaced, and a file that is hidden because
  * of a checksum mismatch can be replaced by its publisher.
@@ -129,6 +130,7 @@ const REASON_CLAUSES = {
   'immutable-release': 'releases are immutable',
   'other-publisher': 'only its publisher may replace it',
   'concurrent-upload': 'the file was stored by a concurrent upload',
+  'busy-version': 'another deploy of this version is still running',
 }
 
 type Reason = keyof typeof REASON_CLAUSES
@@ -149,6 +151,10 @@ export function existsRefusal(
   if (reason === 'immutable-build') {
     const advice = 'Deploy the SNAPSHOT version again to get a new build number.'
     return { ...refusal('exists', `${problem} ${advice}`), summary: 'deploy it again' }
+  }
+  if (reason === 'busy-version') {
+    const advice = 'If that deploy fails, run this one again. Otherwise deploy a new version.'
+    return { ...refusal('exists', `${problem} ${advice}`), summary: REASON_CLAUSES[reason] }
   }
   const quotedTarget =
     layout.kind === 'artifact'

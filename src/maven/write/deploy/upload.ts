@@ -20,6 +20,7 @@ export type DeployerParts = {
   readonly tree: Tree
   readonly admission: Admission
   readonly pruneQueue: PruneQueue
+  readonly sleep: (ms: number) => Promise<void>
   /** The largest artifact accepted, in bytes. */
   readonly uploadBytesMax: number
 }
@@ -40,6 +41,8 @@ export type UploadRequest = {
   readonly sha256?: Digest
   /** The condition on the file that the upload replaces. */
   readonly precondition?: Precondition | undefined
+  /** Reports whether the client has stopped waiting for the response. */
+  readonly isAbandoned?: () => boolean
 }
 
 /** An upload that has passed all checks that do not need the body. */

@@ -3,6 +3,7 @@ import { Admin } from '../../../backup/fixture.ts'
 import { removeInBackground } from '../../../support/fixture/cleanup.ts'
 import { ClusterFixture } from '../../../support/fixture/cluster.ts'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
+import { FAST_QUIET } from '../../fast-quiet.ts'
 
 /** One real node or a cluster, whose nodes take turns to be asked. */
 export class Server {
@@ -107,7 +108,10 @@ export class Server {
   async #startEmpty(): Promise<string> {
     const ids = Array.from({ length: this.#nodeCount }, (_, at) => `n${at + 1}`)
     this.#directory = temporaryDirectory()
-    this.#cluster = await ClusterFixture.found(ids, { directory: this.#directory })
+    this.#cluster = await ClusterFixture.found(ids, {
+      directory: this.#directory,
+      nodeFlags: () => [FAST_QUIET],
+    })
     if (this.#nodeCount === 1) this.#nodes[0].runAlone()
     await this.#launch()
     await this.#cluster.authorize()
