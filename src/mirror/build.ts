@@ -13,6 +13,7 @@ import {
 } from '../build-tools/maven-options.ts'
 import { withEntry, withServer } from '../build-tools/maven-settings.ts'
 import {
+  addWrapperToken,
   type BuildCommand,
   createGradleHome,
   isGradleSetting,
@@ -21,6 +22,7 @@ import {
 import type { Failure } from '../client/failure.ts'
 import { gradleScript } from './gradle-script.ts'
 import { prepareSbtEnvironment } from './sbt.ts'
+import { downloadsGradleFrom } from './wrappers.ts'
 
 /** The repository through which a build resolves its dependencies while it is recorded. */
 export type RecordingTarget = {
@@ -70,6 +72,10 @@ export async function redirectBuild(
   const mavenFlags = [...settingsFlags, SKIP_CACHE, `-Dmaven.repo.local=${localRepository}`]
   const url = `${target.baseUrl}/repository/${target.repository}`
   const script = gradleScript(url, target.token)
+  const gradleVariables = await createGradleHome(directory, env, script, isGradleSetting)
+  if (await downloadsGradleFrom(target.baseUrl, program, cwd)) {
+    await addWrapperToken(directory, target.token)
+  }
   return ok({
     words: isMaven ? [program, ...mavenFlags, ...withoutOverriddenFlags(args)] : words,
     maven: isMaven
@@ -79,7 +85,7 @@ export async function redirectBuild(
     env: {
       ...env,
       ...(await prepareSbtEnvironment(env, { ...target, id: MIRROR_ID }, directory)),
-      GRADLE_USER_HOME: await createGradleHome(directory, env, script, isGradleSetting),
+      ...gradleVariables,
       // Maven 3.9 and later read this variable, which covers a Maven that is started by a script.
       MAVEN_ARGS: (isMaven ? environmentFlags : [...mavenFlags, ...environmentFlags]).join(' '),
     },

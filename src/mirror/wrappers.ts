@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises'
+import { readFile, realpath } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { parseProperties } from '../base/properties.ts'
 import { shellWord } from '../base/shell-word.ts'
@@ -34,6 +34,25 @@ export async function recordWrappers(
   const gradleNote = gradleUrl ? await recordGradle(gradleUrl, recorder) : undefined
   const notes = [mavenResult?.note, gradleNote].filter((note) => note !== undefined)
   return { hasMaven: mavenResult?.isRecorded === true, notes }
+}
+
+/**
+ * Reports whether `program` is a `gradlew` whose `distributionUrl` has the server's origin. The
+ * wrapper sends its password to any host. A script does not count, since it may run any wrapper.
+ */
+export async function downloadsGradleFrom(
+  serverUrl: string,
+  program: string,
+  cwd: string,
+): Promise<boolean> {
+  const name = basename(program)
+  const isFromPath = name === program && process.platform !== 'win32'
+  if (isFromPath || !/^gradlew(?:\.bat)?$/i.test(name)) return false
+  // The wrapper follows symbolic links to find its properties.
+  const script = await realpath(resolve(cwd, program)).catch(() => undefined)
+  if (script === undefined) return false
+  const properties = await readProperties(dirname(script), GRADLE_PROPERTIES)
+  return URL.parse(properties?.get('distributionUrl') ?? '')?.origin === new URL(serverUrl).origin
 }
 
 const MAVEN_PROPERTIES = '.mvn/wrapper/maven-wrapper.properties'

@@ -13,6 +13,7 @@ import { type Command, redirectBuild } from '../../../mirror/build.ts'
 import { recordBypassed } from '../../../mirror/bypassed.ts'
 import { recordSbtCache } from '../../../mirror/sbt.ts'
 import { recordWrappers } from '../../../mirror/wrappers.ts'
+import { warn } from '../../output/warn.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { fetchSites } from './export.ts'
 
@@ -22,8 +23,9 @@ export async function record(
   command: readonly string[],
   session: Session,
 ): CommandOutcome {
+  const onLeftover = (text: string) => warn(session, text)
   const outcome = await withRecording(site, session, (token) =>
-    inPrivateDirectory('aether-record-', (directory) =>
+    inPrivateDirectory('aether-record-', onLeftover, (directory) =>
       recordBuild(directory, command, token, session),
     ),
   )

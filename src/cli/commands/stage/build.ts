@@ -52,13 +52,18 @@ export async function stagedBuild(
   if (!mavenBuild.ok || isMavenProgram(program)) return mavenBuild
   // A script may start Maven or Gradle, so prepare a Gradle home too. The user's `daemon` folder is
   // not linked into it, because a Gradle daemon must not outlive the temporary home.
-  const home = await createGradleHome(directory, env, script, (name) => name !== 'daemon')
+  const gradleVariables = await createGradleHome(
+    directory,
+    env,
+    script,
+    (name) => name !== 'daemon',
+  )
   // Gradle does not store its configuration cache key behind a symbolic link, and `caches` is a
   // link in the temporary home.
   const key = env['GRADLE_ENCRYPTION_KEY'] || randomBytes(AES_KEY_BYTES).toString('base64')
   return ok({
     words,
-    env: { ...mavenBuild.value.env, GRADLE_USER_HOME: home, GRADLE_ENCRYPTION_KEY: key },
+    env: { ...mavenBuild.value.env, ...gradleVariables, GRADLE_ENCRYPTION_KEY: key },
   })
 }
 

@@ -58,7 +58,8 @@ export async function testStage(
       ),
     )
   }
-  return inPrivateDirectory('aether-stage-', async (directory) => {
+  const onLeftover = (text: string) => warn(session, text)
+  return inPrivateDirectory('aether-stage-', onLeftover, async (directory) => {
     const view = { url, token: server.token, repository }
     const build = await prepareConsumerBuild(view, words, session, directory)
     if (!build.ok) return build
@@ -86,15 +87,13 @@ async function prepareConsumerBuild(
 ): Promise<Result<BuildCommand, Failure>> {
   const url = stageView(view.url, view.repository)
   const script = gradleStageTestScript(view, view.repository)
-  const home = await createGradleHome(directory, baseEnv, script, isGradleSetting)
+  const gradleVariables = await createGradleHome(directory, baseEnv, script, isGradleSetting)
   const localRepository = `-Dmaven.repo.local=${join(directory, 'repository')}`
   const mavenFlags = [localRepository, '-Dmaven.build.cache.enabled=false']
   const env = {
     ...withMavenProperties(baseEnv, mavenFlags),
     AETHER_STAGE_TEST_URL: url,
-    GRADLE_USER_HOME: home,
-    // A Gradle daemon must not outlive its temporary home.
-    GRADLE_OPTS: `${baseEnv['GRADLE_OPTS'] ?? ''} -Dorg.gradle.daemon=false`,
+    ...gradleVariables,
   }
   if (isGradleProgram(words[0] ?? '')) {
     const homeOption = /^(?:-g|--gradle-user-home|-Dgradle\.user\.home)/

@@ -34,7 +34,8 @@ export async function runStaged(
   session.environment.stderr.write(
     `aether: ${plain(`deploying to stage ${stage.id}${destination}`)}\n`,
   )
-  const buildResult = await inPrivateDirectory('aether-stage-', async (directory) => {
+  const onLeftover = (text: string) => warn(session, text)
+  const buildResult = await inPrivateDirectory('aether-stage-', onLeftover, async (directory) => {
     const build = await stagedBuild(target, words, session, directory)
     return build.ok ? runBuild(build.value, session) : build
   })

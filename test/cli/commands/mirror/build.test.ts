@@ -88,3 +88,27 @@ test("the build's own flags hold, except for its settings and its local reposito
   const script = await redirected(['make'], env, RECORDED, directory, directory)
   expect(script.env['MAVEN_ARGS']).toMatch(/^-s .*repository -B -Pfast$/)
 })
+
+test.each([
+  ['./gradlew', 'http://127.0.0.1/repository/gradle', true],
+  ['./gradlew', 'http://127.0.0.1:81/repository/gradle', false],
+  ['./gradlew', 'https://127.0.0.1/repository/gradle', false],
+  ['./gradlew', 'http://127.0.0.1.example.com', false],
+  ['./gradlew', 'http://127.0.0.1@example.com', false],
+  ['gradlew', 'http://127.0.0.1/repository/gradle', false],
+  ['make', 'http://127.0.0.1/repository/gradle', false],
+])('%s with a distribution at %s gets the token: %s', async (program, url, hasToken) => {
+  const [project, directory] = [temporaryDirectory(), temporaryDirectory()]
+  mkdirSync(join(project, 'gradle/wrapper'), { recursive: true })
+  const properties = `distributionUrl=${url.replaceAll(':', '\\:')}/gradle.zip\r\n`
+  writeFileSync(join(project, 'gradle/wrapper/gradle-wrapper.properties'), properties)
+  writeFileSync(join(project, 'gradlew'), '')
+  writeFileSync(join(project, 'gradle.properties'), 'own=1')
+  const own = { HOME: project, GRADLE_USER_HOME: project, GRADLE_OPTS: '-Xmx1g' }
+  const { env } = await redirected([program], own, RECORDED, directory, project)
+  const used = readFileSync(join(env.GRADLE_USER_HOME, 'gradle.properties'), 'utf8')
+  expect(used).toMatch(/^own=1$/m)
+  expect(used.includes('wrapperPassword=aether_secret')).toBe(hasToken)
+  expect(readFileSync(join(project, 'gradle.properties'), 'utf8')).toBe('own=1')
+  expect(env.GRADLE_OPTS).toMatch(/^-Xmx1g -Dorg.gradle.daemon=false/)
+})
