@@ -53,6 +53,40 @@ export const endRecording = adminSpec({
   aliases: [{ method: 'DELETE', path: '/mirror/recordings/{name}' }],
 })
 
+const Versions = z.array(
+  z.object({ groupId: z.string(), artifactId: z.string(), version: z.string() }),
+)
+
+export const describeSite = adminSpec({
+  name: 'describe-site',
+  description: 'List the libraries and BOMs that were recorded for an air-gapped site',
+  right: 'deploy',
+  readOnly: true,
+  input: z.object({ site: z.string() }),
+  output: z.object({ libraries: Versions, boms: Versions }),
+})
+
+export const setSiteSources = adminSpec({
+  name: 'set-site-sources',
+  description: "Set whether a site's bundles include sources jars",
+  right: 'administer',
+  audit: { action: 'set', subject: 'sources for site {site}: {sources}' },
+  input: z.object({ site: z.string(), sources: z.boolean() }),
+  output: EmptyObject,
+})
+
+export const listSiteSources = adminSpec({
+  name: 'list-site-sources',
+  description: "List the sources jars to record before a site's next export",
+  right: 'administer',
+  readOnly: true,
+  input: z.object({ site: z.string() }),
+  output: z.object({
+    sources: z.boolean(),
+    unrecorded: z.array(z.object({ repository: z.string(), path: z.string() })),
+  }),
+})
+
 export const nextPart = adminSpec({
   name: 'next-part',
   description:
@@ -155,6 +189,16 @@ export const listMissing = adminSpec({
     ),
   }),
   aliases: [{ method: 'GET', path: '/mirror/missing' }],
+})
+
+export const listWanted = adminSpec({
+  name: 'list-wanted',
+  description: 'List the artifacts that builds could not download from offline proxies',
+  right: 'read',
+  readOnly: true,
+  input: EmptyObject,
+  /** `isFull` means that the oldest requests may have been dropped. */
+  output: z.object({ wanted: Texts, isFull: z.boolean() }),
 })
 
 export const getSigningKey = adminSpec({

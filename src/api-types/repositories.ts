@@ -229,7 +229,12 @@ export const ArtifactSource = z.object({
    */
   asked: Strings,
   spared: z.array(
-    z.object({ repository: z.string(), reason: z.string(), remedy: z.optional(z.string()) }),
+    z.object({
+      repository: z.string(),
+      reason: z.string(),
+      remedy: z.optional(z.string()),
+      isOffline: z.optional(z.boolean()),
+    }),
   ),
   /**
    * Recent upstream errors for files of the artifact that are still missing. Requires `withErrors`.

@@ -1,4 +1,4 @@
-import { err } from '../base/result.ts'
+import { err, ok } from '../base/result.ts'
 import { RepositoryAdmin } from '../maven/admin/admin.driver.ts'
 import type { Backend } from '../maven/index.ts'
 import { methodClient, type Principal, type Slice } from '../slice/index.ts'
@@ -15,6 +15,8 @@ export function withAdminMethods(slice: Slice): Slice {
     if (caller?.may('read') === false) return err({ kind: 'forbidden', detail: UPGRADE_REQUIRED })
     const method = slice.methods[name]
     if (method !== undefined) return method.invoke(input)
+    // Every export asks for the sources to add, and must still work.
+    if (name === 'mirrorSources') return ok({ sources: false, unrecorded: [] })
     throw new Error(UPGRADE_REQUIRED)
   })
   return {

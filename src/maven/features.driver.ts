@@ -46,6 +46,7 @@ export function createFeatures(context: InlineContext) {
   const catalog = add(new ArtifactCatalog(core))
   const advisories = add(advisoriesFeature(core, catalog))
   const mirror = new Mirror(core, advisories.updates.update)
+  add(mirror.wanted)
   const cleanup = add(cleanupFeature(core, catalog.index))
   const { stages } = add(stageFeature(core, advisories.contents))
   add(caches)

@@ -37,6 +37,7 @@ export function mountAll(core: Core, { catalog, mirror, caches }: Features): voi
     deployer,
     remover,
     archetypes,
+    wanted: mirror.wanted,
     cacheImport: core.cacheImport,
     keepsHistory: core.keepsHistory,
     serverId: core.serverId,

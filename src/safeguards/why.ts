@@ -54,8 +54,15 @@ export function deletionReason(deletion: Deletion): Reason {
   return { kind: 'deleted', deletion, text: `${who} deleted ${name} on ${showUtc(deletedMs)}.` }
 }
 
-export function skipReasons({ spared }: ArtifactSource, withRemedies: boolean): readonly Reason[] {
-  return spared.map(({ repository, reason, remedy }) => ({
+const OFFLINE_REMEDY = 'To list what builds could not download: aether mirror wanted'
+
+export function skipReasons(
+  { spared, blocked }: ArtifactSource,
+  withRemedies: boolean,
+): readonly Reason[] {
+  const lastOffline = blocked ? undefined : spared.findLast(({ isOffline }) => isOffline)
+  const advised = spared.map((it) => (it === lastOffline ? { ...it, remedy: OFFLINE_REMEDY } : it))
+  return advised.map(({ repository, reason, remedy }) => ({
     kind: 'skipped',
     text: `${repository} is not queried, since ${reason}.`,
     remedy: withRemedies ? remedy : undefined,

@@ -2,7 +2,7 @@ import type { SearchResult } from '../../api-types/repositories.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { Frame, Manifest } from '../../bundle-format/index.ts'
 import type { Principal, Slice } from '../../slice/index.ts'
-import type { FrameContents, Mirror } from '../bundles/index.ts'
+import type { FrameContents, Mirror, Task } from '../bundles/index.ts'
 import { invalid, type Refusal } from '../model/refusal.ts'
 import {
   type ArtifactSources,
@@ -93,6 +93,11 @@ export function createBackend(parts: BackendParts, { registry, catalog, mirror }
     mirrorExamine: ({ manifest }: PartRequest) => mirror.import.examine(manifest),
     mirrorTake: ({ manifest, frame, ...contents }: ImportRequest) =>
       mirror.import.importFrom(manifest, contents, frame),
+    mirrorDescribe: ({ site, task }: SiteRequest & { task: Task }) => mirror.describe(site, task),
+    mirrorSetSources: ({ site, sources }: SiteRequest & { sources: boolean }) =>
+      mirror.setSources(site, sources),
+    mirrorSources: ({ site }: SiteRequest) => mirror.sources(site),
+    mirrorWanted: () => mirror.wanted.list(),
     mirrorMissing: () => mirror.missing(),
     mirrorChecksum: ({ repository, path }: { repository: string; path: string }) =>
       mirror.checksum(repository, path),

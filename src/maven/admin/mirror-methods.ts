@@ -39,6 +39,23 @@ export function siteMethods(parts: () => AdminParts): AdminMethod[] {
       return reset.ok ? ok({}) : withNextStep(reset)
     }),
 
+    defineAdminMethod(api.describeSite, async ({ site }, task) =>
+      withNextStep(await parts().backend.mirrorDescribe({ site, task })),
+    ),
+
+    defineAdminMethod(api.setSiteSources, async (input) => {
+      const stored = await parts().backend.mirrorSetSources(input)
+      return stored.ok ? ok({}) : withNextStep(stored)
+    }),
+
+    defineAdminMethod(api.listSiteSources, async (input) =>
+      withNextStep(await parts().backend.mirrorSources(input)),
+    ),
+
+    defineAdminMethod(api.listWanted, async () =>
+      withNextStep(await parts().backend.mirrorWanted()),
+    ),
+
     defineAdminMethod(api.listMissing, async () => {
       const sites = await parts().backend.mirrorMissing()
       return sites.ok ? ok({ sites: sites.value }) : withNextStep(sites)

@@ -4,4 +4,5 @@
  */
 export { Mirror } from './mirror.ts'
 export type { FrameContents } from './part-import.ts'
+export type { Task } from './site-contents.ts'
 export { recordingName } from './site-store.ts'

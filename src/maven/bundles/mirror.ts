@@ -26,12 +26,22 @@ import { PartExport } from './part-export.ts'
 import { PartImport } from './part-import.ts'
 import type { SharedClaimsParts } from './shared-claims.ts'
 import { SiteAnswers } from './site-answers.ts'
+import {
+  bomsAmong,
+  librariesAmong,
+  type SiteContentsParts,
+  type Task,
+  unrecordedSources,
+} from './site-contents.ts'
 import { SiteStore } from './site-store.ts'
 import { type UpstreamChecksumParts, upstreamChecksum } from './upstream-checksum.ts'
+import { WantedFiles, type WantedFilesParts } from './wanted-files.ts'
 import { WithdrawalImport } from './withdrawal-import.ts'
 
 type MirrorParts = Pick<InlineContext, 'map' | 'blobs' | 'newRequestId'> &
   UpstreamChecksumParts &
+  SiteContentsParts &
+  WantedFilesParts &
   SharedClaimsParts & {
     readonly reader: Reader
     readonly policy: DownloadPolicy
@@ -73,6 +83,7 @@ export class Mirror {
   readonly answers: SiteAnswers
   readonly export: PartExport
   readonly import: PartImport
+  readonly wanted: WantedFiles
   readonly #importedBundles: ImportedBundles
   readonly #parts: MirrorParts
 
@@ -80,6 +91,7 @@ export class Mirror {
     const { store, repositories, policy, claims, claimStore, audit } = parts
     this.#parts = parts
     this.#importedBundles = new ImportedBundles(parts)
+    this.wanted = new WantedFiles(parts, this.#importedBundles)
     this.sites = new SiteStore(parts)
     this.answers = new SiteAnswers(store)
     const advisories = new BundledAdvisories({
@@ -159,6 +171,29 @@ export class Mirror {
       sites.push({ name, files: wanted.length, sent: current.length })
     }
     return ok(sites)
+  }
+
+  /** Returns what a closure needs to know about the site. */
+  async describe(name: string, task: Task) {
+    const site = await this.sites.read(name)
+    if (!site.ok) return site
+    const boms = await bomsAmong(this.#parts, site.value.wanted, task)
+    return boms.ok ? ok({ boms: boms.value, libraries: librariesAmong(site.value.wanted) }) : boms
+  }
+
+  async setSources(name: string, hasSources: boolean): Promise<Result<void, Refusal>> {
+    const site = await this.sites.read(name)
+    return site.ok ? this.answers.setSources(name, hasSources) : site
+  }
+
+  /** Returns whether the site gets sources jars, and those that are not recorded for it yet. */
+  async sources(name: string) {
+    const sources = await this.answers.hasSources(name)
+    if (!sources.ok) return sources
+    const site = await this.sites.read(name)
+    if (!site.ok) return site
+    const unrecorded = sources.value ? unrecordedSources(site.value.wanted) : []
+    return ok({ sources: sources.value, unrecorded })
   }
 
   async missing(): Promise<Result<readonly MissingSiteFiles[], Refusal>> {

@@ -311,7 +311,11 @@ export class PartExport {
 /**
  * Errors that mean a file is permanently unavailable. After any other error, a retry may succeed.
  */
-const PERMANENT_ERRORS: ReadonlySet<Refusal['kind']> = new Set(['not-found', 'withheld', 'blocked'])
+export const PERMANENT_ERRORS: ReadonlySet<Refusal['kind']> = new Set([
+  'not-found',
+  'withheld',
+  'blocked',
+])
 
 /** Reports whether the file is a main file or has a classifier, and is not a signature. */
 function isArtifact({ coordinates, signatureOf }: ArtifactPath): boolean {

@@ -26,6 +26,7 @@ export type SiteFile = {
 
 const ABSENT = 'absent:'
 const LISTED = 'listed:'
+const SOURCES = 'sources'
 const SENT = 'sent'
 const SENT_ADVISORIES = 'advisories'
 
@@ -107,6 +108,16 @@ export class SiteAnswers {
 
   noteAdvisories(site: string, round: number, sha256: string): Promise<Result<void, Refusal>> {
     return this.#put(site, SENT_ADVISORIES, `${round} ${sha256}`)
+  }
+
+  /** Reports whether the site's bundles include sources jars. */
+  async hasSources(site: string): Promise<Result<boolean, Refusal>> {
+    const stored = await this.#get(site, SOURCES)
+    return stored.ok ? ok(stored.value === 'true') : stored
+  }
+
+  setSources(site: string, hasSources: boolean): Promise<Result<void, Refusal>> {
+    return this.#put(site, SOURCES, String(hasSources))
   }
 
   async #get(site: string, key: string): Promise<Result<string | undefined, Refusal>> {

@@ -21,6 +21,21 @@ export type Dependency = Gav & {
 /** An `<exclusion>`. Either field may be `*`. */
 export type Exclusion = { readonly groupId: string; readonly artifactId: string }
 
+/** Returns the dependency that a POM declares by naming only these coordinates. */
+export function dependencyOn({ groupId, artifactId, version }: Gav): Dependency {
+  return {
+    groupId,
+    artifactId,
+    version,
+    type: 'jar',
+    classifier: '',
+    scope: 'compile',
+    isOptional: false,
+    systemPath: '',
+    exclusions: [],
+  }
+}
+
 /** Returns Maven's management key, which identifies a dependency within a POM. */
 export function managementKey({ groupId, artifactId, type, classifier }: Keyed): string {
   return `${groupId}:${artifactId}:${type}:${classifier}`

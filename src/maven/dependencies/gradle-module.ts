@@ -2,15 +2,20 @@
 
 import * as z from 'zod/mini'
 import { parseJson } from '../../base/json.ts'
-import type { Gav } from '../model/coordinates.ts'
-import type { Exclusion } from './dependency.ts'
-import { type Need, need, type Role } from './needs.ts'
+import { artifactPath, type Coordinates, type Gav } from '../model/coordinates.ts'
+import { readLayout } from '../model/layout.ts'
+import { parentOf } from '../model/selector.ts'
+import { type Dependency, dependencyOn, type Exclusion } from './dependency.ts'
+import { type Need, need, type Role, rangeOf } from './needs.ts'
 
 const ModuleName = { group: z.string(), module: z.string() }
 
 const Text = z.optional(z.string())
 
 const Attributes = z._default(z.record(z.string(), z.unknown()), {})
+
+/** The file that a dependency names explicitly, like a POM's `<classifier>` and `<type>`. */
+const Selector = z.object({ artifactSelector: z.object({ classifier: Text, extension: Text }) })
 
 const Dependencies = z._default(
   z.array(
@@ -19,6 +24,7 @@ const Dependencies = z._default(
       version: z.optional(z.object({ strictly: Text, requires: Text, prefers: Text })),
       attributes: Attributes,
       excludes: z._default(z.array(z.object(ModuleName)), []),
+      thirdPartyCompatibility: z.catch(z.optional(Selector), undefined),
     }),
   ),
   [],
@@ -34,6 +40,7 @@ const GradleModule = z.object({
         'available-at': z.optional(z.object({ ...ModuleName, version: z.string() })),
         dependencies: Dependencies,
         dependencyConstraints: Dependencies,
+        files: z.catch(z.array(z.object({ url: z.string() })), []),
       }),
     ),
     [],
@@ -124,4 +131,75 @@ function requestsIn(
       })),
     }
   })
+}
+
+/** The union of a module's variants for compiling and running on a JVM. */
+export type JvmVariants = {
+  /** A platform has the type `bom`, and a strict version is a range such as `[1.0]`. */
+  readonly dependencies: readonly Dependency[]
+  readonly constraints: readonly Gav[]
+  readonly files: readonly Coordinates[]
+}
+
+/** Reads the JVM variants of the `.module` file of `gav`. Returns undefined if it is malformed. */
+export function jvmVariantsOf(gav: Gav, bytes: Uint8Array): JvmVariants | undefined {
+  const { data } = GradleModule.safeParse(parseJson(bytes))
+  if (data === undefined) return undefined
+  const variants = data.variants.filter(({ attributes }) => isForJvm(attributes))
+  const targets = variants.flatMap((variant) => variant['available-at'] ?? [])
+  const dependencies = [
+    ...targets.map(({ group, module, version }) =>
+      dependencyOn({ groupId: group, artifactId: module, version }),
+    ),
+    ...variants.flatMap((variant) => variant.dependencies.map(toDependency)),
+  ]
+  return {
+    dependencies,
+    constraints: variants.flatMap((variant) => variant.dependencyConstraints.map(toGav)),
+    files: variants.flatMap(({ files }) => files.flatMap(({ url }) => fileAt(gav, url) ?? [])),
+  }
+}
+
+function isForJvm(attributes: z.output<typeof Attributes>): boolean {
+  return (
+    String(attributes['org.gradle.usage'] ?? 'java-').startsWith('java-') &&
+    (attributes['org.jetbrains.kotlin.platform.type'] ?? 'jvm') === 'jvm' &&
+    attributes['org.gradle.jvm.environment'] !== 'android' &&
+    attributes['org.gradle.libraryelements'] !== 'aar' &&
+    attributes['org.gradle.category'] !== 'documentation'
+  )
+}
+
+type Declared = z.output<typeof Dependencies>[number]
+
+function toGav({ group, module, version = {} }: Declared): Gav {
+  const required = version.strictly || version.requires || ''
+  const isOpen = required === '' || rangeOf(required) !== undefined
+  return { groupId: group, artifactId: module, version: (isOpen && version.prefers) || required }
+}
+
+function toDependency(declared: Declared): Dependency {
+  const gav = toGav(declared)
+  const selector = declared.thirdPartyCompatibility?.artifactSelector
+  const isPlatform = String(declared.attributes['org.gradle.category']).endsWith('platform')
+  const isPinned = Boolean(declared.version?.strictly) && rangeOf(gav.version) === undefined
+  return {
+    ...dependencyOn(gav),
+    version: isPinned ? `[${gav.version}]` : gav.version,
+    type: isPlatform ? 'bom' : (selector?.extension ?? 'jar'),
+    classifier: selector?.classifier ?? '',
+    exclusions: declared.excludes.map(({ group, module }) => ({
+      groupId: group,
+      artifactId: module,
+    })),
+  }
+}
+
+/** Resolves a file's URL within its artifact. Guava's variants point to a sibling version. */
+function fileAt(gav: Gav, url: string): Coordinates | undefined {
+  const directory = parentOf(artifactPath({ ...gav, extension: 'module' }))
+  const path = url.startsWith('../') ? parentOf(directory) + url.slice(2) : `${directory}/${url}`
+  const layout = readLayout(path)
+  const isOwn = layout.kind === 'artifact' && layout.artifactDirectory === parentOf(directory)
+  return isOwn ? layout.coordinates : undefined
 }

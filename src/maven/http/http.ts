@@ -3,6 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import type { Digest } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Exchange } from '../../slice/index.ts'
+import type { WantedFiles } from '../bundles/wanted-files.ts'
 import { isArchetypeCatalog } from '../model/archetype-catalog.ts'
 import { isRelease, type LayoutPath, parseLayout } from '../model/layout.ts'
 import { parseRequestUrl, type RequestPath } from '../model/path.ts'
@@ -54,6 +55,7 @@ export type MavenHttpParts = DeleteRequestParts & {
   readonly archetypes: Archetypes
   readonly deployer: Deployer
   readonly cacheImport: CacheImport
+  readonly wanted: WantedFiles
   readonly facts: FactSource
   readonly tree: Tree
   readonly policy: DownloadPolicy
@@ -202,6 +204,7 @@ export class MavenHttp {
     const redacted = redact(repositories, principal, { name, layout }, denial)
     const isMiss = redacted.kind === 'not-found' || redacted.kind === 'withheld'
     if (isMiss && needsCredentials(repositories, principal, found.value)) return forbidden()
+    this.#parts.wanted.note(found.value, layout, failure)
     return redacted
   }
 
@@ -333,6 +336,7 @@ export class MavenHttp {
       repository,
       path,
       actor: clientActor('deploy', principal, clientAddressOf(exchange)),
+      isAbandoned: () => exchange.response.destroyed,
       ...announced,
       ...(existingBody && { sizeBytes: existingBody.value.sizeBytes }),
     })

@@ -60,6 +60,7 @@ export type Source = {
     readonly repository: string
     readonly reason: string
     readonly remedy?: string | undefined
+    readonly isOffline?: boolean
   }[]
 }
 
@@ -292,7 +293,7 @@ function describeUpstreams(
   })
   const offlineExclusions = allowed
     .filter((proxy) => proxy.offline)
-    .map(({ name }) => ({ repository: name, reason: 'it is offline' }))
+    .map(({ name }) => ({ repository: name, reason: 'it is offline', isOffline: true }))
   return {
     asked: allowed.filter((proxy) => !proxy.offline).map(({ name }) => name),
     spared: [...exclusions, ...offlineExclusions],

@@ -7,7 +7,7 @@ import { type Metadata, mergeMetadata } from '../model/metadata/metadata.ts'
 import { isPom, resolvableVersions } from '../model/metadata/resolvable-versions.ts'
 import { SnapshotBuilds } from '../model/metadata/snapshot-builds.ts'
 import { parsePom } from '../model/pom.ts'
-import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { reasonNotToRequest } from '../repositories/upstream-policy.ts'
 import { readContent } from '../store/content.ts'
@@ -61,8 +61,8 @@ export class OfflineAnswers {
     if (isAbsent.value) return ABSENT
     const { groupId, artifactId, version } = layout.coordinates
     const cacheState = files.length === 0 ? 'No files are cached' : 'Only the POM is cached'
-    const detail = `'${name}' is offline. ${cacheState} for ${groupId}:${artifactId}:${version}.`
-    return err(refusal('withheld', detail))
+    const detail = `'${name}' is offline. ${cacheState} for ${groupId}:${artifactId}:${version}. To list what to import: aether mirror wanted`
+    return err({ kind: 'withheld', detail, summary: 'offline, see aether mirror wanted' })
   }
 
   /** Returns the error of the first offline proxy whose upstream may have the file. */

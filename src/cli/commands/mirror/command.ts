@@ -45,6 +45,10 @@ export function defineMirror(
     )
     .action(() => run(async (session) => (await import('./import.ts')).missing(session)))
   mirror
+    .command('wanted')
+    .description('list the artifacts that builds could not download from offline proxies')
+    .action(() => run(async (session) => (await import('./wanted.ts')).wanted(session)))
+  mirror
     .command('status')
     .description('show upstream health and cache size')
     .action(() => run(async (session) => (await import('./status.ts')).status(session)))
@@ -96,8 +100,12 @@ function defineExportCommands(
     .description(
       'record the dependencies that are listed in an SBOM, gradle.lockfile or dependency list',
     )
-    .action((site: string, file: string) =>
-      run(async (session) => (await import('./fetch.ts')).fetchList(site, file, session)),
+    .option(
+      '--closure',
+      'also record all that they depend on; use it for the list of aether mirror wanted',
+    )
+    .action((site: string, file: string, flags: { closure?: boolean }) =>
+      run(async (session) => (await import('./fetch.ts')).fetchList(site, file, flags, session)),
     )
   mirror
     .command('export')
@@ -108,6 +116,8 @@ function defineExportCommands(
     )
     .requiredOption('-o, --output <directory>', 'output directory for the parts')
     .option('--again', 'export everything, including content already sent to the site')
+    .option('--sources', "add the sources jars of the site's libraries, now and in later bundles")
+    .option('--no-sources', 'stop adding sources jars for the site')
     .option(
       '--no-advisories',
       'leave the advisories out of the bundle; Aether versions before 0.4.0 reject them',

@@ -30,12 +30,14 @@ import { PartWriter } from '../../../mirror/part-writer.ts'
 import { Progress } from '../../output/progress.ts'
 import { plainTable } from '../../output/table.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
+import { type AddedSources, addSources } from './sources.ts'
 
 export type ExportFlags = {
   readonly for: string
   readonly output: string
   readonly again?: boolean
   readonly advisories: boolean
+  readonly sources?: boolean
 }
 
 /**
@@ -46,6 +48,8 @@ export async function exportParts(flags: ExportFlags, session: Session): Command
   const { server } = session
   const site = await checkSiteExists(flags.for, session)
   if (!site.ok) return site
+  const sources = await addSources(site.value, flags.sources, session)
+  if (!sources.ok) return sources
   if (flags.again) {
     const reset = await callRepository(server, resetSite, { site: site.value })
     if (!reset.ok) return reset
@@ -64,8 +68,15 @@ export async function exportParts(flags: ExportFlags, session: Session): Command
     site: site.value,
     parts: parts.map(({ gone: _, ...part }) => part),
     gone: [...gone],
+    sources: sources.value,
   }
-  return ok({ data, text: formatReport(flags, parts, files, gone) })
+  const report = formatReport(flags, parts, files, gone)
+  return ok({ data, text: sources.value ? `${describeSources(sources.value)}\n${report}` : report })
+}
+
+function describeSources({ added, unavailable }: AddedSources): string {
+  const others = ` None could be fetched for ${showCount(unavailable, 'library', 'libraries')}.`
+  return `Added ${showCount(added, 'sources jar')}.${unavailable === 0 ? '' : others}`
 }
 
 /** Implements `aether mirror list`. */

@@ -10,29 +10,31 @@ import { Server } from '../../../client/server.ts'
 import {
   artifactPath,
   EffectivePoms,
+  extensionsOf,
   formatCoordinates,
   formatGav,
   type Gav,
   isValidGav,
-  ofType,
   parseArtifactList,
   type Wanted,
 } from '../../../maven/index.ts'
 import { readLocalProjects } from '../../../mirror/local-projects.ts'
+import { FETCHES_MAX } from '../../../mirror/recorded-files.ts'
 import { Progress } from '../../output/progress.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
-import { exportHint, withRecording } from './record.ts'
-
-/**
- * Maximum concurrent fetches: enough to hide latency. An upstream could mistake more for an attack.
- */
-const FETCHES_MAX = 8
+import { recordClosure } from './closure.ts'
+import { exportHint, withRecording } from './recording.ts'
 
 /**
  * Implements `aether mirror fetch`. Makes the server fetch the artifacts listed in a file, along
  * with their POMs, parent POMs and signatures, and records them for the site.
  */
-export async function fetchList(site: string, path: string, session: Session): CommandOutcome {
+export async function fetchList(
+  site: string,
+  path: string,
+  flags: { readonly closure?: boolean },
+  session: Session,
+): CommandOutcome {
   const { environment } = session
   const file = resolve(environment.cwd, path)
   const bytes = await readFile(file).catch((cause: Error) => cause)
@@ -43,6 +45,7 @@ export async function fetchList(site: string, path: string, session: Session): C
   const projects = await readLocalProjects([environment.cwd, dirname(file), dirname(dirname(file))])
   const wanted = parseArtifactList(decodeUserText(bytes), { projects, notice })
   if (!wanted.ok) return err(refused(`${path}, ${plain(wanted.error.detail)}`, FORMATS_HINT))
+  if (flags.closure) return recordClosure(site, wanted.value, session)
   if (wanted.value.length === 0) return err(refused(`${path} lists no artifacts`, FORMATS_HINT))
   const recorded = await withRecording(site, session, async (token) => {
     const server = new Server(session.server.url, token, notice)
@@ -219,16 +222,4 @@ class ArtifactFetcher {
     this.#sizeBytes += sizeBytes
     this.#progress.show(this.#sizeBytes, `${this.#files} files`)
   }
-}
-
-/**
- * Returns the extensions to try for an artifact. A custom packaging may be the extension itself, or
- * may produce a jar.
- */
-function extensionsOf(wanted: Wanted, packaging: string): readonly string[] {
-  if (wanted.extension === undefined && wanted.classifier !== undefined) return ['jar']
-  const { extension = 'jar' } = ofType(wanted, wanted.extension ?? packaging)
-  if (!/^[\w.-]+$/.test(extension)) return ['jar']
-  const isCustomPackaging = extension === packaging && !['jar', 'pom'].includes(extension)
-  return isCustomPackaging ? [extension, 'jar'] : [extension]
 }

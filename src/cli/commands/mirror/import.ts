@@ -117,7 +117,8 @@ export async function missing(session: Session): CommandOutcome {
     ...missing.map((file) => `  ${plain(nameOf(file))}`),
   ])
   const text = lines.length === 0 ? 'No bundle parts have been imported yet.' : lines.join('\n')
-  return ok({ data: listed.value, text })
+  const hint = 'For what builds lack beyond these bundles: aether mirror wanted'
+  return ok({ data: listed.value, text: `${text}\n${hint}` })
 }
 
 async function importPart(

@@ -18,6 +18,7 @@ import { CLEANUP_RULES, textOf } from './settings.ts'
 import { showHitRatio } from './upstream-card.tsx'
 import { useRepositories } from './use-repositories.ts'
 import { useChangeWarnings } from './use-warnings.ts'
+import { WantedCard } from './wanted-card.tsx'
 
 export function RepositoriesPage() {
   const warnings = useChangeWarnings()
@@ -75,6 +76,7 @@ export function RepositoriesPage() {
                 />
               </Card>
             )}
+            {upstreams.some(({ state }) => state === 'offline') && <WantedCard />}
           </>
         )}
       </Loaded>

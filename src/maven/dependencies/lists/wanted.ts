@@ -26,3 +26,15 @@ export type ListRefusal = { readonly kind: 'no-coordinates'; readonly detail: st
 export function ofType(wanted: Wanted, type: string): Wanted {
   return { ...wanted, ...fileOf({ ...wanted, type }) }
 }
+
+/**
+ * Returns the extensions to try for an artifact. A custom packaging may be the extension itself, or
+ * may produce a jar.
+ */
+export function extensionsOf(wanted: Wanted, packaging: string): readonly string[] {
+  if (wanted.extension === undefined && wanted.classifier !== undefined) return ['jar']
+  const { extension = 'jar' } = ofType(wanted, wanted.extension ?? packaging)
+  if (!/^[\w.-]+$/.test(extension)) return ['jar']
+  const isCustomPackaging = extension === packaging && !['jar', 'pom'].includes(extension)
+  return isCustomPackaging ? [extension, 'jar'] : [extension]
+}

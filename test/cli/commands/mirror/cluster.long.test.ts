@@ -54,5 +54,9 @@ test('all nodes sign with one key, trust it, and give the recorded answers', asy
     expect((await get(inside, node, absent)).status).toBe(404)
     expect((await get(inside, node, 'org/r/b/2/b-2.pom')).status).toBe(403)
     expect(String((await get(inside, node, listing)).body)).toContain('<release>1.5<')
+    await get(inside, node, `org/r/${node}/1/${node}-1.pom`)
   }
+  await expect
+    .poll(async () => (await run(inside, 'n1', 'mirror', 'wanted')).wanted)
+    .toEqual(['org.r:b:2', 'org.r:n1:1', 'org.r:n2:1', 'org.r:n3:1'])
 })

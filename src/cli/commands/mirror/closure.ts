@@ -1,0 +1,53 @@
+import { describeSite } from '../../../api-types/mirror.ts'
+import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
+import { showBytes } from '../../../base/quantity.ts'
+import { err, ok } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
+import { plain } from '../../../client/plain.ts'
+import { Server } from '../../../client/server.ts'
+import { fetchClosure, type Wanted } from '../../../maven/index.ts'
+import { RecordedFiles } from '../../../mirror/recorded-files.ts'
+import { TaskProgress } from '../../output/task-progress.ts'
+import { warn } from '../../output/warn.ts'
+import { callAdmin } from '../../session/call-admin.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
+import { exportHint, withRecording } from './recording.ts'
+import { explainOldServer } from './wanted.ts'
+
+/** Implements `aether mirror fetch --closure`. Skipped files do not fail it. */
+export async function recordClosure(
+  site: string,
+  entries: readonly Wanted[],
+  session: Session,
+): CommandOutcome {
+  if (entries.length === 0) {
+    const data = { site, artifacts: 0, files: 0, sizeBytes: 0, skipped: [] }
+    return ok({ data, text: 'The list is empty, so nothing was recorded.' })
+  }
+  const recorded = await withRecording(site, session, async (token): CommandOutcome => {
+    const contents = await callAdmin(session, ARTIFACT_REPO, describeSite, { site })
+    if (!contents.ok) return err(explainOldServer(contents.error, '--closure'))
+    if (contents.value.libraries.length === 0) {
+      warn(session, `${site} has no recorded libraries. Check its name: aether mirror list`)
+    }
+    using progress = new TaskProgress(session)
+    const server = new Server(session.server.url, token, (line) => warn(session, line))
+    const requests = new RecordedFiles(server, (done) =>
+      progress.show({ message: 'Fetching files', done }),
+    )
+    const repository = requests.in(session.repository ?? 'public')
+    const fetched = await requests.run(() => fetchClosure(entries, contents.value, repository))
+    if (!fetched.ok) return fetched
+    const skipped = fetched.value
+    const { files, sizeBytes } = requests
+    const lines = skipped.map(({ name, reason }) => `  ${name}: ${reason}`)
+    if (skipped.length > 0) lines.unshift('Skipped, so a build that needs them may still fail:')
+    lines.push(
+      `Recorded ${showCount(files, 'file')} (${showBytes(sizeBytes)}) for ${showCount(entries.length, 'artifact')}, including files that ${site} already has.`,
+      exportHint(site),
+    )
+    const data = { site, artifacts: entries.length, files, sizeBytes, skipped }
+    return ok({ data, text: lines.map(plain).join('\n') })
+  })
+  return recorded.ok ? ok(recorded.value.result) : recorded
+}

@@ -1,0 +1,54 @@
+import { listSiteSources, setSiteSources } from '../../../api-types/mirror.ts'
+import { concurrently } from '../../../base/concurrently.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { callRepository } from '../../../client/api.ts'
+import type { Failure } from '../../../client/failure.ts'
+import { Server } from '../../../client/server.ts'
+import { FETCHES_MAX, RecordedFiles } from '../../../mirror/recorded-files.ts'
+import { TaskProgress } from '../../output/task-progress.ts'
+import { warn } from '../../output/warn.ts'
+import type { Session } from '../../session/session.ts'
+import { withRecording } from './recording.ts'
+import { explainOldServer } from './wanted.ts'
+
+/** The sources jars that this run has recorded, and those that it could not get. */
+export type AddedSources = { readonly added: number; readonly unavailable: number }
+
+/**
+ * Stores `choice` if there is one, and records the sources jars that the site lacks. Returns
+ * undefined if the site gets no sources. A failing upstream does not hold up the bundle.
+ */
+export async function addSources(
+  site: string,
+  choice: boolean | undefined,
+  session: Session,
+): Promise<Result<AddedSources | undefined, Failure>> {
+  if (choice !== undefined) {
+    const stored = await callRepository(session.server, setSiteSources, { site, sources: choice })
+    if (!stored.ok) return err(explainOldServer(stored.error, 'Exporting sources'))
+  }
+  const listed = await callRepository(session.server, listSiteSources, { site })
+  // A server before 0.9.0 has no such method.
+  if (!listed.ok) return listed.error.statusCode === 404 && !choice ? ok(undefined) : listed
+  const { sources, unrecorded } = listed.value
+  if (!sources) return ok(undefined)
+  if (unrecorded.length === 0) return ok({ added: 0, unavailable: 0 })
+  let added = 0
+  const recorded = await withRecording(site, session, async (token) => {
+    using progress = new TaskProgress(session)
+    const server = new Server(session.server.url, token, (line) => warn(session, line))
+    const requests = new RecordedFiles(server, (done) => {
+      added = done
+      progress.show({ message: 'Fetching sources', done, total: unrecorded.length })
+    })
+    return await requests.run(() =>
+      concurrently(unrecorded, FETCHES_MAX, async ({ repository, path }) => {
+        await requests.in(repository).fetch(path)
+      }),
+    )
+  })
+  if (!recorded.ok) {
+    warn(session, `Some sources are left for the next export: ${recorded.error.message}`)
+  }
+  return ok({ added, unavailable: unrecorded.length - added })
+}

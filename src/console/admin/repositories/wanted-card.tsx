@@ -1,0 +1,38 @@
+import type { listWanted } from '../../../api-types/mirror.ts'
+import { callRepository } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { CodeBlock } from '../../components/code.tsx'
+import { Empty, Loaded, Notice } from '../../components/feedback.tsx'
+import { Card } from '../../components/page.tsx'
+
+/** Shows the list of `aether mirror wanted`. */
+export function WantedCard() {
+  const list = useLoad((signal) => callRepository<typeof listWanted>('list-wanted', {}, signal), [])
+  return (
+    <Card title="Wanted by builds">
+      <p>
+        Builds could not download these artifacts from offline upstreams. Save the list with{' '}
+        <code>aether mirror wanted</code>, and pass it to <code>aether mirror fetch --closure</code>{' '}
+        outside the air gap.
+      </p>
+      <Loaded from={list}>
+        {({ wanted, isFull }) => (
+          <>
+            {isFull && (
+              <Notice tone="warning">
+                The list is full, so the oldest requests may have been dropped.
+              </Notice>
+            )}
+            {wanted.length === 0 ? (
+              <Empty title="The list is empty">
+                Own, private and blocked artifacts are never listed.
+              </Empty>
+            ) : (
+              <CodeBlock label="Wanted artifacts" text={wanted.join('\n')} />
+            )}
+          </>
+        )}
+      </Loaded>
+    </Card>
+  )
+}

@@ -1,0 +1,156 @@
+import {
+  artifactPath,
+  type Coordinates,
+  formatCoordinates,
+  formatGav,
+  type Gav,
+  parseCoordinates,
+} from '../../model/coordinates.ts'
+import { METADATA_FILE } from '../../model/layout.ts'
+import { parseMetadataHint } from '../../model/metadata/metadata-hint.ts'
+import { sortVersions } from '../../model/version.ts'
+import { hasGradleMarker } from '../gradle-metadata.ts'
+import { type JvmVariants, jvmVariantsOf } from '../gradle-module.ts'
+import { rangeOf } from '../needs.ts'
+import { describeInvalid, isValidGav, type PomSource, type Withheld } from '../pom-source.ts'
+
+/**
+ * The repository from which a closure is fetched. Undefined means that a file does not exist. A
+ * method rejects if it cannot tell, and so does the closure.
+ */
+export type ClosureRepository = {
+  read(path: string): Promise<Uint8Array | Withheld | undefined>
+  /** Fetches a file whose content the closure does not need. */
+  fetch(path: string): Promise<true | Withheld | undefined>
+}
+
+/** A part of the closure that could not be fetched. */
+export type Skipped = {
+  readonly name: string
+  readonly kind: 'missing' | 'blocked' | 'unresolvable'
+  readonly reason: string
+}
+
+/** Requests each file of a closure once, with its signature, and keeps track of the failures. */
+export class ClosureFiles implements PomSource {
+  readonly #repository: ClosureRepository
+  readonly #skipped = new Map<string, Skipped>()
+  readonly #poms = new Map<string, ReturnType<PomSource['pom']>>()
+  readonly #modules = new Map<string, JvmVariants | undefined>()
+  readonly #versions = new Map<string, Promise<readonly string[]>>()
+  readonly #fetches = new Map<string, ReturnType<ClosureRepository['fetch']>>()
+
+  constructor(repository: ClosureRepository) {
+    this.#repository = repository
+  }
+
+  get skipped(): readonly Skipped[] {
+    return [...this.#skipped.values()]
+  }
+
+  skip(name: string, kind: Skipped['kind'], reason: string): void {
+    if (!this.#skipped.has(name)) this.#skipped.set(name, { name, kind, reason })
+  }
+
+  pom({ groupId, artifactId, version }: Gav): ReturnType<PomSource['pom']> {
+    const gav = { groupId, artifactId, version }
+    return once(this.#poms, formatGav(gav), async () => {
+      const pom = await this.#read({ ...gav, extension: 'pom' })
+      if (!(pom instanceof Uint8Array)) this.#report(formatGav(gav), pom)
+      else if (hasGradleMarker(pom)) await this.#readModule(gav)
+      return pom
+    })
+  }
+
+  /** Returns what Gradle reads instead of the POM, if the version has module metadata. */
+  async module(gav: Gav): Promise<JvmVariants | undefined> {
+    if (isValidGav(gav)) await this.pom(gav)
+    return this.#modules.get(formatGav(gav))
+  }
+
+  versions(groupId: string, artifactId: string): Promise<readonly string[]> {
+    const path = `${groupId.replaceAll('.', '/')}/${artifactId}/${METADATA_FILE}`
+    return once(this.#versions, path, async () => {
+      const bytes = await this.#repository.read(path)
+      const metadata = bytes instanceof Uint8Array ? parseMetadataHint(bytes) : undefined
+      return metadata?.ok ? sortVersions(metadata.value.versions) : []
+    })
+  }
+
+  /** Returns the version itself, or the highest one in its range. Reports it if there is none. */
+  async exactVersion(gav: Gav): Promise<string | undefined> {
+    const name = formatGav(gav)
+    const pinned = /^\[([^,*]+)\]$/.exec(gav.version)?.[1]?.trim()
+    const isWithin = pinned === undefined ? rangeOf(gav.version) : undefined
+    // The placeholder version limits the check to the groupId and artifactId.
+    const version =
+      isWithin && isValidGav({ ...gav, version: '1' })
+        ? (await this.versions(gav.groupId, gav.artifactId)).findLast(isWithin)
+        : (pinned ?? gav.version)
+    if (version === undefined) this.skip(name, 'missing', 'no version matches')
+    else if (isValidGav({ ...gav, version })) return version
+    else this.skip(name, 'unresolvable', describeInvalid(name))
+    return undefined
+  }
+
+  /** Fetches a file that builds need, and reports it if it is missing. */
+  async require(file: Coordinates): Promise<void> {
+    if (!(await this.probe(file))) this.#report(formatCoordinates(file), undefined)
+  }
+
+  /** Fetches a file that need not exist. Returns whether it was fetched. */
+  async probe(file: Coordinates): Promise<boolean> {
+    const name = formatCoordinates(file)
+    if (name.includes('${') || !parseCoordinates(name).ok) {
+      this.skip(name, 'unresolvable', 'its name is invalid, or depends on a property of the build')
+      return false
+    }
+    const path = artifactPath(file)
+    const found = await this.#fetch(path)
+    if (found === true) await this.#fetch(`${path}.asc`)
+    else if (found !== undefined) this.#report(name, found)
+    return found === true
+  }
+
+  /** Fetches the metadata in which Maven looks up a prefix such as `jacoco:`. */
+  async fetchPluginPrefixes({ groupId }: Gav): Promise<void> {
+    await this.#fetch(`${groupId.replaceAll('.', '/')}/${METADATA_FILE}`)
+  }
+
+  async #readModule(gav: Gav): Promise<void> {
+    const file = { ...gav, extension: 'module' }
+    const bytes = await this.#read(file)
+    // Without the file, Gradle uses the POM.
+    if (bytes === undefined) return
+    const name = formatCoordinates(file)
+    if (!(bytes instanceof Uint8Array)) return this.#report(name, bytes)
+    const variants = jvmVariantsOf(gav, bytes)
+    if (variants === undefined) this.skip(name, 'unresolvable', 'it is not valid module metadata')
+    this.#modules.set(formatGav(gav), variants)
+  }
+
+  async #read(file: Coordinates): ReturnType<ClosureRepository['read']> {
+    const path = artifactPath(file)
+    const bytes = await this.#repository.read(path)
+    if (bytes instanceof Uint8Array) {
+      this.#fetches.set(path, Promise.resolve(true))
+      await this.#fetch(`${path}.asc`)
+    }
+    return bytes
+  }
+
+  #fetch(path: string): ReturnType<ClosureRepository['fetch']> {
+    return once(this.#fetches, path, () => this.#repository.fetch(path))
+  }
+
+  #report(name: string, withheld: Withheld | undefined): void {
+    if (withheld === undefined) this.skip(name, 'missing', 'no repository has it')
+    else this.skip(name, 'blocked', withheld.reason)
+  }
+}
+
+export function once<T>(results: Map<string, T>, key: string, compute: () => T): T {
+  const result = results.get(key) ?? compute()
+  results.set(key, result)
+  return result
+}

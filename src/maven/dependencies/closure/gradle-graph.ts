@@ -1,0 +1,106 @@
+/**
+ * Finds a superset of the versions that Gradle selects. Gradle prefers module metadata to POMs, and
+ * the highest requested version to the nearest.
+ */
+import type { Gav } from '../../model/coordinates.ts'
+import { compareVersions } from '../../model/version.ts'
+import { type Dependency, dependencyOn } from '../dependency.ts'
+import type { Descriptors } from '../descriptors.ts'
+import type { EffectivePoms } from '../effective-poms.ts'
+import { isUnknown, rangeOf } from '../needs.ts'
+import type { ClosureFiles } from './closure-files.ts'
+import { artifactName, inheritedFrom, walkGraph } from './dependency-graph.ts'
+
+export type GraphParts = {
+  readonly files: ClosureFiles
+  readonly poms: EffectivePoms
+  readonly descriptors: Descriptors
+}
+
+/** Versions by `group:artifact`. */
+export type Versions = ReadonlyMap<string, string>
+
+export type GradleProject = {
+  /** Versions that replace all others, as with `enforcedPlatform` or Spring's plugin. */
+  readonly forced?: Versions
+  /** Versions that replace lower ones, as with `platform`. */
+  readonly lowest?: Versions
+  /** Libraries that the project may also use, and that a constraint would then raise. */
+  readonly libraries?: Versions
+}
+
+/** Limit for selections that never settle. Real graphs need three or four passes. */
+const PASSES_MAX = 10
+
+/** Reads the metadata of all requested versions, and returns the versions that may be selected. */
+export async function selectedByGradle(
+  parts: GraphParts,
+  root: Dependency,
+  project: GradleProject,
+): Promise<readonly Dependency[]> {
+  const selected: Dependency[] = []
+  let pass = await walk(parts, [root], project, new Map())
+  for (let count = 0; count < PASSES_MAX; count++) {
+    const { highest, raised } = pass
+    pass = await walk(parts, [root, ...raised], project, highest)
+    selected.push(...pass.nodes)
+    if ([...pass.highest].every(([name, version]) => highest.get(name) === version)) break
+  }
+  // Gradle may read a version before it meets the request for a higher one.
+  await walk(parts, selected, project, new Map())
+  return selected
+}
+
+/** Walks the graph with the versions of the previous pass, and finds those for the next. */
+async function walk(
+  parts: GraphParts,
+  roots: readonly Dependency[],
+  { forced, lowest, libraries }: GradleProject,
+  previous: Versions,
+) {
+  const highest = new Map<string, string>()
+  const raised: Dependency[] = []
+  const request = (name: string, version: string) =>
+    highest.set(name, higher(version, highest.get(name)))
+  const nodes = await walkGraph(roots, {
+    async versionOf(declared, isRoot) {
+      const name = artifactName(declared)
+      const managed = isRoot ? undefined : forced?.get(name)
+      const wanted = managed ?? (declared.version || previous.get(name) || lowest?.get(name))
+      const version = wanted && (await parts.files.exactVersion({ ...declared, version: wanted }))
+      if (!version) return undefined
+      request(name, isRoot ? version : higher(version, lowest?.get(name)))
+      const isFixed = managed !== undefined || version !== wanted
+      return isFixed ? version : higher(version, previous.get(name))
+    },
+    async dependenciesOf(node) {
+      const { dependencies, constraints } = await requestsOf(parts, node)
+      for (const constraint of constraints) {
+        const { version } = constraint
+        if (isUnknown(version) || rangeOf(version)) continue
+        request(artifactName(constraint), version)
+        const used = libraries?.get(artifactName(constraint))
+        if (used && compareVersions(used, version) < 0) raised.push(dependencyOn(constraint))
+      }
+      return dependencies
+    },
+  })
+  return { nodes, highest, raised }
+}
+
+async function requestsOf(
+  { files, poms, descriptors }: GraphParts,
+  node: Dependency,
+): Promise<{ readonly dependencies: readonly Dependency[]; readonly constraints: readonly Gav[] }> {
+  const module = await files.module(node)
+  if (module !== undefined) return module
+  if (node.type === 'bom') {
+    return { dependencies: [], constraints: (await poms.of(node))?.managed ?? [] }
+  }
+  return { dependencies: inheritedFrom(node, await descriptors.of(node)), constraints: [] }
+}
+
+function higher(version: string, other: string | undefined): string {
+  const isHigher = other !== undefined && !rangeOf(other) && compareVersions(other, version) > 0
+  return isHigher ? other : version
+}

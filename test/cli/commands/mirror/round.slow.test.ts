@@ -1,0 +1,91 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { temporaryDirectory } from '../../fixture.ts'
+import { Publisher, Side } from './sides.ts'
+
+let central: Publisher
+let outside: Side
+let inside: Side
+
+beforeAll(async () => {
+  ;[central, outside, inside] = await Promise.all([Publisher.start(), Side.start(), Side.start()])
+  await outside.json('repo', 'add', 'central', '--url', central.upstream.url)
+})
+
+afterAll(() => Promise.all([outside.stop(), inside.stop(), central.upstream.close()]))
+
+function gav(coordinates: string): string {
+  const [group, name, version] = coordinates.split(':')
+  return `<groupId>${group}</groupId><artifactId>${name}</artifactId><version>${version}</version>`
+}
+
+const needs = (...all: string[]) =>
+  `<dependencies>${all.map((it) => `<dependency>${gav(it)}</dependency>`).join('')}</dependencies>`
+
+const manages = (coordinates: string) =>
+  `<packaging>pom</packaging><dependencyManagement>${needs(coordinates)}</dependencyManagement>`
+
+function fetchClosure(site: string, list: string | Buffer) {
+  const file = join(temporaryDirectory(), 'wanted.txt')
+  writeFileSync(file, list)
+  return outside.json('mirror', 'fetch', '--closure', site, file)
+}
+
+test('one round brings what a build wanted, and empties the list', async () => {
+  const bom = central.artifact('org.a:versions:1', manages('org.a:deep:2'))
+  const parent = central.artifact('org.a:parent:1', manages('org.a:deep:3'))
+  const old = central.artifact('org.a:old:1', `<parent>${gav('org.a:parent:1')}</parent>`)
+  const deep = [1, 2, 3].map((version) => central.artifact(`org.a:deep:${version}`))
+  const lib = central.artifact('org.a:lib:1', needs('org.a:deep:1', 'org.a:bad:1'))
+  const native = central.file('org/a/old/1/old-1-linux.jar', 'native')
+  central.artifact('org.a:bad:1')
+  await outside.json('block', 'org.a:bad:1', '--reason', 'malware')
+  await outside.record('a', bom.pom, parent.pom, old.pom, old.jar)
+  await inside.import(await outside.export('a'))
+
+  const denied = await fetch(`${inside.server.url}/repository/public/${lib.pom}`)
+  const why = await inside.run(['why', 'org.a:lib:1'])
+  const missing = await inside.run(['mirror', 'missing'])
+  for (const text of [denied.statusText, await denied.text(), why.stdout, missing.stdout]) {
+    expect(text).toContain('aether mirror wanted')
+  }
+  for (const path of [native, 'org/a/typo/1/typo-1.pom']) await inside.get(path)
+  const { stdout: list } = await inside.run(['mirror', 'wanted'])
+  expect(list.match(/^[^#\n].*/gm)).toEqual([
+    'org.a:lib:1',
+    'org.a:old:jar:linux:1',
+    'org.a:typo:1',
+  ])
+
+  const savedOnWindows = Buffer.from(`\uFEFF${list.replaceAll('\n', '\r\n')}`, 'utf16le')
+  expect((await fetchClosure('a', savedOnWindows)).skipped).toMatchObject([
+    { name: 'org.a:bad:1', kind: 'blocked', reason: expect.stringContaining('malware') },
+    { name: 'org.a:typo:1', kind: 'missing' },
+  ])
+  await inside.import(await outside.export('a'))
+  const { stdout: emptied } = await inside.run(['mirror', 'wanted'])
+  expect(await fetchClosure('a', emptied)).toMatchObject({ artifacts: 0 })
+  expect(await inside.get(native)).toBe('native')
+  // The parent of a third-party library is no BOM.
+  const jars = await Promise.all(deep.map(({ jar }) => inside.get(jar)))
+  expect(jars).toEqual(['org.a:deep:1', 'org.a:deep:2', 403])
+})
+
+test('later bundles have sources too, until the site turns them off', async () => {
+  const carry = async (version: number, ...flags: string[]) => {
+    const { jar } = central.artifact(`org.s:lib:${version}`)
+    central.file(jar.replace('.jar', '-sources.jar'), 'source')
+    await outside.record('s', jar, central.artifact('org.s:closed:1').jar)
+    const args = ['--for', 's', '-o', temporaryDirectory(), ...flags]
+    const { parts, sources } = await outside.json('mirror', 'export', ...args)
+    await inside.import(parts.map(({ path }) => path))
+    return sources
+  }
+  expect(await carry(1)).toBeUndefined()
+  expect(await carry(2, '--sources')).toEqual({ added: 2, unavailable: 1 })
+  expect(await carry(3)).toEqual({ added: 1, unavailable: 1 })
+  expect(await carry(4, '--no-sources')).toBeUndefined()
+  const read = (version: number) => inside.get(`org/s/lib/${version}/lib-${version}-sources.jar`)
+  expect(await Promise.all([1, 2, 3, 4].map(read))).toEqual(['source', 'source', 'source', 404])
+})
