@@ -28,7 +28,8 @@ const DEPENDENCY_TERMS_LENGTH_MAX = 120_000
 
 /**
  * Maximum length of a posting's places: the repositories and groupIds of the parents and BOMs that
- * the POM uses. Every posting repeats them, so a longer list is reduced to repository names.
+ * the POM uses. Every posting repeats them, so the repositories with the longest lists of groupIds
+ * are reduced to their names.
  */
 const PLACES_LENGTH_MAX = 120
 
@@ -120,12 +121,22 @@ function formatPlaces(
   const others = places.filter(
     (place) => place.repository !== repository || place.groupId !== groupId,
   )
-  const joinDistinct = (names: string[]) => [...new Set(names)].sort().join()
-  const withGroupIds = joinDistinct(
-    others.map((place) => `${place.repository}/${encodeURIComponent(place.groupId)}`),
+  const lists = Array.from(
+    Map.groupBy(others, (place) => place.repository),
+    ([name, all]) => {
+      const groups = new Set(all.map((place) => `${name}/${encodeURIComponent(place.groupId)}`))
+      return { name, text: [...groups].sort().join() }
+    },
   )
-  if (withGroupIds.length <= PLACES_LENGTH_MAX) return withGroupIds
-  return joinDistinct(others.map((place) => place.repository))
+  const joined = () =>
+    lists
+      .map(({ text }) => text)
+      .sort()
+      .join()
+  for (const list of lists.toSorted((a, b) => b.text.length - a.text.length)) {
+    if (joined().length > PLACES_LENGTH_MAX) list.text = list.name
+  }
+  return joined()
 }
 
 function truncateTerms(terms: readonly Term[]): Term[] {
