@@ -223,6 +223,8 @@ export const LocalJarHead = z.object({
   side: z.enum(['from', 'to']),
   inventory: Inventory,
   isMultiRelease: z.boolean(),
+  /** Whether `compare-jars` accepts the jar if its artifact has no release. */
+  allowFirst: z.optional(z.boolean()),
 })
 export type LocalJarHead = Infer<typeof LocalJarHead>
 
@@ -242,4 +244,19 @@ export const compareJar = adminSpec({
   streams: 'request',
   input: z.object({}),
   output: Comparison,
+})
+
+export const compareJars = adminSpec({
+  name: 'compare-jars',
+  description:
+    'Compare several jars as one release. The request body has the lines of compare-jar for each of them',
+  right: 'read:somewhere',
+  readOnly: true,
+  streams: 'request',
+  input: z.object({}),
+  output: z.object({
+    comparisons: z.array(Comparison),
+    /** The artifacts that have no release yet, which are an error without `allowFirst`. */
+    first: Texts,
+  }),
 })

@@ -1,14 +1,29 @@
 /** Turns a request into the two sides of a comparison, and fills in the default versions. */
 import type { CompareRequest } from '../../api-types/compare.ts'
 import type { Ids } from '../model/artifact-ids.ts'
-import { compareVersions } from '../model/version.ts'
+import type { Gav } from '../model/coordinates.ts'
+import { compareVersions, isSnapshot, sortVersions } from '../model/version.ts'
+import { Scope } from '../policy/access/scope.ts'
 import { latestOf } from '../read/stored-versions.ts'
+import { parseArtifact } from '../search/details/artifact-details.ts'
+import { orRefusal, orThrow } from '../store/read-failure.ts'
 import type { Pause } from './classes/steps.ts'
+import { findDependents, usedVersion } from './dependents/find-dependents.ts'
 import { type LocalJar, localSide } from './local-side.ts'
+import { findNeededGrant } from './needed-grant.ts'
 import { openStoredSide, type Side } from './side.ts'
 import { fail, type VisibleFiles } from './visible-files.ts'
 
-export type Sides = { readonly artifact: string; readonly from: Side; readonly to: Side }
+export type Sides = {
+  readonly artifact: string
+  readonly from: Side
+  readonly to: Side
+  /** The other local jars of the same release, by `g:a`. */
+  readonly siblings: ReadonlyMap<string, Side>
+}
+
+/** A version in use may exist only inside a fat jar. Each attempt can cost an upstream request. */
+const USED_VERSIONS_TRIED_MAX = 3
 
 export async function chooseStoredSides(
   files: VisibleFiles,
@@ -24,6 +39,10 @@ export async function chooseStoredSides(
     )
   }
   const to = await openStoredSide(files, newer, pause)
+  const siblings = new Map<string, Side>()
+  if (request.fromUsed && !request.from) {
+    return { artifact, from: (await openLowestUsed(files, newer, pause)) ?? to, to, siblings }
+  }
   const version = request.from ?? (await versionBefore(files, newer, newer.version))
   if (version === undefined) {
     fail(
@@ -32,21 +51,64 @@ export async function chooseStoredSides(
     )
   }
   const from = await openStoredSide(files, await files.choose(artifact, version), pause)
-  return { artifact, from, to }
+  return { artifact, from, to, siblings }
 }
 
+/** Chooses the sides for one of the jars of a release. */
 export async function chooseLocalSides(
   files: VisibleFiles,
   jar: LocalJar,
+  release: readonly LocalJar[],
   pause: Pause,
 ): Promise<Sides> {
   const { artifact, from, to } = jar.request
-  const gav = await files.choose(artifact, jar.side === 'to' ? from : to)
-  const stored = await openStoredSide(files, gav, pause)
   const local = localSide(files, jar)
-  return jar.side === 'to'
-    ? { artifact, from: stored, to: local }
-    : { artifact, from: local, to: stored }
+  const others = release.filter((it) => it !== jar)
+  const siblings = new Map(others.map((it) => [it.request.artifact, localSide(files, it)]))
+  const open = async (version: string | undefined) =>
+    openStoredSide(files, await files.choose(artifact, version), pause)
+  if (jar.side === 'from') return { artifact, from: local, to: await open(to), siblings }
+  const previous = (await releasesOf(files, artifact)).findLast(
+    (version) => local.version !== undefined && compareVersions(version, local.version) <= 0,
+  )
+  return { artifact, from: await open(from ?? previous), to: local, siblings }
+}
+
+/** Reports whether a jar's artifact has no release. Rejects if grants could hide one. */
+export async function isFirstRelease(files: VisibleFiles, { request, side }: LocalJar) {
+  const { artifact, from } = request
+  if (side === 'from' || from || (await releasesOf(files, artifact)).length > 0) return false
+  const { principal, members } = files.scope
+  const hosted = new Scope(
+    principal,
+    members.filter(({ type }) => type === 'hosted'),
+  )
+  const grant = findNeededGrant(hosted, idsOfArtifact(artifact))
+  if (grant === undefined) return true
+  return fail('not-found', `${artifact} may have releases that you cannot read. You need: ${grant}`)
+}
+
+export function idsOfArtifact(artifact: string): Ids {
+  const { groupId, artifactId } = orThrow(parseArtifact(artifact))
+  return { groupId, artifactId }
+}
+
+async function releasesOf(files: VisibleFiles, artifact: string): Promise<string[]> {
+  return (await files.versions(idsOfArtifact(artifact))).filter((it) => !isSnapshot(it))
+}
+
+async function openLowestUsed(files: VisibleFiles, { version: target, ...ids }: Gav, pause: Pause) {
+  const { dependents } = await findDependents(files.everywhere(), ids)
+  const certain = dependents.filter(({ uses }) => uses.some(({ kind }) => kind !== 'possible'))
+  const used = sortVersions(new Set(certain.flatMap((it) => usedVersion(it) ?? [])))
+  const lowest = used
+    .filter((it) => compareVersions(it, target) < 0)
+    .slice(0, USED_VERSIONS_TRIED_MAX)
+  for (const version of lowest.concat((await versionBefore(files, ids, target)) ?? [])) {
+    const side = await orRefusal(openStoredSide(files, { ...ids, version }, pause))
+    if (side.ok) return side.value
+  }
+  return undefined
 }
 
 async function versionBefore(files: VisibleFiles, ids: Ids, version: string) {

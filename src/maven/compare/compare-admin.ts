@@ -1,20 +1,26 @@
 /** The admin methods behind `aether diff`, and the console's comparison and source viewer. */
-import { compareJar, compareReleases } from '../../api-types/compare.ts'
-import { findClass, getArchiveEntry, listSources } from '../../api-types/sources.ts'
+import {
+  type Comparison,
+  compareJar,
+  compareJars,
+  compareReleases,
+} from '../../api-types/compare.ts'
+import { findClass, findOwnClasses, getArchiveEntry, listSources } from '../../api-types/sources.ts'
 import { err } from '../../base/result.ts'
 import { Semaphore } from '../../base/semaphore.ts'
 import { type AdminCall, type AdminMethod, defineAdminMethod } from '../../slice/index.ts'
 import { refusal } from '../model/refusal.ts'
 import { orRefusal } from '../store/read-failure.ts'
-import { chooseLocalSides, chooseStoredSides } from './choose-sides.ts'
+import { chooseLocalSides, chooseStoredSides, isFirstRelease } from './choose-sides.ts'
 import type { Pause } from './classes/steps.ts'
 import { compareSides } from './comparison.ts'
-import { receiveLocalJar } from './local-side.ts'
+import { receiveLocalJars } from './local-side.ts'
 import { findClassHolders } from './sources/class-holders.ts'
+import { selectOwnClasses } from './sources/own-classes.ts'
 import { listSourceFiles, readArchiveEntry } from './sources/source-files.ts'
 import { type CompareParts, fail, VisibleFiles } from './visible-files.ts'
 
-/** A comparison holds the classes of three jars in memory, and any reader may request one. */
+/** A comparison holds the classes of two jars and an index of many in memory, and any reader may request one. */
 const CONCURRENT_COMPARISONS_MAX = 2
 
 /** A read holds one jar's directory and one entry, and may wait for an upstream. */
@@ -57,16 +63,21 @@ export function compareMethods(parts: () => CompareParts): AdminMethod[] {
       run(comparisons, call, async (pause, current) => {
         const files = new VisibleFiles(current, call.principal, request.repository)
         const sides = await chooseStoredSides(files, request, pause)
-        return compareSides(sides, { files, pause, progress: call.progress })
+        return compareSides(sides, { files, pause, request, progress: call.progress })
       }),
     ),
     defineAdminMethod(compareJar, (_, call) =>
       run(comparisons, call, async (pause, current) => {
-        const jar = await receiveLocalJar(call.body?.(), pause)
-        const files = new VisibleFiles(current, call.principal, jar.request.repository)
-        const sides = await chooseLocalSides(files, jar, pause)
-        return compareSides(sides, { files, pause, progress: call.progress })
+        const release = await receiveLocalJars(call.body?.(), pause)
+        const [jar] = release
+        const { request } = jar
+        const files = new VisibleFiles(current, call.principal, request.repository)
+        const sides = await chooseLocalSides(files, jar, release, pause)
+        return compareSides(sides, { files, pause, request, progress: call.progress })
       }),
+    ),
+    defineAdminMethod(compareJars, (_, call) =>
+      run(comparisons, call, (pause, current) => compareRelease(current, call, pause)),
     ),
     defineAdminMethod(listSources, ({ artifact, version, repository, className }, call) =>
       run(reads, call, async (_, current) => {
@@ -85,5 +96,30 @@ export function compareMethods(parts: () => CompareParts): AdminMethod[] {
         return { libraries: await findClassHolders(files, wanted, pause) }
       }),
     ),
+    defineAdminMethod(findOwnClasses, ({ classNames }, call) =>
+      run(reads, call, async (pause, current) => {
+        const files = new VisibleFiles(current, call.principal)
+        return { classNames: await selectOwnClasses(files, classNames, pause) }
+      }),
+    ),
   ]
+}
+
+async function compareRelease(parts: CompareParts, call: AdminCall, pause: Pause) {
+  const release = await receiveLocalJars(call.body?.(), pause)
+  const comparisons: Comparison[] = []
+  const first: string[] = []
+  for (const jar of release) {
+    const { request } = jar
+    const files = new VisibleFiles(parts, call.principal, request.repository)
+    if (jar.allowFirst && (await isFirstRelease(files, jar))) {
+      first.push(request.artifact)
+      continue
+    }
+    const progress: AdminCall['progress'] = (event) =>
+      call.progress({ ...event, message: `${request.artifact}: ${event.message}` })
+    const sides = await chooseLocalSides(files, jar, release, pause)
+    comparisons.push(await compareSides(sides, { files, pause, request, progress }))
+  }
+  return { comparisons, first }
 }

@@ -1,8 +1,8 @@
 /** Receives the declarations of a jar that the command line has parsed. */
-import type * as z from 'zod/mini'
+import * as z from 'zod/mini'
 import { type ClassOutline, LocalJarHead, LocalJarLine } from '../../api-types/compare.ts'
 import { utf8 } from '../../base/bytes.ts'
-import { parseGav } from '../advisories/contents/names.ts'
+import { parseFileName, parseGav } from '../advisories/contents/names.ts'
 import { orThrow, ReadFailure } from '../store/read-failure.ts'
 import type { Classes } from './classes/hierarchy.ts'
 import { RETAINED_BYTES_MAX, TOO_MANY_CLASSES } from './classes/jar-classes.ts'
@@ -17,23 +17,32 @@ const LINE_LENGTH_MAX = 2_000_000
 
 const USAGE = 'The request body must describe a jar, as sent by: aether diff <jar>'
 
-export async function receiveLocalJar(
+/** Each jar is a comparison of its own, and all of them share one time limit. */
+const JARS_MAX = 200
+
+const Line = z.union([LocalJarLine, LocalJarHead])
+
+/** Reads jars that each begin with their head. */
+export async function receiveLocalJars(
   body: AsyncIterable<Uint8Array> | undefined,
   pause: Pause,
-): Promise<LocalJar> {
-  let head: LocalJarHead | undefined
-  const classes = new Map<string, ClassOutline>()
-  const entries = new Map<string, { sizeBytes: number; crc32: number }>()
+): Promise<[LocalJar, ...LocalJar[]]> {
+  const jars: LocalJar[] = []
+  let classes = new Map<string, ClassOutline>()
+  let entries = new Map<string, { sizeBytes: number; crc32: number }>()
   for await (const text of linesOf(body, pause)) {
-    if (head === undefined) {
-      head = parseLine(LocalJarHead, text)
-      continue
-    }
-    const line = parseLine(LocalJarLine, text)
+    const line = jars.length === 0 ? parseLine(LocalJarHead, text) : parseLine(Line, text)
     if ('outline' in line) classes.set(line.outline.name, line.outline)
-    else entries.set(line.source, line)
+    else if ('source' in line) entries.set(line.source, line)
+    else {
+      if (jars.length === JARS_MAX) fail('too-large', `A release can have up to ${JARS_MAX} jars.`)
+      classes = new Map()
+      entries = new Map()
+      jars.push({ ...line, classes, sources: { entries } })
+    }
   }
-  return head ? { ...head, classes, sources: { entries } } : fail('invalid', USAGE)
+  const [first, ...others] = jars
+  return first ? [first, ...others] : fail('invalid', USAGE)
 }
 
 function parseLine<T>(schema: z.ZodMiniType<T>, text: string): T {
@@ -66,11 +75,18 @@ async function* linesOf(body: AsyncIterable<Uint8Array> | undefined, pause: Paus
   if (rest !== '') yield rest
 }
 
+/** Reads the version from the jar's POM, or else from its file name. */
+function versionOf({ inventory: { name, pom }, request: { artifact } }: LocalJar) {
+  if (pom?.artifact.startsWith(`${artifact}:`)) return parseGav(pom.artifact).version
+  return parseFileName(name)?.version
+}
+
 export function localSide(files: VisibleFiles, jar: LocalJar): Side {
   const { inventory, classes, sources, isMultiRelease } = jar
   const { name, pom } = inventory
   return {
     label: name,
+    version: versionOf(jar),
     origin: 'local',
     classes: async () => ({ classes, isMultiRelease }),
     pom: async () => pom && effectivePoms(files, false).of(parseGav(pom.artifact), utf8(pom.text)),

@@ -9,7 +9,6 @@ import { fileOfKind, summaryOf } from '../read/stored-versions.ts'
 import { areProxies, notFoundRefusal } from '../search/details/artifact-details.ts'
 import { orThrow, ReadFailure } from '../store/read-failure.ts'
 import { type JarClasses, readClasses } from './classes/jar-classes.ts'
-import type { Depth } from './classes/parse-class.ts'
 import type { Pause } from './classes/steps.ts'
 import { openSources } from './sources/source-files.ts'
 import { fail, type VisibleFiles } from './visible-files.ts'
@@ -19,11 +18,16 @@ export type SourceFiles = {
   readonly location?: ArchiveLocation
 }
 
+/** One part of a comparison, with what it has not checked. */
+export type Part<T> = { readonly value: T; readonly notes: readonly string[] }
+
 /** A method rejects with `ReadFailure` if its part cannot be read. */
 export type Side = {
   readonly label: string
+  /** A local jar may not reveal its version. */
+  readonly version: string | undefined
   readonly origin: 'hosted' | 'proxied' | 'local'
-  classes(): Promise<Pick<JarClasses, 'classes' | 'isMultiRelease'>>
+  classes(): Promise<JarClasses>
   pom(): Promise<EffectivePom | undefined>
   contents(): Promise<Contents>
   sources(): Promise<SourceFiles>
@@ -37,8 +41,9 @@ export async function openStoredSide(files: VisibleFiles, gav: Gav, pause: Pause
   const isProxied = areProxies(files.scope, repositories)
   return {
     label: version,
+    version,
     origin: isProxied ? 'proxied' : 'hosted',
-    classes: () => readStoredClasses(files, gav, 'declarations', pause),
+    classes: () => readStoredClasses(files, gav, pause),
     async pom() {
       const file = await files.find({ ...gav, extension: 'pom' })
       const bytes = file && orThrow(await readDescriptor(files.parts.store, file))
@@ -55,13 +60,12 @@ export async function openStoredSide(files: VisibleFiles, gav: Gav, pause: Pause
 export async function readStoredClasses(
   files: VisibleFiles,
   gav: Gav,
-  depth: Depth,
   pause: Pause,
 ): Promise<JarClasses> {
   const extension = fileOfKind(await files.stored(gav), 'war') ? 'war' : 'jar'
   const file = await files.find({ ...gav, extension })
   if (file === undefined) fail('not-found', `${formatGav(gav)} has no jar.`)
-  const read = await readClasses(await files.open(file), depth, pause)
+  const read = await readClasses(await files.open(file), pause)
   return read.ok ? read.value : fail('invalid', `${formatGav(gav)} ${read.error}.`)
 }
 

@@ -82,7 +82,7 @@ test('the verdict is good only if nothing is in doubt', async () => {
     verdictOf({ api: await compare([old], [now]), dependents }).tone
   expect(await toneOf(old)).toBe('good')
   expect(await toneOf({ ...old, members: [] })).toBe('warning')
-  expect(await toneOf({ ...old, java: 17 })).toBe('warning')
+  expect(await toneOf({ ...old, java: 17 })).toBe('bad')
   expect(await toneOf(old, { releases: [], isComplete: false })).toBe('warning')
 })
 

@@ -23,7 +23,7 @@ test('an entry is not unpacked beyond its declared size, or beyond the limit', a
   const jar = await archiveOf(await zipOf({ 'A.class': HUGE }))
   const understated = { ...jar.entries.get('A.class'), sizeBytes: 100 }
   expect(await readEntryText(jar.zip, understated)).toEqual({ kind: 'damaged' })
-  expect((await readClasses(jar, 'code', noPause)).error).toBe(
+  expect((await readClasses(jar, noPause)).error).toBe(
     'has a class file that is too large: A.class',
   )
 })

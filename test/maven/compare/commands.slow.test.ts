@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { jarOf } from '../../support/fixture/jar.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
@@ -20,12 +22,18 @@ async function call(method, input, token = node.token) {
   return { status, ...JSON.parse(text) }
 }
 
-/** Deploys the two jars of `money` as versions 1 and 2 of another artifact. */
+/** Deploys the classes of `money` as versions 1 and 2 of another artifact. */
 async function deployCopy(artifact) {
-  await deploy({
-    [`${artifact}:1`]: { ...releases[`${MONEY}:1.4`], '.pom': pomOf(`${artifact}:1`) },
-    [`${artifact}:2`]: { ...releases[`${MONEY}:2.0`], '.pom': pomOf(`${artifact}:2`) },
-  })
+  for (const [version, directory] of [
+    [1, 'old'],
+    [2, 'new'],
+  ]) {
+    const name = `${artifact}:${version}`
+    const read = (path) => readFileSync(join(node.directory, directory, path))
+    const path = SOURCE.replace('.java', '.class')
+    const files = await releaseOf(name, 'g:a:1', [[path, read(path)]], { [SOURCE]: read(SOURCE) })
+    await deploy({ [name]: { ...files, '.pom': pomOf(name) } })
+  }
 }
 
 beforeAll(async () => {
@@ -47,17 +55,21 @@ describe('aether diff', () => {
       "com.acme:money 1.4 → 2.0
       3 breaking changes found in public classes and members.
       2 of 3 checked dependents would break.
-
-      Breaking changes
-        removed            com.acme.money.Money: double toDouble()
-        less visible       com.acme.money.Money: String format(), now package-private
-        signature changed  com.acme.money.Money: Money times(int), now Money times(long)
+      1 third-party jar could not be checked.
 
       com.acme:checkout:3.2 (uses 1.4) would break
         app.Cart  signature changed  com.acme.money.Money: Money times(int), now Money times(long)
 
       org.payroll:salaries:5.0 (uses 1.4) would break
         app.Payslip  removed  com.acme.money.Money: double toDouble()
+
+      Third-party jars that were not checked
+        org.lib:text:2.0  in com.acme:catalog:1.8 and 2 more  Its jar is not stored.
+
+      Breaking changes
+        removed            com.acme.money.Money: double toDouble()
+        less visible       com.acme.money.Money: String format(), now package-private
+        signature changed  com.acme.money.Money: Money times(int), now Money times(long)
 
       Findings
         gone  high  X-text  org.lib:text:2.0
@@ -74,7 +86,8 @@ describe('aether diff', () => {
       Not checked
         Some findings of 1.4: the POM of org.lib:text:2.0 is not here (one of 2 gaps).
         Some findings of 2.0: the POM of org.lib:text:2.1 is not here (one of 2 gaps).
-        Uses through other libraries, and the dependents' older releases and tests.
+        Unknown libraries of partly analysed versions. To list them: aether advisories gaps
+        Relocated copies, the library's own calls, and the dependents' older releases and tests.
         Reflection, behaviour, generic types, annotations, module exports and the values of constants are never checked.
       "
     `)
@@ -99,6 +112,10 @@ describe('aether diff', () => {
       dependencies,
       findings,
       patch,
+    })
+    expect(await node.run('diff', jar, jar)).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('only one side'),
     })
     const back = await node.json('diff', `${MONEY}:2.0`, '1.4')
     expect((await node.json('diff', jar, `${MONEY}:1.4`)).api).toEqual(back.api)
@@ -151,7 +168,6 @@ describe('aether diff', () => {
       dependencies: [{ name: 'org.far:base', from: '1.4', to: '2.0' }],
       sources: { total: 1 },
     })
-    expect(compared.dependents).toBeUndefined()
   })
 
   test.each([
@@ -160,7 +176,8 @@ describe('aether diff', () => {
     [[MONEY, '1.4'], 1, 'Specify both versions'],
     [[`${MONEY}:1.4`, 'com.acme:other:2'], 2, 'different artifacts'],
     [['1.4', '2.0'], 2, 'no group:artifact'],
-    [['a.jar', 'b.jar'], 2, 'only one side'],
+    [['a.jar', 'b.jar', '1.4'], 2, 'a list of jars'],
+    [[MONEY, '--allow-first'], 2, 'only to a local jar'],
     [['missing.jar'], 1, 'no such file'],
   ])('explains what is wrong with %j', async (args, exitCode, text) => {
     expect(await node.run('diff', ...args)).toMatchObject({

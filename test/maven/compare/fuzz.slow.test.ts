@@ -54,12 +54,11 @@ test('a damaged class is either rejected, or can be compared and linked', async 
     if (parsed === undefined) return
     const outline = ClassOutline.parse(parsed.outline)
     const classes = new Map([[outline.name, outline]])
-    const references = new Map([[outline.name, parsed.references]])
     await compareApis(intact, classes, noPause)
     expect(await compareApis(classes, classes, noPause)).toMatchObject({ breaking: [], added: [] })
-    expect(
-      [...findBrokenReferences({ classes, references }, intact, intact)].filter(Boolean),
-    ).toEqual([])
+    expect([...findBrokenReferences([parsed], intact, [intact], classes)].filter(Boolean)).toEqual(
+      [],
+    )
   })
   await fc.assert(property, { seed: SEED, numRuns: rounds(3_000, 60_000) })
   expect(outcomes.size).toBe(2)
@@ -69,7 +68,7 @@ test('a damaged jar never yields a different class', async () => {
   const jar = await zipOf({ 'Sample.class': sample })
   const intact = (await classesOf(jar)).classes.get('Sample')
   const property = fc.asyncProperty(edits, async (changes) => {
-    const read = await readClasses(await archiveOf(damage(jar, changes)), 'code', noPause)
+    const read = await readClasses(await archiveOf(damage(jar, changes)), noPause)
     for (const outline of read.value?.classes.values() ?? []) expect(outline).toEqual(intact)
   })
   await fc.assert(property, { seed: SEED, numRuns: rounds(500, 6_000) })

@@ -4,10 +4,9 @@ import { expect, test } from 'vitest'
 import { compareApis } from '../../../src/maven/compare/classes/api-changes.ts'
 import { Hierarchy } from '../../../src/maven/compare/classes/hierarchy.ts'
 import { JDK_TYPES } from '../../../src/maven/compare/classes/jdk-types.ts'
-import { findBrokenReferences } from '../../../src/maven/compare/classes/linkage.ts'
 import { rounds, SEED } from '../../support/fixture/seed.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
-import { classesOf, compile, noPause, run } from './fixture.ts'
+import { brokenReferences, classesOf, compile, noPause, run } from './fixture.ts'
 import { callersOf, library, sourcesOf } from './generated-library.ts'
 
 /** Creates each named class, and prints those that fail to link. */
@@ -78,7 +77,7 @@ test('a caller is named if and only if the JVM throws a linkage error', async ()
   const old = await classesOf(await compile(join(root, 'old'), before))
   const now = await classesOf(await compile(join(root, 'new'), after))
   const main = { 'Main.java': [MAIN, ...Object.values(callers)].join('\n') }
-  const dependent = await classesOf(await compile(join(root, 'callers'), main, '../old'))
+  const dependent = await compile(join(root, 'callers'), main, '../old')
   const names = Object.keys(callers)
   const failingWith = async (version) => {
     const args = ['-cp', `callers${delimiter}${version}`, 'Main', ...names]
@@ -87,7 +86,9 @@ test('a caller is named if and only if the JVM throws a linkage error', async ()
 
   expect(await failingWith('old')).toEqual(new Set())
   const failing = await failingWith('new')
-  const broken = [...findBrokenReferences(dependent, old.classes, now.classes)].filter(Boolean)
+  // Neighbouring classes go into different jars, so that subtypes are found across jars.
+  const jars = Object.values(Object.groupBy(dependent, (_, index) => index % 3))
+  const broken = await brokenReferences(jars, old.classes, now.classes)
   const named = new Set(broken.map(({ caller }) => caller.split('$')[0]))
   const wrong = names.filter((name) => named.has(name) !== failing.has(name))
   expect(wrong.map((name) => `${named.has(name) ? 'named' : 'missed'} ${callers[name]}`)).toEqual(

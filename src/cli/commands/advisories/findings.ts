@@ -16,6 +16,7 @@ import {
   type ListedLibrary,
   type LocatedFinding,
   listFindings,
+  type Upgrade,
 } from '../../../api-types/findings.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { describeUpgrades, librariesIn, libraryOf } from '../../../api-types/upgrades-text.ts'
@@ -81,6 +82,7 @@ export async function list(flags: ListFlags, session: Session): CommandOutcome {
     const name = commonName(worst.advisory)
     lines.push(`See how the artifacts are affected: aether affected ${shellWord(name)}`)
   }
+  lines.push(...comparisonHint(libraries.flatMap(({ upgrades }) => upgrades)))
   return ok({ data: listed.value, text: lines.join('\n') })
 }
 
@@ -111,6 +113,7 @@ export async function check(target: string, flags: CheckFlags, session: Session)
   const lines = [
     ...(rows.length > 0 ? [plainTable(FINDING_HEADINGS, rows)] : []),
     ...upgradeLines(checked.value),
+    ...comparisonHint(checked.value.upgrades),
     ...findings.flatMap(dismissalText),
     plain(`${counts} in ${showCount(components, 'known component')} of ${target}.`),
     ...gapLines(doubts),
@@ -212,6 +215,15 @@ function upgradeLines({ upgrades = [] }: AdvisoryCheck): string[] {
   return upgrades
     .filter(({ to }) => to !== undefined)
     .map((it) => plain(`Upgrade ${libraryOf(it.component)}: ${describeUpgrades([it])}`))
+}
+
+/** Prints the command for the most urgent upgrade, as the pattern for the others. */
+function comparisonHint(upgrades: readonly Upgrade[] = []): string[] {
+  // A library that is known only by its file name has no groupId.
+  const first = upgrades.find(({ component, to }) => to && /^[\w.-]+:.+:/.test(component))
+  if (first?.to === undefined) return []
+  const command = `aether diff ${shellWord(libraryOf(first.component))} ${shellWord(first.to)} --from-used`
+  return [plain(`See what an upgrade would break: ${command}`)]
 }
 
 function findingCells({ advisory, component, fixedIn, isProbable }: Finding): string[] {

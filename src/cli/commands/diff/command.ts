@@ -14,13 +14,23 @@ export function defineDiff(program: Command, run: Run): void {
   program
     .command('diff')
     .argument('<old>', 'group:artifact[:version], or a local jar')
-    .argument('[new]', 'a version, or a local jar (default: the latest stored release)')
+    .argument(
+      '[new...]',
+      'a version, or the local jars of one release (default: the latest stored release)',
+    )
     .addOption(repositoryOption())
     .description('compare two versions of a library, and name the dependents that would break')
     .option('--all', 'print whole lists instead of their first 20 entries')
     .option('--patch', 'also print the changed sources as a unified diff')
+    .option('--from-used', 'compare each dependent from the version that it uses now')
     .addOption(failOn.choices(['breaking', 'dependents']))
-    .action((first: string, second: string | undefined, flags: DiffFlags) =>
-      run(async (session) => (await import('./diff.ts')).diff(first, second, flags, session)),
+    .option('--allow-first', 'accept a local jar whose artifact has no release yet')
+    .option(
+      '--ignore <name>',
+      "leave out a class or package of the library, or a dependent's group:artifact (repeatable)",
+      (names: string, earlier: string[] = []) => earlier.concat(names.split(',')),
+    )
+    .action((first: string, others: string[], flags: DiffFlags) =>
+      run(async (session) => (await import('./diff.ts')).diff([first, ...others], flags, session)),
     )
 }

@@ -18,7 +18,7 @@ export async function describeLocalJar(path: string): Promise<Result<DescribedJa
   if (!inventory.ok) return inventory
   const jar = await openLocalArchive(path)
   if (!jar.ok) return jar
-  const read = await readClasses(jar.value, 'declarations', () => Promise.resolve())
+  const read = await readClasses(jar.value, () => Promise.resolve())
   if (!read.ok) return err(refused(`${path} ${read.error}`))
   const sourcesPath = `${path.replace(/\.\w+$/, '')}-sources.jar`
   const sources = existsSync(sourcesPath) ? await openLocalArchive(sourcesPath) : ok(undefined)

@@ -1,13 +1,19 @@
 import { err, ok, type Result } from '../../../base/result.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
 
-/** What to compare. The server chooses a missing version, and a local jar may name its artifact. */
-export type Operands = {
+/** The server chooses a missing version. */
+type Versions = { readonly from: string | undefined; readonly to: string | undefined }
+
+/** A local jar. Without `artifact`, its POM must name that. */
+export type LocalOperand = Versions & {
   readonly artifact: string | undefined
-  readonly from: string | undefined
-  readonly to: string | undefined
-  readonly local: { readonly path: string; readonly side: 'from' | 'to' } | undefined
+  readonly path: string
+  readonly side: 'from' | 'to'
 }
+
+export type Operands =
+  | { readonly kind: 'stored'; readonly request: Versions & { readonly artifact: string } }
+  | { readonly kind: 'jar' | 'release'; readonly jars: readonly LocalOperand[] }
 
 type Operand = {
   readonly artifact?: string
@@ -15,36 +21,59 @@ type Operand = {
   readonly path?: string
 }
 
-export const EXAMPLE = 'For example: aether diff com.acme:money:1.0 1.1'
+const EXAMPLE = 'For example: aether diff com.acme:money:1.0 1.1'
+
+/** The other jars that a wildcard finds in a build's directory. */
+const BY_PRODUCT = /-(?:sources|javadoc|tests)\.jar$|(?:^|[\\/])original-[^\\/]*$/
 
 export function parseOperands(
-  first: string,
-  second: string | undefined,
+  words: readonly string[],
+  { fromUsed }: { readonly fromUsed?: boolean | undefined },
 ): Result<Operands, Failure> {
-  const old = parseOperand(first)
-  const now = second === undefined ? {} : parseOperand(second)
-  if (old === undefined || now === undefined) {
-    return err(
-      badUsage(`"${old ? second : first}" is neither a jar nor group:artifact:version`, EXAMPLE),
-    )
+  const operands: Operand[] = []
+  for (const word of words) {
+    const operand = parseOperand(word)
+    if (operand === undefined) {
+      return err(badUsage(`"${word}" is neither a jar nor group:artifact:version`, EXAMPLE))
+    }
+    operands.push(operand)
   }
-  if (old.path && now.path) {
-    return err(
-      badUsage('only one side can be a local jar', 'Specify a stored version as the other side.'),
-    )
-  }
+  const [first = {}, second] = operands
+  if (operands.length > 2 || (first.path && second?.path)) return parseRelease(operands)
+  if (second !== undefined) return parsePair(first, second)
+  // A jar on its own is the upcoming release, and `--from-used` supplies the old versions.
+  return first.path || fromUsed ? parsePair({}, first) : parsePair(first, {})
+}
+
+function parsePair(old: Operand, now: Operand): Result<Operands, Failure> {
   if (old.artifact && now.artifact && old.artifact !== now.artifact) {
     return err(badUsage(`${old.artifact} and ${now.artifact} are different artifacts`, EXAMPLE))
   }
+  const artifact = old.artifact ?? now.artifact
+  const versions = { from: old.version, to: now.version }
   const path = old.path ?? now.path
-  // A jar on its own is the upcoming release.
-  const side = old.path && second !== undefined ? 'from' : 'to'
-  return ok({
-    artifact: old.artifact ?? now.artifact,
-    from: old.version,
-    to: now.version,
-    local: path === undefined ? undefined : { path, side },
+  if (path !== undefined) {
+    const side = old.path ? 'from' : 'to'
+    return ok({ kind: 'jar', jars: [{ ...versions, artifact, path, side }] })
+  }
+  if (artifact === undefined) return err(badUsage('no group:artifact was specified', EXAMPLE))
+  return ok({ kind: 'stored', request: { ...versions, artifact } })
+}
+
+/** Parses jars, each of which may follow its `group:artifact[:old version]`. */
+function parseRelease(all: readonly Operand[]): Result<Operands, Failure> {
+  const operands = all.filter(({ path }) => !BY_PRODUCT.test(path ?? ''))
+  const jars = operands.flatMap(({ path }, index): LocalOperand[] => {
+    const { artifact, version } = operands[index - 1] ?? {}
+    return path ? [{ artifact, from: version, to: undefined, path, side: 'to' }] : []
   })
+  const named = jars.filter(({ artifact }) => artifact !== undefined)
+  if (jars.length > 0 && jars.length + named.length === operands.length)
+    return ok({ kind: 'release', jars })
+  const example = 'For example: aether diff api/target/api-1.1.jar com.acme:core core-1.1.jar'
+  return err(
+    badUsage('a release is a list of jars, each of which may follow its artifact', example),
+  )
 }
 
 function parseOperand(text: string): Operand | undefined {

@@ -1,13 +1,17 @@
 /** Prints a comparison, with the verdict first. Empty parts are left out. */
 import type { Finding } from '../../../api-types/advisories.ts'
-import { commonName } from '../../../api-types/advisories-text.ts'
+import { abbreviateList, commonName } from '../../../api-types/advisories-text.ts'
 import type {
   BreakingChange,
+  BrokenReference,
   CheckedDependent,
   Comparison,
   Declaration,
+  DependencyChange,
+  ThirdPartyCaller,
 } from '../../../api-types/compare.ts'
 import { describeDetail, describeKind, verdictOf } from '../../../api-types/compare-text.ts'
+import { showCount } from '../../../base/text.ts'
 import { plain } from '../../../client/plain.ts'
 import { table } from '../../output/table.ts'
 
@@ -15,20 +19,40 @@ type Row = readonly string[]
 type Section = { readonly title: string; readonly rows: readonly Row[]; readonly total?: number }
 
 export function describeComparison(comparison: Comparison, rowsMax: number): string {
-  const { artifact, from, to, notChecked } = comparison
+  const { artifact, from, to, isFromUsed, notChecked } = comparison
   const { headline, details } = verdictOf(comparison)
-  const sections = sectionsOf(comparison).filter(({ rows }) => rows.length > 0)
+  const show = (sections: readonly Section[]) =>
+    sections.filter(({ rows }) => rows.length > 0).map((section) => linesOf(section, rowsMax))
+  const title = `${artifact} ${from} → ${to}`
   const paragraphs = [
-    [`${artifact} ${from} → ${to}`, headline, ...details],
-    ...sections.map((section) => linesOf(section, rowsMax)),
+    isFromUsed ? [headline, ...details] : [title, headline, ...details],
+    ...show(dependentSections(comparison, rowsMax)),
+    ...(isFromUsed ? [[title]] : []),
+    ...show(librarySections(comparison)),
     ['Not checked', ...notChecked.map((note) => `  ${note}`)],
   ]
   return paragraphs.map((lines) => lines.map(plain).join('\n')).join('\n\n')
 }
 
-function sectionsOf({
+function dependentSections({ dependents }: Comparison, rowsMax: number): Section[] {
+  const { releases = [], thirdParty = [], uncheckedLibraries = [] } = dependents ?? {}
+  return [
+    ...releases.map(dependentSection),
+    ...thirdParty.map((caller) => thirdPartySection(caller, rowsMax)),
+    {
+      title: 'Third-party jars that were not checked',
+      rows: uncheckedLibraries.map((it) => [
+        it.library,
+        `in ${abbreviateList(it.dependents, 1)}`,
+        it.problem,
+      ]),
+    },
+  ]
+}
+
+function librarySections({
   api,
-  dependents,
+  managed = [],
   findings,
   dependencies = [],
   sources,
@@ -40,7 +64,10 @@ function sectionsOf({
       rows: changes.map((change) => [describeKind(change), showChange(change)]),
       total: api ? api.totalBreaking + api.totalUncertain : 0,
     },
-    ...(dependents?.releases ?? []).map(dependentSection),
+    {
+      title: 'Moved to dependencies',
+      rows: api?.moved?.map((it) => [it.library, showCount(it.classes, 'class', 'classes')]) ?? [],
+    },
     {
       title: 'Findings',
       rows: [
@@ -49,10 +76,8 @@ function sectionsOf({
         ...(findings?.unchanged ? [['still open', `${findings.unchanged}`]] : []),
       ],
     },
-    {
-      title: 'Dependencies',
-      rows: dependencies.map(({ name, from = 'none', to = 'none' }) => [name, `${from} → ${to}`]),
-    },
+    { title: 'Dependencies', rows: dependencies.map(dependencyRow) },
+    { title: 'Managed versions', rows: managed.map(dependencyRow) },
     {
       title: 'Added',
       rows: api?.added.map((added) => [showDeclaration(added)]) ?? [],
@@ -69,16 +94,41 @@ function sectionsOf({
 function dependentSection({
   dependent,
   requires,
+  via,
+  running,
   status,
   references,
   totalReferences,
   problem,
 }: CheckedDependent): Section {
-  const name = requires === undefined ? dependent : `${dependent} (uses ${requires})`
+  const facts = [
+    requires && `uses ${requires}`,
+    via && `through ${via[0]}`,
+    running && `runs as ${abbreviateList(running)}`,
+  ].filter(Boolean)
+  const name = facts.length === 0 ? dependent : `${dependent} (${facts.join(', ')})`
   const title = `${name} ${status === 'affected' ? 'would break' : 'was not checked'}`
   if (references.length === 0) return { title, rows: problem ? [[problem]] : [] }
-  const rows = references.map((it) => [it.caller, describeKind(it), showChange(it)])
-  return { title, rows, total: totalReferences }
+  return { title, rows: references.map(referenceRow), total: totalReferences }
+}
+
+function thirdPartySection(caller: ThirdPartyCaller, namesMax: number): Section {
+  const { library, dependents, references, totalReferences } = caller
+  const title = `Third-party ${library} may break in ${abbreviateList(dependents, namesMax)}`
+  return { title, rows: references.map(referenceRow), total: totalReferences }
+}
+
+function referenceRow(reference: BrokenReference): Row {
+  const { caller, library } = reference
+  return [
+    library ? `${caller} in ${library}` : caller,
+    describeKind(reference),
+    showChange(reference),
+  ]
+}
+
+function dependencyRow({ name, from = 'none', to = 'none' }: DependencyChange): Row {
+  return [name, `${from} → ${to}`]
 }
 
 function findingRow(change: string, { advisory, component }: Finding): Row {

@@ -175,20 +175,30 @@ export class ContentsService {
   }
 
   /** Returns the contents of the running slices of all applications, or of one blueprint. */
-  async running({ principal }: Scope, blueprint?: string): AsyncResult<RunningContents> {
+  async running(scope: Scope, blueprint?: string): AsyncResult<RunningContents> {
+    const running = await this.runningAnalyses(scope, blueprint)
+    if (!running.ok) return running
+    const slices = running.value.analyses.map(({ build, analysis }) => {
+      const { blueprint, slice, role, jar, instances } = build
+      const contents = visibleTo(scope.principal, analysis)
+      return { blueprint, slice, role, artifact: jar.artifact, instances, contents }
+    })
+    return ok({ slices, isHidden: running.value.isHidden })
+  }
+
+  /** Returns the running builds that the caller may see. Their analyses are not filtered yet. */
+  async runningAnalyses({ principal }: Scope, blueprint?: string) {
+    const analyses: { build: RunningBuild; analysis: Analysis }[] = []
     const builds = await this.#parts.hosting?.runningBuilds?.()
-    if (builds === undefined) return ok({ slices: [], isHidden: true })
+    if (builds === undefined) return ok({ analyses, isHidden: true })
     if (!builds.ok) return err(storeRefusal(builds.error))
     const all = builds.value.filter((it) => blueprint === undefined || it.blueprint === blueprint)
     const visible = all.filter((build) => this.#maySee(principal, build))
     const work = async (libraries: StoredLibraries) => {
-      const slices = []
       for (const build of visible) {
-        const { blueprint, slice, role, jar, instances } = build
-        const contents = visibleTo(principal, await this.#running.of(build, libraries))
-        slices.push({ blueprint, slice, role, artifact: jar.artifact, instances, contents })
+        analyses.push({ build, analysis: await this.#running.of(build, libraries) })
       }
-      return { slices, isHidden: visible.length < all.length }
+      return { analyses, isHidden: visible.length < all.length }
     }
     return orRefusal(this.#runAnalysis(work))
   }

@@ -14,6 +14,7 @@ import {
   dotted,
   has,
   isApiClass,
+  isApiMember,
   isExposed,
   isLessVisible,
   isMethod,
@@ -33,10 +34,13 @@ type Side = { readonly type: ClassOutline; readonly hierarchy: Hierarchy }
 type Change = BreakingChange | (Declaration & { readonly kind: 'added' })
 type Difference = Omit<BreakingChange, keyof Declaration>
 
+const NOW_INTERNAL: Difference = { kind: 'less-visible', detail: 'internal' }
+
 export async function compareApis(
   before: Classes,
   after: Classes,
   pause: Pause,
+  isIgnored: (change: BreakingChange) => boolean = () => false,
 ): Promise<ApiChanges> {
   const breaking = new FirstItems<BreakingChange>(LISTED_MAX)
   const uncertain = new FirstItems<BreakingChange>(LISTED_MAX)
@@ -44,6 +48,7 @@ export async function compareApis(
   await runSteps(findChanges(before, after), pause, ({ kind, ...declaration }) => {
     if (kind === 'added') return added.add(declaration)
     const change: BreakingChange = { kind, ...declaration }
+    if (isIgnored(change)) return
     const list = change.unlessInheritedFrom === undefined ? breaking : uncertain
     list.add(change)
   })
@@ -82,6 +87,8 @@ function* findChanges(before: Classes, after: Classes): Steps<Change> {
     }
     if (isLessVisible(newType.declaredFlags, oldType.declaredFlags)) {
       yield { ...declaration, kind: 'less-visible', detail: visibilityOf(newType.declaredFlags) }
+    } else if (newType.isInternal) {
+      yield { ...declaration, ...NOW_INTERNAL }
     }
     if (!isExposed(newType.declaredFlags)) continue
     const old = { type: oldType, hierarchy: oldHierarchy }
@@ -104,7 +111,7 @@ function compareClassFlags(old: ClassOutline, now: ClassOutline): BreakKind | un
 }
 
 function hasExposedConstructor({ members }: ClassOutline): boolean {
-  return members.some(({ name, flags }) => name === CONSTRUCTOR && isExposed(flags))
+  return members.some((member) => member.name === CONSTRUCTOR && isApiMember(member))
 }
 
 function isExtensible(type: ClassOutline): boolean {
@@ -161,12 +168,6 @@ function* offeredMembers(
   return members
 }
 
-/** Keeps synthetic members other than accessors, since callers link to Kotlin's `$default`. */
-function isApiMember(member: ClassMember): boolean {
-  const isAccessor = has(member, 'synthetic') && member.name.startsWith('access$')
-  return isExposed(member.flags) && !isAccessor && member.name !== '<clinit>'
-}
-
 function* compareMembers(old: Side, now: Side): Steps<Change> {
   const { name } = old.type
   const canOverride = isExtensible(old.type)
@@ -176,8 +177,8 @@ function* compareMembers(old: Side, now: Side): Steps<Change> {
     yield
     const previous = old.hierarchy.resolve(old.type, member)?.member
     // A new override may restrict a member that was inherited.
-    if (previous !== undefined && isExposed(previous.flags)) oldMembers.add(previous)
-    else if (!has(member, 'synthetic')) added.add(member)
+    if (previous !== undefined && isApiMember(previous)) oldMembers.add(previous)
+    else if (!has(member, 'synthetic') && !previous?.isInternal) added.add(member)
   }
 
   const missing: ClassMember[] = []
@@ -219,6 +220,7 @@ function compareMemberFlags(
   if (isLessVisible(now.flags, old.flags)) {
     return { kind: 'less-visible', detail: visibilityOf(now.flags) }
   }
+  if (now.isInternal) return NOW_INTERNAL
   if (has(old, 'static') !== has(now, 'static')) {
     return { kind: has(now, 'static') ? 'now-static' : 'no-longer-static' }
   }

@@ -3,6 +3,16 @@ import { locateConstants, UTF8_TAG } from '../../advisories/archive/constant-poo
 
 export class MalformedClass extends Error {}
 
+/** Returns the result of `read`, or undefined if that throws `MalformedClass`. */
+export function unlessMalformed<T>(read: () => T): T | undefined {
+  try {
+    return read()
+  } catch (cause) {
+    if (cause instanceof MalformedClass) return undefined
+    throw cause
+  }
+}
+
 export class Cursor {
   readonly #bytes: Uint8Array
   position: number
@@ -49,6 +59,7 @@ export class Cursor {
 }
 
 export const TAG = {
+  integer: 3,
   class: 7,
   field: 9,
   method: 10,
@@ -97,11 +108,15 @@ export class Constants {
     return cursor
   }
 
+  textBytes(index: number): Uint8Array {
+    const cursor = this.open(index, UTF8_TAG)
+    return cursor.take(cursor.uint16())
+  }
+
   text(index: number): string {
     let text = this.#texts.get(index)
     if (text === undefined) {
-      const cursor = this.open(index, UTF8_TAG)
-      text = decodeModifiedUtf8(cursor.take(cursor.uint16()))
+      text = decodeModifiedUtf8(this.textBytes(index))
       this.#texts.set(index, text)
     }
     this.#textLength += text.length

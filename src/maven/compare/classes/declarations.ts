@@ -1,5 +1,5 @@
 /** Interprets access flags and descriptors, and writes declarations as Java does. */
-import type { ClassOutline, Declaration } from '../../../api-types/compare.ts'
+import type { ClassMember, ClassOutline, Declaration } from '../../../api-types/compare.ts'
 
 export const FLAG = {
   public: 0x1,
@@ -38,7 +38,18 @@ export function isExposed(flags: number): boolean {
 }
 
 export function isApiClass(type: ClassOutline | undefined): boolean {
-  return type !== undefined && isExposed(type.declaredFlags) && !has(type, 'synthetic')
+  if (type === undefined || type.isInternal) return false
+  return isExposed(type.declaredFlags) && !has(type, 'synthetic')
+}
+
+/** Keeps synthetic members other than accessors, since callers link to Kotlin's `$default`. */
+export function isApiMember(member: ClassMember): boolean {
+  const isAccessor = has(member, 'synthetic') && member.name.startsWith('access$')
+  return isExposed(member.flags) && !member.isInternal && !isAccessor && member.name !== '<clinit>'
+}
+
+export function supertypesOf(type: Pick<ClassOutline, 'superclass' | 'interfaces'>): string[] {
+  return type.interfaces.concat(type.superclass ?? [])
 }
 
 export function isMethod({ descriptor }: MemberName): boolean {
@@ -76,6 +87,11 @@ const TYPE = /(\[{0,255})(?:L([^;]*);?|([^()]))/g
 
 /** The JVM's limit. Only a damaged descriptor has more parameters. */
 const PARAMETERS_MAX = 255
+
+/** Returns the descriptor of each parameter. */
+export function parametersOf({ descriptor }: MemberName): string[] {
+  return Array.from(descriptor.matchAll(TYPE), ([type]) => type).slice(0, -1)
+}
 
 /** Writes a member such as `Money plus(long)`, by default without packages. */
 export function showMember(owner: string, member: MemberName, showClass = withoutPackage): string {

@@ -1,19 +1,16 @@
 /** Reads the classes of a jar in small steps, and in bounded memory. */
 import type { ClassOutline } from '../../../api-types/compare.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import type { ZipEntry } from '../../../base/zip-directory.ts'
+import type { ZipSource } from '../../../base/zip-reader.ts'
 import { type Archive, unpackEntry, withReadAhead } from '../archive.ts'
-import type { MemberName } from './declarations.ts'
+import { type KotlinFacts, markInternal } from '../kotlin/internal.ts'
 import type { Classes } from './hierarchy.ts'
-import { type Depth, parseClass } from './parse-class.ts'
-import { classesInDescriptor, type Reference } from './references.ts'
-import type { Pause } from './steps.ts'
+import { parseClass } from './parse-class.ts'
+import { type Pause, runSteps } from './steps.ts'
 
 export type JarClasses = {
   readonly classes: Classes
-  /** The references of each class, other than those to the JDK. */
-  readonly references: ReadonlyMap<string, readonly Reference[]>
-  /** The classes that these references name, as owners or in descriptors. */
-  readonly mentioned: ReadonlySet<string>
   /** Whether the jar has variants of classes for newer Java versions, which were not read. */
   readonly isMultiRelease: boolean
 }
@@ -24,7 +21,7 @@ export const RETAINED_BYTES_MAX = 64 * 1_024 * 1_024
 /** Limit on the class files of one jar, which take some seconds to read at this size. */
 const UNPACKED_BYTES_MAX = 512 * 1_024 * 1_024
 
-/** Estimated memory for a member or reference, without its names. */
+/** Estimated memory for a member, without its names. */
 const ITEM_BYTES = 80
 
 /** Reading pauses after this many bytes, which is about ten classes. */
@@ -36,58 +33,86 @@ export const TOO_MANY_CLASSES = 'has too many classes and members to be compared
  * Returns all classes, or a phrase to append to the jar's name. It never returns only some of them,
  * because the others would appear to have been removed.
  */
-export async function readClasses(
-  jar: Archive,
-  depth: Depth,
-  pause: Pause,
-): Promise<Result<JarClasses, string>> {
-  const all = [...jar.entries].filter(([path]) => /(?<!(?:module|package)-info)\.class$/.test(path))
-  const files = all.filter(([path]) => !path.startsWith('META-INF/versions/'))
-  const zip = withReadAhead(jar.zip)
+export async function readClasses(jar: Archive, pause: Pause): Promise<Result<JarClasses, string>> {
+  const all = classFilesOf(jar)
+  const files = all.filter(([path]) => !isVersioned(path))
   const classes = new Map<string, ClassOutline>()
-  const references = new Map<string, Reference[]>()
-  const mentioned = new Set<string>()
+  const facts = new Map<string, KotlinFacts>()
   let retainedBytes = 0
+  const problem = await visitClasses(jar.zip, files, pause, (bytes, path) => {
+    const parsed = parseClass(bytes, 'api')
+    if (parsed === undefined) return 'damaged'
+    const { outline, kotlin } = parsed
+    retainedBytes += retainedBytesOf(outline)
+    if (kotlin) retainedBytes += bytesOfNames(kotlin.members, kotlin.delegates)
+    if (retainedBytes > RETAINED_BYTES_MAX) return 'too-many'
+    if (!isPathOf(outline.name, path)) return undefined
+    classes.set(outline.name, outline)
+    if (kotlin) facts.set(outline.name, kotlin)
+    return undefined
+  })
+  if (problem !== undefined) return err(problem)
+  await runSteps(markInternal(classes, facts), pause, (type) => classes.set(type.name, type))
+  return ok({ classes, isMultiRelease: files.length < all.length })
+}
+
+/** Lists the class files in the order in which they are stored. */
+export function classFilesOf({ entries }: Archive): [string, ZipEntry][] {
+  const files = [...entries].filter(([path]) => /(?<!(?:module|package)-info)\.class$/.test(path))
+  return files.sort(([, a], [, b]) => a.offset - b.offset)
+}
+
+export function isVersioned(path: string): boolean {
+  return path.startsWith('META-INF/versions/')
+}
+
+/** Reports whether a class is loaded from this path. Elsewhere, its file is only a resource. */
+export function isPathOf(className: string, path: string): boolean {
+  const root = /^(?:(?:WEB|BOOT)-INF\/classes|META-INF\/versions\/\d+)\//
+  return path.replace(root, '') === `${className}.class`
+}
+
+/** Unpacks each file for `visit`. A problem ends that, with a phrase to append to the jar's name. */
+export async function visitClasses(
+  source: ZipSource,
+  files: readonly [string, ZipEntry][],
+  pause: Pause,
+  visit: (bytes: Uint8Array, path: string, entry: ZipEntry) => 'damaged' | 'too-many' | undefined,
+): Promise<string | undefined> {
+  const zip = withReadAhead(source)
   let unpackedBytes = 0
   let nextPauseBytes = 0
-  for (const [path, entry] of files.sort(([, a], [, b]) => a.offset - b.offset)) {
+  for (const [path, entry] of files) {
     if (unpackedBytes >= nextPauseBytes) {
       await pause()
       nextPauseBytes = unpackedBytes + PAUSE_INTERVAL_BYTES
     }
     const bytes = await unpackEntry(zip, entry)
-    const parsed = bytes.ok ? parseClass(bytes.value, depth) : undefined
-    if (parsed === undefined) {
-      const reason = !bytes.ok && bytes.error === 'too-large' ? 'too large' : 'damaged'
-      return err(`has a class file that is ${reason}: ${path}`)
-    }
-    const { outline } = parsed
-    const used = parsed.references.filter(({ owner }) => !owner.startsWith('java/'))
+    const problem = bytes.ok ? visit(bytes.value, path, entry) : bytes.error
+    if (problem === 'damaged') return `has a class file that is damaged: ${path}`
+    if (problem === 'too-large') return `has a class file that is too large: ${path}`
     unpackedBytes += Math.max(entry.sizeBytes, entry.storedBytes)
-    retainedBytes += retainedBytesOf(outline, used)
-    if (retainedBytes > RETAINED_BYTES_MAX || unpackedBytes > UNPACKED_BYTES_MAX) {
-      return err(TOO_MANY_CLASSES)
-    }
-    // A class file in another directory is only a resource.
-    if (path.replace(/^(?:WEB|BOOT)-INF\/classes\//, '') !== `${outline.name}.class`) continue
-    classes.set(outline.name, outline)
-    references.set(outline.name, used)
-    for (const { owner, member } of used) {
-      mentioned.add(owner)
-      for (const name of classesInDescriptor(member?.descriptor ?? '')) mentioned.add(name)
-    }
+    if (problem === 'too-many' || unpackedBytes > UNPACKED_BYTES_MAX) return TOO_MANY_CLASSES
   }
-  return ok({ classes, references, mentioned, isMultiRelease: files.length < all.length })
+  return undefined
 }
 
-function retainedBytesOf(outline: ClassOutline, references: readonly Reference[]): number {
-  const { name, superclass = '', interfaces, members } = outline
-  const lengthOf = (member?: MemberName) =>
-    member ? member.name.length + member.descriptor.length : 0
+export function retainedBytesOf({
+  name,
+  superclass = '',
+  interfaces,
+  members,
+}: ClassOutline): number {
+  return bytesOfNames(members, [name, superclass, ...interfaces])
+}
+
+function bytesOfNames(
+  members: readonly { readonly name: string; readonly descriptor: string | undefined }[],
+  classNames: readonly string[],
+): number {
   const lengths = [
-    ...[name, superclass, ...interfaces].map(({ length }) => length),
-    ...members.map(lengthOf),
-    ...references.map(({ owner, member }) => owner.length + lengthOf(member)),
+    ...members.map(({ name, descriptor = '' }) => name.length + descriptor.length),
+    ...classNames.map(({ length }) => length),
   ]
   return lengths.reduce((sum, length) => sum + ITEM_BYTES + length, 0)
 }

@@ -20,7 +20,7 @@ import {
   type MemberName,
 } from './declarations.ts'
 import { type Classes, Hierarchy, type Resolved } from './hierarchy.ts'
-import type { JarClasses } from './jar-classes.ts'
+import type { ParsedClass } from './parse-class.ts'
 import type { MemberReference, Reference } from './references.ts'
 import type { Steps } from './steps.ts'
 
@@ -34,25 +34,26 @@ type Fault = {
 
 type Check = (linker: Linker) => Fault | undefined
 
+/** `others` has the callers, and the other classes that are the same before and after. */
 export function* findBrokenReferences(
-  dependent: JarClasses,
+  callers: readonly Pick<ParsedClass, 'outline' | 'references'>[],
   before: Classes,
-  after: Classes,
+  after: readonly Classes[],
+  others: Classes,
 ): Steps<BrokenReference> {
-  const oldHierarchy = new Hierarchy(dependent.classes, before)
-  const newHierarchy = new Hierarchy(dependent.classes, after)
-  for (const caller of dependent.classes.values()) {
+  const oldHierarchy = new Hierarchy(before, others)
+  const newHierarchy = new Hierarchy(...after, others)
+  for (const { outline: caller, references } of callers) {
     const oldLinker = new Linker(oldHierarchy, caller)
     const newLinker = new Linker(newHierarchy, caller)
     const reported = new Set<string>()
-    const references = dependent.references.get(caller.name) ?? []
     for (const check of checksOf(caller, references, newHierarchy)) {
       yield
       const fault = check(newLinker)
       if (fault === undefined || !isNew(fault, check(oldLinker))) continue
       // A removed supertype is reported itself, rather than each member that came from it.
       if (fault.supplier !== undefined && before.has(fault.supplier)) continue
-      const change = describeFault(fault)
+      const change = describeFault(before.has(fault.owner) ? fault : atOrigin(fault, oldHierarchy))
       const key = `${change.className} ${change.memberId}`
       if (!reported.has(key)) yield { ...change, caller: dotted(caller.name) }
       reported.add(key)
@@ -65,6 +66,13 @@ function isNew(fault: Fault, previous: Fault | undefined): boolean {
   if (previous === undefined) return true
   if (previous.kind !== 'removed') return previous.kind !== fault.kind
   return previous.supplier !== undefined && fault.supplier === undefined
+}
+
+/** Names the class that had the member, instead of the subclass through which it is used. */
+function atOrigin(fault: Fault, old: Hierarchy): Fault {
+  const type = old.get(fault.owner)
+  const origin = type && fault.member && old.resolve(type, fault.member)
+  return origin ? { ...fault, owner: origin.owner.name } : fault
 }
 
 function describeFault({ kind, owner, member, supplier }: Fault): BreakingChange {

@@ -1,0 +1,235 @@
+/** Finds the latest releases and running applications that have a library on their class path. */
+import { abbreviateList } from '../../../api-types/advisories-text.ts'
+import { compareText } from '../../../base/text.ts'
+import type { RunningBuild } from '../../../slice/index.ts'
+import { type Analysis, mayRead } from '../../advisories/contents/analysis.ts'
+import { CLASSES, type Occurrence, withVersion } from '../../advisories/contents/contents-store.ts'
+import {
+  isFileOf,
+  isSameArtifact,
+  organisationOf,
+  parseSliceGav,
+  shortPackage,
+} from '../../advisories/contents/names.ts'
+import { isWithin } from '../../advisories/contents/packages.ts'
+import { artifactDirectoryOf, type Ids } from '../../model/artifact-ids.ts'
+import { formatGav, type Gav } from '../../model/coordinates.ts'
+import { isSnapshot } from '../../model/version.ts'
+import { parseVersionRange } from '../../model/version-range.ts'
+import { Scope } from '../../policy/access/scope.ts'
+import { latestOf } from '../../read/stored-versions.ts'
+import { withPublicUpstreams } from '../../repositories/public-proxies.ts'
+import { listDependents } from '../../search/details/dependents.ts'
+import { orThrow } from '../../store/read-failure.ts'
+import type { VisibleFiles } from '../visible-files.ts'
+
+/**
+ * How a dependent has the library, most telling first: as a jar that it contains or runs with, as
+ * classes in its own jar, or by its POM. Only its classes can confirm a possible use, such as a
+ * copy inside another library.
+ */
+const USE_KINDS = ['jar', 'shaded', 'declared', 'possible'] as const
+
+type Use = {
+  readonly kind: (typeof USE_KINDS)[number]
+  readonly version: string | undefined
+  readonly chain: readonly string[]
+}
+
+/** A release in `repository`, or the running `builds` that have the same jars. */
+export type Dependent = {
+  readonly gav: Gav
+  readonly uses: readonly Use[]
+  readonly repository?: string
+  readonly builds: readonly RunningBuild[]
+  /** Returns undefined while it is being indexed. */
+  analysis(): Promise<Analysis | undefined>
+}
+
+type Search = {
+  readonly files: VisibleFiles
+  readonly scope: Scope
+  readonly library: Ids
+  readonly packages: readonly string[]
+}
+
+type HostedUse = Gav & { readonly repository: string; readonly use: Use }
+
+/** This many take a few minutes, which is the time limit of a comparison. */
+export const DEPENDENTS_MAX = 1_000
+
+/** The kinds of POM entries that a dependent's main classes are not compiled against. */
+const UNLINKED_SCOPES = ['test', 'import', 'parent']
+
+/**
+ * Returns the scope for lookups in the index. As in an advisory check, a public parent POM does not
+ * hide a service from a team that may read only its own groups.
+ */
+export function indexScopeOf({ parts, scope }: VisibleFiles): Scope {
+  return new Scope(withPublicUpstreams(parts.repositories, scope.principal), scope.members)
+}
+
+/** Returns the version of the library that the dependent uses, if that is known. */
+export function usedVersion({ uses }: Dependent): string | undefined {
+  return uses.find(({ version }) => version && !parseVersionRange(version))?.version
+}
+
+export async function findDependents(files: VisibleFiles, library: Ids) {
+  const { contents } = files.parts
+  const scope = indexScopeOf(files)
+  const { current, coverage, isIndexing } = orThrow(await contents.catchUp(scope))
+  const roots = orThrow(await contents.packagesOf(scope, [library])).map((it) =>
+    shortPackage(it, 1),
+  )
+  const search = { files, scope, library, packages: [...new Set(roots)] }
+  const copies = Map.groupBy(current, ({ artifactDirectory }) => artifactDirectory)
+  const latestOfArtifact = (ids: Ids) =>
+    latestOf(copies.get(artifactDirectoryOf(ids))?.map(({ latest }) => latest) ?? [])
+  const uses = [...(await findIndexed(search, latestOfArtifact)), ...(await findDirect(search))]
+  const latest = uses.filter((it) => it.version === latestOfArtifact(it))
+
+  const dependents = await findRunning(search)
+  const unreleased: string[] = []
+  for (const [first, ...others] of Map.groupBy(latest, formatGav).values()) {
+    if (first === undefined || isSameArtifact(first, library)) continue
+    if (isSnapshot(first.version)) unreleased.push(`${first.groupId}:${first.artifactId}`)
+    else if (!(await isRunning(files, first, dependents))) {
+      dependents.push(releaseOf(files, first, others))
+    }
+  }
+  dependents.sort((a, b) => compareText(formatGav(a.gav), formatGav(b.gav)))
+
+  const notes: string[] = []
+  if (unreleased.length > 0) {
+    notes.push(`Dependents in SNAPSHOT versions only: ${abbreviateList(unreleased.sort())}.`)
+  }
+  const { aborted = 0, unread = 0 } = coverage.byWorstGap ?? {}
+  if (aborted + unread > 0) {
+    notes.push(
+      'Unknown libraries of partly analysed versions. To list them: aether advisories gaps',
+    )
+  }
+  return { dependents, notes, isIndexing: isIndexing || coverage.notIndexed > 0 }
+}
+
+async function findIndexed(search: Search, latest: (ids: Ids) => string | undefined) {
+  const { files, scope, library, packages } = search
+  const { contents } = files.parts
+  const found = [
+    await contents.libraryUses(scope, library),
+    await contents.libraryUses(scope, { ...library, groupId: '' }),
+  ]
+  for (const artifactId of new Set(packages.map(organisationOf))) {
+    const classes = { groupId: CLASSES, artifactId }
+    found.push(await contents.libraryUses(scope, classes, (name) => isInPackages(search, name)))
+  }
+  const groups = orThrow(await contents.usingVersions(found.flatMap(orThrow)))
+  return groups.flatMap(({ use: { groupId, version: used, occurrences }, versions, ...holder }) => {
+    const version = latest(holder)
+    if (version === undefined || !versions.some((it) => it.version === version)) return []
+    return occurrences.map((stored): HostedUse => {
+      const occurrence = withVersion(stored, version)
+      const kind =
+        groupId === library.groupId ? kindOf(occurrence, { ...library, version: used }) : 'possible'
+      const use = { kind, version: groupId === CLASSES ? undefined : used, chain: occurrence.chain }
+      return { ...holder, version, use }
+    })
+  })
+}
+
+/** Covers what the index of contents lacks: provided dependencies, and unresolved versions. */
+async function findDirect({ files, scope, library }: Search): Promise<HostedUse[]> {
+  const artifact = `${library.groupId}:${library.artifactId}`
+  const found: HostedUse[] = []
+  let after: string | undefined
+  do {
+    const request = { artifact, after, limit: DEPENDENTS_MAX }
+    const page = orThrow(await listDependents(files.parts.search, scope, request))
+    for (const it of page.dependents) {
+      if (UNLINKED_SCOPES.includes(it.scope)) continue
+      found.push({ ...it, use: { kind: 'declared', version: it.requires, chain: [] } })
+    }
+    after = page.next
+  } while (after !== undefined)
+  return found
+}
+
+async function findRunning(search: Search): Promise<Dependent[]> {
+  const running = orThrow(await search.files.parts.contents.runningAnalyses(search.scope))
+  const byJars = Map.groupBy(running.analyses, ({ build: { jar, classPath = [] } }) =>
+    [jar, ...classPath].map(({ artifact, digest }) => `${artifact} ${digest}`).join(),
+  )
+  return [...byJars.values()].flatMap((same) => {
+    const [first] = same
+    if (first === undefined) return []
+    const gav = parseSliceGav(first.build.jar.artifact)
+    const uses = usesIn(first.analysis, search)
+    if (uses.length === 0 || isSameArtifact(gav, search.library)) return []
+    const builds = same.map(({ build }) => build)
+    return { gav, uses, builds, analysis: async () => first.analysis }
+  })
+}
+
+function usesIn({ components, unidentified }: Analysis, search: Search): Use[] {
+  const { library, scope } = search
+  const uses: Use[] = components
+    .filter((it) => isSameArtifact(it, library) && mayRead(scope.principal, it))
+    .map((it) => ({ kind: kindOf(it, it), version: it.version, chain: it.chain }))
+  for (const item of unidentified.filter((it) => mayRead(scope.principal, it))) {
+    const isNamed = item.artifactId === library.artifactId
+    if (isNamed || item.packages?.some((name) => isInPackages(search, name))) {
+      uses.push({
+        kind: 'possible',
+        version: isNamed ? item.version : undefined,
+        chain: item.chain,
+      })
+    }
+  }
+  return uses.sort(mostTellingFirst)
+}
+
+/** Reports whether a running application has the release's jar, and so stands for it. */
+async function isRunning(files: VisibleFiles, release: Gav, running: readonly Dependent[]) {
+  const builds = running
+    .filter(({ gav }) => isSameArtifact(gav, release) && gav.version === release.version)
+    .flatMap((it) => it.builds)
+  const stored = builds.length > 0 ? await files.stored(release) : []
+  return stored.some((file) =>
+    builds.some((it) => it.jar.digest === file.stored.record.sums.sha256),
+  )
+}
+
+function releaseOf(files: VisibleFiles, first: HostedUse, others: HostedUse[]): Dependent {
+  const { groupId, artifactId, version, repository } = first
+  const index = files.parts.contents.index.store
+  const key = { repository, artifactDirectory: artifactDirectoryOf(first) }
+  return {
+    gav: { groupId, artifactId, version },
+    uses: [first, ...others].map(({ use }) => use).sort(mostTellingFirst),
+    repository,
+    builds: [],
+    async analysis() {
+      const entry = await index.version(key, version)
+      return entry && index.analysis(key, version, entry)
+    },
+  }
+}
+
+function kindOf({ evidence, chain }: Occurrence, library: Gav): Use['kind'] {
+  if (evidence === 'class-path') return 'jar'
+  if (evidence === 'dependency') return 'declared'
+  const isInDependency = chain[0]?.includes(':')
+  if (isInDependency) return 'possible'
+  if (evidence === 'sbom') return chain.length === 1 ? 'declared' : 'possible'
+  if (chain.length === 1) return 'shaded'
+  // A nested jar with the library's `pom.properties` may be the library, or have relocated it.
+  return evidence !== 'pom.properties' || isFileOf(library, chain.at(-1) ?? '') ? 'jar' : 'possible'
+}
+
+function mostTellingFirst(a: Use, b: Use): number {
+  return USE_KINDS.indexOf(a.kind) - USE_KINDS.indexOf(b.kind)
+}
+
+function isInPackages({ packages }: Search, name: string): boolean {
+  return packages.some((root) => isWithin(name, root))
+}
