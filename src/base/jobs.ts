@@ -84,6 +84,13 @@ export class Jobs {
     return [...this.#jobs].map((job) => job.status)
   }
 
+  /** Runs the named job or all started jobs, and resolves with their statuses afterwards. */
+  async runNow(name?: string): Promise<JobStatus[]> {
+    const jobs = [...this.#jobs].filter((job) => name === undefined || job.status.name === name)
+    await Promise.all(jobs.map((job) => job.runNow()))
+    return jobs.map((job) => job.status)
+  }
+
   /** Closes all started jobs. */
   async close(): Promise<void> {
     await Promise.all([...this.#jobs].map((job) => job.close()))
@@ -133,6 +140,16 @@ class Job {
     this.#schedule(delayMs)
   }
 
+  /** Resolves after a run that begins after this call, regardless of the schedule and back-off. */
+  async runNow(): Promise<void> {
+    const { signal } = this.#closing
+    while (this.#running !== undefined && !signal.aborted) await this.#running
+    if (signal.aborted) return
+    this.#timer?.cancel()
+    this.#begin()
+    await this.#running
+  }
+
   /** Stops the job, and resolves when the current run has finished. */
   async close(): Promise<void> {
     this.#closing.abort()
@@ -149,11 +166,13 @@ class Job {
     this.#dueMs = dueMs
     if (this.#running) return
     this.#timer?.cancel()
-    this.#timer = clock.after(Math.max(0, Math.ceil(delayMs)), () => {
-      this.#dueMs = Infinity
-      // Defer the run until `#running` is set, so that it can wake its own job.
-      this.#running = Promise.resolve().then(() => this.#run())
-    })
+    this.#timer = clock.after(Math.max(0, Math.ceil(delayMs)), () => this.#begin())
+  }
+
+  #begin(): void {
+    this.#dueMs = Infinity
+    // Defer the run until `#running` is set, so that it can wake its own job.
+    this.#running = Promise.resolve().then(() => this.#run())
   }
 
   async #run(): Promise<void> {

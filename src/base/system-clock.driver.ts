@@ -1,3 +1,4 @@
+import { channel } from 'node:diagnostics_channel'
 import type { MonotonicClock, Timer } from './clock.ts'
 import { Jobs, type JobsOptions } from './jobs.ts'
 
@@ -20,5 +21,8 @@ export function sleep(delayMs: number): Promise<void> {
 
 /** Creates a set of background jobs that uses the system clocks. */
 export function systemJobs(warn: JobsOptions['warn']): Jobs {
-  return new Jobs({ clock: systemClock, wallClock: { nowMs: () => Date.now() }, warn })
+  const jobs = new Jobs({ clock: systemClock, wallClock: { nowMs: () => Date.now() }, warn })
+  // A module that tests load into the process subscribes, so that they can await the jobs.
+  channel('aether:jobs').publish(jobs)
+  return jobs
 }

@@ -44,12 +44,6 @@ async function deployJars(admin: Admin, count: number) {
   return jars
 }
 
-async function hasPendingEvents(admin: Admin) {
-  const directory = join(temporaryDirectory(), 'probe')
-  await admin.json('backup', 'create', directory)
-  return filesIn(directory).some((file) => readFileSync(file).includes('event:'))
-}
-
 async function expectFiles(admin: Admin, files: ReadonlyMap<string, Uint8Array>) {
   for (const [path, bytes] of files) expect(await admin.digest(path), path).toBe(sha256(bytes))
 }
@@ -63,7 +57,7 @@ function flipByte(file: string) {
 test('restores files, repositories in their order, tokens, secrets and maps', {
   tags: ['ci'],
 }, async () => {
-  const old = await startNode()
+  const old = await startNode(undefined, { controlsJobs: true })
   const shared = bytesOf('shared', 200_000)
   const files = new Map([
     [jarPath('large'), bytesOf('large', 9 * MiB + 1)],
@@ -84,6 +78,7 @@ test('restores files, repositories in their order, tokens, secrets and maps', {
   await old.send('PUT', '/api/v1/map/user/p%20%C3%A4/s', 'in the map')
   await old.send('PUT', '/api/v1/control/user/k', 'in the control state')
 
+  await old.server.settle()
   const created = await old.run('backup', 'create', 'out')
   const keyFile = join(old.home, '.config/aether/backup.key')
   expect(created.stdout).toContain(keyFile)
@@ -94,7 +89,7 @@ test('restores files, repositories in their order, tokens, secrets and maps', {
     expect(text.includes('open sesame'), file).toBe(false)
   }
 
-  const next = await startNode(old.home)
+  const next = await startNode(old.home, { controlsJobs: true })
   const restored = await next.json('backup', 'restore', 'out')
   expect(restored.renamedTokens).toEqual([{ from: 'admin', to: 'admin-before-restore' }])
   await expectFiles(next, files)
@@ -113,6 +108,7 @@ test('restores files, repositories in their order, tokens, secrets and maps', {
   expect(await next.text('/api/v1/repositories')).toMatch(/"zulu","alpha",.*"later"/)
   expect(await next.text('/api/v1/repositories')).toContain('"password":"stored"')
 
+  await next.server.settle()
   // Both records keep the shared bytes, and the last one frees them.
   const chunk = fileOf(join(next.server.data, 'chunks'), shared)
   await next.json('delete', 'com.acme:twin:1', '--purge')
@@ -256,11 +252,11 @@ test('resumes a backup and a restore that were killed', async () => {
 })
 
 test('verify names damaged files, and the next backup replaces those that were deleted', async () => {
-  const node = await startNode()
+  const node = await startNode(undefined, { controlsJobs: true })
   const jars = await deployJars(node, 4)
   await node.deploy(jarPath('small'), Buffer.from('in a page'))
   // The page changes once more, when the deploy's event has moved to the audit log.
-  await expect.poll(() => hasPendingEvents(node)).toBe(false)
+  await node.server.runJob('audit-outbox')
   const directory = join(node.home, 'out')
   const { id } = await node.json('backup', 'create', directory)
   const [flipped, cut, lost] = [...jars.values()].map((it) => fileOf(`${directory}/objects`, it))

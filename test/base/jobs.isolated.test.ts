@@ -91,3 +91,19 @@ test('without a back-off a failure delays no run, and its reason is logged once'
   expect(warnings.map(({ reason }) => reason)).toEqual(['full', 'away'])
   expect(job.status).toMatchObject({ consecutiveFailures: 4, lastError: 'away' })
 })
+
+test('runNow waits for a run that begins after the call, and never overlaps one', async () => {
+  const { jobs, begun } = startJob({ intervalMs: 1_000, run: () => sleep(50) }, 10)
+  await vi.advanceTimersByTimeAsync(20)
+  const ended = Promise.all([jobs.runNow('a'), jobs.runNow()]).then(() => performance.now())
+  await vi.advanceTimersByTimeAsync(1_500)
+  expect([begun, await ended]).toEqual([[10, 60, 110, 1_000], 160])
+  expect(await jobs.runNow('b')).toEqual([])
+})
+
+test('runNow ends when the job is closed', async () => {
+  const { jobs, begun } = startJob({ run: () => sleep(50) }, 10)
+  await vi.advanceTimersByTimeAsync(20)
+  await Promise.all([jobs.runNow(), jobs.close(), vi.advanceTimersByTimeAsync(100)])
+  expect(begun).toEqual([10])
+})

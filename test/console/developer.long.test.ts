@@ -16,10 +16,12 @@ let developer: Actor
 let reader: Actor
 
 beforeAll(async () => {
-  ;({ admin } = await startCompany())
+  const company = await startCompany('', { controlsJobs: true })
+  admin = company.admin
   developer = await admin.createToken('builds --role deploy --group com.acme')
   reader = await admin.createToken('auditor --role read --group com.acme.shop')
   await deploySample(developer)
+  await company.server.settle()
 })
 
 const open = ({ url, token }: Actor, path?: string, refusals?: number[]) =>

@@ -2,7 +2,6 @@
 import { hash } from 'node:crypto'
 import { mkdir } from 'node:fs/promises'
 import { extname, join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import {
   afterAll,
   afterEach,
@@ -60,22 +59,6 @@ async function metric(series: string): Promise<number> {
   return Number(metrics.split(`\n${series} `)[1]?.split('\n')[0])
 }
 
-async function isIndexed(): Promise<boolean> {
-  const response = await fetch(`${server.url}/api/v1/affected?target=no:library`)
-  const { coverage, isIndexing } = await response.json()
-  return !isIndexing && coverage.notIndexed === 0
-}
-
-/** The jobs after a start read so much from the page cache that the disk would look fast. */
-async function untilJobsHaveRead(): Promise<void> {
-  const readsInOneSecond = async () => {
-    const before = await metric(`${READS}_count{thread="pool"}`)
-    await sleep(1_000)
-    return (await metric(`${READS}_count{thread="pool"}`)) - before
-  }
-  await expect.poll(readsInOneSecond, { timeout: 120_000 }).toBeLessThan(20)
-}
-
 /**
  * Holds each read of `work` until a file from memory has been downloaded. Returns the folders of
  * the data directory that were read.
@@ -104,19 +87,20 @@ describe('a file in memory is served while the disk holds the reads', {
   beforeAll(async () => {
     disk = await SlowDisk.mount(temporaryDirectory())
     data = join(disk.directory, 'data')
-    server = await startServer({ data })
+    server = await startServer({ data, controlsJobs: true })
     await concurrently(Array(MODULES).keys(), 16, (module) => deploy(module, '1.0'))
     // Otherwise the next start indexes the jars, and so has them in memory.
-    while (!(await isIndexed())) await sleep(1_000)
+    await server.settle()
     await server.stop()
     // This start moves LevelDB's log into a table.
     await (await startServer({ data })).stop()
   }, 300_000)
 
   beforeEach(async () => {
-    server = await startServer({ data })
+    server = await startServer({ data, controlsJobs: true })
     for (let count = 0; count < 5; count++) await download(0)
-    await untilJobsHaveRead()
+    // The jobs after a start read so much from the page cache that the disk would look fast.
+    await server.settle()
     await disk.evict('data/values')
     await disk.evict('data/chunks')
     // Only a slow read tells the node that its disk is slow, so this read may block.

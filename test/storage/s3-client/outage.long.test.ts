@@ -24,7 +24,8 @@ test('only a store that is silent as a whole makes reads fail early', async () =
   await expect.poll(chunks, PATIENCE).toEqual([])
   await first.server.stop()
   for (const file of filesIn(join(data, 'chunk-cache'))) writeFileSync(file, '')
-  const { url } = await startNode(cwd, { cwd, data })
+  const { url, server } = await startNode(cwd, { cwd, data, controlsJobs: true })
+  await server.settle()
   const node = new Admin(url, first.token, cwd)
   await node.run('storage')
   const check = async () => (await node.run('cluster', 'status', '--check')).exitCode

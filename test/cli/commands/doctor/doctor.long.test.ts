@@ -42,13 +42,16 @@ test('a prepared node has no problem, and its bundle has no secret', async () =>
     directory = "backups"
     key_file = "backup.key"`
   writeFileSync(join(cwd, 'aether.toml'), settings)
-  const node = await startNode(cwd, { cwd, env: { AETHER_ENCRYPTION_KEY: KEY } })
+  const node = await startNode(cwd, {
+    cwd,
+    controlsJobs: true,
+    env: { AETHER_ENCRYPTION_KEY: KEY },
+  })
   const add = ['repo', 'add', 'vendor', '--url', 'https://127.0.0.1:1/', '--username', 'u']
   await aether([...add, '--password'], { env: node.env, stdin: 'upstream password' })
   await node.send('PUT', '/api/v1/secrets/db', 'application secret')
   const problems = async () => (await findingsOf(node)).filter((it) => it.endsWith('problem'))
-  // The first backup begins only after the schedule has noticed that the server has data.
-  await expect.poll(() => findingsOf(node), SLOW).toContain('backup: ok')
+  await node.server.runJob('backup')
   await expect.poll(problems, SLOW).toEqual(['tls: problem'])
   expect(await findingsOf(node)).toEqual(
     expect.arrayContaining([

@@ -42,10 +42,11 @@ test('a new node takes over from a drained one, and the files survive the loss o
   underBuilds({ founders: THREE }, async (arena) => {
     await join(arena, 'n4')
     await arena.until('n1', ({ partitions }) => partitions?.moves !== undefined)
-    const status = await cluster(arena, 'n1', 'status')
-    expect(status.stdout).toMatch(
-      /\nmoves: \d+ partitions, .* to copy at .*\n {2}n1 hands over \d+/,
-    )
+    // Under load, n1 may briefly have no quorum.
+    const status = async () => (await cluster(arena, 'n1', 'status')).stdout
+    await expect
+      .poll(status)
+      .toMatch(/\nmoves: \d+ partitions, .* to copy at .*\n {2}n1 hands over \d+/)
 
     const ended = arena.node('n1').ends()
     arena.members = ['n2', 'n3', 'n4']
@@ -137,7 +138,9 @@ async function underBuilds(
   try {
     await arena.start()
     void load.start()
-    await expect.poll(() => load.outcomes.deploys).toBeGreaterThan(10)
+    for (let done = 0; done <= 10; done++) {
+      await expect.poll(() => load.outcomes.deploys, { timeout: 120_000 }).toBeGreaterThan(done)
+    }
     await scenario(arena, expectAllFiles)
     await load.stop()
     expect(load.faults).toEqual([])
