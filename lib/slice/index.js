@@ -41,9 +41,23 @@ export function defineMethod(schema, run, { idempotent = false } = {}) {
       const validation = schema['~standard'].validate(input)
       const result = validation instanceof Promise ? await validation : validation
       if (result.issues === undefined) return run(result.value, /** @type {Call} */ (call))
+      const text = onlyParameterOf(input)
+      const unwrapped = text === undefined ? result : await schema['~standard'].validate(text)
+      if (unwrapped.issues === undefined) return run(unwrapped.value, /** @type {Call} */ (call))
       throw new CallError('refused-input', result.issues.map(describeIssue).join('; '))
     },
   }
+}
+
+/**
+ * Unwraps the object that a route such as `getOrder(orderId)` sends, as the Java library does.
+ * @param {unknown} input
+ * @returns {string | undefined}
+ */
+function onlyParameterOf(input) {
+  if (typeof input !== 'object' || input === null || Array.isArray(input)) return undefined
+  const values = Object.values(input)
+  return values.length === 1 && typeof values[0] === 'string' ? values[0] : undefined
 }
 
 /**

@@ -40,6 +40,17 @@ it('lets slices call each other in a unit test, typed and as JSON', async () => 
   await started.stop()
 })
 
+it("gives a route's only parameter to a method that takes a string", async () => {
+  const methods = { getOrder: defineMethod(z.string().min(2), (id) => `order ${id}`) }
+  const started = await startSlices({ orders: defineSlice({ methods }) })
+  const { getOrder } = started.service('orders')
+  expect(await getOrder({ orderId: '17' })).toBe('order 17')
+  for (const input of [{ orderId: '7' }, { a: '17', b: '18' }, ['17']]) {
+    await expect(getOrder(input)).rejects.toMatchObject({ kind: 'refused-input' })
+  }
+  await started.stop()
+})
+
 it('refuses input that the schema does not allow, and names what is wrong', async () => {
   const started = await startSlices({ inventory })
   // @ts-expect-error the item is missing
