@@ -30,6 +30,7 @@ export function projectFiles(name: string, program: string): Readonly<Record<str
   return {
     'package.json': `${JSON.stringify(manifest, null, 2)}\n`,
     'tsconfig.json': TSCONFIG,
+    'blueprint.toml': blueprint(name, `${manifest.aether.group}:${name}:${manifest.version}`),
     '.gitignore': 'node_modules/\n.aether/\n*.jar\n',
     'README.md': readme(name, method, program),
     'src/slice.ts': slice(name, method),
@@ -53,6 +54,20 @@ const TSCONFIG = `{
   "include": ["src"]
 }
 `
+
+function blueprint(name: string, artifact: string): string {
+  return `[blueprint]
+name = "${name}"
+requires = ["http-routing"]
+
+[slices."${artifact}"]
+instances = 1
+
+# The slice registers its own routes. A plain fetch handler needs one here:
+# [routing]
+# "/${name}/*" = "${name}"
+`
+}
 
 function slice(name: string, method: string): string {
   return `import { randomUUID } from 'node:crypto'
@@ -112,6 +127,7 @@ curl --json '{"item":"book"}' http://127.0.0.1:8000/api/${shellWord(name)}
 npm run aether call ${shellWord(name)} ${shellWord(method)} '{"item":"book"}'
 npm run build               # builds ${name}-1.0.0.jar
 npm run aether deploy ${shellWord(name)}-1.0.0.jar
+npm run aether blueprint apply blueprint.toml
 \`\`\`
 
 \`${program}\` is the Aether package that npm installs: keep it under version control, and update it with \`aether slice update\`. The npm registry has an unrelated package with the same name.

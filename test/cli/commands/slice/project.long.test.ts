@@ -6,13 +6,15 @@ import {
   readdirSync,
   readFileSync,
   renameSync,
+  rmSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { until } from '../../../platform/cluster/site.ts'
+import { TeamNode } from '../../../platform/team-node.ts'
 import { cleanEnvironment } from '../../../support/fixture/environment.ts'
 import { freePort } from '../../../support/fixture/port.ts'
 import { temporaryDirectory } from '../../fixture.ts'
@@ -74,8 +76,27 @@ test('an installation from Git packs itself too', async () => {
   expect(stdout).toMatch(/pass 1\b/)
 })
 
+test("a new project's blueprint runs its jar", async () => {
+  const project = await newProject(join(ROOT, 'bin/aether.mjs'))
+  await run(process.execPath, [join(ROOT, 'bin/aether.mjs'), 'slice', 'build'], { cwd: project })
+  const node = new TeamNode()
+  await node.start()
+  onTestFinished(() => node.run('stop'))
+  await node.ok('deploy', join(project, 'place-order-1.0.0.jar'))
+  await node.ok('blueprint apply', join(project, 'blueprint.toml'))
+  const headers = { 'Content-Type': 'application/json' }
+  const placed = await fetch(`${node.router}/api/place-order`, {
+    method: 'POST',
+    headers,
+    body: '{"item":"book"}',
+  })
+  expect(await placed.json()).toMatchObject({ item: 'book' })
+})
+
 test('aether slice dev runs the slice again after each change, and ends all that it started', async () => {
   const project = await newProject(join(ROOT, 'bin/aether.mjs'))
+  // Without a blueprint, the command routes to a plain fetch handler.
+  rmSync(join(project, 'blueprint.toml'))
   const source = join(project, 'src/slice.ts')
   const write = (text: string) =>
     writeFileSync(source, `export default () => new Response('${text}')\n`)
