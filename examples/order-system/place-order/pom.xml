@@ -10,6 +10,8 @@
     <aether.url>http://127.0.0.1:8080</aether.url>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <!-- Makes the jar reproducible, so that deploying it again is no conflict. -->
+    <project.build.outputTimestamp>2027-01-01T00:00:00Z</project.build.outputTimestamp>
   </properties>
 
   <dependencies>

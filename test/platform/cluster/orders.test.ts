@@ -79,6 +79,7 @@ describe('the order system', () => {
     await follow('aether slice build')
     const jars = ['inventory', 'get-order-status'].map((it) => `${it}-1.0.0.jar`)
     await follow('aether deploy *.jar', jars)
+    await follow('aether infra install caching')
     await follow('aether blueprint apply order-system.toml')
   }, 600_000)
 

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { localRepository } from '../../java/fixture.ts'
 import { cleanEnvironment } from '../../support/fixture/environment.ts'
 import { freePort, withLock } from '../../support/fixture/port.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
@@ -21,6 +22,8 @@ function scriptOf(lesson: string): string {
   const page = readFileSync(join(ROOT, 'docs/start', lesson), 'utf8')
     // This test runs in an installed checkout, which other tests use at the same time.
     .replace(/^npm ci && npm start.*\nnpm ci && npm test.*/m, 'aether start # leave it running')
+    .replace(/^npm ci && npm start --/m, 'aether start')
+    .replace(/^(.*?) +# fails$/m, 'if $1; then exit 1; fi')
     // This command needs a Docker daemon. `containers/clone.test.ts` builds and runs the image.
     .replace(/^docker build .*\n/m, '')
   const blocks = [...page.matchAll(/^```sh\n(.*?)^```/gms)].map(([, text]) => text)
@@ -134,6 +137,31 @@ describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
     expect(second).toBe(first)
     expect(output).toContain('receipt for dune')
     expect(output).toMatch(/bookstore +receipts +1 /)
+  })
+
+  test('runs the order system, and upgrades its cache', async () => {
+    const { home, work, follow } = newcomer()
+    const example = 'examples/order-system'
+    const filter = (path: string) => !/target$|\.jar$/.test(path)
+    cpSync(join(ROOT, example), join(work, example), { recursive: true, filter })
+    mkdirSync(join(work, 'node_modules'))
+    symlinkSync(join(home, 'bin'), join(work, 'node_modules/.bin'))
+    for (const path of ['bin', 'lib', 'tsconfig.json', 'node_modules/zod']) {
+      symlinkSync(join(ROOT, path), join(work, path))
+    }
+    const MAVEN_OPTS = `${GRADLE_OPTS} -Dmaven.repo.local=${localRepository('lesson')}`
+    const output = await follow('order-system.md', { MAVEN_OPTS, npm_config_offline: 'true' })
+    expect(output.match(/"orderId":"[\w-]+","cents":1250/g)).toHaveLength(2)
+    expect(output).toMatch(/order-system\/prices +1 /)
+    expect(output).toMatch(/^caching +2\.0\.0 .*ACTIVE/m)
+
+    const read = (path) => readFileSync(join(ROOT, path), 'utf8')
+    const quoted = (language) =>
+      read('docs/start/order-system.md').split(`\`\`\`${language}\n`)[1].split('```')[0]
+    for (const line of quoted('text').split(/[\n…]/)) expect(output).toContain(line)
+    expect(read(`${example}/order-system.toml`)).toBe(quoted('toml'))
+    const source = read(`${example}/place-order/src/main/java/com/acme/orders/PlaceOrder.java`)
+    expect(source.replace(/^ +/gm, '')).toContain(quoted('java'))
   })
 
   test('sets up three nodes with TLS, sign-in and a backup', async () => {

@@ -1,7 +1,12 @@
 import { defineSlice, HttpError, route } from 'aether/slice'
 
 /** As `place-order` writes it. */
-type StoredOrder = { readonly item: string; readonly count: number; readonly status: 'placed' }
+type StoredOrder = {
+  readonly item: string
+  readonly count: number
+  readonly cents: number
+  readonly status: 'placed'
+}
 
 export const slice = defineSlice({
   async start(context) {

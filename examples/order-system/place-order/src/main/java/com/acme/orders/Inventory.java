@@ -4,5 +4,8 @@ package com.acme.orders;
 interface Inventory {
   record Stock(int left) {}
 
+  /** Returns an item's price in cents. */
+  int price(String item);
+
   Stock reserve(Order order);
 }

@@ -12,7 +12,8 @@ class PlaceOrderTest {
   @Test
   void keepsAnOrderOnlyIfItsItemsAreInStock() {
     try (var platform = new TestPlatform()) {
-      platform.stub("inventory", Inventory.class, PlaceOrderTest::reserveOfThree);
+      var inventory = new ThreeLeft();
+      platform.stub("inventory", Inventory.class, inventory);
       platform.start("place-order", new PlaceOrder());
 
       assertEquals(409, platform.request("POST", "/api/orders", new Order("book", 4)).status());
@@ -21,13 +22,26 @@ class PlaceOrderTest {
       var kept = platform.map("orders", StoredOrder.class).list("").toList();
       assertEquals(1, kept.size());
       assertEquals(placed.orderId(), kept.get(0).key());
+      assertEquals(2_500, placed.cents());
+      assertEquals(1, inventory.priceCalls);
     }
   }
 
-  private static Inventory.Stock reserveOfThree(Order order) {
-    if (order.count() > 3) {
-      throw new CallException(CallException.Kind.REFUSED_INPUT, "only 3 are left");
+  private static class ThreeLeft implements Inventory {
+    int priceCalls;
+
+    @Override
+    public int price(String item) {
+      priceCalls++;
+      return 1_250;
     }
-    return new Inventory.Stock(3 - order.count());
+
+    @Override
+    public Stock reserve(Order order) {
+      if (order.count() > 3) {
+        throw new CallException(CallException.Kind.REFUSED_INPUT, "only 3 are left");
+      }
+      return new Stock(3 - order.count());
+    }
   }
 }
