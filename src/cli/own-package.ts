@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import spawn from 'cross-spawn'
 import { successor } from './successor.ts'
 
 /**
@@ -52,11 +53,15 @@ export async function packProgram(directory: string): Promise<string> {
   const stage = await stageProgram()
   try {
     const args = ['pack', stage, '--pack-destination', directory, '--json', '--ignore-scripts']
-    const packing = promisify(execFile)('npm', args, { maxBuffer: OUTPUT_BYTES_MAX })
-    const { stdout } = await packing.catch((cause) => {
-      if (cause.code !== 'ENOENT') throw cause
-      throw new Error('npm was not found; it is normally installed with Node')
+    // On Windows npm is a batch file, which Node's own functions cannot start.
+    const { error, status, stdout, stderr } = spawn.sync('npm', args, {
+      encoding: 'utf8',
+      maxBuffer: OUTPUT_BYTES_MAX,
     })
+    if (error && 'code' in error && error.code === 'ENOENT') {
+      throw new Error('npm was not found; it is normally installed with Node')
+    }
+    if (status !== 0) throw error ?? new Error(`npm pack failed: ${stderr.trim()}`)
     return parsePackOutput(stdout).filename
   } finally {
     rmSync(stage, { recursive: true })

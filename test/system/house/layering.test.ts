@@ -190,7 +190,7 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   },
   busboy: { in: ['base', 'maven', 'files'], doesIo: true },
   commander: { in: ['cli'], doesIo: true },
-  'cross-spawn': { in: ['build-tools'], doesIo: true },
+  'cross-spawn': { in: ['build-tools', 'cli'], doesIo: true },
   diff: { in: ['console', 'cli'] },
   esbuild: { in: ['cli'], doesIo: true },
   got: { in: ['node', 'client', 'migration', 'cli'], doesIo: true },
