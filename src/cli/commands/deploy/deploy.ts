@@ -1,5 +1,5 @@
-import { readFile } from 'node:fs/promises'
-import { basename, resolve as resolvePath } from 'node:path'
+import { readFile, stat } from 'node:fs/promises'
+import { basename, join, resolve as resolvePath } from 'node:path'
 import { utf8 } from '../../../base/bytes.ts'
 import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import { withReleasedDeployPermission } from '../../../base/released-wording.ts'
@@ -68,6 +68,14 @@ export async function deploy(
 ): CommandOutcome {
   const hasFlags = Object.values(userFlags).some((flag) => flag !== undefined)
   const path = resolvePath(session.environment.cwd, file)
+  if ((await stat(path).catch(() => undefined))?.isDirectory()) {
+    return err(
+      badUsage(
+        `${file} is a directory`,
+        `Name its files, as in: aether deploy ${shellWord(join(file, '/'))}*.jar`,
+      ),
+    )
+  }
   const mayUseManifest = !hasFlags && file.endsWith('.jar')
   const slice = mayUseManifest ? await readSliceManifest(path) : undefined
   if (slice === undefined) return store(file, userFlags, session, confirm)

@@ -458,6 +458,13 @@ test('with --pom that file is stored and says what the artifact is', async () =>
   )
 })
 
+test('refuses a directory, and says how to name its files', async () => {
+  const server = await startServer()
+  const ran = await aether(['deploy', '.', '--server', server.url], { cwd: temporaryDirectory() })
+  expect(ran.exitCode).toBe(2)
+  expect(ran.stderr).toMatch(/is a directory.*aether deploy \.\/\*\.jar/s)
+})
+
 test.each([
   ['a file that is not there', undefined, /gone\.jar: there is no such file/],
   ['a file that is no archive', 'plain text', /gone\.jar is not a jar/],
