@@ -16,7 +16,7 @@ import { withOfflinePrograms } from './offline-program.ts'
 /** The package that has each tool, by package manager. */
 const TOOL_PACKAGES = {
   apt: { jdk: 'default-jdk-headless', deb: 'dpkg', rpm: 'rpm' },
-  dnf: { jdk: 'java-21-openjdk-devel', deb: 'dpkg', rpm: 'rpm-build' },
+  dnf: { jdk: 'java-25-devel  # or java-21-devel', deb: 'dpkg', rpm: 'rpm-build' },
   brew: { jdk: 'openjdk', deb: 'dpkg', rpm: 'rpm' },
 }
 

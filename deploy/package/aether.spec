@@ -4,7 +4,8 @@ Version: %{aether_version}
 Release: 1
 Summary: Maven repository server
 License: Apache-2.0
-Requires: glibc >= 2.28, libatomic, libstdc++, shadow-utils
+# SUSE has other names for the packages that provide these.
+Requires: glibc >= 2.28, libatomic.so.1()(64bit), libstdc++.so.6()(64bit), /usr/sbin/useradd
 AutoReqProv: no
 
 # The binaries may be for another CPU, and are packed as they are.

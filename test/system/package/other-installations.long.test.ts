@@ -159,7 +159,7 @@ describe("the .rpm, with Debian's rpm", SUITE, () => {
   test('installs a running node that requires tokens', async () => {
     await machine().run('apt-get install -y libatomic1')
     expect(await install('rpm')).toContain('Aether is running.')
-    expect(await rpm('--query --requires aether')).toMatch(/^libatomic$/m)
+    expect(await rpm('--query --requires aether')).toMatch(/^libatomic\.so\.1\(\)\(64bit\)$/m)
     expect(await rpm('--verify --nodeps aether')).toBe('')
     expect(await machine().run('curl -si 127.0.0.1:8080/repository/releases/')).toContain(' 401 ')
     await machine().run(DEPLOY)
