@@ -6,7 +6,7 @@ import { tierOf } from '../../../scripts/testing/suites.ts'
 import { readSources } from './source.ts'
 
 /** The gate does not grow: a new journey extends or replaces one. */
-const JOURNEYS_MAX = 27
+const JOURNEYS_MAX = 21
 
 const page = readFileSync(join(import.meta.dirname, '../../README.md'), 'utf8')
 const files = readSources('test').filter(({ path }) => path.endsWith('.test.ts'))
