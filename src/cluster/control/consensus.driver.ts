@@ -75,7 +75,14 @@ export class Consensus {
     const boot = hex(randomBytes(BOOT_BYTES))
     const { machine } = this
     const input = (request: Input): void => this.#process(request)
-    this.control = new ReplicatedControlStore({ node: self, boot, machine, cipher: keyring, input })
+    this.control = new ReplicatedControlStore({
+      node: self,
+      boot,
+      machine,
+      cipher: keyring,
+      input,
+      isDiskFull: () => this.#rabia.isDiskFull,
+    })
     this.#rabia = new Rabia({
       self,
       cluster,

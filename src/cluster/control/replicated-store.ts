@@ -158,7 +158,9 @@ export class ReplicatedControlStore implements ControlStore {
     for (const [client, write] of this.#writes) {
       if (write.deadline > this.#currentTick) break
       this.#writes.delete(client)
-      const reason = 'the cluster did not respond in time'
+      const reason = this.#options.isDiskFull?.()
+        ? 'the disk is full'
+        : 'the cluster did not respond in time'
       write.resolve(err({ kind: 'outcome-unknown', reason }))
     }
     for (const [id, read] of this.#reads) {
@@ -252,6 +254,8 @@ export type ReplicatedControlOptions = {
   readonly cipher?: ValueCipher | undefined
   /** Passes an input to the replica. All effects come back through `take`. */
   readonly input: (input: Input) => void
+  /** Reports whether the log has no room, which holds up the writes that it has accepted. */
+  readonly isDiskFull?: () => boolean
 }
 
 export type OrderedOutcome = Result<OrderedResult, Unavailable | OutcomeUnknown>

@@ -209,6 +209,10 @@ export class Rabia {
     if (this.#batchesAhead === 0) this.#seal()
   }
 
+  get isDiskFull(): boolean {
+    return this.#sequencer.journal.isFull
+  }
+
   /** Accepts the request, or returns the reason for rejecting it. */
   #tryAccept(request: Request): string | undefined {
     if (this.#sequencer.journal.isFull) return 'the disk is full'

@@ -7,6 +7,7 @@ import {
   openConsensusDirectory,
 } from '../../../src/cluster/membership/consensus-directory.driver.ts'
 import type { Storage } from '../../../src/storage/storage.disk.ts'
+import { useVirtualTime } from '../../support/fixture/virtual-time.ts'
 import { DiskTwin } from '../../support/twin/disk.ts'
 import { openTwinStorage } from '../fixture.ts'
 
@@ -46,6 +47,22 @@ test('a replica that meets a bug of its own says so and is silent from then on',
   expect(await consensus.failed).toMatchObject({ message: 'a bug' })
   await consensus.close()
   expect(await lost).toMatchObject({ ok: false, error: { kind: 'outcome-unknown' } })
+  await storage.close()
+})
+
+test('the write that finds the disk full names it, like the writes after it', async () => {
+  useVirtualTime()
+  const disk = new DiskTwin()
+  const storage = await openTwinStorage(disk)
+  const home = await open(disk, storage)
+  home.consensus.start(outlet)
+  await write(home, 'a')
+  disk.capacityBytes = 0
+  const reason = 'the disk is full'
+  expect((await write(home, 'b')).error).toEqual({ kind: 'outcome-unknown', reason })
+  expect((await write(home, 'c')).error).toEqual({ kind: 'unavailable', reason })
+  expect(await home.consensus.control.get('a')).toMatchObject({ ok: true })
+  await home.consensus.close()
   await storage.close()
 })
 
