@@ -18,6 +18,7 @@ import {
   checkTokens,
 } from './security-checks.ts'
 import { checkUpstreams } from './upstream-checks.ts'
+import { checkZones } from './zone-check.ts'
 
 /** All checks, by the names used in `--json` output. An inapplicable check returns no findings. */
 const CHECKLIST: Readonly<Record<string, Check>> = {
@@ -35,6 +36,7 @@ const CHECKLIST: Readonly<Record<string, Check>> = {
   backup: checkBackup,
   'backup-key': checkBackupKey,
   copies: checkCopies,
+  zones: checkZones,
   founding: checkFounding,
   'shared-settings': checkSharedSettings,
   links: checkLinks,

@@ -13,7 +13,7 @@ export function describeZones({ zones = [], members, hasQuorum }: ClusterStatus)
   })
 }
 
-function describeLoss({ isNeededForQuorum, dependentPartitions }: Zone): string {
+export function describeLoss({ isNeededForQuorum, dependentPartitions }: Zone): string {
   if (isNeededForQuorum) return 'without it, the cluster has no quorum'
   if (dependentPartitions === 0) return 'the cluster survives its loss'
   const partitions = showCount(dependentPartitions, 'partition is', 'partitions are')
