@@ -14,6 +14,8 @@ const ScheduleStatus = z.object({
   keyId: z.optional(z.string()),
   /** Why the latest attempt failed, or why the directory cannot be read. */
   failure: z.optional(z.string()),
+  /** Whether the directory's earlier backups are gone. Absent from nodes up to 0.8.0. */
+  hasLostBackups: z.optional(z.boolean()),
   /** What to do about the failure, if that is known. */
   advice: z.optional(z.string()),
   /**

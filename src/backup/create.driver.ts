@@ -7,6 +7,7 @@ import { shellWord } from '../base/shell-word.ts'
 import type { ObjectStore } from '../storage/s3-client/index.ts'
 import { type Backup, type Contents, type ControlRecord, countUnreadable } from './contents.ts'
 import { BackupCopy } from './copy.driver.ts'
+import { removeMark } from './destination-mark.ts'
 import type { BackupDirectory } from './directory.driver.ts'
 import { backupFailure } from './failure.ts'
 import { isDiskFull, isInside } from './files.disk.ts'
@@ -87,6 +88,7 @@ export async function createBackup(options: CreateOptions): Promise<CreatedBacku
     await directory.prepare()
     lock = await DirectoryLock.acquire(directory.storage)
     created = await pruneAndWrite(lock, { ...start, createdMs, control }, options)
+    await removeMark(directory.storage, '.accepted')
     return created
   } catch (error) {
     if (!isDiskFull(error)) throw error

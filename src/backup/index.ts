@@ -10,6 +10,7 @@ export {
   Sha256,
   type Unreadable,
 } from './contents.ts'
+export { addMark, hasMark, removeMark } from './destination-mark.ts'
 export { backupFailure } from './failure.ts'
 export { batches, byPartitionKey, decodePage, deletionOf, type Entry, encodePage } from './page.ts'
 export type * from './port.ts'

@@ -8,7 +8,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { type BackupDirectory, FOLDERS } from '../backup/directory.driver.ts'
 import { isInside } from '../backup/files.disk.ts'
-import { backupFailure } from '../backup/index.ts'
+import { addMark, backupFailure, removeMark } from '../backup/index.ts'
 import { BackupKey } from '../backup/key.disk.ts'
 import { openBackups } from '../backup/open.driver.ts'
 import { PARTIAL } from '../backup/storage.disk.ts'
@@ -49,6 +49,8 @@ export type BackupSetup = {
   readonly schedule: BackupSchedule
   readonly key: { readonly id: string; readonly isNew: boolean }
   readonly hadBackups: boolean
+  /** Whether the settings already named this destination and key. */
+  readonly wasConfigured: boolean
   readonly isOnDataDisk: boolean
 }
 
@@ -79,10 +81,11 @@ export async function setUpBackups(
   const { key, hadBackups } = await asOwner(owner, async () => {
     using backups = await openBackups(directory, node.cwd)
     await requireWritable(backups)
-    return {
-      key: await readOrCreateKey(backups, keyFile),
-      hadBackups: (await backups.ids()).length > 0,
-    }
+    const key = await readOrCreateKey(backups, keyFile)
+    const hadBackups = (await backups.ids()).length > 0
+    await removeMark(backups.storage, '.substitute')
+    if (!hadBackups) await addMark(backups.storage, '.accepted')
+    return { key, hadBackups }
   })
   // A container's settings are read-only, but already have the section after a restore.
   const isConfigured = configured?.directory === directory && configured.keyFile === keyFile
@@ -91,7 +94,7 @@ export async function setUpBackups(
   if (schedule === undefined) throw new Error(`${config} has no [backup] after it was written`)
   const isOnDataDisk =
     !isS3Url(directory) && existsSync(data) && statSync(directory).dev === statSync(data).dev
-  return { config, schedule, key, hadBackups, isOnDataDisk }
+  return { config, schedule, key, hadBackups, wasConfigured: isConfigured, isOnDataDisk }
 }
 
 /** Transfers a new or empty directory to the node's user. A non-empty directory keeps its owner. */

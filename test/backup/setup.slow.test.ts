@@ -51,6 +51,7 @@ test('a node follows [backup] by itself, and keeps its schedule if the file is i
   writeFileSync(config, '[backup]\ndirectory = "backups"\nkey_file = "backup.key"\n')
   await expect.poll(() => node.server.output.stderr, { timeout: 40_000 }).toContain('has data')
   expect(await schedulesOf(node)).toMatchObject([{ paused: 'empty', backups: [] }])
+  expect(await node.text('/metrics')).not.toContain('aether_backup_age_seconds')
   await node.deploy(jarPath('app'), Buffer.from('jar'))
   await expect
     .poll(() => node.server.output.stderr, { timeout: 40_000 })

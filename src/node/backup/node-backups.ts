@@ -37,6 +37,7 @@ export class NodeBackups {
   readonly #options: NodeBackupsOptions
   readonly #follower: ControlFollower
   readonly #file: ScheduleFile
+  readonly #lastDestination: LastDestination
   #state: 'starting' | 'running' | 'closed' = 'starting'
   #schedule: BackupSchedule | undefined
   #requests: BackupRequests = { made: 0, handled: 0 }
@@ -57,6 +58,7 @@ export class NodeBackups {
     this.#follower = new ControlFollower({ control, sleep })
     this.#schedule = options.schedule
     this.#file = new ScheduleFile(options.settingsPath, options.schedule)
+    this.#lastDestination = new LastDestination(options.dataDirectory)
   }
 
   /** The schedule that is in effect. */
@@ -103,7 +105,7 @@ export class NodeBackups {
     const { made, handled } = this.#requests
     const isRequested = made > handled ? true : undefined
     const { listBackups } = await import('./schedule.ts')
-    const listing = await listBackups(schedule).then(
+    const listing = await listBackups(schedule, this.#lastDestination).then(
       (listed) => ({ ...listed, failure: this.#failure }),
       (error: Error) => ({ backups: [], failure: this.#failure ?? error.message }),
     )
@@ -171,7 +173,7 @@ export class NodeBackups {
       requests,
       onOutcome,
       onPause: (reason) => this.#setPaused(reason),
-      lastDestination: new LastDestination(this.#options.dataDirectory),
+      lastDestination: this.#lastDestination,
     })
   }
 
@@ -179,6 +181,7 @@ export class NodeBackups {
     if (reason === this.#paused) return
     const { log } = this.#options
     this.#paused = reason
+    this.#updateAgeMetric()
     this.#pausedGauge?.set(reason === undefined || reason === 'empty' ? 0 : 1)
     if (reason === undefined || this.#schedule === undefined) return
     if (reason === 'empty') log.info(PAUSE_TEXTS.empty)
@@ -197,11 +200,12 @@ export class NodeBackups {
     })
   }
 
-  /** Updates the backup age metric. It exists only if there is a backup or a schedule. */
+  /** Updates the backup age metric. It exists only if there is a backup, or one is expected. */
   #updateAgeMetric(): void {
     const { registry } = this.#options
     registry.removeSingleMetric(AGE_METRIC)
-    if (this.#lastBackupMs === undefined && this.#schedule === undefined) return
+    const isExpected = this.#schedule !== undefined && this.#paused !== 'empty'
+    if (this.#lastBackupMs === undefined && !isExpected) return
     const lastMs = this.#lastBackupMs ?? Number.NEGATIVE_INFINITY
     new Gauge({
       name: AGE_METRIC,

@@ -1,7 +1,7 @@
 /** Decides whether the schedule may write to its directory without an administrator's request. */
 import type { PauseReason } from '../../api-types/backup-status.ts'
 import type { BackupDirectory } from '../../backup/directory.driver.ts'
-import { type Backup, isWrittenBy, writerOf } from '../../backup/index.ts'
+import { type Backup, hasMark, isWrittenBy, writerOf } from '../../backup/index.ts'
 import { BackupKey } from '../../backup/key.disk.ts'
 import { AetherError } from '../../base/fault.ts'
 import { shellWord } from '../../base/shell-word.ts'
@@ -43,26 +43,39 @@ export async function findPause(
   }
   if (isNewlyRestored && !isWriter) return 'restored'
   if (isWriter === false) return 'superseded'
+  await requireEarlierBackups(directory, lastDestination)
   if (newest !== undefined) {
     await lastDestination.set(directory.path)
     return undefined
   }
-  await requireEarlierBackups(directory, lastDestination)
   return (await findData(parts)) === undefined ? 'empty' : undefined
 }
 
-/** Rejects with `BackupsVanished` if the directory had backups and has none. */
+/** Rejects with `BackupsVanished` if the directory has lost its backups. */
 export async function requireEarlierBackups(
   directory: BackupDirectory,
   lastDestination: LastDestination,
 ): Promise<void> {
-  if ((await lastDestination.is(directory.path)) && (await directory.ids()).length === 0) {
+  if (await hasLostBackups(directory, lastDestination)) {
     throw new BackupsVanished(
       'backup-failed',
       `the earlier backups in ${directory.path} are gone, so its disk may not be mounted`,
       `Mount the disk. Or, to start again in this place: aether backup setup ${shellWord(directory.path)}`,
     )
   }
+}
+
+/**
+ * Reports whether the directory's earlier backups are gone, and `backup setup` has not accepted
+ * that. Backups that `backup create` has put in their place do not count.
+ */
+export async function hasLostBackups(
+  directory: BackupDirectory,
+  lastDestination: LastDestination,
+): Promise<boolean> {
+  const { storage, path } = directory
+  if ((await directory.ids()).length > 0) return hasMark(storage, '.substitute')
+  return (await lastDestination.is(path)) && !(await hasMark(storage, '.accepted'))
 }
 
 async function findNewest(directory: BackupDirectory, origin: string): Promise<Backup | undefined> {

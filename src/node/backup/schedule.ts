@@ -12,10 +12,12 @@ import { errorMessage } from '../../base/text.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
 import type { BackupSchedule } from '../config/backup-section.ts'
 import { ClusterSource } from './cluster-source.ts'
+import type { LastDestination } from './last-destination.ts'
 import { requireOutsideStore } from './outside-store.ts'
 import {
   BackupsVanished,
   findPause,
+  hasLostBackups,
   requireEarlierBackups,
   type ScheduleCheckParts,
 } from './schedule-check.ts'
@@ -109,13 +111,15 @@ const LISTED_MAX = 50
 /** Lists the newest backups of a schedule, skipping any whose table of contents is damaged. */
 export async function listBackups(
   schedule: BackupSchedule,
-): Promise<Pick<ScheduleStatus, 'backups' | 'keyId'>> {
+  lastDestination: LastDestination,
+): Promise<Pick<ScheduleStatus, 'backups' | 'keyId' | 'hasLostBackups'>> {
   using directory = await openBackups(schedule.directory, '.')
   const ids = (await directory.ids()).slice(-LISTED_MAX).reverse()
   const read = await Promise.all(ids.map((id) => directory.readBackup(id)))
   const intact = read.flatMap((backup) => (backup.ok ? backup.value : []))
   const backups = intact.map(({ id, createdMs, sizeBytes }) => ({ id, createdMs, sizeBytes }))
-  return { backups, keyId: intact[0]?.keyId }
+  const isLost = await hasLostBackups(directory, lastDestination)
+  return { backups, keyId: intact[0]?.keyId, hasLostBackups: isLost || undefined }
 }
 
 /**
@@ -145,10 +149,8 @@ async function backUpIfDue(
       concurrency: CONCURRENCY,
       requireOutside: requireOutsideStore,
       signal,
-      async checkDirectory() {
-        // The disk may have been unmounted since `findPause`, which also makes a backup seem due.
-        if (!isRequested) await requireEarlierBackups(backups, options.lastDestination)
-      },
+      // A request skips `findPause`, and the disk may also have been unmounted since that check.
+      checkDirectory: () => requireEarlierBackups(backups, options.lastDestination),
       onRemoved(old) {
         const detail = `beyond keep = ${keep}, from ${directory}`
         options.audit.enqueue({ by: 'aether', action: 'purge', subject: `backup ${old}`, detail })

@@ -43,14 +43,17 @@ export function findSettings(directory: BackupDirectory, { env, cwd }: Environme
     const settingsPath = settingsPathOf(node)
     const section = readBackupSection(settingsPath, node.cwd)
     if (!section.ok || section.value === undefined) continue
-    const configured = section.value.directory
-    const isSame =
-      directory.store === undefined
-        ? isSameDirectory(configured, directory.path)
-        : withoutTrailingSlash(configured) === withoutTrailingSlash(directory.path)
-    if (isSame) return { settingsPath, keyFile: section.value.keyFile }
+    if (isAt(directory, section.value.directory))
+      return { settingsPath, keyFile: section.value.keyFile }
   }
   return undefined
+}
+
+/** Reports whether a configured path or URL names the directory. */
+export function isAt(directory: BackupDirectory, configured: string): boolean {
+  return directory.store === undefined
+    ? isSameDirectory(configured, directory.path)
+    : withoutTrailingSlash(configured) === withoutTrailingSlash(directory.path)
 }
 
 function withoutTrailingSlash(url: string): string {

@@ -1,15 +1,18 @@
+import { getBackupStatus } from '../../../api-types/backup-status.ts'
 import { type CreatedBackup, createBackup } from '../../../backup/create.driver.ts'
-import { countUnreadable } from '../../../backup/index.ts'
+import type { BackupDirectory } from '../../../backup/directory.driver.ts'
+import { addMark, countUnreadable, hasMark } from '../../../backup/index.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
+import { callApi } from '../../../client/api.ts'
 import { badUsage, refused } from '../../../client/failure.ts'
 import { requireOutsideStore } from '../../../node/backup/outside-store.ts'
 import { warn } from '../../output/warn.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { sourceOf } from './client.ts'
-import { enterUnitFor } from './configured.ts'
+import { enterUnitFor, isAt } from './configured.ts'
 import { excludedLines, findKeyFile, runBackupCommand, unreadableLines } from './run.ts'
 
 export type CreateFlags = { readonly key?: string; readonly keep?: number }
@@ -41,6 +44,7 @@ export function create(location: string, flags: CreateFlags, session: Session): 
       keep: flags.keep,
       concurrency: CONCURRENCY,
       requireOutside: requireOutsideStore,
+      checkDirectory: () => warnOfLostBackups(backups, session),
       onProgress,
       onRemoved: (id) => removed.push(id),
     }).catch((error) => {
@@ -72,6 +76,26 @@ export function create(location: string, flags: CreateFlags, session: Session): 
     )
     return err({ ...failure, lines: [...unreadableLines(created.backup), ...lines], data })
   })
+}
+
+/**
+ * Warns if a schedule's backups are missing from the directory, and marks it so that the new backup
+ * does not end the schedule's failure. The backup is still taken, since scripts rotate disks.
+ */
+async function warnOfLostBackups(directory: BackupDirectory, session: Session): Promise<void> {
+  const { path, storage } = directory
+  if (!(await hasMark(storage, '.substitute'))) {
+    if ((await directory.ids()).length > 0) return
+    const status = await callApi(session.server, getBackupStatus)
+    const schedules = status.ok ? status.value.schedules : []
+    if (!schedules.some((each) => each.hasLostBackups && isAt(directory, each.directory))) return
+    await directory.prepare()
+    await addMark(storage, '.substitute')
+  }
+  warn(
+    session,
+    `the earlier backups in ${path} are gone, so its disk may not be mounted. Scheduled backups fail until you mount it, or accept this place: aether backup setup ${shellWord(path)}`,
+  )
 }
 
 function describe(created: CreatedBackup, directory: string, keyFile: string): string[] {

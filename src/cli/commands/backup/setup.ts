@@ -115,7 +115,7 @@ async function inspectDestination(
  */
 async function watchFirstBackup(
   server: Server,
-  { schedule: { directory }, hadBackups }: BackupSetup,
+  { schedule: { directory }, hadBackups, wasConfigured }: BackupSetup,
 ): Promise<Result<Schedule, Failure>> {
   let found = await findSchedule(server, directory)
   let isStarted = false
@@ -123,7 +123,10 @@ async function watchFirstBackup(
   while (found.ok && performance.now() < deadlineMs) {
     const { node, failure, paused } = found.value
     // An earlier backup or failure does not reflect the new settings, so start a new backup.
-    if (!isStarted && (hadBackups || failure !== undefined || paused !== undefined)) {
+    if (
+      !isStarted &&
+      (hadBackups || wasConfigured || failure !== undefined || paused !== undefined)
+    ) {
       const started = await callApi(server, startBackup, { body: { node } })
       if (!started.ok) return started
       isStarted = true
