@@ -16,9 +16,13 @@ export const ALLOW_WITHOUT_EXCLUSIVE =
  */
 export const EMPTY_EXCLUSIVE_HINT = "(or '' for none)"
 
-export function proposeExclusive(proxy: string, groupIds: readonly string[]): string {
+export function exclusiveCommand(proxy: string, groupIds: readonly string[]): string {
   const quotedList = groupIds.length === 0 ? '<groupIds>' : shellWord(groupIds.join(','))
-  const command = `aether repo set ${shellWord(proxy)} --exclusive ${quotedList}`
+  return `aether repo set ${shellWord(proxy)} --exclusive ${quotedList}`
+}
+
+export function proposeExclusive(proxy: string, groupIds: readonly string[]): string {
+  const command = exclusiveCommand(proxy, groupIds)
   return `list all groupIds that only this upstream may supply ${EMPTY_EXCLUSIVE_HINT}: ${command}`
 }
 

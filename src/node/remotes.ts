@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import type { SecureContext } from 'node:tls'
 import got, { type Got, type Request, RequestError, type Response } from 'got'
+import { sha256Hex } from '../base/hash.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { errorMessage } from '../base/text.ts'
 import { isUnknownAuthority, trustAuthority } from '../outbound/authority.ts'
@@ -277,6 +278,11 @@ function waitForResponse(stream: Request): Promise<Response> {
     stream.on('error', reject)
     stream.once('response', resolve)
   })
+}
+
+/** Implements `Remotes.credentialsId`. */
+export async function credentialsIdOf(remote: Remote): Promise<string> {
+  return sha256Hex(JSON.stringify(await readAuthorization(remote)))
 }
 
 /** Returns the header that carries the password or token, if any. */

@@ -57,5 +57,6 @@ const REMOTES: Remotes = {
     remotes ??= import('./remotes.ts').then(({ HttpRemotes }) => new HttpRemotes(VERSION))
     return (await remotes).get(...args)
   },
+  credentialsId: async (remote) => (await import('./remotes.ts')).credentialsIdOf(remote),
 }
 let remotes: Promise<Remotes> | undefined

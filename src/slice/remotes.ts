@@ -12,6 +12,11 @@ export interface Remotes {
     path: string,
     headers?: Readonly<Record<string, string>>,
   ): Promise<Result<RemoteResponse, RemoteFailure>>
+  /**
+   * Returns a value that changes with the credentials, such as when a password file is edited.
+   * Absent on nodes up to 0.8.0.
+   */
+  credentialsId?(remote: Remote): Promise<string>
 }
 
 export type Remote = {

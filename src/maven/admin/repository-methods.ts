@@ -4,6 +4,7 @@ import { SETTING_FEATURES } from '../../api-types/setting-declaration.ts'
 import { ok } from '../../base/result.ts'
 import { type AdminMethod, defineAdminMethod, isSameName } from '../../slice/index.ts'
 import { type Amount, addAmounts, describeAmount, NOTHING } from '../store/entry-move.ts'
+import { isInTrouble, withExclusiveAdvice } from './exclusive-advice.ts'
 import { type AdminParts, MIXED_CLUSTER, withNextStep } from './parts.ts'
 import { errorsFor, summariseUpstreams } from './upstream-summary.ts'
 
@@ -112,7 +113,14 @@ export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
     defineAdminMethod(api.listUpstreams, async (_, { principal }) => {
       const { cluster, clock } = parts().context
       const reports = await cluster.upstreamReports()
-      return ok(summariseUpstreams(reports, clock.nowMs(), principal.may('administer')))
+      const isAdministrator = principal.may('administer')
+      const summary = summariseUpstreams(reports, clock.nowMs(), isAdministrator)
+      // The advice may name groupIds that other readers are not allowed to see.
+      if (!isAdministrator || !summary.remotes.some(isInTrouble)) return ok(summary)
+      const listed = await parts().backend.repositories()
+      if (!listed.ok) return ok(summary)
+      const remotes = summary.remotes.map((each) => withExclusiveAdvice(each, listed.value))
+      return ok({ ...summary, remotes })
     }),
 
     defineAdminMethod(api.getUpstreamChecksum, async (file) => {

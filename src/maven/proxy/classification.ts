@@ -97,6 +97,10 @@ export function isAmbiguous(response: ResponseHead): boolean {
   return !('retry-after' in headers) && !isFromHttpProxy(response)
 }
 
+export function rejectsPassword({ status }: ResponseHead): boolean {
+  return status === 401 || status === SIGN_IN_PAGE
+}
+
 export function isFromHttpProxy({ status, headers }: ResponseHead): boolean {
   return status === 407 || 'x-squid-error' in headers
 }

@@ -36,7 +36,9 @@ export class ListReads {
   async #read(proxy: ProxyRepository): Promise<ListingResult> {
     const { copies, metadata } = this.#parts
     const { layout } = this.#request
-    if (copies.isPaused(proxy, layout) && (await this.#ignoreIfLacking(proxy))) {
+    const isAvoided =
+      copies.isPaused(proxy, layout) || (await copies.isLoginRejected(proxy, layout))
+    if (isAvoided && (await this.#ignoreIfLacking(proxy))) {
       // A cached list stays in use during an outage, even after a 404.
       return metadata.readCopy(proxy, layout)
     }

@@ -114,9 +114,20 @@ export class UpstreamCopies {
 
   /** Reports whether a request for the file would wait for an upstream that keeps failing. */
   isPaused(proxy: ProxyRepository, path: UpstreamPath): boolean {
-    const nowMs = this.#clock.nowMs()
     if (proxy.offline) return false
-    if (!this.upstreamOf(proxy).health.isPausedByFailure(nowMs)) return false
+    const { health } = this.upstreamOf(proxy)
+    return health.isPausedByFailure(this.#clock.nowMs()) && this.#needsRequest(proxy, path)
+  }
+
+  /** Reports whether a request for the file would send credentials that were just rejected. */
+  async isLoginRejected(proxy: ProxyRepository, path: UpstreamPath): Promise<boolean> {
+    if (proxy.offline) return false
+    const { rejectedLogin } = this.upstreamOf(proxy)
+    return (await rejectedLogin.isCurrent()) && this.#needsRequest(proxy, path)
+  }
+
+  #needsRequest(proxy: ProxyRepository, path: UpstreamPath): boolean {
+    const nowMs = this.#clock.nowMs()
     const isKnownMiss = this.#negativeCache.consecutiveMisses(fileKeyOf(proxy, path), nowMs) > 0
     return !isKnownMiss && !this.isInFlight(proxy, path)
   }

@@ -10,6 +10,7 @@ import {
   isFromHttpProxy,
   isSkippable,
   type ResponseHead,
+  rejectsPassword,
   SIGN_IN_PAGE,
 } from './classification.ts'
 
@@ -94,10 +95,9 @@ export function withheld(
 ): Refusal {
   const problem = `${proxy.url} denied access to this file when the proxy '${proxy.name}' requested it (${response.status}).`
   const advice = adviceOn(proxy, response, missingStatus)
-  const rejectsPassword = [401, SIGN_IN_PAGE].includes(response.status)
   return {
     ...withExplanation(refusal('withheld', problem), proxy, response.explanation, advice),
-    ...(rejectsPassword && { isUpstreamDown: true }),
+    ...(rejectsPassword(response) && { isUpstreamDown: true }),
   }
 }
 

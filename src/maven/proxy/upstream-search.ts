@@ -63,10 +63,12 @@ export class UpstreamSearch<Found extends ArrivingFile> {
 
   async run(): Promise<SearchResult<Found>> {
     const { upstreams, layout } = this.#request
+    const { copies } = this.#parts
     for (const proxy of upstreams) {
-      if (!this.#parts.copies.isPaused(proxy, layout)) continue
+      const isPaused = copies.isPaused(proxy, layout)
+      if (!isPaused && !(await copies.isLoginRejected(proxy, layout))) continue
       if (await this.#isKnownToLack(proxy)) this.#misses.set(proxy, { kind: 'ignored' })
-      else if (isSkippable(proxy)) this.#misses.set(proxy, { kind: 'paused' })
+      else if (isPaused && isSkippable(proxy)) this.#misses.set(proxy, { kind: 'paused' })
     }
     const found = await this.#findIn(upstreams.filter((proxy) => !this.#misses.has(proxy)))
     if (found !== undefined) return found

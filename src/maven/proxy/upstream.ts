@@ -12,8 +12,10 @@ import {
   LOOP_DETECTED,
   type ProbeOutcome,
   type ResponseHead,
+  rejectsPassword,
 } from './classification.ts'
 import { KnownFiles, type KnownFilesParts } from './known-files.ts'
+import { RejectedLogin } from './rejected-login.ts'
 import { resumedBody } from './resumed-body.ts'
 import { Retries } from './retries.ts'
 import {
@@ -101,6 +103,7 @@ export class Upstream {
   readonly health = new UpstreamHealth()
   readonly history: UpstreamHistory
   readonly checksums: ChecksumFiles
+  readonly rejectedLogin: RejectedLogin
   readonly #parts: UpstreamParts
   readonly #proxy: ProxyRepository
   readonly #client: UpstreamClient
@@ -122,6 +125,7 @@ export class Upstream {
     this.#parts = parts
     this.#proxy = proxy
     this.history = new UpstreamHistory(parts, proxy)
+    this.rejectedLogin = new RejectedLogin(parts, proxy)
     this.#client = new UpstreamClient(parts, proxy)
     this.#knownFiles = new KnownFiles(parts, proxy)
     this.#missingStatus = new MissingStatus(parts.clock)
@@ -149,6 +153,7 @@ export class Upstream {
   /** Cancels any pause, and forgets how the upstream reports missing files. */
   reset(): void {
     this.health.reset()
+    this.rejectedLogin.clear()
     this.#client.reset()
     this.#missingStatus = new MissingStatus(this.#parts.clock)
     this.#isUnresponsive = false
@@ -264,6 +269,7 @@ export class Upstream {
   ): Promise<Attempt> {
     const { path } = request
     const { response, redirect } = found
+    this.rejectedLogin.clear()
     if (response.status === 304) {
       response.discard()
       return this.#finish(request, 'unchanged', redirect)
@@ -350,6 +356,7 @@ export class Upstream {
 
   #deny(path: string, response: ResponseHead): Attempt {
     this.history.fail(path, 'refused', failureOf(response))
+    if (hasCredentials(this.#proxy) && rejectsPassword(response)) this.rejectedLogin.record()
     return {
       kind: 'final',
       result: err(withheld(this.#proxy, response, this.#missingStatus.knownFor(response))),

@@ -8,6 +8,10 @@ import { type ProxyRepository, proxiesOf, type Repositories } from './repository
  */
 const CENTRAL = /^(?:maven)?central$|^central[-_]|[-_]central$/
 
+export function isNamedCentral(proxy: string): boolean {
+  return CENTRAL.test(proxy)
+}
+
 /**
  * Returns the upstreams that builds can reach through `public` instead of directly, and the build
  * cache if there is exactly one. Only repositories that pass `mayRead` count.
@@ -23,7 +27,7 @@ export function publicProxies(
   )
   const caches = [...repositories.caches.keys()].filter(mayRead)
   return {
-    hasCentral: unrestricted.some(({ name }) => CENTRAL.test(name)),
+    hasCentral: unrestricted.some(({ name }) => isNamedCentral(name)),
     // Upstreams that need credentials are left out: a build has its own credentials for them.
     urls: unrestricted.filter(isAnonymous).map(({ url }) => url),
     buildCache: caches.length === 1 ? caches[0] : undefined,

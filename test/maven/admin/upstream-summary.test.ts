@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { withExclusiveAdvice } from '../../../src/maven/admin/exclusive-advice.ts'
 import { errorsFor, summariseUpstreams } from '../../../src/maven/admin/upstream-summary.ts'
 
 const NOW_MS = 1_800_000_000_000
@@ -82,4 +83,20 @@ test.each([true, false])("reports another file's error only while it lasts: %s",
   const errors = errorsFor({ told }, { artifact: 'g:a:1', asked: ['central'] }, false)
   expect(errors.map(({ repository }) => repository)).toEqual(isFailing ? ['central'] : [])
   expect(JSON.stringify(errors)).not.toContain('private')
+})
+
+test.each([
+  [{}, 'blocked', '<groupIds>'],
+  [{ proposedExclusive: ['com.vendor'] }, 'blocked', 'com.vendor'],
+  [{}, 'ok', undefined],
+  [{}, 'offline', undefined],
+  [{ exclusive: [] }, 'blocked', undefined],
+  [{ allow: ['com.vendor'] }, 'blocked', undefined],
+  [{ name: 'central' }, 'blocked', undefined],
+  [{ name: 'in-no-group' }, 'blocked', undefined],
+])('a proxy with %j that is %s gets the proposal %s for exclusive', (settings, state, list) => {
+  const proxy = { name: 'vendor', ...settings }
+  const repositories = [proxy, { name: 'public', members: ['vendor', 'central'] }]
+  const { advice } = withExclusiveAdvice({ ...OK, name: proxy.name, state }, repositories)
+  expect(advice?.split(': aether repo set vendor --exclusive ')[1]).toBe(list)
 })

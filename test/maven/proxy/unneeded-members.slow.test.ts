@@ -1,5 +1,9 @@
 /** When a group ignores a failing member, and how long it waits for one, in virtual time. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { credentialsIdOf } from '../../../src/node/remotes.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { openGroup, TODAY_MS } from '../model-based/upstreams/group.ts'
 import { DAY_MS, LOGIN, MEMBER_FAULTS } from '../model-based/upstreams/known-absence.ts'
 
@@ -49,7 +53,7 @@ describe.each(['down', 'rejecting its password'])('a member that is %s', (state)
     fail(fault)
     expect(await get(LIB, '2')).toBe('not-found')
     fail(undefined)
-    await clock.advance(15_000)
+    await clock.advance(state === 'down' ? 15_000 : 15 * 60_000)
     expect(await get(LIB, '2')).toBe('vendor')
   })
 
@@ -76,6 +80,41 @@ describe.each(['down', 'rejecting its password'])('a member that is %s', (state)
     fail(undefined)
     expect(await get(LIB, '1')).toBe('mixed')
   })
+})
+
+test.each(['rejecting its password', 'asking to sign in'])(
+  'a member that is %s gets no requests for other libraries, until its own file succeeds',
+  async (state) => {
+    const { standIns, network, fail, get, run, versions, clock } = await open(PARTNER)
+    const logins = () => network.requests.filter(({ server }) => server === 'vendor').length
+    standIns.publish('vendor', 'com.vendor:sdk', '1')
+    standIns.publish('vendor', LIB, '2')
+    fail(MEMBER_FAULTS[state])
+    expect(await get('org.lib:first', '1')).toBe('not-found')
+    await clock.advance(14 * 60_000)
+    expect([await get(LIB, '1'), await run(versions(LIB))]).toEqual(['mixed', ['1']])
+    expect(logins()).toBe(1)
+    fail(undefined)
+    expect([await get('com.vendor:sdk', '1'), await get(LIB, '2')]).toEqual(['vendor', 'vendor'])
+  },
+)
+
+test('a member that has rejected its password is asked again when the password file changes', async () => {
+  const passwordFile = join(temporaryDirectory(), 'password')
+  writeFileSync(passwordFile, 'expired')
+  const { standIns, network, fail, get } = await open({
+    ...PARTNER,
+    password: undefined,
+    passwordFile,
+  })
+  network.credentialsId = credentialsIdOf
+  standIns.publish('vendor', LIB, '2')
+  for (const fault of [MEMBER_FAULTS['rejecting its password'], undefined]) {
+    fail(fault)
+    expect(await get(LIB, '2')).toBe('not-found')
+  }
+  writeFileSync(passwordFile, 'renewed')
+  expect(await get(LIB, '2')).toBe('vendor')
 })
 
 test.each(['parked', 'empty'])(
