@@ -17,6 +17,11 @@ export const DEVELOPER_ROUTES: readonly PageRoute[] = [
     isAllowed: mayRead,
   },
   {
+    path: '/trace',
+    load: async () => (await import('./pages.ts')).TracePage,
+    isAllowed: mayRead,
+  },
+  {
     path: '/artifacts/:group/:artifact/:version?',
     load: async () => (await import('./pages.ts')).Artifact,
     isAllowed: mayRead,

@@ -1,8 +1,7 @@
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { Link } from 'wouter-preact'
 import { advisoryIdIn } from '../../api-types/advisories-text.ts'
 import type { findArtifacts, SearchResponse } from '../../api-types/catalog.ts'
-import { parseStackFrames } from '../../base/stack-frames.ts'
 import { callRepository } from '../api/client.ts'
 import { useLoad } from '../api/use-load.ts'
 import { classHref } from '../code/links.ts'
@@ -11,11 +10,11 @@ import { Empty, Loaded } from '../components/feedback.tsx'
 import { Card, Page } from '../components/page.tsx'
 import { showCount } from '../format.ts'
 import { useQueryParameter } from '../location.ts'
+import { isTrace, openTrace } from '../shell/pasted-trace.ts'
 import { AdvisoryPage } from './advisories/advisory-page.tsx'
 import { HitList } from './hit-list.tsx'
 import { IndexingNotice } from './marks.tsx'
 import { RepositoryFilter } from './repositories.tsx'
-import { StackTrace } from './stack-trace.tsx'
 import { WhyForSearch } from './why/why-card.tsx'
 
 /** Debounce delay. Keystrokes within this interval cause a single request. */
@@ -29,10 +28,11 @@ const HITS_MAX = 200
 
 export function Search() {
   const q = useQueryParameter('q')[0].trim()
-  const frames = parseStackFrames(q)
-  // After a class loader's error, the missing class matters more than the frames.
-  const namesMissingClass = /ClassNotFoundException|NoClassDefFoundError/.test(q)
-  if (frames.length > 0 && !namesMissingClass) return <StackTrace frames={frames} />
+  // A link, or a browser's search shortcut, may have a trace in its query.
+  useEffect(() => {
+    if (isTrace(q)) openTrace(q, { replace: true })
+  }, [q])
+  if (isTrace(q)) return null
   const advisory = advisoryIdIn(q)
   return advisory === undefined ? (
     <ArtifactSearch q={q} />

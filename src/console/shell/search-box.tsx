@@ -3,12 +3,21 @@ import { useLocation } from 'wouter-preact'
 import type { QUERY_LENGTH_MAX } from '../../api-types/catalog.ts'
 import { Icon } from '../components/icon.tsx'
 import { href, useQueryParameter } from '../location.ts'
+import { isTrace, openTrace } from './pasted-trace.ts'
 
 /**
  * The API's query length limit. Importing it would add the API's schemas to the bundle, so it is
  * copied, and the type annotation keeps the two values equal.
  */
 const QUERY_MAX: typeof QUERY_LENGTH_MAX = 4_096
+
+/** Takes a trace from the clipboard, because the field would join its lines. */
+function openPastedTrace(event: ClipboardEvent): void {
+  const text = event.clipboardData?.getData('text/plain') ?? ''
+  if (!isTrace(text)) return
+  event.preventDefault()
+  openTrace(text)
+}
 
 /** Renders the search box on every page. Typing shows the results, and `/` focuses the box. */
 export function SearchBox() {
@@ -17,8 +26,14 @@ export function SearchBox() {
   const input = useRef<HTMLInputElement>(null)
   const isSearching = path === '/search'
 
-  const search = (text: string) =>
-    isSearching ? setQuery(text) : navigate(href`/search?q=${text}`)
+  const search = (field: HTMLInputElement) => {
+    const text = field.value.slice(0, QUERY_MAX).toWellFormed()
+    if (isTrace(field.value)) {
+      openTrace(field.value)
+      field.value = ''
+    } else if (isSearching) setQuery(text)
+    else navigate(href`/search?q=${text}`)
+  }
 
   useEffect(() => {
     const focusOnSlash = (event: KeyboardEvent) => {
@@ -48,13 +63,13 @@ export function SearchBox() {
         ref={input}
         type="search"
         aria-label="Search artifacts"
-        placeholder="Search by name, coordinates, class, checksum or CVE"
+        placeholder="Search by name, coordinates, class, checksum, CVE or stack trace"
         autocomplete="off"
         autocapitalize="off"
         spellcheck={false}
         value={isSearching ? query : ''}
-        maxLength={QUERY_MAX}
-        onInput={({ currentTarget }) => search(currentTarget.value.toWellFormed())}
+        onPaste={openPastedTrace}
+        onInput={({ currentTarget }) => search(currentTarget)}
         onKeyDown={focusFirstResult}
       />
       <kbd>/</kbd>

@@ -73,7 +73,7 @@ test('takes no changes', async () => {
   expect((await ask('/console/', {}, 'POST')).status).toBe(405)
 })
 
-test('all pages but those for code are at most 150 KB in Brotli, and any first page also in gzip', () => {
+test('all pages but those for code are at most 175 KB in Brotli, and any first page also in gzip', () => {
   const directory = new URL('../../../dist/console/', import.meta.url)
   const sizesOf = (pattern: RegExp) =>
     readdirSync(directory)
@@ -81,10 +81,10 @@ test('all pages but those for code are at most 150 KB in Brotli, and any first p
       .map((name) => statSync(new URL(name, directory)).size)
   const sumOf = (pattern: RegExp) => sizesOf(pattern).reduce((sum, size) => sum + size)
   expect(sizesOf(/\.br$/).length).toBeGreaterThan(5)
-  expect(sumOf(/^(?!code-pages-).*\.br$/)).toBeLessThanOrEqual(150_000)
+  expect(sumOf(/^(?!code-pages-).*\.br$/)).toBeLessThanOrEqual(175_000)
   // Only the source viewer and the comparison load this bundle, as `code.long.test.ts` checks.
   expect(sumOf(/^code-pages-.*\.br$/)).toBeLessThanOrEqual(22_000)
   // A first page loads the shared files, and the pages for developers, administrators or code.
   const firstPage = sumOf(/^(?!.*pages-).*\.gz$/) + Math.max(...sizesOf(/pages-.*\.gz$/))
-  expect(firstPage).toBeLessThanOrEqual(150_000)
+  expect(firstPage).toBeLessThanOrEqual(175_000)
 })

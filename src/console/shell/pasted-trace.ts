@@ -1,0 +1,29 @@
+/**
+ * Hands a pasted stack trace to its page. Messages may contain secrets, so the text stays in
+ * memory, and the browser's history has only a key.
+ */
+import { navigate, useHistoryState } from 'wouter-preact/use-browser-location'
+import { parseStackFrames } from '../../base/stack-frames.ts'
+import { storedToken, watchToken } from '../api/stored-token.ts'
+import { CONSOLE_PATH } from '../location.ts'
+
+const traces = new Map<unknown, string>()
+
+watchToken(() => {
+  if (storedToken() === undefined) traces.clear()
+})
+
+export function isTrace(text: string): boolean {
+  return parseStackFrames(text).length > 0
+}
+
+export function openTrace(text: string, { replace = false } = {}): void {
+  const key = Date.now()
+  traces.set(key, text)
+  navigate(`${CONSOLE_PATH}/trace`, { state: key, replace })
+}
+
+/** Returns the trace of the current history entry. After a reload, there is none. */
+export function usePastedTrace(): string | undefined {
+  return traces.get(useHistoryState())
+}
