@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { clientOf } from '../maven/advisories/osv/fixture.ts'
-import { buildMoney, deployReleases, SOURCE } from '../maven/compare/money.ts'
+import { clientOf, indexed } from '../maven/advisories/osv/fixture.ts'
+import { buildMoney, deployReleases, releaseOf, SOURCE } from '../maven/compare/money.ts'
 import { type Server, startServer, temporaryDirectory } from '../support/fixture/server.ts'
 import { follow, rows } from './admin-fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
@@ -41,6 +41,88 @@ test('a pasted stack frame leads to its line, and the source stays text', async 
   await page.getByLabel('Version').selectOption('2.0')
   await marked(page, 'long factor')
   expect(page.url()).toContain('#L13-L14')
+})
+
+test('a long trace is read whole, shows its cause, and stays in the browser', async () => {
+  const page = await open('/')
+  const sent = []
+  page.on('request', (request) => sent.push(request.url(), request.postData()))
+  const library = Array.from(
+    { length: 80 },
+    (_, line) => `\tat org.beans.Factory.create(Factory.java:${line + 1}) ~[beans-6.1.jar!/:6.1]`,
+  )
+  const trace = `org.beans.CreationException: the password is <b>hunter2</b>
+${library.join('\n')}
+Caused by: java.lang.NoClassDefFoundError: com/acme/money/Rounding
+\tat app.Cart.use(Cart.java:2)
+\t... 80 more`
+  await page.getByLabel('Search artifacts').click()
+  await page.evaluate((text) => navigator.clipboard.writeText(text), trace)
+  await page.keyboard.press('ControlOrMeta+V')
+  await see(page, 'Root cause: java.lang.NoClassDefFoundError')
+  await see(page, 'the password is <b>hunter2</b>')
+  await page.locator('.own', { hasText: 'app.Cart.use:2' }).waitFor()
+  await checkPage(page, 'stack-trace-causes')
+  await page.getByRole('button', { name: 'Show 77 more lines' }).click()
+  await see(page, 'Factory.create:80')
+  expect(await page.locator('.own').count()).toBe(1)
+  const state = await page.evaluate(() => history.state)
+  expect(JSON.stringify([page.url(), state, sent])).not.toContain('hunter2')
+
+  await follow(page, 'Find the missing class')
+  await see(page, 'class Rounding')
+  await page.goBack()
+  await see(page, 'Root cause')
+  await page.reload()
+  await page.getByLabel('Stack trace or log').fill(trace)
+  await checkPage(page, 'stack-trace-form')
+  await page.getByRole('button', { name: 'Read' }).click()
+  await see(page, 'Root cause')
+})
+
+test('a frame in a link offers every jar that has its class, with the source first', async () => {
+  const classes = [['org/text/Parser.class', '']]
+  const sources = { 'org/text/Parser.java': 'class Parser {}' }
+  await deployReleases(server.url, server.token, {
+    'com.acme:batch:1': await releaseOf('com.acme:batch:1', 'g:a:1', classes),
+    'org.text:parser:1': await releaseOf('org.text:parser:1', 'g:a:1', classes, sources),
+  })
+  await indexed(clientOf(() => server.url, server.token))
+  const page = await open('/search?q=at org.text.Parser.read(Parser.java:1) ~[batch-1.jar]')
+  await follow(page, 'org.text.Parser.read:1')
+  await see(page, 'Libraries with this class')
+  expect(await page.locator('.hits li').allTextContents()).toEqual([
+    expect.stringMatching(/parser.*has the source/),
+    expect.stringMatching(/batch.*named in the frame.*no source/),
+  ])
+  await checkPage(page, 'class-holders')
+  await follow(page, 'org.text:parser')
+  await marked(page, 'class Parser')
+})
+
+test("the viewer keeps the file's name and the tree in view", async () => {
+  const sources = {
+    'org/deep/Long.java': '// line\n'.repeat(200),
+    'org/deep/io/Short.java': 'brief',
+  }
+  const name = 'org.deep:tree:1'
+  await deployReleases(server.url, server.token, {
+    [name]: await releaseOf(name, 'g:a:1', [], sources),
+  })
+  const page = await open('/sources/org.deep/tree/1/org/deep/Long.java#L150')
+  await page.waitForFunction(() => scrollY > 1_000)
+  const tree = page.getByRole('navigation', { name: 'Files' })
+  for (const part of [tree, page.locator('.file-head', { hasText: /Long.java.*tree 1/ })]) {
+    expect((await part.boundingBox()).y).toBeGreaterThan(0)
+  }
+  await tree.getByText('io', { exact: true }).click()
+  await follow(page, 'Short.java')
+  await see(page, 'brief')
+  await page.setViewportSize({ width: 390, height: 800 })
+  await tree.getByRole('button', { name: 'Show files' }).click()
+  await tree.getByLabel('Find a file').fill('long')
+  await expect.poll(() => tree.getByRole('link').allTextContents()).toEqual(['Long.java'])
+  await checkPage(page, 'source-tree')
 })
 
 test('a comparison shows who would break, and the changed lines', async () => {

@@ -12,7 +12,7 @@ export function EntryPage({
   const archive = { label: path.slice(path.lastIndexOf('/') + 1), href: fileHref(repository, path) }
   return (
     <Page title={entry} crumbs={[archive]}>
-      <SourceView archive={{ repository, path }} path={entry} />
+      <SourceView archive={{ repository, path }} path={entry} origin={archive.label} />
     </Page>
   )
 }

@@ -9,16 +9,23 @@ import { showCount } from '../../format.ts'
 import { CodeLine, LINES_MAX, Listing, loadEntry, NO_TEXT } from '../entry-text.tsx'
 import { highlightLines } from '../highlight.ts'
 
-type Props = { readonly archive: ArchiveLocation; readonly path: string }
+type Props = {
+  readonly archive: ArchiveLocation
+  readonly path: string
+  /** The library and version, or the archive. It stays in view with the file's name. */
+  readonly origin: string
+  readonly warning?: string | undefined
+}
 
 /** Shows a file of an archive. `#L12` in the URL marks a line, and `#L12-L20` a range. */
-export function SourceView({ archive, path }: Props) {
+export function SourceView(props: Props) {
+  const { archive, path } = props
   const entry = useLoad((signal) => loadEntry(archive, path, signal), [archive, path])
   return (
     <Loaded from={entry}>
       {(loaded) =>
         loaded.kind === 'text' ? (
-          <Lines text={loaded.text} path={path} />
+          <Lines {...props} text={loaded.text} />
         ) : (
           <Empty title={NO_TEXT[loaded.kind]}>Download the archive to open it.</Empty>
         )
@@ -27,7 +34,7 @@ export function SourceView({ archive, path }: Props) {
   )
 }
 
-function Lines({ text, path }: { readonly text: string; readonly path: string }) {
+function Lines({ text, path, origin, warning }: Props & { readonly text: string }) {
   const lines = useMemo(() => highlightLines(text, path), [text, path])
   const hash = useLocationProperty(() => location.hash)
   const [, firstText = '0', lastText = firstText] = /^#L(\d+)(?:-L?(\d+))?$/.exec(hash) ?? []
@@ -49,10 +56,17 @@ function Lines({ text, path }: { readonly text: string; readonly path: string })
   }
 
   return (
-    <Card
-      title={showCount(lines.length, 'line')}
-      actions={<CopyButton text={text} label="the file" />}
-    >
+    <Card>
+      <div class="file-head">
+        <div class="row">
+          <h2 class="mono">{path.split('/').at(-1)}</h2>
+          <span class="faint small">
+            {origin} · {showCount(lines.length, 'line')}
+          </span>
+        </div>
+        <CopyButton text={text} label="the file" />
+        {warning && <p class="small">{warning}</p>}
+      </div>
       {first > lines.length && (
         <Notice tone="warning">This version of the file has no line {first}.</Notice>
       )}

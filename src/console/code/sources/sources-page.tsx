@@ -12,7 +12,10 @@ import { SignIn } from '../../shell/sign-in.tsx'
 import { type SourceVersion, sourceHref } from '../links.ts'
 import { useVersions, VersionSelect } from '../version-select.tsx'
 import { FileList } from './file-list.tsx'
+import { FileTree } from './file-tree.tsx'
 import { SourceView } from './source-view.tsx'
+
+const GUESSED = 'The frame names no stored version, so its lines may differ from these.'
 
 /** Shows a file or directory of a version's sources jar. */
 export function SourcesPage({ params }: PageProps<'group' | 'artifact' | 'version' | 'rest'>) {
@@ -40,6 +43,7 @@ export function SourcesPage({ params }: PageProps<'group' | 'artifact' | 'versio
   const isMissing = sources.problem?.status === 404
   if (isAnonymous && sources.problem && versions.length === 0) return <SignIn />
 
+  const warning = guessed && versions.length > 1 ? GUESSED : undefined
   const choose = (chosen: string) =>
     navigate(sourceHref({ ...shown, version: chosen }, path, { class: className }) + location.hash)
   return (
@@ -50,17 +54,12 @@ export function SourcesPage({ params }: PageProps<'group' | 'artifact' | 'versio
         <VersionSelect label="Version" versions={versions} value={version} onChange={choose} />
       }
     >
-      {guessed && versions.length > 1 && (
-        <div class="pinned">
-          <Notice>
-            The frame names no stored version, so this is {version}. Its lines may differ.
-          </Notice>
-        </div>
-      )}
       {className && sources.value && (
         <Notice tone="warning">No source file was found for {className}.</Notice>
       )}
-      <Loaded from={sources}>{(list) => <Content list={list} shown={shown} path={path} />}</Loaded>
+      <Loaded from={sources}>
+        {(list) => <Content list={list} shown={shown} path={path} warning={warning} />}
+      </Loaded>
       {isMissing && (
         <p class="faint">
           A build publishes its sources with <code>maven-source-plugin</code> or Gradle's{' '}
@@ -75,10 +74,21 @@ type ContentProps = {
   readonly list: SourceList
   readonly shown: SourceVersion
   readonly path: string
+  readonly warning: string | undefined
 }
 
-function Content({ list: { archive, files }, shown, path }: ContentProps) {
-  if (files.includes(path)) return <SourceView archive={archive} path={path} />
+function Content({ list: { archive, files }, shown, path, warning }: ContentProps) {
+  if (files.includes(path)) {
+    const origin = `${shown.artifactId} ${shown.version}`
+    return (
+      <div class="viewer">
+        <FileTree files={files} current={path} hrefOf={(file) => sourceHref(shown, file)} />
+        <div class="stack">
+          <SourceView archive={archive} path={path} origin={origin} warning={warning} />
+        </div>
+      </div>
+    )
+  }
   const prefix = path && `${path}/`
   const below = files.filter((it) => it.startsWith(prefix)).map((it) => it.slice(prefix.length))
   if (below.length > 0 || path === '') {
