@@ -7,7 +7,7 @@ import { JSON_LINES } from '../../base/json.ts'
 import type { AdminSpec } from '../../slice/index.ts'
 import { encodePath, NODE_URL } from '../location.ts'
 import { ApiError, NO_RESPONSE, type Problem, parseApiError, problemOf } from './api-error.ts'
-import { readResult } from './progress.ts'
+import { type OnProgress, readResult } from './progress.ts'
 import { expireToken, storedToken } from './stored-token.ts'
 
 export type RequestOptions = {
@@ -74,12 +74,14 @@ export async function callService<Spec extends AdminSpec>(
   name: Spec['name'],
   input: Sent<Spec, 'input'>,
   signal?: AbortSignal,
+  onProgress?: OnProgress,
 ): Promise<Infer<Spec['output']>> {
   const path = `/services/${encodeURIComponent(service)}/${encodeURIComponent(name)}`
   // Treat a call without a signal as a user action, and request progress lines for it. They also
   // keep a reverse proxy from timing out.
-  const headers = signal === undefined ? { Accept: JSON_LINES } : {}
-  return (await sendJson(path, input, { method: 'POST', headers, signal })) as Infer<Spec['output']>
+  const headers = signal === undefined || onProgress ? { Accept: JSON_LINES } : {}
+  const options = { method: 'POST', headers, signal }
+  return (await sendJson(path, input, options, onProgress)) as Infer<Spec['output']>
 }
 
 /**
@@ -90,8 +92,10 @@ export function callRepository<Spec extends AdminSpec>(
   name: Spec['name'],
   input: Sent<Spec, 'input'>,
   signal?: AbortSignal,
+  onProgress?: OnProgress,
 ): Promise<Infer<Spec['output']>> {
-  return callService<Spec>('artifact-repo', name, input, signal).catch((cause: unknown) => {
+  const calling = callService<Spec>('artifact-repo', name, input, signal, onProgress)
+  return calling.catch((cause: unknown) => {
     // A method's own errors have a `kind`, so a 404 without one means that the method is unknown.
     const { status, kind } = problemOf(cause)
     const isUnknownMethod = status === 404 && kind === undefined
@@ -106,7 +110,12 @@ const SERVICE_TOO_OLD: Problem = {
   next: 'An administrator can upgrade it: aether infra upgrade artifact-repo',
 }
 
-async function sendJson(path: string, value: unknown, options: RequestOptions): Promise<unknown> {
+async function sendJson(
+  path: string,
+  value: unknown,
+  options: RequestOptions,
+  onProgress?: OnProgress,
+): Promise<unknown> {
   const body = value === undefined ? undefined : JSON.stringify(value)
   const headers = {
     Accept: 'application/json',
@@ -114,7 +123,7 @@ async function sendJson(path: string, value: unknown, options: RequestOptions): 
     ...(body && { 'Content-Type': 'application/json' }),
   }
   const response = await request(`/api/v1${path}`, { ...options, headers, body })
-  return readResult(response)
+  return readResult(response, onProgress)
 }
 
 /**

@@ -4,6 +4,8 @@ import { toast } from '../components/toast.tsx'
 import { showNumber } from '../format.ts'
 import { ApiError, NO_RESPONSE, type Problem } from './api-error.ts'
 
+export type OnProgress = (progress: AdminProgress) => void
+
 type Line = {
   readonly progress?: AdminProgress
   readonly problem?: Problem
@@ -12,9 +14,12 @@ type Line = {
 
 /**
  * Reads the result of a JSON response. A long-running call streams JSON lines instead, and its
- * progress lines are shown as toasts until the result arrives.
+ * progress lines go to `onProgress`, or are shown as toasts.
  */
-export async function readResult(response: Response): Promise<unknown> {
+export async function readResult(
+  response: Response,
+  onProgress: OnProgress = (progress) => toast(describeProgress(progress)),
+): Promise<unknown> {
   if (response.headers.get('Content-Type') !== JSON_LINES || response.body === null) {
     const text = await response.text()
     return text === '' ? undefined : JSON.parse(text)
@@ -28,13 +33,13 @@ export async function readResult(response: Response): Promise<unknown> {
       const { progress, problem, result }: Line = JSON.parse(line)
       if (problem !== undefined) throw new ApiError(problem)
       if (progress === undefined) return result
-      toast(describeProgress(progress))
+      onProgress(progress)
     }
   }
   throw new ApiError(NO_RESPONSE)
 }
 
-function describeProgress({ message, done, total }: AdminProgress): string {
+export function describeProgress({ message, done, total }: AdminProgress): string {
   const counts = [done, total].filter((count) => count !== undefined)
   return `${message}… ${counts.map(showNumber).join(' of ')}`
 }

@@ -1,4 +1,4 @@
-/** Builds the URLs of the source viewer. Users share these URLs, so keep them stable. */
+/** Builds the URLs of the source viewer and comparisons. Users share them, so keep them stable. */
 import type { Gav } from '../../maven/model/index.ts'
 import { queryOf } from '../api/client.ts'
 import { encodePath, href } from '../location.ts'
@@ -15,6 +15,15 @@ export function sourceHref(
 ): string {
   const root = href`/sources/${groupId}/${artifactId}/${version}/`
   return root + encodePath(path) + queryOf({ ...query, repository })
+}
+
+/** The old side of a comparison that starts from each dependent's own version. */
+export const IN_USE = 'in use'
+
+/** Returns the URL of the comparison that shows who can upgrade `group:artifact` to `to`. */
+export function upgradeHref(library: string, to: string): string {
+  const [groupId = '', artifactId = ''] = library.split(':')
+  return href`/compare/${groupId}/${artifactId}` + queryOf({ from: IN_USE, to })
 }
 
 /** Returns the URL of the page that finds a class's library. */

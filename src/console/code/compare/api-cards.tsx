@@ -1,142 +1,105 @@
-/** The parts of a comparison that come from class files. */
+/** Lists the changed declarations, with one row for each class. */
+import type { ComponentChildren } from 'preact'
 import { Link } from 'wouter-preact'
-import type {
-  ApiChanges,
-  BreakingChange,
-  CheckedDependent,
-  Declaration,
-} from '../../../api-types/compare.ts'
+import type { ApiChanges, BreakingChange, Declaration } from '../../../api-types/compare.ts'
 import { describeDetail, describeKind } from '../../../api-types/compare-text.ts'
 import { simpleNameOf } from '../../../base/text.ts'
 import { Badge } from '../../components/feedback.tsx'
 import type { Column } from '../../components/table.tsx'
-import { coordinatesHref } from '../../developer/links.ts'
+import { showCount } from '../../format.ts'
 import { type SourceVersion, sourceHref } from '../links.ts'
-import { ListCard } from './list-card.tsx'
+import { Count, ListCard, ShortList } from './list-card.tsx'
 
 /** Classes link to their sources in `version`, which is undefined if there are none. */
 type Props = { readonly api: ApiChanges; readonly version: SourceVersion | undefined }
 
-export function BreakingCard({ api, version }: Props) {
-  const columns: Column<BreakingChange>[] = [
-    {
-      title: 'Change',
-      cell: (change) => (
-        <Badge tone={change.unlessInheritedFrom ? 'warning' : 'bad'}>{describeKind(change)}</Badge>
-      ),
-    },
-    classColumn(version),
-    {
-      title: 'Member',
-      cell: (change) => (
-        <div class="anywhere">
-          <Member of={change} />
-          <div class="faint mono">{describeDetail(change)}</div>
-        </div>
-      ),
-    },
-  ]
+export function BreakingCards({ api, version }: Props) {
   return (
     <>
-      <ListCard
+      <ClassesCard
         title="Breaking changes"
-        columns={columns}
-        rows={api.breaking}
+        changes={api.breaking}
         total={api.totalBreaking}
+        version={version}
+        render={renderChange}
       />
-      <ListCard
+      <ClassesCard
         title="Possible changes"
-        columns={columns}
-        rows={api.uncertain}
+        changes={api.uncertain}
         total={api.totalUncertain}
+        version={version}
+        render={renderChange}
       />
+      {api.moved?.map(({ library, classes }) => (
+        <p key={library} class="anywhere">
+          {showCount(classes, 'class', 'classes')} moved to the dependency {library}.
+        </p>
+      ))}
     </>
   )
 }
 
 export function AddedCard({ api, version }: Props) {
-  const member = { title: 'Member', cell: (added: Declaration) => <Member of={added} /> }
   return (
-    <ListCard
+    <ClassesCard
       title="Added"
-      columns={[classColumn(version), member]}
-      rows={api.added}
+      changes={api.added}
       total={api.totalAdded}
+      version={version}
+      render={renderMember}
     />
   )
 }
 
-function Member({ of: { member } }: { readonly of: Declaration }) {
-  return member ? (
-    <code class="anywhere">{member}</code>
-  ) : (
-    <span class="faint">the whole class</span>
+function renderChange(change: BreakingChange) {
+  return (
+    <div class="labelled">
+      <Badge tone={change.unlessInheritedFrom ? 'warning' : 'bad'}>{describeKind(change)}</Badge>
+      <div>
+        {renderMember(change)}
+        <div class="faint mono">{describeDetail(change)}</div>
+      </div>
+    </div>
   )
 }
 
-function classColumn(version: SourceVersion | undefined): Column<Declaration> {
-  return {
-    title: 'Class',
-    sortBy: ({ className }) => className,
-    cell: ({ className }) => {
-      const name = simpleNameOf(className)
-      return (
-        <div class="class-name">
-          {version ? (
-            <Link href={sourceHref(version, '', { class: className })}>{name}</Link>
-          ) : (
-            name
-          )}
-          <div class="faint small">{className.slice(0, -name.length - 1)}</div>
-        </div>
-      )
+function renderMember({ member }: Declaration) {
+  return member ? <code>{member}</code> : <span class="faint">the whole class</span>
+}
+
+type ClassesProps<Change> = Pick<Props, 'version'> & {
+  readonly title: string
+  readonly changes: readonly Change[]
+  readonly total: number
+  readonly render: (change: Change) => ComponentChildren
+}
+
+function ClassesCard<Change extends Declaration>(props: ClassesProps<Change>) {
+  const { title, changes, total, version, render } = props
+  const classes = [...Map.groupBy(changes, ({ className }) => className)]
+  const columns: Column<[string, Change[]]>[] = [
+    {
+      title: 'Class',
+      sortBy: ([className]) => simpleNameOf(className),
+      cell: ([className]) => <ClassName className={className} version={version} />,
     },
-  }
+    { title: 'Changes', cell: ([, members]) => <ShortList items={members} render={render} /> },
+  ]
+  const count = (
+    <span class="faint">
+      <Count listed={changes.length} total={total} /> in{' '}
+      {showCount(classes.length, 'class', 'classes')}
+    </span>
+  )
+  return <ListCard title={title} columns={columns} rows={classes} count={count} layout="details" />
 }
 
-const STATUS_BADGES = {
-  affected: { tone: 'bad', children: 'would break' },
-  'not-checked': { tone: 'warning', children: 'not checked' },
-  unaffected: { tone: 'good', children: 'not affected' },
-} as const
-
-const DEPENDENT_COLUMNS: readonly Column<CheckedDependent>[] = [
-  { title: 'Result', cell: ({ status }) => <Badge {...STATUS_BADGES[status]} /> },
-  {
-    title: 'Latest release',
-    cell: ({ dependent, requires }) => (
-      <div class="class-name">
-        <Link href={coordinatesHref(dependent)}>{dependent}</Link>
-        {requires && <div class="faint small">uses {requires}</div>}
-      </div>
-    ),
-  },
-  { title: 'Broken uses', cell: (dependent) => <BrokenUses of={dependent} /> },
-]
-
-export function DependentsCard({ releases }: { readonly releases: readonly CheckedDependent[] }) {
-  return <ListCard title="Dependents" columns={DEPENDENT_COLUMNS} rows={releases} />
-}
-
-function BrokenUses({ of }: { readonly of: CheckedDependent }) {
-  const { dependent, references, totalReferences, problem } = of
-  const [groupId = '', artifactId = '', version = ''] = dependent.split(':')
-  if (totalReferences === 0) return <span class="faint anywhere">{problem ?? 'none'}</span>
+function ClassName({ className, version }: Pick<Props, 'version'> & Declaration) {
+  const name = simpleNameOf(className)
   return (
-    <div class="anywhere">
-      {problem && <p class="faint">{problem}</p>}
-      {references.map(({ caller, className, member, memberId }) => (
-        <p key={`${caller} ${className} ${memberId}`}>
-          <Link href={sourceHref({ groupId, artifactId, version }, '', { class: caller })}>
-            {simpleNameOf(caller)}
-          </Link>
-          {' → '}
-          {simpleNameOf(className)} {member && <code>{member}</code>}
-        </p>
-      ))}
-      {totalReferences > references.length && (
-        <p class="faint">and {totalReferences - references.length} more</p>
-      )}
-    </div>
+    <>
+      {version ? <Link href={sourceHref(version, '', { class: className })}>{name}</Link> : name}
+      <div class="faint small">{className.slice(0, -name.length - 1)}</div>
+    </>
   )
 }

@@ -1,9 +1,7 @@
 import { useEffect } from 'preact/hooks'
-import type { Comparison, compareReleases } from '../../../api-types/compare.ts'
+import type { Comparison } from '../../../api-types/compare.ts'
 import { verdictOf } from '../../../api-types/compare-text.ts'
-import { callRepository } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
-import { useLoad } from '../../api/use-load.ts'
 import { Caveats } from '../../components/caveats.tsx'
 import { Loaded, Notice } from '../../components/feedback.tsx'
 import { Page } from '../../components/page.tsx'
@@ -11,11 +9,13 @@ import { artifactHref } from '../../developer/links.ts'
 import { useQueryParameter } from '../../location.ts'
 import type { PageProps } from '../../page-route.ts'
 import { SignIn } from '../../shell/sign-in.tsx'
-import type { SourceVersion } from '../links.ts'
+import { IN_USE, type SourceVersion } from '../links.ts'
 import { useVersions, VersionSelect } from '../version-select.tsx'
-import { AddedCard, BreakingCard, DependentsCard } from './api-cards.tsx'
+import { AddedCard, BreakingCards } from './api-cards.tsx'
+import { DependentsCards } from './dependents-cards.tsx'
 import { DependenciesCard, FindingsCards } from './library-cards.tsx'
 import { SourceChanges } from './source-changes.tsx'
+import { Progress, useComparison } from './use-comparison.tsx'
 
 /** Compares two versions. The server chooses those that the URL does not name. */
 export function ComparePage({ params }: PageProps<'group' | 'artifact'>) {
@@ -26,11 +26,14 @@ export function ComparePage({ params }: PageProps<'group' | 'artifact'>) {
   const [wantedTo, setTo] = useQueryParameter('to')
   const { isAnonymous } = useSession()
   const versions = useVersions(artifact, repository)
-  const request = { artifact, repository, from: wantedFrom || undefined, to: wantedTo || undefined }
-  const compared = useLoad(
-    (signal) => callRepository<typeof compareReleases>('compare', request, signal),
-    [request],
-  )
+  const isFromUsed = wantedFrom === IN_USE
+  const { compared, progress } = useComparison({
+    artifact,
+    repository,
+    from: isFromUsed ? undefined : wantedFrom || undefined,
+    to: wantedTo || undefined,
+    fromUsed: isFromUsed || undefined,
+  })
   const choose = (older: string, newer: string) => {
     setFrom(older)
     setTo(newer)
@@ -44,6 +47,7 @@ export function ComparePage({ params }: PageProps<'group' | 'artifact'>) {
   if (isAnonymous && compared.problem && versions.length === 0) return <SignIn />
 
   const { from = wantedFrom, to = wantedTo } = compared.value ?? {}
+  const chosenFrom = isFromUsed ? IN_USE : from
   return (
     <Page
       title={`Compare ${params.artifact}`}
@@ -52,28 +56,32 @@ export function ComparePage({ params }: PageProps<'group' | 'artifact'>) {
         <>
           <VersionSelect
             label="From"
-            versions={versions}
-            value={from}
+            versions={[IN_USE, ...versions]}
+            value={chosenFrom}
             onChange={(version) => choose(version, to || (newest ?? version))}
           />
           <VersionSelect
             label="To"
             versions={versions}
             value={to}
-            onChange={(version) => choose(from, version)}
+            onChange={(version) => choose(chosenFrom, version)}
           />
         </>
       }
     >
-      <Loaded from={compared}>
-        {(comparison) => (
-          <Result
-            comparison={comparison}
-            old={{ ...library, version: from }}
-            now={{ ...library, version: to }}
-          />
-        )}
-      </Loaded>
+      {progress ? (
+        <Progress of={progress} />
+      ) : (
+        <Loaded from={compared}>
+          {(comparison) => (
+            <Result
+              comparison={comparison}
+              old={{ ...library, version: from }}
+              now={{ ...library, version: to }}
+            />
+          )}
+        </Loaded>
+      )}
     </Page>
   )
 }
@@ -85,7 +93,7 @@ type ResultProps = {
 }
 
 function Result({ comparison, old, now }: ResultProps) {
-  const { api, dependents, dependencies, findings, sources, notChecked } = comparison
+  const { api, dependents, managed, dependencies, findings, sources, notChecked } = comparison
   const { tone, headline, details } = verdictOf(comparison)
   const missing = Object.entries({ classes: api, dependencies, findings, sources })
     .filter(([, part]) => part === undefined)
@@ -94,19 +102,22 @@ function Result({ comparison, old, now }: ResultProps) {
     <>
       <div class="stack tight">
         <Notice tone={tone}>
-          <p>
-            <strong>{headline}</strong> {details.join(' ')}
-          </p>
+          <p class="verdict">{headline}</p>
+          {details.length > 0 && <p class="anywhere">{details.join(' ')}</p>}
         </Notice>
         <Caveats
           summary={`Not checked: ${[...missing, 'reflection'].join(', ')} and more.`}
           notes={notChecked}
         />
       </div>
-      {api && <BreakingCard api={api} version={sources && old} />}
-      {dependents && <DependentsCard releases={dependents.releases} />}
+      {dependents && <DependentsCards dependents={dependents} />}
+      {comparison.isFromUsed && old.version !== now.version && (
+        <p class="faint">The changes below are from {old.version}, the lowest version in use.</p>
+      )}
+      {managed && <DependenciesCard title="Managed versions" changes={managed} />}
+      {api && <BreakingCards api={api} version={sources && old} />}
       {findings && <FindingsCards findings={findings} />}
-      {dependencies && <DependenciesCard changes={dependencies} />}
+      {dependencies && <DependenciesCard title="Changed dependencies" changes={dependencies} />}
       {api && <AddedCard api={api} version={sources && now} />}
       {sources && <SourceChanges sources={sources} old={old} now={now} />}
     </>

@@ -1,3 +1,7 @@
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
+import { Button } from '../../components/button.tsx'
+import { Empty } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { showNumber } from '../../format.ts'
@@ -6,27 +10,86 @@ type Props<Row> = {
   readonly title: string
   readonly columns: readonly Column<Row>[]
   readonly rows: readonly Row[]
-  /** The full count, if the server has shortened the list. */
-  readonly total?: number
+  readonly description?: string
+  /** The default is the number of rows. */
+  readonly count?: ComponentChildren
+  /** `details` has a name and its details. Phones show those below each other, without titles. */
+  readonly layout?: 'details'
 }
 
 /** Rows shown at first, so that a long list does not bury the next part. */
 const INITIAL_ROWS = 10
 
 /** Renders one part of a comparison, or nothing if it is empty. */
-export function ListCard<Row>({ title, columns, rows, total = rows.length }: Props<Row>) {
-  if (total === 0) return null
+export function ListCard<Row>({ title, description, columns, rows, count, layout }: Props<Row>) {
+  const [filter, setFilter] = useState('')
+  if (rows.length === 0) return null
+  const actions = (
+    <>
+      {count ?? <span class="faint">{showNumber(rows.length)}</span>}
+      {rows.length > INITIAL_ROWS && (
+        <input
+          type="search"
+          class="list-filter"
+          placeholder="Filter"
+          aria-label={`Filter: ${title}`}
+          onInput={({ currentTarget }) => setFilter(currentTarget.value.trim().toLowerCase())}
+        />
+      )}
+    </>
+  )
   return (
-    <Card title={title} actions={<Count listed={rows.length} total={total} />}>
-      <Table
-        label={title}
-        columns={columns}
-        rows={rows}
-        keyOf={(row) => JSON.stringify(row)}
-        rowsMax={INITIAL_ROWS}
-        isStacked
-      />
-    </Card>
+    <div class={layout && 'with-details'}>
+      <Card title={title} actions={actions}>
+        {description && <p class="faint">{description}</p>}
+        <Table
+          label={title}
+          columns={columns}
+          rows={rows.filter((row) => mentions(row, filter))}
+          keyOf={(row) => JSON.stringify(row)}
+          empty={<Empty title="Nothing matches" />}
+          rowsMax={INITIAL_ROWS}
+          isStacked={layout === undefined}
+        />
+      </Card>
+    </div>
+  )
+}
+
+function mentions(value: unknown, text: string): boolean {
+  if (typeof value === 'string') return value.toLowerCase().includes(text)
+  return Object.values(value ?? {}).some((part) => mentions(part, text))
+}
+
+type ShortListProps<Item> = {
+  readonly items: readonly Item[]
+  /** The full count, if the server has shortened the list. */
+  readonly total?: number
+  readonly render: (item: Item) => ComponentChildren
+}
+
+/** Items that a cell shows at first, so that one row does not fill the screen. */
+const INITIAL_ITEMS = 3
+
+/** Renders a list within a cell. */
+export function ShortList<Item>({ items, total = items.length, render }: ShortListProps<Item>) {
+  const [isOpen, setOpen] = useState(false)
+  const isLong = items.length > INITIAL_ITEMS + 1
+  const isFolded = isLong && !isOpen
+  return (
+    <div class="short-list">
+      {(isFolded ? items.slice(0, INITIAL_ITEMS) : items).map(render)}
+      {!isFolded && total > items.length && (
+        <div class="faint">and {showNumber(total - items.length)} more</div>
+      )}
+      {isLong && (
+        <div class="small">
+          <Button kind="link" onClick={() => setOpen(!isOpen)}>
+            {isOpen ? 'Show fewer' : `and ${showNumber(total - INITIAL_ITEMS)} more`}
+          </Button>
+        </div>
+      )}
+    </div>
   )
 }
 

@@ -7,7 +7,7 @@ import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
 import type { PageProps } from '../../page-route.ts'
 import { Affected } from '../affected.tsx'
-import { SeverityBadge } from './columns.tsx'
+import { Fix, SeverityBadge } from './columns.tsx'
 
 const CRUMBS = [{ label: 'Findings', href: '/findings' }]
 
@@ -106,5 +106,15 @@ const PACKAGE_COLUMNS: readonly Column<AdvisoryDetails['packages'][number]>[] = 
     title: 'Affected',
     cell: ({ affected }) => <span class="foreign-text">{affected.join('\n')}</span>,
   },
-  { title: 'Fixed in', cell: ({ fixedIn }) => fixedIn.join(', ') || 'none' },
+  {
+    title: 'Fixed in',
+    cell: ({ name, fixedIn }) => (
+      <div class="upgrades">
+        {fixedIn.length === 0 && 'none'}
+        {fixedIn.map((to) => (
+          <Fix key={to} library={name} to={to} />
+        ))}
+      </div>
+    ),
+  },
 ]

@@ -2,6 +2,7 @@
 import { Link } from 'wouter-preact'
 import type { Finding, Severity } from '../../../api-types/advisories.ts'
 import { commonName, SEVERITIES } from '../../../api-types/advisories-text.ts'
+import { upgradeHref } from '../../code/links.ts'
 import { Badge, type Tone } from '../../components/feedback.tsx'
 import type { Column } from '../../components/table.tsx'
 import { href } from '../../location.ts'
@@ -24,6 +25,27 @@ export function AdvisoryLink({ name }: { readonly name: string }) {
     <Link class="nowrap" href={href`/advisories/${name}`}>
       {name}
     </Link>
+  )
+}
+
+/** Links to the comparison that shows which applications a library's fix would break. */
+export function UpgradeLink({ library, to }: { readonly library: string; readonly to: string }) {
+  const label = `Check upgrade of ${library.split(':')[1]} to ${to}`
+  return (
+    <div class="small nowrap">
+      <Link href={upgradeHref(library, to)} aria-label={label}>
+        Check upgrade
+      </Link>
+    </div>
+  )
+}
+
+export function Fix({ library, to }: { readonly library: string; readonly to: string }) {
+  return (
+    <div class="nowrap">
+      {to}
+      <UpgradeLink library={library} to={to} />
+    </div>
   )
 }
 
@@ -62,6 +84,7 @@ export const FINDING_COLUMNS: readonly Column<Finding>[] = [
   },
   {
     title: 'Fixed in',
-    cell: ({ fixedIn }) => <span class={fixedIn ? 'nowrap' : 'faint'}>{fixedIn ?? 'none'}</span>,
+    cell: ({ component, fixedIn }) =>
+      fixedIn ? <Fix library={component} to={fixedIn} /> : <span class="faint">none</span>,
   },
 ]

@@ -10,7 +10,7 @@ import { showCount } from '../../../base/text.ts'
 import { Badge } from '../../components/feedback.tsx'
 import type { Column } from '../../components/table.tsx'
 import { href } from '../../location.ts'
-import { AdvisoryLink, SeverityBadge } from './columns.tsx'
+import { AdvisoryLink, SeverityBadge, UpgradeLink } from './columns.tsx'
 
 export type VulnerableLibrary = Pick<
   ListedLibrary,
@@ -45,12 +45,13 @@ export const LIBRARY_COLUMNS: readonly Column<VulnerableLibrary>[] = [
   },
   {
     title: 'Upgrade',
-    cell: ({ upgrades }) => (
+    cell: ({ library, upgrades }) => (
       <ul class="upgrades">
         {upgradeSteps(upgrades).map(({ from, to, caveat }) => (
           <li key={from}>
             {from} {to !== undefined && <strong class="nowrap">→ {to}</strong>}
             {caveat !== undefined && <div class="faint small">{caveat}</div>}
+            {to !== undefined && <UpgradeLink library={library} to={to} />}
           </li>
         ))}
       </ul>
