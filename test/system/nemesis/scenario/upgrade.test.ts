@@ -2,9 +2,15 @@
 import { renameSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import manifest from '../../../../package.json' with { type: 'json' }
+import { LEVEL } from '../../../../src/cluster/feature.ts'
 import { aether } from '../../../cli/fixture.ts'
 import { sendRequest } from '../../../support/fixture/cluster.ts'
-import { PREVIOUS_RELEASE, unpackReleasedProgram } from '../../../support/fixture/released.ts'
+import {
+  findRelease,
+  PREVIOUS_RELEASE,
+  unpackReleasedProgram,
+} from '../../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { Random } from '../../sim/random.ts'
 import type { Arena } from '../arena.ts'
@@ -20,6 +26,11 @@ const ALL_UPGRADED = 'all members are upgraded'
 function countUpgrades({ cluster }: Arena): number {
   const logs = NODES.map((id) => cluster.node(id).logTail(Number.POSITIVE_INFINITY))
   return logs.join('').split(ALL_UPGRADED).length - 1
+}
+
+function runningVersions({ cluster }: Arena) {
+  const logs = NODES.map((id) => cluster.node(id).logTail(Number.POSITIVE_INFINITY))
+  return logs.map((log) => log.match(/(?<="version":")[^"]+(?=.*"msg":"ready")/g)?.at(-1))
 }
 
 /** One without slices, at a node of this version. */
@@ -96,7 +107,9 @@ async function upgradeFrom(release: string, blueprintWhileMixed: object) {
     const { Authorization = '' } = arena.cluster.credentials
     const access = ['--server', arena.node('n1').origin, '--token', Authorization.slice(7)]
     expect(await aether(['cluster', 'rolling-restart', ...access])).toMatchObject({ exitCode: 0 })
-    await expect.poll(() => countUpgrades(arena)).toBeGreaterThan(upgradesBefore)
+    await expect.poll(() => runningVersions(arena)).toEqual(NODES.map(() => manifest.version))
+    const hasNewFeatures = LEVEL > findRelease(release).level
+    await expect.poll(() => countUpgrades(arena) > upgradesBefore).toBe(hasNewFeatures)
     await expect.poll(() => applyBlueprint(arena)).toMatchObject({ status: 422 })
     await commits(50)
     await load.stop()
