@@ -1,6 +1,6 @@
 /** Bundles the web console for browsers. `src/node/ui/console.ts` serves the result. */
 import { basename } from 'node:path'
-import { brotliCompressSync, gzipSync } from 'node:zlib'
+import { brotliCompressSync, constants, gzipSync } from 'node:zlib'
 import { build, type Metafile } from 'esbuild'
 import type { ConsoleManifest } from '../src/node/ui/console.ts'
 
@@ -11,17 +11,18 @@ const STYLE = 'src/console/style.css'
 
 /**
  * Returns the console's files and the paths of the bundled sources. The manifest is last, so that
- * it is written after the files that it lists.
+ * it is written after the files that it lists. A development build is quick, and has source maps.
  */
-export async function buildConsole(root: string) {
+export async function buildConsole(root: string, { entry = SCRIPT, isDevelopment = false } = {}) {
   const { outputFiles, metafile } = await build({
-    entryPoints: [SCRIPT, STYLE],
+    entryPoints: [entry, STYLE],
     absWorkingDir: root,
     outdir: root,
     entryNames: '[name]-[hash]',
     bundle: true,
     splitting: true,
-    minify: true,
+    minify: !isDevelopment,
+    sourcemap: isDevelopment && 'inline',
     write: false,
     metafile: true,
     format: 'esm',
@@ -30,26 +31,28 @@ export async function buildConsole(root: string) {
     jsx: 'automatic',
     jsxImportSource: 'preact',
   })
+  const brotli = isDevelopment ? { params: { [constants.BROTLI_PARAM_QUALITY]: 0 } } : {}
+  const gzip = { level: isDevelopment ? 1 : 9 }
   const assets = outputFiles.flatMap(({ path, contents }) => [
-    { name: `${basename(path)}.br`, contents: brotliCompressSync(contents) },
+    { name: `${basename(path)}.br`, contents: brotliCompressSync(contents, brotli) },
     // Browsers accept Brotli only over HTTPS and from localhost.
-    { name: `${basename(path)}.gz`, contents: gzipSync(contents, { level: 9 }) },
+    { name: `${basename(path)}.gz`, contents: gzipSync(contents, gzip) },
   ])
-  const contents = Buffer.from(JSON.stringify(manifestOf(metafile)))
+  const contents = Buffer.from(JSON.stringify(manifestOf(metafile, entry)))
   return {
     files: [...assets, { name: 'manifest.json', contents }],
     inputs: Object.keys(metafile.inputs),
   }
 }
 
-function manifestOf({ outputs }: Metafile): ConsoleManifest {
+function manifestOf({ outputs }: Metafile, scriptEntry: string): ConsoleManifest {
   const outputOf = (entry: string) => {
     // Match by suffix, because esbuild reports the real path, which differs if `src` is a symlink.
     const name = Object.keys(outputs).find((each) => outputs[each]?.entryPoint?.endsWith(entry))
     if (name === undefined) throw new Error(`${entry} gave no output`)
     return name
   }
-  const script = outputOf(SCRIPT)
+  const script = outputOf(scriptEntry)
   const imports = outputs[script]?.imports ?? []
   const modules = imports.filter(({ kind }) => kind === 'import-statement').map(({ path }) => path)
   return { style: outputOf(STYLE), script, modules }
