@@ -1,4 +1,4 @@
-/** Artifacts as a company has them, for the tests of the console and for its screenshots. */
+/** Artifacts as a company has them, for the console's tests and screenshots, and `npm run dev`. */
 import { jarOf } from '../support/fixture/jar.ts'
 
 export const LEDGER = 'com.acme.payments:ledger-client'
@@ -49,9 +49,17 @@ export function ledgerJar(version: string): Promise<Buffer> {
   return jarOf([], [['com/acme/payments/LedgerClient.class', version.padEnd(48_000)]])
 }
 
-export async function deploySample(deployer): Promise<void> {
+/** `extraFilesOf` returns files that are added to a version, or replace its placeholders. */
+export async function deploySample(
+  deployer,
+  extraFilesOf?: (coordinates: string) => Promise<object>,
+): Promise<void> {
+  const publish = async (coordinates: string, files: object) => {
+    const extraFiles = await extraFilesOf?.(coordinates)
+    await deploy(deployer, coordinates, { ...files, ...extraFiles })
+  }
   const money = 'com.acme.commons:money:3.4.1'
-  await deploy(deployer, money, {
+  await publish(money, {
     '.jar': await jarOf([], [['com/acme/commons/Money.class', '']]),
     '.pom': pomOf(money, `<description>Amounts, currencies and rounding.</description>${LICENCE}`),
   })
@@ -67,7 +75,7 @@ export async function deploySample(deployer): Promise<void> {
     'org.junit.jupiter:junit-jupiter:5.11.3:test',
   ]
   for (const version of LEDGER_VERSIONS) {
-    await deploy(deployer, `${LEDGER}:${version}`, {
+    await publish(`${LEDGER}:${version}`, {
       '.jar': await ledgerJar(version),
       '-sources.jar': sources,
       '-javadoc.jar': javadoc,
@@ -78,7 +86,7 @@ export async function deploySample(deployer): Promise<void> {
     ['com.acme.shop:checkout:5.0.2', '2.1.0'],
     ['com.acme.shop:refunds:0.9-SNAPSHOT', '1.10.0'],
   ]) {
-    await deploy(deployer, coordinates, {
+    await publish(coordinates, {
       '.jar': await jarOf([], []),
       '.pom': pomOf(coordinates, '', [`${LEDGER}:${ledger}`]),
     })
