@@ -45,7 +45,7 @@ const AREAS: Readonly<Record<string, readonly string[]>> = {
   'lib/slice/': ['slice/', 'platform/'],
   'test/system/hosts/': ['system/clients/hosts', 'system/clients/node-failure'],
   'bin/': INSTALLATION,
-  'scripts/': INSTALLATION,
+  'scripts/': [...INSTALLATION, 'dev/'],
   'package.json': INSTALLATION,
   'deploy/': ['system/deploy/', 'system/package/', 'system/containers/'],
   Dockerfile: ['system/containers/'],
