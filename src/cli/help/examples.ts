@@ -31,6 +31,7 @@ export const EXAMPLES: readonly string[] = [
   'aether resolve com.acme:app:RELEASE -o app.jar',
   'aether versions com.acme:app',
   'aether diff com.acme:money:1.0 1.1',
+  'aether diff org.yaml:snakeyaml 2.0 --from-used',
   'aether diff target/money-1.1.jar --fail-on dependents',
   'aether search jackson databind',
   'aether search LedgerClient --repository releases',
