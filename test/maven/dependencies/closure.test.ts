@@ -21,6 +21,7 @@ function needs(...names: string[]): string {
 }
 
 const POM = '<packaging>pom</packaging>'
+const POM_OF_MODULE = `<!-- published-with-gradle-metadata --><parent>${xmlOf('base-1')}</parent>`
 const manages = (...names) =>
   `${POM}<dependencyManagement>${needs(...names)}</dependencyManagement>`
 const requires = (module, version) => ({ group: 'g', module, version: { requires: version } })
@@ -36,7 +37,7 @@ async function closureOf(entry: string, contents, { boms = [], libraries = [] } 
       if (content instanceof Error) throw content
       if (path.endsWith('.xml')) return Buffer.from(content)
       if (path.endsWith('.module')) return Buffer.from(JSON.stringify({ variants: content }))
-      const body = Array.isArray(content) ? '<!-- published-with-gradle-metadata -->' : content
+      const body = Array.isArray(content) ? POM_OF_MODULE : content
       return Buffer.from(`<project>${body}</project>`)
     },
     async fetch(path: string) {
@@ -111,7 +112,7 @@ test('a plugin marker leads through modules to the JVM variants only', async () 
     'available-at': { group: 'g', module, version: '1' },
   })
   const urls = ['jvm-1-gradle8.jar', '../2/jvm-2.jar', '../../secret/1/secret-1.jar']
-  const { jars } = await closureOf('id.gradle.plugin-1', {
+  const { jars, poms } = await closureOf('id.gradle.plugin-1', {
     'id.gradle.plugin-1': POM + needs('lib-1'),
     'lib-1': [
       at('java-api', 'jvm', 'jvm'),
@@ -124,6 +125,7 @@ test('a plugin marker leads through modules to the JVM variants only', async () 
     ],
   })
   expect(jars).toBe('jvm-1-gradle8 jvm-2 x-1')
+  expect(poms).toBe('base-1 id.gradle.plugin-1 jvm-1 lib-1 x-1')
 })
 
 test("a module's platform supplies versions, and raises the site's libraries", async () => {
@@ -132,8 +134,9 @@ test("a module's platform supplies versions, and raises the site's libraries", a
     'a-2': [{ dependencies: [platform, requires('x')] }],
     'bom-2': manages('x-2', 'used-2', 'newer-2', 'unused-2'),
   }
-  const { jars } = await closureOf('a-2', contents, { libraries: ['used-1', 'newer-3'] })
+  const { jars, poms } = await closureOf('a-2', contents, { libraries: ['used-1', 'newer-3'] })
   expect(jars).toBe('a-2 used-2 x-2')
+  expect(poms).toBe('a-2 base-1 bom-2 newer-2 used-2 x-2')
 })
 
 test('ranges, relocations and the profiles of old and new JDKs are followed', async () => {
@@ -147,6 +150,11 @@ test('ranges, relocations and the profiles of old and new JDKs are followed', as
   })
   expect(jars).toBe('a-1 j-8 j-9 new-1 r-2')
   expect(skipped).toMatchObject([{ name: 'g:u:${u}', kind: 'unresolvable' }])
+})
+
+test('a dependency may have the version of Maven that its plugin requires', async () => {
+  const pom = `<prerequisites><maven>3</maven></prerequisites>${needs('x-${project.prerequisites.maven}')}`
+  expect(await closureOf('a-1', { 'a-1': pom })).toMatchObject({ jars: 'a-1 x-3', skipped: [] })
 })
 
 test('an outage fails the closure, instead of counting as a missing file', async () => {

@@ -1,3 +1,5 @@
+import { utf8 } from '../../../base/bytes.ts'
+import { POM_BYTES_MAX } from '../../../base/pom-limit.ts'
 import {
   artifactPath,
   type Coordinates,
@@ -9,6 +11,8 @@ import {
 import { METADATA_FILE } from '../../model/layout.ts'
 import { parseMetadataHint } from '../../model/metadata/metadata-hint.ts'
 import { sortVersions } from '../../model/version.ts'
+import { childrenOf, decodeXml, parseXml, textOf } from '../../model/xml.ts'
+import type { Descriptor } from '../descriptors.ts'
 import { hasGradleMarker } from '../gradle-metadata.ts'
 import { type JvmVariants, jvmVariantsOf } from '../gradle-module.ts'
 import { rangeOf } from '../needs.ts'
@@ -52,13 +56,22 @@ export class ClosureFiles implements PomSource {
     if (!this.#skipped.has(name)) this.#skipped.set(name, { name, kind, reason })
   }
 
+  /** Reports a version whose dependencies are unknown. */
+  reportFault(gav: Gav, { fault, warning }: Descriptor): void {
+    const reason = fault?.detail ?? warning
+    if (reason !== undefined) this.skip(formatGav(gav), 'unresolvable', reason)
+  }
+
   pom({ groupId, artifactId, version }: Gav): ReturnType<PomSource['pom']> {
     const gav = { groupId, artifactId, version }
     return once(this.#poms, formatGav(gav), async () => {
       const pom = await this.#read({ ...gav, extension: 'pom' })
-      if (!(pom instanceof Uint8Array)) this.#report(formatGav(gav), pom)
-      else if (hasGradleMarker(pom)) await this.#readModule(gav)
-      return pom
+      if (!(pom instanceof Uint8Array)) {
+        this.#report(formatGav(gav), pom)
+        return pom
+      }
+      if (hasGradleMarker(pom)) await this.#readModule(gav)
+      return withPrerequisite(pom)
     })
   }
 
@@ -147,6 +160,29 @@ export class ClosureFiles implements PomSource {
     if (withheld === undefined) this.skip(name, 'missing', 'no repository has it')
     else this.skip(name, 'blocked', withheld.reason)
   }
+}
+
+/** Enough for a version or a property, and too little to inflate a POM. */
+const PREREQUISITE_LENGTH_MAX = 64
+
+const PREREQUISITE = /\$\{(?:project\.|pom\.)?prerequisites\.maven\}/g
+
+/**
+ * Replaces references to the required Maven version, which plugins such as JaCoCo's use as the
+ * version of dependencies. `EffectivePoms` does not read that element, since no library has it.
+ */
+function withPrerequisite(pom: Uint8Array): Uint8Array {
+  const xml = decodeXml(pom) ?? ''
+  if (xml.search(PREREQUISITE) < 0) return pom
+  const parsed = parseXml(pom, {
+    root: 'project',
+    children: ['prerequisites'],
+    bytesMax: POM_BYTES_MAX,
+  })
+  const version = parsed.ok && textOf(childrenOf(parsed.value, 'prerequisites')[0], 'maven')
+  if (!version || version.length > PREREQUISITE_LENGTH_MAX) return pom
+  // The declaration may name another encoding.
+  return utf8(xml.replace(/^<\?xml.*?\?>/s, '').replace(PREREQUISITE, () => version))
 }
 
 export function once<T>(results: Map<string, T>, key: string, compute: () => T): T {

@@ -155,6 +155,7 @@ class Closure {
   async #addMavenPlugin(pom: EffectivePom): Promise<void> {
     const dependencies = pom.dependencies.filter(isAtRuntime)
     const nodes = await this.#resolveAsMaven(pom, dependencies, bomOf(pom.managed))
+    // Maven applies the plugin's dependency management only from a certain depth on.
     await this.#resolveAsMaven(pom, dependencies, bomOf([]))
     if (!nodes.some((node) => artifactName(node) === artifactName(PLEXUS_UTILS))) {
       await this.#fetchFile(dependencyOn(PLEXUS_UTILS))
@@ -184,8 +185,7 @@ class Closure {
       },
       dependenciesOf: async (node) => {
         const descriptor = await descriptors.of(node)
-        const reason = descriptor.fault?.detail ?? descriptor.warning
-        if (reason !== undefined) files.skip(formatGav(node), 'unresolvable', reason)
+        files.reportFault(node, descriptor)
         return includesDependencies(node) ? [] : inheritedFrom(node, descriptor)
       },
     })

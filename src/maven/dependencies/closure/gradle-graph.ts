@@ -40,15 +40,23 @@ export async function selectedByGradle(
 ): Promise<readonly Dependency[]> {
   const selected: Dependency[] = []
   let pass = await walk(parts, [root], project, new Map())
+  const constrained = [...pass.constrained]
   for (let count = 0; count < PASSES_MAX; count++) {
-    const { highest, raised } = pass
+    const { highest } = pass
+    const raised = pass.constrained.filter((each) => raisesLibrary(each, project))
     pass = await walk(parts, [root, ...raised], project, highest)
     selected.push(...pass.nodes)
+    constrained.push(...pass.constrained)
     if ([...pass.highest].every(([name, version]) => highest.get(name) === version)) break
   }
-  // Gradle may read a version before it meets the request for a higher one.
-  await walk(parts, selected, project, new Map())
+  // Gradle may read a version, even a constraint's, before it meets the request for a higher one.
+  await walk(parts, [...selected, ...constrained], project, new Map())
   return selected
+}
+
+function raisesLibrary(constraint: Gav, { libraries }: GradleProject): boolean {
+  const used = libraries?.get(artifactName(constraint))
+  return used !== undefined && compareVersions(used, constraint.version) < 0
 }
 
 /** Walks the graph with the versions of the previous pass, and finds those for the next. */
@@ -59,7 +67,7 @@ async function walk(
   previous: Versions,
 ) {
   const highest = new Map<string, string>()
-  const raised: Dependency[] = []
+  const allConstraints: Gav[] = []
   const request = (name: string, version: string) =>
     highest.set(name, higher(version, highest.get(name)))
   const nodes = await walkGraph(roots, {
@@ -79,25 +87,30 @@ async function walk(
         const { version } = constraint
         if (isUnknown(version) || rangeOf(version)) continue
         request(artifactName(constraint), version)
-        const used = libraries?.get(artifactName(constraint))
-        if (used && compareVersions(used, version) < 0) raised.push(dependencyOn(constraint))
+        allConstraints.push(constraint)
       }
       return dependencies
     },
   })
-  return { nodes, highest, raised }
+  const names = new Set(nodes.map(artifactName))
+  const applies = (name: string) => !forced?.has(name) && (names.has(name) || libraries?.has(name))
+  const constrained = allConstraints.filter((each) => applies(artifactName(each))).map(dependencyOn)
+  return { nodes, highest, constrained }
 }
 
 async function requestsOf(
   { files, poms, descriptors }: GraphParts,
   node: Dependency,
 ): Promise<{ readonly dependencies: readonly Dependency[]; readonly constraints: readonly Gav[] }> {
+  // Gradle parses the POM, with its parents and BOMs, even if it then uses the module.
+  const descriptor = await descriptors.of(node)
+  files.reportFault(node, descriptor)
   const module = await files.module(node)
   if (module !== undefined) return module
   if (node.type === 'bom') {
     return { dependencies: [], constraints: (await poms.of(node))?.managed ?? [] }
   }
-  return { dependencies: inheritedFrom(node, await descriptors.of(node)), constraints: [] }
+  return { dependencies: inheritedFrom(node, descriptor), constraints: [] }
 }
 
 function higher(version: string, other: string | undefined): string {
