@@ -27,14 +27,14 @@ import { BlueprintStore } from './blueprint-store.driver.ts'
 import { withoutCanary, withVersion } from './canary.ts'
 import { type Author, unknownSecrets } from './checks.ts'
 import type { PastVersion, PlatformHistory } from './history.driver.ts'
-import { defaultRollbackTarget, expiredVersions, historyEntryOf } from './history-rules.ts'
+import { defaultRollbackTarget, expiredVersions, missingHistoryEntry } from './history-rules.ts'
 import { javaContextOf, withAvailableJava } from './java-versions.ts'
 import { KeptJars } from './kept-jars.driver.ts'
 import { type DeploymentPlan, planDeployment } from './plan.driver.ts'
 import { CANNOT_BE_APPLIED, Preflight, type PreflightOptions } from './preflight.driver.ts'
 import { releaseTokenViolation } from './release-token.ts'
 import { withCurrentSecrets } from './secret-versions.ts'
-import { addedVersion, type Submission, withSubmission } from './submission.ts'
+import { isAddedTo, type Submission, withSubmission } from './submission.ts'
 
 export type DeploymentsOptions = PreflightOptions & {
   readonly control: ControlStore
@@ -206,7 +206,7 @@ export class Deployments {
     await statusReports.ask()
     const { records } = state
     const javaContext = javaContextOf(past.name, records, statusReports.hosts())
-    const { text, lastHealthyRevision: _, ...deployment } = past
+    const { text, unprovenRevision: _, ...deployment } = past
     const notes = new Set(directoryNotes(past, records))
     const slices: DeployedSlice[] = []
     const release = () => this.#keptJars.release(slices)
@@ -348,22 +348,21 @@ export class Deployments {
       (found) =>
         withSubmission(found, submission, { history: past.value, tasks: state.records.tasks }),
       (_, after) => ({
-        operations: task && addedVersion(after, submission) ? [putTask(task)] : [],
+        operations: task && isAddedTo(after, submission) ? [putTask(task)] : [],
         preconditions: [],
       }),
     )
     if (!written.ok) return written
     const after = written.value.after as BlueprintRecord
-    const version = addedVersion(after, submission)
-    if (version === undefined) {
-      return ok({ version: after.canary?.version ?? after.desired, isAdded: false })
+    const entry = missingHistoryEntry(past.value, after, submission.text)
+    if (entry !== undefined) {
+      const isSaved = await history.keep(entry)
+      if (!isSaved) report('warn', HISTORY_WRITE_FAILED, { blueprint: name })
+      const expired = expiredVersions([...past.value, entry], after, state.records.tasks)
+      this.#inBackground(this.#removeVersions(expired))
     }
-    const entry = historyEntryOf(version, submission.text, after)
-    const isSaved = await history.keep(entry)
-    if (!isSaved) report('warn', HISTORY_WRITE_FAILED, { blueprint: name })
-    const expired = expiredVersions([...past.value, entry], after, state.records.tasks)
-    this.#inBackground(this.#removeVersions(expired))
-    return ok({ version, isAdded: true })
+    const version = after.canary?.version ?? after.desired
+    return ok({ version, isAdded: isAddedTo(after, submission) })
   }
 
   /** Logs the failure of a history cleanup that nothing awaits. */

@@ -18,11 +18,10 @@ export function defaultRollbackTarget(
   { desired, failed = [] }: BlueprintRecord,
   tasks: Records['tasks'],
 ): PastVersion | undefined {
-  return history.findLast((version, index) => {
+  return history.findLast((version) => {
     const { revision } = version
     if (revision >= desired.revision || failed.includes(revision)) return false
-    // A rollout or canary that an equivalent revision has replaced is not marked as failed.
-    const isUnproven = (history[index + 1]?.lastHealthyRevision ?? revision) < revision
+    const isUnproven = history.some(({ unprovenRevision }) => unprovenRevision === revision)
     if (isUnproven || awaitedTask(version, tasks) !== undefined) return false
     return !isEquivalent(version, desired)
   })
@@ -46,14 +45,20 @@ export function expiredVersions(
   return history.slice(0, -VERSIONS_KEPT).filter((it) => !isInUse(it) && !targets.includes(it))
 }
 
-/** Returns the history entry for `version`, which has just been written to `record`. */
-export function historyEntryOf(
-  version: Deployment,
-  text: string,
+/**
+ * Returns the entry for the record's latest version, unless the history has it. An unchanged apply
+ * may find it missing too, if the apply that it repeats was interrupted.
+ */
+export function missingHistoryEntry(
+  history: readonly PastVersion[],
   { desired, good, canary }: BlueprintRecord,
-): PastVersion {
+  text: string,
+): PastVersion | undefined {
   // An older node's rollback copies the whole entry, and must not revive its approvals.
-  const { approvedTask, isByReleaseToken, ...entry } = version
-  const lastHealthy = canary === undefined ? good : desired
-  return { ...entry, text, lastHealthyRevision: lastHealthy?.historyRevision }
+  const { approvedTask, isByReleaseToken, ...version } = canary?.version ?? desired
+  const revision = version.historyRevision
+  if (revision === undefined || history.some((it) => it.revision === revision)) return undefined
+  const lastHealthy = (canary === undefined ? good : desired)?.historyRevision ?? revision
+  const unproven = history.findLast((it) => it.revision > lastHealthy)
+  return { ...version, revision, text, unprovenRevision: unproven?.revision }
 }

@@ -7,8 +7,11 @@ import type { Deployment } from '../state/records.ts'
 /** An applied version of a blueprint, with its source text. */
 export type PastVersion = Deployment & {
   readonly text: string
-  /** The entry of the last healthy version when this one was applied. Absent up to 0.8.0. */
-  readonly lastHealthyRevision?: number | undefined
+  /**
+   * An earlier revision that was replaced before it was healthy or promoted. It is not marked as
+   * failed if its successor is equivalent.
+   */
+  readonly unprovenRevision?: number | undefined
 }
 
 /**

@@ -59,12 +59,12 @@ export function withSubmission(
   return changed.ok ? ok(withApprovals(changed.value, approvedTask, author)) : changed
 }
 
-/** Returns the submission's revision, or undefined if `record` has kept its earlier revisions. */
-export function addedVersion(
+/** Reports whether the submission has become a revision of `record`. */
+export function isAddedTo(
   record: BlueprintRecord | undefined,
   { deployment }: Submission,
-): Deployment | undefined {
-  return record && versionsIn(record).find(({ slices }) => slices === deployment.slices)
+): boolean {
+  return (record?.canary?.version ?? record?.desired)?.slices === deployment.slices
 }
 
 /** Reports whether an apply asks for what already runs, or is being rolled out. */

@@ -5,6 +5,8 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { expect } from 'vitest'
+import { PlatformHistory } from '../../../src/platform/deployments/history.driver.ts'
+import { newRequestId } from '../virtual/platform.ts'
 import { SimulatedPlatform } from './simulated-platform.ts'
 
 const AUTHORS = { admin: { by: 'admin' }, ci: { by: 'ci', releases: 'shop' } }
@@ -90,6 +92,15 @@ export class PipelineSequence {
     this.#succeed({ release, comment: 0 })
   }
 
+  /** The pipeline repeats an apply whose node died before it wrote the history, and goes on. */
+  async repeatInterrupted() {
+    await this.release('ci')
+    const { revision } = this.#platform.status()
+    await new PlatformHistory(this.#platform.stores.map, newRequestId).forget('shop', revision)
+    await this.applyAgain('ci', 1)
+    await this.release('ci')
+  }
+
   /** The administrator changes the task with a canary, which the pipeline promotes or cancels. */
   async tryCanary(task, isPromoted) {
     const release = this.#newRelease({ task })
@@ -173,6 +184,7 @@ export function randomPipelineStep(random) {
     ['release', 'admin', { task, defect: random.pick(['none', 'crash']) }],
     ['release', 'admin', { metrics: random.int(0, 1) }],
     ['releaseTwice'],
+    ['repeatInterrupted'],
     ['tryCanary', task, random.chance(0.5)],
     ['applyAgain', author, times],
     ['editComment', times],

@@ -21,6 +21,7 @@ test.each([
   ['edited comments', ['editComment', 11]],
   ['failed releases', ['fail', 11]],
   ['a broken canary that was applied in full', ['failTwice', 50]],
+  ['an interrupted apply', ['repeatInterrupted']],
   ['a changed task', ['release', 'admin', { task: 2 }]],
 ])('a pipeline rolls back and releases again after %s', (_, step) => rollBackAfter([step]))
 

@@ -145,7 +145,7 @@ describe('tasks', { shuffle: false }, () => {
       onStderr: (text) => printed.push(text),
     })
     await expect.poll(() => printed.join('')).toContain('"version":"2"')
-    expect((await node.json('blueprint status shop')).revision).toBe(3)
+    expect((await node.json('blueprint status shop')).revision).toBe(2)
     release()
     const { exitCode, stderr } = await applying
     expect(exitCode, stderr).toBe(0)
@@ -160,7 +160,7 @@ describe('tasks', { shuffle: false }, () => {
     expect(stderr).toMatch(/task .*code 4\b/)
     expect(stderr).toContain('  | a warning')
     expect((await node.json('blueprint status shop')).instances[0].pid).toBe(instances[0].pid)
-    const rollback = await node.run('blueprint rollback shop --revision 4')
+    const rollback = await node.run('blueprint rollback shop --revision 3')
     expect(rollback.stderr).toContain('has not succeeded')
   })
 
