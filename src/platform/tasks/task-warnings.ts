@@ -26,13 +26,11 @@ export function taskWarnings({ slices, beforeRollout: task }: Blueprint): readon
     )
 }
 
-/** Returns the arguments that `after` lacks. An argument with another value counts as intended. */
+/** Returns the arguments that `after` lacks. An option with another value counts as intended. */
 function droppedNames(before: readonly string[], after: readonly string[]): readonly string[] {
   const kept = new Set(after.map(nameOf))
   const names = before.flatMap((arg) => nameOf(arg) ?? []).filter((name) => !kept.has(name))
-  const missing = positionalsOf(before).filter((arg) => !after.includes(arg))
-  const replacements = positionalsOf(after).filter((arg) => !before.includes(arg))
-  return [...names, ...missing.slice(replacements.length)]
+  return [...names, ...positionalsOf(before).filter((arg) => !after.includes(arg))]
 }
 
 /** Returns an option without its value, or undefined if the argument is only a value. */
