@@ -1,9 +1,12 @@
 /** The bundled module of `caching` 0.3.0 against the handshake of `aether/slice/service`. */
 import { execFileSync } from 'node:child_process'
+import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { connectToPeer, ServiceListener } from 'aether/slice/service'
 import { expect, onTestFinished, test } from 'vitest'
+import { ReplyError } from '../../../src/cache/redis/index.ts'
+import { sendScript } from '../../../src/cache/replication/send-script.ts'
 import { freePort } from '../../support/fixture/port.ts'
 import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
@@ -51,5 +54,16 @@ test.each([
   expect(`${await firstRequest}`).toContain('aether.beat')
   const { socket } = await connectToPeer(view, { address: `${host}:${port}` })
   onTestFinished(() => void socket.destroy())
-  expect(await new RawClient(socket).ask('aether.beat', 'current', '1')).toBe(':1')
+  const peer = new RawClient(socket)
+  expect(await peer.ask('aether.beat', 'current', '1')).toBe(':1')
+
+  // The release gets a loaded script, although it knows no spaces of scripts.
+  const replies = []
+  async function request(args, onReply) {
+    const reply = await peer.ask(...args)
+    replies.push(reply)
+    onReply(reply.startsWith('-') ? new ReplyError(reply) : reply)
+  }
+  sendScript({ request }, { source: 'return 1', space: 'shop' })
+  await expect.poll(() => replies.join()).toContain(hash('sha1', 'return 1'))
 })
