@@ -52,6 +52,7 @@ beforeAll(async () => {
   }
   await cache('org.distant:json-core:2', '-sources.jar', await archiveOf('.java', [MAPPER]))
   await cache('org.distant:json-extras:1', '.jar', await archiveOf('.class', ['org.distant.Other']))
+  await cache('org.distant:json:2', '.jar', await archiveOf('.class', [`${MAPPER}Successor`]))
   await indexed(node)
 }, 120_000)
 

@@ -14,6 +14,7 @@ import {
 } from '../../read/stored-versions.ts'
 import { search } from '../../search/search.ts'
 import { orThrow } from '../../store/read-failure.ts'
+import type { Archive } from '../archive.ts'
 import type { Pause } from '../classes/steps.ts'
 import type { VisibleFiles } from '../visible-files.ts'
 import { classEntryOf, hasSourceOf, openStored } from './source-files.ts'
@@ -23,6 +24,9 @@ const HOSTED_MAX = 500
 
 /** Further libraries that one request examines. Opening a jar takes a few milliseconds. */
 const CANDIDATES_MAX = 40
+
+/** Versions of a library in which to look for a class that an upgrade may have removed. */
+const VERSIONS_MAX = 5
 
 /** Words that say nothing about which library a package belongs to. */
 const COMMON_WORDS = new Set(['com', 'org', 'io', 'net', ''])
@@ -91,7 +95,7 @@ async function rankCandidates({ parts, scope }: VisibleFiles, { className, jar }
 
 /**
  * Looks for the class in the version that the jar's name gives, or else in the version for which it
- * is indexed, or else in the highest version.
+ * is indexed, or else in the highest versions.
  */
 async function examine(
   files: VisibleFiles,
@@ -108,17 +112,25 @@ async function examine(
     return file !== undefined && blockOnFile(policy, file) === undefined
   })
   const named = usable.find((version) => jar === `${ids.artifactId}-${version}.jar`)
-  for (const version of new Set([named, indexedVersion ?? usable.at(-1)])) {
+  const fallbacks = indexedVersion ? [indexedVersion] : usable.slice(-VERSIONS_MAX).reverse()
+  for (const version of new Set([named, ...fallbacks])) {
     if (version === undefined) continue
     const stored = versions.get(version) ?? []
     if (version !== indexedVersion) {
       const archive = await openStored(files, stored)
-      if (archive === undefined || classEntryOf(archive, className) === undefined) continue
+      if (archive === undefined) continue
+      if (version !== named && !hasPackageOf(archive, className)) break
+      if (classEntryOf(archive, className) === undefined) continue
     }
     const { isHosted, source } = await locateSource(files, stored, className)
     return { ...ids, version, isNamed: version === named, isHosted, source }
   }
   return undefined
+}
+
+function hasPackageOf({ entries }: Archive, className: string): boolean {
+  const directory = className.slice(0, className.lastIndexOf('.') + 1).replaceAll('.', '/')
+  return [...entries.keys()].some((path) => path.includes(directory))
 }
 
 async function locateSource(
