@@ -62,6 +62,7 @@ Caused by: java.lang.NoClassDefFoundError: com/acme/money/Rounding
   await see(page, 'Root cause: java.lang.NoClassDefFoundError')
   await see(page, 'the password is <b>hunter2</b>')
   await page.locator('.own', { hasText: 'app.Cart.use:2' }).waitFor()
+  await see(page, 'Your closest frame is Cart.use')
   await checkPage(page, 'stack-trace-causes')
   await page.getByRole('button', { name: 'Show 77 more lines' }).click()
   await see(page, 'Factory.create:80')

@@ -70,7 +70,9 @@ function Frame({ frame, isOwn }: { readonly frame: StackFrame; readonly isOwn: b
   const text = (
     <>
       <span class="faint">{className.slice(0, -name.length)}</span>
-      {name}.{method}
+      <wbr />
+      {name}
+      <wbr />.{method}
       {line ? `:${line}` : ''}
     </>
   )

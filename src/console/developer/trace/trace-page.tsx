@@ -1,5 +1,7 @@
 import { useMemo, useState } from 'preact/hooks'
+import { Link } from 'wouter-preact'
 import type { findOwnClasses, OWN_CLASSES_MAX } from '../../../api-types/sources.ts'
+import { simpleNameOf } from '../../../base/text.ts'
 import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { classHref } from '../../code/links.ts'
@@ -58,8 +60,12 @@ function TraceForm() {
   )
 }
 
+function framesOf({ lines }: Thrown) {
+  return lines.filter((line) => typeof line !== 'string')
+}
+
 async function loadOwnClasses(all: readonly Thrown[], signal: AbortSignal) {
-  const frames = all.flatMap(({ lines }) => lines.filter((line) => typeof line !== 'string'))
+  const frames = all.flatMap(framesOf)
   const names = new Set(frames.map(({ className }) => className))
   const remaining = [...names].filter((name) => !JDK_CLASS.test(name))
   const own: string[] = []
@@ -82,13 +88,7 @@ function Trace({ text }: { readonly text: string }) {
   const root = rootCauseOf(all)
   return (
     <>
-      {root && (
-        <Notice tone="bad">
-          <p class="foreign-text clipped-lines">
-            <strong>Root cause:</strong> {root.message.join('\n')}
-          </p>
-        </Notice>
-      )}
+      {root && <RootCause thrown={root} ownClasses={ownClasses} />}
       {own.problem && (
         <Notice tone="warning">Your code is not highlighted. {own.problem.detail}</Notice>
       )}
@@ -109,8 +109,30 @@ function Trace({ text }: { readonly text: string }) {
   )
 }
 
-/** The class of an exception. Splitting at it puts the matches at the odd indexes. */
-const EXCEPTION_CLASS = /(?<![\w.$])([\w.$]+(?:Exception|Error|Throwable))(?=:|$)/m
+type RootCauseProps = { readonly thrown: Thrown; readonly ownClasses: ReadonlySet<string> }
+
+function RootCause({ thrown, ownClasses }: RootCauseProps) {
+  const frame = framesOf(thrown).find(({ className }) => ownClasses.has(className))
+  return (
+    <Notice tone="bad">
+      <p class="anywhere clipped-lines">
+        <strong>Root cause:</strong> {thrown.message[0]}
+      </p>
+      {frame && (
+        <p class="anywhere">
+          Your closest frame is{' '}
+          <Link href={classHref(frame.className, frame.jar, frame.line)} data-result>
+            {simpleNameOf(frame.className)}.{frame.method}
+          </Link>
+          .
+        </p>
+      )}
+    </Notice>
+  )
+}
+
+/** An exception's simple name. Splitting at it puts the matches at the odd indexes. */
+const EXCEPTION_CLASS = /(?<=\.)([\w$]*(?:Exception|Error|Throwable))(?=:|$)/m
 
 function Message({ thrown }: { readonly thrown: Thrown }) {
   if (thrown.message.length === 0) return null
@@ -120,8 +142,17 @@ function Message({ thrown }: { readonly thrown: Thrown }) {
     <div class="card-head">
       <div>
         {thrown.relation && <h2 class="faint small">{thrown.relation}</h2>}
-        <p class="foreign-text">
-          {parts.map((part, index) => (index % 2 === 1 ? <strong>{part}</strong> : part))}
+        <p class="foreign-text mono">
+          {parts.map((part, index) =>
+            index % 2 === 1 ? (
+              <strong>
+                <wbr />
+                {part}
+              </strong>
+            ) : (
+              part
+            ),
+          )}
         </p>
       </div>
       {missing && <PageButton href={classHref(missing)} text="Find the missing class" />}
