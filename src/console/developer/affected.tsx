@@ -125,7 +125,7 @@ const LIBRARY_COLUMNS: readonly Column<{ readonly library: Match }>[] = [
 
 const RUNNING_COLUMNS: readonly Column<AffectedResponse['running'][number]>[] = [
   { title: 'Slice', cell: (row) => <SliceName blueprint={row.blueprint} slice={row.slice} /> },
-  { title: 'Artifact', cell: ({ artifact }) => <span class="anywhere">{artifact}</span> },
+  { title: 'Artifact', cell: ({ artifact }) => <div class="library">{artifact}</div> },
   { title: 'Instances', cell: describeInstances },
   ...LIBRARY_COLUMNS,
 ]
@@ -140,9 +140,11 @@ const HOSTED_COLUMNS: readonly Column<AffectedVersions>[] = [
   {
     title: 'Artifact',
     cell: (row) => (
-      <Link class="anywhere" href={`${artifactHref(row, row.versions[0])}?tab=contents`}>
-        {row.groupId}:{row.artifactId}
-      </Link>
+      <div class="library">
+        <Link href={`${artifactHref(row, row.versions[0])}?tab=contents`}>
+          {row.groupId}:{row.artifactId}
+        </Link>
+      </div>
     ),
   },
   { title: 'Versions', cell: describeVersions },

@@ -20,7 +20,7 @@ const RESULTS = {
   affected: { rank: 0, tone: 'bad', text: 'would break' },
   'third-party': { rank: 1, tone: 'warning', text: 'may break' },
   'not-checked': { rank: 2, tone: 'warning', text: 'not checked' },
-  unaffected: { rank: 3, tone: 'good', text: 'links' },
+  unaffected: { rank: 3, tone: 'good', text: 'not affected' },
 } as const
 
 /** A dependent, with its third-party libraries that no longer link. */
@@ -64,7 +64,7 @@ const DEPENDENT_COLUMNS: readonly Column<Row>[] = [
     cell: ({ dependent, requires, via = [], running = [] }) => (
       <Artifact name={dependent}>
         {requires && `uses ${requires} `}
-        {via.length > 0 && `through ${via.map(shortNameOf).join(' → ')}`}
+        {via[0] && <span title={via.join(' → ')}>through {shortNameOf(via[0])}</span>}
         {running.length > 0 && <div>runs as {running.join(', ')}</div>}
       </Artifact>
     ),

@@ -1,7 +1,6 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { Link } from 'wouter-preact'
 import { Button } from '../../components/button.tsx'
-import { Icon } from '../../components/icon.tsx'
 import { showNumber } from '../../format.ts'
 import { treeEntriesOf } from './tree-entries.ts'
 
@@ -79,7 +78,6 @@ function Entries({ files, prefix, tree }: EntriesProps) {
               title={name}
               aria-current={prefix + name === tree.current ? 'page' : undefined}
             >
-              <Icon name="file" />
               {name}
             </Link>
           )}
