@@ -14,6 +14,7 @@ const BENCHMARKS = {
   contents: () => import('./contents.ts'),
   context: () => import('./context.ts'),
   data: () => import('./data.ts'),
+  dependents: () => import('./dependents.ts'),
   files: () => import('./files.ts'),
   findings: () => import('./findings.ts'),
   history: () => import('./history.ts'),
