@@ -122,8 +122,10 @@ function Artifact({ name, children }: ArtifactProps) {
   const coordinates = coordinatesOf(name)
   return (
     <>
-      {coordinates ? <Link href={coordinatesHref(name)}>{shortNameOf(name)}</Link> : name}{' '}
-      <span class="faint small">{coordinates?.groupId}</span>
+      <div class="row">
+        {coordinates ? <Link href={coordinatesHref(name)}>{shortNameOf(name)}</Link> : name}
+        <span class="faint small">{coordinates?.groupId}</span>
+      </div>
       <div class="faint small">{children}</div>
     </>
   )
