@@ -283,6 +283,15 @@ export interface BlobStore {
     digest: Digest,
     range?: ByteRange,
   ): Promise<Result<BlobReader, Missing | Corrupt | Unavailable>>
+  /**
+   * Fills `into` with the bytes from offset `start`. Unlike `get`, it never loads the blob into the
+   * memory cache. Absent in a service that runs in its own process.
+   */
+  readInto?(
+    digest: Digest,
+    start: number,
+    into: Uint8Array,
+  ): Promise<Result<void, Missing | Corrupt | Unavailable>>
 }
 
 /** The blob store of a service that runs in its own process. */

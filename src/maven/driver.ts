@@ -1,6 +1,7 @@
 import * as z from 'zod/mini'
 import { listPublicProxies } from '../api-types/repositories.ts'
 import { assert } from '../base/assert.ts'
+import { noteDiscardedBuffer } from '../base/garbage-collector.process.ts'
 import { ok } from '../base/result.ts'
 import {
   type AdvisoryQuery,
@@ -18,6 +19,7 @@ import { RepositoryAdmin } from './admin/admin.driver.ts'
 import { methodsForOlderNodes } from './admin/backend.ts'
 import { fileBatchMethod } from './admin/file-batch.ts'
 import { fileLookupMethod } from './admin/file-lookup.ts'
+import { UNPACKERS } from './advisories/archive/unpackers.driver.ts'
 import { contentsMethods } from './advisories/contents/contents-admin.driver.ts'
 import { findingMethods } from './advisories/findings/finding-admin.ts'
 import { advisoryMethods } from './advisories/osv/advisory-admin.ts'
@@ -88,7 +90,14 @@ export const slice = defineSlice({
     ...findingMethods(() => advisories().findings),
     ...compareMethods(() => {
       const { tree, pace } = core()
-      return { ...advisories().findings, tree, pace, jars: catalog().jars }
+      return {
+        ...advisories().findings,
+        tree,
+        pace,
+        jars: catalog().jars,
+        inflate: UNPACKERS.inflate,
+        noteGarbage: noteDiscardedBuffer,
+      }
     }),
     defineAdminMethod(listPublicProxies, async (_, { principal }) => {
       const mayRead = (repository: string) => principal.may('read', { repository })

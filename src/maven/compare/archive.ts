@@ -1,5 +1,5 @@
 /** Unpacks small entries of an archive, whether it is stored or on the user's machine. */
-import { crc32, inflateRaw, inflateRawSync } from 'node:zlib'
+import { crc32, inflateRawSync } from 'node:zlib'
 import type { EntryText } from '../../api-types/sources.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { decodeUserText } from '../../base/user-text.ts'
@@ -33,31 +33,6 @@ export async function unpackEntry(
   } catch {
     return err('damaged')
   }
-}
-
-/** Size limit of a compressed jar in another archive, which must be unpacked in memory. */
-export const NESTED_BYTES_MAX = 64 * 1_024 * 1_024
-
-/** Opens an archive inside another. Returns undefined if it is damaged or too large. */
-export async function openNested(zip: ZipSource, entry: ZipEntry): Promise<ZipSource | undefined> {
-  const range = await locateData(zip, entry)
-  if (range === undefined || entry.storedBytes === 0 || entry.sizeBytes === 0) return undefined
-  if (entry.method === 'stored') {
-    return {
-      sizeBytes: entry.storedBytes,
-      read: ({ start, end }) => zip.read({ start: range.start + start, end: range.start + end }),
-    }
-  }
-  if (Math.max(entry.sizeBytes, entry.storedBytes) > NESTED_BYTES_MAX) return undefined
-  const bytes = await inflate(await zip.read(range), entry.sizeBytes)
-  return bytes && { sizeBytes: bytes.length, read: async (it) => bytes.subarray(it.start, it.end) }
-}
-
-function inflate(stored: Uint8Array, sizeBytes: number): Promise<Uint8Array | undefined> {
-  const options = { maxOutputLength: sizeBytes, chunkSize: sizeBytes + SPARE_BYTES }
-  return new Promise((resolve) => {
-    inflateRaw(stored, options, (error, bytes) => resolve(error ? undefined : bytes))
-  })
 }
 
 /** Reads an entry as UTF-8 or UTF-16, or else as Windows-1252, which older sources often use. */

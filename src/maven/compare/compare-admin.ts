@@ -32,6 +32,9 @@ const WAITING_MAX = 64
 /** Time limit of a request. Whatever remains after it is reported as not checked. */
 const DURATION_MINUTES_MAX = 5
 
+/** Estimated garbage between two pauses. Unreported, it grows the young generation by 40 MB. */
+const STEP_GARBAGE_BYTES = 128 * 1_024
+
 const BUSY = refusal('unavailable', 'Too many jars are being read or compared. Try again.')
 
 /** Defines the methods. `parts` is called for each request, because the service may restart. */
@@ -52,6 +55,7 @@ export function compareMethods(parts: () => CompareParts): AdminMethod[] {
       if (current.store.nowMs() > deadlineMs) {
         fail('unavailable', `The time limit of ${DURATION_MINUTES_MAX} minutes was reached.`)
       }
+      current.noteGarbage(STEP_GARBAGE_BYTES)
       await current.pace.pause()
     }
     const result = await queue.run(() => orRefusal(pause().then(() => work(pause, current))))

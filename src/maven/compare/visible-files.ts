@@ -2,6 +2,7 @@
 import type { ArchiveLocation } from '../../api-types/sources.ts'
 import type { Pace } from '../../base/pace.ts'
 import type { Principal } from '../../slice/index.ts'
+import type { InventoryParts } from '../advisories/archive/inventory.ts'
 import type { LibraryParts } from '../advisories/library/library-versions.ts'
 import { artifactDirectoryOf, type Ids } from '../model/artifact-ids.ts'
 import {
@@ -33,6 +34,8 @@ export type CompareParts = LibraryParts & {
   readonly tree: Tree
   readonly jars: JarReader
   readonly pace: Pace
+  readonly noteGarbage: (sizeBytes: number) => void
+  readonly inflate: InventoryParts['inflate']
 }
 
 export type StoredArchive = Archive & { readonly location: ArchiveLocation }

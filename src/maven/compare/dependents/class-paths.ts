@@ -7,14 +7,15 @@ import type { PinnedJar } from '../../../slice/index.ts'
 import { type Analysis, mayRead } from '../../advisories/contents/analysis.ts'
 import { findByFileName, parseMavenNotation } from '../../advisories/contents/names.ts'
 import { type Coordinates, formatGav, type Gav } from '../../model/coordinates.ts'
-import { DIRECTORY_LIMITS, zipSourceOf } from '../../read/jar/stored-jar.ts'
+import { DIRECTORY_LIMITS } from '../../read/jar/stored-jar.ts'
 import { blockOnFile, fileOfKind, type VersionFile } from '../../read/stored-versions.ts'
 import { orThrow } from '../../store/read-failure.ts'
-import { type Archive, NESTED_BYTES_MAX, openNested } from '../archive.ts'
+import type { Archive } from '../archive.ts'
 import type { Pause } from '../classes/steps.ts'
 import { findNeededGrant } from '../needed-grant.ts'
 import { fail, type VisibleFiles } from '../visible-files.ts'
 import { type Dependent, indexScopeOf } from './find-dependents.ts'
+import { NESTED_BYTES_MAX, openNested, openUncached } from './zip-sources.ts'
 
 export type PathJar = {
   /** Equal for jars with the same content. */
@@ -152,7 +153,8 @@ export class ClassPaths {
       return record.sums.sha1 === gav?.sha1 && record.sizeBytes === entry.sizeBytes
     })
     const open = async () => {
-      const zip = this.#unpacked.get(key) ?? (await openNested(outer, entry))
+      const zip =
+        this.#unpacked.get(key) ?? (await openNested(outer, entry, this.#files.parts.inflate))
       if (zip === undefined) fail('invalid', 'Its jar is damaged or too large.')
       if (entry.method === 'deflated') this.#unpacked.set(key, zip)
       return zip
@@ -167,7 +169,7 @@ export class ClassPaths {
     const file = (await this.#stored(gav)).find((it) => it.stored.record.sums.sha256 === digest)
     const jar = this.#jarOf(gav, file)
     if (file !== undefined || findNeededGrant(indexScopeOf(this.#files), gav)) return jar
-    const zip = zipSourceOf(parts.store.blobs, { kind: 'blob', digest }, sizeBytes)
+    const zip = openUncached(parts.store.blobs, { kind: 'blob', digest }, sizeBytes)
     return { ...jar, key: digest, open: async () => zip }
   }
 
@@ -184,7 +186,7 @@ export class ClassPaths {
     const { sums, sizeBytes } = file.stored.record
     const open = async () => {
       const source = orThrow(await store.readSource(file.place, file.stored))
-      return zipSourceOf(store.blobs, source, sizeBytes)
+      return openUncached(store.blobs, source, sizeBytes)
     }
     return { key: sums.sha256, name, gav, isHosted, open }
   }
