@@ -32,7 +32,7 @@ export function mayBreak({ api, isFromUsed }: Pick<Comparison, 'api' | 'isFromUs
 
 /** Sums up a comparison. The tone is good only if the classes and all dependents were checked. */
 export function verdictOf(comparison: Comparison): Verdict {
-  const { api, apiProblem, dependents, managed, isFromUsed, ignored } = comparison
+  const { api, apiProblem, dependents, managed, isFromUsed } = comparison
   if (isFromUsed && dependents) return upgradeVerdict(comparison, dependents)
   if (api === undefined) {
     const unchecked = 'Compatibility was not checked.'
@@ -51,13 +51,14 @@ export function verdictOf(comparison: Comparison): Verdict {
     warnings.push(`${showCount(totalUncertain, 'possible change')} could not be checked.`)
   }
   if (java) warnings.push(`The new version needs Java ${java.to} instead of ${java.from}.`)
-  const details = [describeDependents(dependents), warnings, describeIgnored(ignored)].flat()
+  const details = [describeDependents(dependents), warnings, describeOmitted(comparison)].flat()
   const breaksDependent = dependents?.releases.some(({ status }) => status === 'affected')
   if (breaking > 0 || breaksDependent) return { tone: 'bad', headline, details }
   return { tone: warnings.length > 0 ? 'warning' : 'good', headline, details }
 }
 
-function upgradeVerdict({ to, ignored }: Comparison, dependents: CheckedDependents): Verdict {
+function upgradeVerdict(comparison: Comparison, dependents: CheckedDependents): Verdict {
+  const { to } = comparison
   const { releases } = dependents
   const { affected = [], unaffected = [] } = Object.groupBy(releases, ({ status }) => status)
   const linking = unaffected.length - countThirdPartyOnly(dependents)
@@ -67,7 +68,7 @@ function upgradeVerdict({ to, ignored }: Comparison, dependents: CheckedDependen
       ? `No application was found that uses a version before ${to}.`
       : `${linking} of ${showCount(releases.length, 'application')} ${verb} against ${to}.`
   const warnings = warningsOf(dependents)
-  const details = [...warnings, ...describeIgnored(ignored)]
+  const details = [...warnings, ...describeOmitted(comparison)]
   if (affected.length > 0) {
     return { tone: 'bad', headline, details: [`${affected.length} would break.`, ...details] }
   }
@@ -98,9 +99,15 @@ function describeDependents(dependents: CheckedDependents | undefined): string[]
   if (dependents === undefined) return []
   const { releases, isComplete } = dependents
   const checked = releases.filter(({ status }) => status !== 'not-checked')
-  if (checked.length === 0) return isComplete ? ['No dependents were found.'] : []
+  if (checked.length === 0) return isComplete ? ['There are no dependents to check.'] : []
   const affected = checked.filter(({ status }) => status === 'affected')
   return [`${affected.length} of ${showCount(checked.length, 'checked dependent')} would break.`]
+}
+
+function describeOmitted({ dependents, ignored }: Comparison): string[] {
+  const { totalAhead = 0 } = dependents ?? {}
+  const ahead = `${showCount(totalAhead, 'dependent is', 'dependents are')} past this upgrade already.`
+  return (totalAhead > 0 ? [ahead] : []).concat(describeIgnored(ignored))
 }
 
 function describeIgnored(ignored: Comparison['ignored']): string[] {

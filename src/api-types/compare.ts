@@ -79,6 +79,8 @@ export const CheckedDependents = z.object({
   /** Affected dependents come first. */
   releases: z.array(CheckedDependent),
   isComplete: z.boolean(),
+  /** The number of dependents that are left out, because this is no upgrade for them. */
+  totalAhead: z.optional(z.int()),
   /** Third-party libraries with references that no longer link, which may be on optional paths. */
   thirdParty: z.optional(z.array(ThirdPartyCaller)),
   /** Third-party libraries that were not checked, usually because their jars are not stored. */
@@ -174,7 +176,7 @@ export const CompareRequest = z.strictObject({
   repository: z.optional(Name),
   /** Compare each dependent from its own version. `from` then defaults to the lowest in use. */
   fromUsed: z.optional(z.boolean()),
-  /** Classes and packages of the library, and dependents as `g:a` or `g:a:v`, to leave out. */
+  /** Classes, packages, and dependents or third-party libraries as `g:a[:v]`, to leave out. */
   ignore: z.optional(z.array(Name).check(z.maxLength(1_000))),
 })
 export type CompareRequest = Infer<typeof CompareRequest>

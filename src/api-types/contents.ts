@@ -196,6 +196,8 @@ export const Affected = z.object({
   /** For an advisory query, the vulnerability's records. `advisories` describes their source. */
   records: z.optional(z.array(AdvisorySummary)),
   advisories: z.optional(AdvisorySetStatus),
+  /** For an advisory query, the fix for each `g:a:v` that is running or in a latest version. */
+  upgrades: z.optional(z.array(z.object({ component: z.string(), to: Text, unfixed: z.int() }))),
   running: z.array(z.extend(RunningSlice, { library: Match })),
   /** Other running slices that were only partly analysed, as `<blueprint>.<slice>`. */
   runningIncomplete: Texts,

@@ -8,7 +8,7 @@ import { latestOf } from '../read/stored-versions.ts'
 import { parseArtifact } from '../search/details/artifact-details.ts'
 import { orRefusal, orThrow } from '../store/read-failure.ts'
 import type { Pause } from './classes/steps.ts'
-import { findDependents, usedVersion } from './dependents/find-dependents.ts'
+import { findDependents, isCertain, usedVersion } from './dependents/find-dependents.ts'
 import { type LocalJar, localSide } from './local-side.ts'
 import { findNeededGrant } from './needed-grant.ts'
 import { openStoredSide, type Side } from './side.ts'
@@ -99,7 +99,7 @@ async function releasesOf(files: VisibleFiles, artifact: string): Promise<string
 
 async function openLowestUsed(files: VisibleFiles, { version: target, ...ids }: Gav, pause: Pause) {
   const { dependents } = await findDependents(files.everywhere(), ids)
-  const certain = dependents.filter(({ uses }) => uses.some(({ kind }) => kind !== 'possible'))
+  const certain = dependents.filter(isCertain)
   const used = sortVersions(new Set(certain.flatMap((it) => usedVersion(it) ?? [])))
   const lowest = used
     .filter((it) => compareVersions(it, target) < 0)

@@ -67,7 +67,7 @@ export async function compareSides(sides: Sides, options: Options): Promise<Comp
     managed: poms.value?.managed,
     findings: findings.value,
     sources: sources.value,
-    notChecked: [...notes, NEVER_CHECKED],
+    notChecked: [...new Set(notes), NEVER_CHECKED],
   }
 }
 

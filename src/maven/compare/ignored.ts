@@ -27,8 +27,12 @@ export class Ignored {
   }
 
   /** Reports whether the list has the `g:a:v`, or its `g:a`. */
+  matchesArtifact(name: string): boolean {
+    return this.#matches((it) => it.includes(':') && `${name}:`.startsWith(`${it}:`))
+  }
+
   hidesDependent(name: string): boolean {
-    const isHidden = this.#matches((it) => it.includes(':') && `${name}:`.startsWith(`${it}:`))
+    const isHidden = this.matchesArtifact(name)
     if (isHidden) this.#dependents.add(name)
     return isHidden
   }

@@ -209,6 +209,7 @@ describe('dependents', () => {
       },
     })
     expect(upstream.requests.map(({ path }) => path)).not.toContain(`${stemOf(needs[2])}.jar`)
+    expect((await gate([next, '--ignore', 'org.boot:boot'])).dependents.thirdParty).toEqual([])
     await release('com.acme.d:partial:1', [], [needs[0], 'com.acme.d:lost:1'])
     expect(await gate([next])).toMatchObject({ exitCode: 1, statuses: { partial: 'not-checked' } })
   })
@@ -223,8 +224,12 @@ describe('dependents', () => {
     await release('com.acme.e:done:1', [old.Harmless], ['org.far:yaml:3'])
     await node.load(record('X-yaml', 'HIGH', [affected('org.far:yaml', 'introduced 0', 'fixed 3')]))
     await indexed(node)
-    for (const command of [['list'], ['check', 'com.acme.e:first:1']]) {
-      const [, printed] = /aether (diff .*)/.exec((await node.run('advisories', ...command)).stdout)
+    for (const command of [
+      'advisories list',
+      'advisories check com.acme.e:first:1',
+      'affected X-yaml',
+    ]) {
+      const [, printed] = /aether (diff .*)/.exec((await node.run(...command.split(' '))).stdout)
       const { stdout } = await node.run(...printed.split(' '))
       expect(stdout).toMatch(/^1 of 3 applications links against 3\.\n2 would break\./)
     }
@@ -342,6 +347,7 @@ describe('--fail-on', () => {
     const next = await local('com.acme.k:lib:2', [now.Lib])
     for (const [name, exitCode, ignored] of [
       ['com.acme.lib.Lib', 0, { changes: 1, references: 1, dependents: 0 }],
+      ['com.acme.app.Caller', 0, { changes: 0, references: 1 }],
       ['com.acme.lib.*', 0, { changes: 2, references: 1 }],
       ['com.acme.lib.spi', 1, { changes: 1, references: 0 }],
       ['com.acme.k:app', 0, { changes: 0, dependents: 1, unused: [] }],
@@ -349,6 +355,10 @@ describe('--fail-on', () => {
     ]) {
       expect(await gate([next, '--ignore', name]), name).toMatchObject({ exitCode, ignored })
     }
+    await release('com.acme.k:batch:1', [], ['com.acme.k:app:1'])
+    expect((await gate([next, '--ignore', 'com.acme.k:app'])).statuses).toEqual({
+      batch: 'affected',
+    })
   })
 })
 

@@ -16,7 +16,6 @@ import {
   type ListedLibrary,
   type LocatedFinding,
   listFindings,
-  type Upgrade,
 } from '../../../api-types/findings.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { describeUpgrades, librariesIn, libraryOf } from '../../../api-types/upgrades-text.ts'
@@ -32,6 +31,7 @@ import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
+import { comparisonHint } from './comparison-hint.ts'
 import { describeSet } from './set-status.ts'
 
 export type ListFlags = {
@@ -215,15 +215,6 @@ function upgradeLines({ upgrades = [] }: AdvisoryCheck): string[] {
   return upgrades
     .filter(({ to }) => to !== undefined)
     .map((it) => plain(`Upgrade ${libraryOf(it.component)}: ${describeUpgrades([it])}`))
-}
-
-/** Prints the command for the most urgent upgrade, as the pattern for the others. */
-function comparisonHint(upgrades: readonly Upgrade[] = []): string[] {
-  // A library that is known only by its file name has no groupId.
-  const first = upgrades.find(({ component, to }) => to && /^[\w.-]+:.+:/.test(component))
-  if (first?.to === undefined) return []
-  const command = `aether diff ${shellWord(libraryOf(first.component))} ${shellWord(first.to)} --from-used`
-  return [plain(`See what an upgrade would break: ${command}`)]
 }
 
 function findingCells({ advisory, component, fixedIn, isProbable }: Finding): string[] {

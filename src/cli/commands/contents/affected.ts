@@ -16,6 +16,7 @@ import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
+import { comparisonHint } from '../advisories/comparison-hint.ts'
 import { describeSet } from '../advisories/set-status.ts'
 
 /**
@@ -40,6 +41,7 @@ export function describeAffected(result: Affected): string {
   )
   const notes = describeCoverage(result).map(plain)
   if (advisories !== undefined) notes.push(describeSet(advisories, Date.now()))
+  notes.push(...comparisonHint(result.upgrades))
   const sections = [
     titles.join('\n'),
     runningSection(result),

@@ -27,7 +27,7 @@ export function defineDiff(program: Command, run: Run): void {
     .option('--allow-first', 'accept a local jar whose artifact has no release yet')
     .option(
       '--ignore <name>',
-      "leave out a class or package of the library, or a dependent's group:artifact (repeatable)",
+      "leave out a class, a package, or a dependent's group:artifact (repeatable)",
       (names: string, earlier: string[] = []) => earlier.concat(names.split(',')),
     )
     .action((first: string, others: string[], flags: DiffFlags) =>

@@ -1,3 +1,5 @@
+import type { Comparison } from '../../../api-types/compare.ts'
+import { verdictOf } from '../../../api-types/compare-text.ts'
 import { ok } from '../../../base/result.ts'
 import { plain } from '../../../client/plain.ts'
 import { warn } from '../../output/warn.ts'
@@ -5,7 +7,7 @@ import type { CommandOutcome, Session } from '../../session/session.ts'
 import { type FailOn, findFailure } from './gate.ts'
 import { parseOperands } from './operands.ts'
 import { buildPatch } from './patch.ts'
-import { describeComparison } from './report.ts'
+import { describeComparison, describeNotChecked } from './report.ts'
 import { type RequestFlags, requestComparisons } from './request.ts'
 
 export type DiffFlags = RequestFlags & {
@@ -29,7 +31,6 @@ export async function diff(
   if (!compared.ok) return compared
   const { first, localSources } = compared.value
   const isRelease = operands.value.kind === 'release'
-  const sections = first.map((it) => `No release of ${it} is stored, so nothing was compared.`)
   const comparisons = []
   const failures: string[] = []
   for (const comparison of compared.value.comparisons) {
@@ -39,16 +40,20 @@ export async function diff(
     const failure = flags.failOn && findFailure(comparison, flags.failOn)
     if (failure) failures.push(isRelease ? `${comparison.artifact}: ${failure}` : failure)
     comparisons.push({ ...comparison, patch: patch.value, failure })
-    sections.push(
-      describeComparison(comparison, flags.all ? Infinity : ROWS_MAX),
-      patch.value ?? '',
-    )
   }
   for (const name of flags.ignore ?? []) {
     const isUnused = comparisons.every(({ ignored }) => ignored?.unused.includes(name))
     if (isUnused) warn(session, `--ignore "${name}" matches no change and no dependent`)
   }
-  sections.push(failures.map((failure) => plain(`Failed: ${failure}.`)).join('\n'))
+  const rank = (it: Comparison) => ['bad', 'warning', 'good'].indexOf(verdictOf(it).tone)
+  const worstFirst = comparisons.toSorted((a, b) => rank(a) - rank(b))
+  const sections = [
+    ...worstFirst.map((it) => describeComparison(it, flags.all ? Infinity : ROWS_MAX)),
+    ...first.map((it) => `No release of ${it} is stored, so nothing was compared.`),
+    describeNotChecked(worstFirst),
+    ...worstFirst.map(({ patch }) => patch),
+    failures.map((failure) => plain(`Failed: ${failure}.`)).join('\n'),
+  ]
   const [single = { artifact: first[0], isFirst: true }] = comparisons
   return ok({
     data: isRelease ? { comparisons, first, failure: failures[0] } : single,

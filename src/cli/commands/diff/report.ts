@@ -19,26 +19,34 @@ type Row = readonly string[]
 type Section = { readonly title: string; readonly rows: readonly Row[]; readonly total?: number }
 
 export function describeComparison(comparison: Comparison, rowsMax: number): string {
-  const { artifact, from, to, isFromUsed, notChecked } = comparison
+  const { artifact, from, to, isFromUsed } = comparison
   const { headline, details } = verdictOf(comparison)
   const show = (sections: readonly Section[]) =>
     sections.filter(({ rows }) => rows.length > 0).map((section) => linesOf(section, rowsMax))
   const title = `${artifact} ${from} → ${to}`
   const paragraphs = [
     isFromUsed ? [headline, ...details] : [title, headline, ...details],
-    ...show(dependentSections(comparison, rowsMax)),
-    ...(isFromUsed ? [[title]] : []),
+    ...show(dependentSections(comparison)),
+    ...(isFromUsed && from !== to ? [[title]] : []),
     ...show(librarySections(comparison)),
-    ['Not checked', ...notChecked.map((note) => `  ${note}`)],
   ]
   return paragraphs.map((lines) => lines.map(plain).join('\n')).join('\n\n')
 }
 
-function dependentSections({ dependents }: Comparison, rowsMax: number): Section[] {
+/** Lists the notes of all comparisons once. A note that only some have names their artifact. */
+export function describeNotChecked(comparisons: readonly Comparison[]): string {
+  const isShared = (note: string) => comparisons.every((it) => it.notChecked.includes(note))
+  const lines = comparisons.flatMap(({ artifact, notChecked }) =>
+    notChecked.map((note) => plain(isShared(note) ? `  ${note}` : `  ${artifact}: ${note}`)),
+  )
+  return lines.length === 0 ? '' : ['Not checked', ...new Set(lines)].join('\n')
+}
+
+function dependentSections({ dependents }: Comparison): Section[] {
   const { releases = [], thirdParty = [], uncheckedLibraries = [] } = dependents ?? {}
   return [
     ...releases.map(dependentSection),
-    ...thirdParty.map((caller) => thirdPartySection(caller, rowsMax)),
+    ...thirdParty.flatMap(thirdPartySections),
     {
       title: 'Third-party jars that were not checked',
       rows: uncheckedLibraries.map((it) => [
@@ -112,10 +120,15 @@ function dependentSection({
   return { title, rows: references.map(referenceRow), total: totalReferences }
 }
 
-function thirdPartySection(caller: ThirdPartyCaller, namesMax: number): Section {
-  const { library, dependents, references, totalReferences } = caller
-  const title = `Third-party ${library} may break in ${abbreviateList(dependents, namesMax)}`
-  return { title, rows: references.map(referenceRow), total: totalReferences }
+function thirdPartySections(caller: ThirdPartyCaller): Section[] {
+  const { library, dependents, references, totalReferences: total } = caller
+  return [
+    { title: `Third-party ${library} may break`, rows: references.map(referenceRow), total },
+    {
+      title: `It is in ${showCount(dependents.length, 'dependent')}`,
+      rows: dependents.map((name) => [name]),
+    },
+  ]
 }
 
 function referenceRow(reference: BrokenReference): Row {

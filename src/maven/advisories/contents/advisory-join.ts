@@ -4,7 +4,7 @@
  */
 import type { Dismissal, Finding, Severity } from '../../../api-types/advisories.ts'
 import { NO_ADVISORIES, stalenessWarning } from '../../../api-types/advisories-text.ts'
-import type { Contents } from '../../../api-types/contents.ts'
+import type { Affected, Contents } from '../../../api-types/contents.ts'
 import { type Advisory, affects } from '../osv/advisory.ts'
 import { attributionOf } from '../osv/attribution.ts'
 import type { Matcher } from '../osv/matcher.ts'
@@ -24,6 +24,15 @@ export function librariesOf(advisories: readonly Advisory[]): WantedLibrary[] {
     const includes = (version: string) => entries.some((it) => affects(it, version))
     return { groupId, artifactId, includes }
   })
+}
+
+/** Returns the fix for each library version that is running or in an artifact's latest version. */
+export function upgradesFor(matcher: Matcher, { running, hosted }: Affected) {
+  const current = [...running, ...hosted.filter(({ latest }) => latest !== undefined)]
+  const names = current.flatMap(({ library: { groupId, artifactId, version } }) =>
+    groupId ? `${groupId}:${artifactId}:${version}` : [],
+  )
+  return Array.from(new Set(names), (name) => matcher.upgradeOf(name))
 }
 
 /**

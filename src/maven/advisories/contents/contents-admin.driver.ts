@@ -8,7 +8,7 @@ import type { ArtifactCatalog } from '../../search/feature.driver.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import { summaryOf } from '../osv/advisory.ts'
 import type { AdvisoryStore } from '../osv/advisory-store.ts'
-import { findingsForSbom, librariesOf } from './advisory-join.ts'
+import { findingsForSbom, librariesOf, upgradesFor } from './advisory-join.ts'
 import { findAffected, parseWanted } from './affected.ts'
 import type { ContentsService } from './contents-service.ts'
 import { renderCycloneDx } from './cyclonedx.ts'
@@ -73,7 +73,10 @@ export function contentsMethods(
       const found = await catalog().withScope(principal, input.repository, (scope) =>
         findAffected(sources, scope, wanted, input),
       )
-      return found.ok ? ok({ ...advisoryInfo, ...found.value }) : found
+      if (!found.ok) return found
+      const matcher = 'records' in advisoryInfo ? parts().advisories.matcher : undefined
+      const upgrades = matcher && upgradesFor(matcher, found.value)
+      return ok({ ...advisoryInfo, ...found.value, upgrades })
     }),
     defineAdminMethod(api.getContents, (input, { principal }) => readContents(principal, input)),
     defineAdminMethod(api.getRunningContents, ({ blueprint }, { principal }) =>

@@ -1,7 +1,6 @@
 /** Checks everything that has a library on its class path against the library's new version. */
 import type { CheckedDependents } from '../../../api-types/compare.ts'
 import { mayBreak } from '../../../api-types/compare-text.ts'
-import { showCount } from '../../../base/text.ts'
 import type { AdminCall } from '../../../slice/index.ts'
 import { formatGav } from '../../model/coordinates.ts'
 import { compareVersions } from '../../model/version.ts'
@@ -15,6 +14,7 @@ import {
   type Dependent,
   findDependents,
   indexScopeOf,
+  isCertain,
   usedVersion,
 } from './find-dependents.ts'
 import { Results } from './results.ts'
@@ -31,7 +31,7 @@ const INDEX_ATTEMPTS_MAX = 20
 const INDEX_RETRY_MS = 500
 
 export async function checkDependents(context: Context): Promise<Part<CheckedDependents>> {
-  const { files, from, to, compared, siblings, ignored, progress } = context
+  const { files, from, compared, siblings, ignored, progress } = context
   const isFromUsed = context.compareFrom !== undefined
   const isRisky = mayBreak({ api: compared?.api, isFromUsed })
   const { dependents, notes, isIndexing } = await findWhenIndexed(context, isRisky)
@@ -58,10 +58,6 @@ export async function checkDependents(context: Context): Promise<Part<CheckedDep
   if (!files.scope.principal.may('deploy')) {
     notes.push('Any running applications that you do not have permission to see.')
   }
-  if (behind.length < others.length) {
-    const count = showCount(others.length - behind.length, 'dependent')
-    notes.push(`${count} for which ${to.label} is not an upgrade.`)
-  }
   if (!isFromUsed && listed.releases.some(({ requires }) => requires !== from.label)) {
     notes.push(`What already breaks with ${from.label}, in dependents that use another version.`)
   }
@@ -71,7 +67,8 @@ export async function checkDependents(context: Context): Promise<Part<CheckedDep
   const neededGrant = isRisky ? grant : undefined
   const areAllListed = !isIndexing && queue.length === wanted.length && neededGrant === undefined
   const isComplete = areAllListed && listed.releases.every(({ status }) => status !== 'not-checked')
-  return { value: { ...listed, isComplete, neededGrant }, notes }
+  const totalAhead = others.filter((it) => isCertain(it) && isAhead(context, it)).length
+  return { value: { ...listed, isComplete, neededGrant, totalAhead }, notes }
 }
 
 async function findWhenIndexed({ files, library, pause, progress }: Context, mayWait: boolean) {

@@ -12,7 +12,7 @@ import { readStoredClasses } from '../side.ts'
 import { fail, type VisibleFiles } from '../visible-files.ts'
 import { type ClassIndex, indexClasses } from './class-index.ts'
 import { type ClassPath, ClassPaths, fileNameOf, type PathJar } from './class-paths.ts'
-import { type Dependent, usedVersion } from './find-dependents.ts'
+import { type Dependent, isCertain, usedVersion } from './find-dependents.ts'
 import { isJarOf, type Owner, Owners } from './owners.ts'
 import { type IndexedJar, type LinkedJar, PathLinker } from './path-linker.ts'
 import { type ComparedClasses, type Upgrade, upgradeOf } from './upgrade.ts'
@@ -56,20 +56,19 @@ export class DependentChecker {
   async check(dependent: Dependent, observe: (it: Observation) => void): Promise<boolean> {
     const { library, pause, compareFrom } = this.#options
     await pause()
-    const isCertain = dependent.uses.some(({ kind }) => kind !== 'possible')
     const roots = await this.#paths.rootsOf(dependent)
     if (roots.length === 0) return false
     if (compareFrom === undefined) {
       const { changed, api } = (await this.#sharedLinker()).upgrade
-      if (changed.length === 0 && api.java === undefined) return isCertain
+      if (changed.length === 0 && api.java === undefined) return isCertain(dependent)
     }
 
     const path = await this.#paths.of(dependent, roots)
     const { jars, unread } = await this.#index(path)
-    const linker = await this.#linkerFor(dependent, path, isCertain)
+    const linker = await this.#linkerFor(dependent, path)
     const hasCopy = ({ index }: IndexedJar) =>
       linker.upgrade.hashes.some((it) => index.byName.has(it))
-    if (!isCertain && ![...jars.values()].some(hasCopy)) return false
+    if (!isCertain(dependent) && ![...jars.values()].some(hasCopy)) return false
 
     const names = new Set(path.libraries.map(({ name }) => libraryOf(name)))
     const siblings = new Map([...this.#options.siblings].filter(([name]) => names.has(name)))
@@ -128,11 +127,12 @@ export class DependentChecker {
     return this.#linker('', async () => compared ?? fail('not-found', 'Its version is unknown.'))
   }
 
-  #linkerFor(dependent: Dependent, { libraries }: ClassPath, isCertain: boolean) {
+  #linkerFor(dependent: Dependent, { libraries }: ClassPath) {
     const { files, library, compareFrom, pause } = this.#options
     const version = usedVersion(dependent)
     const jar = libraries.find((it) => isJarOf(library, it))
-    if (!compareFrom || version === undefined || !(jar || isCertain)) return this.#sharedLinker()
+    if (!compareFrom || version === undefined || !(jar || isCertain(dependent)))
+      return this.#sharedLinker()
     return this.#linker(jar?.key ?? version, async () => {
       const archive = jar && (await orRefusal(this.#paths.open(jar)))
       const read = archive?.ok ? await readClasses(archive.value, pause) : undefined

@@ -74,6 +74,10 @@ export function usedVersion({ uses }: Dependent): string | undefined {
   return uses.find(({ version }) => version && !parseVersionRange(version))?.version
 }
 
+export function isCertain({ uses }: Dependent): boolean {
+  return uses.some(({ kind }) => kind !== 'possible')
+}
+
 export async function findDependents(files: VisibleFiles, library: Ids) {
   const { contents } = files.parts
   const scope = indexScopeOf(files)

@@ -75,11 +75,13 @@ export class Results {
   }
 
   #isIgnored(dependent: string, observation: Observation): boolean {
-    const { library } = observation.owner
-    const isHidden = library !== undefined && this.#ignored.hidesDependent(library)
+    const { kind, library } = observation.owner
+    // Ignoring one of the company's libraries does not excuse the applications that break in it.
+    const isHidden = kind === 'third-party' && this.#ignored.matchesArtifact(library)
     if (!('reference' in observation)) return isHidden
     const { reference } = observation
-    if (!isHidden && !this.#ignored.matchesClass(reference.className)) return false
+    const classNames = [reference.className, reference.caller]
+    if (!isHidden && !classNames.some((name) => this.#ignored.matchesClass(name))) return false
     this.#ignored.countReference(`${library ?? dependent} ${keyOf(reference)}`)
     return true
   }

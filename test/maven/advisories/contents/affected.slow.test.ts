@@ -199,8 +199,9 @@ describe('with advisories', () => {
   })
 
   test('affected gives the same answer for an alias as for its range', async () => {
-    const { records, advisories, ...answer } = await affected(admin, 'cve-2021-1')
+    const { records, advisories, upgrades, ...answer } = await affected(admin, 'cve-2021-1')
     expect(answer).toEqual(await affected(admin, RANGE))
+    expect(upgrades).toMatchObject([{ component: 'org.log:log-core:2.14.1', to: '2.17.1' }])
     const text = await admin.ok('affected CVE-2021-1')
     expect(text).toMatch(/^GHSA-aaaa, CVE-2021-1 \(critical\): Summary.*\n1 advisory from/s)
     expect((await admin.run('affected CVE-1999-1')).stderr).toContain(
