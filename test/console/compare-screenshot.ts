@@ -3,12 +3,16 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buildMoney, deployReleases } from '../maven/compare/money.ts'
+import { jarOf } from '../support/fixture/jar.ts'
 import { startServer } from '../support/fixture/server.ts'
 import { launchChromium } from './chromium.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'aether-screenshots-'))
 const server = await startServer({ data: join(directory, 'data'), cwd: directory })
 try {
+  const ids = '<groupId>org.lib</groupId><artifactId>text</artifactId><version>2.0</version>'
+  const text = { '.jar': await jarOf([], []), '.pom': `<project>${ids}</project>` }
+  await deployReleases(server.url, server.token, { 'org.lib:text:2.0': text })
   await deployReleases(server.url, server.token, await buildMoney(directory))
   await using browser = await launchChromium()
   const page = await browser.newPage({ viewport: { width: 1280, height: 840 } })
