@@ -18,6 +18,9 @@ const FOREIGN_TEXT = {
   // The libraries commander and sax.
   'src/cli/program.ts': 1,
   'src/maven/model/xml.ts': 1,
+  // The JVM's exceptions in a pasted stack trace.
+  'src/console/developer/trace/parse-trace.ts': 1,
+  'src/console/developer/trace/trace-page.tsx': 1,
   // Object stores.
   'src/storage/s3-client/advice.ts': 2,
 }
