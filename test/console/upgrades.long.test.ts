@@ -84,7 +84,9 @@ test('a finding leads to the applications that its fix would break', async () =>
   expect(comparisons).toHaveLength(1)
 
   await page.goto(`${server.url}/console/advisories/X-cash`)
-  await follow(page, 'Check upgrade of cash to 2.0')
+  await see(page, 'org.far:cash 1.4 → 2.0')
+  await checkPage(page, 'advisory-upgrade')
+  await page.getByRole('link', { name: 'Check upgrade' }).first().click()
   await see(page, '1 of 3 applications')
 })
 

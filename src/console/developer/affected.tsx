@@ -17,6 +17,7 @@ import {
   describeVersions,
   RECENT_DAYS,
 } from '../../api-types/contents-text.ts'
+import { libraryOf, upgradeSteps } from '../../api-types/upgrades-text.ts'
 import { callRepository } from '../api/client.ts'
 import { useSession } from '../api/session.ts'
 import { usePages } from '../api/use-pages.ts'
@@ -28,6 +29,7 @@ import { TableCard } from '../components/table-card.tsx'
 import { Time } from '../components/time.tsx'
 import { showNumber } from '../format.ts'
 import { href } from '../location.ts'
+import { UpgradeLink } from './advisories/columns.tsx'
 import { CheckCaveats } from './advisories/set-status.tsx'
 import { describeUses } from './affected-verdict.ts'
 import { artifactHref } from './links.ts'
@@ -57,6 +59,7 @@ export function Affected({ target, isOthersOnly = false }: Props) {
               <p class="verdict">{describeUses({ ...first, hosted, hasMore })}</p>
               <CheckCaveats status={first.advisories} doubts={describeCoverage(first)} />
             </div>
+            <Upgrades upgrades={first.upgrades} />
             <TableCard
               title="Running"
               columns={RUNNING_COLUMNS}
@@ -129,6 +132,24 @@ const RUNNING_COLUMNS: readonly Column<AffectedResponse['running'][number]>[] = 
   { title: 'Instances', cell: describeInstances },
   ...LIBRARY_COLUMNS,
 ]
+
+/** Names the fixes for the versions in use, each with a link to its comparison. */
+function Upgrades({ upgrades = [] }: Pick<AffectedResponse, 'upgrades'>) {
+  const byLibrary = Map.groupBy(upgrades, ({ component }) => libraryOf(component))
+  return [...byLibrary].flatMap(([library, versions]) =>
+    upgradeSteps(versions).map(
+      ({ from, to }) =>
+        to && (
+          <div key={`${library} ${to}`} class="row anywhere">
+            <span>
+              {library} {from} → <strong>{to}</strong>
+            </span>
+            <UpgradeLink library={library} to={to} />
+          </div>
+        ),
+    ),
+  )
+}
 
 function SliceName({ blueprint, slice }: { readonly blueprint: string; readonly slice: string }) {
   const name = `${blueprint}.${slice}`
