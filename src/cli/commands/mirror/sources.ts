@@ -25,7 +25,7 @@ export async function addSources(
 ): Promise<Result<AddedSources | undefined, Failure>> {
   if (choice !== undefined) {
     const stored = await callRepository(session.server, setSiteSources, { site, sources: choice })
-    if (!stored.ok) return err(explainOldServer(stored.error, 'Exporting sources'))
+    if (!stored.ok) return err(explainOldServer(stored.error, 'exporting sources'))
   }
   const listed = await callRepository(session.server, listSiteSources, { site })
   // A server before 0.9.0 has no such method.

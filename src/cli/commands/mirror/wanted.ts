@@ -15,15 +15,16 @@ const HEADER = [
 /** Implements `aether mirror wanted`. Its output is a list that `aether mirror fetch` reads. */
 export async function wanted(session: Session): CommandOutcome {
   const listed = await callRepository(session.server, listWanted, {})
-  if (!listed.ok) return err(explainOldServer(listed.error, 'This command'))
+  if (!listed.ok) return err(explainOldServer(listed.error, 'this command'))
   const { wanted: lines, isFull } = listed.value
   if (isFull) warn(session, 'The list is full, so the oldest requests may have been dropped.')
   const entries = lines.length === 0 ? ['# The list is empty.'] : lines.map(plain)
   return ok({ data: listed.value, text: [...HEADER, ...entries].join('\n') })
 }
 
-/** Adds advice to the 404 of a server that lacks the admin method behind `subject`. */
+/** Explains the 404 of a server that lacks the admin method behind `subject`. */
 export function explainOldServer(failure: Failure, subject: string): Failure {
   if (failure.statusCode !== 404) return failure
-  return { ...failure, next: `${subject} requires server version 0.9.0 or later.` }
+  const message = `${subject} requires server version 0.9.0 or later`
+  return { ...failure, message, next: 'To check the version: aether status' }
 }

@@ -67,7 +67,7 @@ export class ClosureFiles implements PomSource {
     return once(this.#poms, formatGav(gav), async () => {
       const pom = await this.#read({ ...gav, extension: 'pom' })
       if (!(pom instanceof Uint8Array)) {
-        this.#report(formatGav(gav), pom)
+        this.#report(formatGav(gav), pom, 'its POM')
         return pom
       }
       if (hasGradleMarker(pom)) await this.#readModule(gav)
@@ -156,8 +156,8 @@ export class ClosureFiles implements PomSource {
     return once(this.#fetches, path, () => this.#repository.fetch(path))
   }
 
-  #report(name: string, withheld: Withheld | undefined): void {
-    if (withheld === undefined) this.skip(name, 'missing', 'no repository has it')
+  #report(name: string, withheld: Withheld | undefined, what = 'it'): void {
+    if (withheld === undefined) this.skip(name, 'missing', `no repository has ${what}`)
     else this.skip(name, 'blocked', withheld.reason)
   }
 }
