@@ -1,10 +1,5 @@
 /** Decides which revision a rollback returns to, and which revisions the history keeps. */
-import {
-  type BlueprintRecord,
-  type Deployment,
-  type Records,
-  versionsIn,
-} from '../state/records.ts'
+import { type BlueprintRecord, type Records, versionsIn } from '../state/records.ts'
 import { awaitedTask } from '../tasks/rollout-gate.ts'
 import { isEquivalent } from './canary.ts'
 import type { PastVersion } from './history.driver.ts'
