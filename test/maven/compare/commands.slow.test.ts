@@ -178,6 +178,7 @@ describe('aether diff', () => {
     [['1.4', '2.0'], 2, 'no group:artifact'],
     [['a.jar', 'b.jar', '1.4'], 2, 'a list of jars'],
     [[MONEY, '--allow-first'], 2, 'only to a local jar'],
+    [[MONEY, '0.1', '--from-used'], 1, 'was not found'],
     [['missing.jar'], 1, 'no such file'],
   ])('explains what is wrong with %j', async (args, exitCode, text) => {
     expect(await node.run('diff', ...args)).toMatchObject({

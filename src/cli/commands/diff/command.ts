@@ -28,7 +28,7 @@ export function defineDiff(program: Command, run: Run): void {
     .option(
       '--ignore <name>',
       "leave out a class, a package, or a dependent's group:artifact (repeatable)",
-      (names: string, earlier: string[] = []) => earlier.concat(names.split(',')),
+      (names: string, earlier: string[] = []) => earlier.concat(names.match(/[^\s,]+/g) ?? []),
     )
     .action((first: string, others: string[], flags: DiffFlags) =>
       run(async (session) => (await import('./diff.ts')).diff([first, ...others], flags, session)),

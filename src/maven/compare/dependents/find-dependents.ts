@@ -70,7 +70,8 @@ export function indexScopeOf({ parts, scope }: VisibleFiles): Scope {
 }
 
 /** Returns the version of the library that the dependent uses, if that is known. */
-export function usedVersion({ uses }: Dependent): string | undefined {
+export function usedVersion(dependent: Dependent): string | undefined {
+  const uses = dependent.uses.filter(({ kind }) => kind !== 'possible' || !isCertain(dependent))
   return uses.find(({ version }) => version && !parseVersionRange(version))?.version
 }
 
