@@ -11,7 +11,12 @@ import {
 } from './zip-directory.ts'
 
 /** A zip file with random access. Errors from `read` propagate to the caller. */
-export type ZipSource = { readonly sizeBytes: number; read(range: ByteRange): Promise<Uint8Array> }
+export type ZipSource = {
+  readonly sizeBytes: number
+  read(range: ByteRange): Promise<Uint8Array>
+  /** Frees a result of `read` at once, instead of at the next full garbage collection. */
+  release?(bytes: Uint8Array): void
+}
 
 export type ZipFault = 'no-zip' | 'too-many' | 'damaged'
 

@@ -14,8 +14,8 @@ const ENTRY_BYTES_MAX = 4 * 1_024 * 1_024
 /** One read of this size covers a few hundred classes. */
 const READ_AHEAD_BYTES = 1_024 * 1_024
 
-/** The smallest buffer that zlib accepts. With room to spare, it needs no second buffer. */
-const SPARE_BYTES = 64
+/** With this much to spare, zlib needs only one buffer, and does not take it from a shared pool. */
+const SPARE_BYTES = 64 * 1_024
 
 export async function unpackEntry(
   zip: ZipSource,
@@ -27,12 +27,20 @@ export async function unpackEntry(
   if (range === undefined || entry.storedBytes === 0) return err('damaged')
   const stored = await zip.read(range)
   try {
-    const options = { maxOutputLength: entry.sizeBytes, chunkSize: entry.sizeBytes + SPARE_BYTES }
-    const bytes = entry.method === 'deflated' ? inflateRawSync(stored, options) : stored
+    const bytes = entry.method === 'deflated' ? inflate(stored, entry.sizeBytes) : stored
     return crc32(bytes) === entry.crc32 ? ok(bytes) : err('damaged')
   } catch {
     return err('damaged')
   }
+}
+
+/** Takes the output away from zlib, whose objects would hold it until a full garbage collection. */
+function inflate(stored: Uint8Array, sizeBytes: number): Uint8Array {
+  const chunkSize = sizeBytes + SPARE_BYTES
+  const bytes = inflateRawSync(stored, { maxOutputLength: sizeBytes, chunkSize })
+  const { buffer, length } = bytes
+  const isOwn = buffer instanceof ArrayBuffer && buffer.byteLength === chunkSize
+  return isOwn ? new Uint8Array(buffer.transfer(length)) : bytes
 }
 
 /** Reads an entry as UTF-8 or UTF-16, or else as Windows-1252, which older sources often use. */
@@ -56,16 +64,19 @@ function isUtf8(bytes: Uint8Array): boolean {
   }
 }
 
-/** Buffers a source for reading many entries in file order, one at a time. */
-export function withReadAhead(zip: ZipSource): ZipSource {
+/** Buffers a source for reading many entries in file order. A read invalidates the last one. */
+export function withReadAhead(zip: ZipSource): ZipSource & Disposable {
   let buffer: Uint8Array = new Uint8Array()
   let bufferStart = 0
   return {
     sizeBytes: zip.sizeBytes,
+    [Symbol.dispose]: () => zip.release?.(buffer),
     async read({ start, end }) {
       if (start < bufferStart || end > bufferStart + buffer.length) {
         const bufferEnd = Math.min(zip.sizeBytes, Math.max(end, start + READ_AHEAD_BYTES))
-        buffer = await zip.read({ start, end: bufferEnd })
+        const next = await zip.read({ start, end: bufferEnd })
+        zip.release?.(buffer)
+        buffer = next
         bufferStart = start
       }
       return buffer.subarray(start - bufferStart, end - bufferStart)

@@ -79,7 +79,7 @@ export async function visitClasses(
   pause: Pause,
   visit: (bytes: Uint8Array, path: string, entry: ZipEntry) => 'damaged' | 'too-many' | undefined,
 ): Promise<string | undefined> {
-  const zip = withReadAhead(source)
+  using zip = withReadAhead(source)
   let unpackedBytes = 0
   let nextPauseBytes = 0
   for (const [path, entry] of files) {

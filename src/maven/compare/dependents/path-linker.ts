@@ -109,7 +109,7 @@ export class PathLinker {
         candidates.set(type, candidates.get(type) ?? doubts.get(hash))
       }
     }
-    const zip = withReadAhead(await jar.open())
+    using zip = withReadAhead(await jar.open())
     const batch = new Map<string, ParsedClass & { doubt: string | undefined }>()
     let batchBytes = 0
     for (const [type, doubt] of [...candidates].sort(

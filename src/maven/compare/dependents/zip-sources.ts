@@ -25,6 +25,9 @@ export function openUncached(blobs: BlobStore, source: Source, sizeBytes: number
       if (read.ok) return bytes
       throw new ReadFailure(readRefusal(read.error))
     },
+    release({ buffer }) {
+      if (buffer instanceof ArrayBuffer) buffer.transfer(0)
+    },
   }
 }
 
@@ -39,6 +42,7 @@ export async function openNested(
   const stored: ZipSource = {
     sizeBytes: entry.storedBytes,
     read: ({ start, end }) => zip.read({ start: range.start + start, end: range.start + end }),
+    release: (bytes) => zip.release?.(bytes),
   }
   if (entry.method === 'stored') return stored
   if (Math.max(entry.sizeBytes, entry.storedBytes) > NESTED_BYTES_MAX) return undefined
