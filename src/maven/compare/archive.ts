@@ -1,6 +1,7 @@
 /** Unpacks small entries of an archive, whether it is stored or on the user's machine. */
-import { crc32, inflateRawSync } from 'node:zlib'
+import { crc32, gunzipSync, inflateRawSync } from 'node:zlib'
 import type { EntryText } from '../../api-types/sources.ts'
+import { concat, viewOf } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { decodeUserText } from '../../base/user-text.ts'
 import type { ZipEntry } from '../../base/zip-directory.ts'
@@ -34,10 +35,47 @@ export async function unpackEntry(
   }
 }
 
+/** The start of a gzip member without optional fields (RFC 1952). */
+const GZIP_HEADER = Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0)
+
+/**
+ * Unpacks small entries as the members of one gzip stream, because each call of zlib leaves garbage
+ * in the old generation. Those that are missing from the result need `unpackEntry`.
+ */
+export async function unpackTogether(zip: ZipSource, entries: readonly ZipEntry[]) {
+  const unpacked = new Map<ZipEntry, Uint8Array>()
+  const members: Uint8Array[] = []
+  for (const entry of entries) {
+    const isSmall = Math.max(entry.sizeBytes, entry.storedBytes) <= ENTRY_BYTES_MAX
+    const range = isSmall && entry.method === 'deflated' && (await locateData(zip, entry))
+    if (!range || entry.storedBytes === 0) return unpacked
+    const trailer = new Uint8Array(8)
+    viewOf(trailer).setUint32(0, entry.crc32, true)
+    viewOf(trailer).setUint32(4, entry.sizeBytes, true)
+    members.push(concat([GZIP_HEADER, await zip.read(range), trailer]))
+  }
+  let rest: Uint8Array
+  try {
+    rest = inflate(
+      concat(members),
+      entries.reduce((sum, it) => sum + it.sizeBytes, 0),
+      gunzipSync,
+    )
+  } catch {
+    return unpacked
+  }
+  for (const entry of entries) {
+    const bytes = rest.subarray(0, entry.sizeBytes)
+    if (crc32(bytes) === entry.crc32) unpacked.set(entry, bytes)
+    rest = rest.subarray(entry.sizeBytes)
+  }
+  return unpacked
+}
+
 /** Takes the output away from zlib, whose objects would hold it until a full garbage collection. */
-function inflate(stored: Uint8Array, sizeBytes: number): Uint8Array {
+function inflate(stored: Uint8Array, sizeBytes: number, unpack = inflateRawSync): Uint8Array {
   const chunkSize = sizeBytes + SPARE_BYTES
-  const bytes = inflateRawSync(stored, { maxOutputLength: sizeBytes, chunkSize })
+  const bytes = unpack(stored, { maxOutputLength: sizeBytes, chunkSize })
   const { buffer, length } = bytes
   const isOwn = buffer instanceof ArrayBuffer && buffer.byteLength === chunkSize
   return isOwn ? new Uint8Array(buffer.transfer(length)) : bytes

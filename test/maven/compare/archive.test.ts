@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { readEntryText } from '../../../src/maven/compare/archive.ts'
+import { readEntryText, unpackTogether } from '../../../src/maven/compare/archive.ts'
 import { readClasses } from '../../../src/maven/compare/classes/jar-classes.ts'
 import { zipOf } from '../search/on-nodes/fixture.ts'
 import { archiveOf, noPause } from './fixture.ts'
@@ -26,4 +26,12 @@ test('an entry is not unpacked beyond its declared size, or beyond the limit', a
   expect((await readClasses(jar, noPause)).error).toBe(
     'has a class file that is too large: A.class',
   )
+})
+
+test('entries are unpacked together, unless one of them is damaged', async () => {
+  const { zip, entries } = await archiveOf(await zipOf({ a: 'first', b: 'second' }))
+  const [a, b] = entries.values()
+  const unpacked = await unpackTogether(zip, [a, b])
+  expect([a, b].map((it) => Buffer.from(unpacked.get(it)).toString())).toEqual(['first', 'second'])
+  expect(await unpackTogether(zip, [a, { ...b, crc32: 1 }])).toEqual(new Map())
 })

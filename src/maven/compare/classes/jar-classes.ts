@@ -3,7 +3,7 @@ import type { ClassOutline } from '../../../api-types/compare.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { ZipEntry } from '../../../base/zip-directory.ts'
 import type { ZipSource } from '../../../base/zip-reader.ts'
-import { type Archive, unpackEntry, withReadAhead } from '../archive.ts'
+import { type Archive, unpackEntry, unpackTogether, withReadAhead } from '../archive.ts'
 import { type KotlinFacts, markInternal } from '../kotlin/internal.ts'
 import type { Classes } from './hierarchy.ts'
 import { parseClass } from './parse-class.ts'
@@ -81,20 +81,35 @@ export async function visitClasses(
 ): Promise<string | undefined> {
   using zip = withReadAhead(source)
   let unpackedBytes = 0
-  let nextPauseBytes = 0
-  for (const [path, entry] of files) {
-    if (unpackedBytes >= nextPauseBytes) {
-      await pause()
-      nextPauseBytes = unpackedBytes + PAUSE_INTERVAL_BYTES
+  for (const batch of batchesOf(files)) {
+    await pause()
+    const unpacked = await unpackTogether(
+      zip,
+      batch.map(([, entry]) => entry),
+    )
+    for (const [path, entry] of batch) {
+      const ready = unpacked.get(entry)
+      const bytes = ready ? ok(ready) : await unpackEntry(zip, entry)
+      const problem = bytes.ok ? visit(bytes.value, path, entry) : bytes.error
+      if (problem === 'damaged') return `has a class file that is damaged: ${path}`
+      if (problem === 'too-large') return `has a class file that is too large: ${path}`
+      unpackedBytes += Math.max(entry.sizeBytes, entry.storedBytes)
+      if (problem === 'too-many' || unpackedBytes > UNPACKED_BYTES_MAX) return TOO_MANY_CLASSES
     }
-    const bytes = await unpackEntry(zip, entry)
-    const problem = bytes.ok ? visit(bytes.value, path, entry) : bytes.error
-    if (problem === 'damaged') return `has a class file that is damaged: ${path}`
-    if (problem === 'too-large') return `has a class file that is too large: ${path}`
-    unpackedBytes += Math.max(entry.sizeBytes, entry.storedBytes)
-    if (problem === 'too-many' || unpackedBytes > UNPACKED_BYTES_MAX) return TOO_MANY_CLASSES
   }
   return undefined
+}
+
+function* batchesOf(files: readonly [string, ZipEntry][]) {
+  let start = 0
+  let sizeBytes = 0
+  for (const [index, [, entry]] of files.entries()) {
+    sizeBytes += Math.max(entry.sizeBytes, entry.storedBytes)
+    if (sizeBytes < PAUSE_INTERVAL_BYTES && index < files.length - 1) continue
+    yield files.slice(start, index + 1)
+    start = index + 1
+    sizeBytes = 0
+  }
 }
 
 export function retainedBytesOf({
