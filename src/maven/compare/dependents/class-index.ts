@@ -118,6 +118,9 @@ const POSITIONS = 2 ** 20
 /** Postings are sorted in ranges by this many leading bits, so that no step takes long. */
 const RANGE_BITS = 4
 
+/** All ranges of this length are sorted within a few milliseconds, so they need no pause. */
+const QUICK_RANGE_LENGTH_MAX = 2_000
+
 /** Maps hashes to classes. Each pair is one number in a sorted array. */
 class Postings {
   readonly #classes: readonly IndexedClass[]
@@ -140,7 +143,7 @@ class Postings {
     for (const range of ranges.filter(({ length }) => length > 0)) {
       this.#sorted.set(Float64Array.from(range).sort(), start)
       start += range.length
-      await pause()
+      if (range.length > QUICK_RANGE_LENGTH_MAX) await pause()
     }
   }
 

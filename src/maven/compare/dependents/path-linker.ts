@@ -49,6 +49,9 @@ const REFERENCES_MAX = 50_000
 /** Enough for the supertypes that the applications of a company share. */
 const CACHED_OUTLINE_BYTES_MAX = 8 * 1_024 * 1_024
 
+/** This many lookups in an index take about a millisecond. */
+const LOOKUPS_PER_PAUSE = 10_000
+
 export class PathLinker {
   readonly upgrade: Upgrade
   readonly #pause: Pause
@@ -57,6 +60,7 @@ export class PathLinker {
     REFERENCES_MAX,
     ({ references, doubts }) => 1 + references.length + doubts.size,
   )
+  #lookupCount = 0
 
   constructor(upgrade: Upgrade, pause: Pause) {
     this.upgrade = upgrade
@@ -71,7 +75,11 @@ export class PathLinker {
   }
 
   async #link(jar: IndexedJar, path: Path): Promise<LinkedJar> {
-    await this.#pause()
+    this.#lookupCount += path.affected.size
+    if (this.#lookupCount > LOOKUPS_PER_PAUSE) {
+      this.#lookupCount = 0
+      await this.#pause()
+    }
     const used = [...path.affected].filter((hash) => jar.index.byMention.has(hash))
     if (used.length === 0) return { references: [], doubts: new Map() }
     const fingerprint = used.reduce((sum, hash) => sum + hash, 0)
