@@ -46,6 +46,9 @@ const RESIDENT_BYTES_MAX = 300e6
 /** After this long without news, a user doubts that anything is happening. */
 const SILENCE_MS_MAX = 10_000
 
+/** An idle node has returned the memory of its start after this time. */
+const SETTLE_MS = 25_000
+
 process.exitCode = await runBench({
   flags,
   packages: { mvn: 'maven', javac: 'default-jdk-headless' },
@@ -66,6 +69,7 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   await filling.stop()
   const node = await startAether({ directory: scratch, core: 'any' })
   await untilQuiet(node)
+  await sleep(SETTLE_MS)
 
   node.process.resetResidentPeak()
   const idleBytes = node.process.residentBytes()
