@@ -21,6 +21,7 @@ test('a library takes one row, with the upgrade that fixes all its advisories', 
   const rows = stdout.split('\n').filter((line) => line.includes(LOG4J))
   expect(rows.map((row) => row.split(/ {2,}/).join(' | '))).toEqual([
     `critical | ${LOG4J} | 2.13.0, 2.14.1 → 2.17.1 | CVE-2021-44228 and 1 more | 2 versions of com.acme:shop`,
+    `See what an upgrade would break: aether diff ${LOG4J} 2.17.1 --from-used`,
   ])
 })
 
