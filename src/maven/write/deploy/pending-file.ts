@@ -21,7 +21,7 @@ import { checkReplacement, existsRefusal } from './replacement.ts'
 import { needsQuiet, type ReplacementWait } from './replacement-wait.ts'
 import type { Content } from './request-body.ts'
 import type { DeployerParts, Stored, UploadOf } from './upload.ts'
-import { readUploadedPom } from './uploaded-pom.ts'
+import { readUploadedPom, rejectArchiveAsPom } from './uploaded-pom.ts'
 
 type Received = {
   readonly request: UploadOf<ArtifactPath | OtherPath>
@@ -257,14 +257,18 @@ export class PendingFile {
    * Returns the packaging that a POM declares, or undefined for other files and malformed POMs.
    */
   async #readPackaging(content: Content): Promise<Result<string | undefined, Refusal>> {
-    const { layout } = this.request
+    const { layout, history } = this.request
     const isPom =
       layout.kind === 'artifact' &&
       layout.coordinates.extension === 'pom' &&
       layout.coordinates.classifier === undefined
     if (!isPom) return ok(undefined)
-    const pom = await readUploadedPom(this.#parts.store.blobs, content)
-    return pom.ok ? ok(pom.value?.packaging) : pom
+    const { blobs } = this.#parts.store
+    const pom = await readUploadedPom(blobs, content)
+    if (!pom.ok) return pom
+    // An import copies whatever the other server has.
+    if (pom.value === undefined && history === undefined) return rejectArchiveAsPom(blobs, content)
+    return ok(pom.value?.packaging)
   }
 }
 

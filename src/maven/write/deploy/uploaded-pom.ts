@@ -1,8 +1,9 @@
+import { text } from '../../../base/bytes.ts'
 import { POM_BYTES_MAX } from '../../../base/pom-limit.ts'
 import type { BlobStore } from '../../../base/port.ts'
-import { ok, type Result } from '../../../base/result.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
 import { type PomFacts, parsePom } from '../../model/pom.ts'
-import type { Refusal } from '../../model/refusal.ts'
+import { type Refusal, refusal } from '../../model/refusal.ts'
 import { readContent } from '../../store/content.ts'
 import type { Content } from './request-body.ts'
 
@@ -19,4 +20,17 @@ export async function readUploadedPom(
   if (!bytes.ok) return bytes
   const pom = parsePom(bytes.value)
   return ok(pom.ok ? pom.value : undefined)
+}
+
+const ZIP_START = 'PK\x03\x04'
+
+/** Rejects a jar that was sent in place of a POM, which would make its release unusable forever. */
+export async function rejectArchiveAsPom(
+  blobs: BlobStore,
+  { source }: Content,
+): Promise<Result<undefined, Refusal>> {
+  const start = await readContent(blobs, source, { start: 0, end: ZIP_START.length })
+  if (!start.ok) return start
+  if (text(start.value) !== ZIP_START) return ok(undefined)
+  return err(refusal('invalid', 'This file is an archive, not a POM. Upload pom.xml to this path.'))
 }

@@ -13,6 +13,13 @@ test('stores a POM whose packaging is longer than a record may be', async () => 
   expect(await repository.put('com/acme/app/1.0/app-1.0.pom', pom)).toBe('created')
 })
 
+test.each([100, 3_000_000])('rejects a jar of %i bytes in place of a POM', async (sizeBytes) => {
+  repository = await openRepository('release')
+  const path = 'com/acme/app/1.0/app-1.0.pom'
+  expect(await repository.put(path, 'PK\x03\x04'.padEnd(sizeBytes))).toBe('invalid')
+  expect(await repository.put(path, '<project>malformed'.padEnd(sizeBytes))).toBe('created')
+})
+
 test('reads no more of a body without length than the release that exists has', async () => {
   repository = await openRepository('release')
   await repository.put(JAR, 'x'.repeat(1_000))
