@@ -81,7 +81,7 @@ export function chooseProject(
  * `jar.asc`). `pom.xml` gets the extension `pom`, as in a repository.
  */
 export function splitFileName(fileName: string): { stem: string; extension: string } {
-  if (fileName === 'pom.xml') return { stem: 'pom', extension: 'pom' }
+  if (fileName.toLowerCase() === 'pom.xml') return { stem: 'pom', extension: 'pom' }
   const [, stem = fileName, extension = ''] =
     /^(.+?)\.((?:tar\.)?[A-Za-z][A-Za-z0-9]*(?:\.asc)?)$/.exec(fileName) ?? []
   return { stem, extension }

@@ -182,7 +182,7 @@ function withDeployPermission(failure: Failure): Failure {
 /** A part of a deploy. `uploaded` is false if the server already had it. */
 type StoredPart = Part & { readonly uploaded: boolean }
 
-export const POM = /(?:^|[/\\])pom\.xml$|\.pom$/
+export const POM = /(?:^|[/\\])(?i:pom\.xml)$|\.pom$/
 
 async function findProjects(
   path: string,

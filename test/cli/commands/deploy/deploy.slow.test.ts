@@ -124,14 +124,15 @@ const MOVED =
   '<distributionManagement><relocation><artifactId>b</artifactId></relocation></distributionManagement>'
 
 test.each([
-  ['of a parent', '<packaging>pom</packaging>', false],
-  ['of an artifact that has moved', MOVED, false],
-  ['whose jar is there', '', true],
-])('takes a pom.xml %s for the POM that it is', async (_case, element, hasJar) => {
+  ['of a parent', 'pom.xml', '<packaging>pom</packaging>', false],
+  ['in capitals', 'POM.XML', '<packaging>pom</packaging>', false],
+  ['of an artifact that has moved', 'pom.xml', MOVED, false],
+  ['whose jar is there', 'pom.xml', '', true],
+])('takes a pom.xml %s for the POM that it is', async (_case, name, element, hasJar) => {
   const server = await startServer()
   const jarPath = `${RELEASES}/3.0/app-3.0.jar`
   if (hasJar) server.files.set(jarPath, Buffer.from('jar'))
-  const file = join(temporaryDirectory(), 'pom.xml')
+  const file = join(temporaryDirectory(), name)
   writeFileSync(file, pomOf('org.acme', 'app', '3.0').replace('</project>', `${element}</project>`))
   expect(await aether(['deploy', file, '--server', server.url])).toMatchObject({ exitCode: 0 })
   const names = [...server.files.keys()].filter((path) => !/\.sha\d+$/.test(path))
