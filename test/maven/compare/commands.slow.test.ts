@@ -84,6 +84,7 @@ describe('aether diff', () => {
         changed  com/acme/money/Money.java
 
       Not checked
+        What the changed dependencies would break.
         Some findings of 1.4: the POM of org.lib:text:2.0 is not here (one of 2 gaps).
         Some findings of 2.0: the POM of org.lib:text:2.1 is not here (one of 2 gaps).
         Unknown libraries of partly analysed versions. To list them: aether advisories gaps
