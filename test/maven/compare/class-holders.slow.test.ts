@@ -74,3 +74,15 @@ test("the company's classes exclude shaded libraries, and what the user may not 
   const { token } = await node.json('token', 'create', 'a', '--role', 'read', '--group', 'org')
   expect(await call('own-classes', { classNames }, token)).toEqual({ classNames: [] })
 })
+
+test("a shaded library is not the company's for sharing a root such as io.github", async () => {
+  const shaded = 'io.github.acme:tool:1'
+  const classNames = ['io.github.acme.Tool', 'io.github.resilience4j.Retry']
+  await deployReleases(node.urlOf(), node.token, {
+    [shaded]: { '.jar': await archiveOf('.class', classNames), '.pom': pomOf(shaded) },
+  })
+  await expect
+    .poll(async () => (await call('find-class', { className: classNames[1] })).libraries)
+    .toHaveLength(1)
+  expect(await call('own-classes', { classNames })).toEqual({ classNames: [classNames[0]] })
+})

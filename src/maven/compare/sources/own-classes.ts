@@ -5,6 +5,7 @@
 import { memoize } from '../../../base/memoize.ts'
 import { topLevelClassOf } from '../../../base/stack-frames.ts'
 import { simpleNameOf } from '../../../base/text.ts'
+import { organisationOf } from '../../advisories/contents/names.ts'
 import { idsOf } from '../../model/artifact-ids.ts'
 import { matchClasses } from '../../search/ranking.ts'
 import { orThrow } from '../../store/read-failure.ts'
@@ -45,7 +46,8 @@ export async function selectOwnClasses(
   const isOwn = async (className: string) => {
     if (groupIds.some((groupId) => className.startsWith(`${groupId}.`))) return true
     for (const artifactDirectory of await findHostedHolders(files, className)) {
-      if (domainOf(idsOf(artifactDirectory).groupId) === domainOf(className)) return true
+      const { groupId } = idsOf(artifactDirectory)
+      if (organisationOf(groupId) === organisationOf(className)) return true
       await pause()
       const sources = await sourcesOf(artifactDirectory)
       if (sources && (await hasSourceOf(sources, className, async () => undefined))) return true
@@ -59,10 +61,6 @@ export async function selectOwnClasses(
     if (await isOwn(className)) own.push(...members)
   }
   return own
-}
-
-function domainOf(name: string): string {
-  return name.split('.', 2).join('.')
 }
 
 async function findHostedHolders({ parts, scope }: VisibleFiles, className: string) {
