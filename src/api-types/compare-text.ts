@@ -99,7 +99,7 @@ function describeDependents(dependents: CheckedDependents | undefined): string[]
   if (dependents === undefined) return []
   const { releases, isComplete } = dependents
   const checked = releases.filter(({ status }) => status !== 'not-checked')
-  if (checked.length === 0) return isComplete ? ['There are no dependents to check.'] : []
+  if (checked.length === 0) return isComplete ? ['No dependents were checked.'] : []
   const affected = checked.filter(({ status }) => status === 'affected')
   return [`${affected.length} of ${showCount(checked.length, 'checked dependent')} would break.`]
 }

@@ -86,6 +86,12 @@ test('the verdict is good only if nothing is in doubt', async () => {
   expect(await toneOf(old, { releases: [], isComplete: false })).toBe('warning')
 })
 
+test('the verdict does not deny dependents that may be hidden from the user', async () => {
+  const dependents = { releases: [], isComplete: true }
+  const { details } = verdictOf({ api: await compare([], []), dependents })
+  expect(details).toEqual(['No dependents were checked.'])
+})
+
 test('a huge class is compared in steps, and its changes are counted beyond the list', async () => {
   const ids = Array.from({ length: 10_000 }, (_, index) => `m${index}:()V`)
   let pauses = 0
