@@ -75,6 +75,7 @@ test('a finding leads to the applications that its fix would break', async () =>
   await rows(page, 'Dependents', 'catalog', 'not affected').waitFor()
   await rows(page, 'Third-party callers', 'framework', 'portal', 'toDouble()').waitFor()
   await rows(page, 'Third-party jars that were not checked', 'lost', 'portal').waitFor()
+  await see(page, 'The changes below are from 1.4.')
   await rows(page, 'Breaking changes', 'toDouble()', 'format()', 'times(int)').waitFor()
   await checkPage(page, 'compare-upgrade')
   await follow(page, 'portal 1')

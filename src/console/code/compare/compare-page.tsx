@@ -112,7 +112,7 @@ function Result({ comparison, old, now }: ResultProps) {
       </div>
       {dependents && <DependentsCards dependents={dependents} />}
       {comparison.isFromUsed && old.version !== now.version && (
-        <p class="faint">The changes below are from {old.version}, the lowest version in use.</p>
+        <p class="faint">The changes below are from {old.version}.</p>
       )}
       {managed && <DependenciesCard title="Managed versions" changes={managed} />}
       {api && <BreakingCards api={api} version={sources && old} />}
