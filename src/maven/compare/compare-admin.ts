@@ -116,7 +116,7 @@ async function compareRelease(parts: CompareParts, call: AdminCall, pause: Pause
   for (const jar of release) {
     const { request } = jar
     const files = new VisibleFiles(parts, call.principal, request.repository)
-    if (jar.allowFirst && (await isFirstRelease(files, jar))) {
+    if (jar.allowFirst && (await isFirstRelease(files.everywhere(), jar))) {
       first.push(request.artifact)
       continue
     }

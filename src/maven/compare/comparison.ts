@@ -120,7 +120,9 @@ async function comparerToNewVersion(context: Context) {
   const { to, pause, ignored } = context
   const { classes } = await to.classes()
   return async (before: Classes): Promise<ComparedClasses> => {
-    if (before.size === 0) fail('invalid', 'Its version of the library contains no classes.')
+    if (before.size === 0 && to.origin === 'proxied') {
+      fail('invalid', 'Its version of the library contains no classes.')
+    }
     const { after } = await withMovedClasses(context, before, classes)
     const api = await compareApis(before, after, pause, (it) => ignored.matchesClass(it.className))
     return { before, after, api }

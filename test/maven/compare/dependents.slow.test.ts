@@ -299,6 +299,8 @@ describe('--fail-on', () => {
     }
     const withoutPom = node.write('lib-1.0.1.jar', await jarOf([], [old.Lib]))
     expect((await breakingGate('com.acme.h:lib', withoutPom)).from).toBe('1.0')
+    const elsewhere = await breakingGate(first, '--allow-first', '--repository', 'snapshots')
+    expect(elsewhere.isFirst).toBeUndefined()
   })
 
   test('accepts a class that moved to a dependency, if every user gets that', async () => {
@@ -333,6 +335,10 @@ describe('--fail-on', () => {
       'client-2-javadoc.jar',
     ]
     expect((await gate([jars[0]])).statuses).toMatchObject({ client: 'affected', app: 'affected' })
+    expect(await gate([jars[2], '--from-used'])).toMatchObject({
+      exitCode: 0,
+      statuses: { app: 'unaffected' },
+    })
     expect(await gate([...jars, '--allow-first'])).toMatchObject({
       exitCode: 0,
       first: ['com.acme.j:spi'],
