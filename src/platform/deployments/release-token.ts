@@ -100,7 +100,8 @@ export function taskDigestOf({ beforeRollout }: Pick<Blueprint, 'beforeRollout'>
 
 /**
  * Records what an administrator has approved: the task, and the revision that was just written if
- * `author` is one.
+ * `author` is one. A `release` token ends the approval of the earlier revisions, since it can make
+ * them the latest again while its own code still runs.
  */
 export function withApprovals(
   record: BlueprintRecord,
@@ -110,8 +111,10 @@ export function withApprovals(
   const { desired, good, canary } = record
   const { revision } = canary?.version ?? desired
   const mark = (version: Deployment): Deployment => {
-    const isApproved = author.releases === undefined && version.revision === revision
-    const isByReleaseToken = isApproved ? undefined : version.isByReleaseToken
+    const isLatest = version.revision === revision
+    let { isByReleaseToken } = version
+    if (isLatest && author.releases === undefined) isByReleaseToken = undefined
+    if (!isLatest && author.releases !== undefined) isByReleaseToken = true
     return { ...version, approvedTask, isByReleaseToken }
   }
   return {

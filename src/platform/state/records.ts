@@ -94,7 +94,10 @@ export type Deployment = Omit<Blueprint, 'slices'> & {
   readonly taskId?: string | undefined
   /** SHA-256 of the blueprint's text. Absent if it was applied by 0.8.0 or older. */
   readonly textDigest?: string | undefined
-  /** Set if only a `release` token has applied this revision. Never set by 0.8.0 or older. */
+  /**
+   * Set if only a `release` token has applied this revision, or one has applied a later revision.
+   * Never set by 0.8.0 or older.
+   */
   readonly isByReleaseToken?: true | undefined
   /**
    * Digest of the `[before_rollout]` that an administrator last applied. All versions of a record

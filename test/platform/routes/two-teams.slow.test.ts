@@ -99,6 +99,19 @@ test('the error names the other route, until an administrator applies the same f
   expect((await billing.register(ORDER)).error).toBeUndefined()
 })
 
+// The token's processes may still run, and can register in the name of any instance.
+test.each([
+  ['cancels its canary', 50, (billing) => billing.rollBack(CI)],
+  ['lets its rollout fail', undefined, (billing) => billing.finishRollout('failed')],
+])("a token that %s gains no administrator's approval", async (_, percent, withdraw) => {
+  const billing = await billingBeside('/api/*')
+  await billing.register(ORDER)
+  await billing.apply(CI, [], percent)
+  await withdraw(billing)
+  expect((await billing.register(ORDER, { path: '/invoices' })).error).toBeUndefined()
+  expect((await billing.register({ path: '/api/users' })).error?.kind).toBe('conflict')
+})
+
 test.each([
   ['/*', CI],
   ['/api/*', ADMIN],

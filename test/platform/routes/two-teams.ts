@@ -67,9 +67,9 @@ export async function twoTeams() {
         const [{ build }] = (canary?.version ?? desired).slices
         return registry.register({ blueprint: name, slice: 'web', build }, { routes })
       },
-      async finishRollout() {
-        const done = { progress: { kind: 'done' } }
-        const changed = await store.change(name, (it) => ok(nextRecord(it, done, []) ?? it))
+      async finishRollout(kind = 'done') {
+        const end = { progress: { kind } }
+        const changed = await store.change(name, (it) => ok(nextRecord(it, end, []) ?? it))
         expect(changed.error).toBeUndefined()
         await registry.tidy()
         await state.read()
