@@ -156,7 +156,8 @@ test('the cluster tolerates reordered ballots and decisions for future slots', (
       play.run(0.3)
       cut(play, [n2, n3], [n1], false)
       // Forge a fetch from n1 for later slots, so that it receives valid decisions too early.
-      const slot = appliedBy(play, [n1]) + 3
+      // n2 believes that n1 has the earlier slots, so a real quorum must have them.
+      const slot = Math.min(appliedBy(play, [n1]) + 3, appliedBy(play, [n2, n3]) + 1)
       const message: Message = { kind: 'fetch', slot }
       play.cluster.machine(n2).input({ kind: 'message', from: n1, message })
       play.run(0.1)
