@@ -4,7 +4,7 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { callRepository } from '../../../client/api.ts'
 import type { Failure } from '../../../client/failure.ts'
 import { Server } from '../../../client/server.ts'
-import { FETCHES_MAX, RecordedFiles } from '../../../mirror/recorded-files.ts'
+import { FETCHES_MAX } from '../../../mirror/recorded-files.ts'
 import { TaskProgress } from '../../output/task-progress.ts'
 import { warn } from '../../output/warn.ts'
 import type { Session } from '../../session/session.ts'
@@ -23,11 +23,12 @@ export async function addSources(
   choice: boolean | undefined,
   session: Session,
 ): Promise<Result<AddedSources | undefined, Failure>> {
+  const { server } = session
   if (choice !== undefined) {
-    const stored = await callRepository(session.server, setSiteSources, { site, sources: choice })
+    const stored = await callRepository(server, setSiteSources, { site, sources: choice })
     if (!stored.ok) return err(explainOldServer(stored.error, 'exporting sources'))
   }
-  const listed = await callRepository(session.server, listSiteSources, { site })
+  const listed = await callRepository(server, listSiteSources, { site })
   // A server before 0.9.0 has no such method.
   if (!listed.ok) return listed.error.statusCode === 404 && !choice ? ok(undefined) : listed
   const { sources, unrecorded } = listed.value
@@ -36,16 +37,19 @@ export async function addSources(
   let added = 0
   const recorded = await withRecording(site, session, async (token) => {
     using progress = new TaskProgress(session)
-    const server = new Server(session.server.url, token, (line) => warn(session, line))
-    const requests = new RecordedFiles(server, (done) => {
-      added = done
+    const recorder = new Server(server.url, token, (line) => warn(session, line))
+    let failure: Failure | undefined
+    await concurrently(unrecorded.entries(), FETCHES_MAX, async ([done, { repository, path }]) => {
+      if (failure !== undefined) return
       progress.show({ message: 'Fetching sources', done, total: unrecorded.length })
+      const url = server.urlOf(repository, path)
+      // A recorded request stays recorded if its upstream fails, and would then fail the export.
+      let found = await server.stat(url)
+      if (found.ok && found.value) found = await recorder.stat(url)
+      if (found.ok && found.value) added++
+      if (!found.ok && found.error.statusCode !== 403) failure ??= found.error
     })
-    return await requests.run(() =>
-      concurrently(unrecorded, FETCHES_MAX, async ({ repository, path }) => {
-        await requests.in(repository).fetch(path)
-      }),
-    )
+    return failure === undefined ? ok(undefined) : err(failure)
   })
   if (!recorded.ok) {
     warn(session, `Some sources are left for the next export: ${recorded.error.message}`)
