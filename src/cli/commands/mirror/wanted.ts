@@ -7,7 +7,8 @@ import { warn } from '../../output/warn.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 
 const HEADER = [
-  '# Artifacts that builds could not download. Own, private and blocked ones are never listed.',
+  '# Artifacts that builds could not download, without blocked versions, and without groupIds',
+  '# that are deployed here or listed in private_groups. Other internal names may appear.',
   '# Delete the lines that must not leave this network. Then, outside:',
   '#   aether mirror fetch --closure <site> <this file>',
 ]

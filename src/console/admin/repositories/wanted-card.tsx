@@ -25,7 +25,7 @@ export function WantedCard() {
             )}
             {wanted.length === 0 ? (
               <Empty title="The list is empty">
-                Own, private and blocked artifacts are never listed.
+                It omits blocked versions, and groupIds that are deployed here or private.
               </Empty>
             ) : (
               <CodeBlock label="Wanted artifacts" text={wanted.join('\n')} />

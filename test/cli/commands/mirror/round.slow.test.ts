@@ -52,6 +52,7 @@ test('one round brings what a build wanted, and empties the list', async () => {
   }
   for (const path of [native, 'org/a/typo/1/typo-1.pom']) await inside.get(path)
   const { stdout: list } = await inside.run(['mirror', 'wanted'])
+  expect(list).toContain('Other internal names may appear.')
   expect(list.match(/^[^#\n].*/gm)).toEqual([
     'org.a:lib:1',
     'org.a:old:jar:linux:1',
