@@ -37,7 +37,11 @@ export async function recordClosure(
     )
     const repository = requests.in(session.repository ?? 'public')
     const fetched = await requests.run(() => fetchClosure(entries, contents.value, repository))
-    if (!fetched.ok) return fetched
+    if (!fetched.ok) {
+      // The response to a HEAD request has no body, which would name the cause.
+      const next = 'To see why an upstream fails: aether repo status'
+      return fetched.error.statusCode === 503 ? err({ ...fetched.error, next }) : fetched
+    }
     const skipped = fetched.value
     const { files, sizeBytes } = requests
     const lines = skipped.map(({ name, reason }) => `  ${name}: ${reason}`)

@@ -1,11 +1,31 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { temporaryDirectory } from '../../fixture.ts'
 import { Publisher, Side } from './sides.ts'
 
-test('an upstream that fails to send sources does not hold up the bundle', async () => {
+async function start() {
   const [central, outside] = await Promise.all([Publisher.start(), Side.start()])
   onTestFinished(() => Promise.all([outside.stop(), central.upstream.close()]))
   await outside.json('repo', 'add', 'central', '--url', central.upstream.url)
+  return { central, outside }
+}
+
+test('a file with a wrong checksum fails the closure, which leads to the cause', async () => {
+  const { central, outside } = await start()
+  const { jar } = central.artifact('org.a:lib:1')
+  central.upstream.answer(`${jar}.sha1`, { body: '0'.repeat(40) })
+  const list = join(temporaryDirectory(), 'wanted.txt')
+  writeFileSync(list, 'org.a:lib:1')
+  expect(await outside.run(['mirror', 'fetch', '--closure', 'a', list])).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('aether repo status'),
+  })
+  expect((await outside.run(['repo', 'status'])).stdout).toContain(jar)
+})
+
+test('an upstream that fails to send sources does not hold up the bundle', async () => {
+  const { central, outside } = await start()
   const { jar } = central.artifact('org.a:lib:1')
   const sourcesJar = jar.replace('.jar', '-sources.jar')
   await outside.record('a', jar)
