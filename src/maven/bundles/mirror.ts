@@ -154,6 +154,12 @@ export class Mirror {
     return this.answers.noteListed(site, layout.directory, listed.value.versions)
   }
 
+  /** Records a 404, unless it only says that the repository does not exist. */
+  async noteAbsent(site: string, repository: string, path: string): Promise<Result<void, Refusal>> {
+    const exists = this.#parts.repositories.find(repository).ok
+    return exists ? this.answers.noteAbsent(site, path) : ok(undefined)
+  }
+
   /** Returns a file's SHA-1 at a proxy's upstream. See `upstreamChecksum`. */
   checksum(repository: string, path: string): Promise<Result<string | undefined, Refusal>> {
     return upstreamChecksum(this.#parts, repository, path)

@@ -45,7 +45,7 @@ export function recordDownloads(mirror: Mirror): Middleware {
     const status = errorResponse?.[0].status ?? exchange.response.statusCode
     if (NO_FILE_STATUSES.has(status)) await mirror.sites.drop(site, recording, name)
     if (status === 404 && layout.kind === 'artifact') {
-      const notedAbsent = await mirror.answers.noteAbsent(site, layout.path)
+      const notedAbsent = await mirror.noteAbsent(site, repository, layout.path)
       if (!notedAbsent.ok) return refuse(exchange, notedAbsent.error)
     }
     if (errorResponse !== undefined) exchange.refuse(...errorResponse)

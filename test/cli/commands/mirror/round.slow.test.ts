@@ -26,10 +26,10 @@ const needs = (...all: string[]) =>
 const manages = (coordinates: string) =>
   `<packaging>pom</packaging><dependencyManagement>${needs(coordinates)}</dependencyManagement>`
 
-function fetchClosure(site: string, list: string | Buffer) {
+function fetchClosure(site: string, list: string | Buffer, ...flags: string[]) {
   const file = join(temporaryDirectory(), 'wanted.txt')
   writeFileSync(file, list)
-  return outside.json('mirror', 'fetch', '--closure', site, file)
+  return outside.json('mirror', 'fetch', '--closure', site, file, ...flags)
 }
 
 test('one round brings what a build wanted, and empties the list', async () => {
@@ -71,6 +71,14 @@ test('one round brings what a build wanted, and empties the list', async () => {
   // The parent of a third-party library is no BOM.
   const jars = await Promise.all(deep.map(({ jar }) => inside.get(jar)))
   expect(jars).toEqual(['org.a:deep:1', 'org.a:deep:2', 403])
+})
+
+test('a misspelt repository does not declare a library nonexistent', async () => {
+  const [recorded, lib] = ['recorded', 'lib'].map((name) => central.artifact(`org.m:${name}:1`))
+  await outside.record('m', recorded.pom, recorded.jar)
+  await fetchClosure('m', 'org.m:lib:1', '--repository', 'pubilc')
+  await inside.import(await outside.export('m'))
+  expect(await inside.get(lib.pom)).toBe(403)
 })
 
 test('later bundles have sources too, until the site turns them off', async () => {
