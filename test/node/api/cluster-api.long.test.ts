@@ -9,6 +9,8 @@ import { type AetherNode, openNode } from '../../../src/node/node.ts'
 import { type Answer, Client, head, Wire } from '../../maven/protocol/client.ts'
 import { freePort } from '../../support/fixture/port.ts'
 
+const COPY_MS_MAX = 120_000
+
 let directory: string
 const nodes = new Map<string, AetherNode>()
 let addresses: Record<string, string>
@@ -169,15 +171,16 @@ test('nodes that wait are added and vote; a voter is removed only when enough ar
     const { members, waiting } = statusOf(added)
     expect(members.map((member) => member.id)).toContain(id)
     expect(waiting).toEqual([])
+    // The second node votes only once every partition has been copied to it.
     await expect
       .poll(async () => (await status()).members.find((member) => member.id === id), {
-        timeout: 20_000,
+        timeout: COPY_MS_MAX,
       })
       .toMatchObject({ role: 'voter', isConnected: true })
   }
 
   await expect
-    .poll(async () => (await status()).partitions?.underReplicated, { timeout: 120_000 })
+    .poll(async () => (await status()).partitions?.underReplicated, { timeout: COPY_MS_MAX })
     .toBe(0)
 
   await nodes.get('n3')?.close()
