@@ -27,7 +27,13 @@ import { BlueprintStore } from './blueprint-store.driver.ts'
 import { withoutCanary, withVersion } from './canary.ts'
 import { type Author, unknownSecrets } from './checks.ts'
 import type { PastVersion, PlatformHistory } from './history.driver.ts'
-import { defaultRollbackTarget, expiredVersions, missingHistoryEntry } from './history-rules.ts'
+import {
+  defaultRollbackTarget,
+  entryWithAlias,
+  expiredVersions,
+  hasRevision,
+  missingHistoryEntry,
+} from './history-rules.ts'
 import { javaContextOf, withAvailableJava } from './java-versions.ts'
 import { KeptJars } from './kept-jars.driver.ts'
 import { type DeploymentPlan, planDeployment } from './plan.driver.ts'
@@ -175,7 +181,7 @@ export class Deployments {
     const past =
       revision === undefined
         ? defaultRollbackTarget(versionHistory.value, current, tasks)
-        : versionHistory.value.find((version) => version.revision === revision)
+        : versionHistory.value.find((version) => hasRevision(version, revision))
     if (past === undefined) {
       const available = versionHistory.value.map((version) => version.revision).join(', ')
       const detail =
@@ -206,7 +212,7 @@ export class Deployments {
     await statusReports.ask()
     const { records } = state
     const javaContext = javaContextOf(past.name, records, statusReports.hosts())
-    const { text, unprovenRevision: _, ...deployment } = past
+    const { text, unprovenRevision, aliases, ...deployment } = past
     const notes = new Set(directoryNotes(past, records))
     const slices: DeployedSlice[] = []
     const release = () => this.#keptJars.release(slices)
@@ -354,14 +360,16 @@ export class Deployments {
     )
     if (!written.ok) return written
     const after = written.value.after as BlueprintRecord
-    const entry = missingHistoryEntry(past.value, after, submission.text)
-    if (entry !== undefined) {
-      const isSaved = await history.keep(entry)
-      if (!isSaved) report('warn', HISTORY_WRITE_FAILED, { blueprint: name })
-      const expired = expiredVersions([...past.value, entry], after, state.records.tasks)
+    const version = after.canary?.version ?? after.desired
+    const added = missingHistoryEntry(past.value, after, submission.text)
+    const entry = added ?? entryWithAlias(past.value, version)
+    if (entry !== undefined && !(await history.keep(entry))) {
+      report('warn', HISTORY_WRITE_FAILED, { blueprint: name })
+    }
+    if (added !== undefined) {
+      const expired = expiredVersions([...past.value, added], after, state.records.tasks)
       this.#inBackground(this.#removeVersions(expired))
     }
-    const version = after.canary?.version ?? after.desired
     return ok({ version, isAdded: isAddedTo(after, submission) })
   }
 

@@ -1,5 +1,10 @@
 /** Decides which revision a rollback returns to, and which revisions the history keeps. */
-import { type BlueprintRecord, type Records, versionsIn } from '../state/records.ts'
+import {
+  type BlueprintRecord,
+  type Deployment,
+  type Records,
+  versionsIn,
+} from '../state/records.ts'
 import { awaitedTask } from '../tasks/rollout-gate.ts'
 import { isEquivalent } from './canary.ts'
 import type { PastVersion } from './history.driver.ts'
@@ -56,4 +61,21 @@ export function missingHistoryEntry(
   const lastHealthy = (canary === undefined ? good : desired)?.historyRevision ?? revision
   const unproven = history.findLast((it) => it.revision > lastHealthy)
   return { ...version, revision, text, unprovenRevision: unproven?.revision }
+}
+
+/**
+ * Returns the updated entry if an unchanged apply reports the revision of a restart. A restart has
+ * no entry of its own, but a pipeline must be able to roll back to what its apply has reported.
+ */
+export function entryWithAlias(
+  history: readonly PastVersion[],
+  { revision, historyRevision }: Deployment,
+): PastVersion | undefined {
+  const entry = history.find((it) => it.revision === historyRevision)
+  if (entry === undefined || hasRevision(entry, revision)) return undefined
+  return { ...entry, aliases: [...(entry.aliases ?? []), revision].slice(-VERSIONS_KEPT) }
+}
+
+export function hasRevision(entry: PastVersion, revision: number): boolean {
+  return entry.revision === revision || entry.aliases?.includes(revision) === true
 }
