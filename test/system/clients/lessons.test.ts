@@ -172,6 +172,7 @@ describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
     const output = await newcomer().bash(script, {}, 'a password of ann\n')
     expect(output).toContain('quorum: 3 of 3 voters')
     expect(output).toMatch(/^hello$/m)
-    expect(output).toContain('n1 is down')
+    expect(output).toContain('quorum: 2 of 3 voters')
+    expect(output).toMatch(/n1 is (?:leaving|down)/)
   })
 })
