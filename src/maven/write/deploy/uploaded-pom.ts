@@ -1,4 +1,3 @@
-import { text } from '../../../base/bytes.ts'
 import { POM_BYTES_MAX } from '../../../base/pom-limit.ts'
 import type { BlobStore } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
@@ -22,7 +21,7 @@ export async function readUploadedPom(
   return ok(pom.ok ? pom.value : undefined)
 }
 
-const ZIP_START = 'PK\x03\x04'
+const ZIP_START = [0x50, 0x4b, 0x03, 0x04]
 
 /** Rejects a jar that was sent in place of a POM, which would make its release unusable forever. */
 export async function rejectArchiveAsPom(
@@ -31,6 +30,6 @@ export async function rejectArchiveAsPom(
 ): Promise<Result<undefined, Refusal>> {
   const start = await readContent(blobs, source, { start: 0, end: ZIP_START.length })
   if (!start.ok) return start
-  if (text(start.value) !== ZIP_START) return ok(undefined)
+  if (ZIP_START.some((byte, at) => start.value[at] !== byte)) return ok(undefined)
   return err(refusal('invalid', 'This file is an archive, not a POM. Upload pom.xml to this path.'))
 }

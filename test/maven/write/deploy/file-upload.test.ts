@@ -20,6 +20,15 @@ test.each([100, 3_000_000])('rejects a jar of %i bytes in place of a POM', async
   expect(await repository.put(path, '<project>malformed'.padEnd(sizeBytes))).toBe('created')
 })
 
+test.each([[[]], [[0x50, 0x4b]], [[0xff, 0xfe, 0x3c, 0x00, 0xe4]]])(
+  'stores a malformed POM with the bytes %j',
+  async (bytes) => {
+    repository = await openRepository('release')
+    const body = ReadableStream.from([Uint8Array.from(bytes)])
+    expect(await repository.put('com/acme/app/1.0/app-1.0.pom', body)).toBe('created')
+  },
+)
+
 test('reads no more of a body without length than the release that exists has', async () => {
   repository = await openRepository('release')
   await repository.put(JAR, 'x'.repeat(1_000))
