@@ -1,6 +1,6 @@
 import { type Mutant, mutant } from './mutant.ts'
 
-/** Ways in which `stage run` bypasses its stage. Real builds that are tagged `ci` have to notice. */
+/** Ways in which `stage run` bypasses its stage. Real builds have to notice. */
 export const STAGE_MUTANTS: readonly Mutant[] = [
   mutant(
     'stage run: bypass the stage with marked uploads',
@@ -16,7 +16,7 @@ export const STAGE_MUTANTS: readonly Mutant[] = [
   ),
 ]
 
-/** Errors in the printed settings of the build cache, which real builds in CI have to notice. */
+/** Errors in the printed settings of the build cache, which real builds have to notice. */
 export const BUILD_CACHE_MUTANTS: readonly Mutant[] = [
   mutant(
     'build cache: skip the deploy of a restored module',

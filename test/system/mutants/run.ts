@@ -137,6 +137,16 @@ const REVISION_TESTS = [
 ]
 const TASK_TESTS = ['platform/model-based/tasks']
 
+/** Tests with real clients are selected by title, since a whole file would exceed `TIMEOUT_MS`. */
+const STAGE_TESTS = {
+  name: 'clients/staged-release',
+  titles: ['Maven releases nothing', 'release:perform is held'],
+}
+const BUILD_CACHE_TESTS = {
+  name: 'clients/build-cache',
+  titles: ['deploy a module that it has restored'],
+}
+
 const { values: flags, positionals } = parseArgs({
   options: { shard: { type: 'string', default: '1/1' }, changed: { type: 'boolean' } },
   allowPositionals: true,
@@ -271,8 +281,8 @@ function checksOf(mutant: Mutant): Check[] {
   if (REPOSITORY_MUTANTS.includes(mutant)) {
     return [{ name: REPOSITORY, files: [REPOSITORY], run: tryModel }]
   }
-  if (STAGE_MUTANTS.includes(mutant)) return [clientCheck('clients/staged-release')]
-  if (BUILD_CACHE_MUTANTS.includes(mutant)) return [clientCheck('clients/build-cache')]
+  if (STAGE_MUTANTS.includes(mutant)) return [clientCheck(STAGE_TESTS)]
+  if (BUILD_CACHE_MUTANTS.includes(mutant)) return [clientCheck(BUILD_CACHE_TESTS)]
   if (REVISION_MUTANTS.includes(mutant)) return [scenarios(REVISION_TESTS, { isThorough: false })]
   if (TASK_MUTANTS.includes(mutant)) return [scenarios(TASK_TESTS, { isThorough: false })]
   const other = OTHERS.find(({ mutants }) => mutants.includes(mutant))
@@ -321,11 +331,12 @@ async function tryModel(directory: string): Promise<Verdict> {
   return tryProperties(directory, [REPOSITORY])
 }
 
-/** Returns a check that runs the tests of one file with real clients, as CI does. */
-function clientCheck(name: string) {
+/** Returns a check that runs some tests of one file with real clients. */
+function clientCheck({ name, titles }: { name: string; titles: readonly string[] }) {
+  const selection = ['--project=clients', `--testNamePattern=${titles.join('|')}`]
   const run = async (directory: string) => {
     await build(directory)
-    return tryScenarios([name], directory, { selection: ['--project=clients', '--tags-filter=ci'] })
+    return tryScenarios([name], directory, { selection })
   }
   return { name, files: findTestFiles([name]), run }
 }
