@@ -200,6 +200,14 @@ export const FEATURES = {
   'internal-routes': 9,
   /** Slices with `metrics`, which older nodes would not offer to Prometheus. */
   'instance-metrics': 9,
+  /** Proxies with `prefetch`, which older nodes would ignore. */
+  'pom-prefetch': 11,
+  /** Control keys below `platform/approval/`, which older nodes would not keep up to date. */
+  approvals: 11,
+  /** Certificates from an ACME authority: control keys below `acme/`. */
+  acme: 11,
+  /** The partition key `held-back` of the space `mirror`. Ungated: older nodes never read it. */
+  'held-back-names': 11,
 } as const
 
 export type Feature = keyof typeof FEATURES
