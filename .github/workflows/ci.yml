@@ -23,13 +23,14 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      # A night takes hundreds of minutes, so it skips a commit that an earlier night has tested.
+      # A night takes hundreds of minutes, so it skips a commit that an earlier night has passed.
       - id: night
         if: github.event_name == 'schedule'
-        uses: actions/cache@v5
+        uses: actions/cache/restore@v5
         with:
           path: LICENSE
-          key: night-${{ github.sha }}
+          key: night-passed-${{ github.sha }}
+          lookup-only: true
       - id: list
         if: github.event_name == 'schedule' || github.ref_type == 'tag'
         shell: bash
@@ -56,7 +57,14 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          # Old releases are built from their commits.
+          fetch-depth: 0
       - uses: ./.github/actions/prepare
+      - name: Cache the old releases
+        uses: actions/cache@v5
+        with:
+          path: /tmp/aether-test-releases
+          key: releases-${{ matrix.part }}-${{ hashFiles('test/support/fixture/release*.ts') }}
       # Maven Central limits the request rate of hosted runners.
       - name: Cache Maven's plugins
         uses: actions/cache@v5
@@ -76,6 +84,21 @@ jobs:
         env:
           PART: ${{ matrix.part }}
         run: npm ci && npm run test:all -- "$PART"
+
+  # It runs only if every part has passed, so the next night repeats a failed or cancelled one.
+  record-night:
+    needs: test
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/cache/save@v5
+        with:
+          path: LICENSE
+          key: night-passed-${{ github.sha }}
 
   # These two jobs block nothing. Remove `continue-on-error` from each once it has passed.
   macos:
