@@ -9,7 +9,7 @@ import { aether } from '../../../cli/fixture.ts'
 import { ClusterFixture, sendRequest } from '../../../support/fixture/cluster.ts'
 import { CpuQuota, missingCpuQuota } from '../../../support/fixture/cpu-quota.ts'
 import { freePort } from '../../../support/fixture/port.ts'
-import { unpackReleasedProgram } from '../../../support/fixture/released.ts'
+import { PREVIOUS_RELEASE, unpackReleasedProgram } from '../../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { SteadyBuilds } from '../steady-builds.ts'
 
@@ -65,8 +65,9 @@ describe.skipIf(missing !== undefined)('under a CPU quota', () => {
     }
   })
 
-  test('an upgrade from 0.6.0 at the minimum fails no request', LONG, async () => {
-    const released = join(unpackReleasedProgram('0.6.0', temporaryDirectory()), 'bin/aether.mjs')
+  test(`an upgrade from ${PREVIOUS_RELEASE} at the minimum fails no request`, LONG, async () => {
+    const root = unpackReleasedProgram(PREVIOUS_RELEASE, temporaryDirectory())
+    const released = join(root, 'bin/aether.mjs')
     const { cluster, nodes, limitTo, install, run } = await startCluster(released)
     const balancer = await startBalancer(nodes)
     const builds = new SteadyBuilds([balancer], cluster.credentials)
