@@ -1,10 +1,10 @@
-/** What 0.7.0 stored and 0.8.0 added to it, as the READMEs in `fixture/released-*` list it. */
+/** What 0.7.0 stored and later releases added, as the READMEs in `fixture/released-*` list it. */
 import { expect, test } from 'vitest'
 import { findRelease, releasedFile, releasedToken } from '../support/fixture/released.ts'
 import { Actor, pomPath } from './access/fixture.ts'
 import { digestOf, openReleasedData, restoreReleasedBackup } from './released-samples.ts'
 
-const VERSIONS = ['0.7.0', '0.8.0']
+const VERSIONS = ['0.7.0', '0.8.0', '0.9.0']
 
 test.each(VERSIONS)('the data directory of %s opens whole with its settings', async (version) => {
   const { admin, router } = await openReleasedData(version)
@@ -20,6 +20,14 @@ test.each(VERSIONS)('the backup of %s restores whole', async (version) => {
   await expectWhole(await restoreReleasedBackup(version), version)
 })
 
+test('the wanted list of 0.9.0 is kept, also by the upgraded repository', async () => {
+  const { admin } = await openReleasedData('0.9.0')
+  const wanted = async () => JSON.stringify(await admin.json('mirror wanted'))
+  await expect.poll(wanted).toContain('org.other:lib:2.1')
+  await admin.ok('infra upgrade artifact-repo')
+  expect(await wanted()).toContain('org.other:lib:2.1')
+})
+
 async function expectWhole(admin: Actor, version: string) {
   await expect.poll(() => admin.status(`public/${pomPath('com.partner:sdk:1.0')}`)).toBe(200)
   const { file, sha256 } = findRelease(version)
@@ -32,6 +40,9 @@ async function expectWhole(admin: Actor, version: string) {
   expect(plan).toEqual({ changes: [] })
   expect((await admin.json('verify')).isIntact).toBe(true)
   if (version !== '0.7.0') await expectRawFileAndViewer(admin, version)
+  if (version === '0.9.0') {
+    await new Actor(admin.url, releasedToken(version, 'release')).ok('blueprint history shop')
+  }
 }
 
 async function expectRawFileAndViewer(admin: Actor, version: string) {

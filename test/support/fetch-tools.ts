@@ -1,14 +1,22 @@
 /**
- * Fills the caches of Maven and npm with what the journeys need, so that no download counts against
- * a test's time limit. With `--all` it also fetches every supported Maven.
+ * Downloads and builds what the heavy tests need, so that it counts against no test's time limit.
+ *
+ *   npm run test:fetch                  for the gate: Maven's and npm's caches, the previous release
+ *   npm run test:fetch -- --all         also every supported Maven, and every release
+ *   npm run test:fetch -- --releases    only every release
+ *   npm run test:fetch -- <version>...  only these releases
  */
-import { cpSync } from 'node:fs'
+import { cpSync, existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { MAVEN_VERSIONS, Maven, PLUGIN_CACHE, type Run, run } from '../system/clients/maven.ts'
 import { fetchDeployPlugin } from '../system/hosts/builds.ts'
 import { afterEveryFile, runAll } from './fixture/cleanup.ts'
 import { installNode, NODE_20 } from './fixture/fresh-machine.ts'
+import { buildRelease } from './fixture/release-build.ts'
+import { findRelease, PREVIOUS_RELEASE, programCacheOf, RELEASES } from './fixture/released.ts'
 import { temporaryDirectory } from './fixture/server.ts'
+
+const ROOT = join(import.meta.dirname, '../..')
 
 function requireSuccess({ code, output }: Run): void {
   if (code !== 0) throw new Error(output)
@@ -16,7 +24,7 @@ function requireSuccess({ code, output }: Run): void {
 
 function copyOfExample(name: string): string {
   const copy = temporaryDirectory()
-  cpSync(join(import.meta.dirname, '../../examples', name), copy, { recursive: true })
+  cpSync(join(ROOT, 'examples', name), copy, { recursive: true })
   return copy
 }
 
@@ -34,7 +42,27 @@ async function fetchSpring(): Promise<void> {
   requireSuccess(await run('mvn', args, { cwd: copyOfExample('spring-orders') }))
 }
 
-const results = await Promise.allSettled([fetchMavens(), fetchSpring(), installNode(NODE_20)])
+async function buildReleases(versions: readonly string[]): Promise<void> {
+  const sources = { repository: ROOT, archives: process.env['RELEASE_ARCHIVES'] }
+  for (const release of versions.map(findRelease)) {
+    const target = programCacheOf(release)
+    if (existsSync(target)) continue
+    process.stderr.write(`building release ${release.version} into ${target}\n`)
+    await buildRelease(release, sources, target)
+  }
+}
+
+function startJobs(args: readonly string[]): Promise<unknown>[] {
+  const everyRelease = RELEASES.map(({ version }) => version)
+  const isAll = args.includes('--all')
+  if (args.length > 0 && !isAll) {
+    return [buildReleases(args.includes('--releases') ? everyRelease : args)]
+  }
+  const releases = buildReleases(isAll ? everyRelease : [PREVIOUS_RELEASE])
+  return [releases, fetchMavens(), fetchSpring(), installNode(NODE_20)]
+}
+
+const results = await Promise.allSettled(startJobs(process.argv.slice(2)))
 await runAll(afterEveryFile)
 for (const { reason } of results.filter(({ status }) => status === 'rejected')) {
   process.stderr.write(`${reason.message}\n`)

@@ -1,12 +1,10 @@
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { readConfig } from '../../../src/node/config/config.ts'
 import { type AetherNode, openNode } from '../../../src/node/node.ts'
 import { writeJar } from '../../cli/fixture.ts'
 import { head, Wire } from '../../maven/protocol/client.ts'
-import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { DocumentedApi } from './documented-api.ts'
 import { useRepository } from './repository-scenario.ts'
@@ -17,9 +15,9 @@ let node: AetherNode
 let token: string
 let api: DocumentedApi
 
-function open(slices?: string): Promise<AetherNode> {
+function open(): Promise<AetherNode> {
   const config = readConfig({ data: temporaryDirectory(), port: 0, host: '127.0.0.1' }, {}).value
-  return openNode({ config, logger: pino({ level: 'silent' }), ...(slices && { slices }) })
+  return openNode({ config, logger: pino({ level: 'silent' }) })
 }
 
 beforeAll(async () => {
@@ -101,22 +99,6 @@ describe('the OpenAPI document', () => {
   })
 
   test('describes the answers of the repository', () => useRepository(api, node.url, token))
-
-  test('describes those of the repository of release 0.2.0 on this node', async () => {
-    const upgraded = await open(
-      join(unpackReleasedProgram('0.2.0', temporaryDirectory()), 'lib/infra'),
-    )
-    try {
-      const { freshToken } = await upgraded.ready
-      const older = await DocumentedApi.open(upgraded.url, freshToken)
-      await useRepository(older, upgraded.url, freshToken)
-      const body = { repository: 'other', path: 'a.jar' }
-      const refusal = await older.send('POST /mirror/checksums', { body, status: 503 })
-      expect(refusal.detail).toContain('aether infra upgrade artifact-repo')
-    } finally {
-      await upgraded.close(true)
-    }
-  })
 })
 
 describe('a request that fits no route', () => {

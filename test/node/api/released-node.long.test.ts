@@ -1,11 +1,28 @@
 /** During a rolling upgrade this repository, and this command line, may meet a node of 0.2.0. */
 import { copyFileSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { pino } from 'pino'
 import { expect, onTestFinished, test } from 'vitest'
+import { readConfig } from '../../../src/node/config/config.ts'
+import { openNode } from '../../../src/node/node.ts'
 import { aether } from '../../cli/fixture.ts'
 import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
+import { DocumentedApi } from './documented-api.ts'
 import { useRepository } from './repository-scenario.ts'
+
+test('the OpenAPI document describes the answers of the repository of 0.2.0 on this node', async () => {
+  const slices = join(unpackReleasedProgram('0.2.0', temporaryDirectory()), 'lib/infra')
+  const config = readConfig({ data: temporaryDirectory(), port: 0, host: '127.0.0.1' }, {}).value
+  const node = await openNode({ config, logger: pino({ level: 'silent' }), slices })
+  onTestFinished(() => node.close(true))
+  const { freshToken } = await node.ready
+  const api = await DocumentedApi.open(node.url, freshToken)
+  await useRepository(api, node.url, freshToken)
+  const body = { repository: 'other', path: 'a.jar' }
+  const refusal = await api.send('POST /mirror/checksums', { body, status: 503 })
+  expect(refusal.detail).toContain('aether infra upgrade artifact-repo')
+})
 
 test('a node of 0.2.0 keeps its routes with this repository', async () => {
   const root = unpackReleasedProgram('0.2.0', temporaryDirectory())

@@ -141,7 +141,7 @@ describe('npm run test:all', () => {
     ['test/maven', ['test-maven'], / test\/maven\/$/],
     ['./test/system/sim/', ['test-sim', 'sim'], / test\/system\/sim\/$/],
     ['sim', ['test-sim-seeded', 'sim'], / test\/system\/sim\/world.test.ts$/],
-    ['mutants-2', ['mutants-2'], / --shard 2\/3$/],
+    ['mutants-2', ['fetch', 'mutants-2'], / --shard 2\/3$/],
   ])('runs only what belongs to %s', async (target, steps, call) => {
     const { summary, calls } = await run(['.ci/all', target], { env: { SEED: '9' } })
     expect(stepsOf(summary)).toEqual(['tools', 'compile', ...steps])

@@ -3,8 +3,8 @@
  * of the next version, unless they exist. For `deb`, also rebuilds the package of 0.7.0. Deletes the
  * packages of other states of the source.
  */
-import { execFileSync } from 'node:child_process'
 import {
+  cpSync,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -13,13 +13,12 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { buildLinuxPackage, type PackageFormat } from '../../../scripts/linux-package.ts'
 import { withOfflinePrograms } from '../../../scripts/offline-program.ts'
 import { packModules, RETAINED_MODULES } from '../../../src/base/retained-modules.disk.ts'
+import { builtProgram, releasedFile } from '../../support/fixture/released.ts'
 import { writeServiceJar } from '../../support/fixture/service-jar.ts'
-
-const RELEASED = join(import.meta.dirname, '../../support/fixture/released-0.7.0')
 
 /** The end of a module's file name, which changes with its content. */
 const CONTENT_HASH = /-([A-Z0-9]{8})\.js\b/g
@@ -66,9 +65,11 @@ async function replaceRepository(infra: string): Promise<void> {
 /** Packs the released program, units and installation script, with this checkout's Node. */
 function buildReleased(home: string, platform: string, directory: string): void {
   for (const folder of ['dist', 'lib']) rmSync(join(home, folder), { recursive: true })
-  const archive = join(RELEASED, 'aether-0.7.0.tgz')
-  execFileSync('tar', ['-xzf', archive, '--strip-components=1', '-C', home])
+  cpSync(builtProgram('0.7.0'), home, {
+    recursive: true,
+    filter: (path) => basename(path) !== 'node_modules',
+  })
   mkdirSync(directory, { recursive: true })
-  const installScript = join(RELEASED, 'install.sh')
+  const installScript = releasedFile('0.7.0', 'install.sh')
   buildLinuxPackage({ home, platform, format, directory, isQuick: true, installScript })
 }

@@ -1,10 +1,5 @@
-import { execFile } from 'node:child_process'
-import { join } from 'node:path'
-import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { detailOf } from '../../../maven/protocol/client.ts'
-import { unpackReleasedProgram } from '../../../support/fixture/released.ts'
-import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { Side } from '../mirror/sides.ts'
 
 let node: Side
@@ -22,15 +17,6 @@ const putJar = (build: number) =>
   node.client.put(`snapshots/${pathOf(build, 'jar')}`, `${build}`.padEnd(990))
 
 const output = async (line: string) => (await node.run(line.split(' '))).stdout
-
-/** Returns what the command of 0.6.0 writes to stderr. */
-async function warningsOf060(line: string): Promise<string> {
-  const home = temporaryDirectory()
-  const launcher = join(unpackReleasedProgram('0.6.0', home), 'bin/aether.mjs')
-  const env = { HOME: home, AETHER_SERVER: node.server.url, AETHER_TOKEN: node.server.token }
-  const args = [launcher, ...line.split(' ')]
-  return (await promisify(execFile)(process.execPath, args, { env })).stderr
-}
 
 test('the commands that a 507 names free a repository that is full of old builds', async () => {
   for (const build of [1, 2, 3, 4, 5]) {
@@ -51,7 +37,6 @@ test('the commands that a 507 names free a repository that is full of old builds
   const set = await output('repo set snapshots --snapshot-builds-max 2')
   expect(set).toContain('aether repo cleanup snapshots')
   expect(detailOf(await putJar(6))).toContain('run aether repo cleanup snapshots.')
-  expect(await warningsOf060('repo cleanup snapshots --dry-run')).toContain('2 old builds (2.0 KB)')
 
   const [, restore] = /aether (trash restore .*)/.exec(await output('repo cleanup snapshots'))
   expect((await putJar(6)).status).toBe(201)

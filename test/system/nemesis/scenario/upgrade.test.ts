@@ -50,7 +50,7 @@ test(
   () => upgradeFrom(PREVIOUS_RELEASE, { status: 422 }),
 )
 
-test.each(['0.6.0', '0.7.0'])(
+test.each(['0.6.0', '0.7.0', '0.8.0'])(
   'an upgrade from %s may stop half-way and go back, and loses nothing',
   { timeout },
   (version) => upgradeFrom(version, { status: 422 }),
