@@ -300,6 +300,15 @@ export const searchArtifacts = adminSpec({
  */
 const UpstreamCause = z.optional(z.string())
 
+/** The POMs that a proxy has requested ahead of builds, and how many of them were then used. */
+const GuessStatus = z.object({
+  sent: z.number(),
+  used: z.number(),
+  /** Why guessing is paused: a recent rate limit, a failed request, or too many unused guesses. */
+  pause: z.optional(z.enum(['rate-limit', 'failure', 'unused'])),
+})
+export type GuessStatus = Infer<typeof GuessStatus>
+
 /** Status of a proxy repository's upstream, as observed by one node since its start. */
 export const UpstreamStatus = z.object({
   name: z.string(),
@@ -313,6 +322,8 @@ export const UpstreamStatus = z.object({
   /** Number of files served from the cache. `misses` counts the files that had to be fetched. */
   hits: z.number(),
   misses: z.number(),
+  /** Absent before 0.10.0. `requests` counts a guess only when it is used. */
+  guesses: z.optional(GuessStatus),
   /** Cached files, summed over all nodes. */
   stored: z.object({ files: z.number(), bytes: z.number() }),
   errors: z.array(

@@ -124,6 +124,20 @@ export const REPOSITORY_SETTINGS = {
     help: 'serve only cached files, and never contact the upstream',
     field: { label: 'Offline', form: 'edit', section: 'connection' },
   },
+  prefetch: {
+    type: 'choice',
+    of: ['proxy'],
+    choices: ['on', 'off'],
+    argument: 'mode',
+    help: 'on or off: request the POMs that a build will need next; on by default for upstreams without credentials',
+    field: {
+      label: 'Prefetch POMs',
+      form: 'edit',
+      section: 'connection',
+      hint: 'Speeds up first builds. If not set, it is on for upstreams without credentials.',
+    },
+    feature: 'pom-prefetch',
+  },
   username: {
     type: 'text',
     of: ['proxy'],

@@ -31,6 +31,7 @@ export const SETTING_FEATURES = [
   'group-challenges',
   'exclusive-groups',
   'raw-repositories',
+  'pom-prefetch',
 ] as const
 
 export type SettingDeclaration = {

@@ -4,6 +4,7 @@ import type { Pace } from '../base/pace.ts'
 import type { ArtifactLocations, AuditRecorder, InlineContext } from '../slice/index.ts'
 import { AdvisoryPolicy } from './advisories/osv/advisory-policy.ts'
 import { AdvisoryStore } from './advisories/osv/advisory-store.ts'
+import { PomGuesser } from './guessing/pom-guesser.ts'
 import type { ArtifactPath } from './model/layout.ts'
 import { BlockStore } from './policy/blocks/block-store.ts'
 import { Blocks } from './policy/blocks/blocks.ts'
@@ -248,6 +249,7 @@ function createReads(
   const bundled = library && new BundledLibrary({ store, repositories, deployer, audit, library })
   return {
     proxies,
+    guesser: new PomGuesser({ ...stores, policy, ownership, copies: proxies.copies }),
     sources: new ArtifactSources({ store, tree, facts, repositories, ownership, policy, claims }),
     reader: new Reader({ store, tree, facts, locations, policy, proxies, bundled }),
   }

@@ -51,6 +51,7 @@ export function createFeatures(context: InlineContext) {
   const { stages } = add(stageFeature(core, advisories.contents))
   add(caches)
   add(trashFeature(core, caches.eviction))
+  add(core.guesser)
   add(usageFeature(core))
   const space = add(new SpaceMonitor(core, catalog.search, caches))
   const claimDerivation = add(new ClaimDerivation(core))

@@ -5,6 +5,7 @@ import type { Mirror } from './bundles/mirror.ts'
 import type { Core } from './core.ts'
 import { sendBadge } from './http/badge.http.ts'
 import { ComponentHttp } from './http/component.http.ts'
+import { serveGuesses } from './http/guess.http.ts'
 import { MavenHttp } from './http/http.ts'
 import { JarContentsHttp } from './http/jar-contents.http.ts'
 import { chain } from './http/middleware.ts'
@@ -37,6 +38,7 @@ export function mountAll(core: Core, { catalog, mirror, caches }: Features): voi
     deployer,
     remover,
     archetypes,
+    guesser: core.guesser,
     wanted: mirror.wanted,
     cacheImport: core.cacheImport,
     keepsHistory: core.keepsHistory,
@@ -46,6 +48,7 @@ export function mountAll(core: Core, { catalog, mirror, caches }: Features): voi
     [
       serveBuildCaches({ caches, repositories, blobs: core.blobs }),
       serveStages({ repositories, store, tree, facts, reader, stageStore: core.stageStore, maven }),
+      serveGuesses(core),
       recordDownloads(mirror),
     ],
     maven.handle,

@@ -13,9 +13,10 @@ import type { Remote, RemoteCause, RemoteFailure, RemoteResponse, Remotes } from
 import { remoteCauseOf, WAIT_TIMEOUT } from './remote-cause.ts'
 
 /**
- * Connection limit per remote, enough for a build's 16 parallel downloads and their checksum files.
+ * Connection limit per remote, enough for a build's 16 parallel downloads and their checksum files,
+ * and for 16 guesses of a proxy repository.
  */
-const CONNECTIONS_MAX = 32
+const CONNECTIONS_MAX = 48
 
 /** Connection timeouts. Each leaves room for a retry within Gradle's response timeout of 30 s. */
 const TIMEOUT = { lookup: LOOKUP_TIMEOUT_MS, connect: 5_000, secureConnect: 5_000 }

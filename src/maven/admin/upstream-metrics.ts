@@ -36,14 +36,31 @@ const GAUGES: readonly Gauge[] = [
   },
 ]
 
+const COUNTERS: readonly Omit<Gauge, 'isTotal'>[] = [
+  {
+    name: 'aether_remote_guesses_total',
+    help: 'POMs that this node requested from the upstream ahead of builds.',
+    measure: ({ guesses }) => guesses?.sent ?? 0,
+  },
+  {
+    name: 'aether_remote_guesses_used_total',
+    help: 'POMs that this node requested ahead of builds, and that were then used.',
+    measure: ({ guesses }) => guesses?.used ?? 0,
+  },
+]
+
 /** Registers this node's upstream metrics. */
 export function registerUpstreamMetrics(
   metrics: Metrics,
   upstreams: () => Promise<readonly UpstreamStatus[]>,
 ): void {
+  const collectorOf = (measure: Gauge['measure']) => async () =>
+    (await upstreams()).map((it) => ({ labels: { repository: it.name }, value: measure(it) }))
+  for (const { name, help, measure } of COUNTERS) {
+    metrics.total?.(name, help, ['repository'], collectorOf(measure))
+  }
   for (const { name, help, isTotal, measure } of GAUGES) {
-    const collect = async () =>
-      (await upstreams()).map((it) => ({ labels: { repository: it.name }, value: measure(it) }))
+    const collect = collectorOf(measure)
     metrics.gauge?.(name, help, ['repository'], collect)
     if (isTotal) metrics.total?.(`${name}_total`, help, ['repository'], collect)
   }

@@ -1,6 +1,7 @@
 import * as z from 'zod/mini'
 import {
   type ArtifactSource,
+  type GuessStatus,
   UpstreamStatus,
   type UpstreamSummaries,
   type UpstreamSummary,
@@ -109,6 +110,7 @@ function merge(
   const outcomes = new Set(statuses.flatMap(({ requests }) => Object.keys(requests)))
   const isFailing = statuses.some((status) => status.isFailing)
   const missingStatus = statuses.find((status) => status.missingStatus)?.missingStatus
+  const guesses = statuses.flatMap((status) => status.guesses ?? [])
   const advice = adviceOn({ name: first.name, state, errors, isFailing }, nowMs)
   return {
     name: first.name,
@@ -122,6 +124,7 @@ function merge(
     requests: Object.fromEntries(
       [...outcomes].map((key) => [key, sum(statuses.map(({ requests }) => requests[key] ?? 0))]),
     ),
+    ...(guesses.length > 0 && { guesses: mergeGuesses(guesses) }),
     // The figure is cluster-wide, so any node's report will do.
     stored: first.stored,
     errors: errors.map((error) => ({
@@ -132,6 +135,15 @@ function merge(
     ...(missingStatus !== undefined && { missingStatus }),
     ...(isFailing && { isFailing }),
     ...(advice !== undefined && { advice }),
+  }
+}
+
+function mergeGuesses(guesses: readonly GuessStatus[]): GuessStatus {
+  const pause = guesses.find((each) => each.pause)?.pause
+  return {
+    sent: sum(guesses.map(({ sent }) => sent)),
+    used: sum(guesses.map(({ used }) => used)),
+    ...(pause && { pause }),
   }
 }
 

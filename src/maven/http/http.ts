@@ -4,6 +4,7 @@ import type { Digest } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Exchange } from '../../slice/index.ts'
 import type { WantedFiles } from '../bundles/wanted-files.ts'
+import type { PomGuesser } from '../guessing/pom-guesser.ts'
 import { isArchetypeCatalog } from '../model/archetype-catalog.ts'
 import { isRelease, type LayoutPath, parseLayout } from '../model/layout.ts'
 import { parseRequestUrl, type RequestPath } from '../model/path.ts'
@@ -46,12 +47,14 @@ import { type DeleteRequestParts, handleDelete } from './delete.http.ts'
 import { DirectoryHttp, redirectToListing } from './directory.http.ts'
 import { useOf } from './download-count.http.ts'
 import { FileSender, type SendResult } from './file-sender.http.ts'
+import { mayBeBuild } from './guess.http.ts'
 import { arrivingHead, generatedHead } from './head.http.ts'
 import { refuse } from './problem.http.ts'
 import { isConditional, sendArriving, sendBytes } from './response.http.ts'
 
 export type MavenHttpParts = DeleteRequestParts & {
   readonly reader: Reader
+  readonly guesser: PomGuesser
   readonly archetypes: Archetypes
   readonly deployer: Deployer
   readonly cacheImport: CacheImport
@@ -214,7 +217,7 @@ export class MavenHttp {
     repository: Repository,
     layout: LayoutPath,
   ): Promise<Refusal | undefined> {
-    const { reader } = this.#parts
+    const { reader, guesser } = this.#parts
     if (layout.kind === 'checksum') {
       const sum = await reader.checksum(repository, layout)
       return sum.ok ? this.#sender.checksum(exchange, sum.value) : sum.error
@@ -239,6 +242,8 @@ export class MavenHttp {
       if (!isDirectory.ok || !isDirectory.value) return file.error
       return redirectToListing(exchange, target.segments.at(-1) ?? '')
     }
+    const { request, principal } = exchange
+    if (mayBeBuild(request)) guesser.follow({ principal, repository }, layout, file.value)
     if (file.value.kind === 'stored') return this.#sender.file(exchange, file.value, target.path)
     await sendArriving(exchange, arrivingHead(layout, file.value), file.value.body)
     return undefined

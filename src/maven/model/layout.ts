@@ -26,6 +26,11 @@ export function isRelease(layout: LayoutPath): layout is ArtifactPath & { snapsh
   return layout.kind === 'artifact' && layout.snapshot === undefined
 }
 
+export function isReleasePom(layout: LayoutPath): layout is ArtifactPath & { snapshot: undefined } {
+  if (!isRelease(layout)) return false
+  return layout.coordinates.extension === 'pom' && layout.coordinates.classifier === undefined
+}
+
 const CACHED_PATHS_MAX = 2_048
 
 /**

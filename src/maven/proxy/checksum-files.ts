@@ -5,6 +5,7 @@ import type { ProxyRepository } from '../repositories/repository.ts'
 import { allowsSkipping, isAmbiguous } from './classification.ts'
 import { algorithmsOf, announcedSums } from './download-validation.ts'
 import { readStart } from './explanation.ts'
+import type { GuessedResponses } from './guessed-responses.ts'
 import type { Exchange, RequestHeaders, UpstreamClient } from './upstream-client.ts'
 import { type Get, type MissingStatus, probe } from './upstream-probe.ts'
 import { causeOfResponse, failureWithoutResponse, type UpstreamFault } from './upstream-refusal.ts'
@@ -34,12 +35,19 @@ type FileRequest = {
 export class ChecksumFiles {
   readonly #proxy: ProxyRepository
   readonly #client: UpstreamClient
+  readonly #guesses: GuessedResponses
   readonly #missingStatus: () => MissingStatus
   #streak = 0
 
-  constructor(proxy: ProxyRepository, client: UpstreamClient, missingStatus: () => MissingStatus) {
+  constructor(
+    proxy: ProxyRepository,
+    client: UpstreamClient,
+    guesses: GuessedResponses,
+    missingStatus: () => MissingStatus,
+  ) {
     this.#proxy = proxy
     this.#client = client
+    this.#guesses = guesses
     this.#missingStatus = missingStatus
   }
 
@@ -48,7 +56,7 @@ export class ChecksumFiles {
     const get: Get = (path, extraHeaders) =>
       this.#client.followUp(path, { ...request.headers, ...extraHeaders })
     const path = `${request.path}.${extension}`
-    const exchange = await get(path)
+    const exchange = await this.#guesses.takeOr(path, () => get(path))
     if (exchange.kind === 'found') this.#streak += 1
     else this.#shortenStreak(exchange)
     if (exchange.kind === 'not-found' || exchange.kind === 'excluded') return ok(undefined)

@@ -68,6 +68,11 @@ export class Proxies {
     this.#report = new UpstreamReport(this.#copies, parts.storage)
   }
 
+  /** The upstreams without the rules that select them, which the caller has to apply. */
+  get copies(): UpstreamCopies {
+    return this.#copies
+  }
+
   /** Fetches a file from the upstreams. The caller has found it in no member. */
   async fetch(
     repository: Repository,

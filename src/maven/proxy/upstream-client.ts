@@ -16,8 +16,8 @@ import { readExplanation } from './explanation.ts'
 import { HANGING_MS, type Ticket, UpstreamHealth } from './upstream-health.ts'
 
 /**
- * The transport's connection limit. Further requests wait in this client's queue, so that the
- * circuit breaker can still stop them.
+ * The transport's connection limit, less the connections for guesses. Further requests wait in this
+ * client's queue, so that the circuit breaker can still stop them.
  */
 const REQUESTS_MAX = 32
 
@@ -85,6 +85,8 @@ const BUSY: Exchange = {
   cause: 'timeout',
 }
 
+const ELSEWHERE: Exchange = { kind: 'excluded', reason: "it redirects to another proxy's upstream" }
+
 /**
  * Sends single requests to an upstream through a queue and a circuit breaker, and classifies the
  * responses.
@@ -147,6 +149,32 @@ export class UpstreamClient {
    */
   followUp(path: string, headers: RequestHeaders): Promise<Exchange> {
     return this.#enqueue(async () => this.#rateLimitOf(this.#proxy) ?? this.#send(path, headers))
+  }
+
+  /**
+   * Sends a guess. It takes no slot in the queue, tells no circuit breaker its outcome, and follows
+   * no redirect to another proxy's upstream.
+   */
+  async guess(path: string, headers: RequestHeaders): Promise<Exchange> {
+    const { remotes, repositories } = this.#parts
+    let isElsewhere = false
+    const mayRedirect = (url: string | undefined) => {
+      isElsewhere = redirectTarget(repositories, this.#proxy, url) !== undefined
+      return !isElsewhere
+    }
+    const sent = await remotes.get({ ...this.#proxy, mayRedirect }, path, headers)
+    if (!sent.ok)
+      return isElsewhere ? ELSEWHERE : { kind: 'no-response', reason: sent.error.reason }
+    const response = sent.value
+    if (mayRedirect(response.redirectedTo))
+      return this.#classify(response, path, headers, undefined)
+    response.discard()
+    return ELSEWHERE
+  }
+
+  /** Whether a further request would have to wait in the queue. */
+  get isBusy(): boolean {
+    return this.#pending >= REQUESTS_MAX
   }
 
   reset(): void {
@@ -268,7 +296,7 @@ export function indicatesOutage(exchange: Exchange): boolean {
   return exchange.kind === 'failed' && isOutage(exchange.response)
 }
 
-function discardBody(exchange: Exchange): void {
+export function discardBody(exchange: Exchange): void {
   if (exchange.kind === 'found') exchange.response.discard()
 }
 

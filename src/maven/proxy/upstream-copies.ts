@@ -22,6 +22,7 @@ import { type LastResponse, NegativeCache } from './negative-cache.ts'
 import type { ProxyStorage } from './proxy-storage.ts'
 import { SharedFetch } from './shared-fetch.ts'
 import { type FetchResult, Upstream, type UpstreamParts } from './upstream.ts'
+import { fetchKeyOf, fileKeyOf, settingsKeyOf, upstreamKeyOf } from './upstream-keys.ts'
 import { viaHeader } from './via.ts'
 
 export type UpstreamCopiesParts = Omit<UpstreamParts, 'clock' | 'healthOf'> & {
@@ -93,6 +94,23 @@ export class UpstreamCopies {
       // The start of a file that is not being stored has left memory, so it is fetched again.
       await fetch.outcome
     }
+  }
+
+  /** Guesses a POM, unless it is being fetched or known to be missing. See `GuessedResponses`. */
+  guess(
+    proxy: ProxyRepository,
+    pom: ArtifactPath,
+    isAllowed: () => Promise<boolean>,
+  ): Promise<Uint8Array | undefined> {
+    const isWanted = async () => (await isAllowed()) && this.#needsRequest(proxy, pom)
+    const headers = viaHeader(proxy, this.#parts.serverId)
+    return this.upstreamOf(proxy).guesses.guess(encodePath(pom.path), headers, isWanted)
+  }
+
+  /** Waits for a fetch in progress, and returns its file if that can be read while it arrives. */
+  async arriving(proxy: ProxyRepository, path: UpstreamPath): Promise<ArrivingFile | undefined> {
+    const file = await this.#inFlight.get(fetchKeyOf(proxy, path))?.whenReadable()
+    return file?.kind === 'arriving' ? file : undefined
   }
 
   /**
@@ -352,21 +370,6 @@ export class UpstreamCopies {
   }
 }
 
-/** The fields of a proxy that are derived from a request or from other proxies' settings. */
-const WITHOUT_DERIVED_FIELDS = {
-  via: undefined,
-  standsInFor: undefined,
-  exclusiveGroups: undefined,
-}
-
-const settingsKeys = new WeakMap<ProxyRepository, string>()
-
-function settingsKeyOf(proxy: ProxyRepository): string {
-  const key = settingsKeys.get(proxy) ?? JSON.stringify({ ...proxy, ...WITHOUT_DERIVED_FIELDS })
-  settingsKeys.set(proxy, key)
-  return key
-}
-
 const STOPPING = new Error('the node is stopping')
 
 /**
@@ -381,26 +384,6 @@ export function placeOf(
   { artifactDirectory, path }: UpstreamPath,
 ): RecordKey {
   return { partitionKey: partitionKeyOf(name, artifactDirectory), path }
-}
-
-/**
- * Returns the key prefix that identifies an upstream. It includes the URL, because a later upstream
- * may reuse the name, and the login, because GitLab returns 404 until it gets a token.
- */
-function upstreamKeyOf({ name, url, username, header, bearer }: ProxyRepository): string {
-  return `${name} ${username ?? header ?? bearer} ${url}`
-}
-
-function fileKeyOf(proxy: ProxyRepository, { path }: UpstreamPath): string {
-  return `${upstreamKeyOf(proxy)}/${path}`
-}
-
-/**
- * Returns the key under which a fetch is shared. It includes `via`, so that a request from another
- * server never joins a fetch that may be waiting for that server.
- */
-function fetchKeyOf(proxy: ProxyRepository, path: UpstreamPath): string {
-  return `${proxy.via ?? ''} ${fileKeyOf(proxy, path)}`
 }
 
 /**

@@ -33,7 +33,7 @@ export class UpstreamReport {
     const { name, url, offline } = proxy
     const stored = await this.#storage.usage(proxy)
     if (!stored.ok) return stored
-    const { availability, history, missingStatus } = this.#copies.upstreamOf(proxy)
+    const { availability, history, missingStatus, guesses } = this.#copies.upstreamOf(proxy)
     const state = offline ? 'offline' : STATES[availability.kind]
     const waitMs = offline || availability.kind === 'open' ? {} : { waitMs: availability.waitMs }
     const { files, bytes } = stored.value
@@ -44,6 +44,7 @@ export class UpstreamReport {
       ...waitMs,
       ...history.report,
       ...this.#countsOf(name),
+      guesses: guesses.report,
       stored: { files, bytes },
       ...(missingStatus !== undefined && { missingStatus }),
     })

@@ -14,6 +14,7 @@ import {
   type ResponseHead,
   rejectsPassword,
 } from './classification.ts'
+import { GuessedResponses } from './guessed-responses.ts'
 import { KnownFiles, type KnownFilesParts } from './known-files.ts'
 import { RejectedLogin } from './rejected-login.ts'
 import { resumedBody } from './resumed-body.ts'
@@ -103,6 +104,7 @@ export class Upstream {
   readonly health = new UpstreamHealth()
   readonly history: UpstreamHistory
   readonly checksums: ChecksumFiles
+  readonly guesses: GuessedResponses
   readonly rejectedLogin: RejectedLogin
   readonly #parts: UpstreamParts
   readonly #proxy: ProxyRepository
@@ -129,7 +131,8 @@ export class Upstream {
     this.#client = new UpstreamClient(parts, proxy)
     this.#knownFiles = new KnownFiles(parts, proxy)
     this.#missingStatus = new MissingStatus(parts.clock)
-    this.checksums = new ChecksumFiles(proxy, this.#client, () => this.#missingStatus)
+    this.guesses = new GuessedResponses({ ...parts, client: this.#client, upstream: this }, proxy)
+    this.checksums = new ChecksumFiles(proxy, this.#client, this.guesses, () => this.#missingStatus)
   }
 
   /**
@@ -155,6 +158,7 @@ export class Upstream {
     this.health.reset()
     this.rejectedLogin.clear()
     this.#client.reset()
+    this.guesses.reset()
     this.#missingStatus = new MissingStatus(this.#parts.clock)
     this.#isUnresponsive = false
     this.#hasFailedSkippably = false
@@ -220,7 +224,9 @@ export class Upstream {
     receive: ReceiveBody,
     { isRepeated = false } = {},
   ): Promise<Attempt> {
-    const sent = this.#client.request(request.path, { ...request.headers, ...request.conditions })
+    const sent = this.guesses.takeOr(request.path, () =>
+      this.#client.request(request.path, { ...request.headers, ...request.conditions }),
+    )
     const earlySha1 = this.checksums.readEarly(request)
     const exchange = await sent
     if (request.isArtifact) this.checksums.observe(exchange)

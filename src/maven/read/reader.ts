@@ -93,6 +93,13 @@ export class Reader {
       : this.#serveLocal(layout, found, use)
   }
 
+  /** Returns a stored file that is served and can no longer change. It never fetches anything. */
+  async finalFile(repository: Repository, layout: FilePath): Promise<LocalResult> {
+    const found = await this.#members.find(repository, layout)
+    if (!found.ok || !found.value?.isFinal) return undefined
+    return this.#serveLocal(layout, found.value, undefined)
+  }
+
   #serveLocal(layout: FilePath, found: LocalResult, use: Use | undefined): LocalResult {
     if (found === undefined) return undefined
     const judged = judgedFileOf(layout, found)

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { rounds, seeds } from '../../support/fixture/seed.ts'
 import { ORDER_INVARIANT, runDownloadOrder } from './upstreams/download-order.ts'
 import { openGroup } from './upstreams/group.ts'
+import { GUESS_INVARIANT, runBuilds } from './upstreams/guesses.ts'
 import { ABSENCE_INVARIANT, MEMBER_FAULTS, runKnownAbsence } from './upstreams/known-absence.ts'
 import { INVARIANTS, runScenario } from './upstreams/scenario.ts'
 
@@ -29,6 +30,15 @@ test.each(seeds(rounds(3, 12)))(`${ABSENCE_INVARIANT}, seed %i`, async (seed) =>
       expect(responses, `${state}, known by ${evidence}`).toEqual(healthy)
     }
   }
+})
+
+test.each(seeds(rounds(6, 30)))(`${GUESS_INVARIANT}, seed %i`, async (seed) => {
+  const without = await runBuilds(seed, 'off')
+  const guessing = await runBuilds(seed, 'on')
+  expect(without.guesses).toEqual([])
+  expect(guessing.guesses).not.toEqual([])
+  expect(guessing.observed).toEqual(without.observed)
+  expect(guessing.forbiddenGuesses).toEqual([])
 })
 
 const FIVE = ['central', 'portal', 'mixed', 'vendor', 'snapshots']

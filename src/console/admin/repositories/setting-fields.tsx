@@ -125,6 +125,8 @@ const CHOICE_LABELS: Readonly<Record<string, string>> = {
   release: 'Releases',
   snapshot: 'SNAPSHOTs',
   any: 'Releases and SNAPSHOTs',
+  on: 'On',
+  off: 'Off',
 }
 
 function optionsOf({ name, choices, requiredOf }: FormSetting, current: string) {

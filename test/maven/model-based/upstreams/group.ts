@@ -5,6 +5,7 @@ import { onTestFinished } from 'vitest'
 import { parseLayout } from '../../../../src/maven/model/layout.ts'
 import { proxySettings } from '../../../../src/maven/repositories/repository.ts'
 import { readPieces } from '../../../../src/maven/store/content.ts'
+import { createPrincipal } from '../../../../src/slice/index.ts'
 import { VirtualClock } from '../../../support/twin/clock.ts'
 import { openRepository } from '../../fixture.ts'
 import { LATENCY_MS, Network, urlOf } from './network.ts'
@@ -12,6 +13,13 @@ import { filePath, listPath, SERVERS } from './stand-ins.ts'
 
 export const TODAY_MS = Date.UTC(2024, 0, 2)
 export const DENIED_GROUP = 'org.denied'
+export const PRIVATE_GROUP = 'com.secret'
+
+const READER = createPrincipal({
+  name: 'ci',
+  isAnonymous: false,
+  permissions: [{ action: 'read' }],
+})
 
 const SETTINGS = {
   central: { deny: [DENIED_GROUP], minAge: '7d' },
@@ -32,17 +40,22 @@ export async function openGroup(members = SERVERS, changes = {}) {
       name,
       proxySettings({ url: urlOf(name), ...SETTINGS[name], ...settings[name] }),
     ])
-    const repositories = { ...Object.fromEntries(proxies), public: { type: 'group', members } }
+    const repositories = {
+      r: platform.repository,
+      ...Object.fromEntries(proxies),
+      public: { type: 'group', members },
+    }
     return platform.startCore({
       remotes: network,
       clock: { nowMs: () => TODAY_MS + clock.nowMs() },
       runtime: { sleep: (ms) => clock.sleep(ms) },
-      configuration: { repositories },
+      configuration: { repositories, privateGroups: [PRIVATE_GROUP] },
     })
   }
   let core = start(changes)
 
   return {
+    platform,
     clock,
     network,
     standIns: network.standIns,
@@ -65,12 +78,14 @@ export async function openGroup(members = SERVERS, changes = {}) {
     },
 
     /** Resolves with the server that has published the POM, or the kind of the refusal. */
-    async pom(library, version, from = 'public') {
-      const { reader, repositories, blobs } = core
+    async pom(library, version, from = 'public', principal = READER) {
+      const { reader, repositories, blobs, guesser } = core
       const layout = parseLayout(filePath(library, version))
-      const opened = await reader.open(repositories.find(from).value, layout)
+      const repository = repositories.find(from).value
+      const opened = await reader.open(repository, layout, { principal, isDownload: true })
       if (!opened.ok) return opened.error.kind
       const file = opened.value
+      guesser.follow({ principal, repository }, layout, file)
       const body =
         file.kind === 'arriving'
           ? file.body.read({ start: 0, end: file.sizeBytes })

@@ -8,7 +8,7 @@ import { SERVERS, StandIns } from './stand-ins.ts'
 export const LATENCY_MS = 50
 
 /** As in `HttpRemotes`. */
-const CONNECTIONS_MAX = 32
+const CONNECTIONS_MAX = 48
 const TIMEOUT_MS = 10_000
 
 export const urlOf = (server) => `https://${server}.invalid/maven2`
@@ -16,6 +16,8 @@ export const urlOf = (server) => `https://${server}.invalid/maven2`
 export class Network {
   readonly standIns = new StandIns(urlOf)
   readonly requests = []
+  /** Those of the requests that are marked as guesses. */
+  readonly guesses = []
   /** By server: returns a reply, `reset`, `hang`, or undefined for the normal response. */
   readonly faults = new Map()
   readonly #clock: VirtualClock
@@ -27,14 +29,16 @@ export class Network {
     this.#clock = clock
   }
 
-  get(remote, path) {
-    return this.#pools.get(remote.url).run(() => this.#follow(remote, path))
+  get(remote, path, headers = {}) {
+    const isGuess = 'aether-guess' in headers
+    return this.#pools.get(remote.url).run(() => this.#follow(remote, path, isGuess))
   }
 
-  async #follow(remote, path, redirectedTo?) {
+  async #follow(remote, path, isGuess, redirectedTo?) {
     const [server] = new URL(redirectedTo ?? remote.url).hostname.split('.')
     this.requests.push({ server, path })
-    const reply = this.faults.get(server)?.(path) ?? this.standIns.respond(server, path)
+    if (isGuess) this.guesses.push({ server, path })
+    const reply = this.faults.get(server)?.(path, isGuess) ?? this.standIns.respond(server, path)
     await this.#clock.sleep(reply === 'hang' ? TIMEOUT_MS : LATENCY_MS)
     if (typeof reply === 'string') return err({ kind: 'no-answer', reason: reply })
     const { status = 200, headers = {}, body = '' } = reply
@@ -50,6 +54,6 @@ export class Network {
     if (remote.mayRedirect?.(headers.location) === false) {
       return err({ kind: 'no-answer', reason: 'it redirects to a URL that is not allowed' })
     }
-    return this.#follow(remote, path, headers.location)
+    return this.#follow(remote, path, isGuess, headers.location)
   }
 }

@@ -1,0 +1,231 @@
+import type { GuessStatus } from '../../api-types/repositories.ts'
+import { boundedMap } from '../../base/bounded-map.ts'
+import { streamOf } from '../../base/bytes.ts'
+import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
+import { Semaphore } from '../../base/semaphore.ts'
+import type { ProxyRepository } from '../repositories/repository.ts'
+import { hasCredentials } from './classification.ts'
+import { algorithmsOf, announcedSums } from './download-validation.ts'
+import { readStart } from './explanation.ts'
+import { GuessBudget, isRecent } from './guess-budget.ts'
+import {
+  discardBody,
+  type Exchange,
+  type Found,
+  indicatesOutage,
+  type RequestHeaders,
+  type UpstreamClient,
+  type UpstreamClientParts,
+} from './upstream-client.ts'
+import type { Availability, UpstreamHealth } from './upstream-health.ts'
+import type { UpstreamHistory } from './upstream-history.ts'
+
+/** The request header that marks a guess. */
+export const GUESS_HEADER = 'aether-guess'
+
+/** Concurrent guesses. The transport has this many connections beyond those of other requests. */
+const CONNECTIONS_MAX = 16
+
+/** Limit on guesses that wait for a connection. Any more would arrive too late to be useful. */
+const QUEUED_MAX = 500
+
+/** How long a response is held. A build resolves its dependencies in less time. */
+const HOLD_MS = 2 * 60_000
+
+/** Memory limit for the held responses of one upstream. All POMs of a large build take 10 MB. */
+const HELD_BYTES_MAX = 16 * 1_024 * 1_024
+
+/** The estimated size of a held response without its body. */
+const HEAD_BYTES = 2_048
+
+/** Limits of the list of guessed POMs, which are not guessed again. It covers dozens of builds. */
+const GUESSED = { rememberedMs: 60 * 60_000, max: 10_000 }
+
+/** How long a request relies on a guess in flight alone. After that, the guess may be hanging. */
+const WAIT_MS_MAX = 500
+
+/** The pause after a rate limit, which leaves the upstream's allowance to builds. */
+const RATE_LIMIT_PAUSE_MS = 60 * 60_000
+
+/** The pause after a guess has failed. The circuit breaker never learns of such failures. */
+const FAILURE_PAUSE_MS = 60_000
+
+type GuessedResponsesParts = Pick<UpstreamClientParts, 'clock' | 'sleep'> & {
+  readonly client: UpstreamClient
+  readonly upstream: {
+    readonly health: UpstreamHealth
+    readonly history: UpstreamHistory
+    readonly availability: Availability
+    readonly missingStatus: number | undefined
+  }
+}
+
+/** A complete response with status 200, whose body is `bytes`. */
+type Held = Found & { readonly bytes: Uint8Array }
+
+/** Reports whether the proxy's settings allow guesses. */
+export function allowsGuesses(proxy: ProxyRepository): boolean {
+  const { offline, prefetch = hasCredentials(proxy) ? 'off' : 'on' } = proxy
+  return prefetch === 'on' && !offline
+}
+
+/**
+ * Requests POMs before a build does, and holds the responses in memory. A fetch takes such a
+ * response in place of its own, so it passes the same checks. All paths are percent-encoded.
+ */
+export class GuessedResponses {
+  readonly #parts: GuessedResponsesParts
+  readonly #proxy: ProxyRepository
+  readonly #connections = new Semaphore(CONNECTIONS_MAX, QUEUED_MAX)
+  /** The guesses that no request has taken yet. Undefined stands for a useless response. */
+  readonly #inFlight = new Map<string, Promise<Exchange | undefined>>()
+  readonly #held = boundedMap<string, Held>(HELD_BYTES_MAX, (it) => HEAD_BYTES + it.bytes.length)
+  readonly #guessedAtMs = boundedMap<string, number>(GUESSED.max)
+  #budget = new GuessBudget()
+  #failedAtMs: number | undefined
+  #sent = 0
+  #used = 0
+
+  constructor(parts: GuessedResponsesParts, proxy: ProxyRepository) {
+    this.#parts = parts
+    this.#proxy = proxy
+  }
+
+  get report(): GuessStatus {
+    const pause = allowsGuesses(this.#proxy) ? this.pause : undefined
+    return { sent: this.#sent, used: this.#used, ...(pause && { pause }) }
+  }
+
+  /** The reason why no guesses are sent at the moment, if any. */
+  get pause(): GuessStatus['pause'] {
+    const { clock, upstream } = this.#parts
+    const nowMs = clock.nowMs()
+    const { rateLimitedAtMs } = upstream.health
+    if (isRecent(rateLimitedAtMs, RATE_LIMIT_PAUSE_MS, nowMs)) return 'rate-limit'
+    if (!this.#isHealthy || isRecent(this.#failedAtMs, FAILURE_PAUSE_MS, nowMs)) return 'failure'
+    return this.#budget.isExhausted(nowMs) ? 'unused' : undefined
+  }
+
+  get #isHealthy(): boolean {
+    const { availability, history } = this.#parts.upstream
+    return availability.kind === 'open' && !history.report.isFailing
+  }
+
+  /** Forgets all responses, and ends the pauses that guesses have caused. */
+  reset(): void {
+    this.#inFlight.clear()
+    this.#held.clear()
+    this.#guessedAtMs.clear()
+    this.#budget = new GuessBudget()
+    this.#failedAtMs = undefined
+  }
+
+  /**
+   * Guesses a POM, and returns its unverified content, also if it was guessed before. `isWanted` is
+   * called when a connection is free, since a build may have requested the POM by then.
+   */
+  guess(
+    path: string,
+    headers: RequestHeaders,
+    isWanted: () => Promise<boolean>,
+  ): Promise<Uint8Array | undefined> {
+    if (!this.#maySend(path)) return this.#peek(path)
+    const content = Promise.withResolvers<Uint8Array | undefined>()
+    const send = async () => {
+      if (!(await isWanted()) || !this.#maySend(path)) return
+      this.#recordGuess(path)
+      const sending = this.#send(path, headers)
+      content.resolve(this.#peek(path))
+      await sending
+      // A request that has taken the POM meanwhile gets the checksum file itself.
+      const held = this.#held.peek(path)
+      const needsSum = held && algorithmsOf(announcedSums(held.response.headers)).length === 0
+      if (needsSum && this.pause === undefined) await this.#send(`${path}.sha1`, headers)
+    }
+    this.#connections.run(send).then(() => content.resolve(this.#peek(path)), content.reject)
+    return content.promise
+  }
+
+  /** Returns the guessed response for a path, at most once, and otherwise that of `request`. */
+  async takeOr(path: string, request: () => Promise<Exchange>): Promise<Exchange> {
+    const guess = this.#held.peek(path) ?? this.#inFlight.get(path)
+    if (guess === undefined) return request()
+    this.#held.delete(path)
+    this.#inFlight.delete(path)
+    // An old response must not make a failing upstream look healthy.
+    if (!this.#isHealthy) return request()
+    const exchange = guess instanceof Promise ? await this.#awaitGuess(guess, request) : guess
+    if (isHeld(exchange) && path.endsWith('.pom')) {
+      this.#used += 1
+      this.#budget.recordUse()
+    }
+    return exchange
+  }
+
+  /** Waits for a guess in flight. If it is slow or useless, `request` competes with it. */
+  async #awaitGuess(
+    guess: Promise<Exchange | undefined>,
+    request: () => Promise<Exchange>,
+  ): Promise<Exchange> {
+    const early = await Promise.race([guess, this.#parts.sleep(WAIT_MS_MAX)])
+    if (early) return early
+    const own = request()
+    const late = await Promise.race([guess, own.then(() => undefined)])
+    if (late === undefined) return own
+    void own.then(discardBody, () => {})
+    return late
+  }
+
+  #maySend(path: string): boolean {
+    const { clock, client } = this.#parts
+    const isGuessed = isRecent(this.#guessedAtMs.peek(path), GUESSED.rememberedMs, clock.nowMs())
+    return !isGuessed && this.pause === undefined && !client.isBusy
+  }
+
+  #recordGuess(path: string): void {
+    const nowMs = this.#parts.clock.nowMs()
+    this.#guessedAtMs.set(path, nowMs)
+    this.#budget.spend(nowMs)
+    this.#sent += 1
+  }
+
+  async #peek(path: string): Promise<Uint8Array | undefined> {
+    const response = this.#held.peek(path) ?? (await this.#inFlight.get(path))
+    return isHeld(response) ? response.bytes : undefined
+  }
+
+  async #send(path: string, headers: RequestHeaders): Promise<void> {
+    const receiving = this.#receive(path, headers).catch(() => this.#recordFailure())
+    this.#inFlight.set(path, receiving)
+    const response = await receiving
+    const isTaken = !this.#inFlight.delete(path)
+    if (isTaken || !isHeld(response)) return
+    this.#held.set(path, response)
+    void this.#parts.sleep(HOLD_MS).then(() => this.#held.delete(path))
+  }
+
+  /** Returns the response if a request that is waiting for it can use it: the file, or a 404. */
+  async #receive(path: string, headers: RequestHeaders): Promise<Held | Exchange | undefined> {
+    const { client, upstream } = this.#parts
+    const exchange = await client.guess(path, { ...headers, [GUESS_HEADER]: 'true' })
+    if (exchange.kind === 'not-found') return exchange
+    const isDenied =
+      exchange.kind === 'denied' && exchange.response.status !== upstream.missingStatus
+    if (isDenied || indicatesOutage(exchange)) return this.#recordFailure()
+    if (exchange.kind !== 'found') return undefined
+    const bytes = await readStart(exchange.response.body, POM_BYTES_MAX + 1)
+    if (bytes.length > POM_BYTES_MAX) return undefined
+    const response = { ...exchange.response, body: streamOf([bytes]), discard: discardNothing }
+    return { kind: 'found', response, bytes }
+  }
+
+  #recordFailure(): undefined {
+    this.#failedAtMs = this.#parts.clock.nowMs()
+  }
+}
+
+function isHeld(exchange: Exchange | undefined): exchange is Held {
+  return exchange !== undefined && 'bytes' in exchange
+}
+
+function discardNothing(): void {}

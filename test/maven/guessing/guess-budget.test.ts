@@ -1,0 +1,22 @@
+import { expect, test } from 'vitest'
+import { GuessBudget } from '../../../src/maven/proxy/guess-budget.ts'
+
+test.each([
+  [2, 10_000],
+  [4, 396],
+  [Infinity, 200],
+])('if one guess in %s is used, %i of 10,000 are sent', (usedEvery, expected) => {
+  const budget = new GuessBudget()
+  let sent = 0
+  while (sent < 10_000 && !budget.isExhausted(sent)) {
+    if (sent > 0 && sent % usedEvery === 0) budget.recordUse()
+    budget.spend(sent++)
+  }
+  expect(sent).toBe(expected)
+})
+
+test('a clock that is set back does not prolong the pause', () => {
+  const budget = new GuessBudget()
+  while (!budget.isExhausted(1_000)) budget.spend(1_000)
+  expect(budget.isExhausted(0)).toBe(false)
+})
