@@ -48,10 +48,11 @@ export function writeProxySettings(
   directory: string,
   centralUrl: string,
   vendorUrls: readonly string[] = [],
+  centralSettings = {},
 ): string {
   const path = join(directory, 'aether.toml')
   const proxies = Object.fromEntries([
-    ['central', { type: 'proxy', url: centralUrl }],
+    ['central', { type: 'proxy', url: centralUrl, ...centralSettings }],
     ...vendorUrls.map((url, index) => [`vendor-${index}`, { type: 'proxy', url }]),
   ])
   const group = { type: 'group', members: ['releases', 'snapshots', ...Object.keys(proxies)] }

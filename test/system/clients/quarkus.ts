@@ -48,10 +48,15 @@ public class Visits {
 }
 `
 
+const VISITS_EXTENSIONS = ['rest', 'redis-client', 'smallrye-health']
+const VISITS_SOURCES = { 'src/main/java/com/example/Visits.java': VISITS }
+
+/** The files of that service, by path. */
+export const QUARKUS_PROJECT = { 'pom.xml': pomOf('visits', VISITS_EXTENSIONS), ...VISITS_SOURCES }
+
 /** Builds the uber-jar of a Quarkus service that counts in Redis, and has no settings. It is kept. */
 export function quarkusJar(): Promise<string> {
-  const files = { 'src/main/java/com/example/Visits.java': VISITS }
-  return buildQuarkus('visits', ['rest', 'redis-client', 'smallrye-health'], files)
+  return buildQuarkus('visits', VISITS_EXTENSIONS, VISITS_SOURCES)
 }
 
 export function buildQuarkus(
