@@ -39,11 +39,28 @@ export class Certificates {
    * usable certificate.
    */
   static async open(paths: readonly string[], report: Report, pollMs = POLL_INTERVAL_MS) {
-    const source = {
-      paths,
-      list: listPemFiles,
-      settingOf: (path: string) => `certificates ${path}`,
+    const source = { paths, list: listPemFiles, settingOf: certificatesSetting }
+    return Certificates.#open(source, report, pollMs)
+  }
+
+  /**
+   * Loads certificates like `open`, but only warns about a path that is missing or empty, since an
+   * ACME client needs the running router to get its first certificate.
+   */
+  static openOrAwait(paths: readonly string[], report: Report, pollMs = POLL_INTERVAL_MS) {
+    const found = new Set<string>()
+    const list = async (path: string) => {
+      try {
+        const files = await listPemFiles(path)
+        found.add(path)
+        return files
+      } catch (cause) {
+        // A path that disappears is an error, so that its certificates stay in use.
+        if (isMissing(cause) && !found.has(path)) return []
+        throw cause
+      }
     }
+    const source = { paths, list, settingOf: certificatesSetting, mayBeEmpty: true }
     return Certificates.#open(source, report, pollMs)
   }
 
@@ -66,6 +83,10 @@ export class Certificates {
         path === configuredPath || path.startsWith(configuredPath + sep)
       const isUsed = certificates.some(({ path, keyPath }) => [path, keyPath].some(isUnderPath))
       if (isUsed) continue
+      if (source.mayBeEmpty && ![...faults.keys()].some(isUnderPath)) {
+        report('warn', AWAITED, { path: configuredPath })
+        continue
+      }
       const [reason = NO_PAIR] = faults.values()
       throw tlsError(source.settingOf(configuredPath), reason, PEM_NEEDED)
     }
@@ -160,6 +181,15 @@ type Source = {
   readonly list: (path: string) => Promise<readonly PemFile[]>
   /** Returns the setting that a path came from, for error messages. */
   readonly settingOf: (path: string) => string
+  readonly mayBeEmpty?: boolean
+}
+
+function certificatesSetting(path: string): string {
+  return `certificates ${path}`
+}
+
+function isMissing(cause: unknown): boolean {
+  return (cause as NodeJS.ErrnoException).code === 'ENOENT'
 }
 
 async function listFilesOrThrow(source: Source, path: string): Promise<readonly PemFile[]> {
@@ -167,6 +197,7 @@ async function listFilesOrThrow(source: Source, path: string): Promise<readonly 
     await access(path, constants.R_OK)
     return await source.list(path)
   } catch (cause) {
+    if (source.mayBeEmpty && isMissing(cause)) return []
     const { code, message } = cause as NodeJS.ErrnoException
     const next = code === 'EACCES' ? PERMISSIONS_NEEDED : PEM_NEEDED
     throw tlsError(source.settingOf(path), message, next)
@@ -186,6 +217,7 @@ function hasExpired({ untilMs }: FoundCertificate): boolean {
 }
 
 const NO_PAIR = 'no certificate with a matching key was found'
+const AWAITED = 'there is no certificate at this path yet; it is loaded when it appears'
 const EXPIRED = 'it has expired'
 const UNUSABLE = 'a certificate is unusable; the previous certificate, if any, remains in use'
 const PEM_NEEDED =

@@ -10,6 +10,7 @@ import type { Bundled } from '../../platform/services/catalog.driver.ts'
 import {
   INTERNAL_LISTENER,
   isReloaded,
+  isRouter,
   type NodeTls,
   type ServiceDescriptor,
   type SettingValues,
@@ -227,23 +228,30 @@ export class NodeServices implements ServiceHost {
    * because the service's user may not have permission.
    */
   async #openReloadable(
-    { settings }: ServiceDescriptor,
+    descriptor: ServiceDescriptor,
     values: SettingValues,
   ): Promise<SettingValues> {
     const reloadable: Record<string, unknown> = {}
-    for (const [name, setting] of Object.entries(settings)) {
+    const hasAcmeClient = isRouter(descriptor) && values['acmePort'] !== undefined
+    for (const [name, setting] of Object.entries(descriptor.settings)) {
       if (!isReloaded(setting)) continue
       const value = values[name]
       reloadable[name] =
-        setting.type === 'certificates' ? await this.#openCertificates(value as string[]) : value
+        setting.type === 'certificates'
+          ? await this.#openCertificates(value as string[], hasAcmeClient)
+          : value
     }
     return reloadable
   }
 
-  #openCertificates(configuredPaths: readonly string[]): Promise<Certificates> {
+  #openCertificates(
+    configuredPaths: readonly string[],
+    mayBeEmpty: boolean,
+  ): Promise<Certificates> {
     const paths = configuredPaths.map((path) => resolve(path))
     const key = JSON.stringify(paths)
-    const opening = this.#certificates.get(key) ?? Certificates.open(paths, this.#options.report)
+    const open = mayBeEmpty ? Certificates.openOrAwait : Certificates.open
+    const opening = this.#certificates.get(key) ?? open(paths, this.#options.report)
     this.#certificates.set(key, opening)
     opening.catch(() => this.#certificates.delete(key))
     return opening

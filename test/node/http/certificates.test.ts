@@ -147,3 +147,25 @@ test('a certificate that was unreadable at startup is loaded later', async () =>
   restoreReads()
   await expect.poll(() => certificates.current.length).toBe(4)
 })
+
+test.each(['missing', 'empty'])('awaits the first certificate in a %s folder', async (state) => {
+  const directory = temporaryDirectory()
+  const live = join(directory, 'live')
+  if (state === 'empty') mkdirSync(live)
+  const warnings = []
+  const report = (level, _, detail) => level === 'warn' && warnings.push(detail)
+  const certificates = await Certificates.openOrAwait([live], report, POLL_INTERVAL_MS)
+  open.push(certificates)
+  expect(warnings).toEqual([{ path: live }])
+  issue(directory, 'shop.test', 1, 'shop-ec')
+  await expect.poll(() => certificates.current).toHaveLength(2)
+  rmSync(live, { recursive: true })
+  await expect.poll(() => warnings.at(-1).reason).toContain('ENOENT')
+  expect(certificates.current).toHaveLength(2)
+})
+
+test('a certificate without its key is refused even where the folder may be empty', async () => {
+  const directory = temporaryDirectory()
+  writeFileSync(join(directory, 'shop.pem'), text('shop-ec.pem'))
+  await expect(Certificates.openOrAwait([directory], () => {})).rejects.toThrow('private key')
+})

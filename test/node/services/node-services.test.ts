@@ -92,3 +92,10 @@ test('the services of 0.2.0 get the very configuration that they run with', asyn
   )
   expect(await configurationOf('their-own')).toBe('{}')
 })
+
+test('only with acme_port does a node start before its first certificate exists', async () => {
+  const lines = ['[routing]', 'https_port = 443', `certificates = "${temporaryDirectory()}/live"`]
+  await expect(open(...lines)).rejects.toMatchObject({ code: 'tls-refused' })
+  const { services } = await open(...lines, 'acme_port = 8888')
+  expect((await services.setUp('http-routing', ROUTING)).value.listen.tlsPorts).toEqual([443])
+})
