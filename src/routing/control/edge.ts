@@ -19,6 +19,8 @@ export type Edge = {
   /** Addresses and networks of the front proxies whose forwarding headers are trusted. */
   readonly trustedProxies: readonly string[]
   readonly logsRequests: boolean
+  /** Whether the TLS listener offers HTTP/2 to new connections. */
+  readonly offersHttp2: boolean
 }
 
 /** Settings that apply until the node has sent its own. */
@@ -28,16 +30,19 @@ export const DEFAULT_EDGE: Edge = {
   redirects: false,
   trustedProxies: [],
   logsRequests: false,
+  offersHttp2: false,
 }
 
 /** The reloadable settings, as declared in `service.toml`. */
 type Settings = Pick<Edge, 'certificates' | 'acmePort' | 'trustedProxies'> & {
   readonly httpsRedirect: boolean
   readonly accessLog: boolean
+  readonly http2: boolean
 }
 
 export function edgeOf(settings: SettingValues): Edge {
-  const { certificates, acmePort, trustedProxies, httpsRedirect, accessLog } = settings as Settings
+  const { certificates, acmePort, trustedProxies, httpsRedirect, accessLog, http2 } =
+    settings as Settings
   return {
     version: sha256Hex(JSON.stringify(settings)),
     certificates,
@@ -45,5 +50,6 @@ export function edgeOf(settings: SettingValues): Edge {
     trustedProxies,
     redirects: httpsRedirect,
     logsRequests: accessLog,
+    offersHttp2: http2,
   }
 }

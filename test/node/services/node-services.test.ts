@@ -40,6 +40,7 @@ test('settings with reload reach a service through its feed, the others at its s
     trustedProxies: ['10.0.0.0/8'],
     httpsRedirect: true,
     accessLog: true,
+    http2: true,
   })
 })
 
