@@ -15,6 +15,7 @@ import { DEFAULT_EDGE, type Edge } from '../control/edge.ts'
 import { AccessLog } from '../stats/access-log.driver.ts'
 import { RequestStats } from '../stats/request-stats.http.ts'
 import { ACME_CHALLENGE_PREFIX, challengeMatch } from '../tls/acme-challenges.ts'
+import { ChallengeResponses } from '../tls/challenge-responses.http.ts'
 import { HostCertificates } from '../tls/host-certificates.tcp.ts'
 import type { Log } from '../upstream/balancer.tcp.ts'
 import { RouterLinks } from '../upstream/router-links.tcp.ts'
@@ -67,6 +68,7 @@ type Scope = {
 /** Reverse proxy that streams requests to slice instances, and their responses back to clients. */
 export class HttpRouter {
   readonly links: RouterLinks
+  readonly challenges = new ChallengeResponses()
   /** Authenticated connections from other routers. */
   readonly #routerSockets = new WeakSet<Socket>()
   readonly #clients = new ClientConnections()
@@ -263,6 +265,8 @@ export class HttpRouter {
       refuse(response, 400, 'The target of the request is not a valid path.')
     } else if (fault !== undefined) {
       refuse(response, ...fault)
+    } else if (isPublic && this.challenges.has(target.path)) {
+      this.challenges.respond(target.path, response)
     } else if (httpsUrl !== undefined) {
       // Unlike 301 and 302, a 308 makes the client repeat the method and the body.
       refuse(response, 308, `Redirecting to ${httpsUrl}.`, { Location: httpsUrl })
