@@ -33,6 +33,7 @@ export async function prepareSbtEnvironment(
     'sbt.boot.directory': sbtPath('boot'),
     'sbt.ivy.home': sbtPath('ivy'),
     'sbt.global.zinc': sbtPath('zinc'),
+    'sbt.global.localcache': sbtPath('tasks'),
     'sbt.coursier.home': sbtPath('coursier'),
   }).map(([name, value]) => `-D${name}=${value}`)
   const userOptions = env['SBT_OPTS']

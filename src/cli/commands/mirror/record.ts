@@ -3,6 +3,7 @@ import { ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { inPrivateDirectory, runBuild } from '../../../build-tools/run-build.ts'
+import { runWithoutSbtServer } from '../../../build-tools/sbt-server.ts'
 import { callApi } from '../../../client/api.ts'
 import type { Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
@@ -72,7 +73,7 @@ async function recordBuild(
   const prepared = await redirectBuild(command, variables, destination, directory, cwd)
   if (!prepared.ok) return prepared
   const build = prepared.value
-  const outcome = await runBuild(build, session)
+  const outcome = await runWithoutSbtServer(build, session, (text) => warn(session, text))
   if (!outcome.ok) return outcome
   const notes = [...wrappers.notes]
   if (outcome.value === 0) notes.push(...(await recordPlugins(build, session, notice)))

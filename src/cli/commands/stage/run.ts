@@ -9,7 +9,8 @@ import {
 import { stageCommand } from '../../../api-types/stages-text.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
-import { inPrivateDirectory, runBuild } from '../../../build-tools/run-build.ts'
+import { inPrivateDirectory } from '../../../build-tools/run-build.ts'
+import { runWithoutSbtServer } from '../../../build-tools/sbt-server.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { warn } from '../../output/warn.ts'
@@ -37,7 +38,7 @@ export async function runStaged(
   const onLeftover = (text: string) => warn(session, text)
   const buildResult = await inPrivateDirectory('aether-stage-', onLeftover, async (directory) => {
     const build = await stagedBuild(target, words, session, directory)
-    return build.ok ? runBuild(build.value, session) : build
+    return build.ok ? runWithoutSbtServer(build.value, session, onLeftover) : build
   })
   const canListReleases = buildResult.ok && target.readsMarkers
   const releasedOutside = canListReleases ? await reportOutsideReleases(stage, session) : undefined
