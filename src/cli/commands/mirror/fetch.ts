@@ -1,5 +1,7 @@
-import { readFile } from 'node:fs/promises'
+import { createReadStream } from 'node:fs'
 import { dirname, resolve } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { showBytes } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
 import { showCount } from '../../../base/text.ts'
@@ -25,6 +27,9 @@ import type { CommandOutcome, Session } from '../../session/session.ts'
 import { recordClosure } from './closure.ts'
 import { exportHint, withRecording } from './recording.ts'
 
+/** Size limit of a list, which is parsed in memory. The SBOM of a large product has 10 MB. */
+const LIST_BYTES_MAX = 128 * 1_024 * 1_024
+
 /**
  * Implements `aether mirror fetch`. Makes the server fetch the artifacts listed in a file, along
  * with their POMs, parent POMs and signatures, and records them for the site.
@@ -37,15 +42,28 @@ export async function fetchList(
 ): CommandOutcome {
   const { environment } = session
   const file = resolve(environment.cwd, path)
-  const bytes = await readFile(file).catch((cause: Error) => cause)
+  const bytes = await buffer(createReadStream(file, { end: LIST_BYTES_MAX })).catch(
+    (cause: Error) => cause,
+  )
   if (bytes instanceof Error) return err(fileFailure(path, bytes))
+  if (bytes.length > LIST_BYTES_MAX) {
+    const message = `${path} is larger than ${showBytes(LIST_BYTES_MAX)}, the limit for a list`
+    return err(refused(message, 'Split the list, and fetch each part.'))
+  }
   const notice = (line: string) => void environment.stderr.write(`aether: ${plain(line)}\n`)
   // Look for the project's own POM. Maven writes its dependency list next to the POM, or into
   // `target` below it.
   const projects = await readLocalProjects([environment.cwd, dirname(file), dirname(dirname(file))])
-  const wanted = parseArtifactList(decodeUserText(bytes), { projects, notice })
+  const wanted = parseArtifactList(decodeUserText(bytes), { projects, notice, allowsManaged: true })
   if (!wanted.ok) return err(refused(`${path}, ${plain(wanted.error.detail)}`, FORMATS_HINT))
   if (flags.closure) return recordClosure(site, wanted.value, session)
+  const managed = wanted.value.find(({ version }) => version === '')
+  if (managed !== undefined) {
+    const message = `${path}: ${managed.groupId}:${managed.artifactId} has no version`
+    return err(
+      refused(message, "Add one, or pass --closure to take it from the list's parents and BOMs."),
+    )
+  }
   if (wanted.value.length === 0) return err(refused(`${path} lists no artifacts`, FORMATS_HINT))
   const recorded = await withRecording(site, session, async (token) => {
     const server = new Server(session.server.url, token, notice)

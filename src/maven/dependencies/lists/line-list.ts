@@ -1,5 +1,6 @@
 import { err, ok, type Result } from '../../../base/result.ts'
 import { parseCoordinates } from '../../model/coordinates.ts'
+import { withoutCells, withoutWrappedComments } from './reviewed-lines.ts'
 import { runtimeLines } from './runtime-lines.ts'
 import { type Listing, type ListRefusal, ofType, type Project, type Wanted } from './wanted.ts'
 
@@ -30,23 +31,57 @@ const COORDINATES = /^[a-z][\w.-]*:[\w.-]+(?::[^\s:]*)+$/i
  * `-DoutputAbsoluteArtifactFilename` adds.
  */
 const SCOPE = /:(compile|provided|runtime|test|system|import)(?:-only|-runtime)?$/
-const PATH = /:(?:\/|[A-Za-z]:\\).*$/
+const PATH = /:(?:\/|[A-Za-z]:\\)(?:.*[/\\])?[^\s,;]*/
 
-/**
- * The start of the text after the coordinates: Maven's `-- module`, a remark in parentheses, a
- * comment, Gradle's `FAILED`, or the configurations in a lock file.
- */
-const ANNOTATION = /\s+(?:--\s|[(#]|FAILED$)|=/
+/** The coordinates at the start of a line, with Gradle's requested and selected version. */
+const ENTRY =
+  /^[^\s,;"(=[{]*(?:(?<=:)(?:\{[^}]*\}|[[(][^\])]*[\])[]))?(?: -> (?=\S*[\d:])[^\s,;"(=]+)?/
+
+/** A `group:artifact`, whose version a parent or BOM manages. */
+const MANAGED = /^([\w.-]+):(?![\d.]+$)([\w.-]+)$/
+
+/** What Maven and Gradle print after coordinates. Anything else may be a reviewer's objection. */
+const ANNOTATIONS = [
+  /\s--\s+module(?:\s+[\w.$]+)?(?:\s+[[(]auto[\])])?/,
+  /\s\((?:optional|\*|forced|selected by rule|conflict resolution|by constraint)\)/g,
+  /\s\((?:(?:version|scope|optionality) (?:managed from|updated from|not updated to|selected from \w+) [^\s;]+(?:; )?)+\)/g,
+]
+
+/** The configurations after an entry of a lock file, and the lines that identify such a file. */
+const LOCKED_IN = /^\s*=\s*[\w-]+(?:,\s*[\w-]+)*/
+const LOCK_FILE = /^# This is a Gradle generated|^\s*empty\s*=|^[^=#]*=.*(?:classpath|processor)/i
+
+/** Limit on lines, ten times the dependency trees of a build with hundreds of modules. */
+const LINES_MAX = 2_000_000
+
+/** Length limit of coordinates, and of the text that an error repeats. */
+const ENTRY_LENGTH_MAX = 500
+
+export type LineOptions = {
+  /** Skips entries that the list marks as compile-only or test-only. */
+  readonly isRuntimeOnly?: boolean
+  /** Accepts `group:artifact`, as an entry with an empty version. */
+  readonly allowsManaged?: boolean
+}
 
 /**
  * Parses the artifacts in text without colour codes. Lines without coordinates are ignored in Maven
  * or Gradle output, but are an error in a hand-written list.
  */
-export function parseLines(list: string, isRuntimeOnly: boolean): Result<Listing, ListRefusal> {
-  const lines = list.split(/\r\n|\n|\r/).map(parseLine)
+export function parseLines(
+  list: string,
+  { isRuntimeOnly = false, allowsManaged = false }: LineOptions,
+): Result<Listing, ListRefusal> {
+  const rawLines = list.split(/\r\n|\n|\r/, LINES_MAX + 1)
+  if (rawLines.length > LINES_MAX) {
+    return err({ kind: 'no-coordinates', detail: `it has more than ${LINES_MAX} lines` })
+  }
+  const isLockFile = rawLines.some((line) => LOCK_FILE.test(line))
+  let lines = rawLines.map(parseLine)
   const isToolOutput = lines.some(
     ({ text, isLogged }) => isLogged || HEADING.test(text) || BRANCH.test(text),
   )
+  if (!isToolOutput) lines = withoutWrappedComments(rawLines).map(parseLine)
   const texts = lines.map(({ text }) => text)
   const isKept = isRuntimeOnly
     ? runtimeLines(texts, (text) => BRANCH.test(text))
@@ -65,10 +100,10 @@ export function parseLines(list: string, isRuntimeOnly: boolean): Result<Listing
     const next = lines[index + 1]?.text ?? ''
     projects.push(...parseModuleHeader(line.text, next))
     if (!isKept[index]) continue
-    const entry = parseEntry(line)
+    const entry = parseEntry(line, isLockFile)
     if (entry === undefined) continue
-    if (isToolOutput && !COORDINATES.test(entry.coordinates)) continue
-    const parsed = toWanted(entry)
+    if (isToolOutput && isChatter(line, entry)) continue
+    const parsed = toWanted(entry, allowsManaged)
     if (!parsed.ok) return refuse(parsed.error)
     wanted.push(parsed.value)
     const isRoot = !BRANCH.test(line.text) && BRANCH.test(next)
@@ -79,7 +114,7 @@ export function parseLines(list: string, isRuntimeOnly: boolean): Result<Listing
 
 function parseLine(raw: string): Line {
   // GitHub Actions prefixes every line with a timestamp.
-  const line = raw.replace(/^\d{4}-\d\d-\d\dT[\d:.]+Z /, '').trim()
+  const line = withoutCells(raw.replace(/^\d{4}-\d\d-\d\dT[\d:.]+Z /, ''))
   const [prefix = '', level] = PREFIX.exec(line) ?? []
   const isLogged = level !== undefined
   return {
@@ -102,23 +137,38 @@ type Entry = {
   /** True if the build reads only the POM, and then uses another version or artifact. */
   readonly isPomOnly?: boolean
   readonly isOptional?: boolean
+  readonly hasScope?: boolean
+  /** Text after the coordinates that no build tool has written. */
+  readonly remark?: string
+}
+
+/** Reports whether a line of a tool's output is a message, which may begin with coordinates. */
+function isChatter({ text, isLogged }: Line, { coordinates, remark, hasScope }: Entry): boolean {
+  if (!COORDINATES.test(coordinates)) return true
+  return Boolean(remark) && isLogged && !hasScope && !BRANCH.test(text)
 }
 
 /** Extracts the coordinates from a line, without the decoration that build tools add. */
-function parseEntry({ text, isWarning }: Line): Entry | undefined {
+function parseEntry({ text, isWarning }: Line, isLockFile: boolean): Entry | undefined {
   if (isWarning) {
     const moved = /^The artifact (\S+) has been relocated/.exec(text)?.[1]
     return moved === undefined ? undefined : { coordinates: moved, isPomOnly: true }
   }
   // Gradle marks constraints with (c), and unresolved dependencies with (n).
-  if (text === '' || /^(?:#|empty=)| \([cn]\)$/.test(text)) return undefined
+  if (text === '' || /^empty\s*=| \([cn]\)$/.test(text)) return undefined
   const branch = text.replace(BRANCH, '')
   const omitted = /^\((\S+) - .*\bomitted for /.exec(branch)?.[1]
   const withoutPath = (omitted ?? branch).replace(PATH, '')
-  const [undecorated = ''] = withoutPath.split(ANNOTATION)
+  const [undecorated = ''] = ENTRY.exec(withoutPath) ?? []
+  let remark = withoutPath.slice(undecorated.length)
+  for (const annotation of ANNOTATIONS) remark = remark.replace(annotation, '')
+  if (isLockFile) remark = remark.replace(LOCKED_IN, '')
+  if (branch !== text) remark = remark.replace(/ FAILED$/, '')
   const coordinates = selectedCoordinates(undecorated)
   return {
     coordinates: coordinates.replace(SCOPE, ''),
+    hasScope: SCOPE.test(coordinates),
+    remark: withoutCells(remark),
     isPomOnly: omitted !== undefined,
     // A system dependency comes from a local path, not from a repository.
     isOptional: SCOPE.exec(coordinates)?.[1] === 'system',
@@ -135,7 +185,17 @@ function selectedCoordinates(undecorated: string): string {
   return selected.includes(':') ? selected : [...requested.split(':', 2), selected].join(':')
 }
 
-function toWanted({ coordinates, isPomOnly, isOptional }: Entry): Result<Wanted, string> {
+function toWanted(entry: Entry, allowsManaged: boolean): Result<Wanted, string> {
+  const { coordinates, isPomOnly, isOptional, remark } = entry
+  if (coordinates.length > ENTRY_LENGTH_MAX) return err('it is too long for coordinates')
+  if (coordinates === '') return err('it does not begin with coordinates')
+  if (remark && coordinates.includes(':')) {
+    return err(
+      `"${remark.slice(0, ENTRY_LENGTH_MAX)}" follows ${coordinates}. Delete the line to reject it, or put # before the remark to keep it.`,
+    )
+  }
+  const [, group, name] = MANAGED.exec(coordinates) ?? []
+  if (allowsManaged && group && name) return ok({ groupId: group, artifactId: name, version: '' })
   const parsed = parseCoordinates(coordinates)
   if (!parsed.ok) return err(parsed.error.detail)
   const { extension, ...rest } = parsed.value

@@ -1,15 +1,13 @@
 import { ok, type Result } from '../../../base/result.ts'
-import { parseLines } from './line-list.ts'
+import { type LineOptions, parseLines } from './line-list.ts'
 import { parseSbom } from './sbom-list.ts'
 import type { ListRefusal, Project, Wanted } from './wanted.ts'
 
-type ListContext = {
+type ListContext = LineOptions & {
   /** Projects that the list may belong to, in case the list does not name them. */
   readonly projects?: readonly Project[]
   /** Called for each skipped entry. */
   readonly notice?: (line: string) => void
-  /** Skips entries that the list marks as compile-only or test-only. */
-  readonly isRuntimeOnly?: boolean
 }
 
 /** ANSI escape sequences for coloured output. */
@@ -21,7 +19,7 @@ const COLOUR = /(?!\s)\p{Cc}\[[\d;?]*[A-Za-z]/gu
  */
 export function parseArtifactList(
   input: string,
-  { projects = [], notice = () => {}, isRuntimeOnly = false }: ListContext = {},
+  { projects = [], notice = () => {}, ...options }: ListContext = {},
 ): Result<readonly Wanted[], ListRefusal> {
   // Lists pasted from a wiki or chat may contain non-breaking spaces, code fences and comments.
   const text = input
@@ -30,8 +28,8 @@ export function parseArtifactList(
     .replaceAll('\u00A0', ' ')
     .replace(/^(?:```|\/\/).*$/gm, '')
   const listing = isSbom(text)
-    ? parseSbom(text, notice, isRuntimeOnly)
-    : parseLines(text, isRuntimeOnly)
+    ? parseSbom(text, notice, options.isRuntimeOnly === true)
+    : parseLines(text, options)
   if (!listing.ok) return listing
   const ownProjects = [...projects, ...listing.value.projects]
   const wanted = listing.value.wanted.map((each): Wanted => {

@@ -229,3 +229,46 @@ test.each([
 ])('finds the runtime class path in %s', (_, text) => {
   expect(parseArtifactList(text, { isRuntimeOnly: true }).value).toMatchObject([LIB])
 })
+
+test.each([
+  ' (REJECTED)',
+  '(no)',
+  ' approved',
+  ' -- no',
+  ',yes',
+  ';;no',
+  '\tno',
+  '=no',
+  ' FAILED',
+  ' -> no',
+  ' (optional) no',
+])('refuses the remark %j with its line', (remark) => {
+  for (const start of [
+    '# list\n\norg.lib:lib:1.0',
+    '\n\norg.lib:lib',
+    `${HEADING}org.lib:lib:jar:1:test`,
+  ]) {
+    const { error } = parseArtifactList(start + remark, { allowsManaged: true })
+    expect(error.detail).toMatch(/^line 3: ".+" follows org.lib:lib\S* Delete the line/)
+  }
+})
+
+const LONG_COMMENT = '# Artifacts that builds could not download, without blocked versions,'
+
+test.each([
+  `"${LONG_COMMENT}",,\r\n"org.lib:lib:1.0","",\r\n,,`,
+  'sep=;\norg.lib:lib:1.0;;"# fine; see ""ticket"""',
+  'org.lib:lib:1.0\t\t',
+  `${LONG_COMMENT}\nand without groupIds\norg.lib:lib:1.0`,
+  `${LONG_COMMENT}\norg.lib:lib:1.0 ${LONG_COMMENT}\nsays Kim`,
+  `org.lib:lib:1.0\n#\norg.rejected:${'long'.repeat(20)}:1`,
+])('reads a list from a spreadsheet or a mail: %j', (text) => {
+  expect(parseArtifactList(text)).toEqual({ ok: true, value: [LIB] })
+})
+
+test('refuses a remark that mail has moved to the next line, and repeats no long line', () => {
+  expect(parseArtifactList(`org.lib:${'long'.repeat(20)}:1\n(REJECTED)`).ok).toBe(false)
+  expect(parseArtifactList('x'.repeat(1e6)).error.detail).toBe(
+    'line 1: it is too long for coordinates',
+  )
+})

@@ -1,0 +1,27 @@
+/** Undoes what spreadsheets and mail programs do to a list on its way through a review. */
+
+/** The narrowest width at which mail programs wrap plain text. Most use 72 or 76. */
+const WRAP_COLUMNS_MIN = 60
+
+const COMMENT = /(?:^|[\s,;"])#/
+
+/** Returns a row's text without its comment, its empty cells and the quotes around it. */
+export function withoutCells(line: string): string {
+  if (/^"?sep=.?"?$/.test(line)) return ''
+  const [text = ''] = line.split(COMMENT, 1)
+  return /[^\s,;"](?:.*[^\s,;"])?/s.exec(text)?.[0] ?? ''
+}
+
+/** Blanks the lines that continue a wrapped comment. */
+export function withoutWrappedComments(lines: readonly string[]): readonly string[] {
+  let isInComment = false
+  return lines.map((line, index) => {
+    const previous = lines[index - 1]?.trimEnd() ?? ''
+    const [word = ''] = line.trim().split(' ', 1)
+    const isWrapped = isInComment && previous.length + word.length >= WRAP_COLUMNS_MIN
+    // Coordinates stay an entry, unless wrapping has separated them from their `#`.
+    const continues = isWrapped && (previous === '#' || !/\w:\w/.test(line))
+    isInComment = continues || COMMENT.test(line)
+    return continues ? '' : line
+  })
+}
