@@ -27,6 +27,8 @@ import {
 import { type Descriptor, type DescriptorSource, NO_POM } from './descriptors.ts'
 import type { EffectivePom } from './effective-poms.ts'
 
+export type TreeRoot = Pick<EffectivePom, 'dependencies' | 'managed'>
+
 /** One declaration of an artifact: in the project, or in the POM of a winner. */
 export type TreeNode = {
   /**
@@ -79,7 +81,7 @@ const RELOCATIONS_MAX = 10
  * first declarations.
  */
 export async function resolveTree(
-  project: EffectivePom,
+  project: TreeRoot,
   descriptors: DescriptorSource,
 ): Promise<Result<readonly Conflict[], string>> {
   const aliases = new Map<string, string>()
@@ -113,7 +115,7 @@ function rangesIn(conflicts: ReadonlyMap<string, Conflict>): Ranges {
 }
 
 type WalkOptions = {
-  readonly project: EffectivePom
+  readonly project: TreeRoot
   readonly descriptors: DescriptorSource
   /** Maps the key of a relocated artifact to the key of its conflict. The walk adds entries. */
   readonly aliases: Map<string, string>

@@ -139,6 +139,8 @@ export type JvmVariants = {
   readonly dependencies: readonly Dependency[]
   readonly constraints: readonly Gav[]
   readonly files: readonly Coordinates[]
+  /** The requests that apply to the compile class path. */
+  readonly api: Pick<JvmVariants, 'dependencies' | 'constraints'>
 }
 
 /** Reads the JVM variants of the `.module` file of `gav`. Returns undefined if it is malformed. */
@@ -146,6 +148,17 @@ export function jvmVariantsOf(gav: Gav, bytes: Uint8Array): JvmVariants | undefi
   const { data } = GradleModule.safeParse(parseJson(bytes))
   if (data === undefined) return undefined
   const variants = data.variants.filter(({ attributes }) => isForJvm(attributes))
+  const forCompiling = variants.filter(({ attributes }) =>
+    String(attributes['org.gradle.usage']).startsWith('java-api'),
+  )
+  return {
+    ...requestsOfVariants(variants),
+    files: variants.flatMap(({ files }) => files.flatMap(({ url }) => fileAt(gav, url) ?? [])),
+    api: requestsOfVariants(forCompiling.length > 0 ? forCompiling : variants),
+  }
+}
+
+function requestsOfVariants(variants: z.output<typeof GradleModule>['variants']) {
   const targets = variants.flatMap((variant) => variant['available-at'] ?? [])
   const dependencies = [
     ...targets.map(({ group, module, version }) =>
@@ -156,7 +169,6 @@ export function jvmVariantsOf(gav: Gav, bytes: Uint8Array): JvmVariants | undefi
   return {
     dependencies,
     constraints: variants.flatMap((variant) => variant.dependencyConstraints.map(toGav)),
-    files: variants.flatMap(({ files }) => files.flatMap(({ url }) => fileAt(gav, url) ?? [])),
   }
 }
 

@@ -4,6 +4,9 @@ import type { DeclaredDependency, DeclaredPom } from './declared-pom.ts'
 import type { Dependency } from './dependency.ts'
 import type { SystemProperties } from './profile-activation.ts'
 
+type Model = Pick<DeclaredPom, 'coordinates' | 'parent' | 'properties'> &
+  Partial<Pick<DeclaredPom, 'packaging' | 'name' | 'description' | 'url'>>
+
 /**
  * Length limit of an interpolated text, which stops exponential property expansion. Coordinates and
  * descriptions are far shorter.
@@ -18,7 +21,7 @@ const DEPTH_MAX = 50
  * unchanged, as are references beyond the length and nesting limits.
  */
 export class Interpolation {
-  readonly #pom: DeclaredPom
+  readonly #pom: Model
   readonly #system: SystemProperties
   readonly #budget: Budget
   /** The values of `project.…`, without that prefix. */
@@ -26,7 +29,7 @@ export class Interpolation {
   readonly #values = new Map<string, string | undefined>()
   #depth = 0
 
-  constructor(pom: DeclaredPom, system: SystemProperties, budget: Budget) {
+  constructor(pom: Model, system: SystemProperties, budget: Budget) {
     const { coordinates, parent, packaging = 'jar', name, description, url } = pom
     this.#pom = pom
     this.#system = system

@@ -33,12 +33,13 @@ export function activeProfiles<Profile extends { readonly activation: Activation
 export function systemPropertiesOf(java: number, platform: string, arch: string): SystemProperties {
   const specification = java <= 8 ? `1.${java}` : String(java)
   const isMac = platform === 'darwin'
+  const otherName = platform === 'win32' ? 'Windows 11' : 'Linux'
   const intelArch = isMac ? 'x86_64' : 'amd64'
   return new Map([
     // Include an update number, because a range such as `(17,)` should match all Java 17 updates.
     ['java.version', java <= 8 ? `${specification}.0_1` : `${specification}.0.1`],
     ['java.specification.version', specification],
-    ['os.name', isMac ? 'Mac OS X' : 'Linux'],
+    ['os.name', isMac ? 'Mac OS X' : otherName],
     ['os.arch', arch === 'arm64' ? 'aarch64' : intelArch],
   ])
 }
@@ -87,12 +88,10 @@ function matchesOs(os: NonNullable<Activation['os']>, system: SystemProperties):
   return specified.length > 0 && specified.every(matches)
 }
 
-/**
- * Reports whether the OS belongs to a family. `unix` always matches, because Aether runs only on
- * Unix systems.
- */
 function isOfFamily(name: string | undefined, family: string): boolean {
-  return name !== undefined && (family === 'unix' || name.includes(family))
+  return (
+    name !== undefined && (family === 'unix' ? !name.includes('windows') : name.includes(family))
+  )
 }
 
 function matchesProperty(

@@ -1,11 +1,17 @@
 import { basename } from 'node:path'
 import { expect, test } from 'vitest'
 import { fetchClosure } from '../../../src/maven/dependencies/closure/closure.ts'
+import {
+  compareGradleVersions,
+  gradleRangeOf,
+} from '../../../src/maven/dependencies/closure/gradle-versions.ts'
 
-/** Artifacts are written as `name-version`, and all have the groupId `g`. */
+/** Artifacts are written as `name-version`, with the groupId `g`, or as coordinates. */
 function gavOf(name: string) {
-  const [artifactId, version] = name.split('-')
-  return { groupId: 'g', artifactId, version }
+  const [groupId, artifactId, version = ''] = name.includes(':')
+    ? name.split(':')
+    : ['g', ...name.split('-')]
+  return { groupId, artifactId, version }
 }
 
 function xmlOf(name: string): string {
@@ -26,14 +32,19 @@ const manages = (...names) =>
   `${POM}<dependencyManagement>${needs(...names)}</dependencyManagement>`
 const requires = (module, version) => ({ group: 'g', module, version: { requires: version } })
 
-/** Every version exists. `contents` has the inside of its POM, or the variants of its module. */
-async function closureOf(entry: string, contents, { boms = [], libraries = [] } = {}) {
+/** `contents` has the inside of a POM, the variants of a module, or false for a missing version. */
+async function closureOf(
+  entries: string,
+  contents,
+  { boms = [], libraries = [], attachments = [] } = {},
+) {
   const fetched: string[] = []
   const contentOf = (path: string) => contents[basename(path).replace(/\.\w+$/, '')] ?? ''
   const repository = {
     async read(path: string) {
       fetched.push(basename(path))
       const content = contentOf(path)
+      if (content === false) return undefined
       if (content instanceof Error) throw content
       if (path.endsWith('.xml')) return Buffer.from(content)
       if (path.endsWith('.module')) return Buffer.from(JSON.stringify({ variants: content }))
@@ -46,8 +57,8 @@ async function closureOf(entry: string, contents, { boms = [], libraries = [] } 
       return true
     },
   }
-  const site = { boms: boms.map(gavOf), libraries: libraries.map(gavOf) }
-  const skipped = await fetchClosure([gavOf(entry)], site, repository)
+  const site = { boms: boms.map(gavOf), libraries: libraries.map(gavOf), attachments }
+  const skipped = await fetchClosure(entries.split(' ').map(gavOf), site, repository)
   expect(new Set(fetched).size).toBe(fetched.length)
   const names = (ending: string) =>
     fetched
@@ -55,7 +66,7 @@ async function closureOf(entry: string, contents, { boms = [], libraries = [] } 
       .map((it) => it.replace(ending, ''))
       .sort()
       .join(' ')
-  return { jars: names('.jar'), poms: names('.pom'), skipped }
+  return { jars: names('.jar'), poms: names('.pom'), executables: names('.exe'), skipped }
 }
 
 test('the nearest and the highest version get their jars, and losers only their POMs', async () => {
@@ -68,6 +79,7 @@ test('the nearest and the highest version get their jars, and losers only their 
   expect(closure).toEqual({
     jars: 'a-1 b-1 c-1 x-1 x-3',
     poms: 'a-1 b-1 c-1 p-1 x-1 x-2 x-3 y-1',
+    executables: '',
     skipped: [],
   })
 })
@@ -97,7 +109,7 @@ test('an entry is resolved alone, under each BOM, and under two together', async
 test("a parent brings the site's libraries and plugins in its versions", async () => {
   const plugins = `<plugin>${xmlOf('tool-2')}</plugin><plugin>${xmlOf('other-2')}</plugin>`
   const contents = {
-    'p-2': `${manages('x-2', 'unused-2')}<build><plugins>${plugins}</plugins></build>`,
+    'p-2': `${manages('x-2', 'unused-2')}<build><pluginManagement><plugins>${plugins}</plugins></pluginManagement></build>`,
     'tool-2': `<packaging>maven-plugin</packaging>${needs('o-1 <optional>true</optional>')}`,
   }
   expect(await closureOf('p-2', contents, { libraries: ['x-1', 'tool-1'] })).toMatchObject({
@@ -125,7 +137,7 @@ test('a plugin marker leads through modules to the JVM variants only', async () 
     ],
   })
   expect(jars).toBe('jvm-1-gradle8 jvm-2 x-1')
-  expect(poms).toBe('base-1 id.gradle.plugin-1 jvm-1 lib-1 x-1')
+  expect(poms).toBe('base-1 id.gradle.plugin-1 jvm-1 jvm-2 lib-1 x-1')
 })
 
 test("a module's platform supplies versions, and raises the site's libraries", async () => {
@@ -160,4 +172,85 @@ test('a dependency may have the version of Maven that its plugin requires', asyn
 test('an outage fails the closure, instead of counting as a missing file', async () => {
   const contents = { 'a-1': needs('b-1'), 'b-1': new Error('down') }
   await expect(closureOf('a-1', contents)).rejects.toThrow('down')
+})
+
+test("an entry without a version takes that of the list's BOM, and never another", async () => {
+  const contents = { 'bom-1': manages('x-2', 'unused-1'), 'old-1': manages('y-1') }
+  expect(await closureOf('x y bom-1', contents, { boms: ['old-1'] })).toMatchObject({
+    jars: 'x-2',
+    skipped: [{ name: 'g:y', kind: 'unresolvable' }],
+  })
+})
+
+test('a parent brings the plugins that its children run, but a BOM does not', async () => {
+  const plugin = `<plugin>${xmlOf('tool-1')}${needs('rules-1')}</plugin>`
+  const pom = `${POM}<build><plugins>${plugin}</plugins></build>`
+  expect((await closureOf('p-1', { 'p-1': pom })).jars).toBe('rules-1 tool-1')
+  expect((await closureOf('bom-1', { 'bom-1': pom })).jars).toBe('')
+})
+
+test('a newer version gets the companions and classifiers of the older one', async () => {
+  const site = {
+    libraries: ['tool-1', 'agent-1', 'dropped-1', 'unrelated-5'],
+    attachments: [{ ...gavOf('agent-1'), classifier: 'runtime', extension: 'jar' }],
+  }
+  expect(await closureOf('tool-2', { 'dropped-2': false }, site)).toMatchObject({
+    jars: 'agent-2 agent-2-runtime tool-2',
+    skipped: [],
+  })
+})
+
+test.each([
+  ['org.apache.maven.plugins:maven-failsafe-plugin:3', 'surefire-junit-platform-3'],
+  ['junit:junit:4', 'surefire-junit4-2'],
+  ['org.junit.platform:junit-platform-engine:6', 'junit-platform-launcher-6'],
+  ['org.jetbrains.kotlin:kotlin-gradle-plugin:2', 'kotlin-build-tools-impl-2'],
+  ['io.quarkus:quarkus-rest:3', 'quarkus-rest-deployment-3 quarkus-rest-kotlin-3'],
+  ['com.google.protobuf:protoc:4', 'protoc-4-windows-x86_64'],
+])('the first use of %s brings %s', async (entry, companion) => {
+  const contents = {
+    'quarkus-rest-3': needs('io.quarkus:quarkus-rest-kotlin:3 <optional>true</optional>'),
+  }
+  const libraries = ['org.apache.maven.plugins:maven-surefire-plugin:2']
+  const { jars, executables } = await closureOf(entry, contents, { libraries })
+  expect(jars + executables).toContain(companion)
+})
+
+test('native jars come for Linux, Windows and macOS', async () => {
+  const on = (family) =>
+    `<profile><activation><os><family>${family}</family></os></activation><properties><s>${family}</s></properties></profile>`
+  const { jars, skipped } = await closureOf('a-1', {
+    'a-1': needs('b-1', 'n-1 <classifier>${os.detected.classifier}</classifier>'),
+    'b-1': `${needs('${s}-1')}<profiles>${['windows', 'unix', 'mac'].map(on).join('')}</profiles>`,
+  })
+  const expected = ['mac-1', 'unix-1', 'windows-1', 'n-1-osx-aarch_64', 'n-1-windows-x86_64']
+  expect([jars.split(' '), skipped]).toEqual([expect.arrayContaining(expected), []])
+})
+
+test("a range brings both Maven's and Gradle's choice", async () => {
+  const versions = ['1.9', '2-beta'].map((it) => `<version>${it}</version>`).join('')
+  const { jars } = await closureOf('a-1', {
+    'a-1': needs('r-[1,2)'),
+    'maven-metadata': `<metadata><versioning><versions>${versions}</versions></versioning></metadata>`,
+  })
+  expect(jars).toBe('a-1 r-1.9 r-2-beta')
+})
+
+test("Gradle's versions have their own order and brackets", () => {
+  const ascending = '1-dev 1-M1 1-alpha 1-jre 1-RC1 1.Final 1-sp 1 1.0 1.2 1.10'.split(' ')
+  expect(ascending.toReversed().sort(compareGradleVersions)).toEqual(ascending)
+  expect(ascending.filter(gradleRangeOf(']1, 1.10['))).toEqual(['1.0', '1.2'])
+})
+
+test("the version that wins only on Gradle's compile class path gets its jar", async () => {
+  const variant = (usage, version) => ({
+    attributes: { 'org.gradle.usage': usage },
+    dependencies: [requires('y', version)],
+  })
+  const { jars } = await closureOf('a-1', {
+    'a-1': needs('x-2 <scope>runtime</scope>', 'b-1', 'm-1'),
+    'b-1': needs('x-1'),
+    'm-1': [variant('java-api', '1'), variant('java-runtime', '2')],
+  })
+  expect(jars).toBe('a-1 b-1 m-1 x-1 x-2 y-1 y-2')
 })

@@ -17,6 +17,7 @@ import { hasGradleMarker } from '../gradle-metadata.ts'
 import { type JvmVariants, jvmVariantsOf } from '../gradle-module.ts'
 import { rangeOf } from '../needs.ts'
 import { describeInvalid, isValidGav, type PomSource, type Withheld } from '../pom-source.ts'
+import { compareGradleVersions, gradleRangeOf } from './gradle-versions.ts'
 
 /**
  * The repository from which a closure is fetched. Undefined means that a file does not exist. A
@@ -42,6 +43,9 @@ export class ClosureFiles implements PomSource {
   readonly #poms = new Map<string, ReturnType<PomSource['pom']>>()
   readonly #modules = new Map<string, JvmVariants | undefined>()
   readonly #versions = new Map<string, Promise<readonly string[]>>()
+  readonly #exactVersions = new Map<string, Promise<string | undefined>>()
+  readonly #withOsProfiles = new Set<string>()
+  readonly #reads = new Map<string, ReturnType<ClosureRepository['read']>>()
   readonly #fetches = new Map<string, ReturnType<ClosureRepository['fetch']>>()
 
   constructor(repository: ClosureRepository) {
@@ -71,8 +75,20 @@ export class ClosureFiles implements PomSource {
         return pom
       }
       if (hasGradleMarker(pom)) await this.#readModule(gav)
+      if (decodeXml(pom)?.includes('<os>')) this.#withOsProfiles.add(formatGav(gav))
       return withPrerequisite(pom)
     })
+  }
+
+  /** Reports whether a guessed version has a POM. If not, it does not count as skipped. */
+  async exists({ groupId, artifactId, version }: Gav): Promise<boolean> {
+    const gav = { groupId, artifactId, version }
+    return isValidGav(gav) && (await this.#read({ ...gav, extension: 'pom' })) !== undefined
+  }
+
+  /** Reports whether a POM that was read has profiles for operating systems. */
+  hasOsProfiles(name: string): boolean {
+    return this.#withOsProfiles.has(name)
   }
 
   /** Returns what Gradle reads instead of the POM, if the version has module metadata. */
@@ -91,15 +107,22 @@ export class ClosureFiles implements PomSource {
   }
 
   /** Returns the version itself, or the highest one in its range. Reports it if there is none. */
-  async exactVersion(gav: Gav): Promise<string | undefined> {
+  exactVersion(gav: Gav, tool: 'maven' | 'gradle'): Promise<string | undefined> {
+    return once(this.#exactVersions, `${tool} ${formatGav(gav)}`, () =>
+      this.#select(gav, tool === 'gradle'),
+    )
+  }
+
+  async #select(gav: Gav, isGradle: boolean): Promise<string | undefined> {
     const name = formatGav(gav)
     const pinned = /^\[([^,*]+)\]$/.exec(gav.version)?.[1]?.trim()
-    const isWithin = pinned === undefined ? rangeOf(gav.version) : undefined
+    const isWithin = isGradle ? gradleRangeOf(gav.version) : rangeOf(gav.version)
+    let version: string | undefined = pinned ?? gav.version
     // The placeholder version limits the check to the groupId and artifactId.
-    const version =
-      isWithin && isValidGav({ ...gav, version: '1' })
-        ? (await this.versions(gav.groupId, gav.artifactId)).findLast(isWithin)
-        : (pinned ?? gav.version)
+    if (!pinned && isWithin && isValidGav({ ...gav, version: '1' })) {
+      const matches = (await this.versions(gav.groupId, gav.artifactId)).filter(isWithin)
+      version = (isGradle ? matches.sort(compareGradleVersions) : matches).at(-1)
+    }
     if (version === undefined) this.skip(name, 'missing', 'no version matches')
     else if (isValidGav({ ...gav, version })) return version
     else this.skip(name, 'unresolvable', describeInvalid(name))
@@ -144,7 +167,7 @@ export class ClosureFiles implements PomSource {
 
   async #read(file: Coordinates): ReturnType<ClosureRepository['read']> {
     const path = artifactPath(file)
-    const bytes = await this.#repository.read(path)
+    const bytes = await once(this.#reads, path, () => this.#repository.read(path))
     if (bytes instanceof Uint8Array) {
       this.#fetches.set(path, Promise.resolve(true))
       await this.#fetch(`${path}.asc`)

@@ -3,13 +3,13 @@
  * the highest requested version to the nearest.
  */
 import type { Gav } from '../../model/coordinates.ts'
-import { compareVersions } from '../../model/version.ts'
 import { type Dependency, dependencyOn } from '../dependency.ts'
 import type { Descriptors } from '../descriptors.ts'
 import type { EffectivePoms } from '../effective-poms.ts'
-import { isUnknown, rangeOf } from '../needs.ts'
+import { isUnknown } from '../needs.ts'
 import type { ClosureFiles } from './closure-files.ts'
 import { artifactName, inheritedFrom, walkGraph } from './dependency-graph.ts'
+import { compareGradleVersions, gradleRangeOf } from './gradle-versions.ts'
 
 export type GraphParts = {
   readonly files: ClosureFiles
@@ -38,6 +38,16 @@ export async function selectedByGradle(
   root: Dependency,
   project: GradleProject,
 ): Promise<readonly Dependency[]> {
+  // Gradle resolves each class path alone, so it may compile against a lower version than it runs.
+  return [
+    ...(await selectOn({ ...parts, isForCompiling: false }, root, project)),
+    ...(await selectOn({ ...parts, isForCompiling: true }, root, project)),
+  ]
+}
+
+type ClassPath = GraphParts & { readonly isForCompiling: boolean }
+
+async function selectOn(parts: ClassPath, root: Dependency, project: GradleProject) {
   const selected: Dependency[] = []
   let pass = await walk(parts, [root], project, new Map())
   const constrained = [...pass.constrained]
@@ -56,12 +66,12 @@ export async function selectedByGradle(
 
 function raisesLibrary(constraint: Gav, { libraries }: GradleProject): boolean {
   const used = libraries?.get(artifactName(constraint))
-  return used !== undefined && compareVersions(used, constraint.version) < 0
+  return used !== undefined && compareGradleVersions(used, constraint.version) < 0
 }
 
 /** Walks the graph with the versions of the previous pass, and finds those for the next. */
 async function walk(
-  parts: GraphParts,
+  parts: ClassPath,
   roots: readonly Dependency[],
   { forced, lowest, libraries }: GradleProject,
   previous: Versions,
@@ -75,7 +85,8 @@ async function walk(
       const name = artifactName(declared)
       const managed = isRoot ? undefined : forced?.get(name)
       const wanted = managed ?? (declared.version || previous.get(name) || lowest?.get(name))
-      const version = wanted && (await parts.files.exactVersion({ ...declared, version: wanted }))
+      const version =
+        wanted && (await parts.files.exactVersion({ ...declared, version: wanted }, 'gradle'))
       if (!version) return undefined
       request(name, isRoot ? version : higher(version, lowest?.get(name)))
       const isFixed = managed !== undefined || version !== wanted
@@ -85,7 +96,7 @@ async function walk(
       const { dependencies, constraints } = await requestsOf(parts, node)
       for (const constraint of constraints) {
         const { version } = constraint
-        if (isUnknown(version) || rangeOf(version)) continue
+        if (isUnknown(version) || gradleRangeOf(version)) continue
         request(artifactName(constraint), version)
         allConstraints.push(constraint)
       }
@@ -99,21 +110,23 @@ async function walk(
 }
 
 async function requestsOf(
-  { files, poms, descriptors }: GraphParts,
+  { files, poms, descriptors, isForCompiling }: ClassPath,
   node: Dependency,
 ): Promise<{ readonly dependencies: readonly Dependency[]; readonly constraints: readonly Gav[] }> {
   // Gradle parses the POM, with its parents and BOMs, even if it then uses the module.
   const descriptor = await descriptors.of(node)
   files.reportFault(node, descriptor)
   const module = await files.module(node)
-  if (module !== undefined) return module
+  if (module !== undefined) return isForCompiling ? module.api : module
   if (node.type === 'bom') {
     return { dependencies: [], constraints: (await poms.of(node))?.managed ?? [] }
   }
-  return { dependencies: inheritedFrom(node, descriptor), constraints: [] }
+  const isOnPath = ({ scope }: Dependency) => !isForCompiling || scope !== 'runtime'
+  return { dependencies: inheritedFrom(node, descriptor).filter(isOnPath), constraints: [] }
 }
 
 function higher(version: string, other: string | undefined): string {
-  const isHigher = other !== undefined && !rangeOf(other) && compareVersions(other, version) > 0
+  const isHigher =
+    other !== undefined && !gradleRangeOf(other) && compareGradleVersions(other, version) > 0
   return isHigher ? other : version
 }

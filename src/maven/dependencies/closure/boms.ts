@@ -1,0 +1,29 @@
+import type { Gav } from '../../model/coordinates.ts'
+import { conflictKey, type Dependency } from '../dependency.ts'
+import { isUnknown } from '../needs.ts'
+import { artifactName } from './dependency-graph.ts'
+import type { Versions } from './gradle-graph.ts'
+
+/** Dependency management. Maven applies it by conflict key, and Gradle by name. */
+export type Bom = {
+  readonly managed: readonly Dependency[]
+  readonly byKey: Versions
+  readonly byName: Versions
+}
+
+export function bomOf(all: readonly Dependency[]): Bom {
+  const managed = all.filter(({ version }) => !isUnknown(version))
+  // The first rule for an artifact wins.
+  const versionsBy = (keyOf: (rule: Dependency) => string) =>
+    new Map(managed.toReversed().map((rule) => [keyOf(rule), rule.version]))
+  return { managed, byKey: versionsBy(conflictKey), byName: versionsBy(artifactName) }
+}
+
+export function changesAny({ byName }: Bom, nodes: readonly Dependency[]): boolean {
+  return nodes.some((node) => (byName.get(artifactName(node)) ?? node.version) !== node.version)
+}
+
+/** Reports whether the name is usual for a BOM. Some BOMs are also the parents of libraries. */
+export function hasBomName({ artifactId }: Gav): boolean {
+  return /(?:^|[-_.])(?:bom|dependencies|platform)(?:$|[-_.])/.test(artifactId)
+}

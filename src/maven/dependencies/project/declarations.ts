@@ -1,0 +1,247 @@
+/**
+ * Reads what a POM and its parents declare for a build. An effective POM has only what the users of
+ * a library need, and so omits the configuration of plugins and most profiles.
+ */
+import { POM_BYTES_MAX } from '../../../base/pom-limit.ts'
+import type { Gav } from '../../model/coordinates.ts'
+import { childrenOf, parseXml, textOf, type XmlElement } from '../../model/xml.ts'
+import { Budget, OverBudget } from '../budget.ts'
+import { artifactName } from '../closure/dependency-graph.ts'
+import { type Dependency, dependencyOn, managementKey } from '../dependency.ts'
+import { mergeByKey } from '../inheritance.ts'
+import { Interpolation } from '../interpolation.ts'
+import { isValidGav, type PomSource } from '../pom-source.ts'
+
+/** A module's POM, or one of its parents. Only the project's own POMs have a `file`. */
+export type Layer = { readonly pom: XmlElement; readonly file?: string | undefined }
+
+/** A plugin or extension. Here and below, a version is empty if it is not declared. */
+type Plugin = {
+  readonly artifact: Dependency
+  /** False if only a parent from a repository manages it. */
+  readonly isUsed: boolean
+  readonly dependencies: readonly Dependency[]
+  /** The artifacts that its configuration names, such as annotation processors. */
+  readonly configured: readonly Dependency[]
+}
+
+export type Declarations = {
+  readonly gav: Gav
+  readonly packaging: string
+  readonly parents: readonly Dependency[]
+  readonly dependencies: readonly Dependency[]
+  /** Includes the imports of BOMs. */
+  readonly managed: readonly Dependency[]
+  /** The part of `managed` that the project's own POMs declare. */
+  readonly pinned: readonly Dependency[]
+  readonly plugins: readonly Plugin[]
+}
+
+export const PLUGIN_GROUP = 'org.apache.maven.plugins'
+
+/** What os-maven-plugin defines on Linux. The closure adds the files of other systems. */
+export const DETECTED_PROPERTIES: ReadonlyMap<string, string> = new Map([
+  ['os.detected.classifier', 'linux-x86_64'],
+  ['os.detected.name', 'linux'],
+  ['os.detected.arch', 'x86_64'],
+])
+
+/** Limit on the parent chain, since parents can inherit from each other in a cycle. */
+const PARENTS_MAX = 20
+
+/** Holds Eclipse's settings, and exists in no repository. */
+const PSEUDO_PLUGIN = 'org.eclipse.m2e:lifecycle-mapping'
+
+/** Configuration that names artifacts only to select or forbid them, or that may have secrets. */
+const NOT_REQUESTED = /clude|clusion|banned|ignore|filter|relocation|password|secret|token/i
+
+/** `group:artifact:version[:type[:classifier]]`, or the same with the version last. */
+const NOTATIONS = [
+  /^(?<groupId>[a-z][\w-]*\.[\w.-]+):(?<artifactId>[a-z][\w.-]*):(?<version>[\d$][^:]*)(?::(?<type>[^:]+))?(?::(?<classifier>[^:]+))?$/i,
+  /^(?<groupId>[a-z][\w-]*\.[\w.-]+):(?<artifactId>[a-z][\w.-]*):(?<type>[^:]+)(?::(?<classifier>[^:]+))?:(?<version>[\d$][^:]*)$/i,
+]
+
+/** Reads a POM of a repository and its parents, as far as they are available. */
+export async function readLayers(
+  first: Gav,
+  source: PomSource,
+  layersMax = PARENTS_MAX,
+): Promise<readonly Layer[]> {
+  const layers: Layer[] = []
+  for (let gav = first; isValidGav(gav) && layers.length < layersMax; ) {
+    const bytes = await source.pom(gav)
+    if (!(bytes instanceof Uint8Array)) break
+    const pom = parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX })
+    if (!pom.ok) break
+    layers.push({ pom: pom.value })
+    gav = artifactIn(childrenOf(pom.value, 'parent')[0])
+  }
+  return layers
+}
+
+/**
+ * Returns the declarations with the default profiles, followed by those with each other profile of
+ * the project, and each that a parent may activate by itself. Returns none for an oversized POM.
+ */
+export function declarationsOf(
+  layers: readonly Layer[],
+  userProperties: ReadonlyMap<string, string> = new Map(),
+): readonly Declarations[] {
+  const profilesOf = (pom: XmlElement) => elementsAt([pom], 'profiles/profile')
+  const optional = layers.flatMap(({ pom, file }) =>
+    profilesOf(pom).filter((profile) => file !== undefined || mayActivateItself(profile)),
+  )
+  const budget = new Budget()
+  try {
+    return [undefined, ...optional].map((chosen) => {
+      const sections = layers.flatMap(({ pom, file }) => {
+        const profiles = profilesOf(pom)
+        const active = [...profiles.filter((it) => it === chosen), ...profiles.filter(isDefault)]
+        return [...active, pom].map((section) => ({ pom: section, file }))
+      })
+      return declare(layers[0]?.pom, sections, userProperties, budget)
+    })
+  } catch (cause) {
+    if (cause instanceof OverBudget) return []
+    throw cause
+  }
+}
+
+function isDefault(profile: XmlElement): boolean {
+  return textOf(childrenOf(profile, 'activation')[0], 'activeByDefault') === 'true'
+}
+
+function mayActivateItself(profile: XmlElement): boolean {
+  const conditions = childrenOf(profile, 'activation').flatMap(({ children }) => children)
+  const holdsWithoutFlags = ({ name, children }: XmlElement) =>
+    name !== 'property' || children.some(({ text }) => text.trim().startsWith('!'))
+  const relevant = conditions.filter(({ name }) => name !== 'activeByDefault')
+  return relevant.length > 0 && relevant.every(holdsWithoutFlags)
+}
+
+type Expand = (text: string) => string
+
+/** Merges POMs and profiles, of which the earlier ones take precedence. */
+function declare(
+  project: XmlElement | undefined,
+  sections: readonly Layer[],
+  userProperties: ReadonlyMap<string, string>,
+  budget: Budget,
+): Declarations {
+  const all = sections.map(({ pom }) => pom)
+  const own = sections.filter(({ file }) => file !== undefined).map(({ pom }) => pom)
+  const defined = elementsAt(all.toReversed(), 'properties').flatMap(({ children }) => children)
+  const properties = new Map(defined.map(({ name, text }) => [name, text.trim()]))
+  for (const [name, value] of userProperties) properties.set(name, value)
+  const coordinates = artifactIn(project)
+  // Maven 4 infers the coordinates that a module omits.
+  const ancestors = [...childrenOf(project, 'parent'), ...all.filter((it) => it !== project)]
+  const parent = ancestors.map((it) => artifactIn(it)).find(({ version }) => version !== '')
+  const interpolation = new Interpolation(
+    { coordinates, parent, properties },
+    DETECTED_PROPERTIES,
+    budget,
+  )
+  const expand = (text: string) => interpolation.text(text)
+  const management = 'dependencyManagement/dependencies/dependency'
+  return {
+    gav: interpolation.gav({
+      groupId: coordinates.groupId || (parent?.groupId ?? ''),
+      artifactId: coordinates.artifactId,
+      version: coordinates.version || (parent?.version ?? ''),
+    }),
+    packaging: expand(textOf(project, 'packaging') ?? 'jar'),
+    parents: artifactsAt(all, 'parent', expand),
+    dependencies: artifactsAt(all, 'dependencies/dependency', expand),
+    managed: artifactsAt(all, management, expand),
+    pinned: artifactsAt(own, management, expand),
+    plugins: pluginsIn(all, own, expand),
+  }
+}
+
+function pluginsIn(all: readonly XmlElement[], own: readonly XmlElement[], expand: Expand) {
+  const management = 'build/pluginManagement/plugins/plugin'
+  const used = new Set([
+    ...elementsAt(all, 'build/plugins/plugin'),
+    ...elementsAt(all, 'build/extensions/extension'),
+    ...elementsAt(own, management),
+  ])
+  const artifactOf = (element: XmlElement | undefined) => {
+    const artifact = artifactIn(element, expand)
+    return { ...artifact, groupId: artifact.groupId || PLUGIN_GROUP }
+  }
+  const declared = new Set([...used, ...elementsAt(all, management)])
+  const byName = Map.groupBy(declared, (element) => artifactName(artifactOf(element)))
+  byName.delete(PSEUDO_PLUGIN)
+  return [...byName.values()].map((elements): Plugin => {
+    const configurable = [...elements, ...elementsAt(elements, 'executions/execution')]
+    return {
+      artifact: artifactOf(elements.find((it) => textOf(it, 'version')) ?? elements[0]),
+      isUsed: elements.some((element) => used.has(element)),
+      dependencies: artifactsAt(elements, 'dependencies/dependency', expand),
+      configured: elementsAt(configurable, 'configuration').flatMap((it) => namedIn(it, expand)),
+    }
+  })
+}
+
+function namedIn(element: XmlElement, expand: Expand): readonly Dependency[] {
+  const { name, text, children } = element
+  if (NOT_REQUESTED.test(name)) return []
+  const artifact = artifactIn(element, expand)
+  // Coordinates directly in a configuration name what the plugin creates, as for `install-file`.
+  if (artifact.groupId && artifact.artifactId && name !== 'configuration') {
+    // Animal Sniffer's parameter has no element for its type.
+    return [name === 'signature' ? { ...artifact, type: name } : artifact]
+  }
+  const inText = expand(text)
+    .split(/[\s,]+/)
+    .flatMap((word) => {
+      const found = NOTATIONS.map((notation) => notation.exec(word)?.groups).find(Boolean)
+      const { groupId, artifactId = '', version = '', type = 'jar', classifier = '' } = found ?? {}
+      return groupId ? { ...dependencyOn({ groupId, artifactId, version }), type, classifier } : []
+    })
+  return [...inText, ...children.flatMap((child) => namedIn(child, expand))]
+}
+
+function artifactsAt(sections: readonly XmlElement[], path: string, expand: Expand) {
+  return mergeByKey(
+    [],
+    elementsAt(sections, path).map((element) => artifactIn(element, expand)),
+  )
+}
+
+/** Reads an element that has coordinates, such as a `<dependency>` or an `<extension>`. */
+export function artifactIn(element: XmlElement | undefined, expand: Expand = String): Dependency {
+  const field = (name: string) => expand(textOf(element, name) ?? '')
+  const exclusions = elementsAt(childrenOf(element, 'exclusions'), 'exclusion')
+  return {
+    groupId: field('groupId'),
+    artifactId: field('artifactId'),
+    version: field('version'),
+    type: field('type') || 'jar',
+    classifier: field('classifier'),
+    scope: field('scope'),
+    isOptional: field('optional') === 'true' || undefined,
+    systemPath: field('systemPath'),
+    exclusions: exclusions.map((exclusion) => artifactIn(exclusion, expand)),
+  }
+}
+
+/** Fills in what a declaration leaves to dependency management. */
+export function withManagedVersion(own: Dependency, managed: readonly Dependency[]): Dependency {
+  const key = managementKey(own)
+  const rule = managed.find((it) => it.artifactId === own.artifactId && managementKey(it) === key)
+  return {
+    ...own,
+    version: own.version || (rule?.version ?? ''),
+    scope: own.scope || rule?.scope || 'compile',
+    exclusions: own.exclusions.length > 0 ? own.exclusions : (rule?.exclusions ?? []),
+  }
+}
+
+/** Returns the elements at a path such as `build/plugins/plugin`. */
+export function elementsAt(parents: readonly XmlElement[], path: string): readonly XmlElement[] {
+  return path
+    .split('/')
+    .reduce((found, name) => found.flatMap((each) => childrenOf(each, name)), parents)
+}
