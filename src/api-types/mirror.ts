@@ -53,8 +53,10 @@ export const endRecording = adminSpec({
   aliases: [{ method: 'DELETE', path: '/mirror/recordings/{name}' }],
 })
 
-const Versions = z.array(
-  z.object({ groupId: z.string(), artifactId: z.string(), version: z.string() }),
+const Gav = { groupId: z.string(), artifactId: z.string(), version: z.string() }
+const Versions = z.array(z.object(Gav))
+const Files = z.array(
+  z.object({ ...Gav, classifier: z.optional(z.string()), extension: z.string() }),
 )
 
 export const describeSite = adminSpec({
@@ -63,7 +65,8 @@ export const describeSite = adminSpec({
   right: 'deploy',
   readOnly: true,
   input: z.object({ site: z.string() }),
-  output: z.object({ libraries: Versions, boms: Versions }),
+  /** `attachments` has the files besides POMs and main jars, such as native libraries. */
+  output: z.object({ libraries: Versions, boms: Versions, attachments: z.optional(Files) }),
 })
 
 export const setSiteSources = adminSpec({
@@ -140,6 +143,8 @@ export const PartPreview = z.object({
   hosted: z.optional(Texts),
   /** Proxy repositories that would receive SNAPSHOT versions, but currently list only releases. */
   forSnapshots: z.optional(Texts),
+  /** Whether the part brings a file for which a build got a 404, which it may have cached. */
+  needsUpdate: z.optional(z.boolean()),
   /** Proxy repositories that are not offline. */
   online: z.optional(Texts),
   /**
@@ -191,14 +196,32 @@ export const listMissing = adminSpec({
   aliases: [{ method: 'GET', path: '/mirror/missing' }],
 })
 
+/** Limit on lines per request, so that even the longest fit into a request body. */
+export const PROJECT_LINES_MAX = 200
+
 export const listWanted = adminSpec({
   name: 'list-wanted',
   description: 'List the artifacts that builds could not download from offline proxies',
   right: 'read',
   readOnly: true,
-  input: EmptyObject,
-  /** `isFull` means that the oldest requests may have been dropped. */
-  output: z.object({ wanted: Texts, isFull: z.boolean() }),
+  /**
+   * With `project`, the result has those of its `lines` that the repository lacks, instead of the
+   * requests of builds. Names in or below its `groups` are held back.
+   */
+  input: z.object({
+    project: z.optional(
+      z.object({
+        repository: z.string(),
+        lines: Texts.check(z.maxLength(PROJECT_LINES_MAX)),
+        groups: Texts,
+      }),
+    ),
+  }),
+  /**
+   * `heldBack` has the names that may be our own. `isFull` means that the oldest requests may have
+   * been dropped.
+   */
+  output: z.object({ wanted: Texts, heldBack: z.optional(Texts), isFull: z.boolean() }),
 })
 
 export const getSigningKey = adminSpec({

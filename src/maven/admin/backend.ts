@@ -2,7 +2,7 @@ import type { SearchResult } from '../../api-types/repositories.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { Frame, Manifest } from '../../bundle-format/index.ts'
 import type { Principal, Slice } from '../../slice/index.ts'
-import type { FrameContents, Mirror, Task } from '../bundles/index.ts'
+import type { FrameContents, Mirror, ProjectLines, Task } from '../bundles/index.ts'
 import { invalid, type Refusal } from '../model/refusal.ts'
 import {
   type ArtifactSources,
@@ -97,7 +97,8 @@ export function createBackend(parts: BackendParts, { registry, catalog, mirror }
     mirrorSetSources: ({ site, sources }: SiteRequest & { sources: boolean }) =>
       mirror.setSources(site, sources),
     mirrorSources: ({ site }: SiteRequest) => mirror.sources(site),
-    mirrorWanted: () => mirror.wanted.list(),
+    mirrorWanted: ({ project }: { readonly project?: ProjectLines | undefined }) =>
+      project ? mirror.wanted.check(project) : mirror.wanted.list(),
     mirrorMissing: () => mirror.missing(),
     mirrorChecksum: ({ repository, path }: { repository: string; path: string }) =>
       mirror.checksum(repository, path),

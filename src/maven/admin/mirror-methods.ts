@@ -52,8 +52,8 @@ export function siteMethods(parts: () => AdminParts): AdminMethod[] {
       withNextStep(await parts().backend.mirrorSources(input)),
     ),
 
-    defineAdminMethod(api.listWanted, async () =>
-      withNextStep(await parts().backend.mirrorWanted()),
+    defineAdminMethod(api.listWanted, async (input) =>
+      withNextStep(await parts().backend.mirrorWanted(input)),
     ),
 
     defineAdminMethod(api.listMissing, async () => {

@@ -27,6 +27,7 @@ import { PartImport } from './part-import.ts'
 import type { SharedClaimsParts } from './shared-claims.ts'
 import { SiteAnswers } from './site-answers.ts'
 import {
+  attachmentsAmong,
   bomsAmong,
   librariesAmong,
   type SiteContentsParts,
@@ -123,6 +124,7 @@ export class Mirror {
       outbox: parts.outbox,
       deployer: parts.deployer,
       cacheImport: parts.cacheImport,
+      wanted: this.wanted,
       keepsHistory: parts.keepsHistory,
       advisories,
       importedBundles: this.#importedBundles,
@@ -183,8 +185,14 @@ export class Mirror {
   async describe(name: string, task: Task) {
     const site = await this.sites.read(name)
     if (!site.ok) return site
-    const boms = await bomsAmong(this.#parts, site.value.wanted, task)
-    return boms.ok ? ok({ boms: boms.value, libraries: librariesAmong(site.value.wanted) }) : boms
+    const { wanted } = site.value
+    const boms = await bomsAmong(this.#parts, wanted, task)
+    if (!boms.ok) return boms
+    return ok({
+      boms: boms.value,
+      libraries: librariesAmong(wanted),
+      attachments: attachmentsAmong(wanted),
+    })
   }
 
   async setSources(name: string, hasSources: boolean): Promise<Result<void, Refusal>> {

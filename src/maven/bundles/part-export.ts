@@ -2,35 +2,29 @@ import { utf8 } from '../../base/bytes.ts'
 import { sha256Hex } from '../../base/hash.ts'
 import type { Digest } from '../../base/ids.ts'
 import { ok, type Result } from '../../base/result.ts'
-import { compareText } from '../../base/text.ts'
 import {
   type Component,
   FORMAT_WITH_ADVISORIES,
   type Manifest,
   nameOf,
   PART_FILES_MAX,
-  type PartFile,
-  type PluginName,
   renderSbom,
   renderSet,
 } from '../../bundle-format/index.ts'
 import { PomAbout } from '../dependencies/pom-about.ts'
-import { isArchetypeCatalog } from '../model/archetype-catalog.ts'
 import { artifactPath } from '../model/coordinates.ts'
 import { isMainFile } from '../model/file-fact.ts'
-import { type ArtifactPath, type MetadataPath, parseLayout } from '../model/layout.ts'
-import { parseMetadataHint } from '../model/metadata/metadata-hint.ts'
+import { type ArtifactPath, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { withCoordinates } from '../model/version-membership.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import type { Reader } from '../read/reader.ts'
-import type { Repository } from '../repositories/repository.ts'
 import { readContent, readPieces } from '../store/content.ts'
-import type { FoundFile } from '../store/found-file.ts'
 import type { BundledAdvisories } from './bundled-advisories.ts'
 import { markShared, type SharedClaimsParts } from './shared-claims.ts'
 import type { Answers, SiteAnswers } from './site-answers.ts'
-import { parseName, type Sent, type Site, type SiteStore } from './site-store.ts'
+import { type AvailableFile, type Inventory, SiteInventory } from './site-inventory.ts'
+import type { Sent, Site, SiteStore } from './site-store.ts'
 import { withdrawalsFor } from './withdrawal-export.ts'
 
 type PartExportParts = SharedClaimsParts & {
@@ -47,9 +41,6 @@ type PartExportParts = SharedClaimsParts & {
  */
 const PART_BYTES_MAX = 1_024 * 1_024 * 1_024
 
-/** Concurrent file lookups, each of which may fetch from an upstream. */
-const LOOKUPS_MAX = 8
-
 /** A part that is ready to be signed and sent. */
 export type NextPart = {
   readonly manifest: string
@@ -63,23 +54,6 @@ export type NextPart = {
   readonly gone: readonly string[]
   /** The files that remain to be sent after this part. */
   readonly left: { readonly files: number; readonly sizeBytes: number }
-}
-
-/** A wanted file that is available. */
-type AvailableFile = { readonly kind: 'file'; readonly file: PartFile; readonly found: FoundFile }
-
-/** The plugin prefixes from the wanted metadata of a groupId. */
-type Prefixes = { readonly kind: 'plugins'; readonly plugins: readonly PluginName[] }
-
-/** The lookup result for a file that the site generates itself. */
-const NOTHING_TO_EXPORT: Prefixes = { kind: 'plugins', plugins: [] }
-
-/** The result of looking up all files that a site wants. */
-type Inventory = {
-  readonly present: readonly AvailableFile[]
-  /** Wanted files that no repository can supply. */
-  readonly gone: readonly string[]
-  readonly plugins: readonly PluginName[]
 }
 
 /** Builds the parts of a bundle from the files that a site has not been sent. */
@@ -101,7 +75,7 @@ export class PartExport {
     const read = await this.#parts.sites.read(siteName)
     if (!read.ok) return read
     const site = read.value
-    const inventory = await this.#takeInventory(site)
+    const inventory = await new SiteInventory(this.#parts).take(siteName, site)
     if (!inventory.ok) return inventory
     const { present, gone } = inventory.value
     const answers = await this.#readAnswers(siteName, inventory.value)
@@ -179,7 +153,7 @@ export class PartExport {
     if (manifest.absent !== undefined) return this.#parts.answers.noteSent(site, round, manifest)
     // A manifest without `absent` has passed through an older node, which drops the fields that it
     // does not know. Compute them again.
-    const inventory = await this.#takeInventory(read.value)
+    const inventory = await new SiteInventory(this.#parts).take(site, read.value)
     if (!inventory.ok) return inventory
     const answers = await this.#readAnswers(site, inventory.value)
     if (!answers.ok) return answers
@@ -198,69 +172,6 @@ export class PartExport {
     if (!read.ok) return read
     const versions = await markShared(this.#parts, read.value.versions ?? [])
     return versions.ok ? ok({ ...read.value, versions: versions.value, plugins }) : versions
-  }
-
-  /**
-   * Looks up all files that the site wants, and fetches evicted proxy files again. The result is
-   * not cached for the next part, because any rule may have changed by then.
-   */
-  async #takeInventory({ wanted }: Site): Promise<Result<Inventory, Refusal>> {
-    const present = new Map<string, AvailableFile>()
-    const gone: string[] = []
-    const prefixes: PluginName[] = []
-    for (let at = 0; at < wanted.length; at += LOOKUPS_MAX) {
-      const names = wanted.slice(at, at + LOOKUPS_MAX)
-      const lookups = await Promise.all(
-        names.map(async (name) => ({ name, found: await this.#lookUp(name) })),
-      )
-      for (const { name, found } of lookups) {
-        if (!found.ok) {
-          if (!PERMANENT_ERRORS.has(found.error.kind)) return found
-          gone.push(name)
-        } else if (found.value.kind === 'plugins') {
-          prefixes.push(...found.value.plugins)
-        } else {
-          present.set(nameOf(found.value.file), found.value)
-        }
-      }
-    }
-    const sorted = [...present].sort(([a], [b]) => compareText(a, b)).map(([, found]) => found)
-    return ok({ present: sorted, gone, plugins: pluginsAmong(sorted, prefixes) })
-  }
-
-  /** Looks up a wanted file. For a metadata file, returns its plugin prefixes instead. */
-  async #lookUp(name: string): Promise<Result<AvailableFile | Prefixes, Refusal>> {
-    const wanted = parseName(name)
-    const repository = this.#parts.repositories.find(wanted.repository)
-    if (!repository.ok) return repository
-    const layout = parseLayout(wanted.path)
-    if (layout.kind === 'checksum') return ok(NOTHING_TO_EXPORT)
-    if (layout.kind === 'metadata') return this.#readPrefixes(repository.value, layout)
-    const found = await this.#parts.reader.file(repository.value, layout)
-    // The site generates its own catalog of hosted archetypes.
-    const isGenerated = isArchetypeCatalog(layout) && !found.ok && found.error.kind === 'not-found'
-    if (isGenerated) return ok(NOTHING_TO_EXPORT)
-    if (!found.ok) return found
-    // A SNAPSHOT build may inherit the file from an earlier build, which the site does not have, so
-    // export the file under the requested path.
-    const isSnapshotBuild = layout.kind === 'artifact' && layout.snapshot?.kind === 'timestamped'
-    const file = { ...partFileOf(found.value), ...(isSnapshotBuild && { path: layout.path }) }
-    return ok({ kind: 'file', file, found: found.value })
-  }
-
-  async #readPrefixes(
-    repository: Repository,
-    layout: MetadataPath,
-  ): Promise<Result<Prefixes, Refusal>> {
-    const generated = await this.#parts.reader.metadata(repository, layout)
-    if (!generated.ok) return generated
-    const metadata = parseMetadataHint(generated.value.bytes)
-    const groupId = layout.directory.replaceAll('/', '.')
-    const plugins = metadata.ok ? metadata.value.plugins : []
-    return ok({
-      kind: 'plugins',
-      plugins: plugins.map((plugin) => ({ ...plugin, repository: repository.name, groupId })),
-    })
   }
 
   /**
@@ -308,34 +219,11 @@ export class PartExport {
   }
 }
 
-/**
- * Errors that mean a file is permanently unavailable. After any other error, a retry may succeed.
- */
-export const PERMANENT_ERRORS: ReadonlySet<Refusal['kind']> = new Set([
-  'not-found',
-  'withheld',
-  'blocked',
-])
-
 /** Reports whether the file is a main file or has a classifier, and is not a signature. */
 function isArtifact({ coordinates, signatureOf }: ArtifactPath): boolean {
   return (
     signatureOf === undefined && (coordinates.classifier !== undefined || isMainFile(coordinates))
   )
-}
-
-function partFileOf({ repository, place, stored }: FoundFile): PartFile {
-  const { sizeBytes, timeMs, publisher, sums, origin } = stored.record
-  return {
-    repository,
-    path: place.path,
-    sizeBytes,
-    sha256: sums.sha256,
-    sha1: sums.sha1,
-    timeMs,
-    publisher,
-    ...(origin === undefined ? {} : { origin }),
-  }
 }
 
 function isSent({ sent, round }: Site, name: string, sha256: Digest): boolean {
@@ -359,24 +247,4 @@ function filesForOnePart(unsentFiles: readonly AvailableFile[]): readonly Availa
 
 function sizeOf(files: readonly AvailableFile[]): number {
   return files.reduce((sum, { file }) => sum + file.sizeBytes, 0)
-}
-
-/**
- * Returns the plugins whose artifacts are among the files, each with the repository that holds it.
- */
-function pluginsAmong(
-  present: readonly AvailableFile[],
-  prefixes: readonly PluginName[],
-): readonly PluginName[] {
-  const repositories = new Map(
-    present.map(({ file, found }) => [
-      parseLayout(found.place.path).artifactDirectory,
-      file.repository,
-    ]),
-  )
-  return prefixes.flatMap((plugin) => {
-    const artifactDirectory = `${plugin.groupId.replaceAll('.', '/')}/${plugin.artifactId}`
-    const repository = repositories.get(artifactDirectory)
-    return repository === undefined ? [] : [{ ...plugin, repository }]
-  })
 }

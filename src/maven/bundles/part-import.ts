@@ -21,6 +21,7 @@ import type { ImportedBundles } from './imported-bundles.ts'
 import type { MetadataImport } from './metadata-import.ts'
 import { type NeededRepositories, neededRepositories } from './needed-repositories.ts'
 import { importShares, type SharedClaimsParts } from './shared-claims.ts'
+import type { WantedFiles } from './wanted-files.ts'
 import type { WithdrawalImport } from './withdrawal-import.ts'
 
 type PartImportParts = SharedClaimsParts & {
@@ -32,6 +33,7 @@ type PartImportParts = SharedClaimsParts & {
   readonly advisories: BundledAdvisories
   readonly deployer: Deployer
   readonly cacheImport: CacheImport
+  readonly wanted: WantedFiles
   readonly importedBundles: ImportedBundles
   /**
    * Reports whether the cluster can store original deploy dates. Until it can, hosted files get
@@ -52,6 +54,8 @@ export type ExaminedPart = NeededRepositories & {
   readonly withdrawn: readonly string[]
   /** Local files that this part moves to the trash. */
   readonly removes: readonly string[]
+  /** Whether the part brings a file for which a build got a 404, which it may have cached. */
+  readonly needsUpdate: boolean
   /** State of the part's advisories. Undefined if the part has none. */
   readonly advisories: AdvisoriesState | undefined
 }
@@ -118,8 +122,12 @@ export class PartImport {
     const needed = neededRepositories(files, this.#parts.repositories)
     const advisories = await this.#parts.advisories.examine(manifest)
     if (!advisories.ok) return advisories
+    const arriving = classified.value.lacking.flatMap((index) => files[index]?.path ?? [])
+    const needsUpdate = await this.#parts.wanted.wasAnyNotFound(arriving)
+    if (!needsUpdate.ok) return needsUpdate
     return ok({
       ...classified.value,
+      needsUpdate: needsUpdate.value,
       removes: removes.value,
       wantsSet,
       advisories: advisories.value,
@@ -145,7 +153,7 @@ export class PartImport {
     } finally {
       await Promise.all(inFlight)
     }
-    return this.#finish(manifest)
+    return this.#finish(manifest, contents)
   }
 
   async #importFiles(
@@ -186,11 +194,13 @@ export class PartImport {
   }
 
   /** Imports the rest of the manifest: metadata, recorded 404s and shared claims. */
-  async #finish(manifest: Manifest): Promise<Result<void, Refusal>> {
+  async #finish(manifest: Manifest, { hasSet }: FrameContents): Promise<Result<void, Refusal>> {
     const listed = await this.#parts.metadata.importFrom(manifest)
     if (!listed.ok) return listed
     const declared = await declareAbsent(this.#parts.store, manifest.absent ?? [])
     if (!declared.ok) return declared
+    // Only the newest part comes with its set. An older one has no news about recent requests.
+    if (hasSet) await this.#parts.wanted.forgetRequests(manifest.absent ?? [])
     await this.#parts.outbox.confirm()
     return importShares(this.#parts, manifest.versions ?? [], BUNDLE_PUBLISHER + manifest.site)
   }
@@ -268,7 +278,8 @@ export class PartImport {
         repository,
         path,
         sums: { sha256 },
-        origin: { ...origin, lastModified },
+        // An offline proxy recognizes a bundle's files by their check time.
+        origin: { ...origin, lastModified, checkedMs: Math.max(origin.checkedMs, 1) },
       }
       return cacheImport.take(imported, () => body)
     }

@@ -45,6 +45,11 @@ export class SiteAnswers {
     return this.#put(site, ABSENT + path, '')
   }
 
+  async isAbsent(site: string, path: string): Promise<Result<boolean, Refusal>> {
+    const stored = await this.#get(site, ABSENT + path)
+    return stored.ok ? ok(stored.value !== undefined) : stored
+  }
+
   /**
    * Records a version list of the artifact in `directory`, keeping only the versions that every
    * recorded build saw. Otherwise a range in an earlier build could select a version of which only
@@ -146,18 +151,29 @@ function digestOf(round: number, { absent = [], versions = [], plugins }: Answer
   return sha256Hex(JSON.stringify([round, absent, lists, prefixes]))
 }
 
+/** Returns the path of the POM that belongs to an artifact's file. */
+export function pomPathOf(path: string): string | undefined {
+  const layout = parseLayout(path)
+  if (layout.kind !== 'artifact') return undefined
+  return `${layout.directory}/${layout.coordinates.artifactId}-${layout.fileVersion}.pom`
+}
+
 /**
- * Returns as many 404 paths as fit into a manifest. Paths in a directory with exported files come
- * last, because the site returns 404 for them anyway.
+ * Returns as many 404 paths as fit into a manifest. The POMs of exported files come first, because
+ * the site denies them otherwise. The other paths in their directories come last, because the site
+ * returns 404 for them anyway.
  */
-function selectAbsentPaths(
+export function selectAbsentPaths(
   absent: readonly string[],
   files: readonly SiteFile[],
 ): readonly string[] {
   const directoryOf = (path: string) => path.slice(0, path.lastIndexOf('/'))
   const paths = new Set(files.map(({ path }) => path))
   const directories = new Set([...paths].map(directoryOf))
-  const rank = (path: string) => (directories.has(directoryOf(path)) ? 1 : 0)
+  const rank = (path: string) => {
+    if (!directories.has(directoryOf(path))) return 1
+    return path.endsWith('.pom') ? 0 : 2
+  }
   const candidates = absent.filter((path) => !paths.has(path)).sort((a, b) => rank(a) - rank(b))
   const selected: string[] = []
   let sizeBytes = 0

@@ -3,15 +3,17 @@ import type { Pace } from '../../base/pace.ts'
 import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { AdminCall } from '../../slice/index.ts'
+import { hasBomName } from '../dependencies/closure/boms.ts'
 import { type DeclaredPom, parseDeclaredPom } from '../dependencies/declared-pom.ts'
-import { artifactPath, formatGav, type Gav } from '../model/coordinates.ts'
+import { artifactPath, type Coordinates, formatGav, type Gav } from '../model/coordinates.ts'
+import { isMainFile } from '../model/file-fact.ts'
 import { type ArtifactPath, readLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { Reader } from '../read/reader.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import { readContent } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import { PERMANENT_ERRORS } from './part-export.ts'
+import { PERMANENT_ERRORS } from './site-inventory.ts'
 import { parseName } from './site-store.ts'
 
 export type SiteContentsParts = {
@@ -30,11 +32,19 @@ type SitePom = Pick<DeclaredPom, 'packaging' | 'parent'> & {
   readonly isHosted: boolean
 }
 
-/** The usual names of BOMs, some of which are also the parents of their libraries. */
-const BOM_NAME = /(?:^|[-_.])(?:bom|dependencies|platform)(?:$|[-_.])/
-
 export function librariesAmong(names: readonly string[]): readonly Gav[] {
   return filesAmong(names, 'jar').map(gavOf)
+}
+
+/** Returns the files that builds use besides POMs and main jars, such as native libraries. */
+export function attachmentsAmong(names: readonly string[]): readonly Coordinates[] {
+  return names.flatMap((name) => {
+    const layout = readLayout(parseName(name).path)
+    if (layout.kind !== 'artifact') return []
+    const { classifier = '', extension } = layout.coordinates
+    const isUsual = extension === 'jar' && ['', 'sources', 'javadoc'].includes(classifier)
+    return isUsual || !isMainFile({ extension }) ? [] : layout.coordinates
+  })
 }
 
 /** Returns the sources jars of the libraries, except for those that are recorded already. */
@@ -75,7 +85,7 @@ export async function bomsAmong(
   }
   const isBom = (pom: SitePom) =>
     pom.packaging === 'pom' &&
-    (pom.isHosted || BOM_NAME.test(pom.gav.artifactId) || !librariesAndParents.has(pom))
+    (pom.isHosted || hasBomName(pom.gav) || !librariesAndParents.has(pom))
   return ok(all.filter(isBom).map(({ gav }) => gav))
 }
 

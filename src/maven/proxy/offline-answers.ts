@@ -8,6 +8,7 @@ import { isPom, resolvableVersions } from '../model/metadata/resolvable-versions
 import { SnapshotBuilds } from '../model/metadata/snapshot-builds.ts'
 import { parsePom } from '../model/pom.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { type CopyRecord, isFetched } from '../policy/private-groups.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { reasonNotToRequest } from '../repositories/upstream-policy.ts'
 import { readContent } from '../store/content.ts'
@@ -37,9 +38,10 @@ export class OfflineAnswers {
   }
 
   /**
-   * Returns `copied` if the file is cached. Fails with `withheld` if the file's whole version or
-   * its main file is not cached, unless a bundle has declared the path absent: clients cache a 404
-   * for a day, and would miss the file after the next import. Any other file is `absent`.
+   * Returns `copied` if the file is cached. Fails with `withheld` if the file's whole version, its
+   * main file or the POM of a bundled file is not cached, unless a bundle has declared the path
+   * absent: clients cache a 404 for a day, and would miss the file after the next import. Any other
+   * file is `absent`.
    */
   async lookUp(
     { name }: ProxyRepository,
@@ -52,15 +54,15 @@ export class OfflineAnswers {
       ({ baseVersion }) => baseVersion === layout.baseVersion,
     )
     if (files.some(({ path }) => path === layout.path)) return COPIED
-    const mayArrive =
-      files.length === 0 ? ok(true) : await this.#isMainFileMissing(name, layout, files)
+    const mayArrive = await this.#mayArrive(name, layout, files)
     if (!mayArrive.ok) return mayArrive
     if (!mayArrive.value) return ABSENT
     const isAbsent = await isDeclaredAbsent(this.#parts.store, layout.path)
     if (!isAbsent.ok) return isAbsent
     if (isAbsent.value) return ABSENT
     const { groupId, artifactId, version } = layout.coordinates
-    const cacheState = files.length === 0 ? 'No files are cached' : 'Only the POM is cached'
+    const partState = files.some(isPom) ? 'Only the POM is cached' : 'The POM is not cached'
+    const cacheState = files.length === 0 ? 'No files are cached' : partState
     const detail = `'${name}' is offline. ${cacheState} for ${groupId}:${artifactId}:${version}. To list what to import: aether mirror wanted`
     return err({ kind: 'withheld', detail, summary: 'offline, see aether mirror wanted' })
   }
@@ -76,6 +78,26 @@ export class OfflineAnswers {
       if (!found.ok) return found.error
     }
     return undefined
+  }
+
+  async #mayArrive(
+    repository: string,
+    layout: ArtifactPath,
+    files: readonly FileFact[],
+  ): Promise<Result<boolean, Refusal>> {
+    if (files.length === 0) return ok(true)
+    if (files.some(isPom)) return this.#isMainFileMissing(repository, layout, files)
+    const { artifactDirectory, coordinates } = layout
+    if (coordinates.extension !== 'pom' || coordinates.classifier !== undefined) return ok(false)
+    // After a 404 for the POM, Maven would use the jar without its dependencies.
+    for (const { path } of files) {
+      const found = await this.#parts.store.file(
+        recordKeyOf(repository, { artifactDirectory, path }),
+      )
+      if (!found.ok) return found
+      if (found.value && isFromBundle(found.value.record)) return ok(true)
+    }
+    return ok(false)
   }
 
   /**
@@ -155,6 +177,11 @@ export class OfflineAnswers {
     if (!pom.ok) return ok(undefined)
     return ok(pom.value.relocation === undefined ? pom.value.packaging : 'pom')
   }
+}
+
+/** Reports whether a bundle brought the copy. No other import has the time of an upstream check. */
+function isFromBundle(record: CopyRecord): boolean {
+  return !isFetched(record) && (record.origin?.checkedMs ?? 0) > 0
 }
 
 export async function isDeclaredAbsent(

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { err } from '../../../src/base/result.ts'
 import { Mirror } from '../../../src/maven/bundles/mirror.ts'
+import { selectAbsentPaths } from '../../../src/maven/bundles/site-answers.ts'
 import { recordDownloads } from '../../../src/maven/http/mirror-recorder.http.ts'
 import { parseLayout } from '../../../src/maven/model/layout.ts'
 import { openRepository } from '../fixture.ts'
@@ -31,4 +32,11 @@ test('a request with a Nexus repository name is recorded under the name in Aethe
     principal: { name: 'recording', records: 'site' },
   })
   expect((await mirror.sites.read('site')).value.wanted).toEqual(['maven-public/g/a/1/a-1.jar'])
+})
+
+test('a full manifest keeps the statement that a jar has no POM', () => {
+  const others = Array.from({ length: 5_000 }, (_, at) => `a/${'a'.repeat(1_000)}/${at}/a.pom`)
+  const selected = selectAbsentPaths([...others, 'g/a/1/a-1.pom'], [{ path: 'g/a/1/a-1.jar' }])
+  expect(selected.length).toBeLessThan(others.length)
+  expect(selected[0]).toBe('g/a/1/a-1.pom')
 })

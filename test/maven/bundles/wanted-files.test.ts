@@ -54,12 +54,14 @@ test('optional files and names that are not plain coordinates are left out', asy
 })
 
 test('own and private groupIds are left out, even if they become ours later', async () => {
-  const { ask, list, put } = await open()
+  const { ask, list, put, files } = await open()
   ask('com.own.x:lib:1', 'com.acme.shop:new:1', 'com.acme.shop.x:lib:1', 'com.acme:parent:1')
   ask('com.acmeother:lib:1')
   expect(await list()).toHaveLength(4)
   await put('com/acme/shop/app/1/app-1.jar', 'jar')
   expect(await list()).toEqual(['com.acmeother:lib:1'])
+  const { heldBack } = (await files.list()).value
+  expect(heldBack).toEqual(['com.acme.shop.x:lib:1', 'com.acme.shop:new:1', 'com.acme:parent:1'])
 })
 
 test('versions that are blocked or withdrawn later are left out', async () => {

@@ -31,6 +31,8 @@ type ImportedPart = {
   readonly warnings: readonly string[]
   /** Proxy repositories of the part's files that still query their upstreams. */
   readonly online: readonly string[]
+  /** Whether builds may have cached a 404 for one of the new files. */
+  readonly needsUpdate: boolean
   /** Import state of the part's advisories, if it has any. `lacking` means that they were new. */
   readonly advisories: PartPreview['advisories']
 }
@@ -40,6 +42,9 @@ const ADVISORY_OUTCOMES = {
   present: 'advisories already active',
   outdated: 'advisories skipped: this server has newer data',
 }
+
+const UPDATE_ADVICE =
+  'Builds may have cached a 404 for some of these files. Run Maven once with -U, or Gradle with --refresh-dependencies.'
 
 type Flags = { readonly allowUntrusted?: boolean }
 
@@ -70,6 +75,7 @@ export async function importParts(
   })
   lines.unshift(...removalLines(parts.flatMap((part) => part.removed)))
   lines.push(...parts.flatMap((part) => part.warnings).map((warning) => plain(warning)))
+  if (parts.some((part) => part.needsUpdate)) lines.push(UPDATE_ADVICE)
   const withdrawn = parts.flatMap((part) => part.withdrawn)
   const missingNotice = await describeMissingFiles(session)
   const rejectionLines = rejectedFiles.map((file) => `  ${plain(file.name)}: ${plain(file.why)}`)
@@ -156,6 +162,7 @@ async function importPart(
     warnings: prepared.value,
     refused: rejectedFiles,
     online,
+    needsUpdate: before.value.needsUpdate === true,
     advisories,
   })
 }

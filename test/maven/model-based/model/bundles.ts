@@ -17,11 +17,15 @@ export const BUNDLE_RULES = {
     }))
   },
 
-  /** Exports what the recorded builds would be served now, and imports it inside. */
+  /** Exports what the recorded builds would be served now, with its POMs, and imports it inside. */
   carryBundle(outside: Site, _step, _answer, { inside }) {
-    const served = [...outside.needed.values()]
-      .flatMap((file) => recordedDownload(outside, file))
-      .filter(({ file }) => file)
+    const serve = (files) =>
+      files.flatMap((file) => recordedDownload(outside, file)).filter(({ file }) => file)
+    const recorded = serve([...outside.needed.values()])
+    const poms = recorded
+      .map(({ file }) => ({ ...file, extension: 'pom' }))
+      .filter((pom) => !outside.needed.has(pathOf(pom)))
+    const served = [...recorded, ...serve(poms)]
     const sent = served.map(({ file }) => file).filter((file) => !isAmong(outside.exported, file))
     const withdrawn = outside.exported.filter(
       (file) => isNew(outside, file) || outside.isBlocked(file),
