@@ -5,6 +5,7 @@ import { POM_BYTES_MAX } from '../base/pom-limit.ts'
 import {
   artifactPath,
   childrenOf,
+  elementsAt,
   type Gav,
   isValidGav,
   parseXml,
@@ -15,9 +16,10 @@ import { type MavenCommand, resolvePomFile } from './maven-command.ts'
 import { optionValues, PROFILES } from './maven-options.ts'
 
 /** A POM and its profiles that may be active. */
-export type PomLayer = { readonly pom: XmlElement; readonly profiles: readonly XmlElement[] }
+export type PomLayer = LoadedPom & { readonly profiles: readonly XmlElement[] }
 
 export type ProjectModule = {
+  readonly file: string
   /** The module's POM, followed by its parent POMs. */
   readonly layers: readonly PomLayer[]
   /** False if the module's POM, or a parent POM of the same organization, could not be read. */
@@ -35,6 +37,9 @@ const MODULES_MAX = 5_000
 /** Limit on the parent chain, since parents can inherit from each other in a cycle. */
 const PARENTS_MAX = 20
 
+/** Limit on elements per POM, which the largest BOMs stay below. */
+const ELEMENTS_MAX = 100_000
+
 const PARSED_ELEMENTS = [
   'parent',
   'groupId',
@@ -45,15 +50,11 @@ const PARSED_ELEMENTS = [
   'subprojects',
   'profiles',
   'build',
+  'packaging',
+  'dependencies',
+  'dependencyManagement',
   'distributionManagement',
 ]
-
-/** Returns the elements at a path such as `build/plugins/plugin`. */
-export function elementsAt(parents: readonly XmlElement[], path: string): readonly XmlElement[] {
-  return path
-    .split('/')
-    .reduce((found, name) => found.flatMap((each) => childrenOf(each, name)), parents)
-}
 
 export function textsAt(parents: readonly XmlElement[], path: string): readonly string[] {
   const texts = elementsAt(parents, path).map(({ text }) => text.trim())
@@ -105,16 +106,16 @@ export class MavenProject {
     const layers: PomLayer[] = []
     let current: LoadedPom | undefined = modulePom && { pom: modulePom, file }
     while (current !== undefined && layers.length < PARENTS_MAX) {
-      layers.push({ pom: current.pom, profiles: this.#profilesOf(current.pom) })
+      layers.push({ ...current, profiles: this.#profilesOf(current.pom) })
       const [parent] = childrenOf(current.pom, 'parent')
-      if (parent === undefined) return { layers, isComplete: true }
+      if (parent === undefined) return { file, layers, isComplete: true }
       const isThirdParty = organizationOf(parent) !== organizationOf(current.pom)
       current =
         (await this.#readLocalParent(parent, current.file)) ??
         (await this.#readRepositoryParent(parent))
-      if (current === undefined && isThirdParty) return { layers, isComplete: true }
+      if (current === undefined && isThirdParty) return { file, layers, isComplete: true }
     }
-    return { layers, isComplete: false }
+    return { file, layers, isComplete: false }
   }
 
   async #readLocalParent(parent: XmlElement, childFile?: string): Promise<LoadedPom | undefined> {
@@ -194,6 +195,7 @@ function parsePom(bytes: Uint8Array | undefined): XmlElement | undefined {
   const pom = parseXml(bytes, {
     root: 'project',
     bytesMax: POM_BYTES_MAX,
+    elementsMax: ELEMENTS_MAX,
     children: PARSED_ELEMENTS,
   })
   return pom.ok ? pom.value : undefined

@@ -6,10 +6,18 @@ export { type Archive, readEntryText } from './compare/archive.ts'
 export { readClasses } from './compare/classes/jar-classes.ts'
 export { fetchClosure } from './dependencies/closure/closure.ts'
 export type { ClosureRepository } from './dependencies/closure/closure-files.ts'
+export { artifactName } from './dependencies/closure/dependency-graph.ts'
+export { type Dependency, dependencyOn } from './dependencies/dependency.ts'
 export { EffectivePoms } from './dependencies/effective-poms.ts'
 export { parseArtifactList } from './dependencies/lists/list.ts'
 export { extensionsOf, type Project, type Wanted } from './dependencies/lists/wanted.ts'
-export { isValidGav } from './dependencies/pom-source.ts'
+export { isValidGav, type PomSource } from './dependencies/pom-source.ts'
+export { artifactIn, declarationsOf, elementsAt } from './dependencies/project/declarations.ts'
+export {
+  type DefaultVersions,
+  defaultPluginsOf,
+  ProjectNeeds,
+} from './dependencies/project/project-needs.ts'
 export { isArchetypeCatalog } from './model/archetype-catalog.ts'
 export {
   CHECKSUM_ALGORITHMS,

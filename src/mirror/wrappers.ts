@@ -4,7 +4,7 @@ import { parseProperties } from '../base/properties.ts'
 import { shellWord } from '../base/shell-word.ts'
 import type { Server } from '../client/server.ts'
 import { fetchUpstreams } from '../client/upstreams.ts'
-import { checkPath } from '../maven/index.ts'
+import { checkPath, type Dependency, dependencyOn, parseLayout } from '../maven/index.ts'
 
 /** Destination for recording a build's files. `server` authenticates with the recording's token. */
 export type Recorder = { readonly server: Server; readonly repository: string }
@@ -58,16 +58,31 @@ export async function downloadsGradleFrom(
 const MAVEN_PROPERTIES = '.mvn/wrapper/maven-wrapper.properties'
 const GRADLE_PROPERTIES = 'gradle/wrapper/gradle-wrapper.properties'
 
+/** Returns the files that the project's `mvnw` downloads from a repository. */
+export async function mavenWrapperFiles(root: string): Promise<readonly Dependency[]> {
+  const paths = mavenPathsIn((await readProperties(root, MAVEN_PROPERTIES)) ?? new Map())
+  return paths.flatMap((path) => {
+    const layout = path && checkPath(path).ok ? parseLayout(path) : undefined
+    if (layout?.kind !== 'artifact') return []
+    const { classifier = '', extension: type } = layout.coordinates
+    return { ...dependencyOn(layout.coordinates), classifier, type }
+  })
+}
+
+/** Returns the paths of the distribution and the wrapper's jar, which `MVNW_REPOURL` leaves alone. */
+function mavenPathsIn(properties: ReadonlyMap<string, string>) {
+  return ['distributionUrl', 'wrapperUrl'].map(
+    (key) => /\/((?:org\/apache\/maven|io\/takari)\/\S+)/.exec(properties.get(key) ?? '')?.[1],
+  )
+}
+
 const AIR_GAPPED_URL = '<air-gapped server>/repository'
 
 async function recordMaven(
   properties: ReadonlyMap<string, string>,
   { server, repository }: Recorder,
 ): Promise<{ readonly isRecorded: boolean; readonly note: string } | undefined> {
-  // With MVNW_REPOURL set, the wrapper keeps this part of each URL.
-  const [distribution, wrapper] = ['distributionUrl', 'wrapperUrl'].map(
-    (key) => /\/((?:org\/apache\/maven|io\/takari)\/\S+)/.exec(properties.get(key) ?? '')?.[1],
-  )
+  const [distribution, wrapper] = mavenPathsIn(properties)
   if (!properties.has('distributionUrl')) return undefined
   const isRecorded =
     distribution !== undefined && (await recordFile(server, repository, distribution))

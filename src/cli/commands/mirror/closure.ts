@@ -6,6 +6,7 @@ import { showCount } from '../../../base/text.ts'
 import { plain } from '../../../client/plain.ts'
 import { Server } from '../../../client/server.ts'
 import { fetchClosure, type Wanted } from '../../../maven/index.ts'
+import { pluginsOfDistributions } from '../../../mirror/distribution-plugins.ts'
 import { RecordedFiles } from '../../../mirror/recorded-files.ts'
 import { TaskProgress } from '../../output/task-progress.ts'
 import { warn } from '../../output/warn.ts'
@@ -36,7 +37,12 @@ export async function recordClosure(
       progress.show({ message: 'Fetching files', done }),
     )
     const repository = requests.in(session.repository ?? 'public')
-    const fetched = await requests.run(() => fetchClosure(entries, contents.value, repository))
+    const fetched = await requests.run(async () => {
+      const plugins = await pluginsOfDistributions(entries, repository, (text) =>
+        warn(session, text),
+      )
+      return fetchClosure([...entries, ...plugins], contents.value, repository)
+    })
     if (!fetched.ok) {
       // The response to a HEAD request has no body, which would name the cause.
       const next = 'To see why an upstream fails: aether repo status'

@@ -46,8 +46,12 @@ export function defineMirror(
     .action(() => run(async (session) => (await import('./import.ts')).missing(session)))
   mirror
     .command('wanted')
+    .argument('[project...]', 'also list what these Maven or Gradle projects declare and lack')
+    .addOption(repositoryOption('repository that the projects use (default: public)'))
     .description('list the artifacts that builds could not download from offline proxies')
-    .action(() => run(async (session) => (await import('./wanted.ts')).wanted(session)))
+    .action((projects: string[]) =>
+      run(async (session) => (await import('./wanted.ts')).wanted(projects, session)),
+    )
   mirror
     .command('status')
     .description('show upstream health and cache size')

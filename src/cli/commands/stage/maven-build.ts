@@ -21,12 +21,7 @@ import {
   RELEASE_REDIRECT,
 } from '../../../build-tools/maven-deploy-targets.ts'
 import { findDirectoryWith, withMavenProperties } from '../../../build-tools/maven-launcher.ts'
-import {
-  elementsAt,
-  type FetchPom,
-  MavenProject,
-  textsAt,
-} from '../../../build-tools/maven-project.ts'
+import { type FetchPom, MavenProject, textsAt } from '../../../build-tools/maven-project.ts'
 import {
   withEntry,
   withHeaderLists,
@@ -35,7 +30,7 @@ import {
 } from '../../../build-tools/maven-settings.ts'
 import type { BuildCommand } from '../../../build-tools/run-build.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
-import { escapeXml, textOf } from '../../../maven/index.ts'
+import { elementsAt, escapeXml, textOf } from '../../../maven/index.ts'
 import { warn } from '../../output/warn.ts'
 import type { Session } from '../../session/session.ts'
 import { planMaven } from './maven-plan.ts'

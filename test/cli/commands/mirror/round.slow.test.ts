@@ -1,4 +1,5 @@
-import { writeFileSync } from 'node:fs'
+import { hash } from 'node:crypto'
+import { truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { temporaryDirectory } from '../../fixture.ts'
@@ -32,6 +33,14 @@ function fetchClosure(site: string, list: string | Buffer, ...flags: string[]) {
   return outside.json('mirror', 'fetch', '--closure', site, file, ...flags)
 }
 
+async function transfer(site: string): Promise<string> {
+  return (
+    await inside.run(['mirror', 'import', '--allow-untrusted', ...(await outside.export(site))])
+  ).stdout
+}
+
+const wanted = async () => (await inside.json('mirror', 'wanted')).wanted
+
 test('one round brings what a build wanted, and empties the list', async () => {
   const bom = central.artifact('org.a:versions:1', manages('org.a:deep:2'))
   const parent = central.artifact('org.a:parent:1', manages('org.a:deep:3'))
@@ -53,6 +62,7 @@ test('one round brings what a build wanted, and empties the list', async () => {
   for (const path of [native, 'org/a/typo/1/typo-1.pom']) await inside.get(path)
   const { stdout: list } = await inside.run(['mirror', 'wanted'])
   expect(list).toContain('Other internal names may appear.')
+  expect(list).not.toMatch(/[,;"]|.{60}/)
   expect(list.match(/^[^#\n].*/gm)).toEqual([
     'org.a:lib:1',
     'org.a:old:jar:linux:1',
@@ -64,7 +74,7 @@ test('one round brings what a build wanted, and empties the list', async () => {
     { name: 'org.a:bad:1', kind: 'blocked', reason: expect.stringContaining('malware') },
     { name: 'org.a:typo:1', kind: 'missing' },
   ])
-  await inside.import(await outside.export('a'))
+  expect(await transfer('a')).toContain('Run Maven once with -U')
   const { stdout: emptied } = await inside.run(['mirror', 'wanted'])
   expect(await fetchClosure('a', emptied)).toMatchObject({ artifacts: 0 })
   expect(await inside.get(native)).toBe('native')
@@ -97,4 +107,57 @@ test('later bundles have sources too, until the site turns them off', async () =
   expect(await carry(4, '--no-sources')).toBeUndefined()
   const read = (version: number) => inside.get(`org/s/lib/${version}/lib-${version}-sources.jar`)
   expect(await Promise.all([1, 2, 3, 4].map(read))).toEqual(['source', 'source', 'source', 404])
+})
+
+test("a bundle brings a jar's POM or says that there is none, or else the POM is wanted", async () => {
+  const [whole, late, migrated] = [1, 2, 3].map((version) =>
+    central.artifact(`org.p:lib:${version}`),
+  )
+  const bare = central.file('org/p/bare/1/bare-1.jar', 'jar')
+  await outside.record('p', whole.jar, bare, late.jar)
+  await transfer('p')
+  expect(await inside.get(whole.pom)).toContain('<project')
+  expect(await inside.get(bare.replace('.jar', '.pom'))).toBe(404)
+
+  const headers = { Authorization: `Bearer ${inside.server.token}` }
+  await inside.client.send('DELETE', `/repository/central/${late.pom}`, { headers })
+  await inside.client.send('PUT', `/repository/central/${migrated.jar}`, {
+    headers: {
+      ...headers,
+      'Aether-Origin': central.upstream.url,
+      'X-Checksum-Sha1': hash('sha1', 'jar'),
+    },
+    body: 'jar',
+  })
+  const answers = [late.jar, late.pom, migrated.jar, migrated.pom].map((path) => inside.get(path))
+  expect(await Promise.all(answers)).toEqual(['org.p:lib:2', 403, 'jar', 404])
+  expect(await wanted()).toContain('org.p:lib:2')
+  expect((await wanted()).join()).not.toMatch(/org.p:(?:bare|lib:3)/)
+  await outside.record('p2', late.jar)
+  expect(await transfer('p2')).not.toContain(' -U')
+})
+
+test('a version that was missing outside is listed again when a build asks again', async () => {
+  const pom = 'com/vendor/driver/1/driver-1.pom'
+  await outside.record('v', central.artifact('org.v:lib:1').jar)
+  await transfer('v')
+  expect(await inside.get(pom)).toBe(403)
+  await fetchClosure('v', 'com.vendor:driver:1')
+  const parts = await outside.export('v')
+  await inside.import(parts)
+  expect(await wanted()).not.toContain('com.vendor:driver:1')
+  expect(await inside.get(pom)).toBe(404)
+  await inside.import(parts)
+  expect(await wanted()).toContain('com.vendor:driver:1')
+  await inside.json('block', 'com.vendor:driver:1', '--reason', 'unused')
+  expect(await wanted()).not.toContain('com.vendor:driver:1')
+})
+
+test('a list is refused if it is too large, or needs --closure for its versions', async () => {
+  const file = join(temporaryDirectory(), 'wanted.txt')
+  const fetch = async () => (await outside.run(['mirror', 'fetch', 'large', file])).stderr
+  writeFileSync(file, 'org.a:lib')
+  expect(await fetch()).toContain('org.a:lib has no version')
+  truncateSync(file, 2 ** 31)
+  expect(await fetch()).toContain('the limit for a list')
 })

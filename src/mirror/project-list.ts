@@ -1,0 +1,142 @@
+/** Builds the wanted list for projects from their build files. */
+import { existsSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { dirname, join, resolve } from 'node:path'
+import { POM_BYTES_MAX } from '../base/pom-limit.ts'
+import { err, ok, type Result } from '../base/result.ts'
+import { isGradleBuild, readGradleBuild } from '../build-tools/gradle-project.ts'
+import { readMavenCommand, resolvePomFile } from '../build-tools/maven-command.ts'
+import { defaultsOfInstallation } from '../build-tools/maven-defaults.ts'
+import { findDirectoryWith, findLauncher } from '../build-tools/maven-launcher.ts'
+import { parseDefinitions } from '../build-tools/maven-options.ts'
+import { gavOf, MavenProject } from '../build-tools/maven-project.ts'
+import type { Environment } from '../client/caller.ts'
+import { type Failure, refused } from '../client/failure.ts'
+import type { SitePoms } from '../client/site-poms.ts'
+import {
+  artifactIn,
+  artifactName,
+  childrenOf,
+  declarationsOf,
+  ProjectNeeds,
+  parseLayout,
+  parseXml,
+} from '../maven/index.ts'
+import { mavenWrapperFiles } from './wrappers.ts'
+
+export type Lines = {
+  readonly wanted: readonly string[]
+  readonly heldBack?: readonly string[] | undefined
+  /** The names that could not be listed for lack of an exact version. */
+  readonly unresolved?: readonly string[]
+}
+
+/** Prefixes that many organizations share, as in `io.github.acme`, `org.apache.acme` and `uk.co.acme`. */
+const SHARED_PREFIX =
+  /^(?:org\.(?:apache|eclipse|codehaus)|\w+\.(?:github|gitlab|gitee|bitbucket|codeberg|sourceforge|sf|googlecode)|\w\w\.(?:co|com|org|net|ac|edu|gov|go|or|ne))\./
+
+export class ProjectList {
+  readonly #site: SitePoms
+  readonly #environment: Environment
+  readonly #warn: (text: string) => void
+  readonly #needs: ProjectNeeds
+  /** The modules and local parents, as `group:artifact`. */
+  readonly #ownNames = new Set<string>()
+
+  constructor(site: SitePoms, environment: Environment, warn: (text: string) => void) {
+    this.#site = site
+    this.#environment = environment
+    this.#warn = warn
+    this.#needs = new ProjectNeeds(site)
+  }
+
+  /** Adds the builds in a directory, or the build that a POM or Gradle script belongs to. */
+  async add(given: string): Promise<Result<void, Failure>> {
+    const path = resolve(this.#environment.cwd, given)
+    const pomFile = resolvePomFile(path)
+    const isScript = pomFile === path && /\.gradle(?:\.kts)?$/.test(path) && existsSync(path)
+    const isMaven = !isScript && existsSync(pomFile)
+    if (isScript || isGradleBuild(path)) {
+      const build = await readGradleBuild(isScript ? dirname(path) : path)
+      if (!build.ok) return build
+      for (const name of build.value.modules) this.#ownNames.add(name)
+      await this.#needs.addArtifacts(build.value.artifacts)
+    } else if (!isMaven) {
+      const next =
+        'Name the directory with its pom.xml or build.gradle. For other tools, run the build, and then: aether mirror wanted'
+      return err(refused(`${given} is not a Maven or Gradle project`, next))
+    }
+    return isMaven ? this.#addMaven(pomFile) : ok(undefined)
+  }
+
+  /** Merges what the projects lack with what builds have requested. */
+  async mergeWith(requested: Lines): Promise<Result<Lines, Failure>> {
+    const groups = [...new Set([...this.#ownNames].map(organizationOf))]
+    const lacking = await this.#site.check([...this.#needs.lines, ...requested.wanted], groups)
+    const inexact = await this.#site.check(await this.#needs.unresolved(), groups)
+    if (this.#site.failure !== undefined) return err(this.#site.failure)
+    const foreign = (lines: readonly string[]) =>
+      [...new Set(lines)].filter((line) => !this.#ownNames.has(line.split(':', 2).join(':'))).sort()
+    const heldBack = new Set([
+      ...lacking.heldBack,
+      ...inexact.heldBack,
+      ...(requested.heldBack ?? []),
+    ])
+    return ok({
+      wanted: foreign([...lacking.wanted, ...requested.wanted]).filter((it) => !heldBack.has(it)),
+      heldBack: foreign([...heldBack]),
+      unresolved: foreign(inexact.wanted),
+    })
+  }
+
+  async #addMaven(pomFile: string): Promise<Result<void, Failure>> {
+    const { env, cwd } = this.#environment
+    const command = await readMavenCommand({ words: ['mvn', '-f', pomFile], env }, cwd)
+    if (!command.ok) return command
+    // A command that is not Maven itself may activate the modules of any profile.
+    const project = new MavenProject({ ...command.value, isMaven: false }, async (path) => {
+      const layout = parseLayout(path)
+      return layout.kind === 'artifact' ? this.#site.pom(layout.coordinates) : undefined
+    })
+    const properties = parseDefinitions(command.value.flags)
+    const modules = []
+    for (const { file, layers } of await project.modules([pomFile])) {
+      const variants = declarationsOf(layers, properties)
+      const [main] = variants
+      if (layers.length === 0 || main === undefined) {
+        return err(refused(`${file} is not a valid POM`, 'To see why, run: mvn validate'))
+      }
+      const localPoms = layers.filter((layer) => layer.file).map(({ pom }) => gavOf(pom))
+      for (const gav of [main.gav, ...localPoms]) this.#ownNames.add(artifactName(gav))
+      modules.push({
+        variants,
+        hasAllParents: childrenOf(layers.at(-1)?.pom, 'parent').length === 0,
+      })
+    }
+    if (modules.length === 0) return err(refused(`${pomFile} cannot be read`))
+    const root = findDirectoryWith('.mvn', dirname(pomFile)) ?? dirname(pomFile)
+    const launchers = [command.value.launcher, await findLauncher(join(root, 'mvnw'), env, cwd)]
+    const homes = launchers.flatMap(({ home }) => home ?? [])
+    const mavens = await Promise.all(homes.map(defaultsOfInstallation))
+    if (mavens.every(({ size }) => size === 0)) {
+      this.#warn('Maven was not found, so its default plugins are unknown. Put mvn on the PATH.')
+    }
+    await this.#needs.addArtifacts([
+      ...(await mavenWrapperFiles(root)),
+      ...(await coreExtensions(root)),
+    ])
+    await this.#needs.addModules(modules, mavens)
+    return ok(undefined)
+  }
+}
+
+async function coreExtensions(root: string) {
+  const bytes = await readFile(join(root, '.mvn', 'extensions.xml')).catch(() => undefined)
+  const parsed = bytes && parseXml(bytes, { root: 'extensions', bytesMax: POM_BYTES_MAX })
+  return parsed?.ok ? childrenOf(parsed.value, 'extension').map((each) => artifactIn(each)) : []
+}
+
+function organizationOf(name: string): string {
+  const [groupId = ''] = name.split(':')
+  return groupId.split('.', SHARED_PREFIX.test(groupId) ? 3 : 2).join('.')
+}

@@ -1,0 +1,207 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { ZipFile } from 'yazl'
+import { createProject } from '../../../system/clients/air-gap-projects.ts'
+import { Publisher, Side } from './sides.ts'
+
+let central: Publisher
+let outside: Side
+let inside: Side
+let mavenHome: string
+
+const tag = (path: string, ...content: string[]) =>
+  path.split('/').reduceRight((inner, name) => `<${name}>${inner}</${name}>`, content.join(''))
+
+const gav = (coordinates: string) =>
+  coordinates
+    .split(':')
+    .map((part, at) => tag(['groupId', 'artifactId', 'version'][at], part))
+    .join('')
+
+const needs = (...all: string[]) =>
+  tag('dependencies', ...all.map((it) => tag('dependency', gav(it))))
+
+const POM = tag('packaging', 'pom')
+const CLEAN = 'org.apache.maven.plugins:maven-clean-plugin'
+
+function mavenCore(version: number): Promise<Buffer> {
+  const zip = new ZipFile()
+  const phases = ['clean', 'install', 'deploy'].map((name) =>
+    tag(name, `org.apache.maven.plugins:maven-${name}-plugin:${version}:${name}`),
+  )
+  zip.addBuffer(Buffer.from(phases.join('')), 'META-INF/plexus/components.xml')
+  zip.end()
+  return buffer(zip.outputStream)
+}
+
+beforeAll(async () => {
+  ;[central, outside, inside] = await Promise.all([Publisher.start(), Side.start(), Side.start()])
+  await outside.json('repo', 'add', 'central', '--url', central.upstream.url)
+  const bom = central.artifact(
+    'org.had:bom:1',
+    POM + tag('dependencyManagement', needs('org.x:managed:7')),
+  )
+  const lib = central.artifact('org.had:lib:1', needs('org.had:loser:1'))
+  await outside.record('site', bom.pom, lib.jar, central.artifact('org.had:loser:1').pom)
+  await inside.import(await outside.export('site'))
+  mavenHome = createProject({
+    files: { 'bin/mvn': '', 'lib/maven-core-3.jar': await mavenCore(2) },
+  })
+})
+
+afterAll(() => Promise.all([outside.stop(), inside.stop(), central.upstream.close()]))
+
+async function wantedBy(files, side = inside) {
+  const cwd = createProject({ files })
+  const ran = await side.run(['mirror', 'wanted', '.'], {
+    cwd,
+    env: { PATH: join(mavenHome, 'bin') },
+  })
+  const lines = ran.stdout.match(/^[^#\n].*/gm) ?? []
+  return { ...ran, cwd, lines, others: lines.filter((it) => !it.startsWith('org.apache.maven')) }
+}
+
+test('lists what all modules declare and the site lacks, and stores nothing', async () => {
+  const configuration = tag(
+    'configuration',
+    tag('annotationProcessorPaths/path', gav('org.x:processor:${v}')),
+    tag('protocArtifact', 'org.x:protoc:${v}:exe:${os.detected.classifier}'),
+    tag('excludes/exclude', 'org.x:banned:1'),
+  )
+  const { lines, others, stderr } = await wantedBy({
+    '.mvn/extensions.xml': tag('extensions/extension', gav('org.x:core:1')),
+    '.mvn/maven.config': '-Drevision=5',
+    'pom.xml': tag(
+      'project',
+      gav('com.acme:all:${revision}'),
+      POM,
+      tag('properties/v', '3'),
+      tag('profiles/profile/modules/module', 'app'),
+      tag(
+        'dependencyManagement/dependencies/dependency',
+        gav('org.had:bom:1'),
+        tag('type', 'pom'),
+        tag('scope', 'import'),
+      ),
+      tag('build/extensions/extension', gav('org.x:extension:1')),
+    ),
+    'app/pom.xml': tag(
+      'project',
+      tag('parent', gav('com.acme:all:${revision}')),
+      tag('artifactId', 'app'),
+      POM,
+      needs('org.had:lib:1', 'org.x:managed', 'org.x:open:[1,)'),
+      tag('profiles/profile', needs('org.x:profiled:${project.version}')),
+      tag('build/plugins/plugin', gav('org.x:plugin:1'), needs('org.x:rules:1'), configuration),
+    ),
+  })
+  expect(others).toEqual([
+    'org.had:loser:1',
+    'org.x:core:1',
+    'org.x:extension:1',
+    'org.x:managed:7',
+    'org.x:plugin:1',
+    'org.x:processor:3',
+    'org.x:profiled:5',
+    'org.x:protoc:exe:linux-x86_64:3',
+    'org.x:rules:1',
+  ])
+  expect(lines).toContain(`${CLEAN}:2`)
+  expect(stderr).toMatch(/no exact version.*\n {2}org.x:open\n$/)
+  expect((await inside.json('mirror', 'wanted')).wanted).toEqual([])
+})
+
+test("one round brings what a missing parent manages, and the plugins of the wrapper's Maven", async () => {
+  central.artifact('org.n:parent:1', POM + tag('dependencyManagement', needs('org.n:lib:2')))
+  central.file('org/apache/maven/maven-core/9/maven-core-9.jar', await mavenCore(9))
+  const expected = ['org.n:lib:2', `${CLEAN}:9`]
+  const jars = expected.map((name) => central.artifact(name).jar)
+  const files = {
+    '.mvn/wrapper/maven-wrapper.properties':
+      'distributionUrl=https://repo.example/org/apache/maven/apache-maven/9/apache-maven-9-bin.zip',
+    'pom.xml': tag(
+      'project',
+      tag('parent', gav('org.n:parent:1')),
+      gav('com.acme:app:1'),
+      needs('org.n:lib'),
+    ),
+  }
+  const { others, stdout, cwd } = await wantedBy(files)
+  expect(others).toEqual(['org.n:lib', 'org.n:parent:1'])
+  writeFileSync(join(cwd, 'list'), stdout)
+  await outside.json('mirror', 'fetch', '--closure', 'site', join(cwd, 'list'))
+  await inside.import(await outside.export('site'))
+  expect(await Promise.all(jars.map((jar) => inside.get(jar)))).toEqual(expected)
+  expect((await wantedBy(files)).others).toEqual([])
+})
+
+test("names its organization's artifacts only on stderr, and blocked ones nowhere", async () => {
+  await inside.json('block', 'io.github.acme:bad:1', '--reason', 'malware')
+  const { others, stderr } = await wantedBy({
+    'base/pom.xml': tag('project', gav('uk.co.sister:base:1'), POM),
+    'pom.xml': tag(
+      'project',
+      tag('parent', gav('uk.co.sister:base:1'), tag('relativePath', 'base')),
+      gav('io.github.acme.shop:app:1'),
+      POM,
+      needs(
+        'io.github.acme.radar:api:1',
+        'io.github.acme:bad:1',
+        'io.github.other:lib:1',
+        'uk.co.other:lib:1',
+      ),
+    ),
+  })
+  expect(others).toEqual(['io.github.other:lib:1', 'uk.co.other:lib:1'])
+  expect(stderr).toMatch(/add its line by hand:\n {2}io.github.acme.radar:api:1\n$/)
+})
+
+test("reads Gradle's version catalog and the coordinates in its scripts", async () => {
+  const { lines, stderr } = await wantedBy({
+    'gradle.properties': 'libVersion=4',
+    'gradle/libs.versions.toml': `[versions]
+      v = { strictly = "[1,3)", prefer = "2" }
+      [libraries]
+      a = { module = "org.g:a", version.ref = "v" }
+      b = "org.g:b:1"
+      managed = { group = "org.x", name = "managed" }
+      [plugins]
+      p = { id = "org.p", version = "1" }`,
+    'build.gradle': `plugins { id 'org.q' version '2' }
+      group = 'com.acme.shop' // it's ours
+      def login = 'jo.doe:secret', url = 'https://example.org/*'
+      dependencies {
+        api platform('org.had:bom:1')
+        api group: 'org.g', name: 'c', version: libVersion
+        // api 'org.g:old:1'
+        api 'com.acme.radar:api:1', 'com.acme.shop:app:1'
+      }`,
+    'app/build.gradle.kts': 'dependencies { implementation("org.g:d:$libVersion:linux@zip") }',
+    'app/src/test/resources/sample/build.gradle': "api 'org.g:sample:1'",
+  })
+  expect(lines).toEqual([
+    'org.g:a:2',
+    'org.g:b:1',
+    'org.g:c:4',
+    'org.g:d:zip:linux:4',
+    'org.p:org.p.gradle.plugin:1',
+    'org.q:org.q.gradle.plugin:2',
+    'org.x:managed:7',
+  ])
+  expect(stderr).toMatch(/:\n {2}com.acme.radar:api:1\n$/)
+})
+
+test.each([
+  [{ 'build.sbt': '' }, 'is not a Maven or Gradle project'],
+  [{ 'pom.xml': tag('project/modules/module', 'a'), 'a/pom.xml': '<project' }, 'not a valid POM'],
+  [{ 'build.gradle': '', 'gradle/libs.versions.toml': '\n[oops' }, 'libs.versions.toml, line 2'],
+  [{ 'build.gradle': "api 'org.g:a:1'" }, 'has no offline proxy'],
+])('prints no list for %j outside', async (files, why) => {
+  expect(await wantedBy(files, outside)).toMatchObject({
+    exitCode: 1,
+    stdout: '',
+    stderr: expect.stringContaining(why),
+  })
+})
