@@ -6,6 +6,7 @@ import { callRepository } from '../../../client/api.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
+import { guessNote } from './guess-note.ts'
 
 /**
  * Implements `aether mirror status` and `aether repo status`. Prints a row for each proxy
@@ -20,6 +21,7 @@ export async function status({ server }: Session): CommandOutcome {
       ? ['No proxy repositories yet. To add one: aether repo add central']
       : [
           plainTable(HEADINGS, remotes.map(rowOf)),
+          ...remotes.flatMap(guessNote),
           ...remotes.flatMap(missingStatusNote),
           ...remotes.flatMap(errorLinesOf),
         ]
