@@ -1,6 +1,6 @@
 /** Three nodes in virtual time, of which some have a tenth of a core. */
 import { expect, test } from 'vitest'
-import { partitionsLed } from '../../../../src/cluster/partition/index.ts'
+import { FAILOVER_WAIT_MS, partitionsLed } from '../../../../src/cluster/partition/index.ts'
 import { SEED } from '../../../support/fixture/seed.ts'
 import { Random } from '../random.ts'
 import { MILLISECOND, World } from '../world.ts'
@@ -8,7 +8,7 @@ import type { Machine } from './machine.ts'
 import { runVirtually, sleep } from './runtime.ts'
 import { Site } from './site.ts'
 import { SlowCpu } from './slow-cpu.ts'
-import { problemOf, Workload } from './workload.ts'
+import { readFailureOf, Workload } from './workload.ts'
 
 const READ_INTERVAL_MS = 200
 
@@ -33,18 +33,41 @@ function slowDown({ world }: Site, machines: readonly Machine[]): void {
 }
 
 /** Reads stored items through random nodes while clients write. Resolves with the failed reads. */
-async function readAndWrite(site: Site, workload: Workload, seconds: number): Promise<string[]> {
+async function readAndWrite(site: Site, workload: Workload, seconds: number) {
   const random = site.world.random.split(`load ${site.world.now}`)
   const stored = [...workload.acknowledged]
   const writing = workload.write(seconds, random.split('writes'))
+  const { rows } = site.table
+  const read = async (machine: Machine, item, startMs: number) => {
+    const startUs = site.world.now
+    const failure = await machine.call((cluster) => readFailureOf(cluster, item))
+    expect(machine.cluster).toBeDefined()
+    if (failure === undefined) return []
+    const waitedMs = (site.world.now - startUs) / MILLISECOND
+    const hasNewPrimary = site.table.rows[item.partition].primary !== rows[item.partition].primary
+    return [{ ...failure, startMs, waitedMs, hasNewPrimary }]
+  }
   const reads = []
   for (let elapsedMs = 0; elapsedMs < seconds * 1_000; elapsedMs += READ_INTERVAL_MS) {
     const item = random.pick(stored)
-    reads.push(random.pick(site.machines).call((cluster) => problemOf(cluster, item)))
+    reads.push(read(random.pick(site.machines), item, elapsedMs))
     await sleep(READ_INTERVAL_MS)
   }
   await writing
-  return (await Promise.all(reads)).filter((problem) => problem !== 'none')
+  return (await Promise.all(reads)).flat()
+}
+
+/**
+ * Leaves out the 503s that the manual allows when all nodes begin to stall: a first long stall looks
+ * like a failure, and a read of that node's partitions waits in vain for the failover.
+ */
+function exceptFirstFailover(failedReads) {
+  const isAllowed = ({ kind, startMs, waitedMs, hasNewPrimary }) =>
+    kind === 'unavailable' &&
+    hasNewPrimary &&
+    startMs < ONSET_SECONDS * 1_000 &&
+    waitedMs >= FAILOVER_WAIT_MS
+  return failedReads.filter((read) => !isAllowed(read))
 }
 
 async function failoverMs(site: Site, victim: Machine): Promise<number> {
@@ -54,11 +77,12 @@ async function failoverMs(site: Site, victim: Machine): Promise<number> {
   return (site.world.now - startUs) / MILLISECOND
 }
 
-test.each([1, 2, 3])('no read fails while %d nodes are slow', (count) =>
+test.each([1, 2, 3])('reads succeed while %d nodes are slow', (count) =>
   onThreeNodes(async (site, workload) => {
     const slow = site.machines.slice(0, count)
     slowDown(site, slow)
-    expect(await readAndWrite(site, workload, ONSET_SECONDS + SLOW_SECONDS)).toEqual([])
+    const failed = await readAndWrite(site, workload, ONSET_SECONDS + SLOW_SECONDS)
+    expect(count === site.machines.length ? exceptFirstFailover(failed) : failed).toEqual([])
     for (const machine of slow) machine.cpu = undefined
     await site.untilFullStrength()
     await workload.readEverywhere()
@@ -70,11 +94,14 @@ test('slow nodes name their stalls, and accuse neither each other nor the networ
     slowDown(site, site.machines)
     const failedAtOnset = await readAndWrite(site, workload, ONSET_SECONDS)
     const atOnset = site.machines.flatMap(({ warnings }) => warnings.splice(0))
+    const hasFailedOver = partitionsLed(site.table).size < site.machines.length
+    // A node that has lost its partitions at the onset is slow in taking them back.
+    const expected = hasFailedOver ? /has stalled, so|cannot become the primary/ : /has stalled, so/
     const failed = await readAndWrite(site, workload, SLOW_SECONDS)
-    expect([...failedAtOnset, ...failed]).toEqual([])
+    expect([...exceptFirstFailover(failedAtOnset), ...failed]).toEqual([])
     expect(atOnset.join('\n')).not.toContain('MTU')
     for (const machine of site.machines) {
-      expect(machine.warnings.filter((line) => !line.includes('this node has stalled'))).toEqual([])
+      expect(machine.warnings.filter((line) => !expected.test(line))).toEqual([])
       expect(machine.warnings.length).toBeGreaterThan(0)
       for (const { state, vitals } of site.statusAt(machine).members) {
         expect(state).toBe('up')

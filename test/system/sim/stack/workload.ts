@@ -90,20 +90,29 @@ async function storeBlob({ blobs }: Cluster, name: string): Promise<Item | undef
   return { kind: 'blob', name, partition: partitionOfChunk(digest), digest }
 }
 
-export async function problemOf({ map, blobs }: Cluster, item: Item): Promise<string> {
+export async function problemOf(cluster: Cluster, item: Item): Promise<string> {
+  const failure = await readFailureOf(cluster, item)
+  if (failure === undefined) return 'none'
+  return 'reason' in failure ? failure.reason : JSON.stringify(failure)
+}
+
+/** Reads an item. Resolves with undefined if it is intact, and otherwise with the error. */
+export async function readFailureOf({ map, blobs }: Cluster, item: Item) {
   if (item.kind === 'record') {
     const found = await map.space(SPACE).get(item.name, SORT_KEY)
-    if (!found.ok) return found.error.reason
-    return `${Buffer.from(found.value?.value ?? [])}` === item.name ? 'none' : 'another value'
+    if (!found.ok) return found.error
+    const isIntact = `${Buffer.from(found.value?.value ?? [])}` === item.name
+    return isIntact ? undefined : { kind: 'wrong', reason: 'another value' }
   }
   const reader = await blobs.get(item.digest)
-  if (!reader.ok) return JSON.stringify(reader.error)
+  if (!reader.ok) return reader.error
   const pieces: Buffer[] = []
   let piece = await reader.value.next()
   for (; piece.ok && piece.value; piece = await reader.value.next()) {
     pieces.push(Buffer.from(piece.value))
   }
   reader.value.close()
-  if (!piece.ok) return JSON.stringify(piece.error)
-  return hex(sha256(Buffer.concat(pieces))) === item.digest ? 'none' : 'other bytes'
+  if (!piece.ok) return piece.error
+  const isIntact = hex(sha256(Buffer.concat(pieces))) === item.digest
+  return isIntact ? undefined : { kind: 'wrong', reason: 'other bytes' }
 }
