@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { STATUS_CODES } from 'node:http'
-import { problemOf } from './refusal.http.ts'
+import { errorBodyOf } from './error-body.ts'
 import { HEAD_BYTES_MAX } from './request-fault.ts'
 
 /** Error that Node's HTTP server passes to `clientError` listeners. */
@@ -34,15 +34,16 @@ export function unparsableRequestOf(error: ClientError): UnparsableRequest | und
   const packetStart = rawPacket?.toString('latin1', 0, LINE_BYTES) ?? ''
   const [, method, path] = REQUEST_LINE.exec(packetStart) ?? []
   const requestId = randomUUID()
-  const body = problemOf(status, detail)
+  const accept = /^accept: *(.*)/im.exec(rawPacket?.toString('latin1') ?? '')?.[1]
+  const body = errorBodyOf(status, detail, { accept, requestId })
   const response = [
     `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
-    'Content-Type: application/problem+json',
-    `Content-Length: ${body.length}`,
+    `Content-Type: ${body.type}`,
+    `Content-Length: ${body.text.length}`,
     `X-Request-Id: ${requestId}`,
     'Connection: close',
     '',
-    body,
+    body.text,
   ].join('\r\n')
   return { requestId, status, detail, method, path, response }
 }

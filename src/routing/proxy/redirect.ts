@@ -38,6 +38,11 @@ export function needsTrailingSlash(
 ): boolean {
   if (path !== prefix) return false
   if (method !== 'GET' && method !== 'HEAD') return false
+  return isBrowser(accept)
+}
+
+/** Reports whether an `Accept` header is that of a browser that loads a page. */
+export function isBrowser(accept = ''): boolean {
   return /\btext\/html\b/i.test(accept) && !accept.startsWith(JAVA_ACCEPT)
 }
 

@@ -4,21 +4,7 @@ import { shellWord } from '../../base/shell-word.ts'
 import type { Route } from '../../slice/route-table/index.ts'
 import type { ForwardOutcome } from '../upstream/connection.tcp.ts'
 import type { CallRefusal } from './call-request.ts'
-
-const TITLES = {
-  302: 'Found',
-  308: 'Permanent redirect',
-  400: 'Bad request',
-  404: 'Not found',
-  405: 'Method not allowed',
-  408: 'Request timeout',
-  413: 'Content too large',
-  417: 'Expectation failed',
-  431: 'Header fields too large',
-  502: 'Bad gateway',
-  503: 'Unavailable',
-  504: 'Gateway timeout',
-}
+import { errorBodyOf, type OwnStatus } from './error-body.ts'
 
 /**
  * Sends an error or redirect from the router itself, unless a response has started or the client
@@ -26,24 +12,22 @@ const TITLES = {
  */
 export function refuse(
   response: ServerResponse,
-  status: keyof typeof TITLES,
+  status: OwnStatus,
   detail: string,
   headers: Readonly<Record<string, string>> = {},
 ): void {
   if (response.headersSent || response.destroyed) return
-  const text = problemOf(status, detail)
+  const { accept } = response.req.headers
+  const requestId = String(response.req.headers['x-request-id'])
+  const { type, text } = errorBodyOf(status, detail, { accept, requestId })
   response.writeHead(status, {
-    'Content-Type': 'application/problem+json',
+    'Content-Type': type,
     'Content-Length': Buffer.byteLength(text),
-    'X-Request-Id': response.req.headers['x-request-id'],
+    'X-Request-Id': requestId,
+    Vary: 'Accept',
     ...headers,
   })
   response.end(text)
-}
-
-/** Returns the problem details body (RFC 9457) for a response from the router itself. */
-export function problemOf(status: keyof typeof TITLES, detail: string): string {
-  return JSON.stringify({ type: 'about:blank', title: TITLES[status], status, detail })
 }
 
 /** Sends the error response for invalid call input, an oversized body or a failed program. */
