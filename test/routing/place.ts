@@ -43,9 +43,9 @@ export class Place {
   }
 
   /** `upgrade` gets the connections that ask for another protocol. */
-  program(handle: RequestListener, upgrade?: (socket: Socket) => void): Promise<number> {
+  program(handle: RequestListener, upgrade?: (socket: Socket, request) => void): Promise<number> {
     const server = createServer(handle)
-    if (upgrade !== undefined) server.on('upgrade', (_, socket: Socket) => upgrade(socket))
+    if (upgrade !== undefined) server.on('upgrade', (request, socket) => upgrade(socket, request))
     return this.#listen(server)
   }
 

@@ -14,8 +14,11 @@ const PIPELINED_MAX = 100
  */
 const LINGER_MS = 30_000
 
+/** Timeout for receiving a request head. A client that takes longer is slow on purpose. */
+export const HEADERS_TIMEOUT_MS = 60_000
+
 /** Idle timeout. It exceeds the idle timeouts of front load balancers, which can be 600 s. */
-const IDLE_TIMEOUT_MS = 620_000
+export const IDLE_TIMEOUT_MS = 620_000
 
 /** Interval at which connections are checked against the idle timeout. */
 const SWEEP_MS = 10_000

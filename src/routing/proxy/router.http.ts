@@ -2,7 +2,7 @@ import { createServer, type IncomingMessage, type Server, ServerResponse } from 
 import { createServer as createSecureServer, type Server as SecureServer } from 'node:https'
 import type { AddressInfo, ListenOptions, Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
-import { LINK_PROTOCOL, type LinksOptions } from 'aether/slice/service'
+import type { LinksOptions } from 'aether/slice/service'
 import type { TrafficReport } from '../../slice/route-table/index.ts'
 import {
   type Match,
@@ -12,6 +12,7 @@ import {
   type RouteTable,
 } from '../../slice/route-table/index.ts'
 import { DEFAULT_EDGE, type Edge } from '../control/edge.ts'
+import { Http2Gateway } from '../http2/gateway.http.ts'
 import { AccessLog } from '../stats/access-log.driver.ts'
 import { RequestStats } from '../stats/request-stats.http.ts'
 import { ACME_CHALLENGE_PREFIX, challengeMatch } from '../tls/acme-challenges.ts'
@@ -26,34 +27,15 @@ import { Forwarder } from './forwarder.http.ts'
 import { INTERNAL_HEADER, parseInternalRequest } from './internal-routes.ts'
 import { httpsRedirectOf, needsTrailingSlash, withoutPort } from './redirect.ts'
 import { refuse } from './refusal.http.ts'
-import { findRequestFault, HEAD_BYTES_MAX } from './request-fault.ts'
+import { findRequestFault } from './request-fault.ts'
 import type { Expectation } from './response.http.ts'
-
-/** Timeout for receiving a request head. A client that takes longer is slow on purpose. */
-const HEADERS_TIMEOUT_MS = 60_000
-/** TLS handshake timeout, so that stalled clients do not hold connections. */
-const HANDSHAKE_TIMEOUT_MS = 10_000
-/**
- * Connection limit of each listener. A client connection, with its upstream connection, uses tens
- * of kilobytes, and the router may use 512 MB.
- */
-const CONNECTIONS_MAX = 10_000
-
-const SERVER_OPTIONS = {
-  noDelay: true,
-  maxHeaderSize: HEAD_BYTES_MAX,
-  headersTimeout: HEADERS_TIMEOUT_MS,
-  requestTimeout: 0,
-  // Node would reject a request without `Host` silently. `findRequestFault` rejects it with an
-  // explanation and a log line.
-  requireHostHeader: false,
-  optimizeEmptyRequests: true,
-  // Node would set and clear this timer for each request. `ClientConnections` closes idle
-  // connections instead.
-  keepAliveTimeout: 0,
-  shouldUpgradeCallback: (request: IncomingMessage) =>
-    isWebSocketUpgrade(request) || isLinkUpgrade(request),
-}
+import {
+  bodyFramingOf,
+  CONNECTIONS_MAX,
+  HANDSHAKE_TIMEOUT_MS,
+  isLinkUpgrade,
+  SERVER_OPTIONS,
+} from './server-options.http.ts'
 
 /** Internal host for callers that are not a blueprint. No route has this host. */
 const UNKNOWN_CALLER = ':'
@@ -75,6 +57,7 @@ export class HttpRouter {
   readonly #forwarder: Forwarder
   readonly #server = this.#configure(createServer(SERVER_OPTIONS))
   #secureServer: SecureServer | undefined
+  readonly #http2 = new Http2Gateway((connection) => this.#server.emit('connection', connection))
   #internalServer: Server | undefined
   /** Connections to the internal listener. */
   readonly #internalSockets = new WeakSet<Socket>()
@@ -142,11 +125,13 @@ export class HttpRouter {
     const server = createSecureServer({
       ...SERVER_OPTIONS,
       handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
+      ALPNCallback: ({ protocols }) => this.#http2.chooseProtocol(protocols),
       SNICallback(this: TLSSocket, host, done) {
         done(null, find(host, this))
       },
     })
     this.#secureServer = this.#configure(server)
+    this.#http2.divert(server)
     server.setSecureContext(this.#certificates.first ?? {})
     this.#ports.https = await listen(server, address)
     return this.#ports.https
@@ -180,7 +165,7 @@ export class HttpRouter {
     this.#secureServer?.close()
     this.#internalServer?.close()
     this.links.stopReports()
-    await this.#clients.close()
+    await Promise.all([this.#clients.close(), this.#http2.close()])
     await this.links.close()
     this.#forwarder.close()
     this.#accessLog.close()
@@ -191,6 +176,7 @@ export class HttpRouter {
     this.#edge = edge
     this.#acmeMatch = edge.acmePort === undefined ? undefined : challengeMatch(edge.acmePort)
     this.#stats.log = edge.logsRequests ? this.#accessLog : undefined
+    this.#http2.offer(edge.offersHttp2)
     this.#proxies = new TrustedProxies(edge.trustedProxies)
     this.#certificates = new HostCertificates(edge.certificates)
     this.#secureServer?.setSecureContext(this.#certificates.first ?? {})
@@ -370,23 +356,4 @@ function listen(
       resolve((server.address() as AddressInfo).port)
     })
   })
-}
-
-/**
- * Reports whether the request is a WebSocket handshake. Upgrades to other protocols, such as
- * cleartext HTTP/2, are offers that a server may ignore.
- */
-function isWebSocketUpgrade(request: IncomingMessage): boolean {
-  const isOffered = /(?:^|,)\s*websocket\s*(?:,|$)/i.test(request.headers.upgrade ?? '')
-  // `Content-Length: 0`, which Java 11 to 18 send with the handshake, does not count as a body.
-  return isOffered && bodyFramingOf(request) === undefined
-}
-
-function isLinkUpgrade({ method, headers }: IncomingMessage): boolean {
-  return method === 'OPTIONS' && headers.upgrade === LINK_PROTOCOL
-}
-
-function bodyFramingOf({ headers }: IncomingMessage): 'as-is' | 'chunked' | undefined {
-  if (headers['transfer-encoding'] !== undefined) return 'chunked'
-  return Number(headers['content-length'] ?? 0) > 0 ? 'as-is' : undefined
 }

@@ -11,6 +11,7 @@ export type ResponseHead = {
   readonly keepAliveMs: number | undefined
   /** Value of the `Upgrade` header: the other protocols that the program supports. */
   readonly upgrade: string | undefined
+  readonly requestId: string | undefined
 }
 
 /** How the end of a body is found. A number is a length in bytes. */
@@ -69,6 +70,7 @@ export function parseResponseHead(text: string, method: string): ResponseHead | 
   let isChunked = false
   let keepAliveMs: number | undefined
   let upgrade: string | undefined
+  let requestId: string | undefined
   /**
    * All `Connection` values, each preceded by a comma. The headers that they list are hop-by-hop
    * too.
@@ -97,6 +99,8 @@ export function parseResponseHead(text: string, method: string): ResponseHead | 
       keepAliveMs = keepAliveTimeoutMs(value)
     } else if (key === 'upgrade') {
       upgrade = value
+    } else if (key === 'x-request-id') {
+      requestId = value
     }
   }
   const forbidsLength = status === 204 || status < 200
@@ -115,6 +119,7 @@ export function parseResponseHead(text: string, method: string): ResponseHead | 
     isKeepAlive: !willClose && !isAmbiguous && body !== 'until-close',
     keepAliveMs,
     upgrade,
+    requestId,
   }
 }
 

@@ -1,0 +1,103 @@
+import type { Server as SecureServer } from 'node:https'
+import type { Duplex } from 'node:stream'
+import type { TLSSocket } from 'node:tls'
+import { Session, STREAM_WINDOW_BYTES } from './session.http.ts'
+import { type Http2Request, StreamSocket } from './stream-socket.http.ts'
+
+/**
+ * Memory for the requests of all connections: half of what the router may use. An upload that waits
+ * for its program is buffered here, whereas with HTTP/1.1 the kernel holds it.
+ */
+const RESERVED_BYTES_MAX = 256 * 1_024 * 1_024
+
+/** Estimated memory of an open request, with its connection to a program. */
+const REQUEST_BYTES = 32 * 1_024
+
+/** The error code at which a client repeats its request with HTTP/1.1 (RFC 9113 §7). */
+const HTTP_1_1_REQUIRED = 0xd
+
+/** Serves HTTP/2 by passing each stream to the router as an HTTP/1.1 connection. */
+export class Http2Gateway {
+  readonly #accept: (connection: Duplex) => void
+  readonly #sessions = new Map<TLSSocket, Session>()
+  #isOffered = true
+  #isClosing = false
+  #reservedBytes = 0
+
+  constructor(accept: (connection: Duplex) => void) {
+    this.#accept = accept
+  }
+
+  /** Turns HTTP/2 on or off. Open requests finish. */
+  offer(isOffered: boolean): void {
+    this.#isOffered = isOffered && !this.#isClosing
+    if (!isOffered) for (const session of this.#sessions.values()) session.close()
+  }
+
+  /** Chooses among the protocols of a TLS handshake. Undefined rejects the handshake. */
+  chooseProtocol(protocols: readonly string[]): string | undefined {
+    const isOffered = this.#isOffered && this.#hasRoomFor(STREAM_WINDOW_BYTES)
+    return (isOffered ? ['h2', 'http/1.1'] : ['http/1.1']).find((it) => protocols.includes(it))
+  }
+
+  /** Takes the HTTP/2 connections of `server`. Its present listeners get only the others. */
+  divert(server: SecureServer): void {
+    const listeners = server.listeners('secureConnection')
+    server.removeAllListeners('secureConnection')
+    server.on('secureConnection', (socket) => {
+      if (socket.alpnProtocol === 'h2') this.#open(socket)
+      else for (const listener of listeners) listener.call(server, socket)
+    })
+    // A connection was dropped at the connection limit, so make room for the next one.
+    server.on('drop', () => {
+      for (const session of this.#sessions.values()) session.destroyIfIdle()
+    })
+  }
+
+  /** Resolves when the open requests have finished, and all connections are closed. */
+  async close(): Promise<void> {
+    this.#isClosing = true
+    this.offer(false)
+    for (const socket of this.#sessions.keys()) {
+      await new Promise((resolve) => socket.once('close', resolve))
+    }
+  }
+
+  #open(socket: TLSSocket): void {
+    const { remoteAddress } = socket
+    const session = new Session(socket, (request) => this.#serve(request, remoteAddress))
+    this.#sessions.set(socket, session)
+    socket.once('close', () => this.#sessions.delete(socket))
+    if (!this.#isOffered) session.close()
+  }
+
+  #serve(request: Http2Request, remoteAddress: string | undefined): Duplex | undefined {
+    let bodyBytes = bufferedBytesMaxOf(request)
+    if (!this.#hasRoomFor(bodyBytes)) {
+      request.stream.close(HTTP_1_1_REQUIRED)
+      return undefined
+    }
+    this.#reservedBytes += REQUEST_BYTES + bodyBytes
+    const releaseBody = () => {
+      this.#reservedBytes -= bodyBytes
+      bodyBytes = 0
+    }
+    if (bodyBytes > 0) request.stream.once('end', releaseBody)
+    const connection = new StreamSocket(request, remoteAddress)
+    connection.once('close', () => {
+      releaseBody()
+      this.#reservedBytes -= REQUEST_BYTES
+    })
+    this.#accept(connection)
+    return connection
+  }
+
+  #hasRoomFor(bodyBytes: number): boolean {
+    return this.#reservedBytes + REQUEST_BYTES + bodyBytes <= RESERVED_BYTES_MAX
+  }
+}
+
+function bufferedBytesMaxOf({ stream, headers }: Http2Request): number {
+  if (stream.endAfterHeaders) return 0
+  return Math.min(Number(headers['content-length'] ?? STREAM_WINDOW_BYTES), STREAM_WINDOW_BYTES)
+}
