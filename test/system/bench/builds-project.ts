@@ -14,7 +14,7 @@ const GRADLE_MODULES = 'caches/modules-2'
 export type Tool = 'Maven' | 'Maven --parallel' | 'Gradle'
 
 /** Each writes a project into a directory. Gradle can build only the first. */
-export const PROJECTS: Readonly<Record<string, (directory: string) => void>> = {
+const PROJECTS: Readonly<Record<string, (directory: string) => void>> = {
   bookstore(directory) {
     for (const name of ['pom.xml', 'src']) {
       cpSync(join(EXAMPLE, name), join(directory, name), { recursive: true })
@@ -34,12 +34,14 @@ export class Project {
   readonly #gradleHome: string
   readonly #mvn: string
 
+  /** `name` is one of `PROJECTS`, or the directory of another Maven project. */
   constructor(scratch: string, mvn = 'mvn', name = 'bookstore') {
     this.#mvn = mvn
-    this.#directory = join(scratch, name)
+    this.#directory = join(scratch, 'project')
     this.#mavenLocal = join(scratch, 'maven-local')
     this.#gradleHome = join(scratch, 'gradle-home')
-    PROJECTS[name](this.#directory)
+    if (name in PROJECTS) PROJECTS[name](this.#directory)
+    else cpSync(name, this.#directory, { recursive: true })
     writeFileSync(join(this.#directory, 'settings.gradle'), "rootProject.name = 'bookstore'\n")
   }
 

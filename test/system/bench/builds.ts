@@ -8,9 +8,9 @@
  * - `gradle`: Gradle with nginx and with the warm node.
  * - `prefetch`, `gradle-prefetch`: a build through that new node, with `prefetch` off and on.
  *
- * `--nexus` adds a warm Nexus to `near` and `gradle`, and an empty one to `far`. `--maven <version>`
- * selects another Maven, and `--project quarkus` another project for it. `--recording <directory>`
- * keeps Central's files for the next run.
+ * `--nexus` adds a warm Nexus to `near` and `gradle`, and an empty one to `far`.
+ * `--maven <version>` selects another Maven, and `--project` its project: `quarkus` or a directory.
+ * `--recording <directory>` keeps Central's files for the next run.
  */
 import { existsSync, mkdtempSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -19,7 +19,7 @@ import { Maven } from '../clients/maven.ts'
 import { startAether } from './aether.ts'
 import { FLAGS, type Outcome, type Running, runBench, unknownName } from './bench.ts'
 import { atDistance } from './builds-distance.ts'
-import { PROJECTS, Project, type Tool } from './builds-project.ts'
+import { Project, type Tool } from './builds-project.ts'
 import { type RecordedUpstream, startRecordedUpstream } from './builds-upstream.ts'
 import { describeMachine } from './machine.ts'
 import { startNexusRepository } from './nexus.ts'
@@ -95,9 +95,7 @@ const PARTS: Readonly<Record<string, (site: Site) => Case[] | Promise<Case[]>>> 
 process.exitCode = await runBench({
   flags,
   packages: { nginx: 'nginx', mvn: 'maven' },
-  lack: () =>
-    unknownName(flags.only, Object.keys(PARTS)) ??
-    unknownName([flags.project], Object.keys(PROJECTS)),
+  lack: () => unknownName(flags.only, Object.keys(PARTS)),
   machine: () => ({
     ...describeMachine(),
     nginx: `nginx ${nginxVersion()}`,
