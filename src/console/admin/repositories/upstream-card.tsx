@@ -19,6 +19,7 @@ export function UpstreamCard({ upstream }: { readonly upstream: UpstreamSummary 
     misses,
     requests,
     errors,
+    guesses,
   } = upstream
   const outcomes = Object.entries(requests).filter(([, count]) => count > 0)
   return (
@@ -60,6 +61,15 @@ export function UpstreamCard({ upstream }: { readonly upstream: UpstreamSummary 
                 .map(([outcome, count]) => `${showNumber(count)} ${outcome}`)
                 .join(', '),
             },
+            ...(guesses?.sent
+              ? [
+                  {
+                    label: 'Prefetched POMs',
+                    value: showNumber(guesses.sent),
+                    note: `${showNumber(guesses.used)} used`,
+                  },
+                ]
+              : []),
           ]}
         />
       </Card>
