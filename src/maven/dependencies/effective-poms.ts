@@ -81,9 +81,18 @@ export class EffectivePoms {
   readonly #system: SystemProperties
   readonly #declared = new Map<string, Promise<ReadPom>>()
   readonly #boms = new Map<string, Bom>()
+  readonly #mayKeep: (managedCount: number) => boolean
 
-  /** Without `system`, no profile is activated by JDK or operating system. */
-  constructor(source: PomSource, system: SystemProperties = new Map()) {
+  /**
+   * Without `system`, no profile is activated by JDK or operating system. `mayKeep` can limit the
+   * BOMs in the cache: a POM counts as too large if it rejects one of its BOMs.
+   */
+  constructor(
+    source: PomSource,
+    system: SystemProperties = new Map(),
+    mayKeep: (managedCount: number) => boolean = () => true,
+  ) {
+    this.#mayKeep = mayKeep
     this.#source = source
     this.#system = system
   }
@@ -282,6 +291,8 @@ export class EffectivePoms {
     if (cached !== undefined) return cached
     const built = await this.#build(gav, importers, budget)
     const bom = built ?? failedBom(missingPom('BOM', gav))
+    const isKept = this.#boms.has(name) || this.#mayKeep(bom.managed.length)
+    if (!isKept) throw new OverBudget('too many managed dependencies')
     this.#boms.set(name, bom)
     return bom
   }

@@ -10,11 +10,11 @@ import { PomWalk } from './pom-walk.ts'
 import { type Build, UpstreamPoms, type UpstreamPomsParts } from './upstream-poms.ts'
 
 /** Lifetime of a walk. A longer build gets a new walk, which parses the parents and BOMs again. */
-const WALK_MS = 60_000
+const WALK_MS = 2 * 60_000
 
 /**
  * Limit on the POMs that all walks together keep parsed, which bounds both their memory and their
- * CPU time. It is enough for several large first builds at once.
+ * CPU time. It is enough for three large first builds at once.
  */
 const WALKED_BYTES_MAX = 24 * 1_024 * 1_024
 

@@ -1,14 +1,14 @@
 /**
- * Number of guesses that may be sent before any is used. A build's BOMs and first dependencies
- * need about half of it.
+ * Number of guesses that may be sent before any is used. Maven reads a plugin's POM long before
+ * those of its dependencies, and a large plugin has over 200 of them.
  */
-const CREDIT_MAX = 200
+const CREDIT_MAX = 400
 
 /** The credit that a used guess earns. Guessing thus goes on while every second guess is used. */
 const CREDIT_PER_USE = 2
 
 /** Time after the latest guess at which the credit is full again. */
-const REFILL_MS = 15 * 60_000
+const REFILL_MS = 30 * 60_000
 
 /** Stops guessing while few guesses are used, as when a scanner requests unrelated POMs. */
 export class GuessBudget {

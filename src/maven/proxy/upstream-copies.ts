@@ -102,7 +102,9 @@ export class UpstreamCopies {
     pom: ArtifactPath,
     isAllowed: () => Promise<boolean>,
   ): Promise<Uint8Array | undefined> {
-    const isWanted = async () => (await isAllowed()) && this.#needsRequest(proxy, pom)
+    // A fetch may end, or begin, while `isAllowed` looks for the record.
+    const needsRequest = () => this.#needsRequest(proxy, pom)
+    const isWanted = async () => needsRequest() && (await isAllowed()) && needsRequest()
     const headers = viaHeader(proxy, this.#parts.serverId)
     return this.upstreamOf(proxy).guesses.guess(encodePath(pom.path), headers, isWanted)
   }

@@ -3,8 +3,8 @@ import { GuessBudget } from '../../../src/maven/proxy/guess-budget.ts'
 
 test.each([
   [2, 10_000],
-  [4, 396],
-  [Infinity, 200],
+  [4, 796],
+  [Infinity, 400],
 ])('if one guess in %s is used, %i of 10,000 are sent', (usedEvery, expected) => {
   const budget = new GuessBudget()
   let sent = 0

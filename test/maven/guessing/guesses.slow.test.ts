@@ -84,6 +84,25 @@ describe('what is guessed', () => {
     expect(guessed()).toEqual(['b', 'new', 'old', 'war'])
   })
 
+  test('the versions that the first POM manages, below its own dependencies', async () => {
+    const { build, guessed } = await open({
+      a: manages('g:b:2', 'g:c', 'g:d') + dependsOn('g:b'),
+      b: manages('g:d:3') + dependsOn('g:c:2'),
+      c: dependsOn('g:d:2'),
+    })
+    await build('a')
+    await build('b')
+    expect(guessed()).toEqual(['b', 'c', 'd'])
+  })
+
+  test('the dependencies of a POM whose own guess was declined', async () => {
+    const { build, guessed, failGuesses } = await open({ ...PAIRS, b: dependsOn('g:d') })
+    failGuesses({ status: 412 })
+    await build('a')
+    await build('b')
+    expect(guessed()).toEqual(['b', 'd'])
+  })
+
   test('checksum files, if the upstream sends no checksum headers', async () => {
     const { build, requested } = await open(PAIRS, { members: ['mixed'] })
     await build('a')
@@ -163,7 +182,7 @@ describe('a guessed response', () => {
     failGuesses(reply)
     await build('a')
     expect(await status()).toMatchObject({ state: 'ok', isFailing: false, errors: [] })
-    await clock.advance(1.5 * MINUTE_MS)
+    await clock.advance(3 * MINUTE_MS)
     await build('c')
     expect(guessed()).toEqual(['b'])
     expect(await build('b')).toBe('central')
@@ -277,16 +296,31 @@ describe('guessing', () => {
   test('stops for a while when few guesses are used', async () => {
     const { build, guessed, status, clock } = await open({
       ...PAIRS,
-      a: dependsOn(...many('lib', 3_000)),
+      a: dependsOn(...many('lib', 1_000)),
     })
     await build('a')
-    expect(guessed()).toHaveLength(200)
-    expect((await status()).guesses).toEqual({ sent: 200, used: 0, pause: 'unused' })
-    await clock.advance(14 * MINUTE_MS)
+    expect(guessed()).toHaveLength(400)
+    expect((await status()).guesses).toEqual({ sent: 400, used: 0, pause: 'unused' })
+    await clock.advance(29 * MINUTE_MS)
     await build('c')
     await clock.advance(MINUTE_MS)
     await build('e')
     expect(guessed()).toEqual(['f'])
+  })
+
+  test('gives up on BOMs that take too much memory, and later starts afresh', async () => {
+    const boms = many('bom', 130)
+    const imported = boms.map((bom) => [bom, '<type>pom</type><scope>import</scope>'])
+    const { build, guessed, standIns, clock } = await open({
+      ...PAIRS,
+      a: manages(...imported) + PAIRS.a,
+      parent: manages(...many('lib', 2_000)),
+    })
+    for (const bom of boms) standIns.publish('central', bom, '1', { body: parent('g:parent') })
+    await build('a')
+    await clock.advance(2 * MINUTE_MS)
+    await build('c')
+    expect(guessed().filter((name) => !name.startsWith('bom'))).toEqual(['d', 'parent'])
   })
 
   test.each([

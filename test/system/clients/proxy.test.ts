@@ -90,7 +90,8 @@ describe.skipIf(missing !== undefined && !isRequired)('Builds with a proxy repos
     const node = await startNode(cwd, gone)
     onTestFinished(async () => void (await node.stop()))
     await build('first', join(cwd, 'settings.xml'))
-    const asked = gone.requests.map(({ path }) => path)
+    // A build's request overtakes a slow guess, so a file may be requested once in each way.
+    const asked = gone.requests.map(({ path, headers }) => `${path} ${headers['aether-guess']}`)
     expect(asked.length).toBeGreaterThan(50)
     expect(new Set(asked).size).toBe(asked.length)
     await gone.close()
