@@ -65,7 +65,7 @@ describe('two servers', { shuffle: false }, () => {
     expect(await get(head, 'g:b')).toBe(200)
     expect(requestsFor('g:b')).toMatchObject([GUESS])
     expect(requestsFor('g:unwanted')).toEqual([])
-    expect(await guessesOf(head)).toEqual({ sent: 2, used: 1 })
+    expect(await run(head, 'repo status')).toContain('central: builds used 1 of 2 prefetched POMs.')
     const headers = { authorization: `Bearer ${head.token}` }
     const metrics = await (await fetch(`${head.url}/metrics`, { headers })).text()
     expect(metrics).toContain('aether_remote_guesses_total{repository="central"} 2')

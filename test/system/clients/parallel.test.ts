@@ -61,6 +61,8 @@ function publish(upstream: Upstream, coordinates: string, dependencies = [], bar
  */
 async function prepare(holdMs = HOLD_MS) {
   const { upstream, admin } = await startEmptyProxy()
+  // The barriers must count Maven's own requests.
+  await admin.ok('repo set central --prefetch off')
   const barriers = { pom: barrier(holdMs), jar: barrier(holdMs) }
   for (const library of LIBRARIES) publish(upstream, library, [], barriers)
   publish(upstream, 'org.parallel:extension:1', LIBRARIES)
