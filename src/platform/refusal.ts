@@ -54,6 +54,7 @@ const UNSUPPORTED = {
   'java-versions': 'does not keep the Java version of a revision yet',
   'client-keys': 'cannot yet rotate the keys that blueprints use to access services',
   'service-descriptors': 'does not support services defined by a service.toml file yet',
+  approvals: 'does not remember what an administrator has approved yet',
   tasks: 'does not support tasks yet',
   'task-settings': 'supports neither variables nor a timeout for tasks yet',
 }

@@ -19,6 +19,7 @@ import {
 } from '../state/records.ts'
 import { withRolloutStart } from '../state/revisions.ts'
 import type { PlatformState } from '../state/state.driver.ts'
+import { approvalWrites } from './approval-writes.ts'
 import { pinConditions } from './secret-versions.ts'
 
 export type BlueprintStoreOptions = {
@@ -49,6 +50,7 @@ export class BlueprintStore {
     name: string,
     change: (
       found: BlueprintRecord | undefined,
+      records: Records,
     ) => Result<BlueprintRecord | undefined, PlatformRefusal>,
     related?: (records: Records, after: BlueprintRecord | undefined) => ControlChange,
   ): Promise<Result<RecordChange, PlatformRefusal>> {
@@ -60,7 +62,7 @@ export class BlueprintStore {
       const found = read.value.blueprints.get(name)
       const pendingCleanup = read.value.cleanups.get(name)?.record
       if (pendingCleanup !== undefined) return err(cleanupInProgress(name, pendingCleanup))
-      const changed = change(found?.record)
+      const changed = change(found?.record, read.value)
       if (!changed.ok) return changed
       const ranked = changed.value && withNameRanks(changed.value, read.value.blueprints)
       const after = ranked && withRolloutStart(found?.record, ranked, Date.now())
@@ -68,6 +70,7 @@ export class BlueprintStore {
         after === undefined
           ? { kind: 'delete', key }
           : { kind: 'put', key, value: encodeBlueprintRecord(after) },
+        ...approvalWrites(name, after, read.value),
       ]
       const preconditions: ControlPrecondition[] = [{ key, revision: found?.revision ?? 'absent' }]
       const pins = pinConditions(found?.record, after, read.value.secrets)

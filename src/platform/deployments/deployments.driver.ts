@@ -24,7 +24,7 @@ import { waitForFeature } from '../state/wait-for-feature.driver.ts'
 import { auditEventOf, putTask } from '../tasks/new-task.ts'
 import { awaitedTask, heldBackError } from '../tasks/rollout-gate.ts'
 import { BlueprintStore } from './blueprint-store.driver.ts'
-import { withoutCanary, withVersion } from './canary.ts'
+import { withoutCanary } from './canary.ts'
 import { type Author, unknownSecrets } from './checks.ts'
 import type { PastVersion, PlatformHistory } from './history.driver.ts'
 import {
@@ -40,7 +40,7 @@ import { type DeploymentPlan, planDeployment } from './plan.driver.ts'
 import { CANNOT_BE_APPLIED, Preflight, type PreflightOptions } from './preflight.driver.ts'
 import { releaseTokenViolation } from './release-token.ts'
 import { withCurrentSecrets } from './secret-versions.ts'
-import { isAddedTo, type Submission, withSubmission } from './submission.ts'
+import { isAddedTo, type Submission, withPromotion, withSubmission } from './submission.ts'
 
 export type DeploymentsOptions = PreflightOptions & {
   readonly control: ControlStore
@@ -142,16 +142,10 @@ export class Deployments {
 
   /** Makes the canary the desired version. */
   async promote(name: string, author: Author): Promise<Result<Deployment, PlatformRefusal>> {
-    const promoted = await this.#store.change(name, (found) => {
+    const promoted = await this.#store.change(name, (found, records) => {
       if (found === undefined) return err(this.unknown(name))
-      if (found.canary === undefined) {
-        const next = 'aether blueprint apply <file> --canary 10%'
-        return err({ kind: 'conflict', detail: `${name} has no canary`, next })
-      }
-      const { version } = found.canary
-      const violation = releaseTokenViolation(version, author, found.desired, 'promote')
-      if (violation !== undefined) return err({ kind: 'forbidden', detail: violation })
-      return withVersion(found, version, undefined)
+      const keepsApprovals = this.#options.isKnownByAll('approvals')
+      return withPromotion(found, author, { records, keepsApprovals })
     })
     if (!promoted.ok) return promoted
     const { desired } = promoted.value.after as BlueprintRecord
@@ -345,14 +339,16 @@ export class Deployments {
     submission: Submission,
     task?: TaskRecord,
   ): Promise<Result<{ version: Deployment; isAdded: boolean }, PlatformRefusal>> {
-    const { history, state, report } = this.#options
+    const { history, state, report, isKnownByAll } = this.#options
     const { name } = submission.deployment
     const past = await history.versions(name)
     if (!past.ok) return err(unavailable(past.error.reason))
     const written = await this.#store.change(
       name,
-      (found) =>
-        withSubmission(found, submission, { history: past.value, tasks: state.records.tasks }),
+      (found, records) => {
+        const keepsApprovals = isKnownByAll('approvals')
+        return withSubmission(found, submission, { history: past.value, records, keepsApprovals })
+      },
       (_, after) => ({
         operations: task && isAddedTo(after, submission) ? [putTask(task)] : [],
         preconditions: [],

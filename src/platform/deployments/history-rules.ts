@@ -6,6 +6,7 @@ import {
   versionsIn,
 } from '../state/records.ts'
 import { awaitedTask } from '../tasks/rollout-gate.ts'
+import { approvedRevisionOf } from './approval.ts'
 import { isEquivalent } from './canary.ts'
 import type { PastVersion } from './history.driver.ts'
 
@@ -28,8 +29,8 @@ export function defaultRollbackTarget(
 }
 
 /**
- * Returns the oldest versions beyond `VERSIONS_KEPT`. The versions in use stay, and so does the
- * default rollback target of each, since the rollout may succeed or fail.
+ * Returns the oldest versions beyond `VERSIONS_KEPT`. The versions in use stay, and so do the
+ * approval and the default rollback target of each, since the rollout may succeed or fail.
  */
 export function expiredVersions(
   history: readonly PastVersion[],
@@ -37,9 +38,10 @@ export function expiredVersions(
   tasks: Records['tasks'],
 ): readonly PastVersion[] {
   const current = versionsIn(record)
-  const targets = current.map((desired) =>
+  const targets = current.flatMap((desired) => [
     defaultRollbackTarget(history, { ...record, desired }, tasks),
-  )
+    history.find(({ revision }) => revision === approvedRevisionOf(desired)),
+  ])
   const used = new Set(current.flatMap(({ slices }) => slices.map(({ jar }) => jar.reference)))
   const isInUse = ({ slices }: PastVersion) => slices.some(({ jar }) => used.has(jar.reference))
   return history.slice(0, -VERSIONS_KEPT).filter((it) => !isInUse(it) && !targets.includes(it))
@@ -55,7 +57,8 @@ export function missingHistoryEntry(
   text: string,
 ): PastVersion | undefined {
   // An older node's rollback copies the whole entry, and must not revive its approvals.
-  const { approvedTask, isByReleaseToken, ...version } = canary?.version ?? desired
+  const { approvedTask, approvedRevision, isByReleaseToken, ...version } =
+    canary?.version ?? desired
   const revision = version.historyRevision
   if (revision === undefined || history.some((it) => it.revision === revision)) return undefined
   const lastHealthy = (canary === undefined ? good : desired)?.historyRevision ?? revision

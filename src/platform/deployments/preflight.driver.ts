@@ -35,7 +35,7 @@ import {
 import { javaContextOf } from './java-versions.ts'
 import type { KeptJars } from './kept-jars.driver.ts'
 import { keepRestartedBuild } from './operations.ts'
-import { releaseTokenViolation } from './release-token.ts'
+import { limitsOf, releaseTokenViolation } from './release-token.ts'
 import { type ResolvedSlice, resolveSlice } from './slice-resolver.driver.ts'
 
 export type PreflightOptions = {
@@ -84,9 +84,10 @@ export class Preflight {
     if (unsupported !== undefined) return err(mixedCluster(unsupported))
     const read = await state.read()
     if (!read.ok) return err(unavailable(read.error.reason))
-    const current = read.value.blueprints.get(blueprint.name)?.record.desired
-    const violation = releaseTokenViolation(blueprint, author, current)
-    return violation === undefined ? ok(current) : err({ kind: 'forbidden', detail: violation })
+    const record = read.value.blueprints.get(blueprint.name)?.record
+    const violation = releaseTokenViolation(blueprint, author, limitsOf(record, read.value))
+    if (violation !== undefined) return err({ kind: 'forbidden', detail: violation })
+    return ok(record?.desired)
   }
 
   /**

@@ -2,7 +2,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { sha256Hex } from '../../base/hash.ts'
 import { type Blueprint, type Route, routeText, type SliceSpec } from '../blueprint/index.ts'
-import type { BlueprintRecord, Deployment } from '../state/records.ts'
+import type { BlueprintRecord, Deployment, Records } from '../state/records.ts'
+import { approvalOf, approvedRevisionOf } from './approval.ts'
 import { type Author, secretsIn } from './checks.ts'
 
 /** Who may change a field. */
@@ -61,6 +62,19 @@ export const SLICE_RULES: Rules<SliceSpec> = {
   isSticky: 'free',
 }
 
+/** What a `release` token's changes are compared with. */
+type Limits = Blueprint & Pick<Deployment, 'approvedTask'>
+
+/** Returns the approved blueprint and the approved task, or undefined for a new blueprint. */
+export function limitsOf(
+  record: BlueprintRecord | undefined,
+  records: Pick<Records, 'approvals'>,
+): Limits | undefined {
+  if (record === undefined) return undefined
+  const { blueprint } = approvalOf(record.desired, records)
+  return { ...blueprint, approvedTask: approvedTaskOf(record.desired) }
+}
+
 /**
  * Returns the reason why a `release` token may not make this change, or undefined if the change is
  * allowed. Rollbacks and promotions run no task, so their `[before_rollout]` does not matter.
@@ -68,27 +82,27 @@ export const SLICE_RULES: Rules<SliceSpec> = {
 export function releaseTokenViolation(
   blueprint: Blueprint,
   { by, releases }: Author,
-  current: Deployment | undefined,
+  limits: Limits | undefined,
   action: 'apply' | 'rollback' | 'promote' = 'apply',
 ): string | undefined {
   if (releases === undefined) return undefined
   const { name, slices } = blueprint
   if (releases !== name)
     return `the token '${by}' can only update the blueprint ${releases}, not ${name}`
-  if (current === undefined)
+  if (limits === undefined)
     return `${name} is a new blueprint: an administrator has to apply it first`
-  if (action === 'apply' && taskDigestOf(blueprint) !== approvedTaskOf(current)) {
+  if (action === 'apply' && taskDigestOf(blueprint) !== approvedTaskOf(limits)) {
     return `the token cannot change the [before_rollout] section of ${name} from the one that an administrator last applied: an administrator must apply this change`
   }
   const [change] = [
-    ...forbiddenChanges(BLUEPRINT_RULES, blueprint, [current]),
-    ...slices.flatMap((slice) => forbiddenChanges(SLICE_RULES, slice, current.slices)),
+    ...forbiddenChanges(BLUEPRINT_RULES, blueprint, [limits]),
+    ...slices.flatMap((slice) => forbiddenChanges(SLICE_RULES, slice, limits.slices)),
   ]
   return change && `the token cannot ${change}: an administrator must apply this change`
 }
 
 /** Returns the digest of the only `[before_rollout]` that a `release` token may apply. */
-export function approvedTaskOf(current: Deployment): string {
+export function approvedTaskOf(current: Limits): string {
   return current.approvedTask ?? taskDigestOf(current)
 }
 
@@ -100,8 +114,8 @@ export function taskDigestOf({ beforeRollout }: Pick<Blueprint, 'beforeRollout'>
 
 /**
  * Records what an administrator has approved: the task, and the revision that was just written if
- * `author` is one. A `release` token ends the approval of the earlier revisions, since it can make
- * them the latest again while its own code still runs.
+ * `author` is one. After a `release` token's change, the earlier revisions can register no further
+ * takeovers, since it can make them the latest again while its own code still runs.
  */
 export function withApprovals(
   record: BlueprintRecord,
@@ -112,8 +126,10 @@ export function withApprovals(
   const { revision } = canary?.version ?? desired
   const mark = (version: Deployment): Deployment => {
     const isLatest = version.revision === revision
+    if (isLatest && author.releases === undefined) {
+      return { ...version, approvedTask, isByReleaseToken: undefined, approvedRevision: undefined }
+    }
     let { isByReleaseToken } = version
-    if (isLatest && author.releases === undefined) isByReleaseToken = undefined
     if (!isLatest && author.releases !== undefined) isByReleaseToken = true
     return { ...version, approvedTask, isByReleaseToken }
   }
@@ -123,6 +139,17 @@ export function withApprovals(
     good: good && mark(good),
     canary: canary && { ...canary, version: mark(canary.version) },
   }
+}
+
+/**
+ * Returns the `approvedRevision` for a token's revision. Older nodes would not replace the approval
+ * after an administrator's change, so beside them each revision is its own approval.
+ */
+export function inheritedApproval(
+  record: BlueprintRecord | undefined,
+  keepsApprovals: boolean,
+): number | undefined {
+  return record && keepsApprovals ? approvedRevisionOf(record.desired) : undefined
 }
 
 /**

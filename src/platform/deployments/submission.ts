@@ -1,4 +1,4 @@
-/** Decides how an apply or a rollback changes a blueprint's record. */
+/** Decides how an apply, a rollback or a promotion changes a blueprint's record. */
 import { isDeepStrictEqual } from 'node:util'
 import { sha256Hex } from '../../base/hash.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -16,6 +16,8 @@ import type { Author } from './checks.ts'
 import type { PastVersion } from './history.driver.ts'
 import {
   approvedTaskOf,
+  inheritedApproval,
+  limitsOf,
   releaseTokenViolation,
   taskDigestOf,
   withApprovals,
@@ -30,7 +32,13 @@ export type Submission = {
   readonly percent?: number | undefined
 }
 
-type Past = { readonly history: readonly PastVersion[]; readonly tasks: Records['tasks'] }
+type Cluster = {
+  readonly records: Pick<Records, 'tasks' | 'approvals'>
+  /** Whether all nodes support `approvals`. */
+  readonly keepsApprovals: boolean
+}
+
+type Past = Cluster & { readonly history: readonly PastVersion[] }
 
 /** Returns the record with the submission as its next revision, unless nothing has changed. */
 export function withSubmission(
@@ -39,7 +47,12 @@ export function withSubmission(
   past: Past,
 ): Result<BlueprintRecord, PlatformRefusal> {
   const { action, deployment, text, author, percent } = submission
-  const violation = releaseTokenViolation(deployment, author, record?.desired, action)
+  const violation = releaseTokenViolation(
+    deployment,
+    author,
+    limitsOf(record, past.records),
+    action,
+  )
   if (violation !== undefined) return err({ kind: 'forbidden', detail: violation })
   const approvedTask =
     record && action === 'rollback' ? approvedTaskOf(record.desired) : taskDigestOf(deployment)
@@ -48,15 +61,38 @@ export function withSubmission(
   }
   const versions = record === undefined ? past.history : [...versionsIn(record), ...past.history]
   const revision = 1 + Math.max(0, ...versions.map((version) => version.revision))
+  const isByToken = author.releases !== undefined
   const version: Deployment = {
     ...deployment,
     revision,
     historyRevision: revision,
     textDigest: sha256Hex(text),
-    isByReleaseToken: author.releases !== undefined || undefined,
+    isByReleaseToken: isByToken || undefined,
+    approvedRevision: isByToken ? inheritedApproval(record, past.keepsApprovals) : undefined,
   }
   const changed = withVersion(record, version, percent)
   return changed.ok ? ok(withApprovals(changed.value, approvedTask, author)) : changed
+}
+
+/**
+ * Returns the record with its canary as the desired version. That becomes the approval if an
+ * administrator has applied the canary, or promotes it.
+ */
+export function withPromotion(
+  record: BlueprintRecord,
+  author: Author,
+  { records, keepsApprovals }: Cluster,
+): Result<BlueprintRecord, PlatformRefusal> {
+  if (record.canary === undefined) {
+    const next = 'aether blueprint apply <file> --canary 10%'
+    return err({ kind: 'conflict', detail: `${record.desired.name} has no canary`, next })
+  }
+  const { version } = record.canary
+  const violation = releaseTokenViolation(version, author, limitsOf(record, records), 'promote')
+  if (violation !== undefined) return err({ kind: 'forbidden', detail: violation })
+  const isApproved = author.releases === undefined || !version.isByReleaseToken
+  const approvedRevision = isApproved ? undefined : inheritedApproval(record, keepsApprovals)
+  return withVersion(record, { ...version, approvedRevision }, undefined)
 }
 
 /** Reports whether the submission has become a revision of `record`. */
@@ -71,10 +107,10 @@ export function isAddedTo(
 function isUnchanged(
   { desired, canary, failure }: BlueprintRecord,
   { action, deployment, text, percent }: Submission,
-  { history, tasks }: Past,
+  { history, records }: Past,
 ): boolean {
   if (action !== 'apply' || percent !== undefined || canary !== undefined) return false
-  const task = awaitedTask(desired, tasks)
+  const task = awaitedTask(desired, records.tasks)
   const hasFailed = failure !== undefined || (task !== undefined && isFinished(task))
   if (hasFailed || !hasText(desired, text, history)) return false
   // Equivalence covers the jars, but ignores manual scaling.

@@ -5,6 +5,7 @@ import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { Semaphore } from '../../base/semaphore.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { registeredRoutes } from '../blueprint/index.ts'
+import { approvedRevisionOf } from '../deployments/approval.ts'
 import type { PlatformRefusal } from '../refusal.ts'
 import {
   ASSIGNMENTS,
@@ -22,13 +23,14 @@ import {
   registrarKey,
   routesRecordOf,
   takeoverViolation,
+  versionOf,
 } from './takeover-rules.ts'
 
 export type RouteRegistryOptions = {
   readonly control: ControlStore
   readonly state: PlatformState
   readonly newRequestId: () => RequestId
-  readonly isKnownByAll: (feature: 'routes') => boolean
+  readonly isKnownByAll: (feature: 'routes' | 'approvals') => boolean
 }
 
 /** Stores the routes that instances register in the control state. */
@@ -53,7 +55,10 @@ export class RouteRegistry {
     return result ?? err(BUSY)
   }
 
-  /** Deletes the routes of builds that can no longer run. Their successors may still register them. */
+  /**
+   * Deletes the routes of builds that can no longer run. Their successors under the same approval
+   * may still register them.
+   */
   async tidy(): Promise<void> {
     const { control, state, newRequestId } = this.#options
     const { records } = state
@@ -69,15 +74,20 @@ export class RouteRegistry {
         unchanged(ASSIGNMENTS + blueprint, records.assignments.get(blueprint)?.revision),
       ]
       const operations: ControlOperation[] = [{ kind: 'delete', key }]
-      const slices = records.blueprints.get(blueprint)?.record.desired.slices
-      const successor = slices?.find((it) => it.name === slice)
-      if (successor !== undefined) {
+      const desired = records.blueprints.get(blueprint)?.record.desired
+      const successor = desired?.slices.find((it) => it.name === slice)
+      const approved = desired && approvedRevisionOf(desired)
+      if (successor !== undefined && (record.approvedRevision ?? approved) === approved) {
         const heir = { blueprint, slice, build: successor.build }
         const existing = records.routes.get(registrarKey(heir))
         const next = routesRecordOf(heir, existing?.record.routes ?? [], record.routes, records)
         if (next.held !== undefined) {
           const heirKey = ROUTES + registrarKey(heir)
-          operations.push({ kind: 'put', key: heirKey, value: encodeRecord(next) })
+          operations.push({
+            kind: 'put',
+            key: heirKey,
+            value: encodeRecord({ ...existing?.record, ...next }),
+          })
           preconditions.push(unchanged(heirKey, existing?.revision))
         }
       }
@@ -86,7 +96,7 @@ export class RouteRegistry {
   }
 
   async #replace(registrar: Registrar, input: unknown): Promise<Result<void, PlatformRefusal>> {
-    const { control, state, newRequestId } = this.#options
+    const { control, state, newRequestId, isKnownByAll } = this.#options
     const { blueprint, slice, build } = registrar
     const name = registrarKey(registrar)
     const key = ROUTES + name
@@ -114,7 +124,11 @@ export class RouteRegistry {
       }
       const violation = takeoverViolation(registrar, routes, records)
       if (violation !== undefined) return err({ kind: 'conflict', detail: violation })
-      const value = encodeRecord(routesRecordOf(registrar, routes, former, records))
+      const version = isKnownByAll('approvals') ? versionOf(registrar, records) : undefined
+      const value = encodeRecord({
+        ...routesRecordOf(registrar, routes, former, records),
+        approvedRevision: version && approvedRevisionOf(version),
+      })
       const written = await control.write(
         [
           { kind: 'put', key, value },

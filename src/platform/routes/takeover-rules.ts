@@ -1,7 +1,15 @@
 /** Decides when a registered route may take requests from another blueprint. */
 import { utf8 } from '../../base/bytes.ts'
 import { type RegisteredRoute, type RoutePattern, routeKey, routeText } from '../blueprint/index.ts'
-import type { RoutesRecord } from '../state/records.ts'
+import { approvalOf } from '../deployments/approval.ts'
+import {
+  type BlueprintRecord,
+  type Deployment,
+  type Records,
+  type RoutesRecord,
+  versionsIn,
+} from '../state/records.ts'
+import { stableRevisionOf } from '../state/revisions.ts'
 import { type OwnedRoute, ownedRoutes, type RouteRecords } from './owned-routes.ts'
 import { takeovers } from './takeovers.ts'
 
@@ -17,23 +25,81 @@ export function registrarKey({ blueprint, slice, build }: Registrar): string {
   return `${blueprint}/${slice}/${build}`
 }
 
+type TakeoverRecords = RouteRecords & Pick<Records, 'approvals'>
+
+/** Returns the version that has the build, or the desired version for an outgoing build. */
+export function versionOf(
+  { blueprint, build }: Registrar,
+  { blueprints }: RouteRecords,
+): Deployment | undefined {
+  const record = blueprints.get(blueprint)?.record
+  const hasBuild = ({ slices }: Deployment) => slices.some((slice) => slice.build === build)
+  return record && (versionsIn(record).find(hasBuild) ?? record.desired)
+}
+
 /** Returns why the build may not register `routes`, or undefined if it may. */
 export function takeoverViolation(
   registrar: Registrar,
   routes: readonly RoutePattern[],
-  records: RouteRecords,
+  records: TakeoverRecords,
 ): string | undefined {
   if (isAppliedByAdministrator(registrar, records)) return undefined
-  const existing = new Set(records.routes.get(registrarKey(registrar))?.record.held)
-  for (const [key, { record }] of records.routes) {
-    if (!key.startsWith(`${registrar.blueprint}/`)) continue
-    for (const route of record.routes) existing.add(routeKey(route))
-  }
+  const { routes: former = [], held = [] } =
+    records.routes.get(registrarKey(registrar))?.record ?? {}
+  const granted = [...former, ...grantedRoutes(registrar, records)]
+  const existing = new Set([...held, ...granted.map(routeKey)])
   const added = routes.filter((route) => !existing.has(routeKey(route)))
-  const { own, others } = splitByOwner(registrar.blueprint, records)
-  const [taken] = takeovers(added, others.filter(isProtected), own)
+  const [taken] = takeovers(added, protectedRoutes(registrar.blueprint, records), granted)
   if (taken === undefined) return undefined
   return `${routeText(taken.route)} would take requests from ${describe(taken.from)}: choose another route, or ask an administrator to apply this version`
+}
+
+/**
+ * Returns the routes whose requests a build may have: those of its approval, and those that the
+ * stable revision has registered, around which another blueprint may have added a route since.
+ */
+function grantedRoutes(registrar: Registrar, records: TakeoverRecords): readonly RoutePattern[] {
+  const record = records.blueprints.get(registrar.blueprint)?.record
+  const version = versionOf(registrar, records)
+  if (record === undefined || version === undefined) return []
+  const approval = approvalOf(version, records)
+  const stable = stableRevisionOf(record)
+  // Beside older nodes a token's revision names no approval, but may move a route into its code.
+  const declared = version.approvedRevision === undefined ? stable.routes : []
+  return [
+    ...approval.blueprint.routes,
+    ...approval.takeovers,
+    ...declared,
+    ...registeredBy(stable, records),
+  ]
+}
+
+/**
+ * Returns the takeovers for the approval of the desired version. Those of the stable revision count
+ * too, since an unfinished rollout may not have registered its routes yet.
+ */
+export function approvedTakeovers(
+  record: BlueprintRecord,
+  records: TakeoverRecords,
+): readonly RoutePattern[] {
+  const { desired } = record
+  const versions = new Set([desired, stableRevisionOf(record)])
+  const registered = [...versions].flatMap((version) => registeredBy(version, records))
+  const taken = [...takeovers(registered, protectedRoutes(desired.name, records), desired.routes)]
+  const all = [...approvalOf(desired, records).takeovers, ...taken.map(({ route }) => route)]
+  const patterns = all.map(({ method, host, path }) => ({ method, host, path }))
+  return [...new Map(patterns.map((route) => [routeKey(route), route])).values()]
+}
+
+function registeredBy({ name: blueprint, slices }: Deployment, records: RouteRecords) {
+  return slices.flatMap(
+    ({ name: slice, build }) =>
+      records.routes.get(registrarKey({ blueprint, slice, build }))?.record.routes ?? [],
+  )
+}
+
+function protectedRoutes(blueprint: string, records: RouteRecords): readonly OwnedRoute[] {
+  return ownedRoutes(records).filter((it) => it.blueprint !== blueprint && isProtected(it))
 }
 
 /** Only the latest revision counts, since instances can register routes in each other's name. */
@@ -64,9 +130,8 @@ export function routesRecordOf(
 ): RoutesRecord {
   const keys = new Set(routes.map(routeKey))
   const withdrawn = former.filter((route) => !keys.has(routeKey(route)))
-  const { others } = splitByOwner(registrar.blueprint, records)
   const candidates = new Set(records.routes.get(registrarKey(registrar))?.record.held)
-  for (const { route } of takeovers(withdrawn, others.filter(isProtected))) {
+  for (const { route } of takeovers(withdrawn, protectedRoutes(registrar.blueprint, records))) {
     candidates.add(routeKey(route))
   }
   const held: string[] = []

@@ -3,6 +3,7 @@
  * A node ignores formats that it does not know. The keys under `platform/` are:
  *
  *     blueprint/<name>                   the applied blueprint, with resolved artifacts
+ *     approval/<name>/<revision>         an approved revision that a `release` token has changed
  *     assignment/<name>                  a blueprint's instances and their nodes
  *     directories/<name>                 a blueprint's data directories, attached or not
  *     retained/<name>                    services with data of a blueprint deleted without --data
@@ -27,7 +28,13 @@ import type { BlobReference, Digest, NodeId } from '../../base/ids.ts'
 import type { Revision } from '../../base/port.ts'
 import { placementKeyOf } from '../../compat/index.ts'
 import type { Placement, ServiceDescriptor } from '../../slice/service/index.ts'
-import type { Blueprint, Instance, RegisteredRoute, SliceSpec } from '../blueprint/index.ts'
+import type {
+  Blueprint,
+  Instance,
+  RegisteredRoute,
+  RoutePattern,
+  SliceSpec,
+} from '../blueprint/index.ts'
 import type { TaskRecord } from './task-record.ts'
 
 /**
@@ -104,8 +111,22 @@ export type Deployment = Omit<Blueprint, 'slices'> & {
    * carry it, since older nodes drop unknown fields of the record itself.
    */
   readonly approvedTask?: string | undefined
+  /**
+   * The approval under which a `release` token has applied this revision. Absent if the revision is
+   * its own approval, as is every revision from before all nodes supported `approvals`.
+   */
+  readonly approvedRevision?: number | undefined
   readonly appliedMs: number
   readonly by: string
+}
+
+/** A revision that an administrator has applied, promoted or rolled back to. */
+export type Approval = {
+  /** Its number in the history. */
+  readonly revision: number
+  readonly blueprint: Blueprint
+  /** The routes that its code has registered although they take another blueprint's requests. */
+  readonly takeovers: readonly RoutePattern[]
 }
 
 /** A version that runs alongside the desired version, and gets a share of its requests. */
@@ -264,6 +285,8 @@ export type RoutesRecord = {
    * because it or its predecessor has had them.
    */
   readonly held?: readonly string[] | undefined
+  /** The approval under which the routes were registered, once all nodes support `approvals`. */
+  readonly approvedRevision?: number | undefined
 }
 
 export type SecretRecord = {
@@ -299,6 +322,8 @@ export type Read<T> = { readonly record: T; readonly revision: Revision }
 /** A snapshot of all platform records. Maps are keyed by name unless noted otherwise. */
 export type Records = {
   readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
+  /** Keyed by `<name>/<revision>`. */
+  readonly approvals: ReadonlyMap<string, Read<Approval>>
   readonly assignments: ReadonlyMap<string, Read<Assignment>>
   readonly directories: ReadonlyMap<string, Read<DirectoriesRecord>>
   readonly retained: ReadonlyMap<string, Read<CleanupRecord>>
@@ -323,6 +348,7 @@ export type Records = {
 /** Prefix of all platform keys. */
 export const PLATFORM = 'platform/'
 export const BLUEPRINTS = `${PLATFORM}blueprint/`
+export const APPROVALS = `${PLATFORM}approval/`
 export const ASSIGNMENTS = `${PLATFORM}assignment/`
 export const DIRECTORIES = `${PLATFORM}directories/`
 export const RETAINED = `${PLATFORM}retained/`

@@ -7,6 +7,7 @@ import { fromReleasedPlacement } from '../../compat/index.ts'
 import type { Placement } from '../../slice/service/index.ts'
 import type { Read } from './records.ts'
 import {
+  APPROVALS,
   ASSIGNMENTS,
   BLUEPRINTS,
   CLEANUPS,
@@ -30,6 +31,7 @@ import {
 
 const EMPTY_RECORDS: Records = {
   blueprints: new Map(),
+  approvals: new Map(),
   assignments: new Map(),
   directories: new Map(),
   retained: new Map(),
@@ -110,6 +112,7 @@ function decodeRecords(entries: readonly KeyedEntry[]): Records {
   const services = decodeUnder<ServiceRecord>(SERVICES, entries)
   return {
     blueprints: decodeUnder(BLUEPRINTS, entries, decodeBlueprintRecord),
+    approvals: decodeUnder(APPROVALS, entries),
     assignments: decodeUnder(ASSIGNMENTS, entries),
     directories: decodeUnder(DIRECTORIES, entries),
     retained: decodeUnder(RETAINED, entries),

@@ -49,13 +49,13 @@ test.each(seeds(rounds(20, 400)))('seed %i: the shop keeps its requests', async 
   }
   const own = (source) =>
     routes().filter((it) => it.blueprint === 'billing' && it.source === source)
+  const approved = finder()
   expect((await billing.apply(CI, own('blueprint'))).error).toBeUndefined()
-  const existing = new Set(own('registered').map(routeKey))
 
   async function registerOne() {
     const route = randomRoute(random)
     const isDuplicate = routes().some((it) => routeKey(it) === routeKey(route))
-    const isHarmless = lostRequests(finder(), finder(route)).length === 0
+    const isHarmless = lostRequests(approved, finder(route)).length === 0
     const { error } = await billing.register(route)
     if (isHarmless && !isDuplicate) expect(error, routeKey(route)).toBeUndefined()
   }
@@ -70,12 +70,8 @@ test.each(seeds(rounds(20, 400)))('seed %i: the shop keeps its requests', async 
     () => billing.finishRollout(),
   ]
   for (let step = 0; step < STEPS; step++) {
-    const before = finder()
     await random.pick(actions)()
-    const after = finder()
-    const isNew = (request) => !existing.has(routeKey(after.find(...request).route))
-    expect(lostRequests(before, after).filter(isNew).slice(0, 3), `step ${step}`).toEqual([])
-    for (const route of own('registered')) existing.add(routeKey(route))
+    expect(lostRequests(approved, finder()).slice(0, 3), `step ${step}`).toEqual([])
   }
 })
 
@@ -134,7 +130,7 @@ test.each([
   expect((await billing.register({ path })).error?.kind).toBe('conflict')
 })
 
-test('a registration stays in later releases, until a release does without it', async () => {
+test('a registration stays in later releases, even if one does without it', async () => {
   const billing = await billingBeside('/api/*')
   await billing.register(ORDER)
   for (const isLate of [false, true, true, false]) {
@@ -149,5 +145,59 @@ test('a registration stays in later releases, until a release does without it', 
   await billing.apply(CI)
   await billing.finishRollout()
   await billing.apply(CI)
+  expect((await billing.register(ORDER)).error).toBeUndefined()
+})
+
+test("a takeover that an administrator's release has dropped stays out of reach", async () => {
+  const billing = await billingBeside('/api/*')
+  await billing.register(ORDER)
+  await billing.apply(ADMIN)
+  await billing.finishRollout()
+  await billing.rollBack(CI)
   expect((await billing.register(ORDER)).error?.kind).toBe('conflict')
+  await billing.finishRollout('failed')
+  expect((await billing.register(ORDER)).error?.kind).toBe('conflict')
+})
+
+test.each([
+  ['canceled canary', 50, (billing) => billing.rollBack(ADMIN)],
+  ['replaced canary', 50, (billing) => billing.apply(CI)],
+  ['failed apply', undefined, (billing) => billing.finishRollout('failed')],
+])("an administrator's %s approves no takeover", async (_, percent, withdraw) => {
+  const billing = await billingBeside('/api/*')
+  await billing.apply(CI)
+  await billing.finishRollout()
+  await billing.apply(ADMIN, [], percent)
+  expect((await billing.register(ORDER)).error).toBeUndefined()
+  await withdraw(billing)
+  expect((await billing.register(ORDER)).error?.kind).toBe('conflict')
+  await billing.finishRollout()
+  expect((await billing.register(ORDER)).error?.kind).toBe('conflict')
+})
+
+test('a route stays in later releases after another team has added one around it', async () => {
+  const { shop, billing } = await twoTeams()
+  await billing.apply(ADMIN)
+  await billing.apply(CI)
+  await billing.register(ORDER)
+  await billing.finishRollout()
+  await shop.apply(ADMIN, [{ path: '/api/*' }])
+  for (const isLate of [false, true]) {
+    await billing.apply(CI)
+    if (isLate) await billing.finishRollout()
+    expect((await billing.register(ORDER)).error).toBeUndefined()
+    await billing.finishRollout()
+  }
+})
+
+test('a large blueprint with the most takeovers that a slice can have is released', async () => {
+  const billing = await billingBeside('/api/*')
+  const routesBelow = (prefix, length) =>
+    Array.from({ length }, (_, at) => ({ path: `${prefix}/${at}/`.padEnd(105, 'x') }))
+  const registered = routesBelow('/api', 500)
+  for (const author of [ADMIN, CI, CI]) {
+    expect((await billing.apply(author, routesBelow('/own', 100))).error).toBeUndefined()
+    expect((await billing.register(...registered)).error).toBeUndefined()
+    await billing.finishRollout()
+  }
 })
