@@ -332,6 +332,8 @@ export const rollBackBlueprint = endpoint({
     'The request body must specify "revision" to choose a revision, or be {} to roll back to the previous revision.',
   status: 202,
   response: z.extend(Revision, {
+    /** The history's number of the version that the rollback returns to. */
+    targetRevision: z.optional(z.number()),
     /** Warnings, such as changed secrets and blocked versions. */
     notes: z.optional(Texts),
   }),

@@ -8,8 +8,6 @@ import type { DataDirectories } from '../data/data-directories.driver.ts'
 import { type ControlChange, directoriesOf } from '../data/directories.ts'
 import { directoryNotes } from '../data/directory-list.ts'
 import { mixedCluster, type PlatformRefusal, unavailable } from '../refusal.ts'
-import { unservedInternalRoutes } from '../routes/internal-routes.ts'
-import { takenRoutes } from '../routes/owned-routes.ts'
 import {
   type BlueprintRecord,
   CLEANUPS,
@@ -22,23 +20,17 @@ import {
 import type { TaskRecord } from '../state/task-record.ts'
 import { waitForFeature } from '../state/wait-for-feature.driver.ts'
 import { auditEventOf, putTask } from '../tasks/new-task.ts'
-import { awaitedTask, heldBackError } from '../tasks/rollout-gate.ts'
 import { BlueprintStore } from './blueprint-store.driver.ts'
 import { withoutCanary } from './canary.ts'
-import { type Author, unknownSecrets } from './checks.ts'
+import type { Author } from './checks.ts'
 import type { PastVersion, PlatformHistory } from './history.driver.ts'
-import {
-  defaultRollbackTarget,
-  entryWithAlias,
-  expiredVersions,
-  hasRevision,
-  missingHistoryEntry,
-} from './history-rules.ts'
+import { entryWithAlias, expiredVersions, missingHistoryEntry } from './history-rules.ts'
 import { javaContextOf, withAvailableJava } from './java-versions.ts'
 import { KeptJars } from './kept-jars.driver.ts'
 import { type DeploymentPlan, planDeployment } from './plan.driver.ts'
 import { CANNOT_BE_APPLIED, Preflight, type PreflightOptions } from './preflight.driver.ts'
 import { releaseTokenViolation } from './release-token.ts'
+import { rollbackTarget } from './rollback-target.ts'
 import { withCurrentSecrets } from './secret-versions.ts'
 import { isAddedTo, type Submission, withPromotion, withSubmission } from './submission.ts'
 
@@ -65,7 +57,11 @@ export type Applied = Deployment &
     readonly startedTask?: string | undefined
   }
 
-export type RolledBack = Deployment & { readonly notes?: readonly string[] }
+export type RolledBack = Deployment & {
+  /** The history's number of the version that the rollback returns to. */
+  readonly targetRevision: number
+  readonly notes?: readonly string[]
+}
 
 /**
  * Applies, rolls back and deletes blueprints. A blueprint is checked before its record is written,
@@ -171,33 +167,12 @@ export class Deployments {
       return this.#cancelCanary(name, author)
     const versionHistory = await history.versions(name)
     if (!versionHistory.ok) return err(unavailable(versionHistory.error.reason))
-    const { tasks } = read.value
-    const past =
-      revision === undefined
-        ? defaultRollbackTarget(versionHistory.value, current, tasks)
-        : versionHistory.value.find((version) => hasRevision(version, revision))
-    if (past === undefined) {
-      const available = versionHistory.value.map((version) => version.revision).join(', ')
-      const detail =
-        revision === undefined
-          ? `${name} has no earlier version`
-          : `${name} has no revision ${revision}; available: ${available}`
-      return err({ kind: 'not-found', detail, next: `aether blueprint history ${shellWord(name)}` })
-    }
-    const task = awaitedTask(past, tasks)
-    if (task !== undefined) return err(heldBackError(past, task))
-    const { reports } = this.#options.statusReports
-    const faults = [
-      // A rollback runs no task, so it does not need the task's secrets.
-      ...unknownSecrets({ slices: past.slices }, read.value),
-      ...takenRoutes(past, read.value),
-      ...unservedInternalRoutes(past, { services: read.value.services, reports }),
-    ]
-    if (faults.length > 0) {
-      const detail = `revision ${past.revision} of ${name} cannot be deployed again`
-      return err({ kind: 'invalid', detail, faults: faults.map((it) => ({ detail: it.detail })) })
-    }
-    return this.#reapply(past, author)
+    const target = rollbackTarget(current, revision, {
+      history: versionHistory.value,
+      records: read.value,
+      reports: this.#options.statusReports.reports,
+    })
+    return target.ok ? this.#reapply(target.value, author) : target
   }
 
   /** Applies a past revision with the current secrets, since an old value may have been revoked. */
@@ -243,7 +218,7 @@ export class Deployments {
     }
     const { version } = written.value
     await this.#audit('rollback', version, author, `to revision ${past.revision}`)
-    return ok({ ...version, notes: [...notes] })
+    return ok({ ...version, targetRevision: past.revision, notes: [...notes] })
   }
 
   /**
@@ -317,7 +292,7 @@ export class Deployments {
     return { kind: 'not-found', detail: `there is no blueprint "${name}"; ${hint}` }
   }
 
-  async #cancelCanary(name: string, author: Author): Promise<Result<Deployment, PlatformRefusal>> {
+  async #cancelCanary(name: string, author: Author): Promise<Result<RolledBack, PlatformRefusal>> {
     const canceled = await this.#store.change(name, (found) => {
       if (found === undefined) return err(this.unknown(name))
       const violation = releaseTokenViolation(found.desired, author, found.desired, 'rollback')
@@ -328,7 +303,7 @@ export class Deployments {
     if (!canceled.ok) return canceled
     const { desired } = canceled.value.after as BlueprintRecord
     await this.#audit('rollback', desired, author, 'of the canary')
-    return ok(desired)
+    return ok({ ...desired, targetRevision: desired.historyRevision ?? desired.revision })
   }
 
   /**

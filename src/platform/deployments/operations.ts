@@ -8,6 +8,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { PlatformRefusal } from '../refusal.ts'
 import type { BlueprintRecord, DeployedSlice, Deployment } from '../state/records.ts'
+import { undoneRevisionOf } from '../state/revisions.ts'
 import { withVersion } from './canary.ts'
 
 type UpdateResult = Result<BlueprintRecord, PlatformRefusal>
@@ -76,7 +77,13 @@ export function withScale(
     return withVersion(record, { ...desired, revision: nextRevisionOf(record) }, undefined)
   }
   const good = record.good === undefined ? undefined : desired
-  return ok({ ...record, desired, good, failure: undefined })
+  return ok({
+    ...record,
+    desired,
+    good,
+    failure: undefined,
+    undoneRevision: undoneRevisionOf(record),
+  })
 }
 
 /**

@@ -156,6 +156,8 @@ export type BlueprintRecord = {
   readonly rolloutStartedMs?: number | undefined
   /** Reason why the latest change failed. */
   readonly failure?: Failure | undefined
+  /** Keeps `undoneRevisionOf` once `scale` has cleared the failure. */
+  readonly undoneRevision?: number | undefined
   /**
    * Recent revisions that never became healthy, or were aborted as canaries. They are not suitable
    * rollback targets.

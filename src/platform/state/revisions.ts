@@ -24,6 +24,13 @@ export function stableRevisionOf({ desired, good, state }: BlueprintRecord): Dep
   return state === 'changing' ? (good ?? desired) : desired
 }
 
+/** Returns the revision of the latest rollout or canary, if it has failed and was undone. */
+export function undoneRevisionOf(record: BlueprintRecord): number | undefined {
+  const { desired, failure, undoneRevision } = record
+  if (failure === undefined) return undoneRevision
+  return failure.revision === desired.revision ? undefined : failure.revision
+}
+
 /** Returns when the current rollout of a revision or canary began, or undefined if there is none. */
 export function rolloutStartOf(record: BlueprintRecord): number | undefined {
   const { state, desired, canary, rolloutStartedMs } = record

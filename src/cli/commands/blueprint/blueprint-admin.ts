@@ -76,9 +76,6 @@ export async function applyText(
   if (applied.value.isUnchanged) {
     printNotes([`nothing has changed, so ${name} stays at revision ${revision}`], session)
   }
-  const sliceSummary = plain(
-    slices.map(({ artifact, instances }) => `${instances} × ${artifact}`).join(', '),
-  )
   if (dryRun) {
     const verdict =
       canary === undefined
@@ -97,12 +94,16 @@ export async function applyText(
   }
   if (!wait) {
     const lines = [
-      `${name} revision ${revision}: ${sliceSummary}`,
+      `${name} revision ${revision}: ${slicesText(slices)}`,
       ...redundantRoutesText(superfluous),
     ]
     return ok({ data: applied.value, text: lines.join('\n') })
   }
   return awaitRollout(applied, session)
+}
+
+function slicesText(slices: AppliedRevision['slices']): string {
+  return plain(slices.map(({ artifact, instances }) => `${instances} × ${artifact}`).join(', '))
 }
 
 function printNotes(notes: readonly string[], { json, environment }: Session): void {
@@ -151,7 +152,7 @@ export async function history(name: string, { server }: Session): CommandOutcome
     `${revision}${hasFailed ? ' (failed)' : ''}`,
     formatUtcMinute(appliedMs),
     by,
-    slices.map(({ artifact, instances }) => `${instances} × ${artifact}`).join(', '),
+    slicesText(slices),
   ])
   const text = plainTable(['revision', 'applied (UTC)', 'by', 'slices'], rows)
   return ok({ data: response.value, text })
@@ -193,11 +194,19 @@ export async function rollback(
   const args = { params: { name }, body: { revision } }
   const applied = await callApi(session.server, rollBackBlueprint, args)
   if (!applied.ok) return applied
-  const { notes = [] } = applied.value
+  const { targetRevision, slices, notes = [] } = applied.value
+  if (!session.json) {
+    const target = targetRevision === undefined ? '' : `revision ${targetRevision}: `
+    const versions = slicesText(slices) || 'no slices'
+    session.environment.stderr.write(`Rolling ${name} back to ${target}${versions}\n`)
+  }
   printNotes(notes, session)
   const rollout = await untilHealthy(name, applied.value.revision, session)
   if (!rollout.ok) return rollout
-  return ok({ data: { ...rollout.value, notes }, text: formatStatus(rollout.value) })
+  return ok({
+    data: { ...rollout.value, targetRevision, notes },
+    text: formatStatus(rollout.value),
+  })
 }
 
 async function awaitRollout(

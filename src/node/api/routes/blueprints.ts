@@ -152,7 +152,8 @@ function changeRoutes(platform: Platform, access: AccessControl): Route[] {
     route(rollBackBlueprint, async ({ params, body, exchange }) => {
       const result = await deployments.rollback(params.name, body.revision, authorOf(exchange))
       if (!result.ok) return fromPlatform(result)
-      return ok({ ...summaryOf(result.value), notes: result.value.notes })
+      const { targetRevision, notes } = result.value
+      return ok({ ...summaryOf(result.value), targetRevision, notes })
     }),
   ]
 }
