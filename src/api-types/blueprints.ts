@@ -282,7 +282,14 @@ export const getBlueprintHistory = endpoint({
   summary: 'List the retained revisions',
   right: 'release',
   response: z.object({
-    versions: z.array(z.extend(Revision, { hasFailed: z.boolean(), text: z.string() })),
+    versions: z.array(
+      z.extend(Revision, {
+        hasFailed: z.boolean(),
+        /** Whether it was a canary until another version was applied. */
+        isEndedCanary: z.optional(z.boolean()),
+        text: z.string(),
+      }),
+    ),
   }),
 })
 

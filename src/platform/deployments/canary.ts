@@ -68,6 +68,19 @@ export function withVersion(
   return ok(withOutgoing(record, next))
 }
 
+/** Returns a note if applying `next` ends the record's canary, or replaces it with another. */
+export function canaryNotes(
+  record: BlueprintRecord | undefined,
+  next: Deployment,
+): readonly string[] {
+  if (record?.canary === undefined || isEquivalent(record.canary.version, next)) return []
+  const { version, percent } = record.canary
+  const artifacts = new Set(canarySlices(record).map(({ artifact }) => artifact))
+  return [
+    `this ends the canary, revision ${version.revision} (${[...artifacts].join(', ')}), which gets ${percent}% of the requests`,
+  ]
+}
+
 /** Returns the revisions that a rollback skips, including a canary or rollout that `next` aborts. */
 function failedAfter(record: BlueprintRecord, next: Deployment): BlueprintRecord['failed'] {
   const { state, desired, good, failed } = withoutCanary(record, next)

@@ -21,7 +21,7 @@ import type { TaskRecord } from '../state/task-record.ts'
 import { waitForFeature } from '../state/wait-for-feature.driver.ts'
 import { auditEventOf, putTask } from '../tasks/new-task.ts'
 import { BlueprintStore } from './blueprint-store.driver.ts'
-import { withoutCanary } from './canary.ts'
+import { canaryNotes, withoutCanary } from './canary.ts'
 import type { Author } from './checks.ts'
 import type { PastVersion, PlatformHistory } from './history.driver.ts'
 import { entryWithAlias, expiredVersions, missingHistoryEntry } from './history-rules.ts'
@@ -181,8 +181,11 @@ export class Deployments {
     await statusReports.ask()
     const { records } = state
     const javaContext = javaContextOf(past.name, records, statusReports.hosts())
-    const { text, unprovenRevision, aliases, ...deployment } = past
-    const notes = new Set(directoryNotes(past, records))
+    const { text, unprovenRevision, endedCanary, aliases, ...deployment } = past
+    const notes = new Set([
+      ...canaryNotes(records.blueprints.get(past.name)?.record, past),
+      ...directoryNotes(past, records),
+    ])
     const slices: DeployedSlice[] = []
     const release = () => this.#keptJars.release(slices)
     for (const slice of deployment.slices) {
@@ -333,7 +336,9 @@ export class Deployments {
     const after = written.value.after as BlueprintRecord
     const version = after.canary?.version ?? after.desired
     const added = missingHistoryEntry(past.value, after, submission.text)
-    const entry = added ?? entryWithAlias(past.value, version)
+    const { canary } = written.value.before ?? {}
+    const endedCanary = submission.action === 'apply' ? canary?.version.revision : undefined
+    const entry = added ? { ...added, endedCanary } : entryWithAlias(past.value, version)
     if (entry !== undefined && !(await history.keep(entry))) {
       report('warn', HISTORY_WRITE_FAILED, { blueprint: name })
     }

@@ -12,6 +12,8 @@ export type PastVersion = Deployment & {
    * failed if its successor is equivalent.
    */
   readonly unprovenRevision?: number | undefined
+  /** The canary that was running when this version was applied. It has not failed. */
+  readonly endedCanary?: number | undefined
   /** The revisions of its restarts that an unchanged apply has reported. */
   readonly aliases?: readonly number[] | undefined
 }

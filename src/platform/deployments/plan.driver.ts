@@ -18,6 +18,7 @@ import type { Deployment, Records } from '../state/records.ts'
 import type { TaskRecord } from '../state/task-record.ts'
 import { taskNotes } from '../tasks/new-task.ts'
 import { taskWarnings } from '../tasks/task-warnings.ts'
+import { canaryNotes } from './canary.ts'
 import { changesOf } from './changes.ts'
 import { placementFaults, unreplacedSecrets } from './checks.ts'
 import { environmentWarnings } from './environment-warnings.ts'
@@ -73,6 +74,7 @@ export async function planDeployment(
     settings: normalizeBlueprint(next),
     classPaths: thinSlices.length > 0 ? classPaths : undefined,
     notes: [
+      ...canaryNotes(records.blueprints.get(next.name)?.record, next),
       ...taskNotes(parts.task),
       ...taskWarnings(next),
       ...directoryNotes(next, records),

@@ -148,12 +148,13 @@ export async function status(name: string, session: Session): CommandOutcome {
 export async function history(name: string, { server }: Session): CommandOutcome {
   const response = await callApi(server, getBlueprintHistory, { params: { name } })
   if (!response.ok) return response
-  const rows = response.value.versions.map(({ revision, appliedMs, by, slices, hasFailed }) => [
-    `${revision}${hasFailed ? ' (failed)' : ''}`,
-    formatUtcMinute(appliedMs),
-    by,
-    slicesText(slices),
-  ])
+  const rows = response.value.versions.map((version) => {
+    const { revision, appliedMs, by, slices, hasFailed, isEndedCanary } = version
+    let label = String(revision)
+    if (hasFailed) label += ' (failed)'
+    if (isEndedCanary) label += ' (ended canary)'
+    return [label, formatUtcMinute(appliedMs), by, slicesText(slices)]
+  })
   const text = plainTable(['revision', 'applied (UTC)', 'by', 'slices'], rows)
   return ok({ data: response.value, text })
 }

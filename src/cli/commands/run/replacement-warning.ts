@@ -28,7 +28,7 @@ async function isHandWritten(status: BlueprintStatus, { server }: Session): Prom
   // 1 in a generated blueprint.
   if (!history.ok) return slices.some(({ wanted }) => wanted !== 1)
   const { versions } = history.value
-  const current = versions.findLast(({ hasFailed }) => !hasFailed) ?? versions.at(-1)
+  const current = versions.findLast((it) => !it.hasFailed && !it.isEndedCanary) ?? versions.at(-1)
   return current !== undefined && !isGenerated(current.text)
 }
 

@@ -42,17 +42,18 @@ export function History({ status, onChange }: HistoryProps) {
   )
   const currentRevision = findCurrentVersion(history.value ?? [], status)?.revision
   const [openVersion, setOpenVersion] = useState<Version>()
-  const canRollBackTo = ({ revision, hasFailed }: Version) =>
-    revision < status.revision && revision !== currentRevision && !hasFailed
+  const canRollBackTo = ({ revision, hasFailed, isEndedCanary }: Version) =>
+    revision < status.revision && revision !== currentRevision && !hasFailed && !isEndedCanary
   const columns: readonly Column<Version>[] = [
     {
       title: 'Revision',
-      cell: ({ revision, hasFailed }) => (
+      cell: ({ revision, hasFailed, isEndedCanary }) => (
         <div class="row">
           {revision}
           {revision === currentRevision && <Badge tone="good">current</Badge>}
           {revision === canary?.revision && <Badge tone="info">canary</Badge>}
           {hasFailed && <Badge tone="bad">failed</Badge>}
+          {isEndedCanary && <Badge>ended canary</Badge>}
         </div>
       ),
     },

@@ -90,10 +90,12 @@ function readRoutes(platform: Platform): Route[] {
       if (!history.ok)
         return err(platformRefusal({ kind: 'unavailable', detail: history.error.reason }))
       if (history.value.length === 0) return err(unknownBlueprint(platform, name, principal))
-      const failed = new Set(platform.state.records.blueprints.get(name)?.record.failed)
+      const skipped = new Set(platform.state.records.blueprints.get(name)?.record.failed)
+      const ended = new Set(history.value.map(({ endedCanary }) => endedCanary))
       const versions = history.value.map((version) => ({
         ...summaryOf(version),
-        hasFailed: failed.has(version.revision),
+        hasFailed: skipped.has(version.revision) && !ended.has(version.revision),
+        isEndedCanary: skipped.has(version.revision) && ended.has(version.revision),
         text: version.text,
       }))
       return ok({ versions })
