@@ -8,6 +8,7 @@ import { DEFAULT_ENVIRONMENT } from '../blueprint/index.ts'
 import { canarySlices } from '../deployments/canary.ts'
 import { type Assignment, type BlueprintRecord, type Read, versionsIn } from '../state/records.ts'
 import type { InstanceReport, NodeReport } from '../state/report.ts'
+import { isPaused } from '../state/revisions.ts'
 import { ownersOf } from './name-ranks.ts'
 import type { ServiceCall } from './service-access.ts'
 
@@ -61,9 +62,9 @@ function calleesOf({ records, reports }: CallView): ReadonlyMap<string, Callee> 
     const notLeaving = healthy.filter(
       ({ id, build }) => blueprint === SERVICE_OWNER || notLeavingKeys.has(`${id} ${build}`),
     )
-    // Draining instances keep serving calls until other instances are healthy.
-    const serving = notLeaving.length > 0 ? notLeaving : healthy
     const record = records.blueprints.get(blueprint)?.record
+    // Draining instances keep serving calls until other instances are healthy.
+    const serving = notLeaving.length > 0 || isPaused(record, slice) ? notLeaving : healthy
     callees.set(`${blueprint}/${slice}`, { blueprint, slice, ...splitByCanary(serving, record) })
   }
   return callees

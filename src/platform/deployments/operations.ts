@@ -9,7 +9,7 @@ import { shellWord } from '../../base/shell-word.ts'
 import type { PlatformRefusal } from '../refusal.ts'
 import type { BlueprintRecord, DeployedSlice, Deployment } from '../state/records.ts'
 import { undoneRevisionOf } from '../state/revisions.ts'
-import { withVersion } from './canary.ts'
+import { canarySlices, withVersion } from './canary.ts'
 
 type UpdateResult = Result<BlueprintRecord, PlatformRefusal>
 
@@ -21,14 +21,7 @@ export function withRestart(record: BlueprintRecord, sliceName: string | undefin
   const selected = selectSlices(record, sliceName)
   if (!selected.ok) return selected
   const { name, slices } = record.desired
-  if (record.canary !== undefined) {
-    const next = `aether blueprint promote ${shellWord(name)}, or aether blueprint rollback ${shellWord(name)}`
-    return err({
-      kind: 'conflict',
-      detail: `${name} has a canary, which a restart would cancel`,
-      next,
-    })
-  }
+  if (record.canary !== undefined) return err(canaryConflict(name, 'a restart would cancel'))
   if (selected.value.every(({ instances }) => instances === 0)) {
     const next = `aether blueprint scale ${shellWord(name)} <slice> <instances>`
     return err({
@@ -69,6 +62,10 @@ export function withScale(
       detail: `${sliceName} is a singleton and can only have 0 or 1 instances`,
     })
   }
+  const hasCanary = canarySlices(record).some((it) => it.name === sliceName && it.instances > 0)
+  if (instances === 0 && hasCanary) {
+    return err(canaryConflict(record.desired.name, `would get all requests for ${sliceName}`))
+  }
   const slices = record.desired.slices.map((slice) =>
     slice.name === sliceName ? { ...slice, instances, applied: appliedOf(slice) } : slice,
   )
@@ -97,6 +94,11 @@ export function keepRestartedBuild(
   const running = current?.slices.find(({ applied }) => applied?.build === slice.build)
   if (running === undefined || running.build === slice.build) return slice
   return { ...slice, build: running.build, applied: appliedOf(slice) }
+}
+
+function canaryConflict(name: string, consequence: string): PlatformRefusal {
+  const next = `aether blueprint promote ${shellWord(name)}, or aether blueprint rollback ${shellWord(name)}`
+  return { kind: 'conflict', detail: `${name} has a canary, which ${consequence}`, next }
 }
 
 function selectSlices(

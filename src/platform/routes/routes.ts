@@ -4,6 +4,7 @@ import { routeKey } from '../blueprint/index.ts'
 import { canarySlices } from '../deployments/canary.ts'
 import type { BlueprintRecord } from '../state/records.ts'
 import type { InstanceReport } from '../state/report.ts'
+import { isPaused } from '../state/revisions.ts'
 import { type OwnedRoute, ownedRoutes, type RouteRecords } from './owned-routes.ts'
 import { sharesOf } from './route-shares.ts'
 
@@ -162,6 +163,7 @@ function targetsOf({ records, instances, self, restarting, routerOf }: RoutingVi
     const isReachable = isNodeUp || node === restarting
     if (state !== 'healthy' || !isReachable) continue
     const isLeaving = !staying.has(`${id} ${build}`)
+    if (isLeaving && isPaused(records.blueprints.get(blueprint)?.record, slice)) continue
     let target: Target
     if (node === self) {
       target = { instance: id, port, isLeaving }

@@ -31,6 +31,15 @@ export function undoneRevisionOf(record: BlueprintRecord): number | undefined {
   return failure.revision === desired.revision ? undefined : failure.revision
 }
 
+/**
+ * Reports whether a slice is meant to have no instances, so that its draining instances take no new
+ * requests. During a rollout they still do, since their routes may be moving to another slice.
+ */
+export function isPaused(record: BlueprintRecord | undefined, slice: string): boolean {
+  if (record === undefined || record.state === 'changing') return false
+  return record.desired.slices.some(({ name, instances }) => name === slice && instances === 0)
+}
+
 /** Returns when the current rollout of a revision or canary began, or undefined if there is none. */
 export function rolloutStartOf(record: BlueprintRecord): number | undefined {
   const { state, desired, canary, rolloutStartedMs } = record

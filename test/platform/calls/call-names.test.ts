@@ -78,3 +78,17 @@ test('a canary takes its share of the calls while both versions have instances',
   expect(namesWith('v2')).toMatchObject({ instances: [next] })
   expect(namesWith('v2')).not.toHaveProperty('canary')
 })
+
+test.each([1, 0])('a draining instance takes calls only if one is wanted: %i', (instances) => {
+  const record = { desired: { slices: [{ name: 'web', instances }] }, state: 'healthy' }
+  const draining = { id: 'a', blueprint: 'shop', slice: 'web', state: 'healthy', isLeaving: true }
+  const found = new CallNames({
+    records: {
+      blueprints: new Map([['shop', { record }]]),
+      assignments: new Map([['shop', { record: { instances: [draining] } }]]),
+      services: new Map(),
+    },
+    reports: [{ node: 'n1', instances: [draining] }],
+  }).find('web', 'shop')
+  expect(found.value.instances).toHaveLength(instances)
+})

@@ -70,6 +70,13 @@ test('a blueprint that never became healthy can be paused', () => {
   expect(world.until(() => world.instances.length === 0)).toBe(true)
 })
 
+test('a slice cannot be paused while its canary would keep serving', () => {
+  const world = running(slice(), job)
+  world.tryOut(10, slice({ build: 'v2' }), job)
+  expect(change(world, withScale, 'web', 0)).toContain('would get all requests for web')
+  expect(change(world, withScale, 'job', 0)).toBeUndefined()
+})
+
 test('an operation that cannot take effect says why', () => {
   const web = slice({ autoscaling: { min: 1, max: 4 } })
   const singleton = { ...job, isSingleton: true, instances: 0 }

@@ -193,3 +193,12 @@ test('a route that a rollback restores waits for an instance that serves it', ()
   expect(reportsWith('web/v2', 'back/b2', 'back/b1')).toBe('blueprint back back/b1 2')
   expect(reportsWith('web/v1')).toBe('blueprint back')
 })
+
+test.each([
+  [1, 'blueprint web web/v1 0'],
+  [0, 'blueprint web'],
+])('with %i wanted, the last draining instance gives the route "%s"', (instances, answer) => {
+  const given = view({ shop: { desired: version([web], { ...v1, instances }) } }, {}, ['web/v1'])
+  given.records.assignments.get('shop').record.instances[0].isLeaving = true
+  expect(answers(given)).toEqual({ '/web': answer })
+})

@@ -180,7 +180,9 @@ export async function scale(
     const note = `the next apply resets the instance count to the value in the blueprint file. To keep the new count, set instances = ${instances} in the file`
     session.environment.stderr.write(`note: ${note}\n`)
   }
-  return awaitRollout(scaled, session)
+  if (!scaled.ok || instances > 0) return awaitRollout(scaled, session)
+  printNotes([`waiting until ${slice} has finished its open requests and stopped`], session)
+  return awaitRollout(scaled, session, slice)
 }
 
 export async function promote(name: string, session: Session): CommandOutcome {
@@ -213,10 +215,11 @@ export async function rollback(
 async function awaitRollout(
   applied: Result<AppliedRevision, Failure>,
   session: Session,
+  pausedSlice?: string,
 ): CommandOutcome {
   if (!applied.ok) return applied
   const { name, revision, startedTask } = applied.value
-  const rollout = await untilHealthy(name, revision, session, { startedTask })
+  const rollout = await untilHealthy(name, revision, session, { startedTask, pausedSlice })
   return rollout.ok ? ok({ data: rollout.value, text: formatStatus(rollout.value) }) : rollout
 }
 

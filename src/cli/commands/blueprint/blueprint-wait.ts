@@ -19,9 +19,13 @@ export class RolloutWait {
   readonly #seenStates = new Set<string>()
   #lastProgressMs: number | undefined
   #wasCanary = false
+  readonly #pausedSlice: string | undefined
+  #wasPaused = false
 
-  constructor(revision: number) {
+  /** With `pausedSlice`, the wait also lasts until all instances of that slice have stopped. */
+  constructor(revision: number, pausedSlice?: string) {
     this.#revision = revision
+    this.#pausedSlice = pausedSlice
   }
 
   /** Returns the result of the rollout, or undefined if the caller should keep waiting. */
@@ -42,7 +46,11 @@ export class RolloutWait {
     const isRolledOut = isCanary
       ? isCanaryHealthy(canary)
       : state === 'healthy' && currentRevision === revision
-    if (isRolledOut && waitingFor.length === 0) return ok(status)
+    const pause = this.#pauseProgress(status)
+    if (pause === 'undone') {
+      return err(refused(`${this.#pausedSlice} was scaled up while this command was waiting`))
+    }
+    if (isRolledOut && waitingFor.length === 0 && pause === 'done') return ok(status)
     const isStopped = (this.#wasCanary && !isCanary) || status.failedRevisions?.includes(revision)
     if (isStopped && currentRevision < revision) {
       return err(refused(`the canary of ${name} was stopped during the rollout`))
@@ -52,6 +60,16 @@ export class RolloutWait {
       return err(refused(`${name} was deleted while this command was waiting`))
     }
     return isStalled ? err(stallFailure(status, revision)) : undefined
+  }
+
+  /** Scaling adds no revision, so a status with the old count may come from a node that lags. */
+  #pauseProgress({ slices, instances }: BlueprintStatus): 'under-way' | 'done' | 'undone' {
+    const paused = this.#pausedSlice
+    if (paused === undefined) return 'done'
+    const isWanted = slices.some(({ name, wanted }) => name === paused && wanted > 0)
+    if (isWanted) return this.#wasPaused ? 'undone' : 'under-way'
+    this.#wasPaused = true
+    return instances.some(({ slice }) => slice === paused) ? 'under-way' : 'done'
   }
 
   /** Records any progress that `status` shows, and returns the time of the latest progress. */

@@ -22,6 +22,8 @@ type WaitOptions = {
   readonly isAwaited?: () => boolean
   /** The revision's new task, which may have finished before the first status arrives. */
   readonly startedTask?: string | undefined
+  /** A slice whose instances must all have stopped. */
+  readonly pausedSlice?: string | undefined
 }
 
 /**
@@ -33,11 +35,11 @@ export async function untilHealthy(
   name: string,
   revision: number,
   session: Session,
-  { isAwaited = () => true, startedTask }: WaitOptions = {},
+  { isAwaited = () => true, startedTask, pausedSlice }: WaitOptions = {},
 ): Promise<Result<BlueprintStatus, Failure>> {
   const printed = new Map<string, string>()
   let unavailableSinceMs: number | undefined
-  const rollout = new RolloutWait(revision)
+  const rollout = new RolloutWait(revision, pausedSlice)
   const printTaskOutput = taskOutputPrinter(session, startedTask)
   for (;;) {
     if (!isAwaited()) return err(refused(`stopped waiting for revision ${revision}`))

@@ -14,8 +14,8 @@ const STATUS = {
 const instance = (state, more = {}) => ({ id: 'web.1', node: 'n1', state, restarts: 0, ...more })
 
 /** Waits for revision 2 with one status a second, for an hour at most. */
-function wait(statusAt) {
-  const rollout = new RolloutWait(2)
+function wait(statusAt, pausedSlice) {
+  const rollout = new RolloutWait(2, pausedSlice)
   for (let second = 0; second < 3_600; second++) {
     const outcome = rollout.outcomeOf({ ...STATUS, ...statusAt(second) }, second * 1_000)
     if (outcome !== undefined) return { second, isOk: outcome.ok, ...outcome.error }
@@ -78,4 +78,16 @@ test.each([
     second: 0,
     message: `while this command was waiting, shop revision 2 was replaced by ${successor}`,
   })
+})
+
+test('a pause is awaited until its instances have stopped, unless somebody undoes it', () => {
+  const statusOf = (wanted, ...states) => ({
+    state: 'healthy',
+    slices: [{ name: 'web', wanted }],
+    instances: states.map((state) => instance(state, { slice: 'web' })),
+  })
+  const draining = [statusOf(1, 'healthy'), statusOf(0, 'healthy'), statusOf(0, 'leaving')]
+  const endingWith = (last) => wait((second) => draining[second] ?? last, 'web')
+  expect(endingWith(statusOf(0))).toEqual({ second: 3, isOk: true })
+  expect(endingWith(statusOf(1, 'healthy')).message).toContain('web was scaled up')
 })
