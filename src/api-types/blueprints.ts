@@ -122,7 +122,7 @@ export const BlueprintStatus = z.extend(BlueprintSummary, {
   urls: Texts,
   /** Entries of `[routing]` that can be removed, because slices register the same routes. */
   superfluous: z.optional(Texts),
-  /** Registered routes that take requests from other blueprints. Absent for a viewer. */
+  /** Routes that take requests from other blueprints, or lose some. Absent for a viewer. */
   routeWarnings: z.optional(Texts),
   instances: z.array(Instance),
   /** How long instances of the latest revision, which may be the canary, must stay healthy. */
@@ -200,6 +200,8 @@ export type SliceChange = Infer<typeof SliceChange>
 export const AppliedRevision = z.extend(Revision, {
   changes: z.optional(z.array(SliceChange)),
   superfluous: z.optional(Texts),
+  /** Routes that will take requests from other blueprints, or lose some. */
+  routeWarnings: z.optional(Texts),
   /** The parsed tables of the blueprint file, with all defaults filled in. */
   settings: z.optional(z.record(z.string(), z.unknown())),
   /** The dependency coordinates of each thin slice in class path order, by slice name. */

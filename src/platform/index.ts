@@ -14,7 +14,7 @@ export {
   parseRouteQuery,
   testRoute,
 } from './routes/route-list.ts'
-export { takeoverWarnings } from './routes/takeover-rules.ts'
+export { takeoverWarnings } from './routes/takeover-warnings.ts'
 export { isLeader } from './scheduler/leader.ts'
 export { descriptorOf } from './services/descriptors.ts'
 export { setMinVersion } from './services/min-version.ts'

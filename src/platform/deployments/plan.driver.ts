@@ -12,6 +12,7 @@ import { directoryNotes } from '../data/directory-list.ts'
 import { missingMethods } from '../launch/module-methods.disk.ts'
 import { exposureWarnings } from '../routes/internal-routes.ts'
 import { ownedRoutes, superfluousRoutes } from '../routes/owned-routes.ts'
+import { plannedTakeoverWarnings } from '../routes/takeover-warnings.ts'
 import type { Artifacts } from '../services/catalog.driver.ts'
 import { readClassPathList } from '../state/class-path-list.ts'
 import type { Deployment, Records } from '../state/records.ts'
@@ -39,6 +40,7 @@ export type DeploymentPlan = {
   readonly settings: Readonly<Record<string, object>>
   /** Dependency coordinates in class path order, by the name of each slice with a thin jar. */
   readonly classPaths: Readonly<Record<string, readonly string[]>> | undefined
+  readonly routeWarnings: readonly string[]
   /** Warnings for the user. */
   readonly notes: readonly string[]
 }
@@ -73,6 +75,7 @@ export async function planDeployment(
     superfluous: superfluousRoutes(next, ownedRoutes(records)),
     settings: normalizeBlueprint(next),
     classPaths: thinSlices.length > 0 ? classPaths : undefined,
+    routeWarnings: plannedTakeoverWarnings(next, records),
     notes: [
       ...canaryNotes(records.blueprints.get(next.name)?.record, next),
       ...taskNotes(parts.task),

@@ -11,7 +11,7 @@ import {
 } from '../state/records.ts'
 import { stableRevisionOf } from '../state/revisions.ts'
 import { type OwnedRoute, ownedRoutes, type RouteRecords } from './owned-routes.ts'
-import { takeovers } from './takeovers.ts'
+import { describeOwned, takeovers } from './takeovers.ts'
 
 /** The build that registers routes. All its instances have the same routes. */
 export type Registrar = {
@@ -49,10 +49,35 @@ export function takeoverViolation(
   const granted = [...former, ...grantedRoutes(registrar, records)]
   const existing = new Set([...held, ...granted.map(routeKey)])
   const added = routes.filter((route) => !existing.has(routeKey(route)))
-  const [taken] = takeovers(added, protectedRoutes(registrar.blueprint, records), granted)
+  const others = protectedRoutes(registrar.blueprint, records)
+  const [taken] = takeovers(added, others, granted)
   if (taken === undefined) return undefined
-  return `${routeText(taken.route)} would take requests from ${describe(taken.from)}: choose another route, or ask an administrator to apply this version`
+  const key = JSON.stringify(routeText(coveringRoute(taken.route, others, records)))
+  const line = `${key} = { slice = "${registrar.slice}", keep_prefix = true }`
+  return `${routeText(taken.route)} would take requests from ${describeOwned(taken.from)}: choose another route, or ask an administrator to apply this version. To allow such routes once, an administrator can add this line to [routing]: ${line}`
 }
+
+/**
+ * Returns a pattern for `[routing]` under which `route` takes no further requests: the shortest free
+ * prefix, else its whole host, else the route itself.
+ */
+function coveringRoute(
+  route: RoutePattern,
+  others: readonly OwnedRoute[],
+  records: RouteRecords,
+): RoutePattern {
+  const { host, path } = route
+  const [literal = ''] = path.split(/\/[{*]/, 1)
+  const prefixes = [...literal.matchAll(/[^/]+/g)].map((it) => literal.slice(0, it.index) + it[0])
+  const ownedKeys = new Set(ownedRoutes(records).map(routeKey))
+  const covering = [...prefixes.slice(0, PREFIX_DEPTH_MAX), '']
+    .map((prefix) => ({ host, path: `${prefix}/*` }))
+    .find((it) => !ownedKeys.has(routeKey(it)) && takeovers([route], others, [it]).next().done)
+  return covering ?? route
+}
+
+/** Bounds the search, since each prefix is compared with all routes. Real paths are shallower. */
+const PREFIX_DEPTH_MAX = 8
 
 /**
  * Returns the routes whose requests a build may have: those of its approval, and those that the
@@ -142,39 +167,4 @@ export function routesRecordOf(
     if (bytes <= RECORD_BYTES_MAX) held.push(key)
   }
   return held.length === 0 ? { routes } : { routes, held }
-}
-
-/** Warnings by blueprint for each snapshot, since a waiting command polls the status. */
-const knownWarnings = new WeakMap<RouteRecords, Map<string, readonly string[]>>()
-
-/** Returns a warning for each route that loses requests to the blueprint's registered routes. */
-export function takeoverWarnings(blueprint: string, records: RouteRecords): readonly string[] {
-  const known = knownWarnings.get(records) ?? new Map<string, readonly string[]>()
-  const warnings = known.get(blueprint) ?? findWarnings(blueprint, records)
-  knownWarnings.set(records, known.set(blueprint, warnings))
-  return warnings
-}
-
-function findWarnings(blueprint: string, records: RouteRecords): readonly string[] {
-  const { own, others } = splitByOwner(blueprint, records)
-  const registered = own.filter(({ source, isWanted }) => source === 'registered' && isWanted)
-  const declared = own.filter(({ source }) => source === 'blueprint')
-  const byLoser = Map.groupBy(takeovers(registered, others, declared), ({ from }) => describe(from))
-  return [...byLoser].map(([loser, taken]) => {
-    const [first, ...more] = taken.map(({ route }) => routeText(route))
-    const subject = more.length === 0 ? `${first} takes` : `${first} and ${more.length} more take`
-    return `${subject} requests from ${loser}`
-  })
-}
-
-function splitByOwner(blueprint: string, records: RouteRecords) {
-  const owned = ownedRoutes(records)
-  return {
-    own: owned.filter((route) => route.blueprint === blueprint),
-    others: owned.filter((route) => route.blueprint !== blueprint),
-  }
-}
-
-function describe(route: OwnedRoute): string {
-  return `${routeText(route)} of the blueprint "${route.blueprint}"`
 }

@@ -2,11 +2,12 @@
  * Finds the routes that would lose requests to a new route. It asks the router's own `RouteFinder`
  * about the most general requests that two routes share, so the precedence has one definition.
  */
+import { isInternalHost } from '../../base/internal-host.ts'
 import { encodePath, type Route, RouteFinder } from '../../slice/route-table/index.ts'
-import type { RoutePattern } from '../blueprint/index.ts'
+import { type RoutePattern, routeText } from '../blueprint/index.ts'
 import type { OwnedRoute } from './owned-routes.ts'
 
-export type Takeover = { readonly route: RoutePattern; readonly from: OwnedRoute }
+export type Takeover<Added> = { readonly route: Added; readonly from: OwnedRoute }
 
 /** A method or path segment that no route has as a literal. */
 const UNNAMED = '*'
@@ -15,11 +16,11 @@ const UNNAMED = '*'
  * Yields each of `others` that would lose a request to one of `added`. Requests that already go to
  * one of `own` do not count.
  */
-export function* takeovers(
-  added: readonly RoutePattern[],
+export function* takeovers<Added extends RoutePattern>(
+  added: readonly Added[],
   others: readonly OwnedRoute[],
   own: readonly RoutePattern[] = [],
-): Generator<Takeover> {
+): Generator<Takeover<Added>> {
   if (added.length === 0) return
   const rivals = others.map((from) => ({ from, shape: shapeOf(from) }))
   // Among equal routes the first wins, so a tie never counts in favor of the new route's owner.
@@ -41,6 +42,10 @@ export function* takeovers(
   }
 }
 
+export function describeOwned(route: OwnedRoute): string {
+  return `${routeText(route)} of the blueprint "${route.blueprint}"`
+}
+
 type Shape = {
   readonly entry: Route
   /** The segments as clients send them, with `UNNAMED` for a parameter, and without a final `*`. */
@@ -54,7 +59,15 @@ function shapeOf({ method, host, path }: RoutePattern): Shape {
     .split('/')
     .map((segment) => (segment.startsWith('{') ? UNNAMED : segment))
   if (isPrefix) segments.pop()
-  const entry = { method, host, path, blueprint: '', slice: '', targets: [] }
+  // The finder would take the colon in an internal host for the start of a port.
+  const entry = {
+    method,
+    host: host?.replace(':', '_'),
+    path,
+    blueprint: '',
+    slice: '',
+    targets: [],
+  }
   return { entry, segments, isPrefix }
 }
 
@@ -69,6 +82,7 @@ function mayShareAPath(a: Shape, b: Shape): boolean {
 }
 
 function mayShareAHost({ host: a = '*' }: RoutePattern, { host: b = '*' }: RoutePattern): boolean {
+  if ([a, b].some(isInternalHost)) return a === b
   return a.endsWith(b.replace('*', '')) || b.endsWith(a.replace('*', ''))
 }
 

@@ -1,6 +1,7 @@
 /** What billing's release token can do to the requests of the shop. */
 import { expect, test } from 'vitest'
 import { routeKey } from '../../../src/platform/blueprint/index.ts'
+import { takeovers } from '../../../src/platform/routes/takeovers.ts'
 import { rounds, seeds } from '../../support/fixture/seed.ts'
 import { Random } from '../../system/sim/random.ts'
 import { ADMIN, CI, twoTeams } from './two-teams.ts'
@@ -200,4 +201,46 @@ test('a large blueprint with the most takeovers that a slice can have is release
     expect((await billing.register(...registered)).error).toBeUndefined()
     await billing.finishRollout()
   }
+})
+
+test('both teams hear of a declared route that takes requests, and of registered ones', async () => {
+  const { shop, billing, warnings } = await twoTeams()
+  await shop.apply(ADMIN, [{ path: '/api/*' }])
+  const { routeWarnings } = (await billing.apply(ADMIN, [{ path: '/api/bills/*' }])).value
+  expect(routeWarnings).toEqual(['/api/bills/* takes requests from /api/* of the blueprint "shop"'])
+  expect(warnings()).toEqual(routeWarnings)
+  await billing.register(ORDER)
+  const lost = ['/api/* loses requests to /api/bills/* and 1 more of the blueprint "billing"']
+  expect(warnings('shop')).toEqual(lost)
+  expect((await shop.applyAgain(ADMIN)).value.routeWarnings).toEqual(lost)
+  expect((await billing.apply(ADMIN)).value.routeWarnings).toEqual([
+    'GET:/api/orders/{id} takes requests from /api/* of the blueprint "shop"',
+  ])
+})
+
+test.each([
+  ['internal:default', 'internal:default', 1],
+  ['internal:default', 'internal:staging', 0],
+  ['internal:default', undefined, 0],
+  [undefined, 'internal:default', 0],
+])('a route for %s takes requests from one for %s: %i', (host, otherHost, count) => {
+  const taken = takeovers([{ host, path: '/a/b/*' }], [{ host: otherHost, path: '/a/*' }])
+  expect([...taken]).toHaveLength(count)
+})
+
+test.each([
+  ['/api/*', ORDER, '/api/orders/*'],
+  ['shop.example/*', { ...ORDER, host: 'shop.example' }, 'shop.example/api/*'],
+  ['/tool/*', { host: 'go.example', path: '/{code}' }, 'go.example/*'],
+  ['/api/*', { method: 'GET', path: '/api/{id}' }, 'GET:/api/{id}'],
+  ['/api/{id}', { path: '/api/"new"' }, '/api/\\"new\\"'],
+])('beside %s, the line in the refusal allows %j', async (served, route, key) => {
+  const billing = await billingBeside(served)
+  await billing.apply(CI)
+  const [, line] = (await billing.register(route)).error.detail.split('[routing]: ')
+  expect(line).toBe(`"${key}" = { slice = "web", keep_prefix = true }`)
+  for (const author of [ADMIN, CI]) {
+    expect((await billing.apply(author, [line])).error).toBeUndefined()
+  }
+  expect((await billing.register(route)).error).toBeUndefined()
 })

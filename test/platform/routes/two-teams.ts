@@ -7,7 +7,7 @@ import { Deployments } from '../../../src/platform/deployments/deployments.drive
 import { PlatformHistory } from '../../../src/platform/deployments/history.driver.ts'
 import { ownedRoutes } from '../../../src/platform/routes/owned-routes.ts'
 import { RouteRegistry } from '../../../src/platform/routes/route-registry.driver.ts'
-import { takeoverWarnings } from '../../../src/platform/routes/takeover-rules.ts'
+import { takeoverWarnings } from '../../../src/platform/routes/takeover-warnings.ts'
 import { nextRecord } from '../../../src/platform/scheduler/rollback.ts'
 import { PlatformState } from '../../../src/platform/state/state.driver.ts'
 import { RouteFinder } from '../../../src/slice/route-table/index.ts'
@@ -21,6 +21,11 @@ export const CI = { by: 'ci', releases: 'billing' }
 
 const directory = temporaryDirectory()
 const NO_REPORTS = { reports: [], ask() {}, hosts: () => [], nodes: () => [], instances: () => [] }
+
+/** Returns the line of `[routing]` for a pattern. A string is a line already. */
+function lineOf(route) {
+  return typeof route === 'string' ? route : `"${routeText(route)}" = "web"`
+}
 
 export async function twoTeams() {
   const host = hostReplicated(1)
@@ -47,7 +52,7 @@ export async function twoTeams() {
     let file: Buffer
     return {
       apply(author, routes = [], percent = undefined) {
-        const lines = new Set(routes.map((route) => `"${routeText(route)}" = "web"`))
+        const lines = new Set(routes.map(lineOf))
         file = Buffer.from(`[blueprint]
           name = "${name}"
           requires = ["http-routing"]
@@ -80,7 +85,7 @@ export async function twoTeams() {
   return {
     shop: await team('shop'),
     billing: await team('billing'),
-    warnings: () => takeoverWarnings('billing', state.records),
+    warnings: (name = 'billing') => takeoverWarnings(name, state.records),
     routes: () => ownedRoutes(state.records),
     finder: (...added) => new RouteFinder([...added, ...ownedRoutes(state.records)]),
   }

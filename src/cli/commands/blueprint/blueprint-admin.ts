@@ -21,7 +21,7 @@ import { badUsage, type Failure, fileFailure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
-import { formatStatus, redundantRoutesText } from './blueprint-format.ts'
+import { formatStatus, routeAdviceText } from './blueprint-format.ts'
 import { fetchBlueprintStatus, untilHealthy } from './blueprint-watch.ts'
 
 /**
@@ -71,7 +71,7 @@ export async function applyText(
   const applied = await callApi(session.server, applyBlueprint, { query, body: text })
   clearTimeout(notice)
   if (!applied.ok) return applied
-  const { name, revision, slices, notes = [], changes = [], superfluous } = applied.value
+  const { name, revision, slices, notes = [], changes = [] } = applied.value
   printNotes(notes, session)
   if (applied.value.isUnchanged) {
     printNotes([`nothing has changed, so ${name} stays at revision ${revision}`], session)
@@ -89,13 +89,13 @@ export async function applyText(
     ]
     return ok({
       data: applied.value,
-      text: [...lines, ...redundantRoutesText(superfluous)].join('\n'),
+      text: [...lines, ...routeAdviceText(applied.value)].join('\n'),
     })
   }
   if (!wait) {
     const lines = [
       `${name} revision ${revision}: ${slicesText(slices)}`,
-      ...redundantRoutesText(superfluous),
+      ...routeAdviceText(applied.value),
     ]
     return ok({ data: applied.value, text: lines.join('\n') })
   }

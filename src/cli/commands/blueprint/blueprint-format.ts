@@ -38,8 +38,7 @@ export function formatStatus(status: BlueprintStatus): string {
   }
   lines.push(...detachedText(status), ...scalingText(status))
   if (urls.length > 0) lines.push('', ...urls.map(plain))
-  lines.push(...redundantRoutesText(status.superfluous))
-  for (const warning of status.routeWarnings ?? []) lines.push(plain(`warning: ${warning}`))
+  lines.push(...routeAdviceText(status))
   if (canary !== undefined) {
     lines.push(
       '',
@@ -124,8 +123,16 @@ function canaryCells(
   return [revision, requests, failures].map(String)
 }
 
+export function routeAdviceText({
+  superfluous,
+  routeWarnings = [],
+}: Pick<BlueprintStatus, 'superfluous' | 'routeWarnings'>): readonly string[] {
+  const warnings = routeWarnings.map((warning) => plain(`warning: ${warning}`))
+  return [...redundantRoutesText(superfluous), ...warnings]
+}
+
 /** Lists the redundant `[routing]` entries, which can be removed from the file. */
-export function redundantRoutesText(routes: readonly string[] = []): readonly string[] {
+function redundantRoutesText(routes: readonly string[] = []): readonly string[] {
   if (routes.length === 0) return []
   const lines = routes.map((route) => plain(`  "${route}"`))
   return [

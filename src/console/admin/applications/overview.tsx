@@ -142,6 +142,9 @@ function FailureNotices({ status }: { readonly status: BlueprintStatus }) {
           {text}
         </Notice>
       ))}
+      {status.routeWarnings?.map((text) => (
+        <Notice key={text}>{text}</Notice>
+      ))}
       {failedServices.length > 0 && (
         <Notice tone="bad">Required services failed to start: {failedServices.join(', ')}.</Notice>
       )}

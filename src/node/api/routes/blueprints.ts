@@ -132,6 +132,7 @@ function changeRoutes(platform: Platform, access: AccessControl): Route[] {
         ...summaryOf(applied.value),
         changes,
         superfluous,
+        routeWarnings: applied.value.routeWarnings,
         settings,
         classPaths,
         isUnchanged,
