@@ -25,6 +25,7 @@ import { isPinned, shouldSelect } from './bundled-version.ts'
 import type { Bundled, ServiceCatalog } from './catalog.driver.ts'
 import { descriptorOf } from './descriptors.ts'
 import { inProcessOutages, outagesOf } from './outages.ts'
+import { requiredVersion } from './required-version.ts'
 import { jarsIn, versionsOn, withNext, withRebuild } from './service-change.ts'
 import type { ServiceLinks } from './service-links.ts'
 import type { ServiceStore } from './service-store.driver.ts'
@@ -137,22 +138,27 @@ export class Services {
     const available = await this.list()
     if (!available.ok) return available
     const descriptors = new Map<string, ServiceDescriptor>()
-    for (const { service, range } of requires) {
+    for (const { service } of requires) {
       const found = available.value.find(({ name }) => name === service)
       if (found === undefined) return err(await this.#missingServiceError(service, available.value))
-      if (range !== undefined && !catalog.satisfies(found.version, range)) {
-        const detail = `'${service}' has version ${found.version}, but ${range} is required`
-        return err({ kind: 'invalid', detail, next: `aether infra upgrade ${shellWord(service)}` })
-      }
-      if (service === inside) continue
       const current = state.records.services.get(service)?.record.current
+      const ranges = requires.flatMap((it) => (it.service === service ? (it.range ?? []) : []))
+      const isSelected = current !== undefined || service === inside
+      const required = await requiredVersion({ ...found, isSelected }, ranges, catalog)
+      if (!required.ok) return required
+      if (service === inside) continue
       if (current !== undefined) {
         descriptors.set(service, descriptorOf(service, current))
         continue
       }
       const version = isDryRun
-        ? await catalog.inspect(service, found.version)
-        : await this.#selectVersion(service, found.version)
+        ? await catalog.inspect(service, required.value.version)
+        : await this.#selectVersion(
+            service,
+            required.value.version,
+            undefined,
+            required.value.skipped,
+          )
       if (!version.ok) return version
       descriptors.set(service, descriptorOf(service, version.value))
     }
@@ -382,6 +388,7 @@ export class Services {
     name: string,
     version: string,
     pins?: boolean,
+    left?: ServiceRecord['left'],
   ): Promise<Result<ServiceVersion, PlatformRefusal>> {
     const { catalog, state, inside, isKnownByAll } = this.#options
     const min = await this.#options.store.minVersion(name)
@@ -410,7 +417,7 @@ export class Services {
       }
     }
     const written = await this.#write(name, chosen, (record) =>
-      record === undefined ? { isInside, current: chosen } : withNext(record, chosen),
+      record === undefined ? { isInside, current: chosen, left } : withNext(record, chosen),
     )
     await state.read()
     return written.ok ? ok(chosen) : written

@@ -261,7 +261,7 @@ export type ServiceRecord = {
   readonly next?: ServiceChange | undefined
   /** Reason why the last upgrade stopped. */
   readonly failure?: ServiceFailure | undefined
-  /** Abandoned versions, which were replaced or failed to start. Used again only on request. */
+  /** Versions that were replaced, failed to start, or were out of range. Used only on request. */
   readonly left?: readonly string[] | undefined
 }
 
