@@ -1,7 +1,7 @@
 /** Decides when a registered route may take requests from another blueprint. */
 import { utf8 } from '../../base/bytes.ts'
 import { type RegisteredRoute, type RoutePattern, routeKey, routeText } from '../blueprint/index.ts'
-import { approvalOf } from '../deployments/approval.ts'
+import { approvalOf, approvedRevisionOf } from '../deployments/approval.ts'
 import {
   type BlueprintRecord,
   type Deployment,
@@ -88,39 +88,41 @@ function grantedRoutes(registrar: Registrar, records: TakeoverRecords): readonly
   const version = versionOf(registrar, records)
   if (record === undefined || version === undefined) return []
   const approval = approvalOf(version, records)
+  const approved = [...approval.blueprint.routes, ...approval.takeovers]
   const stable = stableRevisionOf(record)
+  const running = stable.slices.flatMap((slice) => registeredBy(stable, slice.name, records) ?? [])
   // Beside older nodes a token's revision names no approval, but may move a route into its code.
-  const declared = version.approvedRevision === undefined ? stable.routes : []
-  return [
-    ...approval.blueprint.routes,
-    ...approval.takeovers,
-    ...declared,
-    ...registeredBy(stable, records),
-  ]
+  if (version.approvedRevision === undefined) return [...approved, ...stable.routes, ...running]
+  return approvedRevisionOf(stable) === approval.revision ? [...approved, ...running] : approved
 }
 
 /**
- * Returns the takeovers for the approval of the desired version. Those of the stable revision count
- * too, since an unfinished rollout may not have registered its routes yet.
+ * Returns the takeovers for the approval of the desired version. A slice that is rolling out, and has
+ * not registered its routes yet, has those of the stable revision.
  */
 export function approvedTakeovers(
   record: BlueprintRecord,
   records: TakeoverRecords,
 ): readonly RoutePattern[] {
   const { desired } = record
-  const versions = new Set([desired, stableRevisionOf(record)])
-  const registered = [...versions].flatMap((version) => registeredBy(version, records))
+  const stable = stableRevisionOf(record)
+  const registered = desired.slices.flatMap(
+    ({ name }) => registeredBy(desired, name, records) ?? registeredBy(stable, name, records) ?? [],
+  )
   const taken = [...takeovers(registered, protectedRoutes(desired.name, records), desired.routes)]
   const all = [...approvalOf(desired, records).takeovers, ...taken.map(({ route }) => route)]
   const patterns = all.map(({ method, host, path }) => ({ method, host, path }))
   return [...new Map(patterns.map((route) => [routeKey(route), route])).values()]
 }
 
-function registeredBy({ name: blueprint, slices }: Deployment, records: RouteRecords) {
-  return slices.flatMap(
-    ({ name: slice, build }) =>
-      records.routes.get(registrarKey({ blueprint, slice, build }))?.record.routes ?? [],
-  )
+function registeredBy(
+  { name: blueprint, slices }: Deployment,
+  slice: string,
+  records: RouteRecords,
+) {
+  const build = slices.find(({ name }) => name === slice)?.build
+  if (build === undefined) return undefined
+  return records.routes.get(registrarKey({ blueprint, slice, build }))?.record.routes
 }
 
 function protectedRoutes(blueprint: string, records: RouteRecords): readonly OwnedRoute[] {
