@@ -1,7 +1,8 @@
 /**
  * The model of a blueprint that an administrator and a pipeline both change. Its invariants: an
  * unchanged apply adds no revision, the pipeline runs only the task that the administrator last
- * applied, and it can always return to the last different healthy revision.
+ * applied, and it can always return to the last different healthy revision. After a failure it has
+ * to name that revision.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { expect } from 'vitest'
@@ -30,6 +31,7 @@ export class PipelineSequence {
   #approvedTask = 1
   /** Whether a failure or a manual instance count makes even the same file a change. */
   #isDisturbed = false
+  #hasFailed = false
   #counter = 0
   #taken = []
 
@@ -108,9 +110,17 @@ export class PipelineSequence {
     await this.#platform.settle()
     this.#approvedTask = task
     this.#isDisturbed = false
+    this.#hasFailed = false
     if (!isPromoted) return this.#platform.rollBack(undefined, AUTHORS.ci)
     await this.#platform.promote(AUTHORS.ci)
     this.#succeed({ release, comment: 0 })
+  }
+
+  async failCanary() {
+    const release = this.#newRelease({ defect: 'crash' })
+    await this.#platform.applyFile(blueprintOf(release, 0), 50, AUTHORS.ci)
+    this.#isDisturbed = true
+    this.#hasFailed = true
   }
 
   async scale() {
@@ -121,7 +131,14 @@ export class PipelineSequence {
   async rollBack(author) {
     const { release } = this.#current
     const target = this.#healthy.findLast((it) => !isDeepStrictEqual(it.release, release))
-    const rollback = this.#platform.rollBack(undefined, AUTHORS[author])
+    let rollback = this.#platform.rollBack(undefined, AUTHORS[author])
+    if (this.#hasFailed) {
+      await expectRefusal(rollback, 'conflict')
+      const { next } = await rollback.catch(({ actual }) => actual)
+      const [, revision] = /--revision (\d+)$/.exec(next) ?? []
+      if (target === undefined) return expect(revision).toBeUndefined()
+      rollback = this.#platform.rollBack(Number(revision), AUTHORS[author])
+    }
     if (target === undefined) return expectRefusal(rollback, 'not-found')
     if (author === 'ci' && target.release.metrics !== release.metrics) {
       return expectRefusal(rollback, 'forbidden')
@@ -141,6 +158,7 @@ export class PipelineSequence {
 
   #succeed(entry) {
     this.#healthy.push(entry)
+    this.#hasFailed = false
     this.#isDisturbed = false
   }
 
@@ -157,6 +175,7 @@ export class PipelineSequence {
     this.#approvedTask = release.task
     if (release.defect === 'none') this.#succeed({ release, comment })
     else this.#isDisturbed = true
+    this.#hasFailed = release.defect !== 'none'
     await this.#platform.settle()
   }
 }
@@ -190,6 +209,7 @@ export function randomPipelineStep(random) {
     ['editComment', times],
     ['fail', times],
     ['failTwice', random.pick([undefined, 50])],
+    ['failCanary'],
     ['scale'],
     ['rollBack', author],
     ['rollBack', 'ci'],

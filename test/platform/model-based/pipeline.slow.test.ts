@@ -21,9 +21,10 @@ test.each([
   ['edited comments', ['editComment', 11]],
   ['failed releases', ['fail', 11]],
   ['a broken canary that was applied in full', ['failTwice', 50]],
+  ['a failed canary and scaling', ['failCanary'], ['scale']],
   ['an interrupted apply', ['repeatInterrupted']],
   ['a changed task', ['release', 'admin', { task: 2 }]],
-])('a pipeline rolls back and releases again after %s', (_, step) => rollBackAfter([step]))
+])('a pipeline rolls back and releases again after %s', (_, ...steps) => rollBackAfter(steps))
 
 test.each(seeds(rounds(3, 50)))('seed %i: a pipeline can always go back', (seed) => {
   const random = new Random(seed).split('pipeline')

@@ -1,6 +1,7 @@
 /** What lies below the platform in the simulation: a repository of probes, blobs and the map. */
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import { sha256Hex } from '../../../src/base/hash.ts'
 import { ok } from '../../../src/base/result.ts'
 import { jarOf } from '../../support/fixture/jar.ts'
@@ -10,6 +11,22 @@ export function simulatedStores(directory) {
   let references = 0
   const retain = async (digest) => ok({ digest, sizeBytes: 1, reference: `${++references}` })
   const pathOf = (digest) => join(directory, `${digest}.jar`)
+  /** The blobs without a file, which are the dependency lists of thin jars. */
+  const lists = new Map()
+  const blobs = {
+    retain,
+    async put(bytes, { digest } = {}) {
+      if (digest !== undefined) return retain(digest)
+      const list = await buffer(bytes)
+      lists.set(sha256Hex(list), list)
+      return retain(sha256Hex(list))
+    },
+    async get(digest) {
+      const pieces = [lists.get(digest)]
+      return ok({ next: async () => ok(pieces.shift()), close() {} })
+    },
+    release: async () => ok(),
+  }
   const entries = new Map()
   const space = {
     async write(_partition, operations) {
@@ -31,9 +48,10 @@ export function simulatedStores(directory) {
     },
     artifacts: {
       open: async (artifact) => ok({ sha256: sha256Hex(artifact) }),
+      classPath: async () => ok({ jars: [], warnings: [] }),
       advisoryWarnings: async () => [],
     },
-    blobs: { retain, put: (_bytes, { digest }) => retain(digest), release: async () => ok() },
+    blobs,
     jars: { path: async (digest) => ok(pathOf(digest)) },
     map: { space: () => space },
   }

@@ -20,18 +20,25 @@ export const ADMIN = { by: 'admin' }
 export const CI = { by: 'ci', releases: 'billing' }
 
 const directory = temporaryDirectory()
-const NO_REPORTS = { reports: [], ask() {}, hosts: () => [], nodes: () => [], instances: () => [] }
+const HOST = { id: 'n1', downMs: 0, memoryBytes: 2 ** 40, javas: [17] }
+const NO_REPORTS = {
+  reports: [],
+  ask() {},
+  hosts: () => [HOST],
+  nodes: () => new Map(),
+  instances: () => [],
+}
 
 /** Returns the line of `[routing]` for a pattern. A string is a line already. */
 function lineOf(route) {
   return typeof route === 'string' ? route : `"${routeText(route)}" = "web"`
 }
 
-export async function twoTeams() {
+export async function twoTeams(isKnownByAll = () => true) {
   const host = hostReplicated(1)
   onTestFinished(() => host.close())
   const state = new PlatformState(host.tenant)
-  const parts = { control: host.tenant, state, newRequestId, isKnownByAll: () => true }
+  const parts = { control: host.tenant, state, newRequestId, isKnownByAll }
   const registry = new RouteRegistry(parts)
   const store = new BlueprintStore(parts)
   let version = 0
@@ -39,18 +46,22 @@ export async function twoTeams() {
   async function team(name) {
     const { publish, map, artifacts, blobs, jars } = simulatedStores(directory)
     await publish('g:web:1')
+    const history = new PlatformHistory(map, newRequestId)
     const deployments = new Deployments({
       ...parts,
       artifacts,
       blobs,
       jars,
-      history: new PlatformHistory(map, newRequestId),
+      history,
       statusReports: NO_REPORTS,
-      services: { ensure: async () => ok(new Map()) },
+      services: { ensure: async () => ok(new Map()), cleanupFor() {} },
       audit: { record() {} },
     })
     let file: Buffer
     return {
+      publish,
+      deployments,
+      history,
       apply(author, routes = [], percent = undefined) {
         const lines = new Set(routes.map(lineOf))
         file = Buffer.from(`[blueprint]
@@ -83,6 +94,7 @@ export async function twoTeams() {
   }
 
   return {
+    parts,
     shop: await team('shop'),
     billing: await team('billing'),
     warnings: (name = 'billing') => takeoverWarnings(name, state.records),

@@ -1,0 +1,201 @@
+/**
+ * The model of what a `release` token may reach. Its invariants: the token never reaches more than
+ * the approval, and it can return to the approved revision and to any kept, healthy one since.
+ * Beside older nodes, the desired revision takes the place of the approval, as it does in 0.9.0.
+ */
+import { expect } from 'vitest'
+import { Secrets } from '../../../src/platform/deployments/secrets.driver.ts'
+import { TASKS } from '../../../src/platform/state/records.ts'
+import { jarOf } from '../../support/fixture/jar.ts'
+import { classFor } from '../launch/jars.ts'
+import { ADMIN, CI, twoTeams } from '../routes/two-teams.ts'
+import { ARTIFACTS, fileOf, isWithin, SECRETS, SWITCHES } from './approval-blueprint.ts'
+
+const AUTHORS = { admin: ADMIN, ci: CI }
+
+export class ApprovalSequence {
+  #billing
+  #parts
+  #isUpgraded
+  /** A revision has its `release`, its `number` and its `approval`, which is a revision too. */
+  #healthy = []
+  #desired
+  #isTaskApproved = false
+  #version = 0
+  #taken = []
+
+  async begin(switches, isUpgraded = true) {
+    this.#isUpgraded = isUpgraded
+    const { shop, billing, parts } = await twoTeams((it) => it !== 'approvals' || this.#isUpgraded)
+    this.#billing = billing
+    this.#parts = parts
+    await shop.apply(ADMIN, [{ path: '/api/*' }])
+    const jar = await jarOf(['Main-Class: Main'], [['Main.class', classFor(17)]])
+    for (const artifact of ARTIFACTS) await billing.publish(artifact, jar)
+    for (const secret of SECRETS) await new Secrets(parts).set(secret, Buffer.from('a'))
+    await this.take(['release', 'admin', switches, 'done'])
+  }
+
+  /** A step is the name of a method below, and its arguments. */
+  async take(step) {
+    const [method, ...args] = step
+    this.#taken.push(JSON.stringify(step))
+    try {
+      await this[method](...args)
+    } catch (error) {
+      error.message += `\nafter these steps:\n${this.#taken.join('\n')}`
+      throw error
+    }
+  }
+
+  async upgrade() {
+    await this.#finish('done')
+    this.#isUpgraded = true
+  }
+
+  /** With the end `under-way`, the next release replaces the rollout. */
+  async release(author, toggled, end) {
+    const revision = await this.#apply(author, this.#newRelease(toggled))
+    if (revision !== undefined) await this.#rollOut(author, revision, end)
+  }
+
+  /** Releases more often than the history keeps. */
+  async releaseOften() {
+    for (let count = 0; count < 11; count++) await this.release('ci', [], 'done')
+  }
+
+  /** Applies the running file, which adds a revision only after a failure. */
+  async applyAgain(author) {
+    await this.#finish('done')
+    const revision = await this.#apply(author, this.#desired.release)
+    if (revision === undefined) return
+    if (revision.number !== this.#desired.number) await this.#rollOut(author, revision, 'done')
+    else if (author === 'admin') this.#desired.approval = this.#desired
+  }
+
+  /** `end` is `failed`, `cancel` or `promote`, and the last two are up to `finisher`. */
+  async tryCanary(author, toggled, end, finisher) {
+    await this.#finish('done')
+    const canary = await this.#apply(author, this.#newRelease(toggled), 50)
+    if (canary === undefined) return
+    const hasStarted = await this.#start(author, canary)
+    if (!hasStarted || end === 'failed') return this.#billing.finishRollout('failed')
+    const promoted = end === 'promote' && (await this.#billing.promote(AUTHORS[finisher]))
+    if (promoted) this.#check(finisher, canary.release, promoted)
+    if (promoted.ok) {
+      if (finisher === 'admin') canary.approval = canary
+      this.#desired = canary
+    } else {
+      expect((await this.#billing.rollBack(AUTHORS[finisher])).error).toBeUndefined()
+    }
+    await this.#finish('done')
+  }
+
+  /** Rolls back to a healthy revision, which `choice` counts back from the latest. */
+  async rollBack(author, choice, end) {
+    await this.#finish('done')
+    const kept = await this.#keptRevisions()
+    await this.#rollBackTo(author, kept.at(-1 - (choice % kept.length)), end)
+  }
+
+  /** Checks the second invariant, for the approved revision or for a `choice` of those since. */
+  async goBack(choice) {
+    await this.#finish('done')
+    const { approval } = this.#desired
+    const since = (await this.#keptRevisions()).filter(({ number }) => number > approval.number)
+    const target = [approval, ...since][choice % (1 + since.length)]
+    await this.#rollBackTo('ci', target, 'done')
+    const [running] = this.#parts.state.records.blueprints.get('billing').record.desired.slices
+    expect(running.args[0], 'the version after going back').toBe(`${target.release.version}`)
+  }
+
+  async #keptRevisions() {
+    const { value } = await this.#billing.history.versions('billing')
+    return this.#healthy.filter(({ number }) => value.some((it) => it.revision === number))
+  }
+
+  #newRelease(toggled) {
+    const switches = new Set(this.#desired?.release.switches)
+    if (this.#isTaskApproved) switches.add('task')
+    else switches.delete('task')
+    return { version: ++this.#version, switches: switches.symmetricDifference(new Set(toggled)) }
+  }
+
+  async #apply(author, release, percent) {
+    const { deployments } = this.#billing
+    const result = await deployments.apply(fileOf(release), AUTHORS[author], { percent })
+    // Not every change can be a canary.
+    if (percent !== undefined && result.error?.kind === 'conflict') return undefined
+    const hasTask = release.switches.has('task')
+    this.#check(author, release, result, hasTask === this.#isTaskApproved)
+    if (!result.ok) return undefined
+    this.#isTaskApproved = hasTask
+    // A task without a record counts as succeeded.
+    const { control, newRequestId } = this.#parts
+    const key = TASKS + result.value.taskId
+    if (hasTask) await control.write([{ kind: 'delete', key }], { requestId: newRequestId() })
+    return this.#revisionOf(author, release, result)
+  }
+
+  async #rollBackTo(author, { number, release }, end) {
+    const result = await this.#billing.deployments.rollback('billing', number, AUTHORS[author])
+    this.#check(author, release, result)
+    if (result.ok) await this.#rollOut(author, this.#revisionOf(author, release, result), end)
+  }
+
+  #check(author, release, { error }, hasApprovedTask = true) {
+    const isAllowed =
+      author === 'admin' || (hasApprovedTask && isWithin(release, this.#desired.approval.release))
+    if (isAllowed) expect(error, 'a change within the approval').toBeUndefined()
+    else expect(error?.kind, 'a change beyond the approval').toBe('forbidden')
+  }
+
+  #revisionOf(author, release, { value }) {
+    const revision = { release, number: value.historyRevision }
+    revision.approval = author === 'ci' && this.#isUpgraded ? this.#desired.approval : revision
+    return revision
+  }
+
+  async #rollOut(author, revision, end) {
+    this.#desired = revision
+    const hasStarted = await this.#start(author, revision)
+    if (!hasStarted) await this.#finish('failed')
+    else if (end !== 'under-way') await this.#finish(end)
+  }
+
+  /** Registers the routes of the revision's code, and returns whether that was allowed. */
+  async #start(author, { release, approval }) {
+    const takes = release.switches.has('takeover')
+    const paths = [`/invoices/${release.version}`, ...(takes ? ['/api/orders/*'] : [])]
+    const { ok } = await this.#billing.register(...paths.map((path) => ({ path })))
+    const limit = this.#isUpgraded ? approval : this.#healthy.at(-1)
+    const isAllowed = author === 'admin' || !takes || limit.release.switches.has('takeover')
+    expect(ok, 'whether the routes are registered').toBe(isAllowed)
+    return ok
+  }
+
+  async #finish(end) {
+    if (end === 'failed') {
+      await this.#billing.finishRollout('failed')
+      this.#desired = this.#healthy.at(-1)
+    }
+    await this.#billing.finishRollout('done')
+    if (this.#desired !== this.#healthy.at(-1)) this.#healthy.push(this.#desired)
+  }
+}
+
+export function randomApprovalStep(random) {
+  const anyone = () => random.pick(['admin', 'ci', 'ci'])
+  const toggled = Array.from({ length: random.int(1, 2) }, () => random.pick(random.pick(SWITCHES)))
+  const end = random.pick(['done', 'done', 'failed'])
+  if (random.chance(0.02)) return ['releaseOften']
+  return random.pick([
+    ['release', 'ci', toggled, end],
+    ['release', anyone(), toggled, end],
+    ['release', anyone(), toggled, 'under-way'],
+    ['applyAgain', anyone()],
+    ['tryCanary', anyone(), toggled, random.pick(['failed', 'cancel', 'promote']), anyone()],
+    ['rollBack', anyone(), random.int(0, 9), end],
+    ['goBack', random.int(0, 9)],
+  ])
+}
