@@ -102,3 +102,18 @@ test('a secret without a value is refused', async () => {
   const ran = await aether(['secret', 'set', 'db'], { stdin: '\n' })
   expect([ran.exitCode, ran.stderr]).toEqual([2, expect.stringContaining('no value was entered')])
 })
+
+test.each([
+  [1, 'Rolling shop back to revision 1: 2 × g:web:1\n'],
+  [undefined, 'Rolling shop back to 2 × g:web:1\n'],
+])('a rollback prints the versions of its target %s', async (targetRevision, line) => {
+  const slices = [{ name: 'web', artifact: 'g:web:1', instances: 2 }]
+  const { url } = await startServer(({ method }, response) => {
+    response.end(
+      JSON.stringify(method === 'POST' ? { ...applied, slices, targetRevision } : status),
+    )
+    return true
+  })
+  const ran = await aether(['blueprint', 'rollback', 'shop'], { env: { AETHER_SERVER: url } })
+  expect([ran.exitCode, ran.stderr]).toEqual([0, line])
+})
