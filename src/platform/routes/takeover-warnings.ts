@@ -4,14 +4,19 @@ import type { Deployment } from '../state/records.ts'
 import { type OwnedRoute, ownedRoutes, type RouteRecords } from './owned-routes.ts'
 import { describeOwned, type Takeover, takeovers } from './takeovers.ts'
 
-/** Warnings by blueprint for each snapshot, since a waiting command polls the status. */
-const knownWarnings = new WeakMap<RouteRecords, Map<string, readonly string[]>>()
+/**
+ * Warnings by blueprint for the latest routes. A waiting command polls the status, and comparing
+ * thousands of routes takes a tenth of a second.
+ */
+let known = { routes: '', warnings: new Map<string, readonly string[]>() }
 
 /** Returns warnings about the requests that a blueprint takes from others, or loses to them. */
 export function takeoverWarnings(blueprint: string, records: RouteRecords): readonly string[] {
-  const known = knownWarnings.get(records) ?? new Map<string, readonly string[]>()
-  const warnings = known.get(blueprint) ?? findWarnings(blueprint, ownedRoutes(records))
-  knownWarnings.set(records, known.set(blueprint, warnings))
+  const owned = ownedRoutes(records)
+  const routes = owned.map(describeOwned).join('\n')
+  if (routes !== known.routes) known = { routes, warnings: new Map() }
+  const warnings = known.warnings.get(blueprint) ?? findWarnings(blueprint, owned)
+  known.warnings.set(blueprint, warnings)
   return warnings
 }
 
