@@ -19,7 +19,6 @@ import { newRequestId } from '../virtual/platform.ts'
 export const ADMIN = { by: 'admin' }
 export const CI = { by: 'ci', releases: 'billing' }
 
-const directory = temporaryDirectory()
 const HOST = { id: 'n1', downMs: 0, memoryBytes: 2 ** 40, javas: [17] }
 const NO_REPORTS = {
   reports: [],
@@ -35,6 +34,7 @@ function lineOf(route) {
 }
 
 export async function twoTeams(isKnownByAll = () => true) {
+  const directory = temporaryDirectory()
   const host = hostReplicated(1)
   onTestFinished(() => host.close())
   const state = new PlatformState(host.tenant)
