@@ -7,14 +7,18 @@ import { parseStackFrames } from '../../base/stack-frames.ts'
 import { storedToken, watchToken } from '../api/stored-token.ts'
 import { CONSOLE_PATH } from '../location.ts'
 
+/** A trace has kilobytes. A log of this length blocks the page for about a second. */
+export const TRACE_LENGTH_MAX = 10_000_000
+
 const traces = new Map<unknown, string>()
 
 watchToken(() => {
   if (storedToken() === undefined) traces.clear()
 })
 
+/** A text above the limit counts as a trace without being read, so that the page says why not. */
 export function isTrace(text: string): boolean {
-  return parseStackFrames(text).length > 0
+  return text.length > TRACE_LENGTH_MAX || parseStackFrames(text).length > 0
 }
 
 export function openTrace(text: string, { replace = false } = {}): void {

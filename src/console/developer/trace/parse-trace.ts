@@ -1,5 +1,6 @@
 /** Splits a pasted stack trace, or a log that contains some, into its exceptions. */
 import { parseStackFrames, type StackFrame } from '../../../base/stack-frames.ts'
+import { unpackLog } from './unpack-log.ts'
 
 /** A frame, or a line among the frames that leads nowhere, such as `... 12 more`. */
 export type TraceLine = StackFrame | string
@@ -17,24 +18,28 @@ export type Thrown = {
 const RELATION = /(Caused by|Suppressed|Wrapped by): /
 const EXCEPTION = /\w(?:Exception|Error): /
 
-/** Omitted frames, or a frame in an unknown format. A log's prefix may precede them. */
-const OTHER_LINE = /\.\.\. \d+ (?:more|common frames omitted)|(?<=^|\t| {2})at \S.{0,999}\)/
+/** Omitted frames, as in `... 12 more`, `... 3 frames excluded` and `... suppressed 9 lines`. */
+const OMISSION = /(?<!\S)\.\.\. (?:suppressed )?\d+(?: [a-z]+){1,3}/
 
-/** The places where a text field has replaced a line break with a space. */
-const JOINT = /\s(?=at [^\s(]+ ?\(|Caused by: |Suppressed: |Wrapped by: |\.\.\. \d)/
+/** One omitted frame, or a frame in an unknown format. A log's prefix may precede them. */
+const OTHER_LINE = /(?<=^|\t| {2})(?:\.\.\.(?=\s*$)|at \S.{0,999}\))/
+
+/** The places where a logger or a text field has replaced a line break. The indentation stays. */
+const JOINT =
+  /(?<![\s|])(?: ?\||\s)(?=\s*(?:at [^\s(]+ ?\(|Caused by: |Suppressed: |Wrapped by: |\.\.\.(?!\S)))/
 
 export function parseTrace(text: string): Thrown[] {
   const all: Thrown[] = []
   for (const line of splitLines(text)) {
     if (line.trim() === '') continue
     const related = RELATION.exec(line)
-    const lines = related || EXCEPTION.test(line) ? [] : parseLine(line)
+    const lines = parseLine(line)
     const current = all.at(-1)
     if (related) {
       const message = [line.slice(related.index + related[0].length).trim()]
       all.push({ relation: related[1], message, lines, column: related.index })
     } else if (current && lines.length > 0) {
-      current.lines.push(...lines)
+      for (const each of lines) current.lines.push(each)
     } else if (current?.lines.length === 0) {
       current.message.push(line.trimEnd())
     } else {
@@ -46,16 +51,26 @@ export function parseTrace(text: string): Thrown[] {
 }
 
 function splitLines(text: string): string[] {
-  // A log in JSON has the whole trace in one string.
-  const isEscaped = text.includes('\\n\\tat ')
-  const plain = isEscaped ? text.replace(/(?:\\r)?\\n/g, '\n').replaceAll('\\t', '\t') : text
-  const lines = plain.trim().split(/\r\n?|\n/)
-  return lines.length > 1 ? lines : plain.split(JOINT)
+  return unpackLog(text).flatMap((line, at, all) =>
+    all.length === 1 || isJoined(line, all[at + 1] ?? '') ? line.split(JOINT) : line,
+  )
+}
+
+/** Reports whether a line has a whole trace. A message that quotes a frame has its own below it. */
+function isJoined(line: string, next: string): boolean {
+  const { length } = parseStackFrames(line)
+  return length > 1 || (length === 1 && isMessage(line) && parseLine(next).length !== 1)
+}
+
+function isMessage(line: string): boolean {
+  return RELATION.test(line) || EXCEPTION.test(line)
 }
 
 function parseLine(line: string): TraceLine[] {
+  if (isMessage(line)) return []
   const frames = parseStackFrames(line)
-  return frames.length > 0 ? frames : (OTHER_LINE.exec(line)?.slice(0, 1) ?? [])
+  if (frames.length > 0) return frames
+  return (OMISSION.exec(line) ?? OTHER_LINE.exec(line))?.slice(0, 1) ?? []
 }
 
 /** Returns the innermost cause of the first exception that has a cause. */

@@ -11,7 +11,7 @@ import { FieldError } from '../../components/field-errors.ts'
 import { Form, type FormValues, TextArea } from '../../components/form.tsx'
 import { Card, Page } from '../../components/page.tsx'
 import { showNumber } from '../../format.ts'
-import { isTrace, openTrace, usePastedTrace } from '../../shell/pasted-trace.ts'
+import { isTrace, openTrace, TRACE_LENGTH_MAX, usePastedTrace } from '../../shell/pasted-trace.ts'
 import { Frames, JDK_CLASS } from './frames.tsx'
 import { missingClassOf, parseTrace, rootCauseOf, type Thrown } from './parse-trace.ts'
 
@@ -31,7 +31,14 @@ export function TracePage() {
       description="Select a frame to read its source."
       actions={<PageButton href="/trace" text="Paste another" />}
     >
-      <Trace key={text} text={text} />
+      {text.length > TRACE_LENGTH_MAX ? (
+        <Notice tone="bad">
+          This text has {showNumber(text.length)} characters, and the limit is{' '}
+          {showNumber(TRACE_LENGTH_MAX)}. Paste only the part of the log around the exception.
+        </Notice>
+      ) : (
+        <Trace key={text} text={text} />
+      )}
     </Page>
   )
 }
@@ -50,7 +57,7 @@ function TraceForm() {
           <TextArea
             name="trace"
             label="Stack trace or log"
-            hint="The text stays in this tab until you reload it. The server gets only the names of classes and jars."
+            hint={`Up to ${showNumber(TRACE_LENGTH_MAX)} characters. The text stays in this tab until you reload it. The server gets only the names of classes and jars.`}
             rows={12}
             required
           />
