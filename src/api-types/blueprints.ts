@@ -120,6 +120,8 @@ export const BlueprintStatus = z.extend(BlueprintSummary, {
   requires: z.array(z.object({ service: z.string(), range: z.optional(z.string()) })),
   /** The URLs of the blueprint's routes on the responding node. */
   urls: Texts,
+  /** The routes that the slices' code has registered. `routes` has those of `[routing]`. */
+  registeredRoutes: z.optional(z.array(Route)),
   /** Entries of `[routing]` that can be removed, because slices register the same routes. */
   superfluous: z.optional(Texts),
   /** Routes that take requests from other blueprints, or lose some. Absent for a viewer. */

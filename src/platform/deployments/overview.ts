@@ -200,6 +200,9 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
       by,
       requires,
       routes,
+      registeredRoutes: owned
+        .filter((it) => it.blueprint === name && it.source === 'registered' && it.isWanted)
+        .map(({ method, host, path, slice }) => ({ method, host, path, slice })),
       slices,
       failure,
       scalingDecisions: scaled?.decisions,

@@ -86,8 +86,11 @@ export function Overview({ status, onChange }: OverviewProps) {
         <Table
           label="Routes"
           columns={ROUTE_COLUMNS}
-          rows={routes}
-          keyOf={showRoute}
+          rows={[
+            ...routes.map((route) => ({ ...route, source: 'blueprint' })),
+            ...(status.registeredRoutes ?? []).map((route) => ({ ...route, source: 'code' })),
+          ]}
+          keyOf={(route) => `${showRoute(route)} ${route.slice} ${route.source}`}
           empty={NO_ROUTE}
         />
       </Card>
@@ -272,7 +275,10 @@ const DECISION_COLUMNS: readonly Column<ScalingDecision>[] = [
   { title: 'Reason', cell: ({ reason }) => reason },
 ]
 
-const ROUTE_COLUMNS: readonly Column<BlueprintStatus['routes'][number]>[] = [
+type ShownRoute = BlueprintStatus['routes'][number] & { readonly source: string }
+
+const ROUTE_COLUMNS: readonly Column<ShownRoute>[] = [
   { title: 'Route', cell: (route) => <code>{showRoute(route)}</code> },
   { title: 'Slice', cell: showTarget },
+  { title: 'Declared in', isOptional: true, cell: ({ source }) => source },
 ]
