@@ -22,6 +22,7 @@ import { fileLookupMethod } from './admin/file-lookup.ts'
 import { UNPACKERS } from './advisories/archive/unpackers.driver.ts'
 import { contentsMethods } from './advisories/contents/contents-admin.driver.ts'
 import { findingMethods } from './advisories/findings/finding-admin.ts'
+import { dependencyTreeMethod } from './advisories/library/tree-admin.ts'
 import { advisoryMethods } from './advisories/osv/advisory-admin.ts'
 import { compareMethods } from './compare/compare-admin.ts'
 import { createFeatures, type Features } from './features.driver.ts'
@@ -85,6 +86,7 @@ export const slice = defineSlice({
     ...catalogMethods(catalog),
     ...advisoryMethods(core, () => advisories().updates),
     ...contentsMethods(catalog, core, () => advisories().contents),
+    dependencyTreeMethod(() => ({ ...core(), space: catalog().search.space })),
     fileLookupMethod(core),
     fileBatchMethod(core),
     ...findingMethods(() => advisories().findings),

@@ -60,12 +60,13 @@ test('reads versions, deployer, downloads, Javadoc, sources, dependencies and us
   await page.goBack()
   for (const [tab, table, text] of [
     ['Versions', 'Versions', /1\.9\.3.*admin/],
-    ['Dependencies', 'Dependencies', 'money'],
     ['Used by', 'Hosted', 'checkout'],
   ]) {
     await page.getByRole('link', { name: tab }).click()
     await rows(page, table, text).waitFor()
   }
+  await page.getByRole('link', { name: 'Dependencies' }).click()
+  await page.getByRole('list', { name: 'Dependency tree' }).getByText('money').waitFor()
 })
 
 test("reads a POM and a jar's entries", async () => {

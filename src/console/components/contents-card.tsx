@@ -1,9 +1,16 @@
 import type { ComponentChildren } from 'preact'
 import { Link } from 'wouter-preact'
-import type { LicensedComponent, LicensedContents } from '../../api-types/contents.ts'
+import type { Evidence, LicensedComponent, LicensedContents } from '../../api-types/contents.ts'
 import { describeChain, describeDoubts } from '../../api-types/contents-text.ts'
+import type { getDependencyTree } from '../../api-types/dependency-tree.ts'
+import { callRepository } from '../api/client.ts'
+import { useLoad } from '../api/use-load.ts'
+import { type ArtifactId, artifactHref } from '../developer/links.ts'
+import { coordinatesOf } from '../developer/tree/tree-rows.ts'
 import { href } from '../location.ts'
 import { Caveats } from './caveats.tsx'
+import { DottedName } from './dotted-name.tsx'
+import { Badge } from './feedback.tsx'
 import { Card } from './page.tsx'
 import { type Column, Table } from './table.tsx'
 
@@ -20,12 +27,19 @@ type Props = {
 export function ContentsCard({ title, contents, actions }: Props) {
   const doubts = describeDoubts(contents)
   const libraries = contents.components.filter(({ evidence }) => evidence !== 'itself')
+  const links = useLoad((signal) => loadTreeLinks(contents, signal), [title])
+  const inclusion: Column<LicensedComponent> = {
+    title: 'How it is included',
+    cell: (component) => (
+      <Inclusion component={component} link={links.value?.get(coordinatesOf(component))} />
+    ),
+  }
   return (
     <>
       <Card title={title} actions={actions}>
         <Table
           label={title}
-          columns={COLUMNS}
+          columns={[...COLUMNS, inclusion]}
           rows={libraries}
           keyOf={coordinatesOf}
           empty={<p>No bundled libraries or dependencies were found.</p>}
@@ -40,13 +54,56 @@ export function ContentsCard({ title, contents, actions }: Props) {
   )
 }
 
+type TreeLink = { readonly href: string; readonly text: string }
+
+/** Returns a link for each library that the version's tree has, by its coordinates. */
+async function loadTreeLinks({ components }: LicensedContents, signal: AbortSignal) {
+  const links = new Map<string, TreeLink>()
+  const own = components.find(({ evidence }) => evidence === 'itself')
+  const hasDependencies = components.some((it) => it.evidence === 'dependency' || it.neededBy)
+  if (own === undefined || !hasDependencies) return links
+  const input = { artifact: nameOf(own), version: own.version }
+  const tree = await callRepository<typeof getDependencyTree>('dependency-tree', input, signal)
+  let direct = ''
+  for (const entry of tree.entries) {
+    if (entry.depth === 0) direct = entry.artifactId
+    const isAtRuntime = entry.scope === 'compile' || entry.scope === 'runtime'
+    if (entry.omittedFor !== undefined || !isAtRuntime) continue
+    links.set(coordinatesOf(entry), {
+      href: artifactHref(own, own.version) + href`?tab=dependencies&filter=${nameOf(entry)}:`,
+      text: entry.depth === 0 ? 'direct dependency' : `via ${direct}`,
+    })
+  }
+  return links
+}
+
+type InclusionProps = { readonly component: LicensedComponent; readonly link: TreeLink | undefined }
+
+function Inclusion({ component, link }: InclusionProps) {
+  const place = describeChain(component)
+  if (link === undefined)
+    return (
+      <span class="faint">
+        <DottedName name={place} />
+      </span>
+    )
+  return (
+    <span title={place}>
+      <Link href={link.href}>{link.text}</Link>{' '}
+      {BUNDLED.includes(component.evidence) && <Badge>bundled</Badge>}
+    </span>
+  )
+}
+
+const BUNDLED: readonly Evidence[] = ['checksum', 'pom.properties', 'file-name']
+
 const COLUMNS: readonly Column<LicensedComponent>[] = [
   {
     title: 'Library',
     sortBy: nameOf,
     cell: (component) => (
-      <Link class="anywhere" href={href`/search?q=${coordinatesOf(component)}`}>
-        {nameOf(component)}
+      <Link href={href`/search?q=${coordinatesOf(component)}`}>
+        <DottedName name={nameOf(component)} />
       </Link>
     ),
   },
@@ -56,17 +113,9 @@ const COLUMNS: readonly Column<LicensedComponent>[] = [
     sortBy: showLicences,
     cell: (component) => showLicences(component) || <span class="faint">unknown</span>,
   },
-  {
-    title: 'How it is included',
-    cell: (component) => <span class="faint anywhere">{describeChain(component)}</span>,
-  },
 ]
 
-function coordinatesOf(component: LicensedComponent): string {
-  return `${nameOf(component)}:${component.version}`
-}
-
-function nameOf({ groupId, artifactId }: LicensedComponent): string {
+function nameOf({ groupId, artifactId }: ArtifactId): string {
   return `${groupId}:${artifactId}`
 }
 

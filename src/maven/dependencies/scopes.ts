@@ -13,7 +13,7 @@ export function scopesOf(conflicts: readonly Conflict[]): ReadonlyMap<Conflict, 
   const scopeOf = (node: TreeNode) => {
     const parentConflict = conflictOf.get(node.parent)
     const parentScope = parentConflict && scopes.get(parentConflict)
-    return parentScope === undefined ? [] : derive(node, parentScope)
+    return parentScope === undefined ? [] : deriveScope(node, parentScope)
   }
   // Iterate to a fixed point: a later declaration can widen a scope, and with it the scopes of its
   // dependencies. Scopes only widen, so the loop terminates.
@@ -42,7 +42,10 @@ function fixedScope({ nodes: [nearest], winner }: Conflict): string | undefined 
  * Derives a transitive scope according to Maven's table. A managed scope applies wherever the
  * artifact is declared.
  */
-function derive({ dependency: { scope }, isScopeManaged }: TreeNode, parentScope: string): string {
+export function deriveScope(
+  { dependency: { scope }, isScopeManaged }: TreeNode,
+  parentScope: string,
+): string {
   if (isScopeManaged || scope === 'system' || parentScope === 'compile') return scope
   if (parentScope === 'test' || parentScope === 'runtime') return parentScope
   return parentScope === 'provided' || parentScope === 'system' ? 'provided' : 'runtime'
