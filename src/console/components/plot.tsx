@@ -1,12 +1,13 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import uPlot from 'uplot'
+import { DAY_MS } from '../../base/duration.ts'
 import { showBytes, showDateTime, showNumber } from '../format.ts'
 
 export type Series = {
   readonly label: string
   /** One value per timestamp. Null leaves a gap. */
   readonly values: readonly (number | null)[]
-  readonly color?: 'accent' | 'good' | 'warning' | 'bad'
+  readonly color?: 'accent' | 'muted' | 'good' | 'warning' | 'bad'
 }
 
 type PlotProps = {
@@ -16,7 +17,7 @@ type PlotProps = {
   readonly timesMs: readonly number[]
   readonly series: readonly Series[]
   readonly show?: (value: number) => string
-  /** Whether to draw bars for daily counts instead of lines. */
+  /** Whether to draw stacked bars for daily counts instead of lines. */
   readonly isDaily?: boolean
   /** Whether time labels include dates, for lines that may span several days. */
   readonly showsDates?: boolean
@@ -44,7 +45,8 @@ export function Plot(props: PlotProps) {
   const container = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot>()
   const [hoveredIndex, setHoveredIndex] = useState<number>()
-  const data = [timesMs, ...series.map(({ values }) => values)] as uPlot.AlignedData
+  const columns = isDaily ? stacked(series) : series.map(({ values }) => values)
+  const data = [timesMs, ...columns] as uPlot.AlignedData
   // The plot is recreated when the series labels change. New values only replace its data.
   const seriesKey = series.map(({ label }) => label).join('\n')
 
@@ -92,6 +94,13 @@ export function Plot(props: PlotProps) {
   )
 }
 
+/** Adds the later series to each series. Their bars are drawn over its lower part. */
+function stacked(series: readonly Series[]): number[][] {
+  return series.map(({ values }, index) =>
+    values.map((_, at) => series.slice(index).reduce((sum, it) => sum + (it.values[at] ?? 0), 0)),
+  )
+}
+
 function defaultColor(seriesIndex: number): string {
   return COLORS[seriesIndex % COLORS.length] ?? COLORS[0]
 }
@@ -134,6 +143,8 @@ function optionsOf(
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false } },
     scales: {
+      // Leave room for the whole first and last bar.
+      x: isDaily ? { range: (_, first, last) => [first - DAY_MS / 2, last + DAY_MS / 2] } : {},
       y: { range: (_, __, highest) => yRange(highest) },
     },
     series: [{}, ...seriesOptions],
@@ -166,7 +177,7 @@ function isolatedPoints({ data }: uPlot, series: number): number[] {
 }
 
 const MINUTE_STEPS_MS = [1, 2, 5, 10, 15, 30, 60, 180, 360, 720].map((count) => count * 60_000)
-const DAY_STEPS_MS = [1, 2, 7, 14, 28, 56, 112].map((count) => count * 86_400_000)
+const DAY_STEPS_MS = [1, 2, 7, 14, 28, 56, 112].map((count) => count * DAY_MS)
 
 /** Axis increments in powers of two, which `showBytes` formats as round numbers. */
 const BYTE_STEPS = Array.from({ length: 53 }, (_, power) => 2 ** power)

@@ -14,6 +14,7 @@ import { BuildSetup } from './build-setup.tsx'
 import { HitList } from './hit-list.tsx'
 import { browseHref } from './links.ts'
 import { useRepositories, type VisibleRepository } from './repositories.tsx'
+import { TeamDownloads } from './team-downloads.tsx'
 
 const RECENT_COUNT = 5
 const REFRESH_MS = 10_000
@@ -35,8 +36,6 @@ export function Home() {
   return (
     <Page title="Home">
       <FindingsLine />
-      <ProblemNotice problem={admin.problem} onRetry={admin.reload} />
-      {pages && overview && <pages.FirstSteps steps={overview.steps} onChange={onChange} />}
       {isAnonymous && may('delete') && (
         <Notice>
           This server is open to everyone who can reach it. To set it up for a team,{' '}
@@ -44,6 +43,9 @@ export function Home() {
           server first started.
         </Notice>
       )}
+      <TeamDownloads />
+      <ProblemNotice problem={admin.problem} onRetry={admin.reload} />
+      {pages && overview && <pages.FirstSteps steps={overview.steps} onChange={onChange} />}
       <div class="split">
         <div class="stack">
           <RecentlyDeployed />

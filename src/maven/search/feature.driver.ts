@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import * as api from '../../api-types/catalog.ts'
+import { summarizeDownloads } from '../../api-types/download-summary.ts'
 import type { SearchResult } from '../../api-types/repositories.ts'
 import type { Jobs } from '../../base/jobs.ts'
 import type { Pace } from '../../base/pace.ts'
@@ -22,6 +23,7 @@ import { JarReader } from '../read/jar/stored-jar.ts'
 import { Tickets } from '../read/jar/tickets.ts'
 import type { Reader } from '../read/reader.ts'
 import type { Repositories } from '../repositories/repository.ts'
+import { orRefusal } from '../store/read-failure.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { Archetypes } from './archetypes.ts'
@@ -35,6 +37,7 @@ import {
 import { browse } from './details/browse.ts'
 import { listDependents } from './details/dependents.ts'
 import { describePom } from './details/pom-details.ts'
+import { summarizeScan } from './download-summary.ts'
 import { Popularity } from './popularity.ts'
 import { type SearchParts, search } from './search.ts'
 import { SearchIndex, type SearchIndexParts } from './search-index.ts'
@@ -111,6 +114,7 @@ export class ArtifactCatalog {
   /** Starts indexing, which continues until `close`. */
   open(): void {
     this.index.open()
+    this.search.popularity.open()
   }
 
   async close(): Promise<void> {
@@ -125,6 +129,12 @@ export class ArtifactCatalog {
   ): Promise<Result<T, Refusal>> {
     const scope = scopeOf(this.#parts.repositories, principal, repository)
     return scope.ok ? work(scope.value) : scope
+  }
+
+  /** Summarizes the last scan of the downloads. Never starts a scan, or waits for one. */
+  async summarizeDownloads(scope: Scope) {
+    const scan = this.search.popularity.lastScan
+    return { summary: scan && (await summarizeScan(this.#parts, scan, scope)) }
   }
 
   /** Implements the method `search`, which omits blocked versions. Older nodes pass no `caller`. */
@@ -195,6 +205,11 @@ export function catalogMethods(catalog: () => ArtifactCatalog): readonly AdminMe
     defineAdminMethod(api.listDependents, (input, { principal }) =>
       catalog().withScope(principal, input.repository, (scope) =>
         listDependents(catalog().search, scope, input),
+      ),
+    ),
+    defineAdminMethod(summarizeDownloads, (_, { principal }) =>
+      catalog().withScope(principal, undefined, (scope) =>
+        orRefusal(catalog().summarizeDownloads(scope)),
       ),
     ),
     defineAdminMethod(api.reindex, async (_, { signal, progress }) => {

@@ -1,7 +1,10 @@
-/** Scores artifacts by their downloads. A search uses the scores to order equally good matches. */
+/** Sums up the recent downloads of each artifact, for the order of search results and for Home. */
 import { RECENT_DAYS } from '../../api-types/contents-text.ts'
 import { DAY_MS } from '../../base/duration.ts'
+import type { Jobs } from '../../base/jobs.ts'
 import type { Pace } from '../../base/pace.ts'
+import { ok, type Result } from '../../base/result.ts'
+import type { Refusal } from '../model/refusal.ts'
 import type { DownloadStore } from '../policy/usage/download-store.ts'
 import { type Downloads, dayOf } from '../policy/usage/downloads.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
@@ -10,12 +13,35 @@ import type { ArtifactStore } from '../store/store.ts'
 export type PopularityParts = {
   readonly store: ArtifactStore
   readonly downloads: DownloadStore
+  readonly jobs: Jobs
   readonly pace: Pace
   readonly sleep: (ms: number) => Promise<void>
 }
 
 /** Returns an artifact's score, which grows with its use by builds and is 0 if it is unused. */
 export type PopularityScore = (artifact: ArtifactKey) => number
+
+/** The use of all versions of an artifact in one repository. */
+export type ArtifactUse = ArtifactKey & {
+  score: number
+  /** File downloads on each of the scan's `days`. Absent if there were none. */
+  daily?: number[]
+}
+
+export type DownloadScan = {
+  readonly timeMs: number
+  /** UTC dates, oldest first. */
+  readonly days: readonly string[]
+  readonly artifacts: ReadonlyMap<string, Readonly<ArtifactUse>>
+}
+
+const CHART_DAYS = 30
+
+/** Interval of the check for new downloads, which reads one record for each repository. */
+const CHECK_INTERVAL_MS = 60_000
+
+/** Keeps the first scan out of the node's start. */
+const FIRST_CHECK_MS = 2_000
 
 /**
  * Cache lifetime of the scores per record that was read: 20 seconds for a thousand versions, and
@@ -32,49 +58,90 @@ const WAIT_MS = 250
  */
 const POM_WEIGHT = 0.01
 
-/** Sums up recent downloads on demand, and caches the scores. */
+/** Scans the download counts when they have changed, and caches the sums. */
 export class Popularity {
   readonly #parts: PopularityParts
-  #scores: ReadonlyMap<string, number> = new Map()
+  #scan: DownloadScan | undefined
+  /** The date and the repositories' totals at the start of the job's last scan. */
+  #scannedState = ''
   #expiresMs = 0
-  #recomputing: Promise<void> | undefined
+  #scanning: Promise<Result<void, Refusal>> | undefined
 
   constructor(parts: PopularityParts) {
     this.#parts = parts
   }
 
-  async current(): Promise<PopularityScore> {
-    const { store, sleep } = this.#parts
-    if (this.#recomputing === undefined && store.nowMs() >= this.#expiresMs) {
-      this.#recomputing = this.#recompute().finally(() => {
-        this.#recomputing = undefined
-      })
-      await Promise.race([this.#recomputing, sleep(WAIT_MS)])
-    }
-    const scores = this.#scores
-    return (artifact) => scores.get(keyOf(artifact)) ?? 0
+  /** The last finished scan, if there is one. */
+  get lastScan(): DownloadScan | undefined {
+    return this.#scan
   }
 
-  /**
-   * Recomputes the scores. Keeps the old scores after an error, since they only affect the order.
-   */
-  async #recompute(): Promise<void> {
+  open(): void {
+    const run = (signal: AbortSignal) => this.#scanIfChanged(signal)
+    const job = { name: 'popularity', intervalMs: CHECK_INTERVAL_MS, run }
+    this.#parts.jobs.start(job, FIRST_CHECK_MS)
+  }
+
+  /** Returns the scores. After an error they are the old ones, since they only affect the order. */
+  async current(): Promise<PopularityScore> {
+    if (this.#isDue()) await Promise.race([this.#startScan(), this.#parts.sleep(WAIT_MS)])
+    const artifacts = this.#scan?.artifacts
+    return (artifact) => artifacts?.get(keyOf(artifact))?.score ?? 0
+  }
+
+  #isDue(): boolean {
+    return this.#scanning === undefined && this.#parts.store.nowMs() >= this.#expiresMs
+  }
+
+  async #scanIfChanged(signal: AbortSignal): Promise<Result<void, Refusal>> {
+    const { store, downloads } = this.#parts
+    let state = dayOf(store.nowMs())
+    for await (const total of downloads.ofArtifact('')) {
+      if (!total.ok) return total
+      state += ` ${total.value.counts.downloads}`
+    }
+    if (state === this.#scannedState || !this.#isDue()) return ok(undefined)
+    const scanned = await this.#startScan(signal)
+    if (scanned.ok) this.#scannedState = state
+    return scanned
+  }
+
+  #startScan(signal?: AbortSignal): Promise<Result<void, Refusal>> {
+    this.#scanning = this.#readAll(signal).finally(() => {
+      this.#scanning = undefined
+    })
+    return this.#scanning
+  }
+
+  async #readAll(signal: AbortSignal | undefined): Promise<Result<void, Refusal>> {
     const { store, downloads, pace } = this.#parts
-    const firstDay = dayOf(store.nowMs() - RECENT_DAYS * DAY_MS)
-    const scores = new Map<string, number>()
+    const timeMs = store.nowMs()
+    const firstDay = dayOf(timeMs - RECENT_DAYS * DAY_MS)
+    const days = Array.from({ length: CHART_DAYS }, (_, age) =>
+      dayOf(timeMs - age * DAY_MS),
+    ).reverse()
+    const artifacts = new Map<string, ArtifactUse>()
     let recordCount = 0
     for await (const page of downloads.all()) {
-      if (!page.ok) return
-      for (const version of page.value) {
-        const score = scoreOf(version.counts, firstDay)
-        const key = keyOf(version)
-        if (score > 0) scores.set(key, (scores.get(key) ?? 0) + score)
+      if (!page.ok) return page
+      for (const { repository, artifactDirectory, counts } of page.value) {
+        const score = scoreOf(counts, firstDay)
+        const isRepositoryTotal = artifactDirectory === ''
+        if (score === 0 || isRepositoryTotal) continue
+        const key = keyOf({ repository, artifactDirectory })
+        const use = artifacts.get(key) ?? { repository, artifactDirectory, score: 0 }
+        artifacts.set(key, use)
+        use.score += score
+        const daily = days.map((day, at) => (use.daily?.[at] ?? 0) + (counts.days[day]?.[0] ?? 0))
+        if (daily.some((count) => count > 0)) use.daily = daily
       }
       recordCount += page.value.length
       await pace.pause()
+      signal?.throwIfAborted()
     }
-    this.#scores = scores
+    this.#scan = { timeMs, days, artifacts }
     this.#expiresMs = store.nowMs() + recordCount * TTL_MS_PER_RECORD
+    return ok(undefined)
   }
 }
 

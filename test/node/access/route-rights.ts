@@ -220,6 +220,8 @@ export const ADMIN_METHODS = {
   'artifact-repo/download-advisories': ADMIN,
   'artifact-repo/exempt': ADMIN,
   'artifact-repo/exemptions': READ_PART,
+  'artifact-repo/dependency-tree': READ_PART,
+  'artifact-repo/download-summary': READ_PART,
   'artifact-repo/finding-summary': READ_PART,
   'artifact-repo/findings': READ_PART,
   'artifact-repo/gaps': READ_PART,

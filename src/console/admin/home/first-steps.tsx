@@ -4,7 +4,6 @@ import { Link } from 'wouter-preact'
 import { RequireSignInButton } from '../../components/advice.tsx'
 import { Button, PageButton } from '../../components/button.tsx'
 import { Dialog } from '../../components/dialog.tsx'
-import { Badge } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { BuildSetup } from '../../developer/build-setup.tsx'
 import { AddRepositoryButton } from '../repositories/repository-forms.tsx'
@@ -65,9 +64,9 @@ const VIEWS: readonly StepView[] = [
 
 type StepsProps = { readonly steps: Steps; readonly onChange: () => void }
 
-/** Shows the setup checklist of a new server. */
+/** Shows the setup steps that are still open. */
 export function FirstSteps({ steps, onChange }: StepsProps) {
-  const views = VIEWS.filter(({ step }) => steps[step] !== undefined)
+  const views = VIEWS.filter(({ step }) => steps[step] === 'open')
   if (views.length === 0) return null
   const hide = () => {
     hideSteps()
@@ -86,10 +85,9 @@ export function FirstSteps({ steps, onChange }: StepsProps) {
         {views.map(({ step, title, purpose, action }) => (
           <li key={step}>
             <div>
-              <strong>{title}.</strong>{' '}
-              {steps[step] === 'open' && <span class="faint">{purpose}</span>}
+              <strong>{title}.</strong> <span class="faint">{purpose}</span>
             </div>
-            {steps[step] === 'done' ? <Badge tone="good">done</Badge> : action(onChange)}
+            {action(onChange)}
           </li>
         ))}
       </ol>
