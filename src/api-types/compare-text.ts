@@ -1,8 +1,24 @@
 /** The wording of a comparison, shared by the command line and the console. */
 import { showCount } from '../base/text.ts'
-import type { ApiChanges, BreakingChange, CheckedDependents, Comparison } from './compare.ts'
+import { abbreviateList } from './advisories-text.ts'
+import type {
+  Advice,
+  Answer,
+  ApiChanges,
+  BreakingChange,
+  BrokenReference,
+  CheckedDependent,
+  CheckedDependents,
+  Comparison,
+} from './compare.ts'
+import { ANSWERS } from './upgrade-answers.ts'
 
-export function describeKind({ kind, unlessInheritedFrom }: BreakingChange): string {
+/** The manual's section on what no comparison checks, relative to the console. */
+export const LIMITS_PAGE = 'manual/reference-details-compare.html#what-is-not-checked'
+
+export function describeKind(change: BreakingChange & Pick<BrokenReference, 'isMissing'>): string {
+  const { kind, unlessInheritedFrom, isMissing } = change
+  if (isMissing) return 'missing'
   const words = kind === 'descriptor-changed' ? 'signature changed' : kind.replaceAll('-', ' ')
   if (unlessInheritedFrom === undefined) return words
   return words.replace(/^(?:signature |supertype )?/, '$&possibly ')
@@ -30,78 +46,107 @@ export function mayBreak({ api, isFromUsed }: Pick<Comparison, 'api' | 'isFromUs
   return isFromUsed || api === undefined || countBreaking(api) + api.totalUncertain > 0
 }
 
-/** Sums up a comparison. The tone is good only if the classes and all dependents were checked. */
+/** Returns a dependent's answer, which servers up to 0.9.0 do not send. */
+export function answerOf(release: CheckedDependent, all: CheckedDependents): Answer {
+  const { answer, status, dependent } = release
+  if (answer !== undefined) return answer
+  if (status === 'affected') return 'would-break'
+  if (all.thirdParty?.some((it) => it.dependents.includes(dependent))) return 'may-break'
+  const hasGap = all.uncheckedLibraries?.some((it) => it.dependents.includes(dependent))
+  return hasGap || status === 'not-checked' ? 'not-checked' : 'links'
+}
+
+/** Each answer as a predicate for one dependent, and for several. */
+const PREDICATES: Readonly<Record<Answer, readonly [string, string]>> = {
+  'would-break': ['would break', 'would break'],
+  'may-break': ['may break in a library', 'may break in a library'],
+  'already-broken': ['is already broken', 'are already broken'],
+  'not-checked': ['was not checked', 'were not checked'],
+  links: ['links', 'link'],
+}
+
+/** Groups the dependents that get the same advice. */
+export function adviceIn({ releases }: CheckedDependents) {
+  const keyOf = ({ advice }: CheckedDependent) =>
+    advice && [...advice.changes.map(describeChange).sort(), describeOutcome(advice)].join()
+  return [...Map.groupBy(releases, keyOf).values()].flatMap((same) => {
+    const advice = same[0]?.advice
+    return advice ? { ...advice, dependents: same.map(({ dependent }) => dependent) } : []
+  })
+}
+
+export function describeChange({ library, from, to }: Advice['changes'][number]): string {
+  return from === undefined ? `Also add ${library} ${to}` : `Also raise ${library} to ${to}`
+}
+
+/** Says what is left with the advice, such as `then links`. */
+export function describeOutcome({ answer, remaining }: Advice): string {
+  if (answer === 'links') return 'then links'
+  if (answer === 'not-checked') return 'then links, as far as it was checked'
+  if (answer === 'would-break') return 'would then still break'
+  const where = remaining.length > 0 ? ` in ${abbreviateList(remaining)}` : ''
+  return answer === 'may-break' ? `may then still break${where}` : `then stays broken${where}`
+}
+
+/** Sums up a comparison. The tone is good only if everything was checked, and links. */
 export function verdictOf(comparison: Comparison): Verdict {
-  const { api, apiProblem, dependents, managed, isFromUsed } = comparison
-  if (isFromUsed && dependents) return upgradeVerdict(comparison, dependents)
+  const { dependents, isFromUsed } = comparison
+  if (dependents === undefined) return libraryVerdict(comparison)
+  const { releases, isComplete, neededGrant } = dependents
+  const byAnswer = Object.groupBy(releases, (it) => answerOf(it, dependents))
+  const counts = ANSWERS.flatMap((answer) => {
+    const count = byAnswer[answer]?.length
+    return count ? showCount(count, ...PREDICATES[answer]) : []
+  }).join(', ')
+  const isGood = isComplete && releases.length === (byAnswer.links?.length ?? 0)
+  const unbroken = isGood ? 'good' : 'warning'
+  const tone = byAnswer['would-break'] ? 'bad' : unbroken
+  const notes = describeOmitted(comparison)
+  if (neededGrant) notes.unshift(`To see all of them, you need this grant: ${neededGrant}`)
+  if (neededGrant || !(isComplete || byAnswer['not-checked'])) {
+    notes.unshift('Not all dependents were checked.')
+  }
+  if (isFromUsed) {
+    const others = comparison.with?.length
+    const upgrade = others ? `these ${others + 1} upgrades` : comparison.to
+    const headline = counts
+      ? `${showCount(releases.length, 'application')} with ${upgrade}: ${counts}.`
+      : `No application was found that uses a version before ${upgrade}.`
+    return { tone, headline, details: notes }
+  }
+  const own = libraryVerdict(comparison)
+  const none = isComplete ? ['No dependents were checked.'] : []
+  const summary = counts ? [`${showCount(releases.length, 'dependent')}: ${counts}.`] : none
+  return {
+    tone: own.tone === 'bad' || tone === 'good' ? own.tone : tone,
+    headline: own.headline,
+    details: [...summary, ...own.details, ...notes],
+  }
+}
+
+function libraryVerdict({ api, apiProblem, managed, dependents }: Comparison): Verdict {
   if (api === undefined) {
     const unchecked = 'Compatibility was not checked.'
+    const hasDependents = Boolean(dependents?.releases.length)
+    const tone = hasDependents ? 'good' : 'warning'
     if (managed === undefined) {
-      return { tone: 'warning', headline: unchecked, details: apiProblem ? [apiProblem] : [] }
+      const headline = hasDependents ? 'No classes were compared.' : unchecked
+      return { tone, headline, details: apiProblem ? [apiProblem] : [] }
     }
     const headline = `${showCount(managed.length, 'managed version')} changed.`
-    return { tone: 'warning', headline, details: [unchecked] }
+    return { tone, headline, details: dependents ? [] : [unchecked] }
   }
   const { totalUncertain, java } = api
   const breaking = countBreaking(api)
   const count = breaking ? showCount(breaking, 'breaking change') : 'No breaking changes'
   const headline = `${count} found in public classes and members.`
-  const warnings = dependents ? warningsOf(dependents) : []
+  const details: string[] = []
   if (totalUncertain > 0) {
-    warnings.push(`${showCount(totalUncertain, 'possible change')} could not be checked.`)
+    details.push(`${showCount(totalUncertain, 'possible change')} could not be checked.`)
   }
-  if (java) warnings.push(`The new version needs Java ${java.to} instead of ${java.from}.`)
-  const details = [describeDependents(dependents), warnings, describeOmitted(comparison)].flat()
-  const breaksDependent = dependents?.releases.some(({ status }) => status === 'affected')
-  if (breaking > 0 || breaksDependent) return { tone: 'bad', headline, details }
-  return { tone: warnings.length > 0 ? 'warning' : 'good', headline, details }
-}
-
-function upgradeVerdict(comparison: Comparison, dependents: CheckedDependents): Verdict {
-  const { to } = comparison
-  const { releases } = dependents
-  const { affected = [], unaffected = [] } = Object.groupBy(releases, ({ status }) => status)
-  const linking = unaffected.length - countThirdPartyOnly(dependents)
-  const verb = linking === 1 || releases.length === 1 ? 'links' : 'link'
-  const headline =
-    releases.length === 0
-      ? `No application was found that uses a version before ${to}.`
-      : `${linking} of ${showCount(releases.length, 'application')} ${verb} against ${to}.`
-  const warnings = warningsOf(dependents)
-  const details = [...warnings, ...describeOmitted(comparison)]
-  if (affected.length > 0) {
-    return { tone: 'bad', headline, details: [`${affected.length} would break.`, ...details] }
-  }
-  return { tone: warnings.length > 0 ? 'warning' : 'good', headline, details }
-}
-
-/** Counts the dependents whose only broken references are in third-party libraries. */
-function countThirdPartyOnly({ releases, thirdParty = [] }: CheckedDependents): number {
-  const named = new Set(thirdParty.flatMap(({ dependents }) => dependents))
-  return releases.filter((it) => it.status === 'unaffected' && named.has(it.dependent)).length
-}
-
-function warningsOf(dependents: CheckedDependents): string[] {
-  const { isComplete, neededGrant, uncheckedLibraries = [] } = dependents
-  const warnings: string[] = []
-  const atRisk = countThirdPartyOnly(dependents)
-  if (atRisk > 0) warnings.push(`${atRisk} may break in a third-party library.`)
-  if (!isComplete) warnings.push('Not all dependents were checked.')
-  if (neededGrant) warnings.push(`To see all of them, you need this grant: ${neededGrant}`)
-  if (uncheckedLibraries.length > 0) {
-    const count = showCount(uncheckedLibraries.length, 'third-party jar')
-    warnings.push(`${count} could not be checked.`)
-  }
-  return warnings
-}
-
-function describeDependents(dependents: CheckedDependents | undefined): string[] {
-  if (dependents === undefined) return []
-  const { releases, isComplete } = dependents
-  const checked = releases.filter(({ status }) => status !== 'not-checked')
-  if (checked.length === 0) return isComplete ? ['No dependents were checked.'] : []
-  const affected = checked.filter(({ status }) => status === 'affected')
-  return [`${affected.length} of ${showCount(checked.length, 'checked dependent')} would break.`]
+  if (java) details.push(`The new version needs Java ${java.to} instead of ${java.from}.`)
+  if (breaking > 0) return { tone: 'bad', headline, details }
+  return { tone: totalUncertain > 0 ? 'warning' : 'good', headline, details }
 }
 
 function describeOmitted({ dependents, ignored }: Comparison): string[] {

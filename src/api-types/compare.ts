@@ -6,6 +6,7 @@ import { BREAK_KINDS } from './break-kinds.ts'
 import { Inventory } from './contents.ts'
 import type { Infer } from './endpoint.ts'
 import { ArchiveLocation } from './sources.ts'
+import { ANSWERS } from './upgrade-answers.ts'
 
 const Name = z.string().check(z.minLength(1), z.maxLength(1_024))
 const OptionalText = z.optional(z.string())
@@ -36,8 +37,23 @@ export const BrokenReference = z.extend(BreakingChange, {
   caller: z.string(),
   /** The company's library that contains `caller`. Absent for the dependent's own classes. */
   library: OptionalText,
+  /** Set if the class path lacks the target, without the upgrade having `removed` it. */
+  isMissing: z.optional(z.boolean()),
 })
 export type BrokenReference = Infer<typeof BrokenReference>
+
+const Answer = z.enum(ANSWERS)
+export type Answer = Infer<typeof Answer>
+
+/** Further changes, which were checked together with the upgrade. */
+export const Advice = z.object({
+  /** Each `library` is a `g:a`. Without `from`, it must be added. */
+  changes: z.array(z.object({ library: z.string(), from: OptionalText, to: z.string() })),
+  /** The answer with these changes, and the libraries whose references still fail. */
+  answer: Answer,
+  remaining: Texts,
+})
+export type Advice = Infer<typeof Advice>
 
 export const CheckedDependent = z.object({
   /** A latest release, or the jar of a running application, as `g:a:v`. */
@@ -50,6 +66,11 @@ export const CheckedDependent = z.object({
   via: z.optional(Texts),
   /** Covers its own classes and the company's libraries, but no third-party libraries. */
   status: z.enum(['affected', 'not-checked', 'unaffected']),
+  /** Covers the whole class path. Absent up to 0.9.0. */
+  answer: z.optional(Answer),
+  advice: z.optional(Advice),
+  /** Set if the library's dependencies have changed, and the resulting class path is unknown. */
+  hasUnknownDependencies: z.optional(z.boolean()),
   /** The first 50 of `totalReferences`, certain ones first. */
   references: z.array(BrokenReference),
   totalReferences: z.int(),
@@ -81,10 +102,15 @@ export const CheckedDependents = z.object({
   isComplete: z.boolean(),
   /** The number of dependents that are left out, because this is no upgrade for them. */
   totalAhead: z.optional(z.int()),
-  /** Third-party libraries with references that no longer link, which may be on optional paths. */
+  /**
+   * Third-party libraries with references that no longer link, which may be on optional paths, and
+   * any library that now needs an absent one.
+   */
   thirdParty: z.optional(z.array(ThirdPartyCaller)),
   /** Third-party libraries that were not checked, usually because their jars are not stored. */
   uncheckedLibraries: z.optional(z.array(UncheckedLibrary)),
+  /** With `fromUsed`, the jars whose references into the library fail before and after. */
+  alreadyBroken: z.optional(z.array(ThirdPartyCaller)),
   /** The command that lets the caller see all dependents. Set only if a change could break one. */
   neededGrant: OptionalText,
 })
@@ -136,6 +162,8 @@ export const Comparison = z.object({
   /** The old and the new version. A local jar appears under its file name. */
   from: z.string(),
   to: z.string(),
+  /** The further libraries of the upgrade, as `g:a:v`. Only `dependents` covers them. */
+  with: z.optional(Texts),
   /** Whether each dependent was compared from the version that it uses, instead of `from`. */
   isFromUsed: z.optional(z.boolean()),
   api: z.optional(ApiChanges),
@@ -176,6 +204,8 @@ export const CompareRequest = z.strictObject({
   repository: z.optional(Name),
   /** Compare each dependent from its own version. `from` then defaults to the lowest in use. */
   fromUsed: z.optional(z.boolean()),
+  /** Further libraries or BOMs as `g:a:v`, which are upgraded together. Needs `fromUsed`. */
+  with: z.optional(z.array(Name).check(z.maxLength(100))),
   /** Classes, packages, and dependents or third-party libraries as `g:a[:v]`, to leave out. */
   ignore: z.optional(z.array(Name).check(z.maxLength(1_000))),
 })

@@ -10,9 +10,11 @@ import { launchChromium } from './chromium.ts'
 const directory = mkdtempSync(join(tmpdir(), 'aether-screenshots-'))
 const server = await startServer({ data: join(directory, 'data'), cwd: directory })
 try {
-  const ids = '<groupId>org.lib</groupId><artifactId>text</artifactId><version>2.0</version>'
-  const text = { '.jar': await jarOf([], []), '.pom': `<project>${ids}</project>` }
-  await deployReleases(server.url, server.token, { 'org.lib:text:2.0': text })
+  for (const version of ['2.0', '2.1']) {
+    const ids = `<groupId>org.lib</groupId><artifactId>text</artifactId><version>${version}</version>`
+    const text = { '.jar': await jarOf([], []), '.pom': `<project>${ids}</project>` }
+    await deployReleases(server.url, server.token, { [`org.lib:text:${version}`]: text })
+  }
   await deployReleases(server.url, server.token, await buildMoney(directory))
   await using browser = await launchChromium()
   const page = await browser.newPage({ viewport: { width: 1280, height: 840 } })

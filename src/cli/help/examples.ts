@@ -32,6 +32,7 @@ export const EXAMPLES: readonly string[] = [
   'aether versions com.acme:app',
   'aether diff com.acme:money:1.0 1.1',
   'aether diff org.yaml:snakeyaml 2.0 --from-used',
+  'aether diff org.slf4j:slf4j-api:2.0.16 org.slf4j:slf4j-simple:2.0.16 --from-used',
   'aether diff target/money-1.1.jar --fail-on dependents',
   'aether search jackson databind',
   'aether search LedgerClient --repository releases',

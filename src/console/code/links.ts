@@ -20,10 +20,13 @@ export function sourceHref(
 /** The old side of a comparison that starts from each dependent's own version. */
 export const IN_USE = 'in use'
 
-/** Returns the URL of the comparison that shows who can upgrade `group:artifact` to `to`. */
-export function upgradeHref(library: string, to: string): string {
+/** Returns the URL that shows who can upgrade `group:artifact` to `to`, with `others`. */
+export function upgradeHref(library: string, to: string, others: readonly string[] = []): string {
   const [groupId = '', artifactId = ''] = library.split(':')
-  return href`/compare/${groupId}/${artifactId}` + queryOf({ from: IN_USE, to })
+  return (
+    href`/compare/${groupId}/${artifactId}` +
+    queryOf({ from: IN_USE, to, with: others.join() || undefined })
+  )
 }
 
 /** Returns the URL of the page that finds a class's library. */

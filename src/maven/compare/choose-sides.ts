@@ -1,5 +1,7 @@
 /** Turns a request into the two sides of a comparison, and fills in the default versions. */
 import type { CompareRequest } from '../../api-types/compare.ts'
+import { libraryOf } from '../../api-types/upgrades-text.ts'
+import { parseGav } from '../advisories/contents/names.ts'
 import type { Ids } from '../model/artifact-ids.ts'
 import type { Gav } from '../model/coordinates.ts'
 import { compareVersions, isSnapshot, sortVersions } from '../model/version.ts'
@@ -52,6 +54,22 @@ export async function chooseStoredSides(
   }
   const from = await openStoredSide(files, await files.choose(artifact, version), pause)
   return { artifact, from, to, siblings }
+}
+
+/** Opens the further libraries of an upgrade, by `g:a`. */
+export async function openCompanions(files: VisibleFiles, request: CompareRequest, pause: Pause) {
+  const sides = new Map<string, Side>()
+  for (const name of request.with ?? []) {
+    if (!request.fromUsed) fail('invalid', '"with" needs "fromUsed".')
+    if (name.split(':').length !== 3) fail('invalid', `"${name}" is not group:artifact:version.`)
+    const artifact = libraryOf(name)
+    if (artifact === request.artifact || sides.has(artifact)) {
+      fail('invalid', `${artifact} is named twice. Specify one version of each library.`)
+    }
+    const gav = await files.choose(artifact, parseGav(name).version)
+    sides.set(artifact, await openStoredSide(files, gav, pause))
+  }
+  return sides
 }
 
 /** Chooses the sides for one of the jars of a release. */

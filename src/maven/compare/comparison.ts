@@ -1,21 +1,30 @@
 /** Compares two sides part by part. A part that cannot be read is reported as not checked. */
 import type { Finding } from '../../api-types/advisories.ts'
 import { abbreviateList, allFindings } from '../../api-types/advisories-text.ts'
-import type { CompareRequest, Comparison, SourceChange } from '../../api-types/compare.ts'
+import type {
+  ApiChanges,
+  BreakingChange,
+  ClassOutline,
+  CompareRequest,
+  Comparison,
+  SourceChange,
+} from '../../api-types/compare.ts'
+import { mayBreak } from '../../api-types/compare-text.ts'
 import { libraryOf } from '../../api-types/upgrades-text.ts'
+import { ok } from '../../base/result.ts'
 import type { AdminCall } from '../../slice/index.ts'
 import { checkContents, isOpen } from '../advisories/findings/checked.ts'
 import { orRefusal, orThrow } from '../store/read-failure.ts'
-import { idsOfArtifact, type Sides } from './choose-sides.ts'
+import { idsOfArtifact, openCompanions, type Sides } from './choose-sides.ts'
 import { compareApis, LISTED_MAX } from './classes/api-changes.ts'
-import { dotted, isApiClass, supertypesOf } from './classes/declarations.ts'
+import { dotted, idOf, supertypesOf } from './classes/declarations.ts'
 import type { Classes } from './classes/hierarchy.ts'
-import { JDK_TYPES } from './classes/jdk-types.ts'
+import { javaLevelOf } from './classes/java-level.ts'
 import type { Pause } from './classes/steps.ts'
+import { foreignSupertypes, readDependencyClasses } from './dependency-classes.ts'
 import { checkDependents } from './dependents/check-dependents.ts'
-import type { ComparedClasses } from './dependents/upgrade.ts'
+import type { Target } from './dependents/dependent-checker.ts'
 import { Ignored } from './ignored.ts'
-import { withMovedClasses } from './moved-classes.ts'
 import { comparePoms } from './pom-changes.ts'
 import type { Part, Side } from './side.ts'
 import { fail, type VisibleFiles } from './visible-files.ts'
@@ -25,17 +34,18 @@ type Options = Pick<AdminCall, 'progress'> & {
   readonly pause: Pause
   readonly request: CompareRequest
 }
-type Context = Sides & Options & { readonly ignored: Ignored }
+type Context = Sides &
+  Options & { readonly ignored: Ignored; readonly companions: ReadonlyMap<string, Side> }
 
 type Attempt<T> = Part<T | undefined> & { readonly problem?: string }
 
-const NEVER_CHECKED =
-  'Reflection, behaviour, generic types, annotations, module exports and the values of constants are never checked.'
+type ComparedClasses = { readonly api: ApiChanges; readonly hasSameDeclarations: boolean }
 
 export async function compareSides(sides: Sides, options: Options): Promise<Comparison> {
   const { artifact, from, to } = sides
   const { ignore, fromUsed: isFromUsed } = options.request
-  const context = { ...sides, ...options, ignored: new Ignored(ignore) }
+  const companions = await openCompanions(options.files, options.request, options.pause)
+  const context = { ...sides, ...options, companions, ignored: new Ignored(ignore) }
   async function attempt<T>(
     name: string,
     compare: (context: Context) => Promise<Part<T>>,
@@ -51,13 +61,24 @@ export async function compareSides(sides: Sides, options: Options): Promise<Comp
   const poms = await attempt('Dependencies', comparePoms)
   const findings = await attempt('Findings', compareFindings)
   const sources = await attempt('Sources', compareSources)
-  const users = await attempt('Dependents', () => compareDependents(context, classes.value))
-  const notes = [classes, poms, findings, sources, users].flatMap((part) => part.notes)
+  const hasSameDependencies = poms.value?.dependencies.length === 0 && poms.notes.length === 0
+  const users = await attempt('Dependents', () =>
+    compareDependents(context, classes.value, hasSameDependencies),
+  )
+  // A BOM has neither classes nor sources to miss.
+  const parts = poms.value?.managed
+    ? [poms, findings, users]
+    : [classes, poms, findings, sources, users]
+  const notes = parts.flatMap((part) => part.notes)
   const unchecked = classes.value && { releases: [], isComplete: false }
   return {
     artifact,
     from: from.label,
     to: to.label,
+    with:
+      companions.size > 0
+        ? Array.from(companions, ([name, it]) => `${name}:${it.label}`)
+        : undefined,
     isFromUsed,
     api: classes.value?.api,
     apiProblem: classes.problem,
@@ -67,72 +88,104 @@ export async function compareSides(sides: Sides, options: Options): Promise<Comp
     managed: poms.value?.managed,
     findings: findings.value,
     sources: sources.value,
-    notChecked: [...new Set(notes), NEVER_CHECKED],
+    notChecked: [...new Set(notes)],
   }
 }
 
 async function compareClasses(context: Context): Promise<Part<ComparedClasses>> {
   const { from, to, pause, ignored } = context
-  const old = await from.classes()
-  const now = await to.classes()
+  const { classes: old } = await from.classes()
+  const { classes: now } = await to.classes()
   const notes: string[] = []
-  if (old.classes.size + now.classes.size === 0) {
+  if (old.size + now.size === 0) {
     // A company's starter has no classes, whereas an upstream's jar may stand in for other jars.
     if (to.origin === 'proxied') fail('invalid', 'Neither jar contains classes.')
     notes.push('The files in the jars, neither of which contains classes.')
   }
-  const { after, moved, unread } = await withMovedClasses(context, old.classes, now.classes)
-  const changes = await compareApis(old.classes, after, pause, (it) => ignored.hidesChange(it))
-  const api = moved.length > 0 ? { ...changes, moved } : changes
-  const unknown = unknownSupertypes(after)
-  if (unknown.length > 0) {
-    notes.push(`Members inherited from outside the jar: ${abbreviateList(unknown)}.`)
+  const isRemovedClass = ({ kind, member }: BreakingChange) => kind === 'removed' && !member
+  const alone = await compareApis(old, now, pause)
+  const oldSupertypes = foreignSupertypes(old)
+  const needsDependencies =
+    alone.totalUncertain > 0 ||
+    alone.breaking.some(isRemovedClass) ||
+    [...foreignSupertypes(now)].some((name) => !oldSupertypes.has(name))
+  const found = needsDependencies ? await readDependencyClasses(context, old, now) : undefined
+  const changes =
+    found || context.request.ignore
+      ? await compareApis(
+          old,
+          found?.after ?? now,
+          pause,
+          (it) => ignored.hidesChange(it),
+          found?.inherited,
+        )
+      : alone
+  const api = found?.moved.length ? { ...changes, moved: found.moved } : changes
+  if (found?.unread.size && api.breaking.some(isRemovedClass)) {
+    notes.push(`Whether a removed class has moved to ${abbreviateList([...found.unread])}.`)
   }
-  const hasRemovedClass = api.breaking.some((it) => it.kind === 'removed' && !it.member)
-  if (hasRemovedClass && unread.length > 0) {
-    notes.push(`Whether a removed class has moved to ${abbreviateList(unread)}.`)
-  }
-  if (old.isMultiRelease || now.isMultiRelease) {
-    notes.push('The classes for newer Java versions in META-INF/versions.')
-  }
-  return { value: { api, before: old.classes, after }, notes }
+  if (api.java === undefined) notes.push(...describeNewerClasses(old, now))
+  const hasSameDeclarations =
+    to.origin === 'local' &&
+    [...old.values()].every((it) => linkedForm(it) === linkedForm(now.get(it.name)))
+  return { value: { api, hasSameDeclarations }, notes }
+}
+
+/** Names the few classes that have begun to need a higher Java than the rest of their jar. */
+function describeNewerClasses(old: Classes, now: Classes): string[] {
+  const highest = [...old.values()].reduce((max, { java }) => Math.max(max, java), 0)
+  const newer = [...now.values()].filter(({ java }) => java > highest)
+  if (old.size === 0 || newer.length === 0) return []
+  const names = abbreviateList(
+    newer.map(({ name }) => dotted(name)),
+    1,
+  )
+  return [`Whether the classes for Java ${javaLevelOf(newer)} are optional: ${names}.`]
+}
+
+/** Writes what the JVM checks when it links another class against this one. */
+function linkedForm(type: ClassOutline | undefined): string | undefined {
+  if (type === undefined) return undefined
+  const members = type.members.map((member) => `${idOf(member)} ${member.flags}`)
+  return [type.java, type.flags, type.isSealed, supertypesOf(type), members.sort()].join('\n')
 }
 
 async function compareDependents(
   context: Context,
   compared: ComparedClasses | undefined,
+  hasSameDependencies: boolean,
 ): Promise<Part<Comparison['dependents']>> {
-  const { artifact, request, files } = context
-  if (compared === undefined && !request.fromUsed) return { value: undefined, notes: [] }
-  const siblings = new Map<string, Classes>()
-  for (const [name, side] of context.siblings) siblings.set(name, (await side.classes()).classes)
+  const { artifact, from, to, companions, request } = context
+  const isFromUsed = request.fromUsed === true
+  const role = compared
+    ? ok('library' as const)
+    : await orRefusal(roleOf(isFromUsed ? [to] : [from, to]))
+  // The classes have the same problem, which is reported for them.
+  if (!role.ok) return { value: undefined, notes: [] }
+  const targets: Target[] = [{ ...idsOfArtifact(artifact), role: role.value, from, to }]
+  for (const [name, side] of companions) {
+    targets.push({ ...idsOfArtifact(name), role: await roleOf([side]), from: side, to: side })
+  }
+  // The calls of a local jar are not checked, so only its declarations and dependencies matter.
+  const isPlain = to.origin === 'local' && !isFromUsed && (hasSameDependencies || !(await to.pom()))
   return checkDependents({
     ...context,
-    files: files.everywhere(),
-    library: idsOfArtifact(artifact),
-    siblings,
-    compared,
-    compareFrom: request.fromUsed ? await comparerToNewVersion(context) : undefined,
+    targets,
+    isFromUsed,
+    isHarmless: isPlain && compared?.hasSameDeclarations === true,
+    isRisky: !isPlain || mayBreak({ api: compared?.api }),
   })
 }
 
-async function comparerToNewVersion(context: Context) {
-  const { to, pause, ignored } = context
-  const { classes } = await to.classes()
-  return async (before: Classes): Promise<ComparedClasses> => {
-    if (before.size === 0 && to.origin === 'proxied') {
-      fail('invalid', 'Its version of the library contains no classes.')
-    }
-    const { after } = await withMovedClasses(context, before, classes)
-    const api = await compareApis(before, after, pause, (it) => ignored.matchesClass(it.className))
-    return { before, after, api }
+/** Tells parents and BOMs from libraries. Rejects if a library's jar cannot be read. */
+async function roleOf(sides: readonly Side[]): Promise<Target['role']> {
+  for (const side of sides) {
+    const pom = await side.pom()
+    const classes = await orRefusal(side.classes())
+    if (!classes.ok && pom?.packaging === 'pom') return 'pom'
+    orThrow(classes)
   }
-}
-
-function unknownSupertypes(classes: Classes): string[] {
-  const supertypes = [...classes.values()].filter(isApiClass).flatMap(supertypesOf)
-  const unknown = [...new Set(supertypes)].filter((it) => !classes.has(it) && !JDK_TYPES.has(it))
-  return unknown.map(dotted).sort()
+  return 'library'
 }
 
 async function compareFindings({ from, to, files }: Context) {
@@ -152,9 +205,6 @@ async function compareFindings({ from, to, files }: Context) {
   }
   const before = await read(from)
   const after = await read(to)
-  if (from.origin === 'proxied' || to.origin === 'proxied') {
-    notes.push('Findings in the dependencies of a proxied library.')
-  }
   const added = after.open.filter((it) => !before.keys.has(keyOf(it)))
   const removed = before.open.filter((it) => !after.keys.has(keyOf(it)))
   return { value: { added, removed, unchanged: after.open.length - added.length }, notes }

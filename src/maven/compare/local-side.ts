@@ -84,12 +84,16 @@ function versionOf({ inventory: { name, pom }, request: { artifact } }: LocalJar
 export function localSide(files: VisibleFiles, jar: LocalJar): Side {
   const { inventory, classes, sources, isMultiRelease } = jar
   const { name, pom } = inventory
+  let effective: ReturnType<Side['pom']> | undefined
   return {
     label: name,
     version: versionOf(jar),
     origin: 'local',
     classes: async () => ({ classes, isMultiRelease }),
-    pom: async () => pom && effectivePoms(files, false).of(parseGav(pom.artifact), utf8(pom.text)),
+    async pom() {
+      effective ??= pom && effectivePoms(files, false).of(parseGav(pom.artifact), utf8(pom.text))
+      return effective
+    },
     contents: async () =>
       orThrow(await files.parts.contents.ofLocalFile(files.scope, { inventory })),
     async sources() {

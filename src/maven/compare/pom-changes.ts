@@ -16,7 +16,6 @@ export async function comparePoms({ from, to }: Sides) {
   const old = await read(from)
   const now = await read(to)
   const dependencies = changesOf(old.dependencies, now.dependencies)
-  if (dependencies.length > 0) notes.push('What the changed dependencies would break.')
   // The managed versions of a jar do not reach its users.
   const isBom = old.packaging === 'pom' && now.packaging === 'pom'
   const managed = isBom ? changesOf(old.managed, now.managed) : undefined

@@ -57,11 +57,7 @@ export async function openStoredSide(files: VisibleFiles, gav: Gav, pause: Pause
   }
 }
 
-export async function readStoredClasses(
-  files: VisibleFiles,
-  gav: Gav,
-  pause: Pause,
-): Promise<JarClasses> {
+async function readStoredClasses(files: VisibleFiles, gav: Gav, pause: Pause): Promise<JarClasses> {
   const extension = fileOfKind(await files.stored(gav), 'war') ? 'war' : 'jar'
   const file = await files.find({ ...gav, extension })
   if (file === undefined) fail('not-found', `${formatGav(gav)} has no jar.`)

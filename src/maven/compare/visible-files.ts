@@ -23,7 +23,7 @@ import { type Scope, scopeOf } from '../policy/access/scope.ts'
 import { type JarReader, zipSourceOf } from '../read/jar/stored-jar.ts'
 import type { FilePath } from '../read/member-search.ts'
 import { latestOf, readVersions, type VersionFile } from '../read/stored-versions.ts'
-import type { Repository } from '../repositories/repository.ts'
+import type { Member, Repository } from '../repositories/repository.ts'
 import { notFoundRefusal, parseArtifact } from '../search/details/artifact-details.ts'
 import type { FoundFile } from '../store/found-file.ts'
 import { orThrow, ReadFailure } from '../store/read-failure.ts'
@@ -81,13 +81,14 @@ export class VisibleFiles {
   }
 
   /** Finds a file. Blocks apply, and a proxy fetches a file that it has not cached. */
-  async find(coordinates: Coordinates): Promise<FoundFile | undefined> {
+  async find(coordinates: Coordinates, only?: readonly Member[]): Promise<FoundFile | undefined> {
     const name = formatCoordinates(coordinates)
     const path = artifactPath(coordinates)
     const layout = parseCoordinates(name).ok && checkPath(path).ok ? parseLayout(path) : undefined
     if (layout?.kind !== 'artifact') fail('invalid', `"${name}" is not a valid artifact.`)
     const group = this.#groupFor(layout.coordinates)
-    return group.members.length === 0 ? undefined : this.#read(group, layout)
+    const members = group.members.filter((it) => only?.includes(it) ?? true)
+    return members.length === 0 ? undefined : this.#read({ ...group, members }, layout)
   }
 
   async findAt({ repository, path }: ArchiveLocation): Promise<FoundFile | undefined> {

@@ -68,12 +68,44 @@ test.each([
       'supertype possibly removed A - no longer a I, unless inherited from J',
     ],
   ],
+  [
+    'a class keeps the supertypes of its new superclass in the JDK, which may supply a method',
+    [type('A', ['read:()I'], { superclass: 'java/io/InputStream' })],
+    [type('A', [], { superclass: 'java/io/FilterInputStream' })],
+    ['possibly removed A int read() unless inherited from java.io.FilterInputStream'],
+  ],
+  [
+    'a superclass in the JDK is known not to supply another',
+    [type('A', [], { superclass: 'java/io/FilterInputStream' })],
+    [type('A', [], { superclass: 'java/io/InputStream' })],
+    ['supertype removed A - no longer a java.io.FilterInputStream'],
+  ],
 ])('%s', async (_, before, after, expected) => {
   const { breaking, uncertain } = await compare(before, after)
   const lines = [...breaking, ...uncertain].map((it) =>
     `${describeKind(it)} ${it.className} ${it.member ?? '-'} ${describeDetail(it)}`.trim(),
   )
   expect(lines).toEqual(expected)
+})
+
+test.each([
+  ['a new optional class', [11], [11, 22], undefined],
+  ['a raised optional class', [11, 11, 17], [11, 11, 22], undefined],
+  ['a rise below an optional class', [11, 11, 22], [17, 17, 22], { from: 11, to: 17 }],
+  ['a rise among more shaded classes', [5, 5, 5, 8, 8], [5, 5, 5, 11, 11], { from: 8, to: 11 }],
+  ['shaded classes that catch up', [5, 5, 11, 11, 11], [8, 8, 11, 11, 11], undefined],
+])('the Java level is right with %s', async (_, before, after, expected) => {
+  const typesOf = (levels) => levels.map((java, index) => type(`C${index}`, [], { java }))
+  expect((await compare(typesOf(before), typesOf(after))).java).toEqual(expected)
+})
+
+test('the headline counts each answer, also for a server that sends none', () => {
+  const statuses = ['affected', 'unaffected', 'not-checked', 'unaffected', 'unaffected']
+  const releases = statuses.map((status, index) => ({ dependent: `d${index}`, status }))
+  const dependents = { releases, thirdParty: [{ dependents: ['d0', 'd1'] }] }
+  expect(verdictOf({ to: '2', isFromUsed: true, dependents }).headline).toBe(
+    '5 applications with 2: 1 would break, 1 may break in a library, 1 was not checked, 2 link.',
+  )
 })
 
 test('the verdict is good only if nothing is in doubt', async () => {

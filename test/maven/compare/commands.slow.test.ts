@@ -51,17 +51,19 @@ afterAll(() => Promise.all([node.close(), upstream.close()]))
 describe('aether diff', () => {
   test('leads with the verdict, and names the dependents that would break', async () => {
     const { stdout, exitCode } = await node.run('diff', `${MONEY}:1.4`, '2.0')
-    expect(stdout).toMatchInlineSnapshot(`
+    expect(stdout.replace(node.urlOf(), '')).toMatchInlineSnapshot(`
       "com.acme:money 1.4 → 2.0
       3 breaking changes found in public classes and members.
-      2 of 3 checked dependents would break.
-      1 third-party jar could not be checked.
+      3 dependents: 2 would break, 1 was not checked.
 
       com.acme:checkout:3.2 (uses 1.4) would break
         app.Cart  signature changed  com.acme.money.Money: Money times(int), now Money times(long)
 
       org.payroll:salaries:5.0 (uses 1.4) would break
         app.Payslip  removed  com.acme.money.Money: double toDouble()
+
+      com.acme:catalog:1.8 (uses 1.4) was not checked
+        Its class path after the upgrade is unknown: the POM of org.lib:text:2.1 is not available.
 
       Third-party jars that were not checked
         org.lib:text:2.0  in com.acme:catalog:1.8 and 2 more  Its jar is not stored.
@@ -84,12 +86,11 @@ describe('aether diff', () => {
         changed  com/acme/money/Money.java
 
       Not checked
-        What the changed dependencies would break.
         Some findings of 1.4: the POM of org.lib:text:2.0 is not here (one of 2 gaps).
         Some findings of 2.0: the POM of org.lib:text:2.1 is not here (one of 2 gaps).
         Unknown libraries of partly analysed versions. To list them: aether advisories gaps
-        Relocated copies, the library's own calls, and the dependents' older releases and tests.
-        Reflection, behaviour, generic types, annotations, module exports and the values of constants are never checked.
+
+      Limits of this check: /console/manual/reference-details-compare.html#what-is-not-checked
       "
     `)
     expect(exitCode).toBe(0)
@@ -176,6 +177,9 @@ describe('aether diff', () => {
     [[`${MONEY}:2.0`], 1, 'after 2.0 is stored'],
     [[MONEY, '1.4'], 1, 'Specify both versions'],
     [[`${MONEY}:1.4`, 'com.acme:other:2'], 2, 'different artifacts'],
+    [[`${MONEY}:2.0`, 'g:a:1', '--from-used', '--patch'], 2, 'apply to one library'],
+    [[`${MONEY}:2.0`, 'g:a:1', '--from-used'], 1, 'was not found'],
+    [[`${MONEY}:2.0`, MONEY, 'g:a:1', '--from-used'], 1, 'named twice'],
     [['1.4', '2.0'], 2, 'no group:artifact'],
     [['a.jar', 'b.jar', '1.4'], 2, 'a list of jars'],
     [[MONEY, '--allow-first'], 2, 'only to a local jar'],
@@ -245,7 +249,7 @@ describe('access', () => {
     const compared = await call('compare', { artifact: MONEY }, token)
     expect(statuses(compared)).toEqual([
       'com.acme:checkout:3.2 affected',
-      'com.acme:catalog:1.8 unaffected',
+      'com.acme:catalog:1.8 not-checked',
     ])
     expect(JSON.stringify(compared)).not.toMatch(/payroll|Payslip/)
     const ask = async (artifact) => {

@@ -1,13 +1,24 @@
-import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { jarOf } from '../../support/fixture/jar.ts'
-import { Upstream } from '../../support/fixture/upstream.ts'
-import { propertiesOf } from '../advisories/contents/fixture.ts'
-import { blueprintOf, indexed, openTestNode } from '../advisories/osv/fixture.ts'
+import { blueprintOf, indexed } from '../advisories/osv/fixture.ts'
 import { affected, record } from '../advisories/osv/osv.ts'
 import { pomOf, stemOf, zipOf } from '../search/on-nodes/fixture.ts'
-import { compile } from './fixture.ts'
-import { deployReleases } from './money.ts'
+import {
+  below,
+  breakingGate,
+  compileAll,
+  deploy,
+  gate,
+  local,
+  markOf,
+  node,
+  pomNeeding,
+  proxy,
+  release,
+  start,
+  stop,
+  upstream,
+} from './dependents-fixture.ts'
 
 const CALL = '{ { new com.acme.lib.Lib().gone(); } }'
 
@@ -29,83 +40,17 @@ const NEW_SOURCES = {
   'com.acme.relocated.Lib': '{}',
 }
 
-let node: Awaited<ReturnType<typeof openTestNode>>
-let upstream: Upstream
 /** Class files as `[path, bytes]`, by their simple names. */
 let old: Record<string, [string, Buffer]>
 let now: typeof old
 
-async function compileAll(directory, sources) {
-  const files = Object.entries(sources).map(([name, body]) => [
-    `${name.replaceAll('.', '/')}.java`,
-    `${name.replace(/(.*)\./, 'package $1; public class ')} ${body}`,
-  ])
-  const classes = await compile(join(node.directory, directory), Object.fromEntries(files))
-  return Object.fromEntries(
-    classes.map((it) => [/(?:relocated\/)?\w+(?=\.class)/.exec(it[0])[0], it]),
-  )
-}
-
 beforeAll(async () => {
-  node = await openTestNode()
-  upstream = await Upstream.start()
-  await node.json('repo', 'add', 'central', '--url', upstream.url)
+  await start()
   old = await compileAll('old', SOURCES)
   now = await compileAll('new', NEW_SOURCES)
 }, 120_000)
 
-afterAll(() => Promise.all([node.close(), upstream.close()]))
-
-const markOf = (name) => Object.entries(propertiesOf(name))
-const below = (directory, [path, bytes]) => [`${directory}/${path}`, bytes]
-const pomNeeding = (name, needs, more = '') =>
-  pomOf(name, { needs }).replaceAll('</dependency>', `${more}$&`)
-
-function build(name, files, pom = pomOf(name)) {
-  const [[path]] = markOf(name)
-  return jarOf([], [...files, ...markOf(name), [path.replace('.properties', '.xml'), pom]])
-}
-
-const deploy = (name, files) => deployReleases(node.urlOf(), node.token, { [name]: files })
-
-async function release(name, files, needs = [], pom = pomNeeding(name, needs)) {
-  const jar = await build(name, files, pom)
-  await deploy(name, { '.jar': jar, '.pom': pom })
-  return jar
-}
-
-/** Offers a library upstream, and downloads the files with these endings as a build would. */
-async function proxy(name, files, endings = ['.pom', '.jar']) {
-  const jar = await build(name, files)
-  upstream.answer(`${stemOf(name)}.jar`, { body: jar })
-  upstream.answer(`${stemOf(name)}.pom`, { body: pomOf(name) })
-  for (const ending of endings)
-    await node.send('GET', `/repository/public/${stemOf(name)}${ending}`)
-  return jar
-}
-
-async function local(name, files, pom?) {
-  return node.write(`${name.split(':').slice(1).join('-')}.jar`, await build(name, files, pom))
-}
-
-async function gate(args, token = node.token, failOn = 'dependents') {
-  await indexed(node)
-  const { exitCode, stdout, stderr } = await node.runAs(
-    token,
-    '--json',
-    'diff',
-    ...args,
-    '--fail-on',
-    failOn,
-  )
-  const result = JSON.parse(stdout)
-  const releases = result.dependents?.releases ?? []
-  const byName = Object.fromEntries(releases.map((it) => [it.dependent.split(':')[1], it]))
-  const statuses = Object.fromEntries(Object.entries(byName).map(([name, it]) => [name, it.status]))
-  return { ...result, exitCode, stderr, byName, statuses }
-}
-
-const breakingGate = (...args) => gate(args, node.token, 'breaking')
+afterAll(stop)
 
 describe('dependents', () => {
   test('are found however the library gets onto their class path', async () => {
@@ -231,7 +176,7 @@ describe('dependents', () => {
     ]) {
       const [, printed] = /aether (diff .*)/.exec((await node.run(...command.split(' '))).stdout)
       const { stdout } = await node.run(...printed.split(' '))
-      expect(stdout).toMatch(/^1 of 3 applications links against 3\.\n2 would break\./)
+      expect(stdout).toMatch(/^3 applications with 3: 2 would break, 1 links\./)
     }
   })
 })
@@ -329,7 +274,11 @@ describe('--fail-on', () => {
         pomNeeding('com.acme.j:lib:2', ['com.acme.j:spi:2']),
       ),
       await local('com.acme.j:spi:2', [old.Extra]),
-      await local('com.acme.j:starter:2', []),
+      await local(
+        'com.acme.j:starter:2',
+        [],
+        pomNeeding('com.acme.j:starter:2', ['com.acme.j:client:1']),
+      ),
       'com.acme.j:client',
       node.write('client-2.jar', await jarOf([], [old.Harmless])),
       'client-2-javadoc.jar',

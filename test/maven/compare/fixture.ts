@@ -3,11 +3,9 @@ import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { readDirectory } from '../../../src/base/zip-reader.ts'
-import { compareApis } from '../../../src/maven/compare/classes/api-changes.ts'
 import { readClasses } from '../../../src/maven/compare/classes/jar-classes.ts'
-import { indexClasses } from '../../../src/maven/compare/dependents/class-index.ts'
-import { PathLinker } from '../../../src/maven/compare/dependents/path-linker.ts'
-import { upgradeOf } from '../../../src/maven/compare/dependents/upgrade.ts'
+import { indexClasses, indexOutlines } from '../../../src/maven/compare/linking/class-index.ts'
+import { PathLinker } from '../../../src/maven/compare/linking/path-linker.ts'
 import { jarOf } from '../../support/fixture/jar.ts'
 
 export const run = promisify(execFile)
@@ -39,16 +37,23 @@ export async function classesOf(jar) {
   return read.value
 }
 
-/** Returns the broken references of a class path, whose jars are lists of class files. */
-export async function brokenReferences(classPath, before, after) {
-  const api = await compareApis(before, after, noPause)
-  const linker = new PathLinker(await upgradeOf({ before, after, api }, noPause), noPause)
-  const jars = []
-  for (const [key, files] of classPath.entries()) {
-    const archive = await archiveOf(await jarOf([], files))
-    const { value: index } = await indexClasses(archive, noPause)
-    jars.push({ key, index, open: async () => archive.zip })
-  }
-  const link = await linker.on(jars, new Map())
-  return (await Promise.all(jars.map(link))).flatMap(({ references }) => references)
+async function indexedJarOf(key, content) {
+  if (content instanceof Map) return { key, index: await indexOutlines(content, noPause) }
+  const archive = await archiveOf(await jarOf([], content))
+  const { value: index } = await indexClasses(archive, noPause)
+  return { key, index, open: async () => archive.zip }
+}
+
+/**
+ * Returns the broken references of a class path, whose jars are lists of class files. With `areNew`,
+ * those jars come with the upgrade.
+ */
+export async function brokenReferences(classPath, before, after, areNew = false) {
+  const jars = await Promise.all(classPath.map((files, key) => indexedJarOf(key, files)))
+  const link = await new PathLinker(noPause).on({
+    before: [await indexedJarOf('old', before), ...(areNew ? [] : jars)],
+    after: [await indexedJarOf('new', after), ...jars],
+  })
+  const results = await Promise.all(jars.map((jar) => link(jar, areNew ? undefined : jar)))
+  return results.flat().flatMap(({ kind, reference }) => (kind === 'broken' ? reference : []))
 }

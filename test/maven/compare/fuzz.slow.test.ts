@@ -2,8 +2,9 @@ import fc from 'fast-check'
 import { beforeAll, expect, test } from 'vitest'
 import { ClassOutline } from '../../../src/api-types/compare.ts'
 import { compareApis } from '../../../src/maven/compare/classes/api-changes.ts'
+import { Hierarchy } from '../../../src/maven/compare/classes/hierarchy.ts'
 import { readClasses } from '../../../src/maven/compare/classes/jar-classes.ts'
-import { findBrokenReferences } from '../../../src/maven/compare/classes/linkage.ts'
+import { compareLinks } from '../../../src/maven/compare/classes/linkage.ts'
 import { parseClass } from '../../../src/maven/compare/classes/parse-class.ts'
 import { rounds, SEED } from '../../support/fixture/seed.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
@@ -56,9 +57,8 @@ test('a damaged class is either rejected, or can be compared and linked', async 
     const classes = new Map([[outline.name, outline]])
     await compareApis(intact, classes, noPause)
     expect(await compareApis(classes, classes, noPause)).toMatchObject({ breaking: [], added: [] })
-    expect([...findBrokenReferences([parsed], intact, [intact], classes)].filter(Boolean)).toEqual(
-      [],
-    )
+    const hierarchy = new Hierarchy(intact, classes)
+    expect([...compareLinks(parsed, hierarchy, hierarchy)].filter((it) => it?.isNew)).toEqual([])
   })
   await fc.assert(property, { seed: SEED, numRuns: rounds(3_000, 60_000) })
   expect(outcomes.size).toBe(2)

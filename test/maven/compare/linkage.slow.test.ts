@@ -98,6 +98,13 @@ test('a caller is named if and only if the JVM throws a linkage error', async ()
   expect(failing.size / names.length).toBeGreaterThan(0.2)
   expect(failing.size / names.length).toBeLessThan(0.8)
 
+  // A jar that an upgrade brings has no old version to be held against.
+  expect(await brokenReferences([dependent], old.classes, old.classes, true)).toEqual([])
+  const alone = await brokenReferences([dependent], old.classes, now.classes, true)
+  const namedAlone = new Set(alone.map(({ caller }) => caller.split('$')[0]))
+  expect(namedAlone.difference(failing)).toEqual(new Set())
+  expect(namedAlone.size / failing.size).toBeGreaterThan(0.8)
+
   // The verdict reports a change in every library that breaks a caller.
   const { breaking } = await compareApis(old.classes, now.classes, noPause)
   const reported = new Set(breaking.map(({ className }) => className.split('.')[0]))

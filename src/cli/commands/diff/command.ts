@@ -9,21 +9,21 @@ type Run = (work: (session: Session) => CommandOutcome) => Promise<void>
 export function defineDiff(program: Command, run: Run): void {
   const failOn = new Option(
     '--fail-on <what>',
-    'exit with 1 on a breaking change or a broken dependent, or if that could not be checked',
+    'exit with 1 on a breaking change or a dependent that would or may break, or if that could not be checked',
   )
   program
     .command('diff')
     .argument('<old>', 'group:artifact[:version], or a local jar')
     .argument(
       '[new...]',
-      'a version, or the local jars of one release (default: the latest stored release)',
+      'a version, the local jars of one release, or with --from-used more libraries to upgrade (default: the latest stored release)',
     )
     .addOption(repositoryOption())
     .description('compare two versions of a library, and name the dependents that would break')
     .option('--all', 'print whole lists instead of their first 20 entries')
     .option('--patch', 'also print the changed sources as a unified diff')
     .option('--from-used', 'compare each dependent from the version that it uses now')
-    .addOption(failOn.choices(['breaking', 'dependents']))
+    .addOption(failOn.choices(['breaking', 'dependents', 'may-break']))
     .option('--allow-first', 'accept a local jar whose artifact has no release yet')
     .option(
       '--ignore <name>',

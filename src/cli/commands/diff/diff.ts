@@ -1,6 +1,7 @@
 import type { Comparison } from '../../../api-types/compare.ts'
-import { verdictOf } from '../../../api-types/compare-text.ts'
-import { ok } from '../../../base/result.ts'
+import { LIMITS_PAGE, verdictOf } from '../../../api-types/compare-text.ts'
+import { err, ok } from '../../../base/result.ts'
+import { badUsage } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { warn } from '../../output/warn.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
@@ -27,6 +28,11 @@ export async function diff(
 ): CommandOutcome {
   const operands = parseOperands(words, flags)
   if (!operands.ok) return operands
+  const isSeveral = operands.value.kind === 'stored' && operands.value.request.with !== undefined
+  if (isSeveral && (flags.patch || flags.failOn === 'breaking')) {
+    const next = 'Compare each library alone, or use --fail-on dependents or may-break.'
+    return err(badUsage('--patch and --fail-on breaking apply to one library', next))
+  }
   const compared = await requestComparisons(operands.value, flags, session)
   if (!compared.ok) return compared
   const { first, localSources } = compared.value
@@ -51,6 +57,7 @@ export async function diff(
     ...worstFirst.map((it) => describeComparison(it, flags.all ? Infinity : ROWS_MAX)),
     ...first.map((it) => `No release of ${it} is stored, so nothing was compared.`),
     describeNotChecked(worstFirst),
+    comparisons.length > 0 && `Limits of this check: ${session.server.url}/console/${LIMITS_PAGE}`,
     ...worstFirst.map(({ patch }) => patch),
     failures.map((failure) => plain(`Failed: ${failure}.`)).join('\n'),
   ]

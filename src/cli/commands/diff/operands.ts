@@ -1,3 +1,4 @@
+import type { CompareRequest } from '../../../api-types/compare.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
 
@@ -12,7 +13,10 @@ export type LocalOperand = Versions & {
 }
 
 export type Operands =
-  | { readonly kind: 'stored'; readonly request: Versions & { readonly artifact: string } }
+  | {
+      readonly kind: 'stored'
+      readonly request: Pick<CompareRequest, 'artifact' | 'from' | 'to' | 'with'>
+    }
   | { readonly kind: 'jar' | 'release'; readonly jars: readonly LocalOperand[] }
 
 type Operand = {
@@ -39,16 +43,29 @@ export function parseOperands(
     operands.push(operand)
   }
   const [first = {}, second] = operands
+  const areLibraries = operands.every(({ artifact }) => artifact !== undefined)
+  if (areLibraries && operands.some(({ artifact }) => artifact !== first.artifact)) {
+    return parseUpgrade(operands, fromUsed)
+  }
   if (operands.length > 2 || (first.path && second?.path)) return parseRelease(operands)
   if (second !== undefined) return parsePair(first, second)
   // A jar on its own is the upcoming release, and `--from-used` supplies the old versions.
   return first.path || fromUsed ? parsePair({}, first) : parsePair(first, {})
 }
 
-function parsePair(old: Operand, now: Operand): Result<Operands, Failure> {
-  if (old.artifact && now.artifact && old.artifact !== now.artifact) {
-    return err(badUsage(`${old.artifact} and ${now.artifact} are different artifacts`, EXAMPLE))
+/** Parses the new versions of several libraries. */
+function parseUpgrade(operands: readonly Operand[], fromUsed = false): Result<Operands, Failure> {
+  const [{ artifact = '', version: to } = {}, ...others] = operands
+  if (!fromUsed) {
+    const other = others.find((it) => it.artifact !== artifact)?.artifact
+    const next = 'To check them as one upgrade, name their new versions and add --from-used.'
+    return err(badUsage(`${artifact} and ${other} are different artifacts`, next))
   }
+  const names = others.map((it) => `${it.artifact}:${it.version ?? 'latest'}`)
+  return ok({ kind: 'stored', request: { artifact, to, with: names } })
+}
+
+function parsePair(old: Operand, now: Operand): Result<Operands, Failure> {
   const artifact = old.artifact ?? now.artifact
   const versions = { from: old.version, to: now.version }
   const path = old.path ?? now.path

@@ -10,13 +10,24 @@ import type {
   DependencyChange,
   ThirdPartyCaller,
 } from '../../../api-types/compare.ts'
-import { describeDetail, describeKind, verdictOf } from '../../../api-types/compare-text.ts'
+import {
+  adviceIn,
+  describeChange,
+  describeDetail,
+  describeKind,
+  describeOutcome,
+  verdictOf,
+} from '../../../api-types/compare-text.ts'
 import { showCount } from '../../../base/text.ts'
 import { plain } from '../../../client/plain.ts'
 import { table } from '../../output/table.ts'
 
 type Row = readonly string[]
-type Section = { readonly title: string; readonly rows: readonly Row[]; readonly total?: number }
+type Section = {
+  readonly title: string | readonly string[]
+  readonly rows: readonly Row[]
+  readonly total?: number
+}
 
 export function describeComparison(comparison: Comparison, rowsMax: number): string {
   const { artifact, from, to, isFromUsed } = comparison
@@ -43,10 +54,20 @@ export function describeNotChecked(comparisons: readonly Comparison[]): string {
 }
 
 function dependentSections({ dependents }: Comparison): Section[] {
-  const { releases = [], thirdParty = [], uncheckedLibraries = [] } = dependents ?? {}
+  const {
+    releases = [],
+    thirdParty = [],
+    uncheckedLibraries = [],
+    alreadyBroken = [],
+  } = dependents ?? {}
   return [
+    ...(dependents ? adviceIn(dependents) : []).map((advice) => ({
+      title: advice.changes.map(describeChange),
+      rows: advice.dependents.map((name) => [`${name} ${describeOutcome(advice)}`]),
+    })),
     ...releases.map(dependentSection),
-    ...thirdParty.flatMap(thirdPartySections),
+    ...thirdParty.flatMap((it) => callerSections(`The library ${it.library} may break`, it)),
+    ...alreadyBroken.flatMap((it) => callerSections(`${it.library} is already broken`, it)),
     {
       title: 'Third-party jars that were not checked',
       rows: uncheckedLibraries.map((it) => [
@@ -120,13 +141,13 @@ function dependentSection({
   return { title, rows: references.map(referenceRow), total: totalReferences }
 }
 
-function thirdPartySections(caller: ThirdPartyCaller): Section[] {
+function callerSections(title: string, caller: ThirdPartyCaller): Section[] {
   const { library, dependents, references, totalReferences: total } = caller
   return [
-    { title: `Third-party ${library} may break`, rows: references.map(referenceRow), total },
+    { title, rows: references.map(referenceRow), total },
     {
       title: `It is in ${showCount(dependents.length, 'dependent')}`,
-      rows: dependents.map((name) => [name]),
+      rows: dependents.filter((name) => name !== library).map((name) => [name]),
     },
   ]
 }
@@ -160,5 +181,5 @@ function linesOf({ title, rows, total = rows.length }: Section, rowsMax: number)
   const lines = table(rows.slice(0, rowsMax))
   const hint = rows.length > rowsMax ? ': --all' : ''
   if (total > lines.length) lines.push(`and ${total - lines.length} more${hint}`)
-  return [title, ...lines.map((line) => `  ${line.trimEnd()}`)]
+  return [...[title].flat(), ...lines.map((line) => `  ${line.trimEnd()}`)]
 }

@@ -1,12 +1,13 @@
 import { useEffect } from 'preact/hooks'
 import type { Comparison } from '../../../api-types/compare.ts'
-import { verdictOf } from '../../../api-types/compare-text.ts'
+import { LIMITS_PAGE, verdictOf } from '../../../api-types/compare-text.ts'
 import { useSession } from '../../api/session.ts'
 import { Caveats } from '../../components/caveats.tsx'
 import { Loaded, Notice } from '../../components/feedback.tsx'
 import { Page } from '../../components/page.tsx'
 import { artifactHref } from '../../developer/links.ts'
-import { useQueryParameter } from '../../location.ts'
+import { showCount } from '../../format.ts'
+import { CONSOLE_PATH, useQueryParameter } from '../../location.ts'
 import type { PageProps } from '../../page-route.ts'
 import { SignIn } from '../../shell/sign-in.tsx'
 import { IN_USE, type SourceVersion } from '../links.ts'
@@ -24,6 +25,7 @@ export function ComparePage({ params }: PageProps<'group' | 'artifact'>) {
   const library = { groupId: params.group, artifactId: params.artifact, repository }
   const [wantedFrom, setFrom] = useQueryParameter('from')
   const [wantedTo, setTo] = useQueryParameter('to')
+  const [others] = useQueryParameter('with')
   const { isAnonymous } = useSession()
   const versions = useVersions(artifact, repository)
   const isFromUsed = wantedFrom === IN_USE
@@ -33,6 +35,7 @@ export function ComparePage({ params }: PageProps<'group' | 'artifact'>) {
     from: isFromUsed ? undefined : wantedFrom || undefined,
     to: wantedTo || undefined,
     fromUsed: isFromUsed || undefined,
+    with: isFromUsed && others ? others.split(',') : undefined,
   })
   const choose = (older: string, newer: string) => {
     setFrom(older)
@@ -95,20 +98,20 @@ type ResultProps = {
 function Result({ comparison, old, now }: ResultProps) {
   const { api, dependents, managed, dependencies, findings, sources, notChecked } = comparison
   const { tone, headline, details } = verdictOf(comparison)
-  const missing = Object.entries({ classes: api, dependencies, findings, sources })
-    .filter(([, part]) => part === undefined)
-    .map(([name]) => name)
   return (
     <>
       <div class="stack tight">
         <Notice tone={tone}>
           <p class="verdict">{headline}</p>
           {details.length > 0 && <p class="anywhere">{details.join(' ')}</p>}
+          {comparison.with && (
+            <p class="anywhere">Upgraded together with {comparison.with.join(', ')}.</p>
+          )}
         </Notice>
-        <Caveats
-          summary={`Not checked: ${[...missing, 'reflection'].join(', ')} and more.`}
-          notes={notChecked}
-        />
+        <Caveats notes={notChecked}>Not checked: {showCount(notChecked.length, 'item')}</Caveats>
+        <p class="small">
+          <a href={`${CONSOLE_PATH}/${LIMITS_PAGE}`}>Limits of this check</a>
+        </p>
       </div>
       {dependents && <DependentsCards dependents={dependents} />}
       {comparison.isFromUsed && old.version !== now.version && (

@@ -1,14 +1,23 @@
 /** Shows who would break. Third-party libraries are listed apart, since their paths are optional. */
 import type { ComponentChildren } from 'preact'
 import { Link } from 'wouter-preact'
+import { abbreviateList } from '../../../api-types/advisories-text.ts'
 import type {
+  Answer,
   BrokenReference,
   CheckedDependent,
   CheckedDependents,
   ThirdPartyCaller,
   UncheckedLibrary,
 } from '../../../api-types/compare.ts'
-import { describeKind } from '../../../api-types/compare-text.ts'
+import {
+  adviceIn,
+  answerOf,
+  describeChange,
+  describeKind,
+  describeOutcome,
+} from '../../../api-types/compare-text.ts'
+import { ANSWERS } from '../../../api-types/upgrade-answers.ts'
 import { simpleNameOf } from '../../../base/text.ts'
 import { Badge } from '../../components/feedback.tsx'
 import type { Column } from '../../components/table.tsx'
@@ -16,35 +25,59 @@ import { coordinatesHref } from '../../developer/links.ts'
 import { sourceHref } from '../links.ts'
 import { ListCard, ShortList } from './list-card.tsx'
 
-const RESULTS = {
-  affected: { rank: 0, tone: 'bad', text: 'would break' },
-  'third-party': { rank: 1, tone: 'warning', text: 'may break' },
-  'not-checked': { rank: 2, tone: 'warning', text: 'not checked' },
-  unaffected: { rank: 3, tone: 'good', text: 'not affected' },
+const TONES = {
+  'would-break': 'bad',
+  'may-break': 'warning',
+  'already-broken': 'warning',
+  'not-checked': 'warning',
+  links: 'good',
 } as const
 
-/** A dependent, with its third-party libraries that no longer link. */
-type Row = CheckedDependent & { readonly callers: readonly string[] }
+/** A dependent, with the libraries in which it may break, is broken, or was not checked. */
+type Row = CheckedDependent & { readonly answer: Answer; readonly notes: readonly string[] }
 
-function resultOf({ status, callers }: Row) {
-  return RESULTS[status === 'unaffected' && callers.length > 0 ? 'third-party' : status]
+function rankOf({ answer }: Row): number {
+  return ANSWERS.indexOf(answer)
 }
 
 export function DependentsCards({ dependents }: { readonly dependents: CheckedDependents }) {
-  const { releases, thirdParty = [], uncheckedLibraries = [] } = dependents
-  const rows = releases.map((release) => {
-    const callers = thirdParty.filter((caller) => caller.dependents.includes(release.dependent))
-    return { ...release, callers: callers.map(({ library }) => library) }
+  const { releases, thirdParty = [], uncheckedLibraries = [], alreadyBroken = [] } = dependents
+  const lists = Object.entries({
+    'May break in': thirdParty,
+    'Already broken in': alreadyBroken,
+    'Not checked:': uncheckedLibraries,
   })
-  rows.sort((a, b) => resultOf(a).rank - resultOf(b).rank)
+  const rows = releases.map((release): Row => {
+    const notes = lists.flatMap(([label, libraries]) => {
+      const own = libraries.filter((it) => it.dependents.includes(release.dependent))
+      const names = own.map(({ library }) => shortNameOf(library))
+      return names.length > 0 ? `${label} ${abbreviateList(names)}` : []
+    })
+    return { ...release, answer: answerOf(release, dependents), notes }
+  })
+  rows.sort((a, b) => rankOf(a) - rankOf(b))
   return (
     <>
+      <ListCard
+        title="What else to change"
+        description="Each set was checked together with the upgrade."
+        columns={ADVICE_COLUMNS}
+        rows={adviceIn(dependents)}
+        layout="details"
+      />
       <ListCard title="Dependents" columns={DEPENDENT_COLUMNS} rows={rows} layout="details" />
       <ListCard
-        title="Third-party callers"
-        description="These libraries use what has changed. An application fails only if it runs that code."
+        title="Libraries that may break"
+        description="These references do not link after the upgrade. An application fails only if it runs that code."
         columns={CALLER_COLUMNS}
         rows={thirdParty}
+        layout="details"
+      />
+      <ListCard
+        title="Already broken"
+        description="These references into the library fail before and after the upgrade."
+        columns={CALLER_COLUMNS}
+        rows={alreadyBroken}
         layout="details"
       />
       <ListCard
@@ -56,6 +89,31 @@ export function DependentsCards({ dependents }: { readonly dependents: CheckedDe
     </>
   )
 }
+
+const ADVICE_COLUMNS: readonly Column<ReturnType<typeof adviceIn>[number]>[] = [
+  {
+    title: 'Changes',
+    cell: ({ changes }) =>
+      changes.map((change) => (
+        <div key={change.library} title={change.library}>
+          {describeChange({ ...change, library: shortNameOf(change.library) })}
+        </div>
+      )),
+  },
+  {
+    title: 'Result',
+    cell: (advice) => (
+      <ShortList
+        items={advice.dependents}
+        render={(name) => (
+          <div class="anywhere">
+            {shortNameOf(name)} {describeOutcome(advice)}
+          </div>
+        )}
+      />
+    ),
+  },
+]
 
 const DEPENDENT_COLUMNS: readonly Column<Row>[] = [
   {
@@ -71,16 +129,18 @@ const DEPENDENT_COLUMNS: readonly Column<Row>[] = [
   },
   {
     title: 'Result',
-    sortBy: (row) => resultOf(row).rank,
+    sortBy: rankOf,
     cell: (row) => (
       <div class="labelled">
-        <Badge tone={resultOf(row).tone}>{resultOf(row).text}</Badge>
+        <Badge tone={TONES[row.answer]}>{row.answer.replace('-', ' ')}</Badge>
         <div class="short-list">
           {row.totalReferences > 0 && <BrokenUses of={row} owner={row.dependent} />}
           {row.problem && <div class="faint">{row.problem}</div>}
-          {row.callers.length > 0 && (
-            <div class="faint">Third-party callers: {row.callers.map(shortNameOf).join(', ')}</div>
-          )}
+          {row.notes.map((note) => (
+            <div key={note} class="faint">
+              {note}
+            </div>
+          ))}
         </div>
       </div>
     ),

@@ -22,14 +22,19 @@ import {
   visibilityOf,
 } from './declarations.ts'
 import { type Classes, Hierarchy, isSuperclass } from './hierarchy.ts'
-import { JDK_TYPES } from './jdk-types.ts'
+import { findJavaRise } from './java-level.ts'
+import { jdkSupertypesOf } from './jdk-types.ts'
 import { FirstItems, type Pause, runSteps, type Steps } from './steps.ts'
 
 /** Length of each list in a comparison, which keeps a response to a few megabytes. */
 export const LISTED_MAX = 5_000
 
 /** A class in one version of the library. */
-type Side = { readonly type: ClassOutline; readonly hierarchy: Hierarchy }
+type Side = Version & { readonly type: ClassOutline }
+type Version = { readonly classes: Classes; readonly hierarchy: Hierarchy }
+
+/** The supertypes that each version gets from its dependencies. */
+export type Inherited = { readonly before: Classes; readonly after: Classes }
 
 type Change = BreakingChange | (Declaration & { readonly kind: 'added' })
 type Difference = Omit<BreakingChange, keyof Declaration>
@@ -41,11 +46,14 @@ export async function compareApis(
   after: Classes,
   pause: Pause,
   isIgnored: (change: BreakingChange) => boolean = () => false,
+  inherited: Inherited = { before: new Map(), after: new Map() },
 ): Promise<ApiChanges> {
+  const old = { classes: before, hierarchy: new Hierarchy(before, inherited.before) }
+  const now = { classes: after, hierarchy: new Hierarchy(after, inherited.after) }
   const breaking = new FirstItems<BreakingChange>(LISTED_MAX)
   const uncertain = new FirstItems<BreakingChange>(LISTED_MAX)
   const added = new FirstItems<Declaration>(LISTED_MAX)
-  await runSteps(findChanges(before, after), pause, ({ kind, ...declaration }) => {
+  await runSteps(findChanges(old, now), pause, ({ kind, ...declaration }) => {
     if (kind === 'added') return added.add(declaration)
     const change: BreakingChange = { kind, ...declaration }
     if (isIgnored(change)) return
@@ -53,7 +61,6 @@ export async function compareApis(
     list.add(change)
   })
   const rankOf = ({ kind }: BreakingChange) => BREAK_KINDS.indexOf(kind)
-  const java = { from: javaVersionOf(before), to: javaVersionOf(after) }
   return {
     breaking: breaking.items.sort((a, b) => rankOf(a) - rankOf(b)),
     totalBreaking: breaking.total,
@@ -61,43 +68,41 @@ export async function compareApis(
     totalUncertain: uncertain.total,
     added: added.items,
     totalAdded: added.total,
-    java: before.size > 0 && java.to > java.from ? java : undefined,
+    java: findJavaRise(before, after),
   }
 }
 
-function javaVersionOf(classes: Classes): number {
-  return [...classes.values()].reduce((highest, { java }) => Math.max(highest, java), 0)
-}
-
-function* findChanges(before: Classes, after: Classes): Steps<Change> {
-  const oldHierarchy = new Hierarchy(before)
-  const newHierarchy = new Hierarchy(after)
-  for (const name of [...new Set([...before.keys(), ...after.keys()])].sort()) {
+function* findChanges(before: Version, after: Version): Steps<Change> {
+  for (const name of [...new Set([...before.classes.keys(), ...after.classes.keys()])].sort()) {
     yield
-    const oldType = before.get(name)
-    const newType = after.get(name)
-    const declaration = declarationOf(name)
-    if (oldType === undefined || !isApiClass(oldType)) {
-      if (isApiClass(newType)) yield { ...declaration, kind: 'added' }
-      continue
-    }
-    if (newType === undefined) {
-      yield { ...declaration, kind: 'removed' }
-      continue
-    }
-    if (isLessVisible(newType.declaredFlags, oldType.declaredFlags)) {
-      yield { ...declaration, kind: 'less-visible', detail: visibilityOf(newType.declaredFlags) }
-    } else if (newType.isInternal) {
-      yield { ...declaration, ...NOW_INTERNAL }
-    }
-    if (!isExposed(newType.declaredFlags)) continue
-    const old = { type: oldType, hierarchy: oldHierarchy }
-    const now = { type: newType, hierarchy: newHierarchy }
-    const kind = compareClassFlags(oldType, newType)
-    if (kind !== undefined) yield { ...declaration, kind }
-    for (const difference of compareSupertypes(old, now)) yield { ...declaration, ...difference }
-    yield* compareMembers(old, now)
+    yield* compareClass(name, before, after)
   }
+}
+
+export function* compareClass(name: string, before: Version, after: Version): Steps<Change> {
+  const oldType = before.classes.get(name)
+  const newType = after.classes.get(name)
+  const declaration = declarationOf(name)
+  if (oldType === undefined || !isApiClass(oldType)) {
+    if (isApiClass(newType)) yield { ...declaration, kind: 'added' }
+    return
+  }
+  if (newType === undefined) {
+    yield { ...declaration, kind: 'removed' }
+    return
+  }
+  if (isLessVisible(newType.declaredFlags, oldType.declaredFlags)) {
+    yield { ...declaration, kind: 'less-visible', detail: visibilityOf(newType.declaredFlags) }
+  } else if (newType.isInternal) {
+    yield { ...declaration, ...NOW_INTERNAL }
+  }
+  if (!isExposed(newType.declaredFlags)) return
+  const old = { ...before, type: oldType }
+  const now = { ...after, type: newType }
+  const kind = compareClassFlags(oldType, newType)
+  if (kind !== undefined) yield { ...declaration, kind }
+  for (const difference of compareSupertypes(old, now)) yield { ...declaration, ...difference }
+  yield* compareMembers(old, now)
 }
 
 function compareClassFlags(old: ClassOutline, now: ClassOutline): BreakKind | undefined {
@@ -124,13 +129,14 @@ function compareSupertypes(old: Side, now: Side): Difference[] {
   const before = old.hierarchy.ancestryOf(old.type)
   const after = now.hierarchy.ancestryOf(now.type)
   const lost = [...before.names].filter((name) => !after.names.has(name))
+  const opaque = after.unknown.filter((name) => jdkSupertypesOf(name) === undefined)
   return lost.flatMap((name) => {
     const supertype = old.hierarchy.get(name)
     if (supertype !== undefined && !isApiClass(supertype)) return []
-    const isForeign = supertype === undefined || JDK_TYPES.has(name)
+    const isForeign = !old.classes.has(name)
     // An interface cannot supply a class.
     const supplier = isForeign
-      ? after.unknown.find((it) => isSuperclass(after, it) || !isSuperclass(before, name))
+      ? opaque.find((it) => isSuperclass(after, it) || !isSuperclass(before, name))
       : undefined
     const unlessInheritedFrom = supplier && dotted(supplier)
     return { kind: 'supertype-removed', detail: dotted(name), unlessInheritedFrom }

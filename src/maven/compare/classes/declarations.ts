@@ -60,6 +60,15 @@ export function idOf({ name, descriptor }: MemberName): string {
   return `${name}:${descriptor}`
 }
 
+/** Returns the package with its final slash, so that it never equals a class's name. */
+export function packageOf(className: string): string {
+  return className.slice(0, className.lastIndexOf('/') + 1)
+}
+
+export function slashed(className: string): string {
+  return className.replaceAll('.', '/')
+}
+
 export function dotted(className: string): string {
   return className.replaceAll('/', '.')
 }

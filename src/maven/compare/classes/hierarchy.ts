@@ -1,8 +1,8 @@
 /** Resolves inherited members as the JVM does (JVM specification, section 5.4.3). */
 import type { ClassMember, ClassOutline } from '../../../api-types/compare.ts'
 import { boundedMap } from '../../../base/bounded-map.ts'
-import { CONSTRUCTOR, has, idOf, isMethod, type MemberName } from './declarations.ts'
-import { JDK_TYPES, OBJECT } from './jdk-types.ts'
+import { CONSTRUCTOR, has, idOf, isMethod, type MemberName, supertypesOf } from './declarations.ts'
+import { JDK_TYPES, jdkSupertypesOf, OBJECT } from './jdk-types.ts'
 import { classesInDescriptor } from './references.ts'
 
 export type Classes = ReadonlyMap<string, ClassOutline>
@@ -12,12 +12,15 @@ export type Resolved = { readonly owner: ClassOutline; readonly member: ClassMem
 export type Ancestry = {
   /** The type itself and its known supertypes, in the order in which the JVM looks for a field. */
   readonly known: readonly ClassOutline[]
+  /** The supertypes whose members are unknown. */
   readonly unknown: readonly string[]
+  /** All supertypes, including those that the JDK's types have. */
   readonly names: ReadonlySet<string>
 }
 
-export function isSuperclass({ known }: Ancestry, name: string): boolean {
-  return known.some(({ superclass }) => superclass === name)
+export function isSuperclass({ known, names }: Ancestry, name: string): boolean {
+  if (known.some(({ superclass }) => superclass === name)) return true
+  return [...names].some((it) => jdkSupertypesOf(it)?.superclass === name)
 }
 
 /** Further supertypes count as unknown. Scala's collections, which have the most, have about 50. */
@@ -59,6 +62,10 @@ export class Hierarchy {
     }
     visit(start.name)
     visit(OBJECT)
+    for (const name of names) {
+      const inJdk = jdkSupertypesOf(name)
+      for (const parent of inJdk ? supertypesOf(inJdk) : []) names.add(parent)
+    }
     const ancestry = { known, unknown, names }
     this.#ancestries.set(start.name, ancestry)
     return ancestry

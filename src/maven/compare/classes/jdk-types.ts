@@ -1,10 +1,11 @@
 /**
  * The instance methods of the JDK's most common supertypes, which have not changed since Java 16.
  * The server has no JDK. Without this table, no removal from an enum, an exception or a
- * serializable class would be certain.
+ * serializable class would be certain. Of the other types, only the supertypes are known.
  */
 import type { ClassMember, ClassOutline } from '../../../api-types/compare.ts'
-import { FLAG } from './declarations.ts'
+import { FLAG, packageOf } from './declarations.ts'
+import { JDK_HIERARCHY } from './jdk-hierarchy.ts'
 
 export const OBJECT = 'java/lang/Object'
 
@@ -116,3 +117,33 @@ const TYPES = [
 export const JDK_TYPES: ReadonlyMap<string, ClassOutline> = new Map(
   TYPES.map((type) => [type.name, type]),
 )
+
+type Supertypes = Pick<ClassOutline, 'superclass' | 'interfaces'>
+
+/** The generated table by package and type. It is parsed on first use. */
+let hierarchy: ReadonlyMap<string, ReadonlyMap<string, Supertypes>> | undefined
+
+function jdkPackageOf(className: string) {
+  hierarchy ??= new Map(JDK_HIERARCHY.split('\n').map(parsePackage))
+  return hierarchy.get(packageOf(className))
+}
+
+function parsePackage(line: string): [string, Map<string, Supertypes>] {
+  const [prefix = '', ...entries] = line.split(' ')
+  const expand = (name: string) => (name === '' || name.includes('/') ? name : prefix + name)
+  const types = entries.map((entry): [string, Supertypes] => {
+    const [name = '', superclass, ...interfaces] = entry.split(',').map(expand)
+    return [name, { superclass: superclass || OBJECT, interfaces }]
+  })
+  return [prefix, new Map(types)]
+}
+
+export function jdkSupertypesOf(className: string): Supertypes | undefined {
+  return jdkPackageOf(className)?.get(className)
+}
+
+/** Reports whether the JVM supplies the class, as it also does for arrays. */
+export function isJdkClass(className: string): boolean {
+  const isReserved = /^(?:\[|java\/|jdk\/|sun\/|com\/sun\/.*\/internal\/)/.test(className)
+  return isReserved || jdkPackageOf(className) !== undefined
+}

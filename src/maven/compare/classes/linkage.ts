@@ -1,15 +1,6 @@
-/**
- * Finds the references of a dependent that link against the old version of a library, but not
- * against the new one (JVM specification, sections 5.3.5, 5.4.3 and 5.4.4).
- */
-
+/** Links a class as the JVM does (JVM specification, sections 5.3.5, 5.4.3 and 5.4.4). */
 import type { BreakKind } from '../../../api-types/break-kinds.ts'
-import type {
-  BreakingChange,
-  BrokenReference,
-  ClassMember,
-  ClassOutline,
-} from '../../../api-types/compare.ts'
+import type { BrokenReference, ClassMember, ClassOutline } from '../../../api-types/compare.ts'
 import {
   CONSTRUCTOR,
   declarationOf,
@@ -18,47 +9,63 @@ import {
   isExposed,
   isMethod,
   type MemberName,
+  packageOf,
 } from './declarations.ts'
-import { type Classes, Hierarchy, type Resolved } from './hierarchy.ts'
+import type { Hierarchy, Resolved } from './hierarchy.ts'
+import { isJdkClass } from './jdk-types.ts'
 import type { ParsedClass } from './parse-class.ts'
 import type { MemberReference, Reference } from './references.ts'
 import type { Steps } from './steps.ts'
 
-type Fault = {
+export type Fault = {
   readonly kind: BreakKind
   readonly owner: string
   readonly member?: MemberName
   /** An unknown supertype that may prevent the error. */
   readonly supplier?: string | undefined
+  /** Whether the code may be legal in a way that only the verifier sees. */
+  readonly needsVerifier?: boolean
+  readonly isProbe?: true | undefined
 }
 
 type Check = (linker: Linker) => Fault | undefined
 
-/** `others` has the callers, and the other classes that are the same before and after. */
-export function* findBrokenReferences(
-  callers: readonly Pick<ParsedClass, 'outline' | 'references'>[],
-  before: Classes,
-  after: readonly Classes[],
-  others: Classes,
-): Steps<BrokenReference> {
-  const oldHierarchy = new Hierarchy(before, others)
-  const newHierarchy = new Hierarchy(...after, others)
-  for (const { outline: caller, references } of callers) {
-    const oldLinker = new Linker(oldHierarchy, caller)
-    const newLinker = new Linker(newHierarchy, caller)
-    const reported = new Set<string>()
-    for (const check of checksOf(caller, references, newHierarchy)) {
-      yield
-      const fault = check(newLinker)
-      if (fault === undefined || !isNew(fault, check(oldLinker))) continue
-      // A removed supertype is reported itself, rather than each member that came from it.
-      if (fault.supplier !== undefined && before.has(fault.supplier)) continue
-      const change = describeFault(before.has(fault.owner) ? fault : atOrigin(fault, oldHierarchy))
-      const key = `${change.className} ${change.memberId}`
-      if (!reported.has(key)) yield { ...change, caller: dotted(caller.name) }
-      reported.add(key)
-    }
+export type Caller = Pick<ParsedClass, 'outline' | 'references'>
+
+/** Yields the faults that an unchanged class has after an upgrade, and says which are new. */
+export function* compareLinks(
+  { outline, references }: Caller,
+  before: Hierarchy,
+  after: Hierarchy,
+): Steps<Fault & { readonly isNew: boolean }> {
+  const oldLinker = new Linker(before, outline)
+  const newLinker = new Linker(after, outline)
+  for (const check of checksOf(outline, references, after)) {
+    yield
+    const fault = check(newLinker)
+    // A removed supertype is reported itself, rather than each member that came from it.
+    if (fault === undefined || (fault.supplier && before.get(fault.supplier))) continue
+    yield { ...fault, isNew: isNew(fault, check(oldLinker)) }
   }
+}
+
+/** Yields the certain faults of a class on one class path, including its absent supertypes. */
+export function* findFaults({ outline, references }: Caller, hierarchy: Hierarchy): Steps<Fault> {
+  for (const owner of hierarchy.ancestryOf(outline).unknown) {
+    if (!isJdkClass(owner)) yield { kind: 'removed', owner }
+  }
+  const linker = new Linker(hierarchy, outline)
+  // Which method a lambda implements is known only from an older version of its interface.
+  const withoutLambdas = references.filter(({ isLambda }) => !isLambda)
+  for (const check of checksOf(outline, withoutLambdas, hierarchy)) {
+    const fault = check(linker)
+    yield fault && isCertainFault(fault) ? fault : undefined
+  }
+}
+
+/** Reports whether a fault is certain, even without a class path on which the same check passes. */
+export function isCertainFault({ owner, supplier, needsVerifier }: Fault): boolean {
+  return supplier === undefined && !needsVerifier && !isJdkClass(owner)
 }
 
 /** Ignores what the old version lacks too, which includes the classes of all other libraries. */
@@ -69,17 +76,19 @@ function isNew(fault: Fault, previous: Fault | undefined): boolean {
 }
 
 /** Names the class that had the member, instead of the subclass through which it is used. */
-function atOrigin(fault: Fault, old: Hierarchy): Fault {
+export function atOrigin(fault: Fault, old: Hierarchy): Fault {
   const type = old.get(fault.owner)
   const origin = type && fault.member && old.resolve(type, fault.member)
   return origin ? { ...fault, owner: origin.owner.name } : fault
 }
 
-function describeFault({ kind, owner, member, supplier }: Fault): BreakingChange {
+export function describeFault(caller: string, fault: Fault): BrokenReference {
+  const { kind, owner, member, supplier } = fault
   return {
     kind,
     ...declarationOf(owner, member),
     unlessInheritedFrom: supplier && dotted(supplier),
+    caller: dotted(caller),
   }
 }
 
@@ -91,7 +100,12 @@ function* checksOf(
   const { superclass, interfaces, members } = caller
   if (superclass !== undefined) yield (linker) => linker.checkSupertype(superclass, false)
   for (const name of interfaces) yield (linker) => linker.checkSupertype(name, true)
-  for (const reference of references) yield (linker) => linker.checkReference(reference)
+  for (const reference of references) {
+    yield (linker) => {
+      const fault = linker.checkReference(reference)
+      return fault && { ...fault, isProbe: reference.isProbe }
+    }
+  }
   for (const member of members) yield (linker) => linker.checkOverride(member)
   // A lambda implements the method that was abstract in the old version, and no other.
   const lambdaTypes = references.filter(({ isLambda }) => isLambda).map(({ owner }) => owner)
@@ -104,7 +118,7 @@ function* checksOf(
   }
 }
 
-/** Applies the JVM's checks to one class, against one version of the library. */
+/** Applies the JVM's checks to one class, on one class path. */
 class Linker {
   readonly #hierarchy: Hierarchy
   readonly #caller: ClassOutline
@@ -135,7 +149,13 @@ class Linker {
       return { kind: 'removed', owner, member, supplier }
     }
     const kind = this.#checkMember(type, member, resolved)
-    return kind && { kind, owner: resolved.owner.name, member }
+    if (kind === undefined) return undefined
+    const needsVerifier = kind === 'less-visible' && has(resolved.member, 'protected')
+    const mayBeImplemented = kind === 'now-abstract' && has(resolved.owner, 'interface')
+    const supplier = mayBeImplemented
+      ? this.#hierarchy.possibleSupplier(type, member, false)
+      : undefined
+    return { kind, owner: resolved.owner.name, member, supplier, needsVerifier }
   }
 
   /** Checks that a method of the caller does not override a final method. */
@@ -192,8 +212,7 @@ class Linker {
   }
 
   #sharesPackage(type: ClassOutline): boolean {
-    const packageOf = ({ name }: ClassOutline) => name.slice(0, name.lastIndexOf('/') + 1)
-    return packageOf(type) === packageOf(this.#caller)
+    return packageOf(type.name) === packageOf(this.#caller.name)
   }
 }
 

@@ -20,6 +20,8 @@ export type Reference = {
   readonly member?: MemberReference
   /** Whether a lambda implements `owner`. */
   readonly isLambda?: true
+  /** Whether its method catches the errors of missing classes or members, and so expects them. */
+  readonly isProbe?: true
 }
 
 const OP = {
@@ -91,12 +93,28 @@ const USAGE_BY_HANDLE_KIND: Readonly<Record<number, Usage>> = {
   8: 'construct',
 }
 
-/** Returns the distinct references of a class. `bodies` are the `Code` attributes of its methods. */
+const MISSING_ERROR =
+  /^java\/lang\/(?:ClassNotFoundException|(?:Linkage|NoClassDefFound|NoSuchMethod|NoSuchField)Error)$/
+
+/** Returns the references of a class. `bodies` are the `Code` attributes of its methods. */
 export function readReferences(constants: Constants, bodies: readonly Cursor[]): Reference[] {
   const collector = new ReferenceCollector(constants)
-  for (const body of bodies) collector.addBody(body)
+  const probes = new ReferenceCollector(constants)
+  for (const body of bodies) {
+    // The sizes of the stack and of the local variables precede the code.
+    body.skip(4)
+    const code = new Cursor(body.take(body.int32()))
+    const caught = body.list(() => {
+      // An exception handler has three code offsets before the class that it catches.
+      body.skip(6)
+      return body.uint16()
+    })
+    const isProbe = caught.some((it) => it !== 0 && MISSING_ERROR.test(constants.className(it)))
+    const target = isProbe ? probes : collector
+    target.addBody(code, caught)
+  }
   collector.addLambdas()
-  return collector.references()
+  return collector.references().concat(probes.references().map((it) => ({ ...it, isProbe: true })))
 }
 
 /** Returns the classes that a descriptor mentions. */
@@ -128,15 +146,9 @@ class ReferenceCollector {
     ]
   }
 
-  addBody(body: Cursor): void {
-    // The sizes of the stack and of the local variables precede the code.
-    body.skip(4)
-    this.#addInstructions(new Cursor(body.take(body.int32())))
-    body.list(() => {
-      // An exception handler has three code offsets before the class that it catches.
-      body.skip(6)
-      this.#classIndexes.add(body.uint16())
-    })
+  addBody(code: Cursor, caught: readonly number[]): void {
+    this.#addInstructions(code)
+    for (const index of caught) this.#classIndexes.add(index)
   }
 
   /** Adds method references, and the types that the JVM loads to link a lambda. */

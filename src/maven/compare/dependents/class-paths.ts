@@ -1,18 +1,27 @@
-/** Lists the jars on a dependent's class path. It never asks an upstream for one. */
+/** Lists the jars on a dependent's class path. No upstream is asked for those that it has today. */
 import type { Component } from '../../../api-types/contents.ts'
 import { boundedMap } from '../../../base/bounded-map.ts'
 import type { ZipEntry } from '../../../base/zip-directory.ts'
 import { readDirectory, type ZipSource } from '../../../base/zip-reader.ts'
 import type { PinnedJar } from '../../../slice/index.ts'
 import { type Analysis, mayRead } from '../../advisories/contents/analysis.ts'
-import { findByFileName, parseMavenNotation } from '../../advisories/contents/names.ts'
-import { type Coordinates, formatGav, type Gav } from '../../model/coordinates.ts'
+import { findByFileName, isFileOf, parseMavenNotation } from '../../advisories/contents/names.ts'
+import { readDescriptor } from '../../dependencies/stored-poms.ts'
+import {
+  type Coordinates,
+  formatCoordinates,
+  formatGav,
+  type Gav,
+} from '../../model/coordinates.ts'
 import { DIRECTORY_LIMITS } from '../../read/jar/stored-jar.ts'
 import { blockOnFile, fileOfKind, type VersionFile } from '../../read/stored-versions.ts'
-import { orThrow } from '../../store/read-failure.ts'
-import type { Archive } from '../archive.ts'
+import { orRefusal, orThrow } from '../../store/read-failure.ts'
+import { type Archive, unpackEntry } from '../archive.ts'
+import type { Classes } from '../classes/hierarchy.ts'
 import type { Pause } from '../classes/steps.ts'
 import { findNeededGrant } from '../needed-grant.ts'
+import { type LibraryFiles, nameOf } from '../resolution/library-files.ts'
+import type { Side } from '../side.ts'
 import { fail, type VisibleFiles } from '../visible-files.ts'
 import { type Dependent, indexScopeOf } from './find-dependents.ts'
 import { NESTED_BYTES_MAX, openNested, openUncached } from './zip-sources.ts'
@@ -23,12 +32,17 @@ export type PathJar = {
   /** Its `g:a:v`, or else its file name. */
   readonly name: string
   readonly gav: Gav | undefined
+  readonly classifier?: string | undefined
   readonly isHosted: boolean
+  /** The declarations of a local jar, which cannot be opened. */
+  readonly classes?: Classes
   /** Whether the dependent's own jar has a copy of its classes. */
   readonly isShaded?: boolean
   /** Rejects with `ReadFailure` if the jar is missing, hidden or blocked. */
   open(): Promise<ZipSource>
 }
+
+type JarName = Gav & Pick<PathJar, 'classifier'>
 
 type OwnJar = PathJar & { readonly archive: Archive }
 
@@ -55,6 +69,7 @@ export class ClassPaths {
   readonly #files: VisibleFiles
   readonly #pause: Pause
   readonly #versions = boundedMap<string, readonly VersionFile[]>(CACHED_VERSIONS_MAX)
+  readonly #brought = boundedMap<string, VersionFile>(CACHED_VERSIONS_MAX)
   readonly #unpacked = boundedMap<string, ZipSource>(NESTED_BYTES_MAX, (zip) => zip.sizeBytes)
 
   constructor(files: VisibleFiles, pause: Pause) {
@@ -102,6 +117,52 @@ export class ClassPaths {
       usesPoms &&
       whole.components.some((it) => it.evidence === 'dependency' && !mayRead(principal, it))
     return { own, libraries, hasHiddenLibraries }
+  }
+
+  /** Yields the deployed POM and the POM in the jar. Shading strips the first of its libraries. */
+  async *pomsOf({ gav, repository }: Dependent, { own: [jar], libraries }: ClassPath) {
+    const files = (await this.#stored(gav)).filter(
+      (it) => !repository || it.repository === repository,
+    )
+    const file = fileOfKind(files, 'pom')
+    const deployed = file && orThrow(await readDescriptor(this.#files.parts.store, file))
+    const entry = jar?.archive.entries.get(
+      `META-INF/maven/${gav.groupId}/${gav.artifactId}/pom.xml`,
+    )
+    const unpacked = jar && entry && (await unpackEntry(jar.archive.zip, entry))
+    const poms = [deployed, unpacked?.ok ? unpacked.value : undefined]
+    if (libraries.some(({ isShaded }) => isShaded)) poms.reverse()
+    yield* poms.filter((pom) => pom !== undefined)
+  }
+
+  /** Returns a jar that an upgrade brings or replaces, which a proxy may have to fetch. */
+  async brought(wanted: JarName, files: LibraryFiles): Promise<PathJar> {
+    const { groupId, artifactId, version, classifier } = wanted
+    const jar = {
+      groupId,
+      artifactId,
+      version,
+      extension: 'jar',
+      ...(classifier && { classifier }),
+    }
+    const name = formatCoordinates(jar)
+    const find = async () =>
+      this.#brought.get(name) ??
+      (await files.find(jar)) ??
+      fileOfKind(await this.#stored(jar), 'war')
+    const found = await orRefusal(find())
+    if (!found.ok) {
+      return { ...this.#jarOf(jar, undefined), open: async () => orThrow<never>(found) }
+    }
+    this.#brought.set(name, found.value)
+    return this.#jarOf(jar, found.value)
+  }
+
+  async local({ groupId, artifactId, version }: Gav, side: Side): Promise<PathJar> {
+    const gav = { groupId, artifactId, version: side.version ?? version }
+    const { classes } = await side.classes()
+    const open = async () => fail('invalid', 'A local jar has only declarations.')
+    return { key: nameOf(gav), name: side.label, gav, isHosted: true, classes, open }
   }
 
   async open(jar: PathJar): Promise<Archive> {
@@ -160,7 +221,8 @@ export class ClassPaths {
       return zip
     }
     const isHosted = copies.some((file) => this.#isHosted(file))
-    return { key: copy?.stored.record.sums.sha256 ?? key, name, gav, isHosted, open }
+    const classifier = copy ? copy.layout.coordinates.classifier : gav && classifierIn(path, gav)
+    return { key: copy?.stored.record.sums.sha256 ?? key, name, gav, classifier, isHosted, open }
   }
 
   /** The platform keeps a running jar even if its version is deleted. Grants then decide alone. */
@@ -173,22 +235,30 @@ export class ClassPaths {
     return { ...jar, key: digest, open: async () => zip }
   }
 
-  #jarOf(gav: Gav, file: VersionFile | undefined): PathJar {
+  #jarOf(gav: JarName, file: VersionFile | undefined): PathJar {
     const { store, policy } = this.#files.parts
     const name = formatGav(gav)
+    const { classifier } = file?.layout.coordinates ?? gav
     const isHosted = file !== undefined && this.#isHosted(file)
     if (file === undefined || blockOnFile(policy, file)) {
       const mayBeHidden = !this.#files.scope.principal.may('read')
       const absence = mayBeHidden ? 'is not stored, or you may not read it' : 'is not stored'
       const problem = `Its jar ${file ? 'is blocked' : absence}.`
-      return { key: name, name, gav, isHosted, open: async () => fail('not-found', problem) }
+      return {
+        key: name,
+        name,
+        gav,
+        classifier,
+        isHosted,
+        open: async () => fail('not-found', problem),
+      }
     }
     const { sums, sizeBytes } = file.stored.record
     const open = async () => {
       const source = orThrow(await store.readSource(file.place, file.stored))
       return openUncached(store.blobs, source, sizeBytes)
     }
-    return { key: sums.sha256, name, gav, isHosted, open }
+    return { key: sums.sha256, name, gav, classifier, isHosted, open }
   }
 
   #isHosted({ repository }: VersionFile): boolean {
@@ -217,6 +287,11 @@ function requiredFiles({ components, inputs = [] }: Analysis) {
   const others = shaded.filter((it) => !listed.has(formatGav(it)))
   const files: Omit<Coordinates, 'extension'>[] = [...jars, ...others]
   return files.map((file) => ({ ...file, isShaded: shadedNames.has(formatGav(file)) }))
+}
+
+function classifierIn(path: string, gav: Gav): string | undefined {
+  const rest = fileNameOf(path).slice(`${gav.artifactId}-${gav.version}-`.length, -'.jar'.length)
+  return isFileOf(gav, path) && rest !== '' ? rest : undefined
 }
 
 export function fileNameOf(path: string): string {

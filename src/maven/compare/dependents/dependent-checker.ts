@@ -1,41 +1,54 @@
-/** Checks dependents one by one, and reads each jar that they share once. */
-import type { BrokenReference } from '../../../api-types/compare.ts'
-import { libraryOf } from '../../../api-types/upgrades-text.ts'
-import { boundedMap } from '../../../base/bounded-map.ts'
+/** Checks dependents one by one, and shares what was read among them. */
+import type { Advice } from '../../../api-types/compare.ts'
+import { organisationOf, parseGav } from '../../advisories/contents/names.ts'
 import type { Ids } from '../../model/artifact-ids.ts'
+import { compareVersions } from '../../model/version.ts'
 import { orRefusal } from '../../store/read-failure.ts'
-import type { Archive } from '../archive.ts'
-import type { Classes } from '../classes/hierarchy.ts'
-import { RETAINED_BYTES_MAX, readClasses } from '../classes/jar-classes.ts'
-import { type Pause, runSteps, type Steps } from '../classes/steps.ts'
-import { readStoredClasses } from '../side.ts'
+import type { Pause } from '../classes/steps.ts'
+import type { Ignored } from '../ignored.ts'
+import { PathLinker } from '../linking/path-linker.ts'
+import { LibraryFiles, nameOf } from '../resolution/library-files.ts'
+import { type Choice, resolutionsByOrganisation } from '../resolution/resolutions.ts'
+import type { Side } from '../side.ts'
 import { fail, type VisibleFiles } from '../visible-files.ts'
-import { type ClassIndex, indexClasses } from './class-index.ts'
-import { type ClassPath, ClassPaths, fileNameOf, type PathJar } from './class-paths.ts'
+import { findAdvice } from './advice.ts'
+import { type ClassPath, ClassPaths, fileNameOf } from './class-paths.ts'
 import { type Dependent, isCertain, usedVersion } from './find-dependents.ts'
-import { isJarOf, type Owner, Owners } from './owners.ts'
-import { type IndexedJar, type LinkedJar, PathLinker } from './path-linker.ts'
-import { type ComparedClasses, type Upgrade, upgradeOf } from './upgrade.ts'
+import { JarIndexes, type ReadJar } from './jar-indexes.ts'
+import type { Observation } from './observations.ts'
+import { isJarOf, Owners } from './owners.ts'
+import { findJar, PathPlanner, versionOf } from './path-planner.ts'
+import { type Trial, tryUpgrade } from './upgrade-trial.ts'
+
+/** A library, parent or BOM that is upgraded. */
+export type Target = Ids & {
+  readonly role: 'library' | 'pom'
+  readonly from: Side
+  readonly to: Side
+}
+
+/** A dependent, as it was found for one of the targets. */
+export type TargetUser = Dependent & { readonly target: Target }
 
 export type CheckerOptions = {
   readonly files: VisibleFiles
   readonly pause: Pause
-  readonly library: Ids
-  /** The new classes of the modules that are released together with the library, by `g:a`. */
-  readonly siblings: ReadonlyMap<string, Classes>
-  readonly compared: ComparedClasses | undefined
-  /** Compares other classes with the new version. Set if each dependent's own version counts. */
-  readonly compareFrom: ((before: Classes) => Promise<ComparedClasses>) | undefined
+  readonly ignored: Ignored
+  readonly targets: readonly Target[]
+  /** The other jars of a local release, by `g:a`. Each has a comparison of its own. */
+  readonly siblings: ReadonlyMap<string, Side>
+  readonly isFromUsed: boolean
+  /** Set if nothing has changed that a dependent could notice. */
+  readonly isHarmless: boolean
 }
 
-/** A broken reference, or the reason why some classes were not checked. */
-export type Observation = { readonly owner: Owner } & (
-  | { readonly reference: BrokenReference }
-  | { readonly problem: string }
-)
+export type Checked = {
+  readonly observations: readonly Observation[]
+  readonly advice?: Advice | undefined
+}
 
-/** Holds about 250,000 classes. The libraries of a Spring service have a tenth of that. */
-const CACHED_INDEX_BYTES_MAX = 64 * 1_024 * 1_024
+/** Libraries may share a few class names, as all bindings of SLF4J do. */
+const NAMESAKE_SHARE_MAX = 0.1
 
 const RELOCATED = 'Its copy of the library is relocated to other packages.'
 const HIDDEN = 'You do not have permission to read all of its dependencies.'
@@ -43,148 +56,160 @@ const HIDDEN = 'You do not have permission to read all of its dependencies.'
 export class DependentChecker {
   readonly #options: CheckerOptions
   readonly #paths: ClassPaths
-  readonly #indexes = boundedMap<string, ClassIndex>(CACHED_INDEX_BYTES_MAX, (it) => it.sizeBytes)
-  /** Dependents arrive in the order of their versions, so one linker at a time is enough. */
-  #current: { readonly key: string; readonly linker: PathLinker } | undefined
+  readonly #indexes: JarIndexes
+  readonly #linker: PathLinker
+  readonly #resolutionsFor = resolutionsByOrganisation((organisation) => {
+    const { files, pause } = this.#options
+    return new LibraryFiles(files, pause, (it) => it === organisation)
+  })
 
   constructor(options: CheckerOptions) {
     this.#options = options
-    this.#paths = new ClassPaths(options.files, options.pause)
+    this.#paths = new ClassPaths(options.files.everywhere(), options.pause)
+    this.#indexes = new JarIndexes(this.#paths, options.pause)
+    this.#linker = new PathLinker(options.pause)
   }
 
-  /** Returns false if it turns out not to use the library. Rejects with `ReadFailure`. */
-  async check(dependent: Dependent, observe: (it: Observation) => void): Promise<boolean> {
-    const { library, pause, compareFrom } = this.#options
+  /** Returns undefined if it turns out to use none of the targets. Rejects with `ReadFailure`. */
+  async check(
+    dependent: Dependent,
+    candidates: readonly TargetUser[],
+  ): Promise<Checked | undefined> {
+    const { pause, ignored, isFromUsed, isHarmless } = this.#options
     await pause()
-    const roots = await this.#paths.rootsOf(dependent)
-    if (roots.length === 0) return false
-    if (compareFrom === undefined) {
-      const { changed, api } = (await this.#sharedLinker()).upgrade
-      if (changed.length === 0 && api.java === undefined) return isCertain(dependent)
-    }
+    const paths = this.#paths
+    const indexes = this.#indexes
+    const roots = await paths.rootsOf(dependent)
+    if (roots.length === 0) return undefined
+    if (isHarmless) return isCertain(dependent) ? { observations: [] } : undefined
 
-    const path = await this.#paths.of(dependent, roots)
-    const { jars, unread } = await this.#index(path)
-    const linker = await this.#linkerFor(dependent, path)
-    const hasCopy = ({ index }: IndexedJar) =>
-      linker.upgrade.hashes.some((it) => index.byName.has(it))
-    if (!isCertain(dependent) && ![...jars.values()].some(hasCopy)) return false
+    const path = await paths.of(dependent, roots)
+    const today = await indexes.readAll(path.libraries)
+    const own: ReadJar[] = []
+    for (const jar of path.own) own.push({ ...jar, index: await indexes.indexArchive(jar.archive) })
+    const resolutions = this.#resolutionsFor(organisationOf(dependent.gav.groupId))
+    const users: TargetUser[] = []
+    for (const it of candidates) {
+      const isUser =
+        isCertain(it) || (await this.#hasCopy(it.target, own, today.jars, resolutions.files))
+      if (isUser) users.push(it)
+    }
+    if (users.length === 0) return undefined
 
-    const names = new Set(path.libraries.map(({ name }) => libraryOf(name)))
-    const siblings = new Map([...this.#options.siblings].filter(([name]) => names.has(name)))
-    const owners = new Owners({ dependent: dependent.gav, library, siblings, path, jars })
-    const own = path.own.flatMap((jar) => jars.get(jar) ?? [])
-    const problem = findProblem(dependent, path, own, linker.upgrade)
-    if (problem !== undefined) observe({ owner: { kind: 'own' }, problem })
-    const link = await linker.on([...jars.values()], siblings)
-    for (const [jar, indexed] of jars) {
-      if (owners.ofJar(jar).kind === 'replaced') continue
-      const linked = await orRefusal(link(indexed))
-      if (linked.ok) await runSteps(observationsOf(linked.value, jar, owners), pause, observe)
-      else unread.set(jar, linked.error.detail)
+    const { used, from, to, named } = this.#choicesFor(users, path)
+    const planner = new PathPlanner({ dependent, path, paths, resolutions, used })
+    const trial: Trial = {
+      pause,
+      indexes,
+      linker: this.#linker,
+      planner,
+      resolutions,
+      owners: new Owners(dependent.gav, own, today),
+      own,
+      today,
+      from,
+      before: await planner.plan(from),
+      named,
+      isFromUsed,
     }
-    // A jar that was skipped for lack of time must not pass for a missing third-party jar.
-    await pause()
-    for (const [jar, problem] of unread) {
-      if (!jar.isShaded) observe({ owner: owners.ofJar(jar), problem })
+    const outcome = await tryUpgrade(trial, to)
+    let problem = path.hasHiddenLibraries ? HIDDEN : undefined
+    for (const user of users) {
+      const jar = findJar(outcome.before, user.target)
+      if (jar && (await this.#isRelocated(user, jar, path, own))) problem ??= RELOCATED
     }
-    return true
+    const { observations } = outcome
+    if (problem !== undefined) {
+      return {
+        observations: [{ kind: 'unchecked', owner: { kind: 'own' }, problem }, ...observations],
+      }
+    }
+    const advice = await orRefusal(findAdvice(trial, to, outcome, ignored))
+    return { observations, advice: advice.ok ? advice.value : undefined }
   }
 
-  /** Indexes the libraries, and then the dependent's own jars, which must be readable. */
-  async #index({ own, libraries }: ClassPath) {
-    const jars = new Map<PathJar, IndexedJar>()
-    const unread = new Map<PathJar, string>()
-    let sizeBytes = 0
-    const add = (jar: PathJar, index: ClassIndex) => {
-      jars.set(jar, { ...jar, index })
-      sizeBytes += index.sizeBytes
-      if (sizeBytes > 2 * RETAINED_BYTES_MAX) fail('too-large', 'It has too many classes.')
+  /** Returns the versions that the dependent has today, before the upgrade and after it. */
+  #choicesFor(users: readonly TargetUser[], { libraries }: ClassPath) {
+    const { isFromUsed, targets, siblings } = this.#options
+    const used = new Map<string, Choice>()
+    const from = new Map<string, Choice>()
+    const to = new Map<string, Choice>()
+    for (const user of users) {
+      const { target } = user
+      const { groupId, artifactId, role } = target
+      const isReliable = isCertain(user) || libraries.some((it) => isJarOf(target, it))
+      const version = isReliable ? usedVersion(user) : undefined
+      const stored = target.from.origin === 'local' ? target.to : target.from
+      const today = { groupId, artifactId, role, version: version ?? stored.version ?? '' }
+      const old =
+        isFromUsed && version
+          ? today
+          : withSide({ ...today, version: stored.version ?? '' }, target.from)
+      used.set(nameOf(target), today)
+      from.set(nameOf(target), old)
+      to.set(nameOf(target), withSide(old, target.to))
     }
-    for (const jar of libraries) {
-      const index = await orRefusal(this.#indexLibrary(jar))
-      if (index.ok) add(jar, index.value)
-      else unread.set(jar, index.error.detail)
+    const named = new Map(to)
+    for (const { groupId, artifactId, role, to: side } of targets) {
+      const spare: Choice = { groupId, artifactId, role: 'spare', version: side.label }
+      const isAbsent = role === 'library' && !to.has(nameOf(spare)) && !findJar(libraries, spare)
+      if (isAbsent) to.set(nameOf(spare), spare)
     }
-    for (const jar of own) add(jar, await this.#indexArchive(jar.archive))
-    return { jars, unread }
+    for (const [name, local] of siblings) {
+      const gav = parseGav(name)
+      const jar = findJar(libraries, gav)
+      const version = (jar && versionOf(jar)) ?? ''
+      if (jar && local.version && compareVersions(version, local.version) > 0) continue
+      const today: Choice = { ...gav, version, role: jar ? 'library' : 'spare' }
+      used.set(name, today)
+      from.set(name, today)
+      to.set(name, { ...today, local })
+    }
+    return { used, from, to, named }
   }
 
-  async #indexLibrary(jar: PathJar): Promise<ClassIndex> {
-    const index =
-      this.#indexes.get(jar.key) ?? (await this.#indexArchive(await this.#paths.open(jar)))
-    this.#indexes.set(jar.key, index)
-    return index
+  /** Reports whether any of the jars has a copy of the target. */
+  async #hasCopy(
+    target: Target,
+    own: readonly ReadJar[],
+    libraries: readonly ReadJar[],
+    files: LibraryFiles,
+  ): Promise<boolean> {
+    if (target.role === 'pom') return false
+    const { from } = target
+    const gav = { ...target, version: from.version ?? '' }
+    const jar = await (from.origin === 'local'
+      ? this.#paths.local(gav, from)
+      : this.#paths.brought(gav, files))
+    const [read] = (await this.#indexes.readAll([jar])).jars
+    const { classes } = read?.index ?? fail('not-found', 'Its version is unknown.')
+    const countIn = ({ index }: ReadJar) => classes.filter((it) => index.byName.has(it.hash)).length
+    return (
+      own.some(countIn) || libraries.some((it) => countIn(it) > classes.length * NAMESAKE_SHARE_MAX)
+    )
   }
 
-  async #indexArchive(archive: Archive): Promise<ClassIndex> {
-    const index = await indexClasses(archive, this.#options.pause)
-    return index.ok ? index.value : fail('invalid', `Its jar ${index.error}.`)
-  }
-
-  #sharedLinker(): Promise<PathLinker> {
-    const { compared } = this.#options
-    return this.#linker('', async () => compared ?? fail('not-found', 'Its version is unknown.'))
-  }
-
-  #linkerFor(dependent: Dependent, { libraries }: ClassPath) {
-    const { files, library, compareFrom, pause } = this.#options
-    const version = usedVersion(dependent)
-    const jar = libraries.find((it) => isJarOf(library, it))
-    if (!compareFrom || version === undefined || !(jar || isCertain(dependent)))
-      return this.#sharedLinker()
-    return this.#linker(jar?.key ?? version, async () => {
-      const archive = jar && (await orRefusal(this.#paths.open(jar)))
-      const read = archive?.ok ? await readClasses(archive.value, pause) : undefined
-      const { classes } = read?.ok
-        ? read.value
-        : await readStoredClasses(files, { ...library, version }, pause)
-      return compareFrom(classes)
+  async #isRelocated(
+    { uses }: Dependent,
+    library: ReadJar,
+    path: ClassPath,
+    own: readonly ReadJar[],
+  ) {
+    const { classes } = library.index
+    const isMentioned = own.some(({ index }) =>
+      classes.some(({ hash }) => index.byMention.has(hash)),
+    )
+    if (isMentioned || classes.length === 0) return false
+    if (uses.some(({ kind }) => kind === 'shaded')) return true
+    const fileNames = await this.#indexes.fileNamesOf(library)
+    return path.own.some(({ archive }) => {
+      const present = new Set(Array.from(archive.entries.keys(), fileNameOf))
+      return fileNames.every((name) => present.has(name))
     })
   }
-
-  async #linker(key: string, compare: () => Promise<ComparedClasses>): Promise<PathLinker> {
-    const { pause } = this.#options
-    if (this.#current?.key !== key) {
-      const upgrade = await upgradeOf(await compare(), pause)
-      this.#current = { key, linker: new PathLinker(upgrade, pause) }
-    }
-    return this.#current.linker
-  }
 }
 
-function* observationsOf(linked: LinkedJar, jar: PathJar, owners: Owners): Steps<Observation> {
-  for (const reference of linked.references) {
-    yield { owner: owners.ofClass(reference.caller.replaceAll('.', '/'), jar), reference }
-  }
-  for (const [caller, problem] of linked.doubts) {
-    yield { owner: owners.ofClass(caller, jar), problem }
-  }
-}
-
-/** Says why a dependent may break even if all its references link. */
-function findProblem(
-  { uses }: Dependent,
-  path: ClassPath,
-  own: readonly IndexedJar[],
-  { api, hashes, before }: Upgrade,
-): string | undefined {
-  const java = Math.max(...own.map(({ index }) => index.java))
-  if (api.java && java > 0 && java < api.java.to) {
-    return `It is built for Java ${java}, and breaks unless it runs on Java ${api.java.to}.`
-  }
-  if (path.hasHiddenLibraries) return HIDDEN
-  if (own.some(({ index }) => hashes.some((hash) => index.byMention.has(hash)))) return undefined
-  const isShaded = uses.some(({ kind }) => kind === 'shaded')
-  return isShaded || path.own.some((jar) => hasNamesakes(jar.archive, before))
-    ? RELOCATED
-    : undefined
-}
-
-/** Reports whether the archive has a class with the simple name of each of the classes. */
-function hasNamesakes({ entries }: Archive, classes: Classes): boolean {
-  const fileNames = new Set(Array.from(entries.keys(), fileNameOf))
-  return (
-    classes.size > 0 && [...classes.keys()].every((it) => fileNames.has(`${fileNameOf(it)}.class`))
-  )
+function withSide(choice: Choice, side: Side): Choice {
+  if (side.origin === 'local') return { ...choice, local: side }
+  return { ...choice, version: side.label, local: undefined }
 }

@@ -12,7 +12,7 @@ import {
   shortPackage,
 } from '../../advisories/contents/names.ts'
 import { isWithin } from '../../advisories/contents/packages.ts'
-import { artifactDirectoryOf, type Ids } from '../../model/artifact-ids.ts'
+import { artifactDirectoryOf, type Ids, idsOf } from '../../model/artifact-ids.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
 import { isSnapshot } from '../../model/version.ts'
 import { parseVersionRange } from '../../model/version-range.ts'
@@ -46,11 +46,15 @@ export type Dependent = {
   analysis(): Promise<Analysis | undefined>
 }
 
+/** Finds the uses that no index has. */
+export type FindUses = (dependent: Gav) => Promise<readonly Use[]>
+
 type Search = {
   readonly files: VisibleFiles
   readonly scope: Scope
   readonly library: Ids
   readonly packages: readonly string[]
+  readonly findUses: FindUses | undefined
 }
 
 type HostedUse = Gav & { readonly repository: string; readonly use: Use }
@@ -79,18 +83,22 @@ export function isCertain({ uses }: Dependent): boolean {
   return uses.some(({ kind }) => kind !== 'possible')
 }
 
-export async function findDependents(files: VisibleFiles, library: Ids) {
+export async function findDependents(files: VisibleFiles, library: Ids, findUses?: FindUses) {
   const { contents } = files.parts
   const scope = indexScopeOf(files)
   const { current, coverage, isIndexing } = orThrow(await contents.catchUp(scope))
   const roots = orThrow(await contents.packagesOf(scope, [library])).map((it) =>
     shortPackage(it, 1),
   )
-  const search = { files, scope, library, packages: [...new Set(roots)] }
+  const search = { files, scope, library, packages: [...new Set(roots)], findUses }
   const copies = Map.groupBy(current, ({ artifactDirectory }) => artifactDirectory)
   const latestOfArtifact = (ids: Ids) =>
     latestOf(copies.get(artifactDirectoryOf(ids))?.map(({ latest }) => latest) ?? [])
   const uses = [...(await findIndexed(search, latestOfArtifact)), ...(await findDirect(search))]
+  for (const { artifactDirectory, repository, latest: version } of findUses ? current : []) {
+    const gav = { ...idsOf(artifactDirectory), version }
+    for (const use of (await findUses?.(gav)) ?? []) uses.push({ ...gav, repository, use })
+  }
   const latest = uses.filter((it) => it.version === latestOfArtifact(it))
 
   const dependents = await findRunning(search)
@@ -161,18 +169,26 @@ async function findDirect({ files, scope, library }: Search): Promise<HostedUse[
 
 async function findRunning(search: Search): Promise<Dependent[]> {
   const running = orThrow(await search.files.parts.contents.runningAnalyses(search.scope))
-  const byJars = Map.groupBy(running.analyses, ({ build: { jar, classPath = [] } }) =>
-    [jar, ...classPath].map(({ artifact, digest }) => `${artifact} ${digest}`).join(),
-  )
-  return [...byJars.values()].flatMap((same) => {
+  const dependents: Dependent[] = []
+  for (const same of Map.groupBy(running.analyses, ({ build }) => jarsOf(build)).values()) {
     const [first] = same
-    if (first === undefined) return []
+    if (first === undefined) continue
     const gav = parseSliceGav(first.build.jar.artifact)
-    const uses = usesIn(first.analysis, search)
-    if (uses.length === 0 || isSameArtifact(gav, search.library)) return []
+    const uses = usesIn(first.analysis, search).concat((await search.findUses?.(gav)) ?? [])
+    if (uses.length === 0 || isSameArtifact(gav, search.library)) continue
     const builds = same.map(({ build }) => build)
-    return { gav, uses, builds, analysis: async () => first.analysis }
-  })
+    dependents.push({ gav, uses, builds, analysis: async () => first.analysis })
+  }
+  return dependents
+}
+
+function jarsOf({ jar, classPath = [] }: RunningBuild): string {
+  return [jar, ...classPath].map(({ artifact, digest }) => `${artifact} ${digest}`).join()
+}
+
+/** Returns the same key for a dependent, whichever library it was found for. */
+export function identityOf({ gav, builds: [build] }: Dependent): string {
+  return build ? jarsOf(build) : formatGav(gav)
 }
 
 function usesIn({ components, unidentified }: Analysis, search: Search): Use[] {

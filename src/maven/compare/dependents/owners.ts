@@ -1,52 +1,43 @@
 /** Decides whose code a jar or class on a dependent's class path is. */
-import { libraryOf } from '../../../api-types/upgrades-text.ts'
 import { isSameArtifact, organisationOf, parseFileName } from '../../advisories/contents/names.ts'
 import { isOwnPackage } from '../../advisories/contents/packages.ts'
 import type { Ids } from '../../model/artifact-ids.ts'
 import { dotted } from '../classes/declarations.ts'
-import type { Classes } from '../classes/hierarchy.ts'
-import { hashOf } from './class-index.ts'
-import type { ClassPath, PathJar } from './class-paths.ts'
-import type { IndexedJar } from './path-linker.ts'
+import { hashOf } from '../linking/class-index.ts'
+import type { PathJar } from './class-paths.ts'
+import type { ReadPath } from './jar-indexes.ts'
 
-/** `replaced` is the library, or a module that is released with it. */
 export type Owner =
-  | { readonly kind: 'own' | 'replaced'; readonly library?: undefined }
+  | { readonly kind: 'own'; readonly library?: undefined }
   | { readonly kind: 'company' | 'third-party'; readonly library: string }
-
-type Context = {
-  readonly dependent: Ids
-  readonly library: Ids
-  readonly siblings: ReadonlyMap<string, Classes>
-  readonly path: ClassPath
-  /** The jars that could be read. */
-  readonly jars: ReadonlyMap<PathJar, IndexedJar>
-}
 
 export function isJarOf(library: Ids, { gav, name }: PathJar): boolean {
   return gav ? isSameArtifact(gav, library) : parseFileName(name)?.artifactId === library.artifactId
 }
 
 export class Owners {
-  readonly #context: Context
   readonly #organisation: string
+  readonly #own: readonly PathJar[]
+  readonly #libraries: ReadPath
 
-  constructor(context: Context) {
-    this.#context = context
-    this.#organisation = organisationOf(context.dependent.groupId)
+  constructor(dependent: Ids, own: readonly PathJar[], libraries: ReadPath) {
+    this.#organisation = organisationOf(dependent.groupId)
+    this.#own = own
+    this.#libraries = libraries
   }
 
   /** A library is the company's if it is hosted, or named after the dependent's organisation. */
   ofJar(jar: PathJar): Owner {
-    const { library, siblings, path } = this.#context
-    if (path.own.some((it) => it === jar)) return { kind: 'own' }
-    if (isJarOf(library, jar) || siblings.has(libraryOf(jar.name))) return { kind: 'replaced' }
+    if (this.#own.includes(jar)) return { kind: 'own' }
     const isCompany = jar.isHosted || this.#isCompanyName(jar.gav?.groupId ?? '')
     return { kind: isCompany ? 'company' : 'third-party', library: jar.name }
   }
 
-  /** A class that was shaded into the company's jar still belongs to the library that it is from. */
-  ofClass(name: string, jar: PathJar): Owner {
+  /**
+   * A class that was shaded into the company's jar still belongs to the library that it is from.
+   * It has no owner if that library is not among the `remaining` jars.
+   */
+  ofClass(name: string, jar: PathJar, remaining: readonly PathJar[]): Owner | undefined {
     const holder = this.ofJar(jar)
     const isCompanyClass = this.#isCompanyName(dotted(name))
     if (holder.kind === 'third-party') {
@@ -54,6 +45,8 @@ export class Owners {
       return isCompanyClass && !jar.gav ? { ...holder, kind: 'company' } : holder
     }
     const origin = this.#originOf(name, jar, isCompanyClass)
+    const isRead = origin !== undefined && !this.#libraries.unread.has(origin)
+    if (isRead && !remaining.some(({ key }) => key === origin.key)) return undefined
     const owner = origin ? this.ofJar(origin) : holder
     if (owner.kind === 'third-party' && isCompanyClass) return holder
     // Of two company libraries with the same class, either may be the original.
@@ -62,12 +55,12 @@ export class Owners {
 
   /** Finds another library that has the class, or that is named like it if its jar is missing. */
   #originOf(name: string, holder: PathJar, isCompanyClass: boolean): PathJar | undefined {
-    const { path, jars } = this.#context
+    const { jars, unread } = this.#libraries
     const hash = hashOf(name)
-    const others = path.libraries.filter((jar) => jar !== holder)
-    const origin = others.find((jar) => jars.get(jar)?.index.byName.has(hash))
-    if (origin || isCompanyClass || !others.some(({ isShaded }) => isShaded)) return origin
-    const missing = others.filter((jar) => !jars.has(jar) && this.ofJar(jar).kind === 'third-party')
+    const origin = jars.find(({ key, index }) => key !== holder.key && index.byName.has(hash))
+    const isShading = [...jars, ...unread.keys()].some(({ isShaded }) => isShaded)
+    if (origin || isCompanyClass || !isShading) return origin
+    const missing = [...unread.keys()].filter((jar) => this.ofJar(jar).kind === 'third-party')
     return missing.find(({ gav }) => gav && isOwnPackage(gav, dotted(name)))
   }
 

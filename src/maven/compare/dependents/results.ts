@@ -10,50 +10,61 @@ import { compareText } from '../../../base/text.ts'
 import { formatGav } from '../../model/coordinates.ts'
 import { FirstItems } from '../classes/steps.ts'
 import type { Ignored } from '../ignored.ts'
-import type { Observation } from './dependent-checker.ts'
+import type { Checked } from './dependent-checker.ts'
 import { type Dependent, usedVersion } from './find-dependents.ts'
+import { answerFor, isIgnored, type Observation, worstAnswer } from './observations.ts'
 
 /** References listed for each dependent or library, enough to judge the work of an upgrade. */
 const REFERENCES_MAX = 50
 
 const STATUS_ORDER = ['affected', 'not-checked', 'unaffected']
 
-const UNCERTAIN = 'The result depends on a supertype outside the jars.'
+type Callers = Map<string, { dependents: Set<string>; references: References }>
 
 export class Results {
   readonly #ignored: Ignored
   readonly #releases: CheckedDependent[] = []
-  readonly #callers = new Map<string, { dependents: Set<string>; references: References }>()
+  readonly #callers: Callers = new Map()
+  readonly #alreadyBroken: Callers = new Map()
   readonly #unchecked = new Map<string, { dependents: Set<string>; problem: string }>()
 
   constructor(ignored: Ignored) {
     this.#ignored = ignored
   }
 
-  /** Begins the result of a dependent, which is listed only after `finish`. */
-  begin(dependent: Dependent) {
+  add(dependent: Dependent, { observations: all, advice }: Checked): void {
     const name = formatGav(dependent.gav)
+    const observations = all.filter((it) => !this.#hides(name, it))
     const references = new References()
-    let problem: string | undefined
-    const observe = (observation: Observation) => {
-      const { kind, library } = observation.owner
-      if (kind === 'replaced' || this.#isIgnored(name, observation)) return
-      if (kind === 'third-party') this.#addThirdParty(name, library, observation)
-      else if ('reference' in observation) references.add({ ...observation.reference, library })
-      else problem ??= library ? `${library}: ${observation.problem}` : observation.problem
+    const doubts: Observation[] = []
+    for (const observation of observations) {
+      const { kind, owner, reference } = observation
+      const library = owner.library ?? name
+      if (kind === 'already-broken') addCaller(this.#alreadyBroken, library, name, reference)
+      else if (reference && answerFor(observation) === 'may-break')
+        addCaller(this.#callers, library, name, reference)
+      else if (owner.kind === 'third-party') this.#addUnchecked(library, name, observation)
+      else {
+        if (kind === 'broken') references.add({ ...reference, library: owner.library })
+        if (answerFor(observation) === 'not-checked') doubts.push(observation)
+      }
     }
-    const finish = (failure?: string) => {
-      const found = references.list()
-      const doubt = failure ?? problem ?? (found.totalReferences > 0 ? UNCERTAIN : undefined)
-      const status = doubt === undefined ? 'unaffected' : 'not-checked'
-      this.#releases.push({
-        ...describe(dependent),
-        status: references.isCertain ? 'affected' : status,
-        ...found,
-        problem: references.isCertain ? failure : doubt,
-      })
-    }
-    return { observe, finish }
+    const [doubt] = references.isCertain ? [] : doubts
+    const status = doubts.some(({ kind }) => kind !== 'unknown-path') ? 'not-checked' : 'unaffected'
+    this.#releases.push({
+      ...describe(dependent),
+      status: references.isCertain ? 'affected' : status,
+      answer: worstAnswer(observations),
+      ...references.list(),
+      problem: doubt && [doubt.owner.library, describeDoubt(doubt)].filter(Boolean).join(': '),
+      hasUnknownDependencies:
+        doubts.some(({ kind }) => kind === 'unknown-changed-path') || undefined,
+      advice,
+    })
+  }
+
+  addUnchecked(dependent: Dependent, problem: string): void {
+    this.add(dependent, { observations: [{ kind: 'unchecked', owner: { kind: 'own' }, problem }] })
   }
 
   list() {
@@ -61,9 +72,7 @@ export class Results {
     const releases = this.#releases.toSorted(
       (a, b) => rank(a) - rank(b) || compareText(a.dependent, b.dependent),
     )
-    const thirdParty = sorted(this.#callers).map(([library, it]): ThirdPartyCaller => {
-      return { library, dependents: [...it.dependents].sort(), ...it.references.list() }
-    })
+    const thirdParty = listCallers(this.#callers)
     const uncheckedLibraries = sorted(this.#unchecked).flatMap(
       ([library, it]): UncheckedLibrary[] => {
         const named = this.#callers.get(library)?.dependents
@@ -71,37 +80,51 @@ export class Results {
         return dependents.length > 0 ? [{ library, dependents, problem: it.problem }] : []
       },
     )
-    return { releases, thirdParty, uncheckedLibraries }
+    const alreadyBroken = listCallers(this.#alreadyBroken)
+    return { releases, thirdParty, uncheckedLibraries, alreadyBroken }
   }
 
-  #isIgnored(dependent: string, observation: Observation): boolean {
-    const { kind, library } = observation.owner
-    // Ignoring one of the company's libraries does not excuse the applications that break in it.
-    const isHidden = kind === 'third-party' && this.#ignored.matchesArtifact(library)
-    if (!('reference' in observation)) return isHidden
-    const { reference } = observation
-    const classNames = [reference.className, reference.caller]
-    if (!isHidden && !classNames.some((name) => this.#ignored.matchesClass(name))) return false
-    this.#ignored.countReference(`${library ?? dependent} ${keyOf(reference)}`)
+  #hides(dependent: string, observation: Observation): boolean {
+    if (!isIgnored(this.#ignored, observation)) return false
+    const { owner, reference } = observation
+    if (reference) this.#ignored.countReference(`${owner.library ?? dependent} ${keyOf(reference)}`)
     return true
   }
 
-  #addThirdParty(dependent: string, library: string, observation: Observation): void {
-    if ('problem' in observation) {
-      const { problem } = observation
-      const entry = this.#unchecked.get(library) ?? { dependents: new Set(), problem }
-      entry.dependents.add(dependent)
-      this.#unchecked.set(library, entry)
-      return
-    }
-    const entry = this.#callers.get(library) ?? {
+  #addUnchecked(library: string, dependent: string, doubt: Observation): void {
+    const entry = this.#unchecked.get(library) ?? {
       dependents: new Set(),
-      references: new References(),
+      problem: describeDoubt(doubt),
     }
     entry.dependents.add(dependent)
-    entry.references.add(observation.reference)
-    this.#callers.set(library, entry)
+    this.#unchecked.set(library, entry)
   }
+}
+
+function describeDoubt(doubt: Observation): string {
+  if (doubt.reference === undefined) return doubt.problem
+  const { className, detail, unlessInheritedFrom } = doubt.reference
+  return doubt.kind === 'lost-supertype'
+    ? `It uses ${className}, and may break if it treats that as a ${detail}.`
+    : `The result depends on the members of ${unlessInheritedFrom}.`
+}
+
+function addCaller(
+  callers: Callers,
+  library: string,
+  dependent: string,
+  reference: BrokenReference,
+) {
+  const entry = callers.get(library) ?? { dependents: new Set(), references: new References() }
+  entry.dependents.add(dependent)
+  entry.references.add(reference)
+  callers.set(library, entry)
+}
+
+function listCallers(callers: Callers): ThirdPartyCaller[] {
+  return sorted(callers).map(([library, { dependents, references }]) => {
+    return { library, dependents: [...dependents].sort(), ...references.list() }
+  })
 }
 
 /** Counts distinct references, and keeps the first of them. */

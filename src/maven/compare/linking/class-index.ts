@@ -2,11 +2,13 @@
  * Records which classes of a jar mention which others, so that only the few that use a library need
  * to be parsed. Names are kept as hashes, in about 200 bytes for each class.
  */
+import type { ClassOutline } from '../../../api-types/compare.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { ZipEntry } from '../../../base/zip-directory.ts'
 import type { Archive } from '../archive.ts'
 import { type Constants, TAG, unlessMalformed } from '../classes/class-bytes.ts'
-import { supertypesOf } from '../classes/declarations.ts'
+import { packageOf, supertypesOf } from '../classes/declarations.ts'
+import type { Classes } from '../classes/hierarchy.ts'
 import {
   classFilesOf,
   isPathOf,
@@ -14,17 +16,29 @@ import {
   RETAINED_BYTES_MAX,
   visitClasses,
 } from '../classes/jar-classes.ts'
+import { javaLevelOf } from '../classes/java-level.ts'
 import { readHeader } from '../classes/parse-class.ts'
 import type { Pause } from '../classes/steps.ts'
 
-export type IndexedClass = { readonly hash: number; readonly entry: ZipEntry }
+export type IndexedClass = {
+  readonly hash: number
+  /** The Java version that it needs, or 0 for a variant in `META-INF/versions`. */
+  readonly java: number
+} & (
+  | { readonly entry: ZipEntry }
+  // A local jar has only declarations.
+  | { readonly entry?: undefined; readonly outline: ClassOutline }
+)
 
 export type ClassIndex = {
+  /** The classes, without their variants. */
+  readonly classes: readonly IndexedClass[]
+  readonly packages: ReadonlySet<number>
   readonly byName: Postings
   readonly bySupertype: Postings
-  /** A class mentions itself, its supertypes, and every class in its code. */
+  /** A class mentions itself, its supertypes, the classes in its code, and their packages. */
   readonly byMention: Postings
-  /** The highest Java version that its classes need, or 0. */
+  /** The Java version that the jar needs, or 0. */
   readonly java: number
   readonly sizeBytes: number
 }
@@ -37,29 +51,57 @@ export async function indexClasses(
   jar: Archive,
   pause: Pause,
 ): Promise<Result<ClassIndex, string>> {
-  const classes: IndexedClass[] = []
-  const byName = new Postings(classes)
-  const bySupertype = new Postings(classes)
-  const byMention = new Postings(classes)
-  let java = 0
-  let sizeBytes = 0
+  const builder = new IndexBuilder()
   const problem = await visitClasses(jar.zip, classFilesOf(jar), pause, (bytes, path, entry) => {
     const header = unlessMalformed(() => readHeader(bytes))
     const mentions = header && unlessMalformed(() => mentionsIn(header.constants))
     if (header === undefined || mentions === undefined) return 'damaged'
     if (!isPathOf(header.name, path)) return undefined
-    const hash = hashOf(header.name)
-    const position = classes.push({ hash, entry }) - 1
-    byName.add(hash, position)
+    const java = isVersioned(path) ? 0 : header.java
+    builder.add({ hash: hashOf(header.name), java, entry }, header, mentions)
+    return builder.sizeBytes > RETAINED_BYTES_MAX ? 'too-many' : undefined
+  })
+  return problem === undefined ? ok(await builder.finish(pause)) : err(problem)
+}
+
+export function indexOutlines(classes: Classes, pause: Pause): Promise<ClassIndex> {
+  const builder = new IndexBuilder()
+  for (const outline of classes.values()) {
+    builder.add({ hash: hashOf(outline.name), java: outline.java, outline }, outline, new Set())
+  }
+  return builder.finish(pause)
+}
+
+class IndexBuilder {
+  sizeBytes = 0
+  readonly #classes: IndexedClass[] = []
+  readonly #packages = new Set<number>()
+  readonly #postings = {
+    byName: new Postings(this.#classes),
+    bySupertype: new Postings(this.#classes),
+    byMention: new Postings(this.#classes),
+  }
+
+  add(
+    type: IndexedClass,
+    header: Pick<ClassOutline, 'name' | 'superclass' | 'interfaces'>,
+    mentions: ReadonlySet<number>,
+  ): void {
+    const { byName, bySupertype, byMention } = this.#postings
+    const position = this.#classes.push(type) - 1
+    this.#packages.add(hashOf(packageOf(header.name)))
+    byName.add(type.hash, position)
     for (const name of new Set(supertypesOf(header))) bySupertype.add(hashOf(name), position)
     for (const mention of mentions) byMention.add(mention, position)
-    if (!isVersioned(path)) java = Math.max(java, header.java)
-    sizeBytes += CLASS_BYTES + mentions.size * Float64Array.BYTES_PER_ELEMENT
-    return sizeBytes > RETAINED_BYTES_MAX ? 'too-many' : undefined
-  })
-  if (problem !== undefined) return err(problem)
-  for (const postings of [byName, bySupertype, byMention]) await postings.sort(pause)
-  return ok({ byName, bySupertype, byMention, java, sizeBytes })
+    this.sizeBytes += CLASS_BYTES + mentions.size * Float64Array.BYTES_PER_ELEMENT
+  }
+
+  async finish(pause: Pause): Promise<ClassIndex> {
+    for (const postings of Object.values(this.#postings)) await postings.sort(pause)
+    const classes = this.#classes.filter(({ java }) => java !== 0)
+    const java = javaLevelOf(classes)
+    return { ...this.#postings, classes, packages: this.#packages, java, sizeBytes: this.sizeBytes }
+  }
 }
 
 const FNV_OFFSET = 0x811c9dc5 | 0
@@ -78,7 +120,9 @@ export function hashOf(className: string): number {
   return hash
 }
 
-const [ARRAY, CLASS_START, CLASS_END] = Array.from('[L;', (it) => it.charCodeAt(0))
+const [ARRAY, CLASS_START, CLASS_END, SLASH] = Array.from('[L;/', (it) => it.charCodeAt(0))
+
+const JAVA_ROOT = hashOf('java/')
 
 /** Hashes the class names in a constant pool, without decoding them. */
 function mentionsIn(constants: Constants): Set<number> {
@@ -96,20 +140,31 @@ function mentionsIn(constants: Constants): Set<number> {
   for (const index of names) {
     const bytes = constants.textBytes(index)
     if (bytes[0] === ARRAY) descriptors.add(index)
-    else mentions.add(bytes.reduce(mix, FNV_OFFSET))
+    else addName(mentions, bytes, 0)
   }
   for (const index of descriptors) {
-    let hash: number | undefined
-    for (const byte of constants.textBytes(index)) {
-      if (hash === undefined) hash = byte === CLASS_START ? FNV_OFFSET : undefined
-      else if (byte !== CLASS_END) hash = mix(hash, byte)
-      else {
-        mentions.add(hash)
-        hash = undefined
-      }
+    const bytes = constants.textBytes(index)
+    for (let at = 0; at < bytes.length; at++) {
+      if (bytes[at] === CLASS_START) at = addName(mentions, bytes, at + 1)
     }
   }
   return mentions
+}
+
+/** Adds the name at `start` and its package, unless they are in `java`. Returns the name's end. */
+function addName(mentions: Set<number>, bytes: Uint8Array, start: number): number {
+  let hash = FNV_OFFSET
+  let packageHash = hash
+  let isJava = false
+  let at = start
+  for (; at < bytes.length && bytes[at] !== CLASS_END; at++) {
+    hash = mix(hash, bytes[at] ?? 0)
+    if (bytes[at] !== SLASH) continue
+    packageHash = hash
+    isJava ||= hash === JAVA_ROOT
+  }
+  if (!isJava) mentions.add(hash).add(packageHash)
+  return at
 }
 
 /** More than the entries of a jar, and few enough to fit into a number next to a hash. */
@@ -145,6 +200,12 @@ class Postings {
       start += range.length
       if (range.length > QUICK_RANGE_LENGTH_MAX) await pause()
     }
+  }
+
+  hashes(): Set<number> {
+    const hashes = new Set<number>()
+    for (const pair of this.#sorted) hashes.add(Math.floor(pair / POSITIONS) | 0)
+    return hashes
   }
 
   has(hash: number): boolean {
