@@ -31,6 +31,11 @@ export const Upgrade = z.object({
   to: z.optional(z.string()),
   /** Number of advisories that remain after the upgrade. */
   unfixed: z.int(),
+  /**
+   * The vulnerable libraries with the component's groupId and version, as `g:a`, and the lowest
+   * version that exists for all of them and has no fixable advisory.
+   */
+  family: z.optional(z.object({ libraries: z.array(z.string()), to: z.string() })),
 })
 export type Upgrade = Infer<typeof Upgrade>
 

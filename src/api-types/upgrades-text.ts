@@ -30,6 +30,12 @@ export type UpgradeStep = {
   readonly caveat: string | undefined
 }
 
+/** Returns the distinct families of a library's upgrades. */
+export function familiesIn(upgrades: readonly Upgrade[]): NonNullable<Upgrade['family']>[] {
+  const families = upgrades.flatMap(({ family }) => family ?? [])
+  return [...new Map(families.map((it) => [JSON.stringify(it), it])).values()]
+}
+
 export function upgradeSteps(upgrades: readonly Upgrade[]): UpgradeStep[] {
   const byTarget = Map.groupBy(upgrades, ({ to }) => to)
   return Array.from(byTarget, ([to, group]) => {

@@ -25,7 +25,7 @@ async function copyOf(like, name, needs = []) {
   for (const [path, entry] of entries) {
     if (path.endsWith('.class')) classes.push([path, (await unpackEntry(zip, entry)).value])
   }
-  return { '.jar': await jarOf([], classes), '.pom': pomOf(name, { needs }) }
+  return { '.jar': await jarOf([], [...classes, ['name', name]]), '.pom': pomOf(name, { needs }) }
 }
 
 beforeAll(async () => {
@@ -39,6 +39,8 @@ beforeAll(async () => {
     [`${MONEY}:1.4`, cash],
     [`${MONEY}:2.0`, 'org.far:cash:2.0'],
     ['org.payroll:salaries:5.0', 'org.far:framework:5.0', [cash]],
+    ['com.acme:checkout:3.2', 'org.far:cart:1.4', [cash]],
+    ['com.acme:catalog:1.8', 'org.far:cart:2.0', ['org.far:cash:2.0']],
   ]
   for (const [like, name, needs] of proxied) {
     for (const [ending, body] of Object.entries(await copyOf(like, name, needs))) {
@@ -50,11 +52,13 @@ beforeAll(async () => {
     ['com.acme:checkout:3.2', 'com.acme:checkout:3.2', [cash]],
     ['com.acme:catalog:1.8', 'com.acme:catalog:1.8', [cash]],
     ['com.acme:catalog:1.8', 'com.acme:portal:1', ['org.far:framework:5.0', 'org.far:lost:1']],
+    ['com.acme:catalog:1.8', 'com.acme:kiosk:1', ['org.far:cart:1.4']],
   ]
   for (const [like, name, needs] of hosted)
     await deploy({ [name]: await copyOf(like, name, needs) })
   await client.load(
     record('X-cash', 'HIGH', [affected('org.far:cash', 'introduced 0', 'fixed 2.0')]),
+    record('X-cart', 'LOW', [affected('org.far:cart', 'introduced 0', 'fixed 2.0')]),
   )
   await indexed(client)
 })
@@ -68,12 +72,13 @@ test('a finding leads to the applications that its fix would break', async () =>
   await see(page, 'Check upgrade')
   await checkPage(page, 'findings-upgrade')
   await follow(page, 'Check upgrade of cash to 2.0')
-  await see(page, '1 of 3 applications links against 2.0.')
-  expect(await page.locator('h2').first().textContent()).toBe('Dependents')
+  await see(page, '4 applications with 2.0: 1 would break, 2 may break in a library, 1 links.')
+  expect(await page.locator('h2').first().textContent()).toBe('What else to change')
+  await rows(page, 'What else to change', 'Also raise cart to 2.0', 'kiosk 1 then links').waitFor()
   await rows(page, 'Dependents', 'checkout', 'would break', 'times(int)').waitFor()
   await rows(page, 'Dependents', 'portal', 'through framework', 'may break').waitFor()
-  await rows(page, 'Dependents', 'catalog', 'not affected').waitFor()
-  await rows(page, 'Third-party callers', 'framework', 'portal', 'toDouble()').waitFor()
+  await rows(page, 'Dependents', 'catalog', 'links').waitFor()
+  await rows(page, 'Libraries that may break', 'framework', 'portal', 'toDouble()').waitFor()
   await rows(page, 'Third-party jars that were not checked', 'lost', 'portal').waitFor()
   await see(page, 'The changes below are from 1.4.')
   await rows(page, 'Breaking changes', 'toDouble()', 'format()', 'times(int)').waitFor()
@@ -81,14 +86,23 @@ test('a finding leads to the applications that its fix would break', async () =>
   await follow(page, 'portal 1')
   await page.locator('h1', { hasText: 'portal' }).waitFor()
   await page.goBack()
-  await see(page, '1 of 3 applications')
+  await see(page, '4 applications with 2.0')
   expect(comparisons).toHaveLength(1)
 
   await page.goto(`${server.url}/console/advisories/X-cash`)
   await see(page, 'org.far:cash 1.4 → 2.0')
   await checkPage(page, 'advisory-upgrade')
   await page.getByRole('link', { name: 'Check upgrade' }).first().click()
-  await see(page, '1 of 3 applications')
+  await see(page, '4 applications with 2.0')
+})
+
+test('a family of findings is checked as one upgrade, whose limits are in the manual', async () => {
+  const page = await open('/findings')
+  await page.getByRole('link', { name: 'Check together' }).first().click()
+  await see(page, 'Upgraded together with org.far:cart:2.0')
+  await rows(page, 'Dependents', 'kiosk', 'links').waitFor()
+  await page.getByRole('link', { name: 'Limits of this check' }).click()
+  await page.locator(':target', { hasText: 'What is not checked' }).waitFor()
 })
 
 test('a comparison shows progress until it ends', async () => {

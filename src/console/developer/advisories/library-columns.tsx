@@ -5,8 +5,9 @@ import { Link } from 'wouter-preact'
 import type { AdvisorySummary } from '../../../api-types/advisories.ts'
 import { commonName, SEVERITIES } from '../../../api-types/advisories-text.ts'
 import type { ListedLibrary } from '../../../api-types/findings.ts'
-import { upgradeSteps } from '../../../api-types/upgrades-text.ts'
+import { familiesIn, upgradeSteps } from '../../../api-types/upgrades-text.ts'
 import { showCount } from '../../../base/text.ts'
+import { upgradeHref } from '../../code/links.ts'
 import { Badge } from '../../components/feedback.tsx'
 import type { Column } from '../../components/table.tsx'
 import { href } from '../../location.ts'
@@ -54,6 +55,18 @@ export const LIBRARY_COLUMNS: readonly Column<VulnerableLibrary>[] = [
             {to !== undefined && <UpgradeLink library={library} to={to} />}
           </li>
         ))}
+        {familiesIn(upgrades).map(({ libraries, to }) => {
+          const others = libraries.filter((it) => it !== library).map((it) => `${it}:${to}`)
+          return (
+            <li key={others.join()} class="small">
+              <div title={libraries.join(', ')}>
+                With {showCount(others.length, 'related library', 'related libraries')}{' '}
+                <strong class="nowrap">→ {to}</strong>
+              </div>
+              <Link href={upgradeHref(library, to, others)}>Check together</Link>
+            </li>
+          )
+        })}
       </ul>
     ),
   },

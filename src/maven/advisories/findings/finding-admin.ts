@@ -20,11 +20,12 @@ import {
 import { formatGav } from '../../model/coordinates.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { type Scope, scopeOf } from '../../policy/access/scope.ts'
-import { orRefusal } from '../../store/read-failure.ts'
+import { orRefusal, orThrow } from '../../store/read-failure.ts'
 import { isIndexable, parseGav } from '../contents/names.ts'
 import { describeLibrary, type LibraryParts } from '../library/library-versions.ts'
 import type { Matcher } from '../osv/matcher.ts'
 import { checkContents } from './checked.ts'
+import { findFamilies } from './families.ts'
 import { type FindingList, type FindingQuery, findAll } from './finding-list.ts'
 import { FindingSummaries } from './finding-summaries.ts'
 
@@ -81,6 +82,21 @@ export function findingMethods(options: () => FindingParts): AdminMethod[] {
     return found ?? err(BUSY)
   }
 
+  /** Uses all repositories, since the libraries are not in the one that a request names. */
+  function familiesOf(matcher: Matcher, { principal }: Scope, upgrades: readonly api.Upgrade[]) {
+    const scope = orThrow(scopeOf(options().repositories, principal, undefined))
+    return findFamilies(options(), scope, matcher, upgrades)
+  }
+
+  async function check(matcher: Matcher, scope: Scope, contents: Contents) {
+    const { upgrades = [], ...checked } = checkContents(matcher, contents)
+    return { ...checked, upgrades: upgrades.map(await familiesOf(matcher, scope, upgrades)) }
+  }
+
+  async function checkResult(matcher: Matcher, scope: Scope, contents: Result<Contents, Refusal>) {
+    return contents.ok ? ok(await check(matcher, scope, contents.value)) : contents
+  }
+
   return [
     defineAdminMethod(api.listFindings, (input, { principal, signal }) => {
       const { running, latest, repository, limit } = input
@@ -93,11 +109,18 @@ export function findingMethods(options: () => FindingParts): AdminMethod[] {
         const found = await list(matcher, { scope, parts, isLatestOnly: latest, signal })
         if (!found.ok) return found
         const { findings, libraries } = found.value
+        const withFamily = await familiesOf(
+          matcher,
+          scope,
+          libraries.flatMap((it) => it.upgrades),
+        )
         return ok({
           ...found.value,
           findings: findings.slice(0, limit),
           total: findings.length,
-          libraries: libraries.slice(0, limit),
+          libraries: libraries
+            .slice(0, limit)
+            .map((it) => ({ ...it, upgrades: it.upgrades.map(withFamily) })),
           totalLibraries: libraries.length,
         })
       })
@@ -129,7 +152,7 @@ export function findingMethods(options: () => FindingParts): AdminMethod[] {
         { principal, repository },
         NOT_CHECKED,
         async (matcher, scope) =>
-          checkResult(matcher, await options().contents.ofCheckedVersion(scope, version)),
+          checkResult(matcher, scope, await options().contents.ofCheckedVersion(scope, version)),
       ),
     ),
 
@@ -144,6 +167,7 @@ export function findingMethods(options: () => FindingParts): AdminMethod[] {
       return withMatcher<api.AdvisoryCheck>(call, NOT_CHECKED, async (matcher, scope) =>
         checkResult(
           matcher,
+          scope,
           await options().contents.ofLocalFile(scope, { inventory: inventory.value, as }),
         ),
       )
@@ -153,10 +177,10 @@ export function findingMethods(options: () => FindingParts): AdminMethod[] {
       withMatcher<Application>(call, { slices: [] }, async (matcher, scope) => {
         const running = await options().contents.running(scope, blueprint)
         if (!running.ok) return running
-        const slices = running.value.slices.map(({ contents, ...slice }) => {
-          return { ...slice, ...checkContents(matcher, contents) }
+        const slices = running.value.slices.map(async ({ contents, ...slice }) => {
+          return { ...slice, ...(await check(matcher, scope, contents)) }
         })
-        return ok({ slices })
+        return ok({ slices: await Promise.all(slices) })
       }),
     ),
   ]
@@ -178,10 +202,6 @@ const CONFLICTING_FILTERS = refusal(
 function isGavName(name: string): boolean {
   const gav = parseGav(name)
   return isIndexable(gav) && formatGav(gav) === name
-}
-
-function checkResult(matcher: Matcher, contents: Result<Contents, Refusal>) {
-  return contents.ok ? ok(checkContents(matcher, contents.value)) : contents
 }
 
 async function readInventory({ body }: AdminCall): AsyncResult<api.SentInventory> {
