@@ -35,6 +35,7 @@ const BENCHMARKS = {
   soak: () => import('./soak.ts'),
   stages: () => import('./stages.ts'),
   storage: () => import('./storage.ts'),
+  upgrades: () => import('./upgrades.ts'),
   year: () => import('./year.ts'),
 }
 
