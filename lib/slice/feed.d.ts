@@ -63,6 +63,8 @@ export type ServiceEnvironment = {
   readonly host: string
   /** The host name of a load balancer in front of the public listeners, for displayed URLs. */
   readonly publicHost?: string | undefined
+  /** The private address for other nodes, if a router's `host` does not include it. */
+  readonly peerHost?: string | undefined
   readonly listeners: Readonly<Record<string, BoundListener>>
 }
 
@@ -216,6 +218,8 @@ export type JobStatus = {
 export type RoutingStatus = {
   /** The URL at which clients and the processes on other nodes reach the router. */
   readonly url: string
+  /** The URL for clients, if it differs from `url`. */
+  readonly publicUrl?: string | undefined
   /** The version of the route table in use. */
   readonly version: string
   /** The instances with requests in flight. An instance is not stopped until they complete. */

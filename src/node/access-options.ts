@@ -1,7 +1,7 @@
 import type { AccessSettings } from './access/access-control.ts'
 import type { AnonymousAccess } from './access/policy.ts'
 import type { Config } from './config/config.ts'
-import { isLocalOnly } from './local-only.ts'
+import { trustsLoopback } from './local-only.ts'
 
 export function accessSettingsOf(config: Config): AccessSettings {
   const { anonymousRead, realm, signIn } = config
@@ -14,7 +14,7 @@ export function accessSettingsOf(config: Config): AccessSettings {
  * local, since others can reach it, for example through a reverse proxy.
  */
 export function anonymousAccess(config: Config): AnonymousAccess {
-  return isLocalOnly(config) && !config.requireTokens ? 'all' : remoteAnonymousAccess(config)
+  return trustsLoopback(config) && !config.requireTokens ? 'all' : remoteAnonymousAccess(config)
 }
 
 export function remoteAnonymousAccess({ anonymousRead }: Config): AnonymousAccess {

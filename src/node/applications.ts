@@ -23,6 +23,7 @@ import { serveContexts } from './service-contexts.ts'
 import { bundledServices, compareVersions, outdatedService } from './services/bundled.ts'
 import { listLocalData } from './services/local-data.ts'
 import type { NodeServices } from './services/node-services.ts'
+import { hasPublicRouter } from './services/router-address.ts'
 import { platformCall, ServiceAdmin } from './services/service-admin.ts'
 import { serviceTokens } from './services/service-tokens.ts'
 import type { LoadedSlices } from './slices.ts'
@@ -113,7 +114,8 @@ export function createApplications(
     learnLocations: (locations) => repositoryMethods(repository).learnLocations(locations),
     loadFigures: () => connections.load(),
     url: () => localUrl(config.host, url()),
-    publicHost: publicHostOf(config),
+    // A router with a public address of its own is not behind the repository's load balancer.
+    publicHost: hasPublicRouter(config) ? undefined : publicHostOf(config),
     newRequestId,
     report: (level, message, detail) => logger[level](detail, message),
   })

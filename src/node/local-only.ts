@@ -1,5 +1,6 @@
 import { isLoopback } from './access/guard.ts'
 import type { Config } from './config/config.ts'
+import { hasPublicRouter } from './services/router-address.ts'
 
 /**
  * Reports whether the node serves only this machine: it listens on loopback, and has no `hosts`
@@ -7,4 +8,12 @@ import type { Config } from './config/config.ts'
  */
 export function isLocalOnly({ host, hosts }: Pick<Config, 'host' | 'hosts'>): boolean {
   return isLoopback(host) && hosts.length === 0
+}
+
+/**
+ * Reports whether connections on loopback can come only from this machine's users. A public
+ * application could be tricked into making one.
+ */
+export function trustsLoopback(config: Config): boolean {
+  return isLocalOnly(config) && !hasPublicRouter(config)
 }

@@ -23,7 +23,7 @@ import { DrainDelay } from './drain-delay.ts'
 import { Certificates } from './http/certificates.ts'
 import type { HttpServer } from './http/server.ts'
 import { Invitations } from './joining/invitations.ts'
-import { isLocalOnly } from './local-only.ts'
+import { trustsLoopback } from './local-only.ts'
 import { consensusMeter, syncMeter } from './metrics/cluster-metrics.ts'
 import { NodeMetrics } from './metrics/metrics.ts'
 import { readMeter } from './metrics/read-metrics.ts'
@@ -118,7 +118,7 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
   const report: Report = (level, message, detail) => logger[level](detail, message)
   const services = await NodeServices.open({
     config,
-    isLocal: isLocalOnly(config),
+    isLocal: trustsLoopback(config),
     bundled: loaded.bundled,
     report,
   })

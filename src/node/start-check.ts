@@ -19,7 +19,7 @@ import type { Config } from './config/config.ts'
 import { describeCurrentUser } from './config/file-owner.ts'
 import { dataAccessError, isUnreadable, writeProblem } from './file-access.ts'
 import { Certificates } from './http/certificates.ts'
-import { isLocalOnly } from './local-only.ts'
+import { trustsLoopback } from './local-only.ts'
 import { checkAddress, checkData } from './machine-check.ts'
 import { openObjectStorage } from './object-storage.ts'
 import { VERSION } from './program-version.ts'
@@ -81,7 +81,7 @@ export async function checkStart(config: Config, slices: string | undefined): Pr
     linkLastVersions(config.data, data)
     const loaded = await LoadedSlices.load({ ...config, data }, pino({ enabled: false }), slices)
     const { bundled } = loaded
-    const isLocal = isLocalOnly(config)
+    const isLocal = trustsLoopback(config)
     const services = await NodeServices.open({ config, isLocal, bundled, report })
     await services.close()
     return [

@@ -1,5 +1,6 @@
 export { serviceOwner } from './agent/instance-token.ts'
 export { outdatedRunners } from './agent/outdated-runners.ts'
+export { BUNDLED_ROUTER } from './blueprint/index.ts'
 export { decodeDirectories } from './data/directory-list.ts'
 export { artifactsInUse } from './deployments/artifacts-in-use.ts'
 export type { Author } from './deployments/checks.ts'

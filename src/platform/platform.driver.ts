@@ -378,7 +378,7 @@ export class Platform {
       isLost: (node) => !this.statusReports.isReachable(node),
       reports: this.statusReports.instances(),
       hosts: this.statusReports.hosts(),
-      router: withHost(this.routes.url, this.#options.publicHost),
+      router: withHost(this.feed.routing?.publicUrl ?? this.routes.url, this.#options.publicHost),
     }
   }
 

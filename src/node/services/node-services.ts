@@ -5,7 +5,7 @@ import { AetherError } from '../../base/fault.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { errorMessage } from '../../base/text.ts'
 import type { Report } from '../../cluster/index.ts'
-import type { ServiceHost, ServiceSetup } from '../../platform/index.ts'
+import { BUNDLED_ROUTER, type ServiceHost, type ServiceSetup } from '../../platform/index.ts'
 import type { Bundled } from '../../platform/services/catalog.driver.ts'
 import {
   INTERNAL_LISTENER,
@@ -20,6 +20,8 @@ import type { Config } from '../config/config.ts'
 import { publicHostOf } from '../config/public-url.ts'
 import { Certificates } from '../http/certificates.ts'
 import { bindListeners, fixedPortOf, reachableHost } from './listeners.ts'
+import { findRouterAddresses } from './router-address.ts'
+import { checkRouterSettings } from './router-settings.ts'
 import { checkSettings, findServiceTable, selectKeys } from './service-settings.ts'
 
 export type NodeServicesOptions = {
@@ -95,6 +97,8 @@ export class NodeServices implements ServiceHost {
     }
     const node = { host: config.host, httpPort: this.#http.port, cluster: config.cluster }
     const { listeners, listen } = bindListeners(descriptor, values, node)
+    const ownHost = service === BUNDLED_ROUTER ? (values['host'] as string | undefined) : undefined
+    const own = ownHost === undefined ? undefined : await findRouterAddresses(ownHost, node)
     const startupSettings = Object.entries(descriptor.settings).filter(
       ([, setting]) => !isReloaded(setting),
     )
@@ -102,11 +106,12 @@ export class NodeServices implements ServiceHost {
       settings: Object.fromEntries(startupSettings.map(([name]) => [name, values[name]])),
       environment: {
         isLocal,
-        host: reachableHost(node),
+        host: own?.host ?? reachableHost(node),
+        peerHost: own?.peerHost,
         publicHost: publicHostOf(config),
         listeners,
       },
-      listen,
+      listen: listen && { ...listen, host: ownHost ?? listen.host, peerHost: own?.peerHost },
     })
   }
 
@@ -210,6 +215,7 @@ export class NodeServices implements ServiceHost {
     const declaredOnly = selectKeys(table.value, Object.keys(descriptor.settings))
     const values = checkSettings(config, isOwnSection ? table.value : declaredOnly, descriptor)
     if (!values.ok) throw new AetherError('settings-refused', values.error.detail, '')
+    if (service === BUNDLED_ROUTER) checkRouterSettings(config, table.value.path, values.value)
     await this.#openReloadable(descriptor, values.value)
   }
 

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { HealthCheck } from './health-check.driver.ts'
 import { removeFiles, writeFiles } from './instance-files.process.ts'
 import { LastOutput } from './last-output.ts'
-import type { Listeners } from './listeners.tcp.ts'
+import { type Listeners, socketVariables } from './listeners.tcp.ts'
 import type { LogWriter } from './logs/log-writer.disk.ts'
 import { environmentOf, type Ports, withPorts } from './placeholders.ts'
 import { portsFor } from './port-choice.ts'
@@ -251,7 +251,7 @@ export async function killFamily(roots: readonly Identity[]): Promise<void> {
 function launch(spec: InstanceSpec, ports: Ports, sockets: readonly number[]): ChildProcess {
   const withPort = (text: string) => withPorts(text, ports)
   const env = Object.entries(environmentOf(spec, ports))
-  if (sockets.length > 0) env.push(['LISTEN_FDS', `${sockets.length}`])
+  if (spec.listen !== undefined) env.push(...socketVariables(spec.listen, sockets))
   setpriv ??= setprivPrefix()
   const [program = spec.command, ...args] = [...setpriv, spec.command, ...spec.args.map(withPort)]
   return spawn(program, args, {

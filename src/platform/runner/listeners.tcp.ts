@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process'
 import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
 import { BoundSocket } from 'node:net'
+import { FIRST_SOCKET_FD, PEER_FD_VARIABLE } from '../../base/sockets.ts'
 import type { ListenSpec } from './protocol.ts'
 
 type Listener = { readonly socket: BoundSocket; users: number }
@@ -23,7 +24,7 @@ export class Listeners {
     const joined: ListenAddress[] = []
     const descriptors: number[] = []
     try {
-      for (const address of publicAddressesOf(spec)) {
+      for (const address of requiredAddressesOf(spec)) {
         descriptors.push(await this.#join(address))
         joined.push(address)
       }
@@ -34,15 +35,16 @@ export class Listeners {
     for (const address of loopbackAddressesOf(spec)) {
       // The program reports the missing socket, and keeps serving on its other sockets.
       const descriptor = await this.#join(address).catch(() => undefined)
-      if (descriptor !== undefined) descriptors.push(descriptor)
+      if (descriptor !== undefined)
+        descriptors.splice(publicAddressesOf(spec).length, 0, descriptor)
     }
     return descriptors
   }
 
   /** Releases the sockets that `join` returned, and closes each socket that has no other user. */
   async leave(spec: ListenSpec, descriptors: readonly number[]): Promise<void> {
-    const addresses = [...publicAddressesOf(spec), ...loopbackAddressesOf(spec)]
-    // The loopback address comes last, and has no descriptor if it could not be opened.
+    const addresses = [...requiredAddressesOf(spec), ...loopbackAddressesOf(spec)]
+    // The loopback address has no descriptor if it could not be opened.
     const joined = addresses.slice(0, descriptors.length)
     for (const address of joined) await this.#leave(address)
   }
@@ -72,12 +74,28 @@ export class Listeners {
   }
 }
 
+/** Returns the environment variables that describe the sockets of `join` to the program. */
+export function socketVariables(spec: ListenSpec, sockets: readonly number[]): [string, string][] {
+  if (spec.peerHost === undefined) return [['LISTEN_FDS', `${sockets.length}`]]
+  const count = sockets.length - 1
+  return [
+    ['LISTEN_FDS', `${count}`],
+    [PEER_FD_VARIABLE, `${FIRST_SOCKET_FD + count}`],
+  ]
+}
+
 type ListenAddress = Pick<ListenSpec, 'host' | 'ports'> & {
   /**
    * Part of the socket's key, so that the loopback socket is never shared with a public socket that
    * has the same port.
    */
   readonly isInternal?: true
+}
+
+function requiredAddressesOf(spec: ListenSpec): readonly ListenAddress[] {
+  const { peerHost, ports } = spec
+  const addresses = publicAddressesOf(spec)
+  return peerHost === undefined ? addresses : [...addresses, { host: peerHost, ports }]
 }
 
 function publicAddressesOf({ host, ports, tlsPorts }: ListenSpec): readonly ListenAddress[] {

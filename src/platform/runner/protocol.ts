@@ -88,6 +88,11 @@ export type ListenSpec = {
    * ignore it.
    */
   readonly loopbackPort?: number | undefined
+  /**
+   * Address of a socket for other nodes, on the first free port in `ports`. It follows the sockets
+   * that `LISTEN_FDS` counts. Runners before 0.10.0 ignore it.
+   */
+  readonly peerHost?: string | undefined
 }
 
 export type InstanceState =

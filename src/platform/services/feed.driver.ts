@@ -3,6 +3,7 @@ import type { NodeId } from '../../base/ids.ts'
 import type { Job, JobStatus, Jobs } from '../../base/jobs.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import {
+  type RoutingStatus,
   readServiceReport,
   type ServiceDescriptor,
   type ServiceStatus,
@@ -49,6 +50,7 @@ export class ServiceFeed {
   readonly #statuses = new Map<string, ServiceStatus>()
   readonly #jobsByService = new Map<string, readonly JobStatus[]>()
   readonly #job: Job
+  #routing: RoutingStatus | undefined
 
   constructor(options: ServiceFeedOptions) {
     this.#options = options
@@ -80,6 +82,11 @@ export class ServiceFeed {
     )
   }
 
+  /** The latest report of this node's router. */
+  get routing(): RoutingStatus | undefined {
+    return this.#routing
+  }
+
   /** The latest status of each service on this node. */
   get statuses(): Readonly<Record<string, ServiceStatus>> {
     return Object.fromEntries(this.#statuses)
@@ -107,6 +114,7 @@ export class ServiceFeed {
     const { routing, jobs } = report
     if (jobs !== undefined) this.#jobsByService.set(service, jobs)
     if (routing !== undefined && this.descriptorOf(service)?.subscribe.includes('routes')) {
+      this.#routing = routing
       this.#options.routes.report(routing)
     }
     const previous = this.#statuses.get(service)

@@ -13,8 +13,10 @@ export type NodeLinkOptions = {
   readonly router: HttpRouter
   readonly feed: Feed
   readonly jobs: Jobs
-  /** URL at which clients and other nodes' routers reach this router. */
+  /** URL at which other nodes' routers reach this router. */
   readonly url: string
+  /** URL at which clients reach this router. */
+  readonly publicUrl: string
   /** The reason why the router has no listener for internal routes, if it has none. */
   readonly internalProblem?: string | undefined
 }
@@ -89,7 +91,7 @@ export class NodeLink {
   }
 
   #report(): void {
-    const { router, feed, url, internalProblem } = this.#options
+    const { router, feed, url, publicUrl, internalProblem } = this.#options
     const hasInternalRoutes = this.routes.some(({ host }) => isInternalHost(host))
     const { version, busy } = router
     this.#reportedBusy = busy.join()
@@ -97,7 +99,7 @@ export class NodeLink {
     // instance.
     const busyInstances = busy.map((key) => key.replace(/:\d+$/, ''))
     feed.report({
-      routing: { url, version, busy: busyInstances },
+      routing: { url, publicUrl, version, busy: busyInstances },
       status: {
         address: routerAddressOf(url),
         features: internalProblem === undefined ? [INTERNAL_ROUTES_FEATURE] : undefined,

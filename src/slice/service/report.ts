@@ -39,7 +39,12 @@ const Report = z.object({
   ),
   jobs: z.optional(z.array(JobReport).check(z.maxLength(NAMES_MAX))),
   routing: z.optional(
-    z.object({ url: Text, version: Text, busy: z.array(Text).check(z.maxLength(INSTANCES_MAX)) }),
+    z.object({
+      url: Text,
+      publicUrl: z.optional(Text),
+      version: Text,
+      busy: z.array(Text).check(z.maxLength(INSTANCES_MAX)),
+    }),
   ),
 })
 

@@ -50,7 +50,9 @@ test.each([
   ['routing', 'trusted_proxies = "proxy.example"', 'must be an address or a network such as'],
   ['routing', 'certificates = 5', 'must be text in quotes, or a list like ["a", "b"]'],
   ['routing', 'certificate = "a"', 'did you mean certificates'],
-  ['routing', 'host = "a"', 'the setting host belongs above the first [section]'],
+  ['routing', 'host = "0.0.0.0:80"', 'routing.host: must be an address of this machine'],
+  ['routing', 'host = ""', 'routing.host: must be an address of this machine'],
+  ['routing', 'realm = "a"', 'the setting realm belongs above the first [section]'],
   ['caching', 'memory = "8GB"', 'caching.memory: must be an amount of memory from "16MB" to "4GB"'],
   ['services.caching', 'port = 0', 'services.caching.port: must be a whole number from 1'],
 ])('a node does not start with [%s] %s', async (section, line, reason) => {

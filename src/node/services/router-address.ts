@@ -1,0 +1,58 @@
+/** The addresses of a router that has its own `host`. */
+import { lookup } from 'node:dns/promises'
+import { isIPv6 } from 'node:net'
+import { parseAddress } from '../../cluster/wire/index.ts'
+import { BUNDLED_ROUTER } from '../../platform/index.ts'
+import { isLoopback, isWildcard } from '../access/guard.ts'
+import type { Config } from '../config/config.ts'
+import { type NodeAddresses, reachableHost } from './listeners.ts'
+import { findServiceTable, selectKeys } from './service-settings.ts'
+
+/** Reports whether `host` in `[routing]` lets other machines reach the applications. */
+export function hasPublicRouter(config: Pick<Config, 'given' | 'services'>): boolean {
+  const found = findServiceTable(config, BUNDLED_ROUTER, 'routing')
+  const [host] = found.ok ? Object.values(selectKeys(found.value, ['host']).table ?? {}) : []
+  return host !== undefined && !isLoopback(`${host}`)
+}
+
+type RouterAddresses = {
+  /** The address at which clients reach the router. */
+  readonly host: string
+  /** The private address for other routers, if it needs a socket of its own. */
+  readonly peerHost?: string
+}
+
+/** Returns the addresses of a router that listens on `routerHost`. */
+export async function findRouterAddresses(
+  routerHost: string,
+  node: NodeAddresses,
+): Promise<RouterAddresses> {
+  const host = reachableHost({ ...node, host: routerHost })
+  if (node.cluster === undefined) return { host }
+  const peerHost = privateHostOf(node.host, node.cluster)
+  if (isWildcard(routerHost)) {
+    const isCovered = routerHost === '::' || !isIPv6(peerHost)
+    return isCovered ? { host: peerHost } : { host, peerHost }
+  }
+  const [own, peer] = await Promise.all([host, peerHost].map(resolveHost))
+  return own === peer ? { host } : { host, peerHost }
+}
+
+/**
+ * Returns one address at which other nodes reach this node. A wildcard would conflict with the
+ * router's own address, which has the same port.
+ */
+function privateHostOf(host: string, cluster: NonNullable<NodeAddresses['cluster']>): string {
+  if (!isWildcard(host) && !isLoopback(host)) return host
+  const listenHost = parseAddress(cluster.listen)?.host
+  if (listenHost !== undefined && !isWildcard(listenHost)) return listenHost
+  return parseAddress(cluster.address)?.host ?? host
+}
+
+/** Returns the address of a name, or the name if it has none, which the runner then reports. */
+function resolveHost(host: string): Promise<string> {
+  return lookup(host).then(
+    ({ address }) => address,
+    () => host,
+  )
+}
