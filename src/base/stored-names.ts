@@ -60,3 +60,6 @@ export const TOKEN_PREFIX = 'tokens/'
  * that has any other field.
  */
 export const REPOSITORY_PREFIX = 'repository/'
+
+/** Key prefix of the accounts, orders and certificates from ACME authorities. */
+export const ACME_PREFIX = 'acme/'

@@ -45,6 +45,18 @@ export async function fetchAs(
   }
 }
 
+/** Reads a response's body as text. Returns undefined if it is longer than `bytesMax`. */
+export async function readText(response: Response, bytesMax: number): Promise<string | undefined> {
+  const chunks: Uint8Array[] = []
+  let sizeBytes = 0
+  for await (const chunk of response.body ?? []) {
+    sizeBytes += chunk.length
+    if (sizeBytes > bytesMax) return undefined
+    chunks.push(chunk)
+  }
+  return Buffer.concat(chunks).toString()
+}
+
 function toResponse(message: IncomingMessage): Response {
   const { statusCode: status = 0, headersDistinct } = message
   const headers = new Headers()

@@ -13,7 +13,7 @@ const LOOPBACK = 'localhost, 127.0.0.0/8, 0.0.0.0, ::1, ::, ::ffff:127.0.0.0/104
 export type Variables = Readonly<Record<string, string | undefined>>
 
 /** Kind of HTTP client. `upstream` includes advisory downloads and a migration's source server. */
-export type Client = 'upstream' | 'webhook' | 'openid' | 'command-line' | 's3'
+export type Client = 'upstream' | 'webhook' | 'acme' | 'openid' | 'command-line' | 's3'
 
 export type ProxyRules = {
   readonly client: Client
@@ -52,7 +52,7 @@ export function listProxyHosts({ env, httpProxy }: ProxyRules): string[] {
  * releases, so that an upgrade does not reroute traffic.
  */
 function usesVariables(client: Client, env: Variables): boolean {
-  if (client === 'upstream' || client === 'webhook') return true
+  if (client === 'upstream' || client === 'webhook' || client === 'acme') return true
   if (/^(1|true)$/i.test(env[OPT_IN]?.trim() ?? '')) return true
   const hasNodeSwitch =
     env['NODE_USE_ENV_PROXY'] === '1' || /(^|\s)--use-env-proxy\b/.test(env['NODE_OPTIONS'] ?? '')

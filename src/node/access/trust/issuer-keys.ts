@@ -1,6 +1,6 @@
 import * as z from 'zod/mini'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { fetchAs } from '../../../outbound/fetch.ts'
+import { fetchAs, readText } from '../../../outbound/fetch.ts'
 import type { Log } from '../../../slice/index.ts'
 import { reasonOf } from '../error-reason.ts'
 import { isSecureUrl } from '../secure-url.ts'
@@ -91,15 +91,10 @@ const NO_KEYS = 'the signing keys of a trusted issuer cannot be fetched'
 async function fetchJson<T>(url: string, schema: z.ZodMiniType<T>): Promise<T> {
   if (!isSecureUrl(url)) throw new Error(`${url} is not an https URL`)
   const response = await fetchAs('openid', url, { signal: AbortSignal.timeout(TIMEOUT_MS) })
-  const chunks: Uint8Array[] = []
-  let sizeBytes = 0
-  for await (const chunk of response.body ?? []) {
-    sizeBytes += chunk.length
-    if (sizeBytes > DOCUMENT_BYTES_MAX) throw new Error(`${url} is too large`)
-    chunks.push(chunk)
-  }
+  const text = await readText(response, DOCUMENT_BYTES_MAX)
+  if (text === undefined) throw new Error(`${url} is too large`)
   if (!response.ok) throw new Error(`${url} responded with status ${response.status}`)
-  const parsed = schema.safeParse(JSON.parse(Buffer.concat(chunks).toString()))
+  const parsed = schema.safeParse(JSON.parse(text))
   if (!parsed.success) throw new Error(`${url} is not an OpenID Connect document`)
   return parsed.data
 }
