@@ -106,6 +106,8 @@ export type ServiceView = {
   readonly placement?: Placement | undefined
   /** The route table. Requires `subscribe = ["routes"]`. */
   readonly routes?: object | undefined
+  /** The responses to open ACME challenges, by token. It comes with `routes` if ACME is on. */
+  readonly challenges?: Readonly<Record<string, string>> | undefined
   /** The node's certificates for other nodes and for clients. Requires `subscribe = ["tls"]`. */
   readonly tls?: NodeTls | undefined
 }
@@ -224,9 +226,11 @@ export type RoutingStatus = {
   readonly version: string
   /** The instances with requests in flight. An instance is not stopped until they complete. */
   readonly busy: readonly string[]
+  /** The tokens of the view's `challenges`, once the router answers them. */
+  readonly challenges?: readonly string[] | undefined
 }
 
-/** A certificate and its key, which the node has read from files. */
+/** A certificate and its key, which the node has read from files or ordered. */
 export type Certificate = {
   /** The lowercase host names. The `*` in `*.shop.example` matches one label. */
   readonly names: readonly string[]

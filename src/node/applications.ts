@@ -10,6 +10,7 @@ import { Platform } from '../platform/platform.driver.ts'
 import type { NodeTopic } from '../platform/state/peers.driver.ts'
 import type { Authenticator } from './access/authenticator.ts'
 import type { TokenStore } from './access/token-store.ts'
+import { RouteCertificates } from './acme/route-certificates.ts'
 import type { AdminService } from './api/admin/admin-routes.ts'
 import { artifactsOf, repositoryMethods } from './artifacts.ts'
 import type { Auditor } from './audit/auditor.ts'
@@ -55,6 +56,7 @@ export type QueryHandlers = Readonly<
 export type Applications = {
   readonly platform: Platform
   readonly calls: PlatformCalls
+  readonly certificates: RouteCertificates
   /** Sets the handlers for status queries. Call it before the node listens. */
   setQueryHandlers(handlers: QueryHandlers): void
   /** Returns all services with their admin methods. Services inside the node come first. */
@@ -132,9 +134,22 @@ export function createApplications(
   })
   const calls = createPlatformCalls(cluster, platform, loaded, connections)
   const admin = new ServiceAdmin({ platform, calls, connections, bundled })
+  const certificates = new RouteCertificates({
+    directory: services.https.acmeDirectory,
+    cluster,
+    platform,
+    audit: auditor,
+    log: logger,
+    newRequestId,
+  })
+  services.https.issued = () => certificates.issued
+  services.https.files?.onRenewed(() => {
+    if (platform.isKnown) platform.statusReports.publish()
+  })
   return {
     platform,
     calls,
+    certificates,
     setQueryHandlers(handlers) {
       queryHandlers = handlers
     },

@@ -6,6 +6,7 @@ import type { Cluster } from '../cluster/cluster.driver.ts'
 import type { Platform } from '../platform/platform.driver.ts'
 import type { AuditRecorder } from '../slice/index.ts'
 import type { AccessControl } from './access/access-control.ts'
+import type { RouteCertificates } from './acme/route-certificates.ts'
 import { RestartRequests, restartingNode } from './api/restart-requests.ts'
 import type { NodeBackups } from './backup/node-backups.ts'
 import type { ClusterWait } from './cluster-wait.ts'
@@ -29,6 +30,7 @@ export type BringUpParts = {
   readonly isAlone: boolean
   readonly slicePlatform: SlicePlatform
   readonly platform: Platform
+  readonly certificates: RouteCertificates
   readonly backups: NodeBackups
   readonly audit: AuditRecorder
   readonly log: Logger
@@ -95,6 +97,7 @@ export class BringUp {
     await wait.until(
       () => cluster.catchUpReason() === undefined && slices.notReadyReason() === undefined,
     )
+    if (!wait.isStopped) await this.#parts.certificates.open(() => wait.untilAvailable())
     if (!wait.isStopped) await platform.open(() => wait.untilAvailable())
     readiness.isOutdated = false
     await this.restarts.markReady()

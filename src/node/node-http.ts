@@ -94,6 +94,7 @@ export function mountApi(
     localData: applications.localData,
     platform: applications.platform,
     calls: applications.calls,
+    certificates: applications.certificates,
     adminServices: applications.adminServices,
     sliceMetrics: reportedMetrics.sliceMetrics,
     routeMetrics: reportedMetrics.routeMetrics,

@@ -171,7 +171,7 @@ function wireNode(parts: NodeParts, options: NodeOptions): WiredParts {
     url: () => urlOf(config, http.port),
     newRequestId,
   })
-  const { platform } = applications
+  const { platform, certificates } = applications
   authenticator.useInstances(platform.credentials)
   accessChanges.listen(() => platform.changes.notify())
 
@@ -195,6 +195,7 @@ function wireNode(parts: NodeParts, options: NodeOptions): WiredParts {
     access,
     loaded,
     platform,
+    certificates,
     backups,
     slicePlatform: slicePlatform(parts, http, options, host),
     isAlone: config.cluster === undefined,
@@ -205,7 +206,7 @@ function wireNode(parts: NodeParts, options: NodeOptions): WiredParts {
     newRequestId,
   })
 
-  const reportedMetrics = registerMetrics(metrics, { cluster, services, platform })
+  const reportedMetrics = registerMetrics(metrics, { cluster, services, platform, certificates })
   mountApi(http, parts, options, {
     readiness,
     authenticator,
@@ -302,6 +303,7 @@ function closeNode(
     () => applications.disconnect(),
     () => http.close(),
     () => bringUp.stop(),
+    () => applications.certificates.close(),
     () => platform.close(stopsInstances),
     () => services.close(),
     () => loaded.slices.stop(),

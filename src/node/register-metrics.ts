@@ -1,7 +1,11 @@
 import type { Cluster } from '../cluster/cluster.driver.ts'
 import type { Platform } from '../platform/platform.driver.ts'
+import type { RouteCertificates } from './acme/route-certificates.ts'
 import { registerBlueprintMetrics } from './metrics/blueprint-metrics.ts'
-import { registerCertificateMetrics } from './metrics/certificate-metrics.ts'
+import {
+  registerCertificateMetrics,
+  registerHostCertificateMetrics,
+} from './metrics/certificate-metrics.ts'
 import { registerClockMetrics } from './metrics/clock-metrics.ts'
 import { registerClusterMetrics } from './metrics/cluster-metrics.ts'
 import { registerInstanceMetrics } from './metrics/instance-metrics.ts'
@@ -19,6 +23,7 @@ type MetricSources = {
   readonly cluster: Cluster
   readonly services: NodeServices
   readonly platform: Platform
+  readonly certificates: RouteCertificates
 }
 
 /** The metrics that instances report through the API. */
@@ -30,7 +35,7 @@ export type ReportedMetrics = {
 /** Registers the metrics that are read from the cluster and the platform on each scrape. */
 export function registerMetrics(
   metrics: NodeMetrics,
-  { cluster, services, platform }: MetricSources,
+  { cluster, services, platform, certificates }: MetricSources,
 ): ReportedMetrics {
   const { registry } = metrics
   registerClusterMetrics(registry, {
@@ -40,6 +45,7 @@ export function registerMetrics(
   })
   registerCacheMetrics(registry, cluster.cache)
   registerCertificateMetrics(registry, () => services.certificateExpiries())
+  registerHostCertificateMetrics(registry, () => certificates.list().certificates)
   registerClockMetrics(registry, cluster.clockStatus)
   registerReplicationMetrics(registry, () => cluster.health())
   registerCopyMetrics(registry, () => cluster.members.status())

@@ -1,5 +1,6 @@
 export { serviceOwner } from './agent/instance-token.ts'
 export { outdatedRunners } from './agent/outdated-runners.ts'
+export { LEASE_MS } from './agent/workloads.ts'
 export { BUNDLED_ROUTER } from './blueprint/index.ts'
 export { decodeDirectories } from './data/directory-list.ts'
 export { artifactsInUse } from './deployments/artifacts-in-use.ts'
@@ -10,6 +11,7 @@ export { runningJars } from './deployments/running-jars.ts'
 export { pinsIn, secretsFor, versionKey } from './deployments/secret-versions.ts'
 export type { PlatformRefusal } from './refusal.ts'
 export { type MetricsTarget, metricsTargetsOf } from './routes/metrics-targets.ts'
+export { type RouteHost, routeHostsOf } from './routes/route-hosts.ts'
 export {
   listedRoutes,
   parseRouteQuery,
@@ -36,5 +38,5 @@ export {
   sliceOf,
   TASKS,
 } from './state/records.ts'
-export type { InstanceReport } from './state/report.ts'
+export type { HttpsReport, InstanceReport } from './state/report.ts'
 export { restoredTask, taskKeysOf } from './tasks/task-backup.ts'

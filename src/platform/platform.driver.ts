@@ -432,6 +432,7 @@ export class Platform {
         withoutUsers: this.#local.reasonForNoUsers,
         runnerLevel: this.#local.connection.runner?.level,
         router: this.routes.url,
+        https: this.feed.https,
         services: this.feed.statuses,
         ...releasedHostFields(this.feed.statuses),
       },

@@ -181,6 +181,16 @@ groups:
           summary: "{{ $labels.certificate }} of {{ $labels.instance }} expires within 14 days."
           runbook_url: docs/operate/alerts.md#aethercertificateexpiring
 
+      - alert: AetherRouteCertificate
+        expr: |
+          max without (instance, pod, state)
+            (aether_route_certificate_state{state=~"missing|overdue|expired"}) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.host }} has no certificate, or its renewal is overdue."
+          runbook_url: docs/operate/alerts.md#aetherroutecertificate
+
       - alert: AetherServiceDown
         expr: |
           min without (instance, pod) (aether_service_up) == 0

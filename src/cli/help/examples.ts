@@ -186,6 +186,7 @@ export const EXAMPLES: readonly string[] = [
   'aether secret delete shop-db',
   'aether route list shop',
   'aether route test GET /api/orders/7 --host shop.example.com',
+  'aether route order-certificates',
   'aether slice new place-order --java',
   'aether slice update',
   'aether slice test -- --watch',

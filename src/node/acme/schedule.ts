@@ -29,7 +29,7 @@ const RETRY_AFTER_MS_MAX = 7 * DAY_MS
 const FIRST_ATTEMPTS = { countMax: 100, windowMs: 3 * HOUR_MS }
 const RETRY_SPACING_MS = 3 * MINUTE_MS
 
-export function renewalMs({ receivedMs, untilMs }: IssuedCertificate): number {
+function renewalMs({ receivedMs, untilMs }: IssuedCertificate): number {
   return Math.round(untilMs - (untilMs - receivedMs) / 3)
 }
 

@@ -5,6 +5,7 @@ import type { ClockStatus } from '../../cluster/time/index.ts'
 import type { Verifier } from '../../cluster/verify/index.ts'
 import type { PlatformCalls } from '../../platform/calls/calls.driver.ts'
 import type { Authenticator } from '../access/authenticator.ts'
+import type { RouteCertificates } from '../acme/route-certificates.ts'
 import type { Auditor } from '../audit/auditor.ts'
 import type { BackupParts } from '../backup/cluster-access.ts'
 import type { AdminService } from './admin/admin-routes.ts'
@@ -16,6 +17,7 @@ import { auditRoutes } from './routes/audit.ts'
 import { backupRoutes } from './routes/backup.ts'
 import { blueprintRoutes } from './routes/blueprints.ts'
 import { callRoutes } from './routes/calls.ts'
+import { certificateRoutes } from './routes/certificates.ts'
 import { clusterRoutes } from './routes/cluster.ts'
 import { controlRoutes } from './routes/control.ts'
 import { dataDirectoryRoutes } from './routes/data-directories.ts'
@@ -40,6 +42,7 @@ export type ApiParts = NodeRouteParts &
   BackupParts &
   SelfRouteParts & {
     readonly calls: PlatformCalls
+    readonly certificates: RouteCertificates
     readonly auditor: Auditor
     readonly authenticator: Authenticator
     readonly map: DistributedMap
@@ -79,6 +82,7 @@ export function routeTable(parts: ApiParts): Route[] {
     ...requireBlueprints(instanceMetricsRoutes(parts.platform, parts.members), parts),
     ...serviceRoutes(parts.platform),
     ...requireBlueprints(routeRoutes(parts.platform), parts),
+    ...requireBlueprints(certificateRoutes(parts.certificates), parts),
     ...requireBlueprints(secretRoutes(parts.platform), parts),
     ...dataDirectoryRoutes(parts.platform),
     ...s3KeyRoutes(parts.platform),

@@ -19,10 +19,21 @@ import {
 import type { Config } from '../config/config.ts'
 import { publicHostOf } from '../config/public-url.ts'
 import { Certificates } from '../http/certificates.ts'
+import { CertificateSources } from './certificate-sources.ts'
 import { bindListeners, fixedPortOf, reachableHost } from './listeners.ts'
 import { findRouterAddresses } from './router-address.ts'
-import { checkRouterSettings } from './router-settings.ts'
-import { checkSettings, findServiceTable, selectKeys } from './service-settings.ts'
+import {
+  acmeDirectoryOf,
+  checkRouterSettings,
+  ROUTER_SETTINGS,
+  withTlsListener,
+} from './router-settings.ts'
+import {
+  checkSettings,
+  findServiceTable,
+  type ServiceTable,
+  selectKeys,
+} from './service-settings.ts'
 
 export type NodeServicesOptions = {
   readonly config: Config
@@ -41,6 +52,8 @@ type Refusal = { readonly detail: string }
 
 /** Applies this node's configuration to service descriptors. */
 export class NodeServices implements ServiceHost {
+  readonly https = new CertificateSources()
+  #routerHost: string | undefined
   #http: HttpInfo = { port: 0, tls: undefined }
   readonly #options: NodeServicesOptions
   /** Open certificates, keyed by the paths in their setting. */
@@ -77,8 +90,9 @@ export class NodeServices implements ServiceHost {
 
   async setUp(
     service: string,
-    descriptor: ServiceDescriptor,
+    declared: ServiceDescriptor,
   ): Promise<Result<ServiceSetup, Refusal>> {
+    const descriptor = this.#withAcme(service, declared)
     const { config, isLocal, report } = this.#options
     const read = this.#readSettings(service, descriptor, Object.keys(descriptor.settings))
     if (!read.ok) return read
@@ -97,8 +111,10 @@ export class NodeServices implements ServiceHost {
     }
     const node = { host: config.host, httpPort: this.#http.port, cluster: config.cluster }
     const { listeners, listen } = bindListeners(descriptor, values, node)
-    const ownHost = service === BUNDLED_ROUTER ? (values['host'] as string | undefined) : undefined
+    // An older router gets the address too, since it must share its sockets with its successor.
+    const ownHost = service === BUNDLED_ROUTER ? this.#routerHost : undefined
     const own = ownHost === undefined ? undefined : await findRouterAddresses(ownHost, node)
+    const peerHost = 'host' in descriptor.settings ? own?.peerHost : undefined
     const startupSettings = Object.entries(descriptor.settings).filter(
       ([, setting]) => !isReloaded(setting),
     )
@@ -107,11 +123,11 @@ export class NodeServices implements ServiceHost {
       environment: {
         isLocal,
         host: own?.host ?? reachableHost(node),
-        peerHost: own?.peerHost,
+        peerHost,
         publicHost: publicHostOf(config),
         listeners,
       },
-      listen: listen && { ...listen, host: ownHost ?? listen.host, peerHost: own?.peerHost },
+      listen: listen && { ...listen, host: ownHost ?? listen.host, peerHost },
     })
   }
 
@@ -147,7 +163,8 @@ export class NodeServices implements ServiceHost {
     const current = Object.entries(settings).map(([name, value]) => {
       return [name, value instanceof Certificates ? value.current : value]
     })
-    return Object.fromEntries(current)
+    const values = Object.fromEntries(current)
+    return service === BUNDLED_ROUTER ? this.https.addTo(values) : values
   }
 
   tls(): NodeTls {
@@ -207,16 +224,35 @@ export class NodeServices implements ServiceHost {
    * Validates a bundled service's settings. Unknown keys are errors only in a service's own
    * top-level section, as in all other top-level sections.
    */
-  async #checkBundled(service: string, descriptor: ServiceDescriptor): Promise<void> {
+  async #checkBundled(service: string, declared: ServiceDescriptor): Promise<void> {
     const { config } = this.#options
-    const table = findServiceTable(config, service, descriptor.section)
+    const table = findServiceTable(config, service, declared.section)
     if (!table.ok) throw new AetherError('settings-refused', table.error.detail, '')
+    if (service === BUNDLED_ROUTER) this.#readRouterSettings(table.value, declared)
+    const descriptor = this.#withAcme(service, declared)
     const isOwnSection = table.value.path.length === 1
     const declaredOnly = selectKeys(table.value, Object.keys(descriptor.settings))
     const values = checkSettings(config, isOwnSection ? table.value : declaredOnly, descriptor)
     if (!values.ok) throw new AetherError('settings-refused', values.error.detail, '')
-    if (service === BUNDLED_ROUTER) checkRouterSettings(config, table.value.path, values.value)
-    await this.#openReloadable(descriptor, values.value)
+    const { certificates } = await this.#openReloadable(descriptor, values.value)
+    if (service === BUNDLED_ROUTER && certificates instanceof Certificates) {
+      this.https.files = certificates
+    }
+  }
+
+  #readRouterSettings(table: ServiceTable, descriptor: ServiceDescriptor): void {
+    const { config } = this.#options
+    const values = checkSettings(config, selectKeys(table, ROUTER_SETTINGS), descriptor)
+    if (!values.ok) throw new AetherError('settings-refused', values.error.detail, '')
+    checkRouterSettings(config, table.path, values.value)
+    this.#routerHost = values.value['host'] as string | undefined
+    this.https.acmeDirectory = acmeDirectoryOf(values.value)
+  }
+
+  /** Enables the TLS listener of any version of the router, if ACME supplies its certificates. */
+  #withAcme(service: string, descriptor: ServiceDescriptor): ServiceDescriptor {
+    const hasAcme = service === BUNDLED_ROUTER && this.https.acmeDirectory !== undefined
+    return hasAcme ? withTlsListener(descriptor) : descriptor
   }
 
   #readSettings(service: string, descriptor: ServiceDescriptor, names: readonly string[]) {

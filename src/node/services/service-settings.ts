@@ -5,6 +5,7 @@ import { snakeCase } from '../../base/text.ts'
 import { isSameName, readSettings, SETTINGS_VENDOR } from '../../slice/index.ts'
 import {
   isGiven,
+  isRouter,
   type ServiceDescriptor,
   type SettingValues,
   schemaOfSettings,
@@ -80,7 +81,8 @@ export function checkSettings(
     if (onlyWith === undefined || isGiven(values[onlyWith])) continue
     if (!isGiven(values[portSetting])) continue
     const key = snakeCase(portSetting)
-    const sentence = `${key} needs ${snakeCase(onlyWith)} in the same section`
+    const orAcme = isRouter(descriptor) && 'acme' in descriptor.settings ? ' or acme = true' : ''
+    const sentence = `${key} needs ${snakeCase(onlyWith)}${orAcme} in the same section`
     return refuse(given.locate(sentence, [...path, key]))
   }
   return ok(values)

@@ -12,6 +12,7 @@ import {
 } from '../../slice/service/index.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
 import type { RouteTables } from '../routes/route-tables.driver.ts'
+import type { HttpsReport } from '../state/report.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { descriptorOn } from './descriptors.ts'
 import type { ServiceHost } from './service-host.ts'
@@ -87,6 +88,10 @@ export class ServiceFeed {
     return this.#routing
   }
 
+  get https(): HttpsReport {
+    return { ...this.#options.host.https.report, challenges: this.#routing?.challenges }
+  }
+
   /** The latest status of each service on this node. */
   get statuses(): Readonly<Record<string, ServiceStatus>> {
     return Object.fromEntries(this.#statuses)
@@ -103,7 +108,9 @@ export class ServiceFeed {
     return () => {
       this.#watchers.delete(watcher)
       const isLast = ![...this.#watchers].some((other) => other.service === service)
-      if (isLast && watcher.view?.routes !== undefined) this.#options.routes.noteRouterGone()
+      if (!isLast || watcher.view?.routes === undefined) return
+      this.#options.routes.noteRouterGone()
+      if (this.#routing !== undefined) this.#useRouting({ ...this.#routing, challenges: undefined })
     }
   }
 
@@ -114,7 +121,7 @@ export class ServiceFeed {
     const { routing, jobs } = report
     if (jobs !== undefined) this.#jobsByService.set(service, jobs)
     if (routing !== undefined && this.descriptorOf(service)?.subscribe.includes('routes')) {
-      this.#routing = routing
+      this.#useRouting(routing)
       this.#options.routes.report(routing)
     }
     const previous = this.#statuses.get(service)
@@ -168,8 +175,15 @@ export class ServiceFeed {
       tokens: allTokens?.filter(({ expiresMs }) => expiresMs === undefined),
       expiringTokens: allTokens?.filter(({ expiresMs }) => expiresMs !== undefined),
       routes: subscribe.includes('routes') ? routes.table() : undefined,
+      challenges: subscribe.includes('routes') ? host.https.challenges : undefined,
       tls: subscribe.includes('tls') ? host.tls() : undefined,
     }
+  }
+
+  #useRouting(routing: RoutingStatus): void {
+    const isConfirmation = !isEqual(routing.challenges, this.#routing?.challenges)
+    this.#routing = routing
+    if (isConfirmation) this.#options.statusReports.publish()
   }
 
   #update(watcher: Watcher): void {

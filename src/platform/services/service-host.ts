@@ -4,9 +4,11 @@ import type {
   NodeTls,
   ServiceDescriptor,
   ServiceEnvironment,
+  ServiceView,
   SettingValues,
 } from '../../slice/service/index.ts'
 import type { InstanceSpec } from '../runner/index.ts'
+import type { HttpsReport } from '../state/report.ts'
 
 type Refusal = { readonly detail: string }
 
@@ -29,6 +31,11 @@ export type ServiceHost = {
    */
   readonly internalPort: number | undefined
   tls(): NodeTls
+  /** The sources of the router's certificates. */
+  readonly https: {
+    readonly report: Omit<HttpsReport, 'challenges'>
+    readonly challenges: ServiceView['challenges']
+  }
   /** Returns the keys for the links between a service's processes. Undefined on a single node. */
   keysOf(service: string): LinkSettings['keys'] | undefined
 }

@@ -52,8 +52,20 @@ export type HostReport = ReleasedHostFields & {
   readonly runnerLevel?: number | undefined
   /** URL at which other nodes reach this node's HTTP router, if it runs one. */
   readonly router?: string | undefined
+  /** Absent in reports of 0.9.0 and older. */
+  readonly https?: HttpsReport | undefined
   /** Status reported by each service on this node. */
   readonly services?: Readonly<Record<string, ServiceStatus>> | undefined
+}
+
+/** Where a node's router gets its certificates. */
+export type HttpsReport = {
+  /** The authority's directory URL, if ACME is on. */
+  readonly acmeDirectory?: string | undefined
+  /** The expiry of the certificates in files, by host name. */
+  readonly files: Readonly<Record<string, number>>
+  /** The tokens of the challenges that the router answers. Absent unless a router with ACME runs. */
+  readonly challenges?: readonly string[] | undefined
 }
 
 /** A node's response to the autoscaler. It contains only fresh values. */

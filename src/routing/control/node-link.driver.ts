@@ -31,6 +31,7 @@ export class NodeLink {
   readonly #busyReport: Job
   #hasLeavingInstance = false
   #reportedBusy = ''
+  #challengeTokens: readonly string[] | undefined
   #isClosed = false
 
   constructor(options: NodeLinkOptions) {
@@ -66,6 +67,8 @@ export class NodeLink {
     const { router } = this.#options
     const { routes, settings } = view
     router.links.use(view)
+    router.challenges.use(view.challenges ?? {})
+    this.#challengeTokens = view.challenges && Object.keys(view.challenges)
     const table = routes as RouteTable
     this.routes = table.routes
     const edge = edgeOf(settings)
@@ -99,7 +102,7 @@ export class NodeLink {
     // instance.
     const busyInstances = busy.map((key) => key.replace(/:\d+$/, ''))
     feed.report({
-      routing: { url, publicUrl, version, busy: busyInstances },
+      routing: { url, publicUrl, version, busy: busyInstances, challenges: this.#challengeTokens },
       status: {
         address: routerAddressOf(url),
         features: internalProblem === undefined ? [INTERNAL_ROUTES_FEATURE] : undefined,

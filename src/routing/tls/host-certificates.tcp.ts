@@ -1,12 +1,14 @@
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls'
 import type { Certificate } from '../../slice/service/index.ts'
 
-/** The TLS contexts of a host. Node presents only one certificate, so the router must choose it. */
-type HostContexts = { readonly ecdsa: SecureContext | undefined; readonly other: SecureContext }
+/** The certificates of a host. Node presents only one, so the router must choose it. */
+type Choices = { readonly ecdsa: Certificate | undefined; readonly other: Certificate }
 
 /** Selects the TLS certificate for a host name. */
 export class HostCertificates {
-  readonly #contextsByHost = new Map<string, HostContexts>()
+  readonly #choicesByHost = new Map<string, Choices>()
+  /** Created on first use, so that one renewal among hundreds of hosts does not stall requests. */
+  readonly #contexts = new Map<Certificate, SecureContext>()
   /**
    * Default certificates, for clients that send no host name or an unknown one. They are the
    * certificates of the first configured host, one per key type.
@@ -14,21 +16,10 @@ export class HostCertificates {
   readonly first: { readonly cert: string[]; readonly key: string[] } | undefined
 
   constructor(certificates: readonly Certificate[]) {
-    const contexts = new Map<Certificate, SecureContext>()
-    const getOrCreateContext = (certificate: Certificate) => {
-      const { chain: cert, key } = certificate
-      const context = contexts.get(certificate) ?? createSecureContext({ cert, key })
-      contexts.set(certificate, context)
-      return context
-    }
     for (const [name, best] of bestByName(certificates)) {
       const ecdsa = best.find(isEcdsa)
       const other = best.find((certificate) => certificate !== ecdsa) ?? ecdsa
-      if (other === undefined) continue
-      this.#contextsByHost.set(name, {
-        ecdsa: ecdsa && getOrCreateContext(ecdsa),
-        other: getOrCreateContext(other),
-      })
+      if (other !== undefined) this.#choicesByHost.set(name, { ecdsa, other })
     }
     const [first] = certificates
     if (first === undefined) return
@@ -37,25 +28,27 @@ export class HostCertificates {
   }
 
   has(host: string): boolean {
-    return this.#contextsFor(host) !== undefined
+    return this.#choicesFor(host) !== undefined
   }
 
   /**
    * Returns the TLS context for a handshake in progress. Prefers ECDSA if the client supports it.
    */
   find(host: string, socket: TLSSocket): SecureContext | undefined {
-    const hostContexts = this.#contextsFor(host)
+    const choices = this.#choicesFor(host)
+    if (choices === undefined) return undefined
     const supportsEcdsa = socket.getSharedSigalgs().some((name) => name.startsWith('ECDSA'))
-    if (supportsEcdsa && hostContexts?.ecdsa !== undefined) return hostContexts.ecdsa
-    return hostContexts?.other
+    const certificate = (supportsEcdsa ? choices.ecdsa : undefined) ?? choices.other
+    const { chain: cert, key } = certificate
+    const context = this.#contexts.get(certificate) ?? createSecureContext({ cert, key })
+    this.#contexts.set(certificate, context)
+    return context
   }
 
   /** Looks up the exact name, then its wildcard. A wildcard matches one DNS label. */
-  #contextsFor(host: string): HostContexts | undefined {
+  #choicesFor(host: string): Choices | undefined {
     const name = host.toLowerCase()
-    return (
-      this.#contextsByHost.get(name) ?? this.#contextsByHost.get(name.replace(/^[\w-]+\./, '*.'))
-    )
+    return this.#choicesByHost.get(name) ?? this.#choicesByHost.get(name.replace(/^[\w-]+\./, '*.'))
   }
 }
 

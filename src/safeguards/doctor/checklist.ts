@@ -1,5 +1,6 @@
 import { checkApplications, checkRunners } from './application-checks.ts'
 import { checkBackup, checkBackupKey } from './backup-checks.ts'
+import { checkRouteCertificates } from './certificate-check.ts'
 import { checkClaims, checkStoppedCopies } from './claim-checks.ts'
 import { checkFounding, checkSharedSettings } from './cluster-checks.ts'
 import { checkCpu } from './cpu-check.ts'
@@ -49,6 +50,7 @@ const CHECKLIST: Readonly<Record<string, Check>> = {
   versions: checkVersions,
   runners: checkRunners,
   applications: checkApplications,
+  certificates: checkRouteCertificates,
 }
 
 export type NamedFinding = Finding & { readonly check: string }

@@ -1,5 +1,6 @@
 import type { getBackupStatus } from '../../api-types/backup-status.ts'
 import type { listBlueprints } from '../../api-types/blueprints.ts'
+import type { listCertificates } from '../../api-types/certificates.ts'
 import type { Claim, listClaims, listStoppedCopies } from '../../api-types/claims.ts'
 import type { getCluster } from '../../api-types/cluster.ts'
 import type { getDiagnostics } from '../../api-types/diagnostics.ts'
@@ -29,6 +30,7 @@ export type Responses = {
   readonly storage: Response<typeof getStorageStatus.response>
   readonly services: Response<typeof listServices.response>
   readonly blueprints: Response<typeof listBlueprints.response>
+  readonly certificates: Response<typeof listCertificates.response>
   readonly tokens: Response<typeof listTokens.response>
   readonly grants: Response<typeof listGrants.response>
   readonly repositories: Response<typeof listRepositories.output>

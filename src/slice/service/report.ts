@@ -8,6 +8,9 @@ const NAMES_MAX = 100
 /** Limit of reported instances, which is more than a node can run. */
 const INSTANCES_MAX = 10_000
 
+/** Limit of reported ACME challenges. Each host has at most one. */
+const CHALLENGES_MAX = 10_000
+
 const Text = z.string().check(z.maxLength(TEXT_LENGTH_MAX))
 const Names = z.optional(z.array(Text).check(z.maxLength(NAMES_MAX)))
 
@@ -44,6 +47,7 @@ const Report = z.object({
       publicUrl: z.optional(Text),
       version: Text,
       busy: z.array(Text).check(z.maxLength(INSTANCES_MAX)),
+      challenges: z.optional(z.array(Text).check(z.maxLength(CHALLENGES_MAX))),
     }),
   ),
 })

@@ -135,6 +135,8 @@ export const ROUTES = {
   'PATCH /repositories/{name}': ADMIN,
   'GET /metrics/instances': READ,
   'GET /metrics/instances/{id}': READ,
+  'GET /certificates': ADMIN,
+  'POST /certificates/orders': ADMIN,
   'GET /routes': ADMIN,
   'GET /routes/test': ADMIN,
   'GET /secrets': ADMIN,

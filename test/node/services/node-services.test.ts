@@ -45,7 +45,9 @@ test('settings with reload reach a service through its feed, the others at its s
 })
 
 test.each([
-  ['routing', 'https_port = 443', 'https_port needs certificates'],
+  ['routing', 'https_port = 443', 'https_port needs certificates or acme = true'],
+  ['routing', 'acme_directory = "https://ca.test/dir"', 'needs acme = true'],
+  ['routing', 'acme_directory = "http://ca.test/dir"', 'must be a URL such as "https:'],
   ['routing', 'trusted_proxies = "10.0.0.0/33"', 'must be an address or a network such as'],
   ['routing', 'trusted_proxies = "proxy.example"', 'must be an address or a network such as'],
   ['routing', 'certificates = 5', 'must be text in quotes, or a list like ["a", "b"]'],
@@ -101,4 +103,28 @@ test('only with acme_port does a node start before its first certificate exists'
   await expect(open(...lines)).rejects.toMatchObject({ code: 'tls-refused' })
   const { services } = await open(...lines, 'acme_port = 8888')
   expect((await services.setUp('http-routing', ROUTING)).value.listen.tlsPorts).toEqual([443])
+})
+
+const ACME = ['[routing]', 'acme = true', 'acme_directory = "https://ca.test/dir"']
+
+test('old and new routers get the same sockets, and with ACME one for TLS', async () => {
+  const { services } = await open(...ACME, 'https_port = 443', 'host = "127.0.0.2"')
+  for (const version of [ROUTING, releasedDescriptor('http-routing')]) {
+    const { listen } = (await services.setUp('http-routing', version)).value
+    expect(listen).toMatchObject({ host: '127.0.0.2', tlsPorts: [443] })
+  }
+})
+
+test('a certificate in a file wins over an issued one, also as a wildcard', async () => {
+  const file = join(import.meta.dirname, '../../support/fixture/tls/wildcard.pem')
+  const { services } = await open(...ACME, `certificates = "${file}"`)
+  await services.setUp('http-routing', ROUTING)
+  const certificates = ['a.shop.test', 'a.b.shop.test'].map((host) => ({ names: [host] }))
+  services.https.issued = () => ({ certificates })
+  const settings = services.reloadedSettings('http-routing')
+  expect(settings.certificates.flatMap(({ names }) => names)).toEqual([
+    '*.shop.test',
+    'a.b.shop.test',
+  ])
+  expect(services.reloadedSettings('http-routing')).toBe(settings)
 })

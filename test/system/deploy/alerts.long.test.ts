@@ -86,6 +86,15 @@ const FAULTS: [Series, Record<string, number>][] = [
     { 'aether_certificate_expiry_timestamp_seconds{certificate="tls_certificate"}': 10 * 86_400 },
     { AetherCertificateExpiring: 2 },
   ],
+  [
+    {
+      'aether_route_certificate_state{host="a.test",state="overdue"}': 1,
+      'aether_route_certificate_state{host="b.test",state="missing"}': 1,
+      'aether_route_certificate_state{host="c.test",state="valid"}': 1,
+      'aether_route_certificate_state{host="*.d.test",state="unmanaged"}': 1,
+    },
+    { AetherRouteCertificate: 2 },
+  ],
   [{ 'aether_service_up{service="files",member="n2"}': 0 }, { AetherServiceDown: 1 }],
   [
     { 'aether_blueprint_instances_healthy{blueprint="shop",slice="web"}': 0 },

@@ -1,4 +1,6 @@
 import { resumeAdvice } from '../../../api-types/backup-pause-text.ts'
+import { listCertificates } from '../../../api-types/certificates.ts'
+import { ORDER_COMMAND } from '../../../api-types/certificates-text.ts'
 import type { Damage } from '../../../backup/directory.driver.ts'
 import {
   type Backup,
@@ -11,6 +13,8 @@ import { BackupRestore } from '../../../backup/restore.driver.ts'
 import { roughDuration } from '../../../base/duration.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
+import { ACME_PREFIX } from '../../../base/stored-names.ts'
+import { callApi } from '../../../client/api.ts'
 import { badUsage, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { type Losses, repairDamage } from '../../../node/backup/damage-repair.ts'
@@ -99,8 +103,17 @@ export async function restore(
       const advice = flags.withoutKey ? NEW_DIRECTORY_ADVICE : resumeAdvice(directory.path)
       lines.push(`Scheduled backups are paused. Leave them so in a drill, but ${advice}`)
     }
-    return ok({ data: { ...data, ...access.data }, text: lines.join('\n') })
+    const areOrdersPaused = (await usesAcme(control, session)) || undefined
+    if (areOrdersPaused) lines.push(ORDERS_PAUSED_NOTE)
+    return ok({ data: { ...data, ...access.data, areOrdersPaused }, text: lines.join('\n') })
   })
+}
+
+/** Reports whether the original server or the restored one orders certificates. */
+async function usesAcme(control: readonly ControlRecord[], { server }: Session): Promise<boolean> {
+  if (control.some(({ key }) => key.startsWith(ACME_PREFIX))) return true
+  const listed = await callApi(server, listCertificates)
+  return listed.ok && listed.value.isAutomatic
 }
 
 function announce({ id, createdMs, sizeBytes, aetherVersion }: Backup, session: Session): void {
@@ -141,6 +154,8 @@ async function decrypt(backup: Backup, keyFile: string | undefined): Promise<Con
 }
 
 const NEW_DIRECTORY_ADVICE = 'otherwise run on the server: aether backup setup <new directory>'
+
+const ORDERS_PAUSED_NOTE = `Certificates are neither ordered nor renewed. Leave it so in a drill, but if this is the production server, run: ${ORDER_COMMAND}`
 
 const WITHOUT_KEY_NOTE =
   "Repositories, tokens, blueprints and secrets were not restored. To get a repository's artifacts back, add the repository again under its old name."

@@ -1,5 +1,6 @@
 import { getBackupStatus } from '../../../api-types/backup-status.ts'
 import { listBlueprints } from '../../../api-types/blueprints.ts'
+import { listCertificates } from '../../../api-types/certificates.ts'
 import { listStoppedCopies } from '../../../api-types/claims.ts'
 import { getCluster } from '../../../api-types/cluster.ts'
 import { getDiagnostics } from '../../../api-types/diagnostics.ts'
@@ -30,6 +31,7 @@ export async function fetchFacts(server: Server) {
     claims,
     stoppedCopies,
     upstreams,
+    certificates,
   ] = await Promise.all([
     callApi(server, getCluster),
     callApi(server, getDiagnostics),
@@ -44,6 +46,7 @@ export async function fetchFacts(server: Server) {
     readClaims(server, undefined, CHECKED_CLAIMS_MAX),
     callRepository(server, listStoppedCopies, {}),
     callRepository(server, listUpstreams, {}),
+    callApi(server, listCertificates),
   ])
   return {
     cluster,
@@ -59,5 +62,6 @@ export async function fetchFacts(server: Server) {
     claims,
     stoppedCopies,
     upstreams,
+    certificates,
   }
 }

@@ -6,6 +6,7 @@ import { plain } from '../../../client/plain.ts'
 import { routeText } from '../../../platform/blueprint/index.ts'
 import { plainTable } from '../../output/table.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
+import { certificateLines, fetchCertificates } from './certificates.ts'
 
 /** Fetches the routes of all blueprints. */
 export function listRoutes({ server }: Session) {
@@ -33,8 +34,11 @@ export async function list(blueprint: string | undefined, session: Session): Com
     originOf(route),
   ])
   const emptyText = 'No routes yet. To add one, see docs/platform/routing.md.'
-  const text = plainTable(['route', 'goes to', 'instances', 'from'], rows)
-  return ok({ data: { routes }, text: routes.length === 0 ? emptyText : text })
+  const table = plainTable(['route', 'goes to', 'instances', 'from'], rows)
+  const certificates = await fetchCertificates(session, blueprint)
+  if (!certificates.ok) return certificates
+  const lines = [routes.length === 0 ? emptyText : table, ...certificateLines(certificates.value)]
+  return ok({ data: { routes, certificates: certificates.value }, text: lines.join('\n') })
 }
 
 /** Implements `aether route test`. Exits with 1 if the router would not serve the request. */

@@ -10,7 +10,7 @@ export function defineRoute(
   const route = program.command('route').description('show how requests are routed to slices')
   route
     .command('list [blueprint]')
-    .description('list routes and their instances')
+    .description("list routes, their instances and their hosts' certificates")
     .action((blueprint: string | undefined) =>
       run(async (session) => (await loadCommands()).list(blueprint, session)),
     )
@@ -23,4 +23,8 @@ export function defineRoute(
     .action((method: string, path: string, { host }: { host?: string }) =>
       run(async (session) => (await loadCommands()).test(method, path, host, session)),
     )
+  route
+    .command('order-certificates')
+    .description('allow certificate orders after a restore, and retry failed orders now')
+    .action(() => run(async (session) => (await import('./certificates.ts')).order(session)))
 }

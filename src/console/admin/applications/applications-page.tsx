@@ -11,6 +11,7 @@ import { href } from '../../location.ts'
 import { StateBadge } from '../components/state-badge.tsx'
 import { LIVE } from '../refresh.ts'
 import { ApplyButton } from './apply-button.tsx'
+import { CertificatesCard } from './certificates-card.tsx'
 import { RoutesCard } from './routes-card.tsx'
 import { SecretsCard } from './secrets-card.tsx'
 
@@ -50,6 +51,7 @@ function AllApplications() {
               />
             </Card>
             {isAdministrator && blueprints.length > 0 && <RoutesCard />}
+            {isAdministrator && blueprints.length > 0 && <CertificatesCard />}
             {isAdministrator && <SecretsCard />}
           </>
         )}

@@ -1,5 +1,6 @@
 import type { getBackupStatus } from '../../../api-types/backup-status.ts'
 import type { listBlueprints } from '../../../api-types/blueprints.ts'
+import type { listCertificates } from '../../../api-types/certificates.ts'
 import type { listClaims, listStoppedCopies } from '../../../api-types/claims.ts'
 import type { getCluster } from '../../../api-types/cluster.ts'
 import type { getDiagnostics } from '../../../api-types/diagnostics.ts'
@@ -34,6 +35,7 @@ export async function loadFacts(signal: AbortSignal): Promise<Facts> {
     storage: get<typeof getStorageStatus>('/storage'),
     services: get<typeof listServices>('/services'),
     blueprints: get<typeof listBlueprints>('/blueprints'),
+    certificates: get<typeof listCertificates>('/certificates'),
     tokens: get<typeof listTokens>('/tokens'),
     grants: get<typeof listGrants>('/grants'),
     jobs: get<typeof getJobs>('/cluster/jobs'),

@@ -19,6 +19,7 @@ const SOURCES = [
   'claims',
   'stoppedCopies',
   'upstreams',
+  'certificates',
 ]
 
 /** The findings of one check when the server has answered only `answers`. */
@@ -161,5 +162,29 @@ test('warns of a node that stalls', () => {
   ]
   expect(findings('cpu', { cluster: ok({ members }) })).toEqual([
     'warning: n1 has stalled 3 times in the last minute, for up to 2.0 s',
+  ])
+})
+
+test("reports a route's host without a certificate only if ACME is on", () => {
+  const check = (isAutomatic, certificate) => {
+    const certificates = [{ host: 'shop.test', ...certificate }]
+    return findings('certificates', { certificates: ok({ isAutomatic, certificates }) })
+  }
+  const obstacle = { reason: 'no DNS record', next: '' }
+  const failed = { obstacle, nextOrderMs: NOW_MS + 600_000 }
+  const expiresMs = NOW_MS + DAY_MS / 4
+  expect(check(false, { state: 'unmanaged', obstacle })).toEqual([])
+  expect([
+    ...check(true, { state: 'valid', expiresMs }),
+    ...check(true, { state: 'missing', isOrdering: true }),
+    ...check(true, { state: 'missing', ...failed }),
+    ...check(true, { state: 'valid', expiresMs, ...failed }),
+    ...check(true, { state: 'overdue', expiresMs, obstacle }),
+  ]).toEqual([
+    "ok: every route's host has a current certificate",
+    'warning: shop.test has no certificate: being ordered',
+    'problem: shop.test has no certificate: the order failed (retry in 10 min): no DNS record',
+    'warning: the certificate of shop.test expires in 6 h: the order failed (retry in 10 min): no DNS record',
+    'problem: the certificate of shop.test expires in 6 h, renewal overdue: no DNS record',
   ])
 })

@@ -1,0 +1,76 @@
+/** Describes each host's certificate for the API and the metrics. Does no I/O. */
+import type { CertificateObstacle, HostCertificate } from '../../api-types/certificates.ts'
+import { ORDER_COMMAND } from '../../api-types/certificates-text.ts'
+import type { RouteHost } from '../../platform/index.ts'
+import type { HostRecord, IssuedCertificate } from './records.ts'
+import { firstAttemptMs, overdueMs, progressAt } from './schedule.ts'
+import { expiryIn, fileExpiryMs, findExclusion, findObstacle, type Survey } from './survey.ts'
+
+type Status = Omit<HostCertificate, 'host' | 'blueprints'>
+
+export function hostStatuses(survey: Survey): HostCertificate[] {
+  const obstacle = findObstacle(survey)
+  return survey.hosts.map((routeHost) => {
+    const { host, blueprints } = routeHost
+    const status = fileStatus(host, survey) ?? orderStatus(routeHost, survey, obstacle)
+    return { host, blueprints, ...status }
+  })
+}
+
+/** Returns the status of a host that has a file on every node, or an expired file on any. */
+function fileStatus(host: string, survey: Survey): Status | undefined {
+  for (const { id, https } of survey.nodes) {
+    const expiresMs = https && expiryIn(https.files, host)
+    if (expiresMs === undefined || expiresMs > survey.nowMs) continue
+    const reason = `the file on ${id} has not been renewed`
+    const next = 'renew the certificate file, or remove it from certificates in [routing]'
+    return { state: 'expired', source: 'file', expiresMs, obstacle: { kind: 'file', reason, next } }
+  }
+  const expiresMs = fileExpiryMs(host, survey)
+  return expiresMs === undefined ? undefined : { state: 'valid', source: 'file', expiresMs }
+}
+
+function orderStatus(
+  routeHost: RouteHost,
+  survey: Survey,
+  obstacle: CertificateObstacle | undefined,
+): Status {
+  const { directory = '', records, nowMs } = survey
+  const record = records.get(routeHost.host)
+  const issued = record?.certificate && issuedStatus(record.certificate, nowMs)
+  const exclusion = findExclusion(routeHost, survey)
+  if (exclusion !== undefined) {
+    const reason = withMissingFiles(exclusion.reason, routeHost.host, survey)
+    return { state: 'unmanaged', ...issued, obstacle: { ...exclusion, reason } }
+  }
+  const status: Status = issued ?? { state: 'missing' }
+  return obstacle
+    ? { ...status, obstacle }
+    : { ...status, ...nextAttempt(directory, record, nowMs) }
+}
+
+function withMissingFiles(reason: string, host: string, { nodes }: Survey): string {
+  const holders = nodes.filter(({ https }) => https && expiryIn(https.files, host) !== undefined)
+  if (holders.length === 0) return reason
+  return `${reason}, and its file is only on ${holders.map(({ id }) => id).join(', ')}`
+}
+
+function issuedStatus(certificate: IssuedCertificate, nowMs: number): Status {
+  let state: Status['state'] = 'valid'
+  if (nowMs >= overdueMs(certificate)) state = 'overdue'
+  if (nowMs >= certificate.untilMs) state = 'expired'
+  return { state, source: 'acme', expiresMs: certificate.untilMs }
+}
+
+function nextAttempt(
+  directory: string,
+  record: HostRecord | undefined,
+  nowMs: number,
+): Pick<Status, 'obstacle' | 'nextOrderMs' | 'isOrdering'> {
+  const { claim, failure } = progressAt(directory, record) ?? {}
+  const next = `fix the cause, and to retry at once, run: ${ORDER_COMMAND}`
+  const obstacle = failure && ({ kind: failure.kind, reason: failure.reason, next } as const)
+  if (claim !== undefined) return { obstacle, isOrdering: true }
+  const dueMs = failure?.retryMs ?? firstAttemptMs(directory, record)
+  return { obstacle, nextOrderMs: Math.max(dueMs, nowMs) }
+}

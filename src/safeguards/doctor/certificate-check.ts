@@ -1,0 +1,31 @@
+import type { HostCertificate } from '../../api-types/certificates.ts'
+import { describeExpiry, describeOutlook } from '../../api-types/certificates-text.ts'
+import type { Facts } from './facts.ts'
+import { type Finding, orGood, problem, warning, withResponse } from './finding.ts'
+
+/**
+ * Checks the certificates of the routes' hosts. Without ACME, a host that has none is no finding,
+ * since a load balancer may provide its TLS.
+ */
+export function checkRouteCertificates({ certificates: response, nowMs }: Facts): Finding[] {
+  return withResponse(response, ({ isAutomatic, certificates }) => {
+    const checked = certificates.filter(({ state }) => isAutomatic || state !== 'unmanaged')
+    if (checked.length === 0) return []
+    const findings = checked.flatMap((certificate) => findingOf(certificate, nowMs) ?? [])
+    const hosts = isAutomatic ? "every route's host" : 'every host with a certificate file'
+    return orGood(findings, `${hosts} has a current certificate`)
+  })
+}
+
+function findingOf(certificate: HostCertificate, nowMs: number): Finding | undefined {
+  const { host, state, expiresMs, obstacle } = certificate
+  if (state === 'valid' && obstacle === undefined) return undefined
+  const fact =
+    expiresMs === undefined
+      ? `${host} has no certificate`
+      : `the certificate of ${host} ${describeExpiry(certificate, nowMs)}`
+  const isFirstOrder = state === 'missing' && obstacle === undefined
+  const severity = state === 'valid' || state === 'unmanaged' || isFirstOrder ? warning : problem
+  const next = obstacle?.next ?? 'aether route list'
+  return severity(`${fact}: ${describeOutlook(certificate, nowMs)}`, next)
+}
