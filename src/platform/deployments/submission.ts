@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { sha256Hex } from '../../base/hash.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { PlatformRefusal } from '../refusal.ts'
+import { adoptedTakeoverViolation } from '../routes/takeover-rules.ts'
 import {
   type BlueprintRecord,
   type Deployment,
@@ -33,7 +34,7 @@ export type Submission = {
 }
 
 type Cluster = {
-  readonly records: Pick<Records, 'tasks' | 'approvals'>
+  readonly records: Records
   /** Whether all nodes support `approvals`. */
   readonly keepsApprovals: boolean
 }
@@ -71,7 +72,12 @@ export function withSubmission(
     approvedRevision: isByToken ? inheritedApproval(record, past.keepsApprovals) : undefined,
   }
   const changed = withVersion(record, version, percent)
-  return changed.ok ? ok(withApprovals(changed.value, approvedTask, author)) : changed
+  if (!changed.ok) return changed
+  if (record && isAddedTo(changed.value, submission)) {
+    const takeover = adoptedTakeoverViolation(version, record, past.records)
+    if (takeover !== undefined) return err({ kind: 'forbidden', detail: takeover })
+  }
+  return ok(withApprovals(changed.value, approvedTask, author))
 }
 
 /**

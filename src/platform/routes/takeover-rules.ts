@@ -115,6 +115,29 @@ export function approvedTakeovers(
   return [...new Map(patterns.map((route) => [routeKey(route), route])).values()]
 }
 
+/**
+ * Returns why a token's `version` may not follow `record`, if one of its builds still runs with
+ * takeovers of another approval. Such a build would keep them without registering them again.
+ */
+export function adoptedTakeoverViolation(
+  version: Deployment,
+  record: BlueprintRecord,
+  records: TakeoverRecords,
+): string | undefined {
+  const { name: blueprint, slices, approvedRevision } = version
+  if (approvedRevision === undefined) return undefined
+  const adopted = slices.flatMap(({ name: slice, build }) => {
+    const registered = records.routes.get(registrarKey({ blueprint, slice, build }))?.record
+    return registered?.approvedRevision === approvedRevision ? [] : (registered?.routes ?? [])
+  })
+  if (adopted.length === 0) return undefined
+  const declared = approvalOf(record.desired, records).blueprint.routes
+  const granted = [...declared, ...approvedTakeovers(record, records)]
+  const [taken] = takeovers(adopted, protectedRoutes(blueprint, records), granted)
+  if (taken === undefined) return undefined
+  return `the token cannot keep ${routeText(taken.route)}, which takes requests from ${describeOwned(taken.from)}: an administrator must apply this change`
+}
+
 function registeredBy(
   { name: blueprint, slices }: Deployment,
   slice: string,

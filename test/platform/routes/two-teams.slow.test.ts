@@ -176,6 +176,25 @@ test.each([
   expect((await billing.register(ORDER)).error?.kind).toBe('conflict')
 })
 
+test('a token cannot adopt the takeover of a build that is being replaced', async () => {
+  const billing = await billingBeside('/api/*')
+  await billing.register(ORDER)
+  await billing.apply(ADMIN)
+  await billing.register({ path: '/invoices' })
+  expect((await billing.rollBack(CI)).error?.kind).toBe('forbidden')
+})
+
+test("a token gets the takeover of an administrator's canary only by promoting it", async () => {
+  const billing = await billingBeside('/api/*')
+  await billing.apply(ADMIN, [], 10)
+  await billing.register(ORDER)
+  expect((await billing.applyAgain(CI)).error?.kind).toBe('forbidden')
+  expect((await billing.applyAgain(CI, 50)).error).toBeUndefined()
+  expect((await billing.promote(CI)).error).toBeUndefined()
+  await billing.apply(CI)
+  expect((await billing.register(ORDER)).error).toBeUndefined()
+})
+
 test('a route stays in later releases after another team has added one around it', async () => {
   const { shop, billing } = await twoTeams()
   await billing.apply(ADMIN)

@@ -74,7 +74,7 @@ export async function twoTeams(isKnownByAll = () => true) {
           ${[...lines].join('\n')}`)
         return deployments.apply(file, author, { percent })
       },
-      applyAgain: (author) => deployments.apply(file, author),
+      applyAgain: (author, percent) => deployments.apply(file, author, { percent }),
       rollBack: (author) => deployments.rollback(name, undefined, author),
       promote: (author) => deployments.promote(name, author),
       /** Registers routes as the latest revision. */
