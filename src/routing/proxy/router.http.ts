@@ -127,7 +127,10 @@ export class HttpRouter {
       handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
       ALPNCallback: ({ protocols }) => this.#http2.chooseProtocol(protocols),
       SNICallback(this: TLSSocket, host, done) {
-        done(null, find(host, this))
+        // A context that is passed to `done` turns off ALPN for a client that repeats its hello.
+        const context = find(host, this)
+        if (context !== undefined) this.setKeyCert(context)
+        done(null)
       },
     })
     this.#secureServer = this.#configure(server)

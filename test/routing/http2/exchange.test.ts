@@ -109,3 +109,9 @@ test('the setting turns HTTP/2 off, also for open connections', async () => {
   await closed(session)
   expect((await openTls(port)).alpnProtocol).toBe('http/1.1')
 })
+
+test('a client that must repeat its TLS hello with another key share gets HTTP/2', async () => {
+  const { port } = await secureRouter(place, echo)
+  const socket = await openTls(port, ['h2', 'http/1.1'], 'brainpoolP256r1tls13:X25519')
+  expect(socket.alpnProtocol).toBe('h2')
+})

@@ -36,9 +36,9 @@ export async function openSession(origin: string) {
   return session
 }
 
-export async function openTls(port: number, ALPNProtocols = ['h2', 'http/1.1']) {
+export async function openTls(port: number, ALPNProtocols = ['h2', 'http/1.1'], ecdhCurve = 'auto') {
   const options = { host: '127.0.0.1', port, servername: 'localhost', rejectUnauthorized: false }
-  const socket = connectTls({ ...options, ALPNProtocols }).on('error', () => {})
+  const socket = connectTls({ ...options, ALPNProtocols, ecdhCurve }).on('error', () => {})
   onTestFinished(() => void socket.destroy())
   await once(socket, 'secureConnect')
   return socket
