@@ -13,8 +13,8 @@ const RESERVED_BYTES_MAX = 256 * 1_024 * 1_024
 /** Estimated memory of an open request, with its connection to a program. */
 const REQUEST_BYTES = 32 * 1_024
 
-/** The error code at which a client repeats its request with HTTP/1.1 (RFC 9113 §7). */
-const HTTP_1_1_REQUIRED = 0xd
+/** Above this, new connections get HTTP/1.1, so that clients are not sent away again and again. */
+const OFFER_BYTES_MAX = RESERVED_BYTES_MAX * 0.75
 
 /** Serves HTTP/2 by passing each stream to the router as an HTTP/1.1 connection. */
 export class Http2Gateway {
@@ -31,12 +31,12 @@ export class Http2Gateway {
   /** Turns HTTP/2 on or off. Open requests finish. */
   offer(isOffered: boolean): void {
     this.#isOffered = isOffered && !this.#isClosing
-    if (!isOffered) for (const session of this.#sessions.values()) session.close()
+    if (!isOffered) this.#closeSessions()
   }
 
   /** Chooses among the protocols of a TLS handshake. Undefined rejects the handshake. */
   chooseProtocol(protocols: readonly string[]): string | undefined {
-    const isOffered = this.#isOffered && this.#hasRoomFor(STREAM_WINDOW_BYTES)
+    const isOffered = this.#isOffered && this.#reservedBytes <= OFFER_BYTES_MAX
     return (isOffered ? ['h2', 'http/1.1'] : ['http/1.1']).find((it) => protocols.includes(it))
   }
 
@@ -68,15 +68,11 @@ export class Http2Gateway {
     const session = new Session(socket, (request) => this.#serve(request, remoteAddress))
     this.#sessions.set(socket, session)
     socket.once('close', () => this.#sessions.delete(socket))
-    if (!this.#isOffered) session.close()
+    if (!this.#isOffered || this.#isFull) session.close()
   }
 
-  #serve(request: Http2Request, remoteAddress: string | undefined): Duplex | undefined {
+  #serve(request: Http2Request, remoteAddress: string | undefined): Duplex {
     let bodyBytes = bufferedBytesMaxOf(request)
-    if (!this.#hasRoomFor(bodyBytes)) {
-      request.stream.close(HTTP_1_1_REQUIRED)
-      return undefined
-    }
     this.#reservedBytes += REQUEST_BYTES + bodyBytes
     const releaseBody = () => {
       this.#reservedBytes -= bodyBytes
@@ -89,11 +85,17 @@ export class Http2Gateway {
       this.#reservedBytes -= REQUEST_BYTES
     })
     this.#accept(connection)
+    // The error `HTTP_1_1_REQUIRED` would make Chromium repeat all its open requests, even a POST.
+    if (this.#isFull) this.#closeSessions()
     return connection
   }
 
-  #hasRoomFor(bodyBytes: number): boolean {
-    return this.#reservedBytes + REQUEST_BYTES + bodyBytes <= RESERVED_BYTES_MAX
+  get #isFull(): boolean {
+    return this.#reservedBytes >= RESERVED_BYTES_MAX
+  }
+
+  #closeSessions(): void {
+    for (const session of this.#sessions.values()) session.close()
   }
 }
 

@@ -57,8 +57,8 @@ export class Session {
   #openRequests = 0
   #timer: NodeJS.Timeout | undefined
 
-  /** `serve` returns a stream that closes at the request's end, or undefined if it refuses. */
-  constructor(socket: TLSSocket, serve: (request: Http2Request) => Duplex | undefined) {
+  /** `serve` returns a stream that closes at the request's end. */
+  constructor(socket: TLSSocket, serve: (request: Http2Request) => Duplex) {
     this.#socket = socket
     // A router without TLS never loads the module.
     const session = process.getBuiltinModule('node:http2').performServerHandshake(socket, OPTIONS)
@@ -69,8 +69,7 @@ export class Session {
       'stream',
       (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, _: number, fields: string[]) => {
         stream.on('error', () => {})
-        const request = stream.closed ? undefined : serve({ stream, headers, fields })
-        if (request !== undefined) this.#track(request)
+        if (!stream.closed) this.#track(serve({ stream, headers, fields }))
       },
     )
     socket.once('close', () => clearTimeout(this.#timer))

@@ -9,7 +9,7 @@ import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { launchChromium } from '../../console/chromium.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Place } from '../place.ts'
-import { CERTIFICATE, secureRouter } from './fixture.ts'
+import { CERTIFICATE, fillMemory, secureRouter } from './fixture.ts'
 
 const place = new Place()
 afterAll(() => place.end())
@@ -55,6 +55,31 @@ test('Chromium loads a page with ten open event streams and a WebSocket', async 
   const missing = await page.goto(`${origin}/other`)
   expect(await page.title()).toBe('404 Not found')
   expect(await page.innerText('code')).toBe(missing.headers()['x-request-id'])
+})
+
+test('Chromium leaves a full router for HTTP/1.1, and repeats no open request', async () => {
+  const orders = []
+  const program = await place.program((request, response) =>
+    request.url === '/order' ? orders.push(response) : serve(request, response),
+  )
+  const { origin } = await secureRouter(place, program)
+  const browser = await launchChromium()
+  onTestFinished(() => browser.close())
+  const page = await browser.newPage({ ignoreHTTPSErrors: true })
+  await page.goto(`${origin}/shop/`)
+  const post = (path) =>
+    page.evaluate(async (url) => {
+      return (await fetch(url, { method: 'POST', body: 'a'.repeat(600_000) })).text()
+    }, path)
+  const ordered = post('order')
+  await expect.poll(() => orders.length).toBe(1)
+  await buffer(orders[0].req)
+  await fillMemory(origin)
+  expect(await post('upload')).toMatch(/^600000 /)
+  const protocol = () => performance.getEntriesByName(`${location}upload`)[0]?.nextHopProtocol
+  await expect.poll(() => page.evaluate(protocol)).toBe('http/1.1')
+  for (const [index, response] of orders.entries()) response.end(`order ${index + 1}`)
+  expect(await ordered).toBe('order 1')
 })
 
 test('curl uploads a body without a length', async () => {

@@ -36,7 +36,11 @@ export async function openSession(origin: string) {
   return session
 }
 
-export async function openTls(port: number, ALPNProtocols = ['h2', 'http/1.1'], ecdhCurve = 'auto') {
+export async function openTls(
+  port: number,
+  ALPNProtocols = ['h2', 'http/1.1'],
+  ecdhCurve = 'auto',
+) {
   const options = { host: '127.0.0.1', port, servername: 'localhost', rejectUnauthorized: false }
   const socket = connectTls({ ...options, ALPNProtocols, ecdhCurve }).on('error', () => {})
   onTestFinished(() => void socket.destroy())
@@ -56,3 +60,13 @@ export async function responseOf(stream) {
 
 export const closed = (emitter) =>
   new Promise((resolve) => emitter.on('error', () => {}).once('close', resolve))
+
+/** Opens uploads until the router refuses one for lack of memory. */
+export async function fillMemory(origin: string) {
+  const sessions = await Promise.all(Array(4).fill(origin).map(openSession))
+  const streams = sessions.flatMap((session) =>
+    Array.from({ length: 128 }, () => session.request({ ...POST, ':path': '/other' })),
+  )
+  await Promise.race(streams.map(closed))
+  return { sessions, streams }
+}

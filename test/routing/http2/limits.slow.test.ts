@@ -3,7 +3,16 @@ import { constants } from 'node:http2'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, afterEach, expect, test, vi } from 'vitest'
 import { Place } from '../place.ts'
-import { closed, GET, openSession, openTls, POST, responseOf, secureRouter } from './fixture.ts'
+import {
+  closed,
+  fillMemory,
+  GET,
+  openSession,
+  openTls,
+  POST,
+  responseOf,
+  secureRouter,
+} from './fixture.ts'
 
 const place = new Place()
 afterAll(() => place.end())
@@ -98,13 +107,13 @@ test('a side that does not read stops the other one', async () => {
 
 test('clients are sent to HTTP/1.1 while open uploads could fill the memory', async () => {
   const { origin, port } = await secureRouter(place, silent)
-  const sessions = await Promise.all(Array(4).fill(origin).map(openSession))
-  const streams = sessions.flatMap((session) =>
-    Array.from({ length: 128 }, () => session.request({ ...POST, ':path': '/other' })),
-  )
-  await Promise.race(streams.map(closed))
-  expect(streams.find((it) => it.closed).rstCode).toBe(constants.NGHTTP2_HTTP_1_1_REQUIRED)
+  const idle = await openSession(origin)
+  const [{ sessions, streams }] = await Promise.all([fillMemory(origin), closed(idle)])
+  // 256 MiB, at 544 KiB for each upload.
+  await expect.poll(() => streams.filter((it) => !it.closed)).toHaveLength(482)
+  expect(streams.find((it) => it.closed).rstCode).toBe(constants.NGHTTP2_REFUSED_STREAM)
+  await expect.poll(() => sessions.every((it) => it.closed)).toBe(true)
   expect((await openTls(port)).alpnProtocol).toBe('http/1.1')
-  sessions[0].destroy()
+  for (const session of sessions) session.destroy()
   await expect.poll(async () => (await openTls(port)).alpnProtocol).toBe('h2')
 })
