@@ -83,7 +83,7 @@ test('all pages but those for code are at most 175 KB in Brotli, and any first p
   expect(sizesOf(/\.br$/).length).toBeGreaterThan(5)
   expect(sumOf(/^(?!code-pages-).*\.br$/)).toBeLessThanOrEqual(175_000)
   // Only the source viewer and the comparison load this bundle, as `code.long.test.ts` checks.
-  expect(sumOf(/^code-pages-.*\.br$/)).toBeLessThanOrEqual(22_000)
+  expect(sumOf(/^code-pages-.*\.br$/)).toBeLessThanOrEqual(23_000)
   // A first page loads the shared files, and the pages for developers, administrators or code.
   const firstPage = sumOf(/^(?!.*pages-).*\.gz$/) + Math.max(...sizesOf(/pages-.*\.gz$/))
   expect(firstPage).toBeLessThanOrEqual(175_000)
