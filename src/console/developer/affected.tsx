@@ -21,6 +21,7 @@ import { libraryOf, upgradeSteps } from '../../api-types/upgrades-text.ts'
 import { callRepository } from '../api/client.ts'
 import { useSession } from '../api/session.ts'
 import { usePages } from '../api/use-pages.ts'
+import { DottedName } from '../components/dotted-name.tsx'
 import { Loaded } from '../components/feedback.tsx'
 import { MoreButton } from '../components/more-button.tsx'
 import { Card } from '../components/page.tsx'
@@ -122,7 +123,11 @@ const LIBRARY_COLUMNS: readonly Column<{ readonly library: Match }>[] = [
   { title: 'Library', cell: ({ library }) => `${library.artifactId} ${library.version}` },
   {
     title: 'How it is included',
-    cell: ({ library }) => <span class="faint anywhere">{describeChain(library)}</span>,
+    cell: ({ library }) => (
+      <span class="faint">
+        <DottedName name={describeChain(library)} />
+      </span>
+    ),
   },
 ]
 

@@ -2,6 +2,7 @@ import { Link } from 'wouter-preact'
 import type { BlueprintStatus, Instance, SliceSummary } from '../../../api-types/blueprints.ts'
 import { useSession } from '../../api/session.ts'
 import { CodeBlock } from '../../components/code.tsx'
+import { DottedName } from '../../components/dotted-name.tsx'
 import { Badge, Empty, Notice } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
@@ -189,8 +190,8 @@ const SLICE_COLUMNS: readonly Column<SliceSummary>[] = [
 function ArtifactLink({ artifact }: { readonly artifact: string }) {
   const { groupId, artifactId, version } = parseSliceCoordinates(artifact)
   return (
-    <Link class="breakable" href={href`/artifacts/${groupId}/${artifactId}/${version}`}>
-      {artifact}
+    <Link href={href`/artifacts/${groupId}/${artifactId}/${version}`}>
+      <DottedName name={artifact} />
     </Link>
   )
 }

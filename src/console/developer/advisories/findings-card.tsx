@@ -15,6 +15,7 @@ import { showCount } from '../../../base/text.ts'
 import { callRepository } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { DialogButton } from '../../components/dialog.tsx'
+import { DottedName } from '../../components/dotted-name.tsx'
 import { Notice } from '../../components/feedback.tsx'
 import { Field, type FormValues, Select } from '../../components/form.tsx'
 import { Card } from '../../components/page.tsx'
@@ -160,8 +161,8 @@ export function FindingsNotice({ checked, href }: NoticeProps) {
 const WHERE_COLUMN: Column<LibraryFindings> = {
   title: 'Where',
   cell: ({ findings }) => (
-    <span class="small anywhere">
-      {[...new Set(findings.map(({ where }) => where))].join('; ')}
+    <span class="small">
+      <DottedName name={[...new Set(findings.map(({ where }) => where))].join('; ')} />
     </span>
   ),
 }
