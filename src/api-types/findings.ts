@@ -63,6 +63,10 @@ export const listFindings = adminSpec({
     running: z.optional(z.boolean()),
     /** Limits the hosted versions to each artifact's latest. Rejected up to 0.7.0. */
     latest: z.optional(z.boolean()),
+    /** The lowest severity to list. Rejected up to 0.9.0, like `application`. */
+    severity: z.optional(Severity),
+    /** Limits the findings to a blueprint, or to an artifact, given as `g:a` or its artifactId. */
+    application: z.optional(Name),
     repository: z.optional(Name),
     limit: z._default(z.int().check(z.minimum(1), z.maximum(10_000)), 100),
   }),

@@ -1,7 +1,7 @@
 import { useLocation, useSearch } from 'wouter-preact'
 import { queryOf } from '../../api/client.ts'
 import { Button } from '../../components/button.tsx'
-import { Field } from '../../components/form.tsx'
+import { Field, Select } from '../../components/form.tsx'
 
 export type Filter = {
   /** Name of the URL query parameter that holds the filter's value. */
@@ -9,6 +9,8 @@ export type Filter = {
   readonly label: string
   readonly placeholder?: string
   readonly type?: 'date'
+  /** The choices, if the filter is not free text. */
+  readonly options?: readonly { readonly value: string; readonly label: string }[]
 }
 
 /** Renders filter fields. Their values are kept in the URL, so a filtered list can be shared. */
@@ -31,9 +33,11 @@ export function FilterBar({ filters }: { readonly filters: readonly Filter[] }) 
         apply(new FormData(event.currentTarget))
       }}
     >
-      {filters.map((filter) => {
+      {filters.map(({ options, ...filter }) => {
         const value = parameters.get(filter.name) ?? ''
-        return <Field key={`${filter.name} ${value}`} {...filter} defaultValue={value} />
+        const key = `${filter.name} ${value}`
+        if (options) return <Select key={key} {...filter} options={options} value={value} />
+        return <Field key={key} {...filter} defaultValue={value} />
       })}
       <div class="row">
         <Button type="submit" icon="filter">

@@ -1,18 +1,22 @@
 import { useState } from 'preact/hooks'
-import type { Dismissal } from '../../../api-types/advisories.ts'
-import { abbreviateList, describeHosted } from '../../../api-types/advisories-text.ts'
+import { Link, useLocation } from 'wouter-preact'
+import type { Dismissal, Severity } from '../../../api-types/advisories.ts'
+import { SEVERITIES } from '../../../api-types/advisories-text.ts'
 import type { listDismissals, undismissFinding } from '../../../api-types/advisory-methods.ts'
 import type { ListedLibrary, listFindings } from '../../../api-types/findings.ts'
 import { librariesIn } from '../../../api-types/upgrades-text.ts'
+import { showCount } from '../../../base/text.ts'
 import { ConfirmButton } from '../../admin/components/confirm-button.tsx'
+import { type Filter, FilterBar } from '../../admin/components/filter-bar.tsx'
 import { problemOf } from '../../api/api-error.ts'
-import { callRepository } from '../../api/client.ts'
+import { callRepository, queryOf } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
 import { Card, Page } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { showDateTime, showNumber } from '../../format.ts'
+import { useQueryParameter } from '../../location.ts'
 import type { PageProps } from '../../page-route.ts'
 import { AdvisoryLink } from './columns.tsx'
 import { Exemptions } from './exemptions.tsx'
@@ -56,11 +60,34 @@ const SCOPE_NAMES = {
 
 type Scope = keyof typeof SCOPE_NAMES
 
+type Selection = {
+  readonly severity: Severity | undefined
+  readonly application: string | undefined
+}
+
+const FILTERS: readonly Filter[] = [
+  {
+    name: 'severity',
+    label: 'Lowest severity',
+    options: [{ value: '', label: 'any' }, ...SEVERITIES.map((it) => ({ value: it, label: it }))],
+  },
+  { name: 'application', label: 'Application', placeholder: 'Blueprint or artifact' },
+]
+
+function useSelection(): Selection {
+  const [severity] = useQueryParameter('severity')
+  const [application] = useQueryParameter('application')
+  return {
+    severity: SEVERITIES.find((it) => it === severity),
+    application: application || undefined,
+  }
+}
+
 /** Lists the findings, and returns them with the scope that the server applied. */
-async function loadFindings(scope: Scope, signal: AbortSignal) {
+async function loadFindings(scope: Scope, selection: Selection, signal: AbortSignal) {
   const list = async (scope: Scope) => {
     const filters = { running: scope === 'running', latest: scope === 'open' || undefined }
-    const input = { ...filters, limit: FINDINGS_MAX }
+    const input = { ...filters, ...selection, limit: FINDINGS_MAX }
     return { scope, ...(await callRepository<typeof listFindings>('findings', input, signal)) }
   }
   return list(scope).catch((cause) => {
@@ -71,25 +98,36 @@ async function loadFindings(scope: Scope, signal: AbortSignal) {
 }
 
 function Findings({ scope: requested }: { readonly scope: Scope }) {
-  const loading = useLoad((signal) => loadFindings(requested, signal), [requested])
+  const selection = useSelection()
+  const { severity, application } = selection
+  const loading = useLoad(
+    (signal) => loadFindings(requested, selection, signal),
+    [requested, selection],
+  )
+  const hasNoAdvisories = loading.value !== undefined && loading.value.advisories === undefined
   return (
-    <Loaded from={loading}>
-      {({ scope, doubts, advisories, ...listing }) => {
-        if (advisories === undefined) return <NoAdvisories />
-        const { libraries, total } = librariesIn(listing)
-        return (
-          <>
-            <div>
-              <p class="verdict">
-                {describeVulnerable(total)} in {SCOPE_NAMES[scope]}.
-              </p>
-              <CheckCaveats status={advisories} doubts={doubts} />
-            </div>
-            {total > 0 && <Libraries libraries={libraries} total={total} />}
-          </>
-        )
-      }}
-    </Loaded>
+    <>
+      {!hasNoAdvisories && <FilterBar filters={FILTERS} />}
+      <Loaded from={loading}>
+        {({ scope, doubts, advisories, ...listing }) => {
+          if (advisories === undefined) return <NoAdvisories />
+          const { libraries, total } = librariesIn(listing)
+          return (
+            <>
+              <div>
+                <p class="verdict">
+                  {describeVulnerable(total)} in {SCOPE_NAMES[scope]}
+                  {application && ` of ${application}`}
+                  {severity && `, at severity ${severity} or worse`}.
+                </p>
+                <CheckCaveats status={advisories} doubts={doubts} />
+              </div>
+              {total > 0 && <Libraries libraries={libraries} total={total} />}
+            </>
+          )
+        }}
+      </Loaded>
+    </>
   )
 }
 
@@ -123,16 +161,53 @@ const ADVISORIES_COLUMN: Column<ListedLibrary> = {
 const AFFECTED_COLUMN: Column<ListedLibrary> = {
   title: 'Affected',
   sortBy: ({ running, totalVersions }) => running.length + totalVersions,
-  cell: (library) => (
-    <div class="small">
-      {library.running.length > 0 && (
+  cell: ({ running, artifacts, totalArtifacts, totalVersions }) => (
+    <div class="library-name small">
+      {running.length > 0 && (
         <div>
-          <Badge tone="info">running</Badge> {abbreviateList(library.running)}
+          <Badge tone="info">running</Badge>
+          <Applications names={running} />
         </div>
       )}
-      {describeHosted(library)}
+      <Applications names={artifacts} total={totalArtifacts} />
+      {totalVersions > totalArtifacts && (
+        <div class="faint">{showCount(totalVersions, 'version')}</div>
+      )}
     </div>
   ),
+}
+
+const APPLICATIONS_SHOWN = 3
+
+/** Lists `blueprint.slice` or `g:a` names. Each links to the findings of its application. */
+function Applications({
+  names,
+  total = names.length,
+}: {
+  readonly names: readonly string[]
+  readonly total?: number
+}) {
+  const [path] = useLocation()
+  const { severity } = useSelection()
+  return (
+    <>
+      {names.slice(0, APPLICATIONS_SHOWN).map((name) => {
+        const [, artifactId] = name.split(':')
+        const application = artifactId === undefined ? name.split('.')[0] : name
+        return (
+          <div key={name}>
+            <Link
+              href={path + queryOf({ severity, application })}
+              title={`Show only ${application}`}
+            >
+              {artifactId ?? name}
+            </Link>
+          </div>
+        )
+      })}
+      {total > APPLICATIONS_SHOWN && `and ${showNumber(total - APPLICATIONS_SHOWN)} more`}
+    </>
+  )
 }
 
 type ListedDismissal = Dismissal & { readonly hasEnded: boolean }

@@ -77,28 +77,31 @@ type AdvisoriesProps = {
   readonly actionFor?: ((advisory: AdvisorySummary) => ComponentChildren) | undefined
 }
 
-/** Lists a library's advisories. The list starts collapsed if there are several. */
+/** Shows a library's worst advisory, which is the first. The others start collapsed. */
 export function Advisories({ advisories, actionFor }: AdvisoriesProps) {
-  const hasSeveral = advisories.length > 1
-  const list = (
-    <ul class="advisory-list">
-      {advisories.map((advisory) => (
-        <li key={advisory.id}>
-          <div class="row">
-            <AdvisoryLink name={commonName(advisory)} />
-            {hasSeveral && <SeverityBadge severity={advisory.severity} />}
-            {actionFor?.(advisory)}
-          </div>
-          <div class="faint small anywhere">{advisory.summary}</div>
-        </li>
-      ))}
-    </ul>
-  )
-  if (!hasSeveral) return list
+  const [worst, ...others] = advisories.map((advisory, at) => (
+    <li key={advisory.id}>
+      <div class="row">
+        <AdvisoryLink name={commonName(advisory)} />
+        {at > 0 && <SeverityBadge severity={advisory.severity} />}
+        {actionFor?.(advisory)}
+      </div>
+      <div class="faint small anywhere">{advisory.summary}</div>
+    </li>
+  ))
   return (
-    <details>
-      <summary class="nowrap">{advisories.length} advisories</summary>
-      {list}
-    </details>
+    <ul class="advisory-list">
+      {worst}
+      {others.length > 0 && (
+        <li>
+          <details>
+            <summary class="small">
+              {showCount(others.length, 'more advisory', 'more advisories')}
+            </summary>
+            <ul class="advisory-list">{others}</ul>
+          </details>
+        </li>
+      )}
+    </ul>
   )
 }

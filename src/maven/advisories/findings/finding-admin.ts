@@ -99,14 +99,15 @@ export function findingMethods(options: () => FindingParts): AdminMethod[] {
 
   return [
     defineAdminMethod(api.listFindings, (input, { principal, signal }) => {
-      const { running, latest, repository, limit } = input
+      const { running, latest, severity, application, repository, limit } = input
       const emptyListing: Listing = { findings: [], total: 0, dismissed: 0, doubts: [] }
       const requester = { principal, repository }
       return withMatcher<Listing>(requester, emptyListing, async (matcher, scope) => {
         if (running && repository !== undefined) return err(CONFLICTING_FILTERS)
         const defaultParts = repository === undefined ? BOTH : HOSTED
         const parts = running ? RUNNING : defaultParts
-        const found = await list(matcher, { scope, parts, isLatestOnly: latest, signal })
+        const query = { scope, parts, isLatestOnly: latest, severity, application, signal }
+        const found = await list(matcher, query)
         if (!found.ok) return found
         const { findings, libraries } = found.value
         const withFamily = await familiesOf(

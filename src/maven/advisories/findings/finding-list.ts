@@ -3,16 +3,19 @@
  * version.
  */
 
-import type { Finding } from '../../../api-types/advisories.ts'
-import { allFindings, compareSeverities } from '../../../api-types/advisories-text.ts'
+import type { Finding, Severity } from '../../../api-types/advisories.ts'
+import { allFindings, compareSeverities, isAtLeast } from '../../../api-types/advisories-text.ts'
 import type { Coverage } from '../../../api-types/contents.ts'
 import { describeCoverage } from '../../../api-types/contents-text.ts'
 import type { ListedFinding, ListedLibrary } from '../../../api-types/findings.ts'
+import { type Ids, idsOf } from '../../model/artifact-ids.ts'
 import type { Gav } from '../../model/coordinates.ts'
+import { refusal } from '../../model/refusal.ts'
 import type { Scope } from '../../policy/access/scope.ts'
-import { orThrow } from '../../store/read-failure.ts'
+import { orThrow, ReadFailure } from '../../store/read-failure.ts'
 import type { ContentsService } from '../contents/contents-service.ts'
 import type { UsingVersionGroup } from '../contents/library-uses.ts'
+import { parseSliceGav } from '../contents/names.ts'
 import { compareAdvisories } from '../osv/advisory-set.ts'
 import type { Matcher } from '../osv/matcher.ts'
 import { checkContents, isOpen } from './checked.ts'
@@ -25,6 +28,10 @@ export type FindingQuery = {
   readonly parts: readonly ('running' | 'hosted')[]
   /** Whether to check only the latest version of each hosted artifact. */
   readonly isLatestOnly?: boolean | undefined
+  /** The lowest severity to list. */
+  readonly severity?: Severity | undefined
+  /** A blueprint's name, or a hosted artifact's `g:a` or artifactId. */
+  readonly application?: string | undefined
   readonly signal: AbortSignal
 }
 
@@ -44,28 +51,46 @@ export type FindingList = {
 export async function findAll(
   contents: ContentsService,
   matcher: Matcher,
-  { scope, parts, isLatestOnly = false, signal }: FindingQuery,
+  query: FindingQuery,
 ): Promise<FindingList> {
+  const { scope, parts, severity = 'low', application, signal } = query
+  const isListed = ({ advisory }: Finding) => isAtLeast(advisory.severity, severity)
   const tally = new FindingTally()
   const byLibrary = new LibraryTally()
   const runningIncomplete = new Set<string>()
   const running = parts.includes('running') ? orThrow(await contents.running(scope)) : undefined
-  for (const slice of running?.slices ?? []) {
+  const slices = (running?.slices ?? []).filter(
+    ({ blueprint, artifact }) =>
+      blueprint === application || isNamed(parseSliceGav(artifact), application),
+  )
+  for (const slice of slices) {
     const name = `${slice.blueprint}.${slice.slice}`
     const checked = checkContents(matcher, slice.contents)
-    for (const { where: _, ...finding } of allFindings(checked)) tally.addRunning(finding, name)
-    byLibrary.addRunning(allFindings(checked).filter(isOpen), name)
+    const findings = allFindings(checked).filter(isListed)
+    for (const { where: _, ...finding } of findings) tally.addRunning(finding, name)
+    byLibrary.addRunning(findings.filter(isOpen), name)
     if (checked.doubts.length > 0) runningIncomplete.add(name)
   }
 
-  const hosted = parts.includes('hosted')
-    ? await readIndexState(contents, scope, isLatestOnly)
-    : undefined
+  const hosted = parts.includes('hosted') ? await readIndexState(contents, query) : undefined
+  if (application !== undefined && slices.length === 0 && !hosted?.hasApplication) {
+    // An empty list would say that a misspelled application has no findings.
+    const kinds = parts.map((part) => PART_NAMES[part]).join(' or ')
+    throw new ReadFailure(
+      refusal('not-found', `No ${kinds} that you may see is named "${application}".`),
+    )
+  }
   if (hosted !== undefined) {
-    const isWanted = (library: Gav) => matcher.findings([library]).length > 0
-    const query = { scope, set: matcher.set, isWanted, signal }
-    for await (const groups of scanUsingVersions(contents, query)) {
-      addUsingVersions({ tally, byLibrary }, matcher, hosted.keepLatest?.(groups) ?? groups)
+    const isWanted = (library: Gav) => matcher.findings([library]).some(isListed)
+    const scan = { scope, set: matcher.set, isWanted, signal }
+    for await (const all of scanUsingVersions(contents, scan)) {
+      const groups = all.filter((group) => isNamed(group, application))
+      addUsingVersions(
+        { tally, byLibrary },
+        matcher,
+        hosted.keepLatest?.(groups) ?? groups,
+        isListed,
+      )
     }
   }
   const doubts = describeCoverage({
@@ -88,11 +113,22 @@ export async function findAll(
  * Returns the index coverage without the artifact lists, which would otherwise stay in memory
  * during the scan.
  */
-async function readIndexState(contents: ContentsService, scope: Scope, isLatestOnly: boolean) {
+async function readIndexState(
+  contents: ContentsService,
+  { scope, isLatestOnly, application }: FindingQuery,
+) {
   const { coverage, isIndexing, current } = orThrow(await contents.catchUp(scope))
   const keepLatest = isLatestOnly ? latestVersionFilter(current) : undefined
-  return { coverage, isIndexing, keepLatest }
+  const hasApplication = current.some((it) => isNamed(idsOf(it.artifactDirectory), application))
+  return { coverage, isIndexing, keepLatest, hasApplication }
 }
+
+/** Reports whether an artifact passes the filter `application`. */
+function isNamed(ids: Ids, application: string | undefined): boolean {
+  return application === undefined || application === ids.artifactId || application === nameOf(ids)
+}
+
+const PART_NAMES = { running: 'running application', hosted: 'hosted artifact' }
 
 const NO_VERSIONS = { versions: 0, notIndexed: 0, incomplete: 0, incompleteArtifacts: [] }
 
@@ -100,6 +136,7 @@ function addUsingVersions(
   { tally, byLibrary }: { readonly tally: FindingTally; readonly byLibrary: LibraryTally },
   matcher: Matcher,
   groups: readonly UsingVersionGroup[],
+  isListed: (finding: Finding) => boolean,
 ): void {
   // Groups with the same versions share one array, so each array is split only once.
   const versionSetCache = new Map<UsingVersionGroup['versions'], readonly VersionSet[]>()
@@ -110,7 +147,7 @@ function addUsingVersions(
       const versionSets = versionSetCache.get(group.versions) ?? splitByFindings(matcher, group)
       versionSetCache.set(group.versions, versionSets)
       for (const { gav, versions: versionCount } of versionSets) {
-        const findings = matcher.findings([group.use], gav)
+        const findings = matcher.findings([group.use], gav).filter(isListed)
         addToLibraries(findings.filter(isOpen), versionCount)
         addToFindings(findings, versionCount)
       }
@@ -138,7 +175,7 @@ function keyOf({ advisory, component, isProbable = false }: Finding): string {
   return `${advisory.id} ${component} ${isProbable}`
 }
 
-function nameOf({ groupId, artifactId }: UsingVersionGroup): string {
+function nameOf({ groupId, artifactId }: Ids): string {
   return `${groupId}:${artifactId}`
 }
 
