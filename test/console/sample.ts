@@ -4,9 +4,9 @@ import { jarOf } from '../support/fixture/jar.ts'
 export const LEDGER = 'com.acme.payments:ledger-client'
 export const LEDGER_VERSIONS = ['1.2.0', '1.9.3', '1.10.0', '2.0.0-rc1', '2.0.0', '2.1.0']
 
-const LICENCE = '<licenses><license><name>Apache-2.0</name></license></licenses>'
+export const LICENCE = '<licenses><license><name>Apache-2.0</name></license></licenses>'
 
-const ABOUT_LEDGER = `<name>Ledger client</name>
+export const ABOUT_LEDGER = `<name>Ledger client</name>
   <description>Books payments and reads account balances, with retries and idempotency keys.</description>
   <url>https://wiki.example.com/ledger</url>
   <scm><url>https://git.example.com/ledger</url></scm>${LICENCE}`
@@ -49,17 +49,9 @@ export function ledgerJar(version: string): Promise<Buffer> {
   return jarOf([], [['com/acme/payments/LedgerClient.class', version.padEnd(48_000)]])
 }
 
-/** `extraFilesOf` returns files that are added to a version, or replace its placeholders. */
-export async function deploySample(
-  deployer,
-  extraFilesOf?: (coordinates: string) => Promise<object>,
-): Promise<void> {
-  const publish = async (coordinates: string, files: object) => {
-    const extraFiles = await extraFilesOf?.(coordinates)
-    await deploy(deployer, coordinates, { ...files, ...extraFiles })
-  }
+export async function deploySample(deployer): Promise<void> {
   const money = 'com.acme.commons:money:3.4.1'
-  await publish(money, {
+  await deploy(deployer, money, {
     '.jar': await jarOf([], [['com/acme/commons/Money.class', '']]),
     '.pom': pomOf(money, `<description>Amounts, currencies and rounding.</description>${LICENCE}`),
   })
@@ -75,7 +67,7 @@ export async function deploySample(
     'org.junit.jupiter:junit-jupiter:5.11.3:test',
   ]
   for (const version of LEDGER_VERSIONS) {
-    await publish(`${LEDGER}:${version}`, {
+    await deploy(deployer, `${LEDGER}:${version}`, {
       '.jar': await ledgerJar(version),
       '-sources.jar': sources,
       '-javadoc.jar': javadoc,
@@ -86,7 +78,7 @@ export async function deploySample(
     ['com.acme.shop:checkout:5.0.2', '2.1.0'],
     ['com.acme.shop:refunds:0.9-SNAPSHOT', '1.10.0'],
   ]) {
-    await publish(coordinates, {
+    await deploy(deployer, coordinates, {
       '.jar': await jarOf([], []),
       '.pom': pomOf(coordinates, '', [`${LEDGER}:${ledger}`]),
     })

@@ -136,11 +136,12 @@ function executablePart(name: string, executable: Executable, inspectorPort?: nu
 
 function servicePart(service: Service, scratch: string): Part {
   const { version } = manifest
+  const entry = service.name === 'artifact-repo' ? 'test/dev/repository.ts' : service.entry
   const build = async () => {
     // Every build differs, or an undone edit would give a build that the node has abandoned.
     const id = randomUUID()
     const options = { ...WITH_SOURCE_MAPS, footer: { js: `// ${id}` } }
-    const { files, inputs } = await bundle(ROOT, service.entry, options)
+    const { files, inputs } = await bundle(ROOT, entry, options)
     const module = files[0]!
     // Importing the source again would return the cached modules.
     const modulePath = join(scratch, `${id}.mjs`)

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { errorMessage } from '../../src/base/text.ts'
 import { DevBuild, ROOT } from './build.ts'
-import { deployCompany, startStorefront } from './company/deploy.ts'
+import { deployCompany, startStorefront, TOUR } from './company/deploy.ts'
 import { inspectorPorts } from './debugging.ts'
 import { DevNode } from './node.ts'
 
@@ -64,10 +64,8 @@ async function run(): Promise<never> {
   if (!(await node.start())) {
     throw new Error('The node did not start. To use another port: npm run dev -- --port 8280')
   }
-  console.log('Deploying the sample company')
-  await deployCompany(node)
-  console.log('Starting its application')
-  await startStorefront(node)
+  console.log('Deploying the sample company, and starting its application')
+  await Promise.all([deployCompany(node), startStorefront(node)])
   printWelcome()
   for (;;) {
     await waitForChanges()
@@ -113,6 +111,10 @@ function printWelcome(): void {
   if (inspect !== undefined) {
     const ports = Object.entries(inspectorPorts(inspect)).map((entry) => entry.join(' '))
     console.log(`  Debugger      node and repository ${inspect}, ${ports.join(', ')}`)
+  }
+  console.log('\nTry these:')
+  for (const [question, path] of Object.entries(TOUR)) {
+    console.log(`  ${question}\n    ${node.url}/console${path}#dev-token=${node.token}`)
   }
   console.log(`\nWatching ${WATCHED.join(', ')}. Ctrl-C stops the node and deletes its data.`)
 }

@@ -84,6 +84,15 @@ export class DevNode {
     await this.kill()
   }
 
+  /** Sends a GET, or a POST of `json`, as the administrator. */
+  async request(path: string, json?: object): Promise<void> {
+    const headers = { Authorization: `Bearer ${this.token}`, 'Content-Type': 'application/json' }
+    const post = json && { method: 'POST', body: JSON.stringify(json) }
+    const response = await fetch(this.url + path, { headers, ...post })
+    const text = await response.text()
+    if (!response.ok) throw new Error(`${path}: ${text}`)
+  }
+
   /** Runs an `aether` command as the administrator. */
   async run(...args: readonly string[]): Promise<void> {
     await promisify(execFile)(process.execPath, [this.#launcher, ...args], {
