@@ -1,5 +1,5 @@
 /**
- * Makes the pictures of the README, of three real nodes under a light load.
+ * Makes the manual's pictures, beginning with that of three real nodes under a light load.
  *
  *     npm run screenshots
  */
@@ -13,12 +13,6 @@ import { deploySample, LEDGER, LEDGER_VERSIONS, stemOf } from './sample.ts'
 
 /** Long enough for the plots to have a shape. */
 const LOAD_SECONDS = 180
-
-const PAGES = {
-  home: '/',
-  artifact: '/artifacts/com.acme.payments/ledger-client',
-  cluster: '/cluster',
-}
 
 const directory = mkdtempSync(join(tmpdir(), 'aether-screenshots-'))
 const cluster = await ClusterFixture.found(['n1', 'n2', 'n3'], { directory, name: 'acme' })
@@ -37,6 +31,7 @@ try {
   rmSync(directory, { recursive: true, force: true })
 }
 await import('./storage-screenshot.ts')
+await import('./sample-screenshots.ts')
 await import('./compare-screenshot.ts')
 
 async function download(urls: readonly string[]): Promise<void> {
@@ -60,14 +55,9 @@ async function photograph(url: string, token: string): Promise<void> {
   await page.getByLabel('Token').fill(token)
   await page.keyboard.press('Enter')
   await page.getByRole('button', { name: 'Sign out' }).waitFor()
-  for (const [name, path] of Object.entries(PAGES)) {
-    await page.goto(`${url}/console${path}`, { waitUntil: 'networkidle' })
-    await page
-      .locator(name === 'home' ? 'ol.tasks' : '.plot canvas')
-      .first()
-      .waitFor()
-    const file = join(import.meta.dirname, `../../docs/console-${name}.png`)
-    await page.screenshot({ path: file })
-    console.log(file)
-  }
+  await page.goto(`${url}/console/cluster`, { waitUntil: 'networkidle' })
+  await page.locator('.plot canvas').first().waitFor()
+  const file = join(import.meta.dirname, '../../docs/console-cluster.png')
+  await page.screenshot({ path: file })
+  console.log(file)
 }
