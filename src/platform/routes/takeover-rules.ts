@@ -138,6 +138,7 @@ export function adoptedTakeoverViolation(
   return `the token cannot keep ${routeText(taken.route)}, which takes requests from ${describeOwned(taken.from)}: an administrator must apply this change`
 }
 
+/** Includes withdrawn takeovers, since a restarting instance registers its routes one by one. */
 function registeredBy(
   { name: blueprint, slices }: Deployment,
   slice: string,
@@ -145,7 +146,8 @@ function registeredBy(
 ) {
   const build = slices.find(({ name }) => name === slice)?.build
   if (build === undefined) return undefined
-  return records.routes.get(registrarKey({ blueprint, slice, build }))?.record.routes
+  const registered = records.routes.get(registrarKey({ blueprint, slice, build }))?.record
+  return registered && [...registered.routes, ...(registered.withdrawn ?? [])]
 }
 
 function protectedRoutes(blueprint: string, records: RouteRecords): readonly OwnedRoute[] {
@@ -179,17 +181,21 @@ export function routesRecordOf(
   records: RouteRecords,
 ): RoutesRecord {
   const keys = new Set(routes.map(routeKey))
-  const withdrawn = former.filter((route) => !keys.has(routeKey(route)))
-  const candidates = new Set(records.routes.get(registrarKey(registrar))?.record.held)
-  for (const { route } of takeovers(withdrawn, protectedRoutes(registrar.blueprint, records))) {
+  const existing = records.routes.get(registrarKey(registrar))?.record
+  const missing = former.filter((route) => !keys.has(routeKey(route)))
+  const candidates = new Set(existing?.held?.filter((key) => !keys.has(key)))
+  for (const { route } of takeovers(missing, protectedRoutes(registrar.blueprint, records))) {
     candidates.add(routeKey(route))
   }
-  const held: string[] = []
   let bytes = utf8(JSON.stringify(routes)).length
-  for (const key of candidates) {
-    if (keys.has(key)) continue
-    bytes += utf8(`${JSON.stringify(key)},`).length
-    if (bytes <= RECORD_BYTES_MAX) held.push(key)
+  const fits = (entry: string | RoutePattern) => {
+    bytes += utf8(`${JSON.stringify(entry)},`).length
+    return bytes <= RECORD_BYTES_MAX
   }
-  return held.length === 0 ? { routes } : { routes, held }
+  const held = [...candidates].filter(fits)
+  const withdrawn = [...(existing?.withdrawn ?? []), ...(existing?.routes ?? [])]
+    .filter((route) => candidates.has(routeKey(route)))
+    .map(({ method, host, path }) => ({ method, host, path }))
+    .filter(fits)
+  return held.length === 0 ? { routes } : { routes, held, withdrawn }
 }

@@ -287,6 +287,8 @@ export type RoutesRecord = {
    * because it or its predecessor has had them.
    */
   readonly held?: readonly string[] | undefined
+  /** The held routes that the build has had itself. Only these can become part of an approval. */
+  readonly withdrawn?: readonly RoutePattern[] | undefined
   /** The approval under which the routes were registered, once all nodes support `approvals`. */
   readonly approvedRevision?: number | undefined
 }

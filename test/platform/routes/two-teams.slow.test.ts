@@ -149,6 +149,25 @@ test('a registration stays in later releases, even if one does without it', asyn
   expect((await billing.register(ORDER)).error).toBeUndefined()
 })
 
+test('the approval keeps a takeover that a restarting instance has yet to register', async () => {
+  const billing = await billingBeside('/api/*')
+  await billing.register({ path: '/invoices' }, { path: '/bills' }, ORDER)
+  await billing.register({ path: '/invoices' })
+  await billing.register({ path: '/invoices' }, { path: '/bills' })
+  await billing.apply(CI)
+  expect((await billing.register(ORDER)).error).toBeUndefined()
+})
+
+test("an administrator's unchanged apply drops a takeover that its build never had", async () => {
+  const billing = await billingBeside('/api/*')
+  await billing.register(ORDER)
+  await billing.apply(CI)
+  await billing.finishRollout()
+  await billing.applyAgain(ADMIN)
+  await billing.apply(CI)
+  expect((await billing.register(ORDER)).error?.kind).toBe('conflict')
+})
+
 test("a takeover that an administrator's release has dropped stays out of reach", async () => {
   const billing = await billingBeside('/api/*')
   await billing.register(ORDER)
