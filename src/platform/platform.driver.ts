@@ -154,7 +154,14 @@ export class Platform {
     this.#autoscaler = this.#createAutoscaler()
     this.deployments = this.#createDeployments(services)
     const unknown = (name: string) => this.deployments.unknown(name)
-    this.operations = new Operations({ control, state, newRequestId, statusReports, unknown })
+    this.operations = new Operations({
+      control,
+      state,
+      newRequestId,
+      statusReports,
+      isKnownByAll,
+      unknown,
+    })
     this.#taskParts = this.#createTaskParts()
     this.tasks = this.#taskParts.tasks
   }

@@ -11,8 +11,9 @@ import { successorOf, withOutgoing } from '../state/revisions.ts'
  */
 export function canarySlices(record: BlueprintRecord | undefined): readonly DeployedSlice[] {
   if (record?.canary === undefined) return []
-  const { version, percent } = record.canary
+  const { version, percent, paused } = record.canary
   return scaledSlices(changedSlices(record.desired, version), record.scaled).map((slice) => {
+    if (paused?.includes(slice.name)) return { ...slice, instances: 0 }
     return { ...slice, instances: Math.ceil((slice.instances * percent) / 100) }
   })
 }

@@ -11,6 +11,7 @@ import { withRestart, withScale } from './operations.ts'
 
 type OperationsOptions = BlueprintStoreOptions & {
   readonly statusReports: StatusReports
+  readonly isKnownByAll: (feature: 'approvals') => boolean
   readonly unknown: (name: string) => PlatformRefusal
 }
 
@@ -45,7 +46,9 @@ export class Operations {
   async scale(name: string, slice: string, instances: number): Committed {
     await this.#options.statusReports.ask()
     return this.#commit(name, (record) => {
-      const scaled = withScale(record, slice, instances)
+      // Paused canaries came with the same version as approvals.
+      const hasOlderNodes = !this.#options.isKnownByAll('approvals')
+      const scaled = withScale(record, slice, instances, { hasOlderNodes })
       const isScaleUp = record.desired.slices.some(
         (it) => it.name === slice && it.instances < instances,
       )

@@ -7,8 +7,8 @@ import { sha256Hex } from '../../base/hash.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { PlatformRefusal } from '../refusal.ts'
-import type { BlueprintRecord, DeployedSlice, Deployment } from '../state/records.ts'
-import { undoneRevisionOf } from '../state/revisions.ts'
+import type { BlueprintRecord, Canary, DeployedSlice, Deployment } from '../state/records.ts'
+import { successorOf, undoneRevisionOf } from '../state/revisions.ts'
 import { canarySlices, withVersion } from './canary.ts'
 
 type UpdateResult = Result<BlueprintRecord, PlatformRefusal>
@@ -47,6 +47,7 @@ export function withScale(
   record: BlueprintRecord,
   sliceName: string,
   instances: number,
+  { hasOlderNodes = false } = {},
 ): UpdateResult {
   const selected = selectSlices(record, sliceName)
   if (!selected.ok) return selected
@@ -62,10 +63,8 @@ export function withScale(
       detail: `${sliceName} is a singleton and can only have 0 or 1 instances`,
     })
   }
-  const hasCanary = canarySlices(record).some((it) => it.name === sliceName && it.instances > 0)
-  if (instances === 0 && hasCanary) {
-    return err(canaryConflict(record.desired.name, `would get all requests for ${sliceName}`))
-  }
+  const canary = scaledCanary(record, sliceName, instances, hasOlderNodes)
+  if (!canary.ok) return canary
   const slices = record.desired.slices.map((slice) =>
     slice.name === sliceName ? { ...slice, instances, applied: appliedOf(slice) } : slice,
   )
@@ -78,9 +77,30 @@ export function withScale(
     ...record,
     desired,
     good,
+    canary: canary.value,
     failure: undefined,
     undoneRevision: undoneRevisionOf(record),
   })
+}
+
+/** Pauses and resumes a slice's canary with the slice, since it would otherwise get all requests. */
+function scaledCanary(
+  record: BlueprintRecord,
+  sliceName: string,
+  instances: number,
+  hasOlderNodes: boolean,
+): Result<Canary | undefined, PlatformRefusal> {
+  const { desired, canary } = record
+  if (canary === undefined) return ok(undefined)
+  const { version, hasStarted, paused = [] } = canary
+  const successor = successorOf(sliceName, desired, version)
+  if (instances > 0) return ok({ ...canary, paused: paused.filter((it) => it !== successor) })
+  const serving = canarySlices(record).find((it) => it.name === successor && it.instances > 0)
+  if (serving === undefined) return ok(canary)
+  // Without instances it would count as healthy, although it has never run.
+  if (!hasStarted) return err(rolloutConflict(version))
+  if (hasOlderNodes) return err(canaryConflict(desired.name, 'nodes before 0.10.0 cannot pause'))
+  return ok({ ...canary, paused: [...paused, serving.name] })
 }
 
 /**
@@ -105,7 +125,7 @@ function selectSlices(
   { desired, state }: BlueprintRecord,
   sliceName: string | undefined,
 ): Result<readonly DeployedSlice[], PlatformRefusal> {
-  const { name, revision, slices } = desired
+  const { name, slices } = desired
   const selected = slices.filter((slice) => sliceName === undefined || slice.name === sliceName)
   if (sliceName !== undefined && selected.length === 0) {
     const names = slices.map((slice) => slice.name).join(', ') || 'none'
@@ -114,9 +134,12 @@ function selectSlices(
       detail: `${name} has no slice "${sliceName}"; available: ${names}`,
     })
   }
-  if (state !== 'changing') return ok(selected)
+  return state === 'changing' ? err(rolloutConflict(desired)) : ok(selected)
+}
+
+function rolloutConflict({ name, revision }: Deployment): PlatformRefusal {
   const next = `Try again when it has finished: aether blueprint status ${shellWord(name)}`
-  return err({ kind: 'conflict', detail: `revision ${revision} of ${name} is rolling out`, next })
+  return { kind: 'conflict', detail: `revision ${revision} of ${name} is rolling out`, next }
 }
 
 function appliedOf({ applied, build, instances }: DeployedSlice): DeployedSlice['applied'] {

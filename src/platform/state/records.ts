@@ -136,6 +136,8 @@ export type Canary = {
   readonly percent: number
   /** Whether all canary instances have been healthy at the same time. */
   readonly hasStarted: boolean
+  /** The canary's slices whose stable slice was scaled to 0. */
+  readonly paused?: readonly string[] | undefined
 }
 
 /** The parts of a revision that its running instances need. Not enough to start an instance. */

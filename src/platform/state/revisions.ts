@@ -37,6 +37,7 @@ export function undoneRevisionOf(record: BlueprintRecord): number | undefined {
  */
 export function isPaused(record: BlueprintRecord | undefined, slice: string): boolean {
   if (record === undefined || record.state === 'changing') return false
+  if (record.canary?.paused?.includes(slice)) return true
   return record.desired.slices.some(({ name, instances }) => name === slice && instances === 0)
 }
 

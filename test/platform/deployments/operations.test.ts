@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { isEquivalent } from '../../../src/platform/deployments/canary.ts'
 import { withRestart, withScale } from '../../../src/platform/deployments/operations.ts'
+import { isPaused } from '../../../src/platform/state/revisions.ts'
 import { PlatformWorld, slice } from '../world.ts'
 
 function running(...slices) {
@@ -70,10 +71,28 @@ test('a blueprint that never became healthy can be paused', () => {
   expect(world.until(() => world.instances.length === 0)).toBe(true)
 })
 
-test('a slice cannot be paused while its canary would keep serving', () => {
+test.each(['web', 'renamed'])('a pause includes the canary %s, until it ends', (name) => {
+  const world = running(slice())
+  const builds = () => world.instances.map(({ build }) => build).sort()
+  world.tryOut(10, slice({ name, build: 'v2' }))
+  world.until(() => world.blueprint.record.canary.hasStarted)
+  for (const instances of [0, 1, 0]) {
+    expect(change(world, withScale, 'web', instances)).toBeUndefined()
+    world.until(() => false, 60)
+    expect(builds()).toEqual(instances === 0 ? [] : ['v1', 'v2'])
+    expect(isPaused(world.blueprint.record, name)).toBe(instances === 0)
+  }
+  world.promote()
+  world.until(() => world.state === 'healthy')
+  expect(builds()).toEqual(['v2', 'v2', 'v2'])
+})
+
+test('a canary cannot be paused while it starts, or beside older nodes', () => {
   const world = running(slice(), job)
   world.tryOut(10, slice({ build: 'v2' }), job)
-  expect(change(world, withScale, 'web', 0)).toContain('would get all requests for web')
+  expect(change(world, withScale, 'web', 0)).toContain('is rolling out')
+  world.until(() => world.blueprint.record.canary.hasStarted)
+  expect(change(world, withScale, 'web', 0, { hasOlderNodes: true })).toContain('has a canary')
   expect(change(world, withScale, 'job', 0)).toBeUndefined()
 })
 

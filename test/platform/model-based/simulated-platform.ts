@@ -100,7 +100,8 @@ export class SimulatedPlatform {
   }
 
   scale(slice, instances) {
-    return this.#finish(new Operations(this.#parts).scale('shop', slice, instances))
+    const operations = new Operations({ ...this.#parts, isKnownByAll: () => true })
+    return this.#finish(operations.scale('shop', slice, instances))
   }
 
   restart() {

@@ -63,13 +63,16 @@ export class RolloutWait {
   }
 
   /** Scaling adds no revision, so a status with the old count may come from a node that lags. */
-  #pauseProgress({ slices, instances }: BlueprintStatus): 'under-way' | 'done' | 'undone' {
+  #pauseProgress({ slices, canary, instances }: BlueprintStatus): 'under-way' | 'done' | 'undone' {
     const paused = this.#pausedSlice
     if (paused === undefined) return 'done'
     const isWanted = slices.some(({ name, wanted }) => name === paused && wanted > 0)
     if (isWanted) return this.#wasPaused ? 'undone' : 'under-way'
     this.#wasPaused = true
-    return instances.some(({ slice }) => slice === paused) ? 'under-way' : 'done'
+    // The canary may have renamed the slice.
+    const canaries = canary?.slices.filter(({ wanted }) => wanted === 0) ?? []
+    const names = [paused, ...canaries.map(({ name }) => name)]
+    return instances.some(({ slice }) => names.includes(slice)) ? 'under-way' : 'done'
   }
 
   /** Records any progress that `status` shows, and returns the time of the latest progress. */
