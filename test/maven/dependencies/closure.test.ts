@@ -189,6 +189,17 @@ test('a parent brings the plugins that its children run, but a BOM does not', as
   expect((await closureOf('bom-1', { 'bom-1': pom })).jars).toBe('')
 })
 
+test("a parent's profile brings its plugins, unless it needs a flag", async () => {
+  const profiles = ['user.home', '!skip', 'release'].map(
+    (name, at) => `<profile><activation><property><name>${name}</name></property></activation>
+      <build><plugins><plugin>${xmlOf(`tool-${at}`)}</plugin></plugins></build></profile>`,
+  )
+  const { jars } = await closureOf('p-1', {
+    'p-1': `${POM}<profiles>${profiles.join('')}</profiles>`,
+  })
+  expect(jars).toBe('tool-0 tool-1')
+})
+
 test('a newer version gets the companions and classifiers of the older one', async () => {
   const site = {
     libraries: ['tool-1', 'agent-1', 'dropped-1', 'unrelated-5'],

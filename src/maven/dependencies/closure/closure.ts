@@ -133,7 +133,7 @@ class Closure {
         // The plugins that build a BOM do not reach the projects that import it.
         const used = plugins.filter(
           ({ artifact, isUsed }) =>
-            isListed(artifact) || (isUsed ? !hasBomName(pom) : this.#resolution.isUsed(artifact)),
+            isListed(artifact) || this.#resolution.isUsed(artifact) || (isUsed && !hasBomName(pom)),
         )
         const artifacts = used.flatMap((it) => [it.artifact, ...it.dependencies, ...it.configured])
         return [

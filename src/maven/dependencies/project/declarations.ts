@@ -49,6 +49,9 @@ export const DETECTED_PROPERTIES: ReadonlyMap<string, string> = new Map([
 /** Limit on the parent chain, since parents can inherit from each other in a cycle. */
 const PARENTS_MAX = 20
 
+/** A profile's condition on the absence of a property, or on one that the system defines. */
+const NEEDS_NO_FLAG = /^(?:!|(?:java|os|user|env)\.)/
+
 /** Holds Eclipse's settings, and exists in no repository. */
 const PSEUDO_PLUGIN = 'org.eclipse.m2e:lifecycle-mapping'
 
@@ -114,7 +117,7 @@ function isDefault(profile: XmlElement): boolean {
 function mayActivateItself(profile: XmlElement): boolean {
   const conditions = childrenOf(profile, 'activation').flatMap(({ children }) => children)
   const holdsWithoutFlags = ({ name, children }: XmlElement) =>
-    name !== 'property' || children.some(({ text }) => text.trim().startsWith('!'))
+    name !== 'property' || children.some(({ text }) => NEEDS_NO_FLAG.test(text.trim()))
   const relevant = conditions.filter(({ name }) => name !== 'activeByDefault')
   return relevant.length > 0 && relevant.every(holdsWithoutFlags)
 }
