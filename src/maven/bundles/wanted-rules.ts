@@ -64,7 +64,7 @@ export type Listing = 'wanted' | 'held-back'
 
 /**
  * Returns the file's list, or undefined if no bundle should bring it. `projectGroups` is given for
- * a file that a project declares, and has the groupIds of that project's organization.
+ * a file that a project declares, and has its organization's groupIds in lower case.
  */
 export async function listingOf(
   parts: WantedRulesParts,
@@ -96,7 +96,7 @@ export async function listingOf(
     return listingOfFurtherFile(parts, projectGroups ? holders : queried, layout)
   }
   if (isKnownOutside && isQueried) return ok('wanted')
-  if (!isQueried || coveringGroup(projectGroups ?? [], layout.artifactDirectory))
+  if (!isQueried || coveringGroup(projectGroups ?? [], layout.artifactDirectory.toLowerCase()))
     return ok('held-back')
   const isOwn = await mayBeOwn(parts, queried, layout)
   return isOwn.ok ? ok(isOwn.value ? 'held-back' : 'wanted') : isOwn
@@ -124,7 +124,7 @@ const ANY_VERSION = '999999999'
 
 /** Returns the files that a line stands for, or none if it is not fit for the list. */
 export function filesOfLine(line: string): readonly ArtifactPath[] {
-  const parsed = parseArtifactList(line, { allowsManaged: true })
+  const parsed = parseArtifactList(line, { isForTransfer: true })
   const [entry] = parsed.ok && isPlain(line) ? parsed.value : []
   if (entry === undefined) return []
   const { groupId, artifactId, extension = 'jar' } = entry

@@ -54,7 +54,7 @@ export async function fetchList(
   // Look for the project's own POM. Maven writes its dependency list next to the POM, or into
   // `target` below it.
   const projects = await readLocalProjects([environment.cwd, dirname(file), dirname(dirname(file))])
-  const wanted = parseArtifactList(decodeUserText(bytes), { projects, notice, allowsManaged: true })
+  const wanted = parseArtifactList(decodeUserText(bytes), { projects, notice, isForTransfer: true })
   if (!wanted.ok) return err(refused(`${path}, ${plain(wanted.error.detail)}`, FORMATS_HINT))
   if (flags.closure) return recordClosure(site, wanted.value, session)
   const managed = wanted.value.find(({ version }) => version === '')

@@ -31,7 +31,7 @@ const COORDINATES = /^[a-z][\w.-]*:[\w.-]+(?::[^\s:]*)+$/i
  * `-DoutputAbsoluteArtifactFilename` adds.
  */
 const SCOPE = /:(compile|provided|runtime|test|system|import)(?:-only|-runtime)?$/
-const PATH = /:(?:\/|[A-Za-z]:\\)(?:.*[/\\])?[^\s,;]*/
+const PATH = /:(?:\/|[A-Za-z]:\\)(?:.*?\.(?:[jwea]ar|pom|zip)(?=$|[\s,;])|(?:.*[/\\])?[^\s,;]*)/
 
 /** The coordinates at the start of a line, with Gradle's requested and selected version. */
 const ENTRY =
@@ -43,12 +43,12 @@ const MANAGED = /^([\w.-]+):(?![\d.]+$)([\w.-]+)$/
 /** What Maven and Gradle print after coordinates. Anything else may be a reviewer's objection. */
 const ANNOTATIONS = [
   /\s--\s+module(?:\s+[\w.$]+)?(?:\s+[[(]auto[\])])?/,
-  /\s\((?:optional|\*|forced|selected by rule|conflict resolution|by constraint)\)/g,
-  /\s\((?:(?:version|scope|optionality) (?:managed from|updated from|not updated to|selected from \w+) [^\s;]+(?:; )?)+\)/g,
+  /\s\((?:optional|\*|forced|selected by rule|conflict resolution|by constraint|by ancestor)\)/g,
+  /\s\((?:(?:version|scope|optionality) (?:managed from|updated from|not updated to|selected from \w+) (?:[^\s;]|(?<=,) )+(?:; )?)+\)/g,
 ]
 
 /** The configurations after an entry of a lock file, and the lines that identify such a file. */
-const LOCKED_IN = /^\s*=\s*[\w-]+(?:,\s*[\w-]+)*/
+const LOCKED_IN = /^\s*=\s*[\w-]+(?:,\s*(?![A-Z]+\b)[\w-]+)*/
 const LOCK_FILE = /^# This is a Gradle generated|^\s*empty\s*=|^[^=#]*=.*(?:classpath|processor)/i
 
 /** Limit on lines, ten times the dependency trees of a build with hundreds of modules. */
@@ -60,8 +60,8 @@ const ENTRY_LENGTH_MAX = 500
 export type LineOptions = {
   /** Skips entries that the list marks as compile-only or test-only. */
   readonly isRuntimeOnly?: boolean
-  /** Accepts `group:artifact`, as an entry with an empty version. */
-  readonly allowsManaged?: boolean
+  /** Refuses a reviewer's remarks, and accepts `group:artifact` with an empty version. */
+  readonly isForTransfer?: boolean
 }
 
 /**
@@ -70,7 +70,7 @@ export type LineOptions = {
  */
 export function parseLines(
   list: string,
-  { isRuntimeOnly = false, allowsManaged = false }: LineOptions,
+  { isRuntimeOnly = false, isForTransfer = false }: LineOptions,
 ): Result<Listing, ListRefusal> {
   const rawLines = list.split(/\r\n|\n|\r/, LINES_MAX + 1)
   if (rawLines.length > LINES_MAX) {
@@ -102,8 +102,8 @@ export function parseLines(
     if (!isKept[index]) continue
     const entry = parseEntry(line, isLockFile)
     if (entry === undefined) continue
-    if (isToolOutput && isChatter(line, entry)) continue
-    const parsed = toWanted(entry, allowsManaged)
+    if (isToolOutput && isChatter(line, entry, isForTransfer)) continue
+    const parsed = toWanted(entry, isForTransfer)
     if (!parsed.ok) return refuse(parsed.error)
     wanted.push(parsed.value)
     const isRoot = !BRANCH.test(line.text) && BRANCH.test(next)
@@ -143,9 +143,15 @@ type Entry = {
 }
 
 /** Reports whether a line of a tool's output is a message, which may begin with coordinates. */
-function isChatter({ text, isLogged }: Line, { coordinates, remark, hasScope }: Entry): boolean {
-  if (!COORDINATES.test(coordinates)) return true
-  return Boolean(remark) && isLogged && !hasScope && !BRANCH.test(text)
+function isChatter(
+  { text, isLogged }: Line,
+  { coordinates, remark, hasScope }: Entry,
+  isForTransfer: boolean,
+): boolean {
+  const mayBeTyped = isForTransfer && !isLogged
+  if (!COORDINATES.test(coordinates))
+    return !(mayBeTyped && /^\w+\./.test(text) && MANAGED.test(text))
+  return Boolean(remark) && !mayBeTyped && !hasScope && !BRANCH.test(text)
 }
 
 /** Extracts the coordinates from a line, without the decoration that build tools add. */
@@ -155,7 +161,7 @@ function parseEntry({ text, isWarning }: Line, isLockFile: boolean): Entry | und
     return moved === undefined ? undefined : { coordinates: moved, isPomOnly: true }
   }
   // Gradle marks constraints with (c), and unresolved dependencies with (n).
-  if (text === '' || /^empty\s*=| \([cn]\)$/.test(text)) return undefined
+  if (text === '' || /^empty\s*=| \([cn]\)$| -> (?:root )?project /.test(text)) return undefined
   const branch = text.replace(BRANCH, '')
   const omitted = /^\((\S+) - .*\bomitted for /.exec(branch)?.[1]
   const withoutPath = (omitted ?? branch).replace(PATH, '')
@@ -185,17 +191,17 @@ function selectedCoordinates(undecorated: string): string {
   return selected.includes(':') ? selected : [...requested.split(':', 2), selected].join(':')
 }
 
-function toWanted(entry: Entry, allowsManaged: boolean): Result<Wanted, string> {
+function toWanted(entry: Entry, isForTransfer: boolean): Result<Wanted, string> {
   const { coordinates, isPomOnly, isOptional, remark } = entry
   if (coordinates.length > ENTRY_LENGTH_MAX) return err('it is too long for coordinates')
   if (coordinates === '') return err('it does not begin with coordinates')
-  if (remark && coordinates.includes(':')) {
+  if (isForTransfer && remark && coordinates.includes(':')) {
     return err(
       `"${remark.slice(0, ENTRY_LENGTH_MAX)}" follows ${coordinates}. Delete the line to reject it, or put # before the remark to keep it.`,
     )
   }
   const [, group, name] = MANAGED.exec(coordinates) ?? []
-  if (allowsManaged && group && name) return ok({ groupId: group, artifactId: name, version: '' })
+  if (isForTransfer && group && name) return ok({ groupId: group, artifactId: name, version: '' })
   const parsed = parseCoordinates(coordinates)
   if (!parsed.ok) return err(parsed.error.detail)
   const { extension, ...rest } = parsed.value

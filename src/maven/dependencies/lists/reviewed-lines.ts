@@ -5,10 +5,13 @@ const WRAP_COLUMNS_MIN = 60
 
 const COMMENT = /(?:^|[\s,;"])#/
 
+/** A comment in a later cell ends with that cell, since the next may have the verdict. */
+const COMMENT_CELL = /,#[^,]*|;#[^;]*|[,;\t]"#(?:[^"]|"")*"/g
+
 /** Returns a row's text without its comment, its empty cells and the quotes around it. */
 export function withoutCells(line: string): string {
   if (/^"?sep=.?"?$/.test(line)) return ''
-  const [text = ''] = line.split(COMMENT, 1)
+  const [text = ''] = line.replace(COMMENT_CELL, '').split(COMMENT, 1)
   return /[^\s,;"](?:.*[^\s,;"])?/s.exec(text)?.[0] ?? ''
 }
 

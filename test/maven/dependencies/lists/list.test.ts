@@ -93,6 +93,7 @@ test.each([
   [
     "Gradle's tree",
     `> Task :app:dependencies\nruntimeClasspath - Runtime classpath of source set 'main'.
++--- a:included:1 -> project :included
 +--- project :core\n|    \\--- org.lib:lib:0.9 -> 1.0 (*)\n+--- org.lib:lib -> 1.0
 +--- org.lib:lib:{strictly 1.0} -> 1.0\n+--- org.old:lib:1 -> org.lib:lib:1.0
 +--- org.lib:lib:[1.0, 2.0) -> 1.0\n+--- a:constraint:1 (c)\n\\--- a:declared:1 (n)\n\nBUILD SUCCESSFUL in 1s`,
@@ -142,6 +143,7 @@ PackageName: lib\nSPDXID: SPDXRef-lib\nExternalRef: PACKAGE-MANAGER purl ${PURL}
     [{ ...APP, isOptional: true }, LIB],
   ],
 ])('reads %s as the tools write it', (_, text, wanted) => {
+  expect(parseArtifactList(text, { isForTransfer: true })).toEqual({ ok: true, value: wanted })
   expect(parseArtifactList(text)).toEqual({ ok: true, value: wanted })
 })
 
@@ -236,6 +238,9 @@ test.each([
   ' approved',
   ' -- no',
   ',yes',
+  ',#N/A,REJECTED',
+  '=runtimeClasspath,REJECTED',
+  ':/m2/lib.jar (REJECTED n/a)',
   ';;no',
   '\tno',
   '=no',
@@ -248,7 +253,7 @@ test.each([
     '\n\norg.lib:lib',
     `${HEADING}org.lib:lib:jar:1:test`,
   ]) {
-    const { error } = parseArtifactList(start + remark, { allowsManaged: true })
+    const { error } = parseArtifactList(start + remark, { isForTransfer: true })
     expect(error.detail).toMatch(/^line 3: ".+" follows org.lib:lib\S* Delete the line/)
   }
 })
@@ -263,7 +268,7 @@ test.each([
   `${LONG_COMMENT}\norg.lib:lib:1.0 ${LONG_COMMENT}\nsays Kim`,
   `org.lib:lib:1.0\n#\norg.rejected:${'long'.repeat(20)}:1`,
 ])('reads a list from a spreadsheet or a mail: %j', (text) => {
-  expect(parseArtifactList(text)).toEqual({ ok: true, value: [LIB] })
+  expect(parseArtifactList(text, { isForTransfer: true })).toEqual({ ok: true, value: [LIB] })
 })
 
 test('refuses a remark that mail has moved to the next line, and repeats no long line', () => {
