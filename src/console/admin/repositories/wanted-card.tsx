@@ -16,7 +16,7 @@ export function WantedCard() {
         outside the air gap.
       </p>
       <Loaded from={list}>
-        {({ wanted, isFull }) => (
+        {({ wanted, heldBack = [], isFull }) => (
           <>
             {isFull && (
               <Notice tone="warning">
@@ -29,6 +29,15 @@ export function WantedCard() {
               </Empty>
             ) : (
               <CodeBlock label="Wanted artifacts" text={wanted.join('\n')} />
+            )}
+            {heldBack.length > 0 && (
+              <>
+                <p>
+                  These names may be your own, so they are not on the list. If one is a third
+                  party's, add its line by hand.
+                </p>
+                <CodeBlock label="Names held back" text={heldBack.join('\n')} />
+              </>
             )}
           </>
         )}
