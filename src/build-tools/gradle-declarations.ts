@@ -9,12 +9,26 @@ const STRING_OR_COMMENT = /("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*')|\/\/.*|\/\*
 const ASSIGNMENT =
   /\b(\w+)(?:"?\]?\s*[=:]\s*|: String = |",\s*| by extra\(|(?<=\bgroup) )"([^"\n]*)"/g
 
-/** A string with coordinates, and the function that receives it. */
+/** A string with coordinates, and the function or variable that receives it. */
 const NOTATION =
-  /(?:\b(\w+)[\s(]*)?"([a-z][\w.-]*):([a-z][\w.-]*)(?::([^":@\n]+))?(?::([^":@\s]+))?(?:@([\w.]+))?"/gi
+  /(?:\b(\w+)[\s(=:]*)?"([a-z][\w.-]*):([a-z][\w.${}-]*)(?::([^":@\n]*))?(?::([^":@\s]+))?(?:@([\w.]+))?"/gi
 
-const NAMED_ARGUMENTS =
-  /\bgroup\s*[:=]\s*"(.+?)",\s*name\s*[:=]\s*"(.+?)"(?:,\s*version\s*[:=]\s*("[^"]+"|[\w.]+))?(?:,\s*classifier\s*[:=]\s*"(.+?)")?/g
+/** Two or more arguments such as `group: "g", name: "a"`, in any order. */
+const ARGUMENT = /\b(group|name|module|version|classifier|ext)\s*[:=]\s*("[^"\n]*"|[\w.]+)/g
+const NAMED_ARGUMENTS = new RegExp(`${ARGUMENT.source}(?:,\\s*${ARGUMENT.source})+`, 'g')
+
+/** A library of a catalog in a settings script. */
+const LIBRARY =
+  /\blibrary\("[^"]*",\s*"([^"]+)",\s*"([^"]+)"\)(?:\s*\.version(Ref)?\("([^"]+)"\))?/g
+
+const KOTLIN_MODULE = /\(kotlin\("([\w-]+)"(?:,\s*(?:version\s*=\s*)?("[^"]+"|[\w.]+))?/g
+
+const PLACEHOLDER = /\$\{(?:\w+\.)?property\("([\w.]+)"\)\}|\$\{([\w.]+)\}|\$(\w+(?:\.[a-z]\w*)*)/g
+
+/** A statement that sets a group. That of a dependency is an argument instead. */
+const GROUP = /(?:^|[{;])(?<![(,]\s*)[ \t]*(?:\w+\.)?group(?:Id)?[ =]+("[^"\n]+"|[\w.]+\b)(?!,)/gm
+
+const SECRET = /password|secret|token|url|host|image/i
 
 const PLUGIN = /\b(id|kotlin)[ (]+"([\w.-]+)"\)?[ .]*version[ (]+("[^"]+"|[\w.]+)/g
 
@@ -40,28 +54,69 @@ export function constantsIn(script: string): readonly (readonly [string, string]
   return [...assignments].map(([, name = '', value = '']) => [name, value])
 }
 
+/** Replaces the known constants in a text. The others remain, as `${name}`. */
+function expand(text: string, constants: Constants): string {
+  return text.replace(PLACEHOLDER, (_, property, braced, bare = '') => {
+    const path: string = property ?? braced ?? bare
+    const [first = '', ...rest] = bare.split('.')
+    // In Kotlin, `$base.pay` ends before the dot.
+    if (constants.has(first)) return [constants.get(first), ...rest].join('.')
+    return constants.get(path) ?? constants.get(path.replace(/.*\./, '')) ?? `\${${path}}`
+  })
+}
+
+/** Evaluates a string literal or the name of a constant. */
+function evaluate(expression: string, constants: Constants): string {
+  return expand(
+    expression.startsWith('"') ? expression.slice(1, -1) : `\${${expression}}`,
+    constants,
+  )
+}
+
+/** Returns the groups that a script gives to projects. Those of tasks have no dot. */
+export function groupsInScript(script: string, constants: Constants): readonly string[] {
+  return [...script.matchAll(GROUP)].flatMap(({ 0: statement, 1: value = '', index }) => {
+    const group = evaluate(value, constants)
+    const isOfProject =
+      /^\w/.test(statement) || /projects\s*\{[^{]*$/.test(script.slice(0, index + 1))
+    return /^[\w.-]+$/.test(group) && (isOfProject || group.includes('.')) ? group : []
+  })
+}
+
 export function artifactsInScript(script: string, constants: Constants): readonly Dependency[] {
-  const constant = (path: string) =>
-    constants.get(path) ?? constants.get(path.replace(/.*\./, '')) ?? `\${${path}}`
-  const argument = (text = '""') => (text.startsWith('"') ? text.slice(1, -1) : constant(text))
-  const expanded = script
+  const argument = (expression = '""') => evaluate(expression, constants)
+  const expanded = expand(script, constants)
+    .replace(/:"\s*\+\s*([\w.]+)/g, (_, version) => `:${argument(version)}"`)
     .replace(
-      /\$\{(?:\w+\.)?property\("([\w.]+)"\)\}|\$\{([\w.]+)\}|\$(\w+(?:\.[a-z]\w*)*)/g,
-      (_, a, b, c) => constant(a ?? b ?? c),
+      KOTLIN_MODULE,
+      (_, name, version) => `("${KOTLIN}:kotlin-${name}:${argument(version)}"`,
     )
-    .replace(/\(kotlin\("([\w-]+)"\)/g, `("${KOTLIN}:kotlin-$1"`)
+    .replace(
+      LIBRARY,
+      (_, group, name, isRef, version = '') =>
+        `api("${group}:${name}:${isRef ? argument(version) : version}")`,
+    )
+  let previous = { receiver: '', end: 0 }
   const literals = [...expanded.matchAll(NOTATION)].flatMap((match) => {
-    const [, call = '', group = '', name, version = '', classifier = '', type = 'jar'] = match
-    const isEvident = (group.includes('.') || group === name) && /^v?\d/.test(version)
-    if (!isEvident && !CONFIGURATION.test(call) && !PLATFORM.test(call)) return []
-    const scope = PLATFORM.test(call) ? 'import' : 'compile'
+    const [text, word = '', group = '', name, version = '', classifier = '', type = 'jar'] = match
+    const isNextArgument = !word && expanded.slice(previous.end, match.index).trim() === ','
+    const receiver = isNextArgument ? previous.receiver : word
+    previous = { receiver, end: match.index + text.length }
+    const isEvident = /^\d+\.\d/.test(version) || (group.includes('.') && /^v?[\d$]/.test(version))
+    const isDeclared = CONFIGURATION.test(receiver) || PLATFORM.test(receiver)
+    if (!isDeclared && (!isEvident || SECRET.test(receiver))) return []
+    const scope = PLATFORM.test(receiver) ? 'import' : 'compile'
     return { ...artifactOf(`${group}:${name}`, version), classifier, type, scope }
   })
-  const named = [...expanded.matchAll(NAMED_ARGUMENTS)].map(
-    ([, group, name, version, classifier = '']) => {
-      return { ...artifactOf(`${group}:${name}`, argument(version)), classifier }
-    },
-  )
+  const named = [...expanded.matchAll(NAMED_ARGUMENTS)].flatMap(([text]) => {
+    const pairs = [...text.matchAll(ARGUMENT)].map(
+      ([, key = '', value]) => [key, argument(value)] as const,
+    )
+    const { group, name, version = '', classifier = '', ext = 'jar' } = Object.fromEntries(pairs)
+    return group && name
+      ? { ...artifactOf(`${group}:${name}`, version), classifier, type: ext }
+      : []
+  })
   const plugins = [...expanded.matchAll(PLUGIN)].flatMap(([, call, id = '', version]) =>
     artifactsOfPlugin(call === 'id' ? id : `${KOTLIN}.${id}`, argument(version)),
   )

@@ -62,6 +62,8 @@ export function textsAt(parents: readonly XmlElement[], path: string): readonly 
 }
 
 export class MavenProject {
+  /** The POMs that `modules` has not found. */
+  readonly missingFiles: string[] = []
   readonly #command: MavenCommand
   readonly #fetch: FetchPom
   readonly #settings: readonly XmlElement[]
@@ -85,7 +87,10 @@ export class MavenProject {
     // Iterating over a Set also visits the entries that are added during the loop.
     for (const file of files) {
       const module = await this.#read(file)
-      if (module === undefined) continue
+      if (module === undefined) {
+        this.missingFiles.push(file)
+        continue
+      }
       modules.push(module)
       const sections = module.layers.slice(0, 1).flatMap(({ pom, profiles }) => [pom, ...profiles])
       const names = [
@@ -93,7 +98,11 @@ export class MavenProject {
         ...textsAt(sections, 'subprojects/subproject'),
       ]
       for (const name of names.slice(0, MODULES_MAX - files.size)) {
-        files.add(resolvePomFile(resolve(file, '..', name)))
+        const path = name.replace(
+          /\$\{([^}]+)\}/g,
+          (whole, key) => textsAt(sections, `properties/${key}`)[0] ?? whole,
+        )
+        files.add(resolvePomFile(resolve(file, '..', path.replaceAll('\\', '/'))))
       }
     }
     return modules

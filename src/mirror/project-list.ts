@@ -27,7 +27,7 @@ import { mavenWrapperFiles } from './wrappers.ts'
 export type Lines = {
   readonly wanted: readonly string[]
   readonly heldBack?: readonly string[] | undefined
-  /** The names that could not be listed for lack of an exact version. */
+  /** The names that could not be listed for lack of exact coordinates. */
   readonly unresolved?: readonly string[]
 }
 
@@ -59,6 +59,11 @@ export class ProjectList {
     if (isScript || isGradleBuild(path)) {
       const build = await readGradleBuild(isScript ? dirname(path) : path)
       if (!build.ok) return build
+      if (!build.value.hasGroup) {
+        this.#warn(
+          `No group was found in ${given}, so the list may have names of your organization.`,
+        )
+      }
       for (const name of build.value.modules) this.#ownNames.add(name)
       await this.#needs.addArtifacts(build.value.artifacts)
     } else if (!isMaven) {
@@ -73,19 +78,22 @@ export class ProjectList {
   async mergeWith(requested: Lines): Promise<Result<Lines, Failure>> {
     const groups = [...new Set([...this.#ownNames].map(organizationOf))]
     const lacking = await this.#site.check([...this.#needs.lines, ...requested.wanted], groups)
-    const inexact = await this.#site.check(await this.#needs.unresolved(), groups)
+    const unresolved = await this.#needs.unresolved()
+    const inexact = await this.#site.check(unresolved.map(withoutProperties), groups)
+    const among = (lines: readonly string[]) =>
+      unresolved.filter((name) => lines.includes(withoutProperties(name)))
     if (this.#site.failure !== undefined) return err(this.#site.failure)
     const foreign = (lines: readonly string[]) =>
       [...new Set(lines)].filter((line) => !this.#ownNames.has(line.split(':', 2).join(':'))).sort()
     const heldBack = new Set([
       ...lacking.heldBack,
-      ...inexact.heldBack,
+      ...among(inexact.heldBack),
       ...(requested.heldBack ?? []),
     ])
     return ok({
       wanted: foreign([...lacking.wanted, ...requested.wanted]).filter((it) => !heldBack.has(it)),
       heldBack: foreign([...heldBack]),
-      unresolved: foreign(inexact.wanted),
+      unresolved: foreign(among(inexact.wanted)),
     })
   }
 
@@ -114,6 +122,9 @@ export class ProjectList {
       })
     }
     if (modules.length === 0) return err(refused(`${pomFile} cannot be read`))
+    for (const file of project.missingFiles) {
+      this.#warn(`The module ${file} cannot be read, so the list lacks what it needs.`)
+    }
     const root = findDirectoryWith('.mvn', dirname(pomFile)) ?? dirname(pomFile)
     const launchers = [command.value.launcher, await findLauncher(join(root, 'mvnw'), env, cwd)]
     const homes = launchers.flatMap(({ home }) => home ?? [])
@@ -137,6 +148,11 @@ async function coreExtensions(root: string) {
 }
 
 function organizationOf(name: string): string {
-  const [groupId = ''] = name.split(':')
+  const [groupId = ''] = name.toLowerCase().split(':')
   return groupId.split('.', SHARED_PREFIX.test(groupId) ? 3 : 2).join('.')
+}
+
+/** Makes a name with unknown properties valid, so that the server can apply its rules. */
+function withoutProperties(name: string): string {
+  return name.replace(/\$\{[^}]*\}/g, '_')
 }

@@ -23,7 +23,7 @@ const HELD_BACK =
   "These names may be your own, so they are not on the list. If one is a third party's, add its line by hand:"
 
 const UNRESOLVED =
-  'These have no exact version, so they are not on the list. Add each by hand, with a version:'
+  'These have no exact version or name, so they are not on the list. Add each by hand, with a version:'
 
 /** Implements `aether mirror wanted`. Its output is a list that `aether mirror fetch` reads. */
 export async function wanted(projects: readonly string[], session: Session): CommandOutcome {

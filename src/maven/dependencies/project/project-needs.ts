@@ -63,14 +63,16 @@ export class ProjectNeeds {
     this.#descriptors = new Descriptors(this.#poms, source)
   }
 
-  /** Returns the names that have no exact version, and no matching one at the site. */
+  /** Returns the names that have no exact coordinates, and no match at the site. */
   async unresolved(): Promise<readonly string[]> {
     const names = new Set<string>()
     for (const gav of this.#inexact.values()) {
       if (this.#listedNames.has(artifactName(gav))) continue
-      const versions = (await this.#source.versions?.(gav.groupId, gav.artifactId)) ?? []
+      const versions = hasValidName(gav)
+        ? await this.#source.versions?.(gav.groupId, gav.artifactId)
+        : []
       const matches = gradleRangeOf(gav.version) ?? (() => gav.version === '')
-      if (!versions.some(matches)) names.add(artifactName(gav))
+      if (!versions?.some(matches)) names.add(artifactName(gav))
     }
     return [...names]
   }
@@ -195,16 +197,15 @@ export class ProjectNeeds {
   }
 
   #list(artifact: Dependency, mayBeManaged: boolean): void {
-    const hasValidName = isValidGav({ ...artifact, version: '1' })
-    if (artifact.scope === 'system' || !hasValidName || this.#modules.has(formatGav(artifact)))
-      return
+    if (artifact.scope === 'system' || this.#modules.has(formatGav(artifact))) return
+    const isNamed = hasValidName(artifact)
     const version = artifact.version.replace(/^\[([^,]+)\]$/, '$1')
     const isExact = !isUnknown(version) && gradleRangeOf(version) === undefined
-    if (isExact) {
+    if (isNamed && isExact) {
       const file = fileOf({ ...artifact, version })
       const line = formatCoordinates(file)
       this.lines.add(file.extension === 'pom' || line.includes('${') ? formatGav(file) : line)
-    } else if (isUnknown(version) && mayBeManaged) {
+    } else if (isNamed && isUnknown(version) && mayBeManaged) {
       this.lines.add(artifactName(artifact))
     } else {
       this.#inexact.set(formatGav(artifact), artifact)
@@ -212,4 +213,8 @@ export class ProjectNeeds {
     }
     this.#listedNames.add(artifactName(artifact))
   }
+}
+
+function hasValidName(gav: Gav): boolean {
+  return isValidGav({ ...gav, version: '1' })
 }

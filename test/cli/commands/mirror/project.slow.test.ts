@@ -193,6 +193,25 @@ test("reads Gradle's version catalog and the coordinates in its scripts", async 
   expect(stderr).toMatch(/:\n {2}com.acme.radar:api:1\n$/)
 })
 
+test('warns about the modules and names that it cannot read', async () => {
+  const modules = ['a\\${m}', 'gone'].map((name) => tag('module', name))
+  const { others, stderr } = await wantedBy({
+    'pom.xml': tag(
+      'project',
+      gav('com.acme:all:1'),
+      tag('properties/m', 'b'),
+      tag('modules', ...modules),
+    ),
+    'a/b/pom.xml': tag(
+      'project',
+      gav('com.acme:b:1'),
+      needs('org.x:b:1', 'org.x:spark_${scala}:1', 'com.ACME:old:1'),
+    ),
+  })
+  expect(others).toEqual(['org.x:b:1'])
+  expect(stderr).toMatch(/gone cannot be read.*com.ACME:old:1.*org.x:spark_\$\{scala\}/s)
+})
+
 test.each([
   [{ 'build.sbt': '' }, 'is not a Maven or Gradle project'],
   [{ 'pom.xml': tag('project/modules/module', 'a'), 'a/pom.xml': '<project' }, 'not a valid POM'],
