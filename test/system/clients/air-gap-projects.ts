@@ -35,7 +35,7 @@ export const MAVEN_PROJECT = {
         <executions><execution><goals><goal>prepare-agent</goal><goal>report</goal></goals></execution></executions>
       </plugin>$&`,
     ],
-    'a newer Spring Boot parent': ['3.4.5', '3.5.0'],
+    'a newer Spring Boot parent, with a newer Surefire': ['3.4.5', '3.5.6'],
   },
 }
 

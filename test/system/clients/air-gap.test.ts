@@ -37,7 +37,7 @@ test.skipIf(missing !== undefined).each([
   for (const change of Object.keys(project.changes)) {
     applyChange(project, change, inside.directory)
     expect((await inside.build()).code, change).toBe(1)
-    writeFileSync(list, await inside.mirror('wanted'))
+    writeFileSync(list, await inside.mirror('wanted', '.'))
     await outside.json('mirror', 'fetch', '--closure', 'site', list)
     const parts = await outside.export('site')
     await inside.mirror('import', ...parts)
@@ -47,7 +47,7 @@ test.skipIf(missing !== undefined).each([
   }
   expect(JSON.parse(await inside.mirror('wanted', '--json')).wanted).toEqual([])
 
-  const launcher = join(unpackReleasedProgram('0.8.0', temporaryDirectory()), 'bin/aether.mjs')
+  const launcher = join(unpackReleasedProgram('0.9.0', temporaryDirectory()), 'bin/aether.mjs')
   const old = await startServer({ launcher })
   onTestFinished(() => old.stop())
   const env = { AETHER_SERVER: old.url, AETHER_TOKEN: old.token }

@@ -173,6 +173,29 @@ describe.skipIf(lacks('sbt'))('sbt', () => {
     expect(await versionsOf('scala', 'snapshots')).toBe('2-SNAPSHOT')
   })
 
+  test('stages beside its background server, and leaves none with the stage', async () => {
+    const user = await developer('sbt')
+    const cwd = maven.project({
+      ...BUILD,
+      'build.sbt': `${BUILD['build.sbt']}name := "served"\nThisBuild / version := "1"
+        Compile / packageDoc / publishArtifact := false
+        ${user.files['build.sbt']}`,
+    })
+    const hold = `${join(import.meta.dirname, '../../../bin/aether.mjs')} stage run --hold --`
+    const steps = [
+      'set -e; exec </dev/null',
+      ...user.shell,
+      "trap 'sbt --jvm-client shutdown || true' EXIT",
+      `${hold} sh -c 'sbt --jvm-client publish'`,
+      'sbt --jvm-client compile',
+      `if ${hold} sh -c 'sbt --jvm-client publish'; then exit 1; fi`,
+      `${hold} sbt --jvm-client 'set ThisBuild / version := "2"' publish`,
+      `sbt --jvm-client 'set ThisBuild / version := "3"; publish'`,
+    ]
+    await user.succeed(cwd, steps.join('\n'))
+    expect(await versionsOf('served', 'releases')).toBe('3')
+  }, 400_000)
+
   test('is recorded with its own jars, also by a node that asks for no token', async () => {
     const open = await startServer()
     onTestFinished(() => open.stop())

@@ -58,5 +58,5 @@ test('all nodes sign with one key, trust it, and give the recorded answers', asy
   }
   await expect
     .poll(async () => (await run(inside, 'n1', 'mirror', 'wanted')).wanted)
-    .toEqual(['org.r:b:2', 'org.r:n1:1', 'org.r:n2:1', 'org.r:n3:1'])
+    .toEqual(['org.r:b:1', 'org.r:b:2', 'org.r:n1:1', 'org.r:n2:1', 'org.r:n3:1'])
 })

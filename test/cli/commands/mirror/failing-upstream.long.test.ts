@@ -34,7 +34,7 @@ test('an upstream that fails to send sources does not hold up the bundle', async
 
   central.upstream.answer(sourcesJar, { status: 500 })
   expect(await exportSite('--sources')).toMatchObject({
-    parts: [{ files: 1 }],
+    parts: [{ files: 2 }],
     sources: { added: 0, unavailable: 1 },
   })
 
