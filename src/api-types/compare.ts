@@ -176,6 +176,8 @@ export const Comparison = z.object({
     z.object({ changes: z.int(), references: z.int(), dependents: z.int(), unused: Texts }),
   ),
   dependencies: z.optional(z.array(DependencyChange)),
+  /** Whether a required dependency has changed, other than a jar of the same local release. */
+  changesClassPaths: z.optional(z.boolean()),
   /** The changed managed versions, including imported ones. Only BOMs and parent POMs have them. */
   managed: z.optional(z.array(DependencyChange)),
   findings: z.optional(

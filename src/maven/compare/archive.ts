@@ -6,6 +6,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { decodeUserText } from '../../base/user-text.ts'
 import type { ZipEntry } from '../../base/zip-directory.ts'
 import { locateData, type ZipSource } from '../../base/zip-reader.ts'
+import type { Ids } from '../model/artifact-ids.ts'
 
 export type Archive = { readonly zip: ZipSource; readonly entries: ReadonlyMap<string, ZipEntry> }
 
@@ -33,6 +34,13 @@ export async function unpackEntry(
   } catch {
     return err('damaged')
   }
+}
+
+/** Reads the POM that Maven puts into a jar. Unlike the deployed one, it lists shaded libraries. */
+export async function readEmbeddedPom({ zip, entries }: Archive, { groupId, artifactId }: Ids) {
+  const entry = entries.get(`META-INF/maven/${groupId}/${artifactId}/pom.xml`)
+  const unpacked = entry && (await unpackEntry(zip, entry))
+  return unpacked?.ok ? unpacked.value : undefined
 }
 
 /** The start of a gzip member without optional fields (RFC 1952). */

@@ -85,6 +85,7 @@ export async function compareSides(sides: Sides, options: Options): Promise<Comp
     dependents: users.value ?? unchecked,
     ignored: context.ignored.summary(),
     dependencies: poms.value?.dependencies,
+    changesClassPaths: poms.value?.changesClassPaths,
     managed: poms.value?.managed,
     findings: findings.value,
     sources: sources.value,

@@ -2,10 +2,11 @@
 import type { DependencyChange, Requirement } from '../../api-types/compare.ts'
 import type { Dependency } from '../dependencies/dependency.ts'
 import type { Sides } from './choose-sides.ts'
+import { isRequired } from './resolution/resolutions.ts'
 import type { Side } from './side.ts'
 import { fail } from './visible-files.ts'
 
-export async function comparePoms({ from, to }: Sides) {
+export async function comparePoms({ from, to, siblings }: Sides) {
   const notes: string[] = []
   const read = async (side: Side) => {
     const pom = (await side.pom()) ?? fail('not-found', `${side.label} has no POM.`)
@@ -19,7 +20,14 @@ export async function comparePoms({ from, to }: Sides) {
   // The managed versions of a jar do not reach its users.
   const isBom = old.packaging === 'pom' && now.packaging === 'pom'
   const managed = isBom ? changesOf(old.managed, now.managed) : undefined
-  return { value: { dependencies, managed }, notes }
+  // An incomplete POM may only seem to differ.
+  const changesClassPaths =
+    notes.length === 0 &&
+    dependencies.some(
+      ({ name, before, after }) =>
+        !siblings.has(name) && [before, after].some((it) => it && isRequired(it)),
+    )
+  return { value: { dependencies, managed, changesClassPaths }, notes }
 }
 
 function changesOf(old: readonly Dependency[], now: readonly Dependency[]): DependencyChange[] {

@@ -5,7 +5,9 @@ import { affected, record } from '../advisories/osv/osv.ts'
 import { pomOf, stemOf } from '../search/on-nodes/fixture.ts'
 import {
   breakingGate,
+  build,
   compileAll,
+  deploy,
   gate,
   local,
   markOf,
@@ -161,6 +163,24 @@ describe('an upgrade', () => {
     expect((await upgrade('org.c:tar:3')).answers.other).toBe('may-break')
   })
 
+  test('needs a required library that is excluded, even in a new class', async () => {
+    await offer('org.n:codec:2', [now.Codec])
+    await offer('org.n:tar:1', [old.Tar])
+    await offer('org.n:tar:2', [old.Tar, now.Plugin], ['org.n:codec:2'])
+    const all =
+      '<exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>'
+    await release(
+      'com.acme.n:shop:1',
+      [],
+      [],
+      pomNeeding('com.acme.n:shop:1', ['org.n:tar:1'], all),
+    )
+    expect((await upgrade('org.n:tar:2')).byName.shop).toMatchObject({
+      answer: 'may-break',
+      advice: { changes: [{ library: 'org.n:codec' }] },
+    })
+  })
+
   test('shows what is already broken, without failing the older levels', async () => {
     await offerLog('org.d')
     await offer('org.d:api:1.5', [old.Api])
@@ -208,6 +228,8 @@ describe('an upgrade', () => {
     const children = { child: 'would-break', pinned: 'links' }
     expect((await upgrade('org.e:boot:2')).answers).toEqual(children)
     expect((await gate(['org.e:bom:1', '2'])).answers).toEqual({ ...children, importer: 'links' })
+    await releaseWith('com.acme.e:orphan:1', [], { parent: 'org.e:lost:1' })
+    expect((await upgrade('org.e:bom:2')).answers.orphan).toBe('not-checked')
   })
 
   test('doubts only the classes that may treat an object as its lost supertype', async () => {
@@ -233,6 +255,17 @@ describe('the gate', () => {
       const jar = await local(next, [], pomNeeding(next, needs))
       expect(await breakingGate(jar)).toMatchObject({ exitCode: 1, statuses: { shop: 'affected' } })
     }
+    const { token } = await node.json(
+      'token',
+      'create',
+      'g',
+      '--role',
+      'read',
+      '--group',
+      'com.acme.g',
+    )
+    const hidden = await gate([await local(next, []), '--ignore', 'com.acme.g:shop'], token)
+    expect(hidden.failure).toContain('aether grant')
     const withoutPom = node.write('starter-2.jar', await jarOf([], [now.Starter]))
     expect((await upgrade('com.acme.g:starter', withoutPom)).answers).toEqual({ shop: 'links' })
     await release(next, [now.Starter], ['org.g:api:1'])
@@ -240,6 +273,15 @@ describe('the gate', () => {
       status: 'affected',
       references: [{ library: next }],
     })
+  })
+
+  test("passes the shaded dependencies in a local jar's POM", async () => {
+    const [first, next] = ['com.acme.m:lib:1', 'com.acme.m:lib:2']
+    const jar = await build(first, [old.Shop], pomNeeding(first, ['org.m:shaded:1']))
+    await deploy(first, { '.jar': jar, '.pom': pomOf(first) })
+    await release('com.acme.m:shop:1', [], [first])
+    const built = await local(next, [old.Shop], pomNeeding(next, ['org.m:shaded:2']))
+    expect(await gate([built])).toMatchObject({ exitCode: 0, answers: { shop: 'links' } })
   })
 
   test('fails on an unknown class path only if the dependencies have changed', async () => {
@@ -253,9 +295,13 @@ describe('the gate', () => {
     })
     expect((await upgrade('org.h:core:2', 'org.h:api:2')).exitCode).toBe(0)
 
-    await release('com.acme.h:lib:1', [old.Shop])
+    const tested = pomNeeding('com.acme.h:lib:1', ['org.h:junit:1'], '<scope>test</scope>')
+    await release('com.acme.h:lib:1', [old.Shop], [], tested)
     await release('com.acme.h:shop:1', [], ['com.acme.h:lib:1'])
-    const pom = pomOf('com.acme.h:lib:2', { parent: 'com.acme.h:unreleased:2' })
+    const pom = pomOf('com.acme.h:lib:2', {
+      parent: 'com.acme.h:unreleased:2',
+      needs: ['org.h:junit:'],
+    })
     const jar = await local('com.acme.h:lib:2', [old.Shop], pom)
     expect(await gate([jar])).toMatchObject({ exitCode: 0, answers: { shop: 'not-checked' } })
     expect((await upgrade(jar)).exitCode).toBe(1)
@@ -265,6 +311,7 @@ describe('the gate', () => {
 describe('a proxy', () => {
   test('fetches no name that could be internal', async () => {
     const secrets = ['org.i-unheard:secret:2', 'com.acme.i:secret:2']
+    await offer('org.i-unheard.sdk:open:1', [])
     for (const name of secrets) await offer(name, [old.Tar])
     await offer('org.i:lib:1', [old.Tar])
     await offer('org.i:lib:2', [], [secrets[1]])
@@ -274,7 +321,12 @@ describe('a proxy', () => {
     for (const target of [await local(next, [], pomNeeding(next, secrets)), 'org.i:lib:2']) {
       expect((await upgrade(target)).answers.shop).toBe('not-checked')
     }
-    expect(secrets.filter(requested)).toEqual([])
+    await offer('com.firm:open:1', [])
+    await release('com.firm.lib:kit:1', [])
+    await release('com.firm.lib:kit:2', [], ['com.firm:secret:2'])
+    await release('de.brand:web:1', [], ['com.firm.lib:kit:1'])
+    expect((await gate(['com.firm.lib:kit'])).answers).toEqual({ web: 'not-checked' })
+    expect([...secrets, 'com.firm:secret:2'].filter(requested)).toEqual([])
   })
 
   test("fetches with the caller's permissions, and no blocked version", async () => {

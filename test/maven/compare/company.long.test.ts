@@ -1,11 +1,13 @@
 import { globSync, readFileSync } from 'node:fs'
 import { basename, delimiter, join, relative } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { readEmbeddedPom } from '../../../src/maven/compare/archive.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
 import { run } from '../../system/clients/maven.ts'
 import { indexed, openTestNode } from '../advisories/osv/fixture.ts'
 import { pomOf, stemOf } from '../search/on-nodes/fixture.ts'
 import { APPLICATIONS, buildCompany, DOWNLOADS } from './company.ts'
+import { archiveOf } from './fixture.ts'
 import { fetchJars } from './real-releases.ts'
 
 /**
@@ -53,6 +55,8 @@ const ACCEPTED = {
 const LINKAGE_ERROR =
   /java\.lang\.(?:NoSuch(?:Method|Field)|NoClassDefFound|AbstractMethod|IllegalAccess|IncompatibleClassChange|Instantiation|Verify)Error/
 
+const GUAVA = { groupId: 'com.google.guava', artifactId: 'guava' }
+
 const NAMES = Object.keys(APPLICATIONS)
 
 let node: Awaited<ReturnType<typeof openTestNode>>
@@ -76,8 +80,11 @@ beforeAll(async () => {
   for (const [index, jar] of (await fetchJars(names)).entries()) {
     const stem = stemOf(names[index])
     upstream.answer(`${stem}.jar`, { body: readFileSync(jar) })
-    if (!downloaded.has(`${stem}.pom`))
-      upstream.answer(`${stem}.pom`, { body: pomOf(names[index]) })
+    if (downloaded.has(`${stem}.pom`)) continue
+    // Guava's patch is also compared as a local jar, whose POM has dependencies.
+    const archive = patches.includes(names[index]) && (await archiveOf(readFileSync(jar)))
+    const embedded = archive && (await readEmbeddedPom(archive, GUAVA))
+    upstream.answer(`${stem}.pom`, { body: embedded || pomOf(names[index]) })
   }
 
   node = await openTestNode()

@@ -35,7 +35,7 @@ export const below = (directory, [path, bytes]) => [`${directory}/${path}`, byte
 export const pomNeeding = (name, needs, more = '') =>
   pomOf(name, { needs }).replaceAll('</dependency>', `${more}$&`)
 
-function build(name, files, pom = pomOf(name)) {
+export function build(name, files, pom = pomOf(name)) {
   const [[path]] = markOf(name)
   return jarOf([], [...files, ...markOf(name), [path.replace('.properties', '.xml'), pom]])
 }

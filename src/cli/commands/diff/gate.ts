@@ -12,6 +12,8 @@ export function findFailure(comparison: Comparison, failOn: FailOn): string | un
   if (dependents?.releases.some((it) => it.hasUnknownDependencies)) {
     return "the dependencies have changed, and a dependent's new class path is unknown"
   }
+  const gap = dependents && comparison.changesClassPaths && findGap(dependents)
+  if (gap) return gap
   if (failOn === 'may-break' && dependents) return findRisk(dependents) ?? findGap(dependents)
   if (failOn === 'dependents' && dependents) {
     return mayBreak(comparison) ? findGap(dependents) : undefined

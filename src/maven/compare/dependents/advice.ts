@@ -91,7 +91,8 @@ async function propose(trial: Trial, outcome: Outcome, failures: readonly Failur
 async function findWanted(trial: Trial, { after }: Outcome, jar: PathJar, failures: Failure[]) {
   const { resolutions } = trial
   if (jar.gav === undefined) return []
-  const direct = (await resolutions.declaredBy(jar.gav)).dependencies.map(fileOf)
+  const { dependencies } = await resolutions.declaredBy(jar.gav)
+  const direct = dependencies.filter(({ scope }) => scope !== 'test').map(fileOf)
   const { jars } = await resolutions.resolveAlone([jar.gav])
   const all = new Map([...direct, ...jars.values()].map((it) => [nameOf(it), it]))
   const candidates = [...all.values()].filter(

@@ -16,7 +16,7 @@ import {
 import { DIRECTORY_LIMITS } from '../../read/jar/stored-jar.ts'
 import { blockOnFile, fileOfKind, type VersionFile } from '../../read/stored-versions.ts'
 import { orRefusal, orThrow } from '../../store/read-failure.ts'
-import { type Archive, unpackEntry } from '../archive.ts'
+import { type Archive, readEmbeddedPom } from '../archive.ts'
 import type { Classes } from '../classes/hierarchy.ts'
 import type { Pause } from '../classes/steps.ts'
 import { findNeededGrant } from '../needed-grant.ts'
@@ -126,11 +126,7 @@ export class ClassPaths {
     )
     const file = fileOfKind(files, 'pom')
     const deployed = file && orThrow(await readDescriptor(this.#files.parts.store, file))
-    const entry = jar?.archive.entries.get(
-      `META-INF/maven/${gav.groupId}/${gav.artifactId}/pom.xml`,
-    )
-    const unpacked = jar && entry && (await unpackEntry(jar.archive.zip, entry))
-    const poms = [deployed, unpacked?.ok ? unpacked.value : undefined]
+    const poms = [deployed, jar && (await readEmbeddedPom(jar.archive, gav))]
     if (libraries.some(({ isShaded }) => isShaded)) poms.reverse()
     yield* poms.filter((pom) => pom !== undefined)
   }

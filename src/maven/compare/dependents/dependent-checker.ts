@@ -59,8 +59,12 @@ export class DependentChecker {
   readonly #indexes: JarIndexes
   readonly #linker: PathLinker
   readonly #resolutionsFor = resolutionsByOrganisation((organisation) => {
-    const { files, pause } = this.#options
-    return new LibraryFiles(files, pause, (it) => it === organisation)
+    const { files, pause, targets, siblings } = this.#options
+    const own = targets.filter(({ to }) => to.origin !== 'proxied')
+    const internal = [...own, ...Array.from(siblings.keys(), parseGav)].map((it) =>
+      organisationOf(it.groupId),
+    )
+    return new LibraryFiles(files, pause, (it) => it === organisation || internal.includes(it))
   })
 
   constructor(options: CheckerOptions) {

@@ -27,6 +27,9 @@ export function findPomUsers(
     const missing = pom?.faults.flatMap(({ missing }) => missing ?? []) ?? []
     const sources = [...Array.from(pom?.sources ?? [], parseGav), ...missing]
     const found = sources.filter((it) => isSameArtifact(it, wanted))
+    // A missing parent or BOM may lead to it. The check then fetches that POM, or names it.
+    if (found.length === 0 && missing.length > 0)
+      return [{ kind: 'declared', version: undefined, chain: [] }]
     return found.map(({ version }) => ({ kind: 'declared', version, chain: [] }))
   }
   return findDependents(files, wanted, findUses)

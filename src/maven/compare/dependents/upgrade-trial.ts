@@ -6,7 +6,7 @@ import type { Pause } from '../classes/steps.ts'
 import { type ClassIndex, hashOf } from '../linking/class-index.ts'
 import type { PathLinker } from '../linking/path-linker.ts'
 import { nameOf } from '../resolution/library-files.ts'
-import type { Choices, Resolutions } from '../resolution/resolutions.ts'
+import { type Choices, isRequired, type Resolutions } from '../resolution/resolutions.ts'
 import { fail } from '../visible-files.ts'
 import type { PathJar } from './class-paths.ts'
 import type { JarIndexes, ReadJar, ReadPath } from './jar-indexes.ts'
@@ -137,7 +137,11 @@ async function linkAll(trial: Trial, { before, after, unread, unknown }: Paths) 
       })
       continue
     }
+    const hasOptional = linked.value.some(({ kind }) => kind === 'optional')
+    const excluded = hasOptional ? await readExcluded(trial, jar, old, after) : []
     for (const { kind, reference } of linked.value) {
+      const target = hashOf(slashed(reference.className))
+      if (kind === 'optional' && !excluded.some(({ index }) => index.byName.has(target))) continue
       if (isPartial && reference.isMissing && reference.member === undefined) continue
       const caller = slashed(reference.caller)
       // A library guards its optional parts, but not against the dependent's own calls.
@@ -147,6 +151,24 @@ async function linkAll(trial: Trial, { before, after, unread, unknown }: Paths) 
     }
   }
   return observations
+}
+
+/** Reads the libraries that a jar has begun to require, and that the dependent excludes. */
+async function readExcluded(
+  trial: Trial,
+  jar: PathJar,
+  old: PathJar | undefined,
+  after: readonly PathJar[],
+) {
+  const requiredBy = async (it: PathJar | undefined) =>
+    it?.gav ? (await trial.resolutions.declaredBy(it.gav)).dependencies.filter(isRequired) : []
+  const earlier = new Set((await requiredBy(old)).map(nameOf))
+  const excluded: PathJar[] = []
+  for (const it of await requiredBy(jar)) {
+    if (earlier.has(nameOf(it)) || after.some((other) => isJarOf(it, other))) continue
+    excluded.push(await trial.planner.jarOf(it))
+  }
+  return (await trial.indexes.readAll(excluded)).jars
 }
 
 function isShaded(hash: number, libraries: ReadPath): boolean {

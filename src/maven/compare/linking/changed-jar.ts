@@ -35,6 +35,7 @@ export async function linkChangedJar(
     if (isMissing && member === undefined && !after.hasLibraryOf(owner)) {
       const hasLinked = before?.home.index.byName.has(hashOf(caller)) && !oldCallers.has(caller)
       if (hasLinked && !isProbe) results.add(isOld ? 'still-absent' : 'absent', reference)
+      else if (!isOld && !isProbe) results.add('optional', reference)
     } else if (!isOld) {
       results.add('broken', reference)
     } else if (

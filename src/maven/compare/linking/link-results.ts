@@ -3,12 +3,20 @@ import { FirstItems } from '../classes/steps.ts'
 import { fail } from '../visible-files.ts'
 
 /**
- * `broken` is the upgrade's effect, and so is `absent`, which needs a library that is not on the
- * class path at all. `still-absent` is a class that the jar's old version missed too, but in other
- * callers. With `lost-supertype`, the caller links, but the verifier may reject it.
+ * - `broken` is the upgrade's effect.
+ * - `absent`: a class that linked before needs a library that is not on the class path at all.
+ * - `still-absent` is the same, but other classes of the jar's old version missed that class too.
+ * - `optional`: any other class has begun to need such a library.
+ * - `lost-supertype`: the caller links, but the verifier may reject it.
  */
 export type LinkResult = {
-  readonly kind: 'broken' | 'absent' | 'still-absent' | 'already-broken' | 'lost-supertype'
+  readonly kind:
+    | 'broken'
+    | 'absent'
+    | 'still-absent'
+    | 'optional'
+    | 'already-broken'
+    | 'lost-supertype'
   readonly reference: BrokenReference
 }
 

@@ -10,16 +10,20 @@ import { readDescriptor } from '../../dependencies/stored-poms.ts'
 import { artifactDirectoryOf, type Ids } from '../../model/artifact-ids.ts'
 import { type Coordinates, formatGav, type Gav } from '../../model/coordinates.ts'
 import { METADATA_FILE, parseLayout } from '../../model/layout.ts'
-import { fileOfKind, type VersionFile } from '../../read/stored-versions.ts'
+import { blockOnFile, fileOfKind, type VersionFile } from '../../read/stored-versions.ts'
 import { withPublicUpstreams } from '../../repositories/public-proxies.ts'
 import type { Member } from '../../repositories/repository.ts'
 import { orRefusal, orThrow } from '../../store/read-failure.ts'
+import { readEmbeddedPom } from '../archive.ts'
 import type { Pause } from '../classes/steps.ts'
 import { VisibleFiles } from '../visible-files.ts'
 
 export function nameOf({ groupId, artifactId }: Ids): string {
   return `${groupId}:${artifactId}`
 }
+
+/** More than the subgroups that sort before the first artifact of `org.springframework`. */
+const GROUP_ENTRIES_MAX = 100
 
 /** Its methods reject with `ReadFailure`. */
 export class LibraryFiles implements PomSource {
@@ -77,6 +81,12 @@ export class LibraryFiles implements PomSource {
     return bytes
   }
 
+  async embeddedPom(gav: Gav): Promise<Uint8Array | undefined> {
+    const jar = fileOfKind(await this.#all.stored(gav), 'jar')
+    if (jar === undefined || blockOnFile(this.#all.parts.policy, jar)) return undefined
+    return readEmbeddedPom(await this.#all.open(jar), gav)
+  }
+
   /** Learns the names in an upstream's POM. A company's parent or BOM could have added its own. */
   noteEffective({ sources, dependencies, relocation }: EffectivePom): void {
     const isUpstream = [...sources].every((name) => this.#upstreamPoms.has(name))
@@ -101,14 +111,25 @@ export class LibraryFiles implements PomSource {
 
   async #proxiesFor(ids: Ids): Promise<Member[]> {
     if (this.#isInternal(organisationOf(ids.groupId))) return []
-    const { scope, parts } = this.#all
+    const { scope } = this.#all
     const proxies = scope.membersFor(artifactDirectoryOf(ids)).filter((it) => it.type === 'proxy')
     if (this.#upstreamNames.has(nameOf(ids))) return proxies
     const holders: Member[] = []
     for (const proxy of proxies) {
-      const hasGroup = await parts.tree.has(proxy.name, ids.groupId.replaceAll('.', '/'))
-      if (orThrow(hasGroup)) holders.push(proxy)
+      if (await this.#holdsGroup(proxy, ids)) holders.push(proxy)
     }
     return holders
+  }
+
+  /** A directory is not enough, since it may only lead to a longer groupId. */
+  async #holdsGroup(proxy: Member, { groupId, artifactId: wanted }: Ids): Promise<boolean> {
+    const { tree, reader } = this.#all.parts
+    const directory = groupId.replaceAll('.', '/')
+    const names = orThrow(await tree.directories(proxy.name, directory, GROUP_ENTRIES_MAX))
+    for (const artifactId of [wanted, ...names]) {
+      const versions = await reader.versions(proxy, { groupId, artifactId }, 'any')
+      if (versions.ok && versions.value.length > 0) return true
+    }
+    return false
   }
 }

@@ -1,4 +1,5 @@
 /** Resolves dependencies as Maven does, but with chosen versions of some libraries. */
+import type { Requirement } from '../../../api-types/compare.ts'
 import { boundedMap } from '../../../base/bounded-map.ts'
 import { faultIn, needsPom } from '../../dependencies/class-path.ts'
 import { type Dependency, dependencyOn, fileOf } from '../../dependencies/dependency.ts'
@@ -77,22 +78,35 @@ export class Resolutions {
     return poms.of(gav, pom)
   }
 
+  /** Returns a library's direct dependencies. */
+  async declaredBy({ local, ...gav }: Gav & Pick<Choice, 'local'>): Promise<Declared> {
+    const key = `${formatGav(gav)} ${local?.label}`
+    const declared =
+      this.#declared.get(key) ??
+      (local ? await this.#declaredLocally(gav, local) : declaredIn(await this.#poms.of(gav)))
+    this.#declared.set(key, declared)
+    return declared
+  }
+
   /**
-   * Returns a library's direct dependencies. A local jar may lack its POM, or have a parent that is
-   * not released yet. The stored version's POM then fills in.
+   * A local jar may lack its POM, or have a parent that is not released yet. The stored version
+   * then fills in. It also shows which dependencies the build shades, and strips from the POM.
    */
-  async declaredBy(library: Gav & Pick<Choice, 'local'>): Promise<Declared> {
-    const name = formatGav(library)
-    const stored = this.#declared.get(name) ?? declaredIn(await this.#poms.of(library))
-    this.#declared.set(name, stored)
-    const pom = await library.local?.pom()
+  async #declaredLocally(gav: Gav, local: Side): Promise<Declared> {
+    const stored = await this.declaredBy(gav)
+    const pom = await local.pom()
     if (pom === undefined) return stored
-    if (pom.faults.length === 0) return declaredIn(pom)
-    const filled = new Map(stored.dependencies.map((it) => [slotOf(it), it]))
+    const deployed = new Map(stored.dependencies.map((it) => [slotOf(it), it]))
+    const bytes = stored.fault ? undefined : await this.files.embeddedPom(gav)
+    const embedded = declaredIn(bytes && (await this.#poms.of(gav, bytes))).dependencies
+    const stripped = new Set(embedded.map(slotOf).filter((slot) => !deployed.has(slot)))
+    const fault = pom.faults[0]?.detail
+    const filled = new Map(fault ? deployed : [])
     for (const it of pom.dependencies) {
-      if (isValidGav(it) || !filled.has(slotOf(it))) filled.set(slotOf(it), it)
+      const slot = slotOf(it)
+      if (!stripped.has(slot) && (isValidGav(it) || !filled.has(slot))) filled.set(slot, it)
     }
-    return { dependencies: [...filled.values()], fault: pom.faults[0]?.detail }
+    return { dependencies: [...filled.values()], fault }
   }
 
   async resolve(project: Declarations, choices: Choices): Promise<Resolution> {
@@ -148,14 +162,17 @@ type Declared = { readonly dependencies: readonly Dependency[]; readonly fault: 
 
 function declaredIn(pom: EffectivePom | undefined): Declared {
   if (pom === undefined) return { dependencies: [], fault: 'it has no POM' }
-  const dependencies = pom.dependencies.filter(({ scope }) => scope !== 'test')
-  return { dependencies, fault: pom.faults[0]?.detail }
+  return { dependencies: pom.dependencies, fault: pom.faults[0]?.detail }
+}
+
+/** Reports whether a library passes the dependency on to its users. */
+export function isRequired({ scope = '', isOptional }: Dependency | Requirement): boolean {
+  return !isOptional && !['provided', 'test'].includes(scope)
 }
 
 /** Writes what a library passes on to its users, without the versions that are chosen anyway. */
 function signatureOf({ dependencies }: Declared, choices: Choices): string {
-  const required = dependencies.filter((it) => !it.isOptional && it.scope !== 'provided')
-  const lines = required.map((it) => {
+  const lines = dependencies.filter(isRequired).map((it) => {
     const { version, exclusions } = withChoice(it, choices)
     return [slotOf(it), version, ...exclusions.map(nameOf)].join()
   })
