@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- dependents`: checks 200 Spring Boot services against SnakeYAML 2.0, or 20 with
- * `--quick`. Needs 5 GB of disk. Exit code 1 when a bar is missed, 2 when the machine lacks something.
+ * `npm run bench -- dependents`: checks 200 Spring Boot services against SnakeYAML 2.0 and a newer
+ * parent, or 20 with `--quick`. Needs 5 GB of disk. Exit code 1 when a bar is missed, 2 when the
+ * machine lacks something.
  */
 import { deepStrictEqual } from 'node:assert'
 import { globSync } from 'node:fs'
@@ -31,6 +32,13 @@ const { values: flags } = parseArgs({ options: FLAGS })
 
 const SERVICES = flags.quick ? 20 : 200
 const UPGRADE = { artifact: 'org.yaml:snakeyaml', to: '2.0', fromUsed: true }
+
+/** This replaces most jars of every second service. */
+const PARENT = {
+  artifact: 'org.springframework.boot:spring-boot-starter-parent',
+  to: '2.7.18',
+  fromUsed: true,
+}
 
 /** The services alternate between these. The first cannot read its settings with SnakeYAML 2.0. */
 const BOOT_VERSIONS = ['2.7.5', '2.7.18']
@@ -67,6 +75,24 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   await fill(filling, token, upstream, scratch)
   // Restart, so that the deploys neither warm the caches nor count as the comparison's memory.
   await filling.stop()
+  const library = await measureUpgrade(scratch, token, UPGRADE, verify)
+  const parent = await measureUpgrade(
+    scratch,
+    token,
+    PARENT,
+    ({ releases, uncheckedLibraries }) => {
+      const statuses = releases.map(({ status, problem }) => problem ?? status)
+      deepStrictEqual([statuses, uncheckedLibraries], [Array(SERVICES / 2).fill('unaffected'), []])
+    },
+  )
+  return {
+    passed: library.passed && parent.passed,
+    text: `${library.text}\n${parent.text}`,
+    report: { ...library.report, parent: parent.report },
+  }
+}
+
+async function measureUpgrade(scratch: string, token: string, upgrade, check): Promise<Outcome> {
   const node = await startAether({ directory: scratch, core: 'any' })
   await untilQuiet(node)
   await sleep(SETTLE_MS)
@@ -74,10 +100,11 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   node.process.resetResidentPeak()
   const idleBytes = node.process.residentBytes()
   const startCpuMs = node.process.cpuMs()
-  const { result, durationMs, silenceMs } = await compare(node, token)
+  const { result, durationMs, silenceMs } = await compare(node, token, upgrade)
   const cpuMs = node.process.cpuMs() - startCpuMs
   const peakBytes = node.process.residentPeakBytes()
-  verify(result.dependents)
+  await node.stop()
+  check(result.dependents)
 
   const isFast = durationMs < DURATION_MS_MAX
   const isSmall = peakBytes < RESIDENT_BYTES_MAX
@@ -93,7 +120,10 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   ]
   return {
     passed: isFast && isSmall && showsProgress,
-    text: table([`${SERVICES} services against SnakeYAML 2.0`, '', 'Bar'], rows),
+    text: table(
+      [`${SERVICES} services against ${upgrade.artifact} ${upgrade.to}`, '', 'Bar'],
+      rows,
+    ),
     report: { durationMs, cpuMs, silenceMs, idleBytes, peakBytes },
   }
 }
@@ -128,7 +158,7 @@ async function fill(node: Server, token: string, upstream: Upstream, scratch: st
 }
 
 /** Requests the comparison with progress, as the console and the command line do. */
-async function compare({ origin }: Server, token: string) {
+async function compare({ origin }: Server, token: string, upgrade) {
   const startMs = performance.now()
   const response = await fetch(`${origin}/api/v1/services/artifact-repo/compare`, {
     method: 'POST',
@@ -137,7 +167,7 @@ async function compare({ origin }: Server, token: string) {
       Accept: JSON_LINES,
       'Content-Type': 'application/json',
     },
-    body: JSON.stringify(UPGRADE),
+    body: JSON.stringify(upgrade),
   })
   let last = { line: '', timeMs: startMs }
   let silenceMs = 0

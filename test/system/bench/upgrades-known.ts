@@ -23,7 +23,7 @@ function bootOf(body = '', members = ''): string {
   return `@org.springframework.boot.autoconfigure.SpringBootApplication ${mainOf(start + body, members)}`
 }
 
-export const APPLICATIONS = [
+export const KNOWN_APPLICATIONS = [
   {
     name: 'log4j',
     parent: `${BOOT}-parent:2.5.6`,
@@ -73,7 +73,7 @@ export const CRASHES = {
   vertx: 'com.fasterxml.jackson.core:jackson-databind:2.15.0',
 }
 
-export const UPGRADES = [
+export const KNOWN_UPGRADES = [
   ...Object.values(CRASHES),
   'org.apache.tomcat.embed:tomcat-embed-core:9.0.110',
   'org.springframework:spring-core:5.3.39',

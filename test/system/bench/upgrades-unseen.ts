@@ -10,7 +10,7 @@ const SERVE = `var server = com.sun.net.httpserver.HttpServer.create(new java.ne
   server.start();
   var url = "http://127.0.0.1:" + server.getAddress().getPort() + "/";`
 
-export const APPLICATIONS = [
+export const UNSEEN_APPLICATIONS = [
   {
     name: 'javalin',
     needs: ['io.javalin:javalin:5.3.2', 'org.slf4j:slf4j-simple:2.0.6'],
@@ -99,4 +99,4 @@ export const APPLICATIONS = [
 ]
 
 /** The result of `--draw 1`. Later releases change what a seed draws, so they are listed. */
-export const UPGRADES = []
+export const UNSEEN_UPGRADES = []

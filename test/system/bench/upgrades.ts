@@ -18,13 +18,14 @@ import { LAUNCHER, startAether } from './aether.ts'
 import { FLAGS, type Outcome, type Running, runBench } from './bench.ts'
 import { describeMachine } from './machine.ts'
 import { table, verdict } from './report.ts'
-import * as known from './upgrades-known.ts'
+import { CRASHES, KNOWN_APPLICATIONS, KNOWN_UPGRADES } from './upgrades-known.ts'
 import * as projects from './upgrades-projects.ts'
-import * as unseen from './upgrades-unseen.ts'
+import { UNSEEN_APPLICATIONS, UNSEEN_UPGRADES } from './upgrades-unseen.ts'
 
 const options = { ...FLAGS, unseen: { type: 'boolean' }, draw: { type: 'string' } }
 const { values: flags } = parseArgs({ options })
-const { APPLICATIONS, UPGRADES } = flags.unseen || flags.draw ? unseen : known
+const APPLICATIONS = flags.unseen || flags.draw ? UNSEEN_APPLICATIONS : KNOWN_APPLICATIONS
+const UPGRADES = flags.unseen ? UNSEEN_UPGRADES : KNOWN_UPGRADES
 
 const DRAWN_UPGRADES = 20
 const FALSE_ALARM_SHARE_MAX = 0.2
@@ -138,7 +139,7 @@ function score(pairs) {
   const isAlarm = ({ answer }) => answer !== 'links' && answer !== 'not listed'
   const having = (kind) => pairs.filter(({ outcome }) => outcome.kind === kind)
   const runs = having('runs')
-  const crashes = pairs.filter((it) => known.CRASHES[it.application.name] === it.upgrade)
+  const crashes = pairs.filter((it) => CRASHES[it.application.name] === it.upgrade)
   const isCured = ({ outcome, cure }) => outcome.kind !== 'runs' && cure?.kind === 'runs'
   const isSharp = having('linkage error').every(isAlarm) && crashes.every(isCured)
   const isQuiet = runs.filter(isAlarm).length <= runs.length * FALSE_ALARM_SHARE_MAX
