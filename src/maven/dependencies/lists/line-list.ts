@@ -1,6 +1,6 @@
 import { err, ok, type Result } from '../../../base/result.ts'
 import { parseCoordinates } from '../../model/coordinates.ts'
-import { withoutCells, withoutWrappedComments } from './reviewed-lines.ts'
+import { mayBeCommentedOut, withoutCells, withoutWrappedComments } from './reviewed-lines.ts'
 import { runtimeLines } from './runtime-lines.ts'
 import { type Listing, type ListRefusal, ofType, type Project, type Wanted } from './wanted.ts'
 
@@ -103,6 +103,9 @@ export function parseLines(
     const entry = parseEntry(line, isLockFile)
     if (entry === undefined) continue
     if (isToolOutput && isChatter(line, entry, isForTransfer)) continue
+    if (isForTransfer && mayBeCommentedOut(entry.coordinates, rawLines[index - 1])) {
+      return refuse('mail may have separated it from the # above. Delete this line, or that one.')
+    }
     const parsed = toWanted(entry, isForTransfer)
     if (!parsed.ok) return refuse(parsed.error)
     wanted.push(parsed.value)

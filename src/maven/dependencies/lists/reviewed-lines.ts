@@ -1,7 +1,8 @@
 /** Undoes what spreadsheets and mail programs do to a list on its way through a review. */
 
-/** The narrowest width at which mail programs wrap plain text. Most use 72 or 76. */
+/** The narrowest width at which mail programs wrap plain text. */
 const WRAP_COLUMNS_MIN = 60
+const USUAL_WRAP_COLUMNS = 72
 
 const COMMENT = /(?:^|[\s,;"])#/
 
@@ -22,9 +23,13 @@ export function withoutWrappedComments(lines: readonly string[]): readonly strin
     const previous = lines[index - 1]?.trimEnd() ?? ''
     const [word = ''] = line.trim().split(' ', 1)
     const isWrapped = isInComment && previous.length + word.length >= WRAP_COLUMNS_MIN
-    // Coordinates stay an entry, unless wrapping has separated them from their `#`.
-    const continues = isWrapped && (previous === '#' || !/\w:\w/.test(line))
+    const continues = isWrapped && !/\w:\w/.test(line)
     isInComment = continues || COMMENT.test(line)
     return continues ? '' : line
   })
+}
+
+/** Reports whether wrapping may have separated long coordinates from the `#` that rejected them. */
+export function mayBeCommentedOut(coordinates: string, previousLine = ''): boolean {
+  return previousLine.trim() === '#' && `# ${coordinates}`.length > USUAL_WRAP_COLUMNS
 }

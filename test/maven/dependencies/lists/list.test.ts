@@ -266,12 +266,15 @@ test.each([
   'org.lib:lib:1.0\t\t',
   `${LONG_COMMENT}\nand without groupIds\norg.lib:lib:1.0`,
   `${LONG_COMMENT}\norg.lib:lib:1.0 ${LONG_COMMENT}\nsays Kim`,
-  `org.lib:lib:1.0\n#\norg.rejected:${'long'.repeat(20)}:1`,
+  '#\norg.lib:lib:1.0',
 ])('reads a list from a spreadsheet or a mail: %j', (text) => {
   expect(parseArtifactList(text, { isForTransfer: true })).toEqual({ ok: true, value: [LIB] })
 })
 
 test('refuses a remark that mail has moved to the next line, and repeats no long line', () => {
+  expect(parseArtifactList(`#\norg.lib:${'long'.repeat(20)}:1`, { isForTransfer: true }).ok).toBe(
+    false,
+  )
   expect(parseArtifactList(`org.lib:${'long'.repeat(20)}:1\n(REJECTED)`).ok).toBe(false)
   expect(parseArtifactList('x'.repeat(1e6)).error.detail).toBe(
     'line 1: it is too long for coordinates',
