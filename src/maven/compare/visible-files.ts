@@ -35,6 +35,7 @@ export type CompareParts = LibraryParts & {
   readonly jars: JarReader
   readonly pace: Pace
   readonly noteGarbage: (sizeBytes: number) => void
+  readonly watchHeapGrowth: () => () => void
   readonly inflate: InventoryParts['inflate']
 }
 
