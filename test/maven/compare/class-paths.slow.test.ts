@@ -132,6 +132,9 @@ describe('an upgrade', () => {
       answer: 'links',
     })
     expect(stuck.advice).toBeUndefined()
+    // Two repaired references in a library do not make up for one that breaks in its own code.
+    await offer('org.b:core:4', [now.Core, now.Heir], ['org.b:api:2'])
+    expect((await upgrade('org.b:core:4')).byName.stuck.advice).toBeUndefined()
   })
 
   test('of several libraries also forces those that it newly brings', async () => {

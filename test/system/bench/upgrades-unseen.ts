@@ -99,4 +99,25 @@ export const UNSEEN_APPLICATIONS = [
 ]
 
 /** The result of `--draw 1`. Later releases change what a seed draws, so they are listed. */
-export const UNSEEN_UPGRADES = []
+export const UNSEEN_UPGRADES = [
+  'org.eclipse.jetty:jetty-webapp:11.0.25',
+  'org.eclipse.jetty:jetty-plus:12.0.5',
+  'com.squareup.okio:okio:3.9.0',
+  'com.fasterxml:classmate:1.7.2',
+  'io.grpc:grpc-services:1.71.0',
+  'org.codehaus.mojo:animal-sniffer-annotations:1.29.2',
+  'org.apache.lucene:lucene-queryparser:9.12.2',
+  'org.apache.httpcomponents:httpclient:4.5.14',
+  'org.eclipse.jetty:jetty-xml:11.0.22',
+  'org.jetbrains.kotlin:kotlin-stdlib-common:1.8.22',
+  'org.jetbrains.kotlin:kotlin-stdlib-jdk8:2.2.10',
+  'commons-codec:commons-codec:1.22.0',
+  'org.apache.poi:poi:5.5.0',
+  'org.glassfish.jaxb:jaxb-core:4.0.0',
+  'org.glassfish.hk2:hk2-api:3.1.0',
+  'commons-logging:commons-logging:1.3.6',
+  'org.hibernate.common:hibernate-commons-annotations:7.0.1.Final',
+  'com.squareup.okhttp3:logging-interceptor:5.5.0',
+  'com.google.api.grpc:proto-google-common-protos:2.9.2',
+  'org.eclipse.jetty.websocket:websocket-core-common:11.0.18',
+]

@@ -1,5 +1,6 @@
 /** Looks for further changes that repair an upgrade, and checks them together with it. */
 import type { Advice } from '../../../api-types/compare.ts'
+import { ANSWERS } from '../../../api-types/upgrade-answers.ts'
 import { organisationOf } from '../../advisories/contents/names.ts'
 import { fileOf } from '../../dependencies/dependency.ts'
 import { isValidGav } from '../../dependencies/pom-source.ts'
@@ -23,7 +24,7 @@ const ROUNDS_MAX = 5
 /** Limit on the optional dependencies that are fetched to look for a jar's absent classes. */
 const ABSENT_CANDIDATES_MAX = 3
 
-/** Returns the changes that leave the fewest failures, if those are fewer than without them. */
+/** Returns the changes that leave the fewest failures, unless they make the answer worse. */
 export async function findAdvice(
   trial: Trial,
   to: Choices,
@@ -51,14 +52,16 @@ export async function findAdvice(
     if (!tried.ok || !isKnown(tried.value)) break
     outcome = tried.value
     const failures = failuresIn(outcome)
-    if (failures.length >= fewest) continue
+    const answer = worstAnswer(visibleIn(outcome))
+    const isWorse = ANSWERS.indexOf(answer) < ANSWERS.indexOf(worstAnswer(visibleIn(first)))
+    if (isWorse || failures.length >= fewest) continue
     fewest = failures.length
     advice = {
       changes: Array.from(changes, ([library, choice]) => {
         const jar = findJar(first.after, choice)
         return { library, from: jar && versionOf(jar), to: choice.version }
       }),
-      answer: worstAnswer(visibleIn(outcome)),
+      answer,
       remaining: [...new Set(failures.flatMap(({ owner }) => owner.library ?? []))].sort(),
     }
   }
