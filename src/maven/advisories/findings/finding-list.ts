@@ -30,7 +30,7 @@ export type FindingQuery = {
   readonly isLatestOnly?: boolean | undefined
   /** The lowest severity to list. */
   readonly severity?: Severity | undefined
-  /** A blueprint's name, or a hosted artifact's `g:a` or artifactId. */
+  /** A blueprint's name, which includes the artifacts that it runs, or a `g:a` or artifactId. */
   readonly application?: string | undefined
   readonly signal: AbortSignal
 }
@@ -83,8 +83,9 @@ export async function findAll(
   if (hosted !== undefined) {
     const isWanted = (library: Gav) => matcher.findings([library]).some(isListed)
     const scan = { scope, set: matcher.set, isWanted, signal }
+    const deployed = new Set(slices.map(({ artifact }) => nameOf(parseSliceGav(artifact))))
     for await (const all of scanUsingVersions(contents, scan)) {
-      const groups = all.filter((group) => isNamed(group, application))
+      const groups = all.filter((it) => isNamed(it, application) || deployed.has(nameOf(it)))
       addUsingVersions(
         { tally, byLibrary },
         matcher,

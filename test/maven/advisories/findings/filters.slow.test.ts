@@ -32,7 +32,7 @@ test.each([
   ['severity=high', 1, ['com.acme:shop']],
   ['application=shop', 2, ['com.acme:shop']],
   ['application=com.acme:mail', 1, ['post.mail', 'com.acme:mail']],
-  ['application=post', 1, ['post.mail']],
+  ['application=post', 1, ['post.mail', 'com.acme:mail']],
   ['application=mail&severity=moderate', 0, []],
 ])('applies %s before the limit', async (query, total, holders) => {
   const listed = await list(query)
