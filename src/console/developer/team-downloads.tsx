@@ -28,7 +28,13 @@ export function TeamDownloads() {
     const timer = setTimeout(reload, RETRY_MS)
     return () => clearTimeout(timer)
   }, [value])
-  if (problem !== undefined) return <p class="faint">Downloads could not be counted.</p>
+  if (problem !== undefined) {
+    return (
+      <p class="faint">
+        Downloads could not be counted. {problem.detail} {problem.next}
+      </p>
+    )
+  }
   return value?.summary ? <Summary {...value.summary} /> : null
 }
 

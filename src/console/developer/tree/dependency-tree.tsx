@@ -35,7 +35,8 @@ export function Dependencies({ shown }: { readonly shown: ShownArtifact }) {
     return (
       <>
         <Notice tone="warning">
-          Only direct dependencies are shown, without findings. {problem.detail} {shown.pom.problem}
+          Only direct dependencies are shown, without findings. {shown.pom.problem} {problem.detail}{' '}
+          {problem.next}
         </Notice>
         {direct.length > 0 && <Tree entries={direct} />}
       </>
