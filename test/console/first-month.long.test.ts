@@ -30,7 +30,7 @@ test('releasing the fix clears a finding, and an unchecked jar never looks clean
   await node.load(LOG4SHELL)
   await page.reload()
   await follow(page, '1 vulnerable library')
-  await rows(page, 'Findings', 'critical', 'com.acme:shop').waitFor()
+  await rows(page, 'Findings', 'critical').getByTitle('com.acme:shop').waitFor()
 
   await deploySlice(node, 'releases', 'com.acme:shop:1.1', `${LOG4J}:2.17.1`)
   await deploy(admin, 'com.acme:cut:1', { '.jar': (await jarOf([], [])).subarray(0, 40) })
