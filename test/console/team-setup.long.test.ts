@@ -158,7 +158,9 @@ test.skipIf(isSkipped)(
       expect(await page.locator('.hits li').count()).toBe(1)
     }
     await see(lead, 'Health checks')
-    expect((await cardTitles(lead)).slice(0, 2)).toEqual(['Recently deployed', 'Health checks'])
+    // The downloads appear above the other cards once a job has counted them.
+    const titles = (await cardTitles(lead)).filter((it) => !/^(Downloads|Most used)/.test(it))
+    expect(titles.slice(0, 2)).toEqual(['Recently deployed', 'Health checks'])
     await checkPage(lead, 'team-home')
     await checkPage(ann, 'team-home-developer')
   },
