@@ -109,11 +109,11 @@ async function failuresInBurst(remotes) {
   return (await Promise.all(requests)).filter(({ ok }) => !ok)
 }
 
-test('an upstream gets 32 tunnels, and no request fails when the proxy has expired them', async () => {
+test('an upstream gets 48 tunnels, and no request fails when the proxy has expired them', async () => {
   setDefaultCACertificates([root.cert])
   const remotes = new HttpRemotes('1')
   expect(await failuresInBurst(remotes)).toEqual([])
-  expect(proxy.requests).toHaveLength(32)
+  expect(proxy.requests).toHaveLength(48)
   proxy.expireTunnels()
   expect(await failuresInBurst(remotes)).toEqual([])
 })
