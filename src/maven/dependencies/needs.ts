@@ -75,7 +75,8 @@ export function isUnknown(version: string): boolean {
 export function rangeOf(version: string): VersionRange | undefined {
   if (/^(?:LATEST|RELEASE|latest\.\w+)$/.test(version)) return () => true
   if (version.endsWith('+')) return (other) => other.startsWith(version.slice(0, -1))
-  return parseVersionRange(version)
+  // Gradle also excludes a bound with a bracket that faces outwards, as in `]1,2[`.
+  return parseVersionRange(version.replace(/^]/, '(').replace(/\[$/, ')'))
 }
 
 export function need(

@@ -107,6 +107,20 @@ test("keeps what only Gradle's module metadata names", async () => {
 })
 
 test.each([
+  ['[1, 3[', 'g:base:2'],
+  [']1,3[', 'g:base:2'],
+  [']1,2]', 'g:base:2'],
+  ['(,2[', 'g:base:1'],
+])("keeps the version that Gradle's range %s selects", async (requires, artifact) => {
+  const { deployProjects, runCleanup, put } = await openLifecycle()
+  await deployProjects({ 'g:base:1': {}, 'g:base:2': {}, 'g:base:3': {} })
+  const variants = [{ dependencies: [{ group: 'g', module: 'base', version: { requires } }] }]
+  await put('g/lib/1/lib-1.module', JSON.stringify({ variants }))
+  await deployProjects({ 'g:lib:1': {} })
+  expect(unwrap(await runCleanup(RULES)).needed).toMatchObject([{ artifact }])
+})
+
+test.each([
   [{ parent: 'partner:base:1' }, { parent: 'g:root:1' }],
   [{ parent: 'partner:base:1' }, { imports: ['g:root:1'] }],
   [{ imports: ['partner:base:1'] }, { parent: 'g:root:1' }],
