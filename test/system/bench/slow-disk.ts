@@ -1,8 +1,9 @@
 /**
  * `npm run bench -- slow-disk`: a node and Nexus on a disk on which each read that misses the page
- * cache, and the first open of each file, takes 2 ms. In each round the server restarts, and the
- * page cache is emptied before each load. Meanwhile one client requests a file that is in memory.
- * Needs root. Takes 20 minutes, or 5 with `--alone`, which leaves Nexus out.
+ * cache, and the first open of each file, takes 2 ms. The first rounds measure the seconds after a
+ * restart, and the others a server that has served cold files before. The page cache is emptied
+ * before each load. Meanwhile one client requests a file that is in memory.
+ * Needs root. Takes 25 minutes, or 5 with `--alone`, which leaves Nexus out.
  */
 import { mkdirSync } from 'node:fs'
 import { Agent } from 'node:http'
@@ -20,6 +21,7 @@ import { startNexusRepository } from './nexus.ts'
 import { startNginx } from './nginx.ts'
 import { round, spreadOf, table, times, verdict } from './report.ts'
 import { type Contender, drainBy, untilQuiet } from './server.ts'
+import { warmUntilSteady } from './warm-up.ts'
 
 const { values: flags } = parseArgs({
   options: { ...FLAGS, alone: { type: 'boolean', default: false } },
@@ -29,14 +31,16 @@ const READ_MS = 2
 const CLIENTS = 16
 const ROUNDS = 3
 const POMS = 12_000
-const JARS = 600
+const JARS = 800
 const HOSTED_ARTIFACTS = 200
 
-/** Files of each kind that a load requests, once each. */
-const LOAD_FILES = { pom: 600, jar: 200 }
+/** The files of each load. No other load requests them. */
+const LOAD_FILES = { afterStart: 600, warmUp: 3_000, pom: 1_500, jar: 200 }
 
 /** Requests for the file in memory after a start, which let the JIT compilers work. */
 const WARM_UP_REQUESTS = 5_000
+
+const AFTER_START = 'POMs, right after a start'
 
 const BARS = { pomRatio: 2, medianMs: 10, p99Ms: 30 }
 
@@ -112,30 +116,55 @@ async function measureSubject(subject: Subject, files: Record<'pom' | 'jar', str
   await deploy('1.0')
   await untilQuiet(subject.server())
   const requestHot = () => send(urlOf(`public/${files.pom.at(-1)}`))
+  const unused = { pom: [...files.pom], jar: [...files.jar] }
   const samples: Record<string, Sample[]> = {}
+  async function takeSample(title: string, work: () => Promise<unknown>) {
+    await untilQuiet(subject.server())
+    await disk.evict()
+    const { result, ...latency } = await timeRequestsDuring(work(), requestHot)
+    const sample = title in jobs ? latency : { rate: result, ...latency }
+    console.log(`  ${title}: ${JSON.stringify(sample, (_, it) => it.toFixed?.(1) ?? it)}`)
+    samples[title] = [...(samples[title] ?? []), sample]
+  }
   for (let at = 0; at < ROUNDS; at++) {
-    const share = (kind: 'pom' | 'jar') =>
-      files[kind].slice(at * LOAD_FILES[kind], (at + 1) * LOAD_FILES[kind])
-    const loads = {
-      POMs: () => download(share('pom')),
-      jars: () => download(share('jar')),
-      'deploys of a jar and its POM': () => deploy(`2.${at}`),
-    }
     await disk.delay(0)
     await subject.restart()
     for (let count = 0; count < WARM_UP_REQUESTS; count++) await requestHot()
     await disk.delay(READ_MS)
+    await takeSample(AFTER_START, () => download(unused.pom.splice(0, LOAD_FILES.afterStart)))
+  }
+  const loads = {
+    POMs: () => download(unused.pom.splice(0, LOAD_FILES.pom)),
+    jars: () => download(unused.jar.splice(0, LOAD_FILES.jar)),
+    'deploys of a jar and its POM': (at: number) => deploy(`2.${at}`),
+  }
+  const warmUpPoms = unused.pom.splice(0, LOAD_FILES.warmUp)
+  await warmUp(subject, () => download(warmUpPoms))
+  await loads.jars()
+  await deploy('1.1')
+  for (let at = 0; at < ROUNDS; at++) {
     for (const [title, work] of Object.entries({ ...loads, ...jobs })) {
-      await untilQuiet(subject.server())
-      await disk.evict()
-      const { result, ...latency } = await timeRequestsDuring(work(at), requestHot)
-      const sample = title in loads ? { rate: result, ...latency } : latency
-      console.log(`  ${title}: ${JSON.stringify(sample, (_, it) => it.toFixed?.(1) ?? it)}`)
-      samples[title] = [...(samples[title] ?? []), sample]
+      await takeSample(title, () => work(at))
     }
   }
   await subject.server().stop()
   return samples
+}
+
+/** Serves cold POMs: once on a node, and on Nexus until its rate stops rising. */
+async function warmUp(subject: Subject, downloadPoms: () => Promise<unknown>): Promise<void> {
+  async function run(durationMs: number): Promise<number> {
+    const endMs = performance.now() + durationMs
+    let count = 0
+    do {
+      await subject.disk.evict()
+      await downloadPoms()
+      count += LOAD_FILES.warmUp
+    } while (performance.now() < endMs)
+    return count
+  }
+  if (subject.server().name === 'Nexus') await warmUntilSteady({ run })
+  else await run(0)
 }
 
 /** Resolves with the items per second. */
