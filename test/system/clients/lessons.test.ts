@@ -107,6 +107,9 @@ describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
     cpSync(join(ROOT, 'examples/hello'), project, { recursive: true })
     mkdirSync(join(work, 'node_modules'))
     symlinkSync(join(home, 'bin'), join(work, 'node_modules/.bin'))
+    const readme = readFileSync(join(ROOT, 'README.md'), 'utf8')
+    const [, file, blueprint] = /Save this one as `(.*?)`:\s+```toml\n(.*?)```/s.exec(readme)
+    writeFileSync(join(work, file), blueprint)
     await serveCentralTo(home)
     const fetchJarPlugin = ['-B', `-Dmaven.repo.local=${PLUGIN_CACHE}`, 'jar:help']
     await withLock('maven-plugins', () => run('mvn', fetchJarPlugin, { cwd: project }))
@@ -114,7 +117,7 @@ describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
     const env = { MAVEN_OPTS: `${GRADLE_OPTS} -Duser.home=${home}`, npm_config_offline: 'true' }
     const output = await follow('../../README.md', env)
     expect(output).toMatch(/Uploaded to aether: .*hello-1\.0-.*\.jar/)
-    expect(output).toContain('Hello from Aether')
+    expect(output.match(/Hello from Aether/g), output).toHaveLength(2)
   })
 
   test('publishes and resolves a library with Maven and Gradle', async () => {
