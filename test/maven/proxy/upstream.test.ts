@@ -139,6 +139,15 @@ test.each([
   expect(await proxy.get(MISSING)).toBe(expected)
 })
 
+test("repeats a request once after a CDN's 403, if a known file is still served", async () => {
+  const proxy = await openWithKnownFile({ status: 404 })
+  await proxy.get(pomOf('other'))
+  proxy.asked()
+  proxy.remotes.answer(MISSING, { status: 403 })
+  expect(await proxy.get(MISSING)).toBe('withheld')
+  expect(proxy.asked()).toEqual([MISSING, KNOWN, MISSING])
+})
+
 test('a sign-in page with 203 names the password', async () => {
   const proxy = await openWithKnownFile({ status: 203, body: '<html>Sign In</html>' }, PASSWORD)
   expect(await proxy.get(MISSING)).toBe('withheld')
