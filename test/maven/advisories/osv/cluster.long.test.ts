@@ -184,11 +184,12 @@ test('a site gets the advisories in a signed part, which older programs refuse b
     return spawnSync(process.execPath, [launcher, 'mirror', ...args], { env, encoding: 'utf8' })
   }
   const imported = oldCli(oldSite.url, oldSite.token, 'import', '--allow-untrusted', newer, files)
-  expect(imported.stderr).toMatch(/format 2, which a newer Aether writes.*1 files, 1 of them new/s)
+  // The bundle has the recorded jar and its POM.
+  expect(imported.stderr).toMatch(/format 2, which a newer Aether writes.*2 files, 2 of them new/s)
   expect((await oldSite.run('mirror', 'import', '--allow-untrusted', newer)).stderr).toMatch(
     /format 2/,
   )
   const again = ['export', '--for', 'a', '--again', '-o', temporaryDirectory(), '--json']
   const { parts } = JSON.parse(oldCli(cluster.node('n1').origin, n1.token, ...again).stdout)
-  expect(parts).toMatchObject([{ files: 1 }])
+  expect(parts).toMatchObject([{ files: 2 }])
 })
