@@ -29,10 +29,14 @@ async function start(data?: string): Promise<Server> {
 describe('SIGTERM', () => {
   it('lets an upload in flight end, takes no new connection, and exits with 0', async () => {
     const server = await start()
-    const wire = await Wire.connect(server.port)
     const idle = await Wire.connect(server.port)
+    const wire = await Wire.connect(server.port)
     const bytes = noise(2 * MiB, 'upload')
-    await wire.write(head(`PUT /repository/${JAR}`, `Content-Length: ${bytes.length}`))
+    await wire.write(
+      head(`PUT /repository/${JAR}`, `Content-Length: ${bytes.length}`, 'Expect: 100-continue'),
+    )
+    // A finished write only proves that the kernel has the request.
+    expect((await wire.answer())?.status).toBe(100)
     await wire.write(bytes.subarray(0, MiB))
     const ending = server.terminate()
     await expect.poll(() => accepts(server.port)).toBe(false)
