@@ -38,7 +38,7 @@ test('a node serves a value of every metric that the alerts or the dashboard nam
   expect(text).toMatch(/^# TYPE aether_instance_restarts_total counter$/m)
 })
 
-/** With a certificate, an upstream, backups, an object store and a service in a process. */
+/** With a certificate, an upstream, backups, an object store, a service and a route's host. */
 async function startNodeWithEverything(): Promise<string> {
   // It is the object store too, which then counts as failing.
   const upstream = await Upstream.start()
@@ -51,6 +51,7 @@ async function startNodeWithEverything(): Promise<string> {
     backup = { directory = "backups", key_file = "backup.key" }
     storage = { s3 = "s3://bucket/prefix" }
     repositories.other = { type = "proxy", url = "${upstream.url}" }
+    routing = { port = ${await freePort()} }
     [cluster]
     id = "n1"
     secret_file = "secret"
@@ -69,7 +70,10 @@ async function startNodeWithEverything(): Promise<string> {
   const { url, token } = await startServer({ cwd, env })
   const fetched = await sendRequest(`${url}/repository/other/a/b/1/b-1.pom`)
   expect(fetched.status, fetched.body).toBe(200)
-  const blueprint = '[blueprint]\nname = "shop"\nrequires = ["caching"]\n[slices]\n"g:web:1" = 0'
+  const blueprint = `
+    blueprint = { name = "shop", requires = ["caching", "http-routing"] }
+    slices = { "g:web:1" = 0 }
+    routing = { "shop.test/*" = "web" }`
   writeFileSync(join(cwd, 'web.jar'), await moduleJarOf('export default {}'))
   const deploy = 'deploy web.jar --group g --artifact web --version 1'
   writeFileSync(join(cwd, 'shop.toml'), blueprint)
