@@ -22,7 +22,7 @@ export function siteMethods(parts: () => AdminParts): AdminMethod[] {
       if (!(await context.cluster.supports('mirrors'))) return MIXED_CLUSTER
       const opened = await backend.mirrorOpen({ site })
       if (!opened.ok) return withNextStep(opened)
-      const name = recordingName(site, context.clock.nowMs())
+      const name = recordingName(site, context.clock.nowMs(), context.newRequestId())
       const token = await context.recordings.createToken(name, site)
       return token.ok ? ok({ name, site, token: token.value }) : token
     }),

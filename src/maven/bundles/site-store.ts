@@ -1,5 +1,6 @@
 import { boundedMap } from '../../base/bounded-map.ts'
 import { text, utf8 } from '../../base/bytes.ts'
+import { sha256Hex } from '../../base/hash.ts'
 import type { Digest, RequestId } from '../../base/ids.ts'
 import { Mutex } from '../../base/mutex.ts'
 import {
@@ -266,9 +267,19 @@ function recordingsPartitionOf(site: string): string {
   return `runs/${site}`
 }
 
-/** Returns the name of a recording, which is also the name of its token. */
-export function recordingName(site: string, startMs: number): string {
-  return `record-${site}-${startMs.toString(36)}`
+/**
+ * Hex digits that distinguish recordings that start in the same millisecond. With the longest site
+ * name, they fill the 63 characters of a token name.
+ */
+const NAME_HASH_DIGITS = 6
+
+/**
+ * Returns the name of a recording, which is also the name of its token. The time comes last, where
+ * older nodes read it.
+ */
+export function recordingName(site: string, startMs: number, requestId: RequestId): string {
+  const hash = sha256Hex(requestId).slice(0, NAME_HASH_DIGITS)
+  return `record-${site}-${hash}-${startMs.toString(36)}`
 }
 
 function startMsOf(recording: string): number {
