@@ -6,6 +6,7 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import {
+  chmodSync,
   cpSync,
   createReadStream,
   mkdirSync,
@@ -56,7 +57,10 @@ async function release(): Promise<void> {
   }
   cpSync(join(ROOT, SBOM.directory, SBOM.name), join(OUTPUT, `aether-${VERSION}.cdx.json`))
   runScript('image.ts', `aether-${VERSION}-image.cdx.json`)
-  run('docker', 'save', '--output', `aether-${VERSION}-image.tar`, `aether:${VERSION}`)
+  const image = join(OUTPUT, `aether-${VERSION}-image.tar`)
+  run('docker', 'save', '--output', image, `aether:${VERSION}`)
+  // Docker makes the file readable only by its owner.
+  chmodSync(image, 0o644)
   await writeChecksums()
   process.stdout.write(`Aether ${VERSION} is in ${OUTPUT}\n`)
 }
