@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { temporaryDirectory } from '../../fixture.ts'
 import { Publisher, Side } from './sides.ts'
 
@@ -10,11 +10,17 @@ let outside: Side
 let inside: Side
 
 beforeAll(async () => {
-  ;[central, outside, inside] = await Promise.all([Publisher.start(), Side.start(), Side.start()])
+  ;[central, outside] = await Promise.all([Publisher.start(), Side.start()])
   await outside.json('repo', 'add', 'central', '--url', central.upstream.url)
 })
 
-afterAll(() => Promise.all([outside.stop(), inside.stop(), central.upstream.close()]))
+// A server has one wanted list, which would carry entries from test to test.
+beforeEach(async () => {
+  inside = await Side.start()
+  return () => inside.stop()
+})
+
+afterAll(() => Promise.all([outside.stop(), central.upstream.close()]))
 
 function gav(coordinates: string): string {
   const [group, name, version] = coordinates.split(':')
