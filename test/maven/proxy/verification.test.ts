@@ -153,6 +153,10 @@ test.each([
   { ...file('jar'), body: PAGE },
   { ...file('jar'), body: '' },
 ])('nobody is advised to accept a page or an empty response, case %#', async (reply) => {
+  const { missing } = proxy.remotes
+  onTestFinished(() => {
+    proxy.remotes.missing = missing
+  })
   proxy.remotes.missing = reply
   const why = await proxy.why('org/lib/parked/1/parked-1.jar')
   expect(why).toMatch(/instead of the file.*aether repo test central$/)

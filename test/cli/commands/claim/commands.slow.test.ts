@@ -1,5 +1,5 @@
 /** Claims as users meet them, on real nodes. */
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { pomOf } from '../../fixture.ts'
 import { Publisher, Side } from '../mirror/sides.ts'
@@ -113,6 +113,7 @@ test('all APIs agree on the newest version', async () => {
   await call('share-claim', { target: 'org.newest:lib', upstream: 'central' })
   expect(await newest()).toEqual(['9'])
   await node.json('repo', 'set', 'central', '--min-age', '3d')
+  onTestFinished(() => node.json('repo', 'set', 'central', '--min-age', ''))
   expect(await newest()).toEqual(['1'])
 })
 

@@ -155,7 +155,8 @@ describe('copies among deployed files', () => {
 
     const { stdout } = await side.run(['import', root])
     expect(stdout).toMatch(/Upstreams were not checked .*\n {2}com.own\n {2}junit\nTo import/)
-    expect(central.upstream.requests.filter(({ path }) => /own|junit/.test(path))).toEqual([])
+    const asked = central.upstream.requests.map(({ path }) => path)
+    expect(asked.filter((path) => /^(?:com\/own|junit)\//.test(path))).toEqual([])
     expect(await side.get(newer.pom)).toBe(404)
 
     const offered = /aether (import .*)/.exec(stdout)?.[1]?.split(' ') ?? []
