@@ -1,6 +1,6 @@
 import type { ClientRequest } from 'node:http'
 import { createInterface } from 'node:readline'
-import { Readable } from 'node:stream'
+import type { Readable } from 'node:stream'
 import { text as readText } from 'node:stream/consumers'
 import got, { type Got, HTTPError, type Request, RequestError, type Response } from 'got'
 import { AdminEvent } from '../api-types/admin.ts'
@@ -13,17 +13,7 @@ import { type Failure, fileFailure } from './failure.ts'
 import { connectionFailure, responseFailure } from './server-failure.ts'
 import { serverTransport } from './server-transport.ts'
 import { SmallUploads } from './small-uploads.ts'
-
-/** A request body that is reopened for each attempt. `file` identifies it in error messages. */
-export type Upload = {
-  readonly file: string
-  readonly sizeBytes: number
-  open(): AsyncIterable<Uint8Array>
-  onProgress(sentBytes: number): void
-  readonly headers?: Readonly<Record<string, string>>
-  /** Idle timeout override, for bodies that take the server a long time to process. */
-  readonly idleMs?: number
-}
+import { ExpectContinueBody, type Upload } from './upload-body.ts'
 
 /** A download in progress. `sha256` is the checksum that the server sent, in lowercase hex. */
 export type Download = {
@@ -50,9 +40,6 @@ const BACK_OFF = { firstMs: 250, maxMs: 60_000 }
 
 /** The longest `Retry-After` to wait for. A longer delay is reported as a failure. */
 const RETRY_AFTER_MAX_MS = 60_000
-
-/** Time to wait for `100 Continue` before sending the body anyway, as curl does. */
-const EXPECT_TIMEOUT_MS = 1_000
 
 /** Size limit for metadata, listings and checksums. A listing of 20,000 versions is 1 MB. */
 const TEXT_BYTES_MAX = 16 * 1_024 * 1_024
@@ -325,43 +312,6 @@ export class Server {
     if (error instanceof HTTPError) return responseFailure(error.response, this.token)
     if (error instanceof RequestError) return connectionFailure(this.url, error)
     throw error
-  }
-}
-
-/** The body of one upload attempt. Reading starts after `100 Continue` or `EXPECT_TIMEOUT_MS`. */
-class ExpectContinueBody {
-  readonly stream: Readable
-  /**
-   * The error from reading the source, if any. It distinguishes file errors from connection errors.
-   */
-  readError: unknown
-  readonly #canSend = Promise.withResolvers<void>()
-
-  constructor(upload: Upload) {
-    this.stream = Readable.from(this.#chunks(upload), { objectMode: false })
-  }
-
-  waitForContinue(attempt: ClientRequest): void {
-    const timer = setTimeout(this.#canSend.resolve, EXPECT_TIMEOUT_MS)
-    attempt.once('continue', this.#canSend.resolve)
-    attempt.once('close', () => clearTimeout(timer))
-  }
-
-  async *#chunks(upload: Upload): AsyncGenerator<Uint8Array> {
-    await this.#canSend.promise
-    const source = upload.open()[Symbol.asyncIterator]()
-    try {
-      for (;;) {
-        const next = await source.next().catch((error: unknown) => {
-          this.readError = error
-          throw error
-        })
-        if (next.done) return
-        yield next.value
-      }
-    } finally {
-      await source.return?.()
-    }
   }
 }
 
