@@ -10,7 +10,6 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { showCount } from '../../../base/text.ts'
 import { type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
-import { linesOf } from '../../../configuration/change-lines.ts'
 import { readServerState } from '../../../configuration/server-state.ts'
 import { type Product, translateCatalog } from '../../../migration/catalog.ts'
 import {
@@ -18,9 +17,8 @@ import {
   ResponseComparison,
 } from '../../../migration/comparison/answers.ts'
 import { OwnReads } from '../../../migration/comparison/own-reads.ts'
-import { estimateSourceRequests } from '../../../migration/comparison/questions.ts'
-import { type Endpoint, endpointsOf } from '../../../migration/endpoints.ts'
-import { leftoverLine, readAccepted } from '../../../migration/import/leftovers.ts'
+import { endpointsOf } from '../../../migration/endpoints.ts'
+import { leftoverLine } from '../../../migration/import/leftovers.ts'
 import type { Source } from '../../../migration/import/source.ts'
 import { openSource } from '../../../migration/import/sources.ts'
 import { StoredFiles } from '../../../migration/import/stored-files.ts'
@@ -29,26 +27,21 @@ import { readNexus } from '../../../migration/nexus/api.ts'
 import { listOtherFormats } from '../../../migration/nexus/other-formats.ts'
 import { translateNexus } from '../../../migration/nexus/translate.ts'
 import { OtherServer } from '../../../migration/other-server.ts'
-import { acceptsRaw, remarksOnRawPaths } from '../../../migration/raw-repositories.ts'
-import { someLines } from '../../../migration/some-lines.ts'
-import {
-  relaxVersionPolicies,
-  remarksOnClaims,
-  remarksOnRealm,
-} from '../../../migration/stricter.ts'
-import { remarksOnTarget } from '../../../migration/target-remarks.ts'
+import { acceptsRaw } from '../../../migration/raw-repositories.ts'
+import { relaxVersionPolicies } from '../../../migration/stricter.ts'
 import type { Translation } from '../../../migration/translation.ts'
-import { remarksOnExclusive, remarksOnUpstreams } from '../../../migration/upstream-remarks.ts'
+import { remarksOnUpstreams } from '../../../migration/upstream-remarks.ts'
 import { besideFile, writeFiles } from '../../../migration/written-files.ts'
 import { promptLine, promptYesNo } from '../../input/prompt.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
-import { showChanges } from '../config/show-plan.ts'
 import { importSource } from '../import/command.ts'
 import { ImportProgress } from '../import/progress.ts'
 import { leftoversAdvice } from '../import/report.ts'
 import { ConfigurationSteps, printLines } from './configuration-steps.ts'
 import { withEdits } from './file-edits.ts'
 import { replay } from './replay.ts'
+import { bulleted, showPlan } from './show-plan.ts'
+import type { Survey } from './survey.ts'
 
 export type MigrateFlags = {
   readonly user?: string
@@ -106,21 +99,6 @@ async function translate(
   return err(refused(`${sourceServer.url} has no online Maven repositories`))
 }
 
-/** The state of both servers before the migration changes anything. */
-type Survey = {
-  readonly steps: ConfigurationSteps
-  readonly translation: Translation
-  readonly source: Source
-  /** The repositories to copy, as a map from source name to target name. */
-  readonly copied: ReadonlyMap<string, string>
-  readonly inventory: Inventory
-  readonly endpoints: readonly Endpoint[]
-  /** Number of requests that it took to list the source's files. */
-  readonly listings: number
-  /** A status line for the configuration file, and for the token script if there is one. */
-  readonly written: readonly string[]
-}
-
 class Migration implements Disposable {
   readonly #sourceServer: OtherServer
   readonly #translated: Translated
@@ -151,7 +129,13 @@ class Migration implements Disposable {
     const survey = await this.#survey()
     if (!survey.ok) return survey
     const { steps } = survey.value
-    const shown = await this.#showPlan(survey.value)
+    const shown = await showPlan(survey.value, {
+      sourceServer: this.#sourceServer,
+      product: this.#translated.product,
+      path: this.#path,
+      acceptLeftovers: this.#flags.acceptLeftovers,
+      session,
+    })
     if (!shown.ok) return shown
     const planned = { file: this.#path, ...shown.value }
     if (this.#flags.dryRun) return ok({ data: planned, text: 'Nothing was changed.' })
@@ -261,89 +245,6 @@ class Migration implements Disposable {
   }
 
   /**
-   * Prints the plan: the changes made before the copy, the changes that need confirmation, the
-   * differences from the source server, and the expected load on it.
-   */
-  async #showPlan(survey: Survey): Promise<Result<object, Failure>> {
-    const session = this.#session
-    const { steps, written } = survey
-    const remarks = await this.#remarks(survey)
-    if (!remarks.ok) return remarks
-    const shown = await showChanges(steps.first, session)
-    if (!shown.ok) return shown
-    const requests = estimateRequests(survey)
-    printLines(session, [
-      ...linesOf(shown.value),
-      ...steps.users.lines,
-      ...steps.waitingLines(),
-      '',
-      'Differences from the source server, and what to do:',
-      ...remarks.value.flatMap(bulleted),
-      '',
-      ...this.#describeSourceLoad(survey, requests),
-      ...written,
-    ])
-    return ok({
-      changes: shown.value,
-      users: steps.users.changes,
-      remarks: remarks.value,
-      requests,
-    })
-  }
-
-  async #remarks(survey: Survey): Promise<Result<readonly string[], Failure>> {
-    const { server } = this.#session
-    const { steps, translation, endpoints, inventory } = survey
-    const { file, state } = steps.first
-    const targetRemarks = await remarksOnTarget(steps.first, server)
-    if (!targetRemarks.ok) return targetRemarks
-    const leftoverRemarks = await this.#remarksOnLeftovers(inventory)
-    if (!leftoverRemarks.ok) return leftoverRemarks
-    const uncopied = [...translation.names]
-      .filter(([, targetName]) => !steps.wanted.repositories.has(targetName))
-      .map(([name]) => `${name} is skipped, because it is not in ${this.#path}.`)
-    return ok([
-      ...translation.remarks,
-      ...remarksOnRawPaths(translation, inventory),
-      ...uncopied,
-      ...steps.remarks,
-      ...(await remarksOnClaims(endpoints, server)),
-      ...(await remarksOnUpstreams(
-        endpoints,
-        file.repositories,
-        state.repositories,
-        this.#session,
-      )),
-      ...remarksOnExclusive(endpoints, file.repositories, state.repositories),
-      ...(await remarksOnRealm(this.#translated.product, server)),
-      ...leftoverRemarks.value,
-      ...targetRemarks.value,
-    ])
-  }
-
-  async #remarksOnLeftovers(inventory: Inventory): Promise<Result<readonly string[], Failure>> {
-    const accepted = await readAccepted(this.#flags.acceptLeftovers, this.#session.environment.cwd)
-    if (!accepted.ok) return accepted
-    const { leftovers, leftoverFiles } = inventory
-    const unaccepted = leftovers.filter(({ place }) => !accepted.value(place))
-    const unlistedCount = leftoverFiles - leftovers.length
-    const count = unlistedCount + unaccepted.length
-    if (count === 0) return ok([])
-    const lines = unaccepted.map(({ place, why }) => leftoverLine(place, why))
-    const heading = `${showCount(count, 'file')} cannot be copied. Fix them on the source server, or skip them with --accept-leftovers after the copy:`
-    return ok([[heading, ...someLines(lines, count)].join('\n')])
-  }
-
-  #describeSourceLoad({ inventory }: Survey, requests: number): readonly string[] {
-    const { product } = this.#translated
-    const requestsSent = this.#sourceServer.remote.requests
-    return [
-      `${product} has ${showCount(inventory.files, 'file')}. Planning the migration sent ${showCount(requestsSent, 'request')} to that server. Copying and comparing the files will send about ${requests} more requests.`,
-      ...(product === 'Nexus' ? [DAILY_LIMIT_NOTE] : []),
-    ]
-  }
-
-  /**
    * Copies the files. Unless `--accept-leftovers` was given, it lists the files that could not be
    * copied in a leftovers file, which the user can pass to that option.
    */
@@ -400,21 +301,4 @@ type PartialImportReport = {
 
 function partialImportReport(failure: Failure): PartialImportReport {
   return failure.data ?? {}
-}
-
-const DAILY_LIMIT_NOTE =
-  'The migration counts toward the daily request limit of Nexus Community. Above the limit, Nexus rejects new components. See the Usage Center in Nexus. To send fewer requests, first import a copy of the Nexus blob store: aether import <directory>'
-
-/**
- * Estimates the number of requests that copying and comparing will send. Only a source that uses
- * the Nexus asset API has `list`. For other sources, the comparison lists the files twice more and
- * requests their checksums.
- */
-function estimateRequests({ source, copied, inventory, endpoints, listings }: Survey): number {
-  const comparisonRequests = source.list ? copied.size : 2 * (listings + inventory.files)
-  return inventory.downloads + comparisonRequests + estimateSourceRequests(endpoints)
-}
-
-function bulleted(remark: string): readonly string[] {
-  return remark.split('\n').map((line, index) => `${index === 0 ? '-' : ' '} ${plain(line)}`)
 }
