@@ -93,12 +93,22 @@ export class ProjectNeeds {
       variants: [main],
     } of modules)
       if (main) this.#modules.set(formatGav(main.gav), main)
+    // Most modules and profiles share the lists and entries of their parent.
+    const imported = new Map<readonly Dependency[], Management>()
+    const [listedAsComplete, listedAsIncomplete] = [new Set<object>(), new Set<object>()]
     for (const { variants, hasAllParents } of modules) {
       for (const declared of variants) {
-        const { managed, isComplete } = await this.#import(declared.managed)
+        const found = imported.get(declared.managed) ?? (await this.#import(declared.managed))
+        imported.set(declared.managed, found)
+        const { managed, isComplete } = found
         const management = { managed, isComplete: isComplete && hasAllParents }
         const dependencies = declared.dependencies.map((each) => withManagedVersion(each, managed))
-        for (const each of [...declared.parents, ...declared.pinned, ...dependencies]) {
+        const listed = management.isComplete ? listedAsComplete : listedAsIncomplete
+        const pinned = listed.has(declared.pinned)
+          ? []
+          : declared.pinned.filter((it) => !listed.has(it))
+        for (const each of [declared.pinned, ...pinned]) listed.add(each)
+        for (const each of [...declared.parents, ...pinned, ...dependencies]) {
           this.#list(each, !management.isComplete)
         }
         await this.#addPlugins(declared, management, hasAllParents, mavens)
