@@ -17,12 +17,15 @@ const Attributes = z._default(z.record(z.string(), z.unknown()), {})
 /** The file that a dependency names explicitly, like a POM's `<classifier>` and `<type>`. */
 const Selector = z.object({ artifactSelector: z.object({ classifier: Text, extension: Text }) })
 
+const Capabilities = z._default(z.array(z.object({ name: Text })), [])
+
 const Dependencies = z._default(
   z.array(
     z.object({
       ...ModuleName,
       version: z.optional(z.object({ strictly: Text, requires: Text, prefers: Text })),
       attributes: Attributes,
+      requestedCapabilities: Capabilities,
       excludes: z._default(z.array(z.object(ModuleName)), []),
       thirdPartyCompatibility: z.catch(z.optional(Selector), undefined),
     }),
@@ -36,7 +39,7 @@ const GradleModule = z.object({
     z.array(
       z.object({
         attributes: Attributes,
-        capabilities: z._default(z.array(z.object({ name: Text })), []),
+        capabilities: Capabilities,
         'available-at': z.optional(z.object({ ...ModuleName, version: z.string() })),
         dependencies: Dependencies,
         dependencyConstraints: Dependencies,
@@ -133,21 +136,37 @@ function requestsIn(
   })
 }
 
+/** `capabilities` names the optional features that are requested instead of the library itself. */
+export type ModuleDependency = Dependency & { readonly capabilities?: readonly string[] }
+
 /** The union of a module's variants for compiling and running on a JVM. */
 export type JvmVariants = {
   /** A platform has the type `bom`, and a strict version is a range such as `[1.0]`. */
-  readonly dependencies: readonly Dependency[]
+  readonly dependencies: readonly ModuleDependency[]
   readonly constraints: readonly Gav[]
   readonly files: readonly Coordinates[]
   /** The requests that apply to the compile class path. */
   readonly api: Pick<JvmVariants, 'dependencies' | 'constraints'>
 }
 
-/** Reads the JVM variants of the `.module` file of `gav`. Returns undefined if it is malformed. */
-export function jvmVariantsOf(gav: Gav, bytes: Uint8Array): JvmVariants | undefined {
+/**
+ * Reads the JVM variants of a `.module` file that have a requested capability, or else the main
+ * ones. A classifier adds the variants with that file. Returns undefined if the file is malformed.
+ */
+export function jvmVariantsOf(
+  gav: Gav & Partial<ModuleDependency>,
+  bytes: Uint8Array,
+): JvmVariants | undefined {
   const { data } = GradleModule.safeParse(parseJson(bytes))
   if (data === undefined) return undefined
-  const variants = data.variants.filter(({ attributes }) => isForJvm(attributes))
+  const requested = gav.capabilities ?? [gav.artifactId]
+  const variants = data.variants.filter(({ attributes, capabilities, files }) => {
+    const names = capabilities.length > 0 ? capabilities.map(({ name }) => name) : [gav.artifactId]
+    const isRequested =
+      requested.some((name) => names.includes(name)) ||
+      files.some(({ url }) => gav.classifier && url.endsWith(`-${gav.classifier}.jar`))
+    return isRequested && isForJvm(attributes)
+  })
   const forCompiling = variants.filter(({ attributes }) =>
     String(attributes['org.gradle.usage']).startsWith('java-api'),
   )
@@ -190,13 +209,15 @@ function toGav({ group, module, version = {} }: Declared): Gav {
   return { groupId: group, artifactId: module, version: (isOpen && version.prefers) || required }
 }
 
-function toDependency(declared: Declared): Dependency {
+function toDependency(declared: Declared): ModuleDependency {
+  const capabilities = declared.requestedCapabilities.flatMap(({ name }) => name ?? [])
   const gav = toGav(declared)
   const selector = declared.thirdPartyCompatibility?.artifactSelector
   const isPlatform = String(declared.attributes['org.gradle.category']).endsWith('platform')
   const isPinned = Boolean(declared.version?.strictly) && rangeOf(gav.version) === undefined
   return {
     ...dependencyOn(gav),
+    ...(capabilities.length > 0 && { capabilities }),
     version: isPinned ? `[${gav.version}]` : gav.version,
     type: isPlatform ? 'bom' : (selector?.extension ?? 'jar'),
     classifier: selector?.classifier ?? '',
