@@ -1,6 +1,6 @@
 /** Limits how many tasks run concurrently. Further tasks wait in FIFO order. */
 export class Semaphore {
-  readonly #permits: number
+  #permits: number
   readonly #waitingMax: number
   readonly #waiting: (() => void)[] = []
   #runningCount = 0
@@ -26,10 +26,21 @@ export class Semaphore {
     try {
       return await work()
     } finally {
-      // A waiting task takes over the permit, so the count stays the same.
-      const grantNext = this.#waiting.shift()
-      if (grantNext === undefined) this.#runningCount--
-      else grantNext()
+      this.#runningCount--
+      this.#grantPermits()
+    }
+  }
+
+  /** Changes the number of permits. Tasks that are running continue. */
+  resize(permits: number): void {
+    this.#permits = permits
+    this.#grantPermits()
+  }
+
+  #grantPermits(): void {
+    while (this.#runningCount < this.#permits && this.#waiting.length > 0) {
+      this.#runningCount++
+      this.#waiting.shift()?.()
     }
   }
 

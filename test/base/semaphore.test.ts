@@ -25,6 +25,21 @@ test('who gives up waiting has no turn, and takes none from those behind', async
   expect([await taken, await patient]).toEqual(['first', 'patient'])
 })
 
+test('more permits start waiting tasks at once, and fewer hold back the next ones', async () => {
+  const turns = new Semaphore(1, 4)
+  const tasks = [pending(), pending(), pending()]
+  let started = 0
+  const runs = tasks.map(({ promise }) => turns.run(() => ++started && promise))
+  turns.resize(2)
+  turns.resize(1)
+  tasks[0].resolve('')
+  await runs[0]
+  expect(started).toBe(2)
+  tasks[1].resolve('')
+  tasks[2].resolve('last')
+  expect(await runs[2]).toBe('last')
+})
+
 test('to give up when the turn has come changes nothing', async () => {
   const turns = new Semaphore(1, 4)
   const [first, givenUp] = [pending(), pending()]

@@ -7,29 +7,60 @@ const CREDIT_MAX = 400
 /** The credit that a used guess earns. Guessing thus goes on while every second guess is used. */
 const CREDIT_PER_USE = 2
 
-/** Time after the latest guess at which the credit is full again. */
+/** Declined guesses in a row, which show that the upstream is an Aether without these POMs. */
+const DECLINED_MAX = 20
+
+/**
+ * Concurrent guesses. They begin with few, because some upstreams limit concurrent requests, and
+ * each used guess adds one. The transport has `max` connections beyond those of other requests.
+ */
+const CONNECTIONS = { first: 4, max: 16 }
+
+/** Time after the latest guess at which the budget starts afresh. */
 const REFILL_MS = 30 * 60_000
 
-/** Stops guessing while few guesses are used, as when a scanner requests unrelated POMs. */
+/** Keeps guesses few while few are used, as when a scanner requests unrelated POMs. */
 export class GuessBudget {
   #credit = CREDIT_MAX
+  #declined = 0
+  #connections = CONNECTIONS.first
   #spentMs: number | undefined
 
   isExhausted(nowMs: number): boolean {
-    return this.#creditAt(nowMs) <= 0
+    this.#refill(nowMs)
+    return this.#credit <= 0 || this.#declined >= DECLINED_MAX
+  }
+
+  connections(nowMs: number): number {
+    this.#refill(nowMs)
+    return this.#connections
   }
 
   spend(nowMs: number): void {
-    this.#credit = this.#creditAt(nowMs) - 1
+    this.#refill(nowMs)
+    this.#credit -= 1
     this.#spentMs = nowMs
+  }
+
+  recordDeclined(): void {
+    this.#declined += 1
+  }
+
+  recordServed(): void {
+    this.#declined = 0
   }
 
   recordUse(): void {
     this.#credit = Math.min(this.#credit + CREDIT_PER_USE, CREDIT_MAX)
+    this.#declined = 0
+    this.#connections = Math.min(this.#connections + 1, CONNECTIONS.max)
   }
 
-  #creditAt(nowMs: number): number {
-    return isRecent(this.#spentMs, REFILL_MS, nowMs) ? this.#credit : CREDIT_MAX
+  #refill(nowMs: number): void {
+    if (isRecent(this.#spentMs, REFILL_MS, nowMs)) return
+    this.#credit = CREDIT_MAX
+    this.#declined = 0
+    this.#connections = CONNECTIONS.first
   }
 }
 

@@ -8,6 +8,7 @@ import { hasCredentials } from './classification.ts'
 import { algorithmsOf, announcedSums } from './download-validation.ts'
 import { readStart } from './explanation.ts'
 import { GuessBudget, isRecent } from './guess-budget.ts'
+import type { GuessTraffic } from './guess-traffic.ts'
 import {
   discardBody,
   type Exchange,
@@ -17,14 +18,14 @@ import {
   type UpstreamClient,
   type UpstreamClientParts,
 } from './upstream-client.ts'
-import type { Availability, UpstreamHealth } from './upstream-health.ts'
+import type { Availability } from './upstream-health.ts'
 import type { UpstreamHistory } from './upstream-history.ts'
 
 /** The request header that marks a guess. */
 export const GUESS_HEADER = 'aether-guess'
 
-/** Concurrent guesses. The transport has this many connections beyond those of other requests. */
-const CONNECTIONS_MAX = 16
+/** The status with which an Aether declines a guess for a POM that it has not stored. */
+const DECLINED = 412
 
 /** Limit on guesses that wait for a connection. Any more would arrive too late to be useful. */
 const QUEUED_MAX = 500
@@ -50,10 +51,9 @@ const RATE_LIMIT_PAUSE_MS = 60 * 60_000
 /** The pause after a guess has failed. The circuit breaker never learns of such failures. */
 const FAILURE_PAUSE_MS = 60_000
 
-type GuessedResponsesParts = Pick<UpstreamClientParts, 'clock' | 'sleep'> & {
+type GuessedResponsesParts = Pick<UpstreamClientParts, 'clock' | 'sleep' | 'guessTrafficOf'> & {
   readonly client: UpstreamClient
   readonly upstream: {
-    readonly health: UpstreamHealth
     readonly history: UpstreamHistory
     readonly availability: Availability
     readonly missingStatus: number | undefined
@@ -76,7 +76,9 @@ export function allowsGuesses(proxy: ProxyRepository): boolean {
 export class GuessedResponses {
   readonly #parts: GuessedResponsesParts
   readonly #proxy: ProxyRepository
-  readonly #connections = new Semaphore(CONNECTIONS_MAX, QUEUED_MAX)
+  readonly #traffic: GuessTraffic
+  /** The budget sets its size. */
+  readonly #connections = new Semaphore(0, QUEUED_MAX)
   /** The guesses that no request has taken yet. Undefined stands for a useless response. */
   readonly #inFlight = new Map<string, Promise<Exchange | undefined>>()
   readonly #held = boundedMap<string, Held>(HELD_BYTES_MAX, (it) => HEAD_BYTES + it.bytes.length)
@@ -89,6 +91,7 @@ export class GuessedResponses {
   constructor(parts: GuessedResponsesParts, proxy: ProxyRepository) {
     this.#parts = parts
     this.#proxy = proxy
+    this.#traffic = parts.guessTrafficOf(proxy)
   }
 
   get report(): GuessStatus {
@@ -98,10 +101,8 @@ export class GuessedResponses {
 
   /** The reason why no guesses are sent at the moment, if any. */
   get pause(): GuessStatus['pause'] {
-    const { clock, upstream } = this.#parts
-    const nowMs = clock.nowMs()
-    const { rateLimitedAtMs } = upstream.health
-    if (isRecent(rateLimitedAtMs, RATE_LIMIT_PAUSE_MS, nowMs)) return 'rate-limit'
+    const nowMs = this.#parts.clock.nowMs()
+    if (isRecent(this.#traffic.rateLimitedAtMs, RATE_LIMIT_PAUSE_MS, nowMs)) return 'rate-limit'
     if (!this.#isHealthy || isRecent(this.#failedAtMs, FAILURE_PAUSE_MS, nowMs)) return 'failure'
     return this.#budget.isExhausted(nowMs) ? 'unused' : undefined
   }
@@ -118,6 +119,7 @@ export class GuessedResponses {
     this.#guessedAtMs.clear()
     this.#budget = new GuessBudget()
     this.#failedAtMs = undefined
+    this.#traffic.rateLimitedAtMs = undefined
   }
 
   /**
@@ -142,6 +144,7 @@ export class GuessedResponses {
       const needsSum = held && algorithmsOf(announcedSums(held.response.headers)).length === 0
       if (needsSum && this.pause === undefined) await this.#send(`${path}.sha1`, headers)
     }
+    this.#adjustConnections()
     this.#connections.run(send).then(() => content.resolve(this.#peek(path)), content.reject)
     return content.promise
   }
@@ -158,6 +161,7 @@ export class GuessedResponses {
     if (isHeld(exchange) && path.endsWith('.pom')) {
       this.#used += 1
       this.#budget.recordUse()
+      this.#adjustConnections()
     }
     return exchange
   }
@@ -182,6 +186,10 @@ export class GuessedResponses {
     return !isGuessed && this.pause === undefined && !client.isBusy
   }
 
+  #adjustConnections(): void {
+    this.#connections.resize(this.#budget.connections(this.#parts.clock.nowMs()))
+  }
+
   #recordGuess(path: string): void {
     const nowMs = this.#parts.clock.nowMs()
     this.#guessedAtMs.set(path, nowMs)
@@ -195,9 +203,11 @@ export class GuessedResponses {
   }
 
   async #send(path: string, headers: RequestHeaders): Promise<void> {
+    this.#traffic.begin()
     const receiving = this.#receive(path, headers).catch(() => this.#recordFailure())
     this.#inFlight.set(path, receiving)
     const response = await receiving
+    this.#traffic.end(this.#parts.clock.nowMs())
     const isTaken = !this.#inFlight.delete(path)
     if (isTaken || !isHeld(response)) return
     this.#held.set(path, response)
@@ -206,13 +216,18 @@ export class GuessedResponses {
 
   /** Returns the response if a request that is waiting for it can use it: the file, or a 404. */
   async #receive(path: string, headers: RequestHeaders): Promise<Held | Exchange | undefined> {
-    const { client, upstream } = this.#parts
+    const { client, clock, upstream } = this.#parts
     const exchange = await client.guess(path, { ...headers, [GUESS_HEADER]: 'true' })
     if (exchange.kind === 'not-found') return exchange
+    if (exchange.kind === 'rate-limited') this.#traffic.rateLimitedAtMs = clock.nowMs()
+    if (exchange.kind === 'failed' && exchange.response.status === DECLINED) {
+      this.#budget.recordDeclined()
+    }
     const isDenied =
       exchange.kind === 'denied' && exchange.response.status !== upstream.missingStatus
     if (isDenied || indicatesOutage(exchange)) return this.#recordFailure()
     if (exchange.kind !== 'found') return undefined
+    this.#budget.recordServed()
     const bytes = await readStart(exchange.response.body, POM_BYTES_MAX + 1)
     if (bytes.length > POM_BYTES_MAX) return undefined
     const response = { ...exchange.response, body: streamOf([bytes]), discard: discardNothing }

@@ -9,10 +9,12 @@ import {
   type Classification,
   classify,
   isOutage,
+  isRateLimit,
   type ResponseHead,
   retryAfterMsOf,
 } from './classification.ts'
 import { readExplanation } from './explanation.ts'
+import type { GuessTraffic } from './guess-traffic.ts'
 import { HANGING_MS, type Ticket, UpstreamHealth } from './upstream-health.ts'
 
 /**
@@ -27,12 +29,16 @@ const QUEUED_MAX = 10_000
 /** Maximum wait in the queue. It is long because large downloads may occupy all connections. */
 const QUEUE_MS_MAX = 2 * 60_000
 
+/** The wait after a rate limit that guesses may have caused. A limit per second is over by then. */
+const REPEAT_AFTER_MS = 2_000
+
 export type UpstreamClientParts = {
   readonly remotes: Remotes
   readonly repositories: Pick<Repositories, 'proxies'>
   readonly clock: Clock
   readonly sleep: (ms: number) => Promise<void>
   readonly healthOf: (proxy: ProxyRepository) => UpstreamHealth
+  readonly guessTrafficOf: (proxy: ProxyRepository) => GuessTraffic
 }
 
 /** A redirect into the URL of another proxy. `url` has no query, which may hold a signature. */
@@ -152,8 +158,8 @@ export class UpstreamClient {
   }
 
   /**
-   * Sends a guess. It takes no slot in the queue, tells no circuit breaker its outcome, and follows
-   * no redirect to another proxy's upstream.
+   * Sends a guess. It takes no slot in the queue, and follows no redirect to another proxy's
+   * upstream. Its outcome pauses no other request, even if it is a rate limit.
    */
   async guess(path: string, headers: RequestHeaders): Promise<Exchange> {
     const { remotes, repositories } = this.#parts
@@ -211,7 +217,13 @@ export class UpstreamClient {
     return promise
   }
 
-  async #send(path: string, headers: RequestHeaders, onTrial?: OnTrial): Promise<Exchange> {
+  /** Sends a request, and repeats it once after a rate limit that guesses may have caused. */
+  async #send(
+    path: string,
+    headers: RequestHeaders,
+    onTrial?: OnTrial,
+    { isRepeated = false } = {},
+  ): Promise<Exchange> {
     const { remotes, repositories, clock } = this.#parts
     let route: Route = {}
     const mayRedirect = (url: string) => {
@@ -233,9 +245,34 @@ export class UpstreamClient {
     // here.
     if (response.redirectedTo && !route.redirect) mayRedirect(response.redirectedTo)
     route.admission?.breaker.recordResponse()
-    if (route.stop === undefined) return this.#classify(response, path, headers, route.redirect)
-    response.discard()
-    return route.stop
+    if (route.stop !== undefined) {
+      response.discard()
+      return route.stop
+    }
+    if (isRateLimit(response)) {
+      const proxy = route.redirect?.proxy ?? this.#proxy
+      const guesses = this.#parts.guessTrafficOf(proxy)
+      guesses.rateLimitedAtMs = clock.nowMs()
+      if (!isRepeated && guesses.mayHaveCausedLimit(clock.nowMs())) {
+        response.discard()
+        return this.#repeat(path, headers, onTrial)
+      }
+      this.#pauseForRateLimit(proxy, response)
+    }
+    return this.#classify(response, path, headers, route.redirect)
+  }
+
+  async #repeat(path: string, headers: RequestHeaders, onTrial?: OnTrial): Promise<Exchange> {
+    await this.#parts.sleep(REPEAT_AFTER_MS)
+    const paused = this.#rateLimitOf(this.#proxy)
+    return paused ?? this.#send(path, headers, onTrial, { isRepeated: true })
+  }
+
+  #pauseForRateLimit(proxy: ProxyRepository, response: ResponseHead): void {
+    const { clock, healthOf } = this.#parts
+    const nowMs = clock.nowMs()
+    const isDenied = !allowsSkipping(response)
+    healthOf(proxy).pauseForRateLimit(nowMs, retryAfterMsOf(response, nowMs), { isDenied })
   }
 
   /** Returns the route after a redirect, with `stop` set if the redirect must not be followed. */
@@ -264,7 +301,7 @@ export class UpstreamClient {
     headers: RequestHeaders,
     redirect: Redirect | undefined,
   ): Promise<Exchange> {
-    const { clock, healthOf, sleep } = this.#parts
+    const { sleep } = this.#parts
     const proxy = redirect?.proxy ?? this.#proxy
     const context = { proxy, path, headers }
     const kind = classify(response, context)
@@ -272,12 +309,6 @@ export class UpstreamClient {
     if (kind === 'not-found') {
       response.discard()
       return { kind, response, redirect }
-    }
-    if (kind === 'rate-limited') {
-      const isDenied = !allowsSkipping(response)
-      healthOf(proxy).pauseForRateLimit(clock.nowMs(), retryAfterMsOf(response, clock.nowMs()), {
-        isDenied,
-      })
     }
     // The explanation may change the result, for example to `not-found` for a version policy.
     const explained = { ...response, explanation: await readExplanation(response, sleep) }

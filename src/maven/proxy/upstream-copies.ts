@@ -17,6 +17,7 @@ import type { Decompress } from './content-encoding.ts'
 import { DownloadReceiver } from './download-receiver.ts'
 import { FetchLeases } from './fetch-lease.ts'
 import { ABSENT, COPIED, type FetchOutcome } from './fetch-outcome.ts'
+import { GuessTraffic } from './guess-traffic.ts'
 import { InterruptibleBody } from './interruptible-body.ts'
 import { type LastResponse, NegativeCache } from './negative-cache.ts'
 import type { ProxyStorage } from './proxy-storage.ts'
@@ -25,7 +26,7 @@ import { type FetchResult, Upstream, type UpstreamParts } from './upstream.ts'
 import { fetchKeyOf, fileKeyOf, settingsKeyOf, upstreamKeyOf } from './upstream-keys.ts'
 import { viaHeader } from './via.ts'
 
-export type UpstreamCopiesParts = Omit<UpstreamParts, 'clock' | 'healthOf'> & {
+export type UpstreamCopiesParts = Omit<UpstreamParts, 'clock' | 'healthOf' | 'guessTrafficOf'> & {
   readonly storage: ProxyStorage
   readonly admission: Admission
   readonly decompress: Decompress
@@ -53,6 +54,8 @@ export class UpstreamCopies {
   readonly #clock: Clock
   /** The upstreams, keyed by the serialized settings of their proxy repositories. */
   readonly #upstreams = new Map<string, Upstream>()
+  /** The guesses to each upstream server, keyed by its origin. */
+  readonly #guessTraffic = new Map<string, GuessTraffic>()
   readonly #receiver: DownloadReceiver
   readonly #leases: FetchLeases
   readonly #bodies = new Set<InterruptibleBody>()
@@ -361,14 +364,23 @@ export class UpstreamCopies {
     let upstream = this.#upstreams.get(key)
     if (upstream === undefined) {
       const healthOf = (each: ProxyRepository) => this.upstreamOf(each).health
+      const guessTrafficOf = (each: ProxyRepository) => this.#guessTrafficOf(each)
       const { store, tree, repositories, remotes, count, sleep, log } = this.#parts
+      const clock = this.#clock
       upstream = new Upstream(
-        { store, tree, repositories, remotes, count, sleep, log, clock: this.#clock, healthOf },
+        { store, tree, repositories, remotes, count, sleep, log, clock, healthOf, guessTrafficOf },
         proxy,
       )
       this.#upstreams.set(key, upstream)
     }
     return upstream
+  }
+
+  #guessTrafficOf({ url }: ProxyRepository): GuessTraffic {
+    const { origin } = new URL(url)
+    const traffic = this.#guessTraffic.get(origin) ?? new GuessTraffic()
+    this.#guessTraffic.set(origin, traffic)
+    return traffic
   }
 }
 

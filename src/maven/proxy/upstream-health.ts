@@ -81,11 +81,6 @@ export class UpstreamHealth {
     return this.#isDenied
   }
 
-  /** When the upstream last reported a rate limit. */
-  get rateLimitedAtMs(): number | undefined {
-    return this.#rateLimit?.sinceMs
-  }
-
   /** A counter that grows with each incident and each response. */
   get round(): number {
     return this.#round

@@ -330,6 +330,7 @@ export class Upstream {
         return this.#recordFailure(request, failureOf(response), { isOutage: true })
       case 'rate-limited':
         this.#parts.healthOf(proxy).pauseForRateLimit(this.#nowMs(), undefined, { isDenied: true })
+        this.#parts.guessTrafficOf(proxy).rateLimitedAtMs = this.#nowMs()
         return this.#recordRateLimit(request, response, remedy)
       default: {
         // Without a known file to probe with, a 403 may be a ban, a denial or a missing file.

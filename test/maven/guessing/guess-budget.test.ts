@@ -15,6 +15,27 @@ test.each([
   expect(sent).toBe(expected)
 })
 
+test('declined guesses exhaust the budget only in a row', () => {
+  const budget = new GuessBudget()
+  const decline = (count) => {
+    for (let left = count; left > 0; left--) budget.recordDeclined()
+    return budget.isExhausted(0)
+  }
+  budget.spend(0)
+  expect(decline(19)).toBe(false)
+  budget.recordServed()
+  expect([decline(19), decline(1)]).toEqual([false, true])
+  budget.recordUse()
+  expect(decline(0)).toBe(false)
+})
+
+test('guesses begin with few connections again after half an hour without any', () => {
+  const budget = new GuessBudget()
+  budget.spend(0)
+  budget.recordUse()
+  expect([0, 30 * 60_000].map((nowMs) => budget.connections(nowMs))).toEqual([5, 4])
+})
+
 test('a clock that is set back does not prolong the pause', () => {
   const budget = new GuessBudget()
   while (!budget.isExhausted(1_000)) budget.spend(1_000)

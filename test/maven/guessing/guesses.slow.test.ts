@@ -248,7 +248,7 @@ describe('guessing', () => {
     await build('a')
     const hanging = guessed().map((name) => `g:${name}`)
     const others = libraries.filter((library) => !hanging.includes(library))
-    expect(hanging).toHaveLength(16)
+    expect(hanging).toHaveLength(4)
     const durationOf = async (some) => {
       const startMs = clock.nowMs()
       const requests = Promise.all(some.map((library) => pom(library, '1')))
@@ -259,14 +259,15 @@ describe('guessing', () => {
   })
 
   test.each([
-    ['rate-limit', 60, { status: 429 }, 'resting'],
-    ['failure', 1, { status: 503 }, 'ok'],
-    ['failure', 1, { status: 401 }, 'ok'],
-  ])('pauses after a %s for %i minutes: %o', async (pause, minutes, reply, state) => {
+    ['rate-limit', 60, { status: 429 }],
+    ['rate-limit', 60, { status: 403, headers: { 'retry-after': '60' } }],
+    ['failure', 1, { status: 503 }],
+    ['failure', 1, { status: 401 }],
+  ])('pauses after a %s for %i minutes: %o', async (pause, minutes, reply) => {
     const { build, guessed, failGuesses, status, clock } = await open(PAIRS)
     failGuesses(reply)
     await build('a')
-    expect(await status()).toMatchObject({ state, guesses: { pause } })
+    expect(await status()).toMatchObject({ state: 'ok', guesses: { pause } })
     await clock.advance(minutes * MINUTE_MS - 10_000)
     expect(await build('c')).toBe('central')
     await clock.advance(10_000)
@@ -294,11 +295,12 @@ describe('guessing', () => {
   })
 
   test('stops for a while when few guesses are used', async () => {
-    const { build, guessed, status, clock } = await open({
+    const { build, guessed, status, clock, run } = await open({
       ...PAIRS,
       a: dependsOn(...many('lib', 1_000)),
     })
     await build('a')
+    await run(clock.sleep(100 * LATENCY_MS))
     expect(guessed()).toHaveLength(400)
     expect((await status()).guesses).toEqual({ sent: 400, used: 0, pause: 'unused' })
     await clock.advance(29 * MINUTE_MS)
@@ -306,6 +308,34 @@ describe('guessing', () => {
     await clock.advance(MINUTE_MS)
     await build('e')
     expect(guessed()).toEqual(['f'])
+  })
+
+  test('gets a further connection for each POM that is used, up to 16', async () => {
+    const used = many('used', 20)
+    const { build, guessed, failGuesses, status, run, pom } = await open({
+      a: dependsOn(...used),
+      ...Object.fromEntries(used.map((library) => [library.slice(2), ''])),
+      c: dependsOn(...many('lib', 100)),
+    })
+    await build('a')
+    guessed()
+    failGuesses('hang')
+    for (const library of used.slice(0, 3)) await build(library.slice(2))
+    await build('c')
+    expect(guessed()).toHaveLength(7)
+    await run(Promise.all(used.slice(3).map((library) => pom(library, '1'))))
+    await build('a')
+    expect(await status()).toMatchObject({ guesses: { sent: 20 + 16 } })
+  })
+
+  test('stops soon behind an Aether that has none of the POMs', async () => {
+    const { build, guessed, failGuesses, status } = await open({
+      a: dependsOn(...many('lib', 200)),
+    })
+    failGuesses({ status: 412 })
+    await build('a')
+    expect(guessed().length).toBeLessThan(25)
+    expect((await status()).guesses.pause).toBe('unused')
   })
 
   test('gives up on BOMs that take too much memory, and later starts afresh', async () => {
@@ -329,9 +359,9 @@ describe('guessing', () => {
   ])('sends no queued guess once the server %s', async (_, change) => {
     const { pom, run, clock, network, core } = await open({ a: dependsOn(...many('lib', 50)) })
     void pom('g:a', '1')
-    while (network.guesses.length < 16) await clock.advance(1)
+    while (network.guesses.length < 4) await clock.advance(1)
     change(core())
     await run(clock.sleep(1_000))
-    expect(network.guesses).toHaveLength(16)
+    expect(network.guesses).toHaveLength(4)
   })
 })

@@ -22,7 +22,7 @@ export class Network {
   readonly faults = new Map()
   readonly #clock: VirtualClock
   readonly #pools = new Map(
-    SERVERS.map((it) => [urlOf(it), new Semaphore(CONNECTIONS_MAX, Infinity)]),
+    SERVERS.map((it) => [new URL(urlOf(it)).origin, new Semaphore(CONNECTIONS_MAX, Infinity)]),
   )
 
   constructor(clock: VirtualClock) {
@@ -31,7 +31,9 @@ export class Network {
 
   get(remote, path, headers = {}) {
     const isGuess = 'aether-guess' in headers
-    return this.#pools.get(remote.url).run(() => this.#follow(remote, path, isGuess))
+    return this.#pools
+      .get(new URL(remote.url).origin)
+      .run(() => this.#follow(remote, path, isGuess))
   }
 
   async #follow(remote, path, isGuess, redirectedTo?) {
