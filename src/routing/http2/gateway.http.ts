@@ -1,17 +1,11 @@
 import type { Server as SecureServer } from 'node:https'
 import type { Duplex } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
-import { Session, STREAM_WINDOW_BYTES } from './session.http.ts'
-import { type Http2Request, StreamSocket } from './stream-socket.http.ts'
+import type { Log } from '../upstream/balancer.tcp.ts'
+import { Session } from './session.http.ts'
 
-/**
- * Memory for the requests of all connections: half of what the router may use. An upload that waits
- * for its program is buffered here, whereas with HTTP/1.1 the kernel holds it.
- */
+/** Memory for the requests of all connections: half of what the router may use. */
 const RESERVED_BYTES_MAX = 256 * 1_024 * 1_024
-
-/** Estimated memory of an open request, with its connection to a program. */
-const REQUEST_BYTES = 32 * 1_024
 
 /** Above this, new connections get HTTP/1.1, so that clients are not sent away again and again. */
 const OFFER_BYTES_MAX = RESERVED_BYTES_MAX * 0.75
@@ -19,19 +13,22 @@ const OFFER_BYTES_MAX = RESERVED_BYTES_MAX * 0.75
 /** Serves HTTP/2 by passing each stream to the router as an HTTP/1.1 connection. */
 export class Http2Gateway {
   readonly #accept: (connection: Duplex) => void
+  readonly #log: Log | undefined
   readonly #sessions = new Map<TLSSocket, Session>()
   #isOffered = true
   #isClosing = false
   #reservedBytes = 0
 
-  constructor(accept: (connection: Duplex) => void) {
+  constructor(accept: (connection: Duplex) => void, log: Log | undefined) {
     this.#accept = accept
+    this.#log = log
   }
 
   /** Turns HTTP/2 on or off. Open requests finish. */
   offer(isOffered: boolean): void {
     this.#isOffered = isOffered && !this.#isClosing
-    if (!isOffered) this.#closeSessions()
+    if (isOffered) return
+    for (const session of this.#sessions.values()) session.drain()
   }
 
   /** Chooses among the protocols of a TLS handshake. Undefined rejects the handshake. */
@@ -64,42 +61,22 @@ export class Http2Gateway {
   }
 
   #open(socket: TLSSocket): void {
-    const { remoteAddress } = socket
-    const session = new Session(socket, (request) => this.#serve(request, remoteAddress))
+    const reserve = (changeBytes: number) => this.#reserve(changeBytes)
+    const session = new Session(socket, { accept: this.#accept, reserve, log: this.#log })
     this.#sessions.set(socket, session)
     socket.once('close', () => this.#sessions.delete(socket))
-    if (!this.#isOffered || this.#isFull) session.close()
+    if (this.#isFull) session.close()
+    else if (!this.#isOffered) session.drain()
   }
 
-  #serve(request: Http2Request, remoteAddress: string | undefined): Duplex {
-    let bodyBytes = bufferedBytesMaxOf(request)
-    this.#reservedBytes += REQUEST_BYTES + bodyBytes
-    const releaseBody = () => {
-      this.#reservedBytes -= bodyBytes
-      bodyBytes = 0
-    }
-    if (bodyBytes > 0) request.stream.once('end', releaseBody)
-    const connection = new StreamSocket(request, remoteAddress)
-    connection.once('close', () => {
-      releaseBody()
-      this.#reservedBytes -= REQUEST_BYTES
-    })
-    this.#accept(connection)
+  #reserve(changeBytes: number): void {
+    this.#reservedBytes += changeBytes
+    if (changeBytes <= 0 || !this.#isFull) return
     // The error `HTTP_1_1_REQUIRED` would make Chromium repeat all its open requests, even a POST.
-    if (this.#isFull) this.#closeSessions()
-    return connection
+    for (const session of this.#sessions.values()) session.close()
   }
 
   get #isFull(): boolean {
     return this.#reservedBytes >= RESERVED_BYTES_MAX
   }
-
-  #closeSessions(): void {
-    for (const session of this.#sessions.values()) session.close()
-  }
-}
-
-function bufferedBytesMaxOf({ stream, headers }: Http2Request): number {
-  if (stream.endAfterHeaders) return 0
-  return Math.min(Number(headers['content-length'] ?? STREAM_WINDOW_BYTES), STREAM_WINDOW_BYTES)
 }

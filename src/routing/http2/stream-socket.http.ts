@@ -11,7 +11,17 @@ export type Http2Request = {
   readonly fields: readonly string[]
 }
 
+/** What the router needs to know of the TLS connection that carries a stream. */
+export type Peer = {
+  readonly remoteAddress: string | undefined
+  /** The host that the handshake has named. */
+  readonly servername: string | undefined
+}
+
 type Done = (error?: Error | null) => void
+
+/** Buffer in each direction. Node's default is too large for a connection's thousand streams. */
+const BUFFER_BYTES = 16 * 1_024
 
 const BLANK_LINE = Buffer.from('\r\n\r\n')
 
@@ -22,6 +32,7 @@ const BLANK_LINE = Buffer.from('\r\n\r\n')
 export class StreamSocket extends Duplex {
   readonly encrypted = true
   readonly remoteAddress: string | undefined
+  readonly servername: string | undefined
   bytesRead = 0
   readonly #stream: ServerHttp2Stream
   readonly #method: string
@@ -29,9 +40,10 @@ export class StreamSocket extends Duplex {
   /** The response's decoder, or its remaining bytes. Undefined until its final head. */
   #body: ChunkedBody | number | undefined
 
-  constructor({ stream, headers, fields }: Http2Request, remoteAddress: string | undefined) {
-    super()
-    this.remoteAddress = remoteAddress
+  constructor({ stream, headers, fields }: Http2Request, peer: Peer) {
+    super({ highWaterMark: BUFFER_BYTES })
+    this.remoteAddress = peer.remoteAddress
+    this.servername = peer.servername
     this.#stream = stream
     this.#method = headers[':method'] ?? ''
     stream.on('aborted', () => this.destroy())

@@ -6,6 +6,7 @@ import type { LinksOptions } from 'aether/slice/service'
 import type { TrafficReport } from '../../slice/route-table/index.ts'
 import {
   type Match,
+  normalizeHost,
   parseTarget,
   type RequestTarget,
   RouteFinder,
@@ -13,6 +14,7 @@ import {
 } from '../../slice/route-table/index.ts'
 import { DEFAULT_EDGE, type Edge } from '../control/edge.ts'
 import { Http2Gateway } from '../http2/gateway.http.ts'
+import { StreamSocket } from '../http2/stream-socket.http.ts'
 import { AccessLog } from '../stats/access-log.driver.ts'
 import { RequestStats } from '../stats/request-stats.http.ts'
 import { ACME_CHALLENGE_PREFIX, challengeMatch } from '../tls/acme-challenges.ts'
@@ -57,7 +59,7 @@ export class HttpRouter {
   readonly #forwarder: Forwarder
   readonly #server = this.#configure(createServer(SERVER_OPTIONS))
   #secureServer: SecureServer | undefined
-  readonly #http2 = new Http2Gateway((connection) => this.#server.emit('connection', connection))
+  readonly #http2: Http2Gateway
   #internalServer: Server | undefined
   /** Connections to the internal listener. */
   readonly #internalSockets = new WeakSet<Socket>()
@@ -80,6 +82,7 @@ export class HttpRouter {
       this.#server.emit('connection', socket)
     }, linksOptions)
     this.#forwarder = new Forwarder(log, random, this.links)
+    this.#http2 = new Http2Gateway((connection) => this.#server.emit('connection', connection), log)
   }
 
   get version(): string {
@@ -339,12 +342,25 @@ export class HttpRouter {
     const finder =
       internalHost === undefined ? this.#finder : this.#finder.restrictedTo(internalHost)
     const methods = finder.methodsOf(path, host)
+    if (methods.length === 0 && this.#isMisdirected(response.req)) {
+      refuse(response, 421, 'No route has this host. Request it on a connection of its own.')
+      return
+    }
     if (methods.length === 0) {
       refuse(response, 404, `No route matches ${internalHost ?? ''}${path}.`)
       return
     }
     const allowed = methods.join(', ')
     refuse(response, 405, `Allowed methods: ${allowed}.`, { Allow: allowed })
+  }
+
+  /**
+   * Reports whether the host may be another server's. A browser shares an HTTP/2 connection among
+   * the hosts of its certificate, and opens a new one after 421 (RFC 9113 §9.1.1).
+   */
+  #isMisdirected({ socket, headers: { host = '' } }: IncomingMessage): boolean {
+    if (!(socket instanceof StreamSocket) || socket.servername === undefined) return false
+    return normalizeHost(host) !== normalizeHost(socket.servername) && !this.#finder.namesHost(host)
   }
 }
 

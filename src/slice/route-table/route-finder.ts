@@ -53,6 +53,15 @@ export class RouteFinder {
     return finder
   }
 
+  /** Reports whether a route names the host, in full or with a wildcard. */
+  namesHost(host: string): boolean {
+    const name = normalizeHost(host)
+    for (let from = 0; from >= 0; from = name.indexOf('.', from + 1)) {
+      if (this.#hosts.has(name.slice(from))) return true
+    }
+    return false
+  }
+
   /** Returns the common HTTP methods that have a route for the path. */
   methodsOf(path: string, host?: string): readonly string[] {
     return METHODS.filter((method) => this.find(method, path, host) !== undefined)
@@ -66,7 +75,7 @@ const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']
  * §3.2.2). Returns an empty string for a name that is too long. The result never has a colon, which
  * keeps internal routes out of reach.
  */
-function normalizeHost(host: string): string {
+export function normalizeHost(host: string): string {
   const colon = host.indexOf(':')
   const end = colon < 0 ? host.length : colon
   if (end > HOST_LENGTH_MAX) return ''

@@ -115,3 +115,27 @@ test('a client that must repeat its TLS hello with another key share gets HTTP/2
   const socket = await openTls(port, ['h2', 'http/1.1'], 'brainpoolP256r1tls13:X25519')
   expect(socket.alpnProtocol).toBe('h2')
 })
+
+test.each([
+  [undefined, 'localhost', 'LOCALHOST.:443', 404],
+  [undefined, 'localhost', 'wiki.acme.test', 421],
+  ['*.acme.test', 'localhost', 'wiki.acme.test', 404],
+  ['shop.acme.test', 'localhost', 'shop.acme.test', 404],
+  ['shop.acme.test', 'localhost', 'wiki.acme.test', 421],
+  ['shop.acme.test', '', 'wiki.acme.test', 404],
+])(
+  'with a route for %s and a handshake for "%s", an unrouted path of %s gets %i',
+  async (host, servername, authority, status) => {
+    const { origin } = await secureRouter(place, echo, { host })
+    const session = await openSession(origin, { servername })
+    const stream = session.request({ ':path': '/other', ':authority': authority })
+    expect((await responseOf(stream)).status).toBe(status)
+  },
+)
+
+test("a route for any host serves a host that differs from the handshake's", async () => {
+  const { origin } = await secureRouter(place, echo)
+  const session = await openSession(origin, { servername: 'localhost' })
+  const stream = session.request({ ':path': '/shop/a', ':authority': 'wiki.acme.test' })
+  expect((await responseOf(stream)).status).toBe(200)
+})

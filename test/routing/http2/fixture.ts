@@ -16,7 +16,7 @@ const certificates = [{ names: ['localhost'], kind: 'ec', untilMs: Infinity, cha
 
 /** Starts a router with TLS that routes `/shop/*` to the program's port. */
 export async function secureRouter(place: Place, program: number, limits = {}) {
-  const { router } = await place.router()
+  const { router, warnings } = await place.router()
   const targets = [{ instance: 'web.0', port: program, isLeaving: false }]
   const routes = [{ path: '/shop/*', blueprint: 'shop', slice: 'web', targets, ...limits }]
   const offer = (offersHttp2: boolean) => {
@@ -25,11 +25,11 @@ export async function secureRouter(place: Place, program: number, limits = {}) {
   }
   offer(true)
   const port = await router.listenWithTls({ host: '127.0.0.1', port: 0 })
-  return { router, port, offer, origin: `https://127.0.0.1:${port}` }
+  return { router, warnings, port, offer, origin: `https://127.0.0.1:${port}` }
 }
 
-export async function openSession(origin: string) {
-  const session = connect(origin, { rejectUnauthorized: false, maxSessionMemory: 100 })
+export async function openSession(origin: string, { servername } = {}) {
+  const session = connect(origin, { servername, rejectUnauthorized: false, maxSessionMemory: 100 })
   session.on('error', () => {})
   onTestFinished(() => session.destroy())
   await once(session, 'remoteSettings')

@@ -1,7 +1,7 @@
 /** The malformed requests of `../framing.test.ts`, in frames that no client library would send. */
 import { afterAll, beforeEach, expect, test } from 'vitest'
 import { Place } from '../place.ts'
-import { GET, openSession, openTls, responseOf, secureRouter } from './fixture.ts'
+import { closed, GET, openSession, openTls, responseOf, secureRouter } from './fixture.ts'
 
 const place = new Place()
 afterAll(() => place.end())
@@ -15,7 +15,7 @@ const program = await place.program((request, response) => {
     response.end('{"status":200}')
   })
 })
-const { origin, port, router } = await secureRouter(place, program)
+const { origin, port, router, warnings } = await secureRouter(place, program)
 
 const [DATA, HEADERS, RST_STREAM, SETTINGS, GOAWAY] = [0, 1, 3, 4, 7]
 const [END_STREAM, END_HEADERS] = [1, 4]
@@ -146,16 +146,27 @@ test.each([
 
 const streamIds = (count: number) => Array.from({ length: count }, (_, at) => 2 * at + 1)
 
-test('a connection has at most 128 open requests', async () => {
-  const { socket, outcome } = await send(...streamIds(130).map((id) => head({}, id)))
+test('a connection has at most 1,024 open requests', async () => {
+  const { socket, outcome } = await send(...streamIds(1_030).map((id) => head({}, id)))
   expect(await outcome).toBe('reset')
-  await expect.poll(() => router.traffic.traffic[1].underWay).toBe(128)
+  await expect.poll(() => router.traffic.traffic[1].underWay).toBe(1_024)
   socket.destroy()
   await expect.poll(() => router.busy).toEqual([])
 })
 
-test('a connection that keeps resetting its requests is sent away', async () => {
-  const { outcome } = await send(...streamIds(2_000).flatMap((id) => [head({}, id), reset(8, id)]))
-  expect(await outcome).toBe('goaway')
-  await expect.poll(() => router.busy).toEqual([])
+test.each([
+  ['cancels requests', {}, 8],
+  ['cancels requests without a route', { ':path': '/other' }, 8],
+  ['resets requests without an error', {}, 0],
+])('a connection that only %s is sent away, and its open request ends', async (_, fields, code) => {
+  warnings.length = 0
+  const [first, ...others] = streamIds(3_000)
+  const resets = others.flatMap((id) => [head(fields, id), reset(code, id)])
+  const { socket, outcome } = await send(head({}, first), ...resets)
+  // A reset that a packet's end separates from its request may come after the answer.
+  if (fields[':path'] === undefined) expect(await outcome).toBe('goaway')
+  await expect.poll(() => warnings).toEqual([expect.stringContaining('cancels too many')])
+  socket.write(frame(DATA, END_STREAM, first, 'order'))
+  await closed(socket)
+  expect(seen).toHaveLength(1)
 })

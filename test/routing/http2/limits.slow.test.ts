@@ -76,10 +76,64 @@ test('a closing router sends its clients away, and finishes their open requests'
   const [idle, busy] = await Promise.all([origin, origin].map(openSession))
   const open = busy.request(POST)
   await expect.poll(() => router.busy).toHaveLength(1)
+  useVirtualTime()
   const closing = router.close()
-  await Promise.all([closed(idle), once(busy, 'goaway')])
+  vi.advanceTimersByTime(2_999)
+  await Promise.all([closed(idle), roundTrip(busy)])
+  expect(busy.closed).toBe(false)
+  vi.advanceTimersByTime(1)
+  await once(busy, 'goaway')
   expect((await responseOf(open.end('late'))).body).toBe('late')
+  await closed(busy)
+  vi.advanceTimersByTime(1_000)
   await closing
+})
+
+test('a closing router serves a client until it has a moment without requests', async () => {
+  const { origin, router } = await secureRouter(place, echo)
+  const session = await openSession(origin)
+  const first = session.request(POST)
+  await expect.poll(() => router.busy).toHaveLength(1)
+  useVirtualTime()
+  const closing = router.close()
+  expect((await responseOf(first.end('first'))).body).toBe('first')
+  expect((await responseOf(session.request(POST).end('second'))).body).toBe('second')
+  await roundTrip(session)
+  expect(session.closed).toBe(false)
+  vi.advanceTimersByTime(20)
+  await once(session, 'goaway')
+  vi.advanceTimersByTime(1_000)
+  vi.useRealTimers()
+  await closing
+})
+
+test('a client may cancel any number of answered requests', async () => {
+  const program = await place.program((request, response) =>
+    request.method === 'GET' ? response.write('{}') : request.pipe(response),
+  )
+  const { origin, warnings } = await secureRouter(place, program)
+  const session = await openSession(origin)
+  const order = session.request(POST)
+  const cancelSome = async () => {
+    for (let count = 0; count < 80; count++) {
+      const stream = session.request(GET)
+      await once(stream, 'data')
+      stream.close(constants.NGHTTP2_CANCEL)
+    }
+  }
+  await Promise.all(Array.from({ length: 32 }, cancelSome))
+  expect((await responseOf(order.end('order'))).body).toBe('order')
+  expect([session.closed, warnings]).toEqual([false, []])
+})
+
+test("one connection's uploads leave memory for the other connections", async () => {
+  const { origin, port } = await secureRouter(place, echo)
+  const [greedy, other] = await Promise.all([origin, origin].map(openSession))
+  const refuse = () => responseOf(greedy.request({ ...POST, ':path': '/other' }))
+  await Promise.all(Array.from({ length: 1_024 }, refuse))
+  expect((await responseOf(other.request(POST).end('a'))).body).toBe('a')
+  expect([greedy.closed, other.closed]).toEqual([false, false])
+  expect((await openTls(port)).alpnProtocol).toBe('h2')
 })
 
 test('a client that does not react cannot hold up a closing router', async () => {
@@ -88,7 +142,7 @@ test('a client that does not react cannot hold up a closing router', async () =>
   await once(socket, 'readable')
   useVirtualTime()
   const closing = router.close()
-  vi.advanceTimersByTime(5_000)
+  vi.advanceTimersByTime(8_000)
   await expect(closing).resolves.toBeUndefined()
 })
 
