@@ -1,9 +1,11 @@
 {{- if .Values.ingress.enabled }}
+{{- /* The hash keeps a client on one pod. $upstream_addr changes it for a repeated request. */}}
 {{- $defaults := dict
   "nginx.ingress.kubernetes.io/proxy-body-size" "0"
   "nginx.ingress.kubernetes.io/proxy-request-buffering" "off"
   "nginx.ingress.kubernetes.io/proxy-read-timeout" "180"
   "nginx.ingress.kubernetes.io/proxy-next-upstream" "error timeout http_503"
+  "nginx.ingress.kubernetes.io/upstream-hash-by" "$remote_addr$upstream_addr"
   "nginx.ingress.kubernetes.io/backend-protocol" (include "aether.scheme" . | upper)
 }}
 apiVersion: networking.k8s.io/v1

@@ -8,6 +8,10 @@ metadata:
   {{- end }}
 spec:
   type: {{ .Values.service.type }}
+  {{- /* Each pod prefetches for its own requests. AWS refuses a load balancer with this affinity. */}}
+  {{- if ne .Values.service.type "LoadBalancer" }}
+  sessionAffinity: ClientIP
+  {{- end }}
   selector: {{- include "aether.selector" . | nindent 4 }}
   ports:
     - name: {{ include "aether.scheme" . }}

@@ -2,14 +2,7 @@
 import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, onTestFailed, test } from 'vitest'
-import {
-  type BalancedRequest,
-  missingForBed,
-  NODES,
-  PUBLIC_URL,
-  TestBed,
-  until,
-} from '../hosts/bed.ts'
+import { type BalancedRequest, missingForBed, PUBLIC_URL, TestBed, until } from '../hosts/bed.ts'
 import { Builds, type HeldBuild } from '../hosts/builds.ts'
 import { NODE_FAILURES, type NodeFailure, TWO_ZONES, ZONE_LOSS } from '../hosts/node-failures.ts'
 import { isInstalled, MAVEN_VERSIONS, missingMaven } from './maven.ts'
@@ -24,12 +17,14 @@ const GRADLE = 'gradle-current'
 /** By chance, a build may send no request to the failed node before its health check fails. */
 const ATTEMPTS_MAX = 5
 
-/** Gives each node several requests within the three seconds in which a removed node still runs. */
+/** Gives the node several requests within the three seconds in which a removed node still runs. */
 const REQUEST_PAUSE_MS = 250
 
 describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
   let bed: TestBed
   let builds: Builds
+  /** The node to which HAProxy sends the client's builds while all nodes are up. */
+  let home: string
   let probeCount = 0
   const programs = new Map<string, string>()
 
@@ -39,7 +34,7 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
     // Maven 3.8 retries the fewest errors, and this failure leaves the balancer without any signal.
     test('with Maven 3.8 when a machine vanishes', { tags: ['ci'] }, async () => {
       const start = () => startMaven(MAVEN_3_8)
-      await expectSuccess(start, NODE_FAILURES['loses its link without a reset'], 'c', [
+      await expectSuccess(start, NODE_FAILURES['loses its link without a reset'], home, [
         'Maven/3.8',
       ])
     })
@@ -48,8 +43,7 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
       'with Maven 3.8, Maven 3.9 and Gradle when a node %s',
       async (name, { skip }) => {
         skip(!isRequired && !isInstalled(GRADLE, '--version'), `${GRADLE} is not installed`)
-        const victim = NODES[Object.keys(NODE_FAILURES).indexOf(name) % NODES.length]
-        await expectSuccess(startAll, NODE_FAILURES[name], victim, [
+        await expectSuccess(startAll, NODE_FAILURES[name], home, [
           'Maven/3.8',
           'Maven/3.9',
           'Gradle',
@@ -93,9 +87,15 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
       builds = new Builds(bed)
       await bed.prepare()
       await bed.startRepository()
+      home = await bed.nodeOfClient()
       await builds.prepare(maven)
     }, 600_000)
     afterAll(() => bed?.close())
+  }
+
+  async function untilRecovered() {
+    await bed.untilFullStrength()
+    await until(async () => ((await bed.nodeOfClient()) === home ? undefined : `${home} is down`))
   }
 
   function upload(url: string) {
@@ -105,13 +105,13 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
   /** Sends requests that are never repeated, for as long as the failure takes. */
   async function errorsDuring(failure: NodeFailure, send) {
     onTestFailed(() => console.log(bed.complaints()))
-    await bed.untilFullStrength()
-    const ended = failure.begin(bed, 'c', async () => {}).then(() => true)
+    await untilRecovered()
+    const ended = failure.begin(bed, home, async () => {}).then(() => true)
     const requests = []
     do requests.push(send(requests.length))
     while (!(await Promise.race([ended, sleep(REQUEST_PAUSE_MS, false)])))
     const runs = await Promise.all(requests)
-    await failure.end?.(bed, 'c')
+    await failure.end?.(bed, home)
     return runs.filter(({ code }) => code !== 0)
   }
 
@@ -155,7 +155,7 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
 
   /** Returns the requests that the failure affected. */
   async function expectBuildsToSurvive(held: HeldBuild[], failure: NodeFailure, victim: string) {
-    await bed.untilFullStrength()
+    await untilRecovered()
     await openIdleConnections()
     bed.takeRequests()
     let statuses: Promise<string> | undefined
@@ -178,7 +178,7 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
     return affected
   }
 
-  /** Gives HAProxy idle connections to every node, as on a busy day. Requests get stuck in them. */
+  /** Gives HAProxy idle connections to the node, as on a busy day. Requests get stuck in them. */
   async function openIdleConnections() {
     const url = `${PUBLIC_URL}/health/live?[1-90]`
     const parallel = ['--parallel', '--parallel-immediate', '--parallel-max', '30', '--http1.1']

@@ -71,6 +71,13 @@ describe.skipIf(lacks('helm'))('the chart', () => {
     expect(stdout).toContain('proxy-next-upstream: error timeout http_503')
   })
 
+  test('keeps a client on one pod, unless a cloud may refuse that', () => {
+    const { stdout } = render({ ingress: { enabled: true, host: 'repo.example.com' } })
+    expect(stdout).toContain('sessionAffinity: ClientIP')
+    expect(stdout).toContain('upstream-hash-by: $remote_addr$upstream_addr')
+    expect(render({ service: { type: 'LoadBalancer' } }).stdout).not.toContain('sessionAffinity')
+  })
+
   test('renders an HTTPRoute, whose host names the nodes accept', () => {
     const route = {
       enabled: true,

@@ -42,7 +42,7 @@ const ECHO = `export default {
 const REQUEST_LOG = `
     log stdout format raw local0
     http-request capture req.fhdr(user-agent) len 20
-    log-format '{"agent":"%hr","method":"%HM","path":"%HP","status":%ST,"retries":"%rc","ending":"%ts","ms":%Ta}'
+    log-format '{"agent":"%hr","method":"%HM","path":"%HP","status":%ST,"retries":"%rc","ending":"%ts","node":"%s","ms":%Ta}'
 `
 
 export type BalancedRequest = {
@@ -55,6 +55,7 @@ export type BalancedRequest = {
   readonly retries: string
   /** HAProxy's termination state, which is `--` for a normal response. */
   readonly ending: string
+  readonly node: string
   readonly ms: number
 }
 
@@ -248,6 +249,18 @@ export class TestBed {
     const lines = this.#requestLog.split('\n')
     this.#requestLog = lines.pop()!
     return lines.filter((line) => line.startsWith('{')).map((line) => JSON.parse(line))
+  }
+
+  /** Resolves with the node on which HAProxy keeps the client at present. Clears its log. */
+  async nodeOfClient(): Promise<string> {
+    this.takeRequests()
+    await this.curl([`${PUBLIC_URL}/health/live`])
+    let node: string | undefined
+    await until(() => {
+      node = this.takeRequests().find(({ path }) => path.endsWith('/health/live'))?.node
+      return node === undefined ? 'HAProxy has not logged the request' : undefined
+    })
+    return node!
   }
 
   /** Starts a node, and resolves with what it prints when it is ready. */
