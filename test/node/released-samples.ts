@@ -13,8 +13,8 @@ import { Actor, startCompany } from './access/fixture.ts'
 export async function openReleasedData(version: string) {
   const directory = temporaryDirectory()
   const data = unpackReleasedSample(version, 'data', directory)
-  const { admin, router } = await start(await readSettings(directory), data)
-  return { admin: new Actor(admin.url, findRelease(version).adminToken), router }
+  const { admin, router, httpsPort } = await start(await readSettings(directory), data)
+  return { admin: new Actor(admin.url, findRelease(version).adminToken), router, httpsPort }
 }
 
 export async function restoreReleasedBackup(version: string): Promise<Actor> {
@@ -44,11 +44,15 @@ async function readSettings(directory: string) {
 /** Starts a node offline, because anything may listen on the port of a former upstream. */
 async function start(settings: object, data?: string) {
   const routing = { port: await freePort() }
+  if (settings.routing?.acme) {
+    const directory = `https://127.0.0.1:${await freePort()}/dir`
+    Object.assign(routing, { acme: true, acme_directory: directory, https_port: await freePort() })
+  }
   const toml = stringify({ ...settings, offline: true, routing })
   const { server, admin } = await startCompany(toml, { data, port: await freePort() })
   onTestFinished(async () => {
     await server.kill()
     await killRunner(server.data)
   })
-  return { admin, router: `http://127.0.0.1:${routing.port}` }
+  return { admin, router: `http://127.0.0.1:${routing.port}`, httpsPort: routing.https_port }
 }
