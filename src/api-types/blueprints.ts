@@ -75,6 +75,8 @@ export const SliceSummary = z.object({
   /** Number of routed requests to all instances of the slice. */
   requests: z.number(),
   failures: z.number(),
+  /** Set if one node has all of several instances although others are up. `advice` spreads them. */
+  soleNode: z.optional(z.object({ node: z.string(), advice: z.string() })),
 })
 export type SliceSummary = Infer<typeof SliceSummary>
 

@@ -19,6 +19,7 @@ export {
 } from './routes/route-list.ts'
 export { takeoverWarnings } from './routes/takeover-warnings.ts'
 export { isLeader } from './scheduler/leader.ts'
+export { withSoleNodes } from './scheduler/sole-node.ts'
 export { descriptorOf } from './services/descriptors.ts'
 export { setMinVersion } from './services/min-version.ts'
 export { completeUpgrade, withNodeRolledBack, withNodeUpgraded } from './services/service-change.ts'

@@ -196,7 +196,7 @@ export class PlatformWorld {
   }
 
   #coordinate(): void {
-    const decisions = decide(this.#view())
+    const decisions = decide(this.view())
     for (const decision of decisions) {
       const { assignment } = decision
       this.directories = decision.directories
@@ -210,7 +210,7 @@ export class PlatformWorld {
     }
   }
 
-  #view(): World {
+  view(): World {
     return {
       blueprints: new Map(this.blueprint ? [['shop', this.blueprint]] : []),
       assignments: new Map(this.assignment ? [['shop', this.assignment]] : []),

@@ -100,7 +100,7 @@ export class Placer {
   }
 }
 
-function acceptsInstances({ downMs, isReserved, isDraining }: Host): boolean {
+export function acceptsInstances({ downMs, isReserved, isDraining }: Host): boolean {
   return downMs === 0 && !isReserved && !isDraining
 }
 

@@ -22,8 +22,15 @@ export function checkApplications({ blueprints: listed, nowMs }: Facts): Finding
       }
       return summaries.map((text) => warning(text, `aether blueprint status ${shellWord(name)}`))
     })
+    const soleNodeFindings = blueprints.flatMap(({ name, slices }) =>
+      slices.flatMap(({ name: slice, soleNode }) => {
+        if (soleNode === undefined) return []
+        const summary = `all instances of ${slice} of ${name} run on ${soleNode.node}, and stop if it fails`
+        return warning(summary, soleNode.advice)
+      }),
+    )
     return orGood(
-      findings,
+      [...findings, ...soleNodeFindings],
       `all slices are healthy, and no rollout has lasted ${LONG_ROLLOUT_MINUTES} minutes`,
     )
   })

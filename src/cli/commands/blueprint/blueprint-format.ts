@@ -28,7 +28,7 @@ export function formatStatus(status: BlueprintStatus): string {
     )
   }
   if (instances.length > 0) lines.push('', instanceTable(status))
-  lines.push(...crashText(status))
+  lines.push(...soleNodeText(status), ...crashText(status))
   for (const { id, ports = {} } of instances) {
     const portLabels = Object.entries(ports).map(([portName, port]) => `${portName} ${port}`)
     if (portLabels.length > 0) lines.push(plain(`ports of ${id}: ${portLabels.join(', ')}`))
@@ -83,6 +83,14 @@ function taskText({ tasks = [], awaitedTask, canary, revision }: BlueprintStatus
     return plain(
       `revision ${canary?.revision ?? revision} is waiting for its task ${id}, which ${reason}`,
     )
+  })
+}
+
+function soleNodeText({ slices }: BlueprintStatus): readonly string[] {
+  return slices.flatMap(({ name, soleNode }) => {
+    if (soleNode === undefined) return []
+    const warning = `warning: all instances of ${name} run on ${soleNode.node}, and stop if it fails`
+    return [warning, `  ${soleNode.advice}`].map(plain)
   })
 }
 

@@ -1,5 +1,6 @@
 import {
   applyBlueprint,
+  type BlueprintStatus,
   deleteBlueprint,
   getBlueprint,
   getBlueprintHistory,
@@ -12,7 +13,12 @@ import {
   scaleBlueprint,
 } from '../../../api-types/blueprints.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { type Author, type PlatformRefusal, takeoverWarnings } from '../../../platform/index.ts'
+import {
+  type Author,
+  type PlatformRefusal,
+  takeoverWarnings,
+  withSoleNodes,
+} from '../../../platform/index.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
 import type { Exchange } from '../../../slice/index.ts'
 import type { AccessControl } from '../../access/access-control.ts'
@@ -45,16 +51,21 @@ export function blueprintRoutes(platform: Platform, access: AccessControl): Rout
 }
 
 function readRoutes(platform: Platform): Route[] {
+  const slicesOf = (status: BlueprintStatus) => {
+    const { state, statusReports } = platform
+    const cluster = { ...state.records, hosts: statusReports.hosts(), nodes: statusReports.nodes() }
+    return withSoleNodes(status, cluster)
+  }
   return [
     route(listBlueprints, ({ principal }) => {
       const statuses = platform
         .statuses()
         .filter(({ name }) => isAllowed(principal, 'view', { name }))
-      const blueprints = statuses.map(
-        ({ name, environment, revision, state, rolloutStartedMs, slices, routes, canary }) => {
-          return { name, environment, revision, state, rolloutStartedMs, slices, routes, canary }
-        },
-      )
+      const blueprints = statuses.map((status) => {
+        const { name, environment, revision, state, rolloutStartedMs, routes, canary } = status
+        const slices = slicesOf(status)
+        return { name, environment, revision, state, rolloutStartedMs, slices, routes, canary }
+      })
       return ok({ blueprints })
     }),
 
@@ -78,6 +89,7 @@ function readRoutes(platform: Platform): Route[] {
       const { records } = platform.state
       return ok({
         ...found,
+        slices: slicesOf(found),
         routeWarnings: isOnlyViewer(principal, name) ? undefined : takeoverWarnings(name, records),
         tasks: tasks?.map((task) => visibleTask(task, principal)),
         awaitedTask: awaitedTask && visibleTask(awaitedTask, principal),

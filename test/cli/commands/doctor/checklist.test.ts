@@ -109,6 +109,15 @@ test.each([
   expect(findings('applications', { blueprints })).toEqual([expect.stringMatching(finding)])
 })
 
+test('a slice whose instances share one node gets a warning', () => {
+  const soleNode = { node: 'n1', advice: 'aether blueprint restart shop web' }
+  const slices = [{ name: 'web', healthy: 3, wanted: 3, soleNode }]
+  const blueprints = ok({ blueprints: [{ name: 'shop', state: 'healthy', slices }] })
+  expect(findings('applications', { blueprints })).toEqual([
+    expect.stringMatching(/^warning: all instances of web of shop run on n1/),
+  ])
+})
+
 test('the clock of a member that is down is not checked', () => {
   const members = [
     { id: 'n1', state: 'up' },
