@@ -50,8 +50,7 @@ export class DirectoryLock {
 
   /** Acquires the lock. Rejects if another process holds it. */
   static async acquire(storage: BackupStorage): Promise<DirectoryLock> {
-    const namespace = await readlink('/proc/self/ns/pid').catch(() => '')
-    const self = { host: hostname(), namespace, pid: process.pid }
+    const self = await ownHolder()
     const ownFile = `locks/${randomUUID()}`
     const lock = new DirectoryLock(storage, ownFile, JSON.stringify(self))
     await storage.touch(ownFile, lock.#text, { mustExist: false })
@@ -106,6 +105,35 @@ export class DirectoryLock {
   }
 }
 
+/**
+ * Reports whether a backup is writing to the directory. It writes nothing, so it must judge a
+ * lock's age by this machine's clock.
+ */
+export async function isLocked(storage: BackupStorage): Promise<boolean> {
+  const self = await ownHolder()
+  for (const name of await storage.names('locks')) {
+    if (!UUID_NAME.test(name)) continue
+    const lock = await readLock(storage, `locks/${name}`, self, Date.now())
+    if (lock?.isStale === false) return true
+  }
+  return false
+}
+
+async function ownHolder(): Promise<Holder> {
+  const namespace = await readlink('/proc/self/ns/pid').catch(() => '')
+  return { host: hostname(), namespace, pid: process.pid }
+}
+
+/** Reads the lock `file`, or returns undefined if it is gone. */
+async function readLock(storage: BackupStorage, file: string, self: Holder, nowMs: number) {
+  const [modifiedMs, bytes] = await Promise.all([storage.modifiedMs(file), storage.read(file)])
+  if (modifiedMs === undefined || bytes === undefined) return undefined
+  const holder = Holder.safeParse(parseJson(new TextDecoder().decode(bytes))).data
+  const isLocal = holder?.host === self.host && holder.namespace === self.namespace
+  const hasExpired = nowMs - modifiedMs > STALE_MS
+  return { holder, isStale: hasExpired || (isLocal && !isRunning(holder.pid)) }
+}
+
 /** Removes the lock `file` if it is stale. Rejects if it may still be held. */
 async function removeStaleLock(
   storage: BackupStorage,
@@ -113,12 +141,9 @@ async function removeStaleLock(
   self: Holder,
   nowMs: number,
 ): Promise<void> {
-  const [modifiedMs, bytes] = await Promise.all([storage.modifiedMs(file), storage.read(file)])
-  if (modifiedMs === undefined || bytes === undefined) return
-  const holder = Holder.safeParse(parseJson(new TextDecoder().decode(bytes))).data
-  const isLocal = holder?.host === self.host && holder.namespace === self.namespace
-  const hasExpired = nowMs - modifiedMs > STALE_MS
-  const isStale = hasExpired || (isLocal && !isRunning(holder.pid))
+  const lock = await readLock(storage, file, self, nowMs)
+  if (lock === undefined) return
+  const { holder, isStale } = lock
   if (isStale) {
     await storage.remove(file)
     return

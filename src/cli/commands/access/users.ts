@@ -126,7 +126,12 @@ export function describePermissions(me: {
   readonly permissions: readonly Permission[]
   readonly artifactPermissions?: readonly Permission[] | undefined
   readonly views?: readonly string[] | undefined
+  readonly releases?: string | undefined
 }): string[] {
   const all = [...me.permissions, ...(me.artifactPermissions ?? [])]
-  return [...new Set(all.map(describePermission)), ...(me.views ?? []).map(describeView)]
+  return [
+    ...new Set(all.map(describePermission)),
+    ...(me.releases === undefined ? [] : [`release the blueprint ${me.releases}`]),
+    ...(me.views ?? []).map(describeView),
+  ]
 }

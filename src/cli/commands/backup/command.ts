@@ -46,7 +46,7 @@ export function defineBackup(
       run(async (session) => (await import('./create.ts')).create(directory, flags, session)),
     )
   withoutServer(backup.command('list <directory>'))
-    .description('list the backups in a directory; needs no server')
+    .description('list the backups in a directory, and say if one is running; needs no server')
     .action((directory: string) =>
       run(async (session) => (await import('./inspect.ts')).list(directory, session)),
     )

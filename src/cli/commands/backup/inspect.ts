@@ -2,12 +2,14 @@
 
 import { countUnreadable } from '../../../backup/index.ts'
 import { BackupKey } from '../../../backup/key.disk.ts'
+import { isLocked } from '../../../backup/lock.disk.ts'
 import { BackupVerifier, type VerifyResult } from '../../../backup/verify.driver.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
-import { refused } from '../../../client/failure.ts'
+import { describeFileError, refused } from '../../../client/failure.ts'
 import { plainTable } from '../../output/table.ts'
+import { warn } from '../../output/warn.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import {
   archiveAdvice,
@@ -23,6 +25,16 @@ import {
  */
 export function list(location: string, session: Session): CommandOutcome {
   return runBackupCommand(location, session, async (directory) => {
+    // The lock is read first, so that a backup that ends meanwhile is running or listed.
+    const isRunning = await isLocked(directory.storage).catch((error) => {
+      warn(session, `cannot tell whether a backup is running: ${describeFileError(error)}`)
+      return undefined
+    })
+    if (isRunning && (await directory.ids()).length === 0) {
+      const message = `a backup is running, but there is no complete backup in ${directory.path} yet`
+      const failure = refused(message, 'Run this command again when it has finished.')
+      return err({ ...failure, data: { isRunning } })
+    }
     const backups: object[] = []
     const rows: string[][] = []
     for (const id of await chooseBackups(directory, undefined)) {
@@ -48,8 +60,11 @@ export function list(location: string, session: Session): CommandOutcome {
       const note = missingCount > 0 ? `missing files: ${missingCount}` : ''
       rows.push([id, time, showBytes(sizeBytes), aetherVersion, keyId, note])
     }
-    const text = plainTable(['id', 'created (UTC)', 'size', 'version', 'key', ''], rows)
-    return ok({ data: { backups }, text })
+    const table = plainTable(['id', 'created (UTC)', 'size', 'version', 'key', ''], rows)
+    const text = isRunning
+      ? `${table}\nA backup is running, and is listed once it is complete.`
+      : table
+    return ok({ data: { backups, isRunning }, text })
   })
 }
 

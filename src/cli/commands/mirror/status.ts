@@ -1,4 +1,8 @@
-import { listUpstreams, type UpstreamSummary } from '../../../api-types/repositories.ts'
+import {
+  listUpstreams,
+  type UpstreamSummaries,
+  type UpstreamSummary,
+} from '../../../api-types/repositories.ts'
 import { shownState } from '../../../api-types/upstream-state.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { ok } from '../../../base/result.ts'
@@ -8,14 +12,15 @@ import { plainTable } from '../../output/table.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { guessNote } from './guess-note.ts'
 
-/**
- * Implements `aether mirror status` and `aether repo status`. Prints a row for each proxy
- * repository, followed by upstream errors and their fixes.
- */
+/** Implements `aether mirror status`, and `aether repo status` without a name. */
 export async function status({ server }: Session): CommandOutcome {
   const listed = await callRepository(server, listUpstreams, {})
   if (!listed.ok) return listed
-  const { remotes, silent: unresponsiveNodes } = listed.value
+  return ok({ data: listed.value, text: formatUpstreams(listed.value) })
+}
+
+/** Formats a row for each proxy repository, followed by upstream errors and their fixes. */
+export function formatUpstreams({ remotes, silent: unresponsiveNodes }: UpstreamSummaries): string {
   const lines =
     remotes.length === 0
       ? ['No proxy repositories yet. To add one: aether repo add central']
@@ -32,7 +37,7 @@ export async function status({ server }: Session): CommandOutcome {
       `Statistics exclude ${names}, which did not respond. To check the nodes: aether cluster status`,
     )
   }
-  return ok({ data: listed.value, text: lines.join('\n') })
+  return lines.join('\n')
 }
 
 const HEADINGS = ['repository', 'state', 'hit ratio', 'files', 'size', 'requests', 'url']

@@ -35,6 +35,7 @@ import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { refusalPreview } from '../advisories/refusal-preview.ts'
 import { cleanup } from '../lifecycle/cleanup.ts'
+import { type MemberFlags, planMembers, reportMembers } from './members.ts'
 import { type RepoFlags, readSettingFlags } from './repo-settings.ts'
 import { testNewUpstream } from './repo-upstream.ts'
 import { warnOfUnreadableMembers } from './unread-members.ts'
@@ -79,15 +80,20 @@ function impliedType({ members, size }: RepoFlags): string {
 /** Implements `aether repo set`. `--all --offline` applies to all proxy repositories. */
 export async function repoSet(
   name: string | undefined,
-  flags: RepoFlags,
+  allFlags: RepoFlags & MemberFlags,
   session: Session,
 ): CommandOutcome {
   const { server, environment } = session
-  if (flags.all) return setAllOffline(name, flags, session)
+  if (allFlags.all) return setAllOffline(name, allFlags, session)
   if (name === undefined) {
     return err(badUsage('the repository name is missing', 'Or use --all --offline.'))
   }
   if (!RESOURCE_NAME.test(name)) return err(invalidName(name))
+  const planned = await planMembers(name, allFlags, session)
+  if (!planned.ok) return planned
+  const { before, members } = planned.value
+  const { addMember: _, removeMember: __, ...settingFlags } = allFlags
+  const flags: RepoFlags = members === undefined ? settingFlags : { ...settingFlags, members }
   const settings = await readSettingFlags(flags, name, environment)
   if (!settings.ok) return settings
   if (flags.dryRun && 'refuse' in settings.value) {
@@ -106,7 +112,8 @@ export async function repoSet(
   const changed = await (flags.members ? warnOfUnreadableMembers(name, session, change) : change())
   if (!changed.ok) return changed
   printWarnings([changed.value], session)
-  const lines = [tableOf([changed.value])]
+  const report = before && reportMembers(name, before, changed.value.members ?? [])
+  const lines = [...(report?.lines ?? []), tableOf([changed.value])]
   if (CLEANUP_RULES.some((rule) => settings.value[rule])) {
     lines.push(`Cleanup runs once a day. To run it now: aether repo cleanup ${shellWord(name)}`)
   }
@@ -115,7 +122,7 @@ export async function repoSet(
       `The limit applies to a SNAPSHOT version at its next deploy. To apply it to all stored versions: aether repo cleanup ${shellWord(name)}`,
     )
   }
-  return ok({ data: changed.value, text: lines.join('\n') })
+  return ok({ data: { ...changed.value, ...report?.data }, text: lines.join('\n') })
 }
 
 const CLEANUP_RULES = ['keepVersions', 'keepAge', 'keepUsed', 'dropReleasedSnapshots']
@@ -187,7 +194,7 @@ function withExemptions(exemptions: readonly string[], flagValue: string): strin
   return [...new Set([...exemptions, ...added])]
 }
 
-function printWarnings(
+export function printWarnings(
   repositories: readonly Pick<Repository, 'name' | 'warnings'>[],
   session: Session,
 ): void {
@@ -262,7 +269,7 @@ function describeAddedCache(name: string, url: string): string {
   return [`Added the build cache ${name}.`, ...snippets, permissions.join('\n')].join('\n\n')
 }
 
-function tableOf(repositories: readonly Repository[]): string {
+export function tableOf(repositories: readonly Repository[]): string {
   const rows = repositories.map((each) => {
     const { name, type, url, members } = each
     return [name, type, url ?? members?.join(', ') ?? '', describeSettings(each)]

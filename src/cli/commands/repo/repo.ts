@@ -1,6 +1,8 @@
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import { ALL_SETTINGS, flagOf, type Setting } from '../../../api-types/repository-settings.ts'
+import { collect } from '../../input/collect.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
+import type { MemberFlags } from './members.ts'
 import type { RepoFlags } from './repo-settings.ts'
 
 /** Adds the `aether repo` commands. `run` executes a command and prints its result. */
@@ -32,7 +34,9 @@ export function defineRepo(
       '--dry-run',
       'change nothing, and preview the effect of cleanup rules (what is removed) or --refuse (who is affected)',
     )
-  withSettings(set).action((name: string | undefined, flags: RepoFlags) =>
+    .addOption(memberOption('--add-member <name>', 'add a member to a group, last in lookup order'))
+    .addOption(memberOption('--remove-member <name>', 'remove a member from a group'))
+  withSettings(set).action((name: string | undefined, flags: RepoFlags & MemberFlags) =>
     run(async (session) => (await loadAdmin()).repoSet(name, flags, session)),
   )
   repo
@@ -51,9 +55,13 @@ export function defineRepo(
     .description('list repositories')
     .action(() => run(async (session) => (await loadAdmin()).repoList(session)))
   repo
-    .command('status')
-    .description('show upstream health and cache size')
-    .action(() => run(async (session) => (await import('../mirror/status.ts')).status(session)))
+    .command('status [name]')
+    .description(
+      "show upstream health and cache size; with a name, also that repository's settings",
+    )
+    .action((name: string | undefined) =>
+      run(async (session) => (await import('./repo-status.ts')).repoStatus(name, session)),
+    )
   repo
     .command('test <name>')
     .description("send a test request to a proxy's upstream, and show the cause of any failure")
@@ -80,6 +88,10 @@ export function defineRepo(
     .action((name: string, { from }: { from?: string }) =>
       run(async (session) => (await loadAdmin()).repoEvict(name, from, session)),
     )
+}
+
+function memberOption(flags: string, description: string): Option {
+  return new Option(flags, `${description}; repeatable`).argParser(collect).conflicts('members')
 }
 
 /** Adds an option for each repository setting, named like its `aether.toml` key but with dashes. */

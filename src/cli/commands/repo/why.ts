@@ -1,6 +1,7 @@
 import { browse } from '../../../api-types/catalog.ts'
 import { listTrash } from '../../../api-types/lifecycle.ts'
 import { explainArtifact, refreshArtifact } from '../../../api-types/repositories.ts'
+import { RESOURCE_NAME } from '../../../base/names.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { callRepository } from '../../../client/api.ts'
@@ -40,7 +41,9 @@ export async function why(
 /** Implements `aether refresh`, which makes the next build query the upstreams again. */
 export async function refresh(artifact: string, { server }: Session): CommandOutcome {
   if (!/^[^:]+:[^:]+$/.test(artifact)) {
-    return err(badUsage(`"${artifact}" is not group:artifact`))
+    const quotedProxy = RESOURCE_NAME.test(artifact) ? shellWord(artifact) : '<name>'
+    const next = `To clear the cached failures and 404s of a whole proxy: aether repo reset ${quotedProxy}`
+    return err(badUsage(`"${artifact}" is not group:artifact`, next))
   }
   const done = await callRepository(server, refreshArtifact, { artifact })
   if (!done.ok) return done

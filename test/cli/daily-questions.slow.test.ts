@@ -1,0 +1,89 @@
+/** An administrator's small changes and obvious questions, on a real node. */
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { DirectoryLock } from '../../src/backup/lock.disk.ts'
+import { DiskStorage } from '../../src/backup/storage.disk.ts'
+import { type Actor, startCompany } from '../node/access/fixture.ts'
+import type { Server } from '../support/fixture/server.ts'
+import { Upstream } from '../support/fixture/upstream.ts'
+
+let server: Server
+let admin: Actor
+let upstream: Upstream
+
+beforeAll(async () => {
+  ;[{ server, admin }, upstream] = await Promise.all([startCompany(), Upstream.start()])
+  for (const name of ['one', 'two']) await admin.ok(`repo add ${name} --url ${upstream.url}${name}`)
+})
+
+afterAll(() => Promise.all([server.stop(), upstream.close()]))
+
+test('a group gains and loses members, and keeps the others in their order', async () => {
+  await admin.ok('repo add team --members two,releases')
+  expect(await admin.json('repo set team --add-member one --add-member snapshots')).toMatchObject({
+    members: ['two', 'releases', 'one', 'snapshots'],
+    addedMembers: ['one', 'snapshots'],
+    removedMembers: [],
+  })
+  expect(await admin.ok('repo set team --add-member two')).toMatch(/same members.*two, releases,/s)
+  expect(await admin.ok('repo set team --remove-member releases,one')).toMatch(
+    /^Removed from team: releases, one\.\n.*two, snapshots/s,
+  )
+  expect(await admin.ok('repo set team --members releases')).toMatch(
+    /^Removed from team: two, snapshots\.\nAdded to team: releases\.\n/,
+  )
+})
+
+test('public keeps the members that joined by themselves', async () => {
+  const { members } = await admin.json('repo set public --remove-member one')
+  expect(members).toEqual(['releases', 'snapshots', 'two'])
+  expect((await admin.json('repo set public --add-member one')).members).toEqual([
+    ...members,
+    'one',
+  ])
+})
+
+test.each([
+  ['public --remove-member relases', 'is not a member of public\n  Did you mean releases?'],
+  ['public --add-member nowhere', 'nowhere'],
+  ['public --add-member ,', 'the member name is missing'],
+  ['public --remove-member releases,snapshots,one,two', 'would have no members'],
+  ['public --add-member one --members two', 'cannot be used with'],
+  ['releases --add-member one', 'releases is not a group'],
+])('repo set %s changes nothing, and says why', async (words, reason) => {
+  const before = (await admin.json('repo status public')).repository.members
+  const { exitCode, stderr } = await admin.run(`repo set ${words}`)
+  expect([exitCode > 0, stderr]).toEqual([true, expect.stringContaining(reason)])
+  expect((await admin.json('repo status public')).repository.members).toEqual(before)
+})
+
+test('repo status shows one repository, and the upstreams behind it', async () => {
+  await admin.ok('repo add inner --members two')
+  await admin.ok('repo add outer --members releases,inner')
+  const remotesOf = async (name: string, actor = admin) =>
+    (await actor.json(`repo status ${name}`)).remotes.map((remote) => remote.name)
+  expect(await remotesOf('one')).toEqual(['one'])
+  expect(await remotesOf('outer')).toEqual(['two'])
+  expect(await admin.ok('repo status outer')).toMatch(/^outer +group +releases, inner.*^two +\w/ms)
+  expect(await admin.ok('repo status releases')).toMatch(/^releases +hosted/m)
+  expect(await admin.run('repo status relases')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('Did you mean releases?'),
+  })
+  expect(await remotesOf('one', await admin.createToken('reader'))).toEqual(['one'])
+})
+
+test("whoami and status name a release token's blueprint", async () => {
+  const pipeline = await admin.createToken('pipeline --role release --blueprint shop')
+  expect(await pipeline.ok('whoami')).toContain('release the blueprint shop')
+  expect(await pipeline.ok('status')).toContain('release the blueprint shop')
+})
+
+test('backup list says whether a backup is running', async () => {
+  await admin.ok('backup create out')
+  expect(await admin.json('backup list out')).toMatchObject({ isRunning: false, backups: [{}] })
+  const lock = await DirectoryLock.acquire(new DiskStorage(join(admin.home, 'out')))
+  expect(await admin.json('backup list out')).toMatchObject({ isRunning: true, backups: [{}] })
+  expect(await admin.ok('backup list out')).toContain('A backup is running')
+  await lock.release()
+})
