@@ -1,7 +1,7 @@
 import { Command, CommanderError } from 'commander'
 import { DEFAULT_SERVER } from '../base/default-server.ts'
 import { err, ok, type Result } from '../base/result.ts'
-import { badUsage, exitCodeOf, type Failure } from '../client/failure.ts'
+import { exitCodeOf, type Failure } from '../client/failure.ts'
 import { defineAccess } from './commands/access/command.ts'
 import { defineAdmin } from './commands/admin/command.ts'
 import { defineAdvisories } from './commands/advisories/command.ts'
@@ -34,12 +34,11 @@ import { defineTask } from './commands/task/command.ts'
 import { defineVerify } from './commands/verify/command.ts'
 import { defineWebhook } from './commands/webhook/command.ts'
 import { defineCompletion } from './help/completion.ts'
-import { defineHelp, findCommand } from './help/help.ts'
-import { unknownCommandFailure } from './help/unknown-command.ts'
+import { defineHelp } from './help/help.ts'
 import { collect } from './input/collect.ts'
 import { repositoryOption, withoutServer } from './input/global-options.ts'
 import { numberFlag } from './input/number-flag.ts'
-import { commandPath, warnOfUnusedOptions } from './input/unused-options.ts'
+import { warnOfUnusedOptions } from './input/unused-options.ts'
 import { collectFiles } from './input/wildcards.ts'
 import { NeedsLinux, rejectNodeCommandsOnWindows } from './input/windows.ts'
 import { warn } from './output/warn.ts'
@@ -74,19 +73,15 @@ export async function runCli(
     if (error.exitCode === 0) return 0
     // No command was given, and Commander has already printed the help.
     if (error.code === 'commander.help') return 2
-    return print(err(usageFailure(error, program, args)), isJson, environment)
+    const { usageFailure } = await import('./help/usage-failure.ts')
+    const message = error.message.replace(/^error: /, '').replaceAll('\n', ' ')
+    return print(
+      err(usageFailure({ code: error.code, message }, program, argv)),
+      isJson,
+      environment,
+    )
   }
   return exitCode
-}
-
-/** Converts a parsing error to a failure that points to the command's help. */
-function usageFailure(error: CommanderError, program: Command, args: readonly string[]): Failure {
-  const command = findCommand(program, args)
-  const name = command === program ? program.name() : `${program.name()} ${commandPath(command)}`
-  const next = `See ${name} --help.`
-  if (error.code === 'commander.unknownCommand') return unknownCommandFailure(command, next)
-  const message = error.message.replace(/^error: /, '').replaceAll('\n', ' ')
-  return badUsage(message, next)
 }
 
 type Work = (session: Session) => CommandOutcome

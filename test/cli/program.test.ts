@@ -3,8 +3,8 @@ import { freePort } from '../support/fixture/port.ts'
 import { aether, startServer } from './fixture.ts'
 
 test.each([
-  [['deplo'], /unknown command 'deplo' \(Did you mean deploy\?\)/],
-  [['restore', 'g:a:1'], /Did you mean backup restore, .*trash restore/],
+  [['deplo'], /unknown command 'deplo'\n {2}Did you mean: aether deploy <jar>/],
+  [['restore', 'g:a:1'], /or: aether trash restore g:a:1/],
   [['deploy'], /missing required argument 'jar'/],
   [['versions', 'g:a', 'g:b'], /too many arguments/],
   [['route', 'test', '/shop'], /See aether route test --help\./],

@@ -1,13 +1,12 @@
 /**
- * Suggests alternatives for an unknown command: subcommands with that name first, then synonyms,
- * then likely typos.
+ * Guesses the command that was meant: from the hints first, then subcommands with that name, then
+ * synonyms, then likely typos.
  */
 import type { Command } from 'commander'
 import { ownValue } from '../../base/own-value.ts'
-import { badUsage, type Failure } from '../../client/failure.ts'
-import { commandPath } from '../input/unused-options.ts'
 import { subcommandOf } from './aliases.ts'
 import { namesOf } from './help.ts'
+import { COMMAND_HINTS } from './hints.ts'
 
 const SHOW_COMMANDS = ['show', 'status', 'list']
 const CHANGE_COMMANDS = ['set', 'apply', 'upgrade']
@@ -51,6 +50,8 @@ const SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   app: ['blueprint'],
   apps: ['blueprint'],
   ps: ['status'],
+  ping: ['status', 'test'],
+  staging: ['stage'],
 }
 
 /**
@@ -58,12 +59,109 @@ const SYNONYMS: Readonly<Record<string, readonly string[]>> = {
  */
 const TYPO_LENGTH_MIN = 4
 
-/** Returns the usage error for an unknown subcommand, which is the first argument of `parent`. */
-export function unknownCommandFailure(parent: Command, next: string): Failure {
-  const [word = ''] = parent.args
-  const suggested = suggestCommands(word.toLowerCase(), parent).map(commandPath)
-  const suggestion = suggested.length === 0 ? '' : ` (Did you mean ${suggested.join(', ')}?)`
-  return badUsage(`unknown command '${word}'${suggestion}`, next)
+/** The verb under which `COMMAND_HINTS` lists each synonym. */
+const VERBS: Readonly<Record<string, string>> = {
+  create: 'add',
+  new: 'add',
+  ls: 'list',
+  rm: 'remove',
+  delete: 'remove',
+  edit: 'set',
+  update: 'set',
+  get: 'show',
+}
+
+/** A command that may be meant, the rest of its hint, and the user's words after its name. */
+export type Guess = {
+  readonly command: Command
+  readonly template?: readonly string[]
+  readonly operands: readonly string[]
+}
+
+type Guesses = { readonly guesses: readonly Guess[]; readonly note?: string | undefined }
+
+/** Guesses what `words`, the arguments before the first option, were meant to run. */
+export function guessCommands(program: Command, words: readonly string[]): Guesses {
+  const [first = '', second = '', ...rest] = words
+  // The verb may come first, as in `create user`, or be joined to its noun, as in `list-users`.
+  const [before = '', after = ''] = first.split('-')
+  const readings = [
+    [second, first, ...rest],
+    [after, before, ...words.slice(1)],
+    [before, after, ...words.slice(1)],
+    // A plural such as `users` asks for a list.
+    words.length === 1 && !subcommandOf(program, first) ? [first, 'list'] : [],
+  ]
+  const hinted = findHint(program, words)
+  if (hinted !== undefined && (hinted.length > 1 || first.includes('-'))) return hinted
+  for (const reading of readings.filter(([noun, verb]) => noun && verb)) {
+    const hint = findHint(program, reading)
+    if (hint !== undefined && hint.length > 1) return hint
+    const noun = subcommandOf(program, normalWord(reading[0] ?? ''))
+    const guesses = noun === undefined ? [] : guessBelow(noun, reading.slice(1))
+    if (guesses.some(({ command }) => command.parent === noun)) return { guesses }
+  }
+  return hinted ?? { guesses: guessBelow(program, words) }
+}
+
+/** Finds the hint for the most leading words. `length` is the number of those words. */
+function findHint(program: Command, words: readonly string[]) {
+  for (let length = words.length; length > 0; length--) {
+    const parts = words.slice(0, length).flatMap((word) => word.split('-'))
+    const phrase = parts.map(normalWord).join(' ')
+    // `repo list` is a command, although `list` with a path has a hint.
+    const isCommand = phrase === 'repo list' && length === words.length
+    const hint =
+      HINTS.get(phrase) ?? (isCommand ? undefined : HINTS.get(phrase.replace(/^repo /, '')))
+    if (hint === undefined) continue
+    // The hint for a bare noun, such as `role`, is also the hint for `role list`.
+    const rest = words.slice(length)
+    const operands = ['list', 'show'].includes(normalWord(rest[0] ?? '')) ? rest.slice(1) : rest
+    const guesses = (hint.meant ?? []).map((text): Guess => {
+      const { command, operands: template } = exactCommand(program, text.split(' '))
+      return { command, template, operands }
+    })
+    return { guesses, note: hint.note, length }
+  }
+  return undefined
+}
+
+const HINTS = new Map(
+  Object.entries(COMMAND_HINTS).flatMap(([phrases, hint]) =>
+    phrases.split(', ').map((phrase) => [phrase, hint] as const),
+  ),
+)
+
+/** Returns a word as `COMMAND_HINTS` writes it. */
+function normalWord(word: string): string {
+  const singular = word
+    .toLowerCase()
+    .replace(/ies$/, 'y')
+    .replace(/(?<=..[^su])s$/, '')
+  return singular === 'repository' ? 'repo' : (ownValue(VERBS, singular) ?? singular)
+}
+
+/** Follows `words` as far as they name commands. */
+export function exactCommand(parent: Command, words: readonly string[]): Guess {
+  const child = subcommandOf(parent, words[0] ?? '')
+  return child ? exactCommand(child, words.slice(1)) : { command: parent, operands: words }
+}
+
+/** Follows `words`, and replaces each that names no command. It may end at a command group. */
+function guessBelow(parent: Command, words: readonly string[]): readonly Guess[] {
+  const { command, operands } = exactCommand(parent, words)
+  const [word, ...rest] = operands
+  const similar = word === undefined ? [] : suggestCommands(word.toLowerCase(), command)
+  if (similar.length > 0) return similar.flatMap((child) => guessBelow(child, rest))
+  // The name may come before the verb, as in `repo central status`.
+  const late = command.parent === null ? undefined : subcommandOf(command, rest[0] ?? '')
+  if (word !== undefined && late) return [{ command: late, operands: [word, ...rest.slice(1)] }]
+  return [{ command: defaultCommandOf(command) ?? command, operands }]
+}
+
+/** Returns the subcommand that runs if none is named. Commander has no getter for it. */
+export function defaultCommandOf(command: Command): Command | undefined {
+  return subcommandOf(command, Reflect.get(command, '_defaultCommandName') ?? '')
 }
 
 function suggestCommands(word: string, parent: Command): readonly Command[] {

@@ -1,48 +1,200 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import { COMMAND_HINTS, OPTION_HINTS } from '../../../src/cli/help/hints.ts'
+import { usageFailure } from '../../../src/cli/help/usage-failure.ts'
+import { commandPath } from '../../../src/cli/input/unused-options.ts'
+import { defineProgram } from '../../../src/cli/program.ts'
 import { aether, startServer } from '../fixture.ts'
 
-async function suggestionFor(words: string) {
+async function errorFor(line: string) {
   // A guess that is taken for a command must not reach a real server.
-  const env = { AETHER_SERVER: (await startServer()).url }
-  const { exitCode, stderr } = await aether(words.split(' '), { env })
-  expect({ exitCode, stderr }).toEqual({
-    exitCode: 2,
-    stderr: expect.stringContaining('unknown command'),
-  })
-  return /\(Did you mean (.*)\?\)/.exec(stderr)?.[1]
+  const server = await startServer()
+  const ran = await aether(line.split(' '), { env: { AETHER_SERVER: server.url } })
+  expect([ran.exitCode, server.requests], ran.stderr).toEqual([2, []])
+  return ran.stdout + ran.stderr
+}
+
+const suggestionsIn = (text: string) =>
+  [...text.matchAll(/^ +(?:Did you mean|or): aether (.*)$/gm)].map(([, command]) => command)
+
+/** Parses a printed command, with sample values for its placeholders, but does not run it. */
+async function expectAccepted(command: string) {
+  const begun = new Error('the action would begin')
+  let warnings = ''
+  const program = defineProgram({ stderr: { write: (text) => (warnings += text) } }, () => {})
+  program.hook('preAction', () => Promise.reject(begun))
+  const args = command.replace(/[<{][^ ]*[>}]/g, 'read').split(' ')
+  await expect(program.parseAsync(args, { from: 'user' }), command).rejects.toBe(begun)
+  expect(warnings, command).toBe('')
 }
 
 test.each([
-  ['download', 'resolve'],
-  ['push', 'deploy'],
-  ['server', 'start'],
-  ['repositories', 'repo'],
-  ['users', 'user'],
-  ['log', 'logs'],
-  ['serach', 'search'],
-  ['stauts', 'status'],
-  ['init', 'cluster init'],
-  ['cluster create', 'cluster init'],
-  ['cluster ls', 'cluster status'],
-  ['repo edit', 'repo set'],
-  ['repo get', 'repo status'],
-  ['repo lsit', 'repo list'],
-  ['secret create', 'secret set'],
-  ['cache rm', 'cache clear'],
-  ['trash rm', 'trash purge'],
-  ['trash rm com.acme:app:1', 'trash purge'],
-  ['trash empty --all', 'trash purge'],
-])('%s suggests %s', async (guess, meant) => {
-  expect(await suggestionFor(guess)).toBe(meant)
+  ['users list', 'users', 'user list'],
+  ['users', 'users', 'user list'],
+  ['repository ls --json', 'repository', 'repo list --json'],
+  ['--server http://a tokens list', 'tokens', 'token list --server http://a'],
+  ['backups list', 'backups', 'backup list <directory>'],
+  ['custer stauts', 'custer', 'cluster status'],
+  ['download g:a:1', 'download', 'resolve g:a:1'],
+  ['push a.jar', 'push', 'deploy a.jar'],
+  ['server', 'server', 'start'],
+  ['serach a b', 'serach', 'search a b'],
+  ['init', 'init', 'cluster init'],
+  ['cluster create', 'create', 'cluster init'],
+  ['cluster ls', 'ls', 'cluster status'],
+  ['repo edit a --offline', 'edit', 'repo set a --offline'],
+  ['repo show a', 'show', 'repo status a'],
+  ['repo central status', 'central', 'repo status central'],
+  ['stage lsit', 'lsit', 'stage list'],
+  ['secret create', 'create', 'secret set <name>'],
+  ['cache rm a', 'rm', 'cache clear a'],
+  ['trash rm com.acme:app:1', 'rm', 'trash purge com.acme:app:1'],
+  ['trash empty --all', 'empty', 'trash purge --all'],
+  ['create user ann', 'create', 'user add ann'],
+  ['list-users', 'list-users', 'user list'],
+  ['stages run -- mvn deploy', 'stages', 'stage run -- <arguments>'],
+  ['repo invalidate-cache central', 'invalidate-cache', 'repo reset central'],
+  ['invalidate-cache --repository central', 'invalidate-cache', 'repo reset central'],
+  ['repo rebuild-index releases', 'rebuild-index', 'search --reindex'],
+  ['repo add-member public a', 'add-member', 'repo set public --add-member a'],
+  ['move g:a:1 --to b', 'move', 'promote g:a:1 --from <repository> --to b'],
+  ['role add dev', 'role', 'grant group:dev <action>'],
+  ['group add all --members a,b', 'group', 'repo add all --members a,b'],
+  ['anonymous disable', 'anonymous', 'access require-tokens'],
+  ['user passwd ann', 'passwd', 'user reset ann'],
+  ['user reset-password ann', 'reset-password', 'user reset ann'],
+  ['repo add --hosted a', '--hosted', 'repo add a --type hosted'],
+  ['repo add a --version-policy MIXED', '--version-policy', 'repo add a --versions any'],
+  ['repo add a --remote-url=http://b', '--remote-url', 'repo add a --url http://b'],
+  ['repo add a --hosted --write-policy allow', '--hosted', 'repo add a --type hosted'],
+  ['logs shop --folow', '--folow', 'logs shop --follow'],
+  ['delete g:a -dry-run', '-dry-run', 'delete g:a --dry-run'],
+  ['user add ann --role dev', '--role', 'user add ann --member-of dev'],
+  ['grant --user ann read', '--user', 'grant user:ann read'],
+  ['-u admin repo list', '-u', 'repo list'],
+])('%s names %s and suggests %s', async (guess, word, meant) => {
+  const text = await errorFor(guess)
+  expect(text).toMatch(new RegExp(`^aether: unknown \\w+ '${word}'$`, 'm'))
+  expect(suggestionsIn(text)[0]).toBe(meant)
+  await expectAccepted(meant)
 })
 
-test('create suggests the commands that create something', async () => {
-  expect(await suggestionFor('create')).toMatch(/token create, .*repo add/)
+test.each([
+  ['grant list', 'access list'],
+  ['ls com/acme', 'search com/acme'],
+  ['list users', 'user list'],
+  ['delete repo a', 'repo remove a'],
+  ['repo create hosted a', 'repo add a --type hosted'],
+  ['repo add a https://b/c', 'repo add a --url https://b/c'],
+  ['task list', 'doctor'],
+  ['logs', 'logs <blueprint>'],
+])('%s, which begins with a command, suggests %s', async (guess, meant) => {
+  expect(suggestionsIn(await errorFor(guess))[0]).toBe(meant)
 })
 
-test.each(['lock', 'sync', 'scan', 'repo rename', 'user lock', 'token renew', 'constructor'])(
-  '%s gets no suggestion that is only spelt similarly',
-  async (guess) => {
-    expect(await suggestionFor(guess)).toBeUndefined()
-  },
-)
+test.each([
+  ['repo rebuild-metadata releases', 'This step is not needed'],
+  ['compact', 'This step is not needed'],
+  ['repo set releases --allow-redeploy', 'delete it first: aether delete'],
+  ['logs', 'journalctl -u aether'],
+  ['refresh central', 'aether repo reset central'],
+  ['repo rename a b', 'The commands of repo are: add, set,'],
+  ['backup list', 'Example: aether backup list /mnt/backup'],
+  ['users add ann --email a@b', 'user add has no option --email. It has: --member-of'],
+])('%s is told "%s"', async (guess, text) => {
+  expect(await errorFor(guess)).toContain(text)
+})
+
+test('a verb alone suggests each command that has it', async () => {
+  expect(suggestionsIn(await errorFor('restore a'))).toEqual([
+    'backup restore a',
+    'trash restore a',
+  ])
+})
+
+test.each([
+  'lock',
+  'sync',
+  'scan',
+  'repo rename',
+  'user lock',
+  'token renew',
+  'constructor',
+  'delete g:a --simulate',
+  'repo set releases --allow-redeploy',
+])('%s gets no suggestion that would do something else', async (guess) => {
+  expect(suggestionsIn(await errorFor(guess))).toEqual([])
+})
+
+test('a suggestion quotes the arguments, and drops control characters', async () => {
+  const { stderr } = await aether(['serach', '$(id) <a>', "b'\u001b[2J"])
+  expect(suggestionsIn(stderr)).toEqual([String.raw`search '$(id) <a>' 'b'\'''`])
+})
+
+test.each([
+  '--token s3cret users list',
+  'users list --token=s3cret',
+  'user list --tokn s3cret',
+  'user add ann --password s3cret',
+  'user add ann --password=s3cret',
+  'user add ann s3cret',
+  'user passwd ann s3cret',
+  'login admin s3cret',
+  'login -u admin:s3cret',
+  'login -ps3cret',
+  'login --password --api-key s3cret',
+  'signin --link https://a/s3cret',
+  'deploy a.jar --password -as3cret',
+  'repo set a --password s3cret',
+  'repo add --bearer s3cret a',
+  'repos add a --header Token:s3cret',
+  'repo add a --remote-url https://me:s3cret@b/',
+  'repos list --server https://b/?s3cret',
+  'secret add db s3cret',
+  'webhooks add a https://b/s3cret',
+  'custer join a:8090/s3cret',
+  'run a.jar --evn DB_PASSWORD=s3cret',
+  'stages run -- mvn -Dkey=s3cret',
+  `aether_s3cret${'A'.repeat(43)}`,
+])('the error for %s repeats no secret', async (guess) => {
+  expect(await errorFor(`--json ${guess}`)).not.toContain('s3cret')
+})
+
+describe('every hint', () => {
+  const program = defineProgram({}, () => {})
+  const below = (command) => command.commands.flatMap((child) => [child, ...below(child)])
+  const linesFor = (code: string, guess: string) =>
+    usageFailure({ code, message: '' }, program, guess.split(' ')).lines.join('\n')
+
+  test.each(Object.entries(COMMAND_HINTS))('answers %s', async (guesses, { meant = [], note }) => {
+    const printed = new Set<string>()
+    for (const guess of guesses.split(', ')) {
+      const text = linesFor('commander.unknownCommand', guess)
+      expect(text, guess).toContain(note ?? '')
+      expect(suggestionsIn(text), guess).toEqual(
+        meant.map((command) => command.replaceAll('{', '<').replaceAll('}', '>')),
+      )
+      for (const command of suggestionsIn(text)) printed.add(command)
+    }
+    for (const command of printed) await expectAccepted(command)
+  })
+
+  test.each(OPTION_HINTS)('answers %s', async (guesses, { on = '', meant, note = '' }) => {
+    const paths = below(program)
+      .filter(({ commands }) => commands.length === 0)
+      .map(commandPath)
+      .filter((path) => path.startsWith(on))
+    const printed = new Set<string>()
+    for (const guess of guesses.replaceAll('{}', 'sample').split(', ')) {
+      const texts = paths
+        .values()
+        .map((path) => linesFor('commander.unknownOption', `${path} ${guess}`))
+      const replacement = ` ${meant?.replace('{}', 'sample')}`
+      const text = texts.find((it) =>
+        meant === undefined ? it.includes(note) : suggestionsIn(it)[0]?.includes(replacement),
+      )
+      expect(text, guess).toBeDefined()
+      for (const [, command] of text.matchAll(/: aether (.*)/g)) printed.add(command)
+    }
+    for (const command of printed) await expectAccepted(command)
+  })
+})

@@ -1,0 +1,169 @@
+/**
+ * The words of Nexus, Artifactory and their command-line clients, and what Aether has instead. They
+ * appear only in errors, since an alias would have to be kept for ever.
+ */
+
+/**
+ * `meant` has the replacements. The user's arguments fill each `{placeholder}` in order, and a
+ * `<placeholder>` is left for the user to fill.
+ */
+export type Hint = { readonly meant?: readonly string[]; readonly note?: string }
+
+const NO_ROLES = 'Aether has no roles to define. Grant permissions to a user group instead.'
+
+/**
+ * Hints by guess. A guess is written in the singular, with the verbs add, list, remove, set and
+ * show for their synonyms. It also matches after `repo`, and with hyphens for its spaces.
+ */
+export const COMMAND_HINTS: Readonly<Record<string, Hint>> = {
+  'invalidate cache, invalidate, cache invalidate, zap cache, zap, clear cache, repo refresh': {
+    meant: ['repo reset {name}', 'refresh <group:artifact>'],
+    note: "repo reset clears a proxy's failures and cached 404s. refresh renews a version list.",
+  },
+  'rebuild index, reindex, index': {
+    meant: ['search --reindex'],
+    note: 'Aether keeps its search index current, so you rarely need to rebuild it.',
+  },
+  'rebuild metadata, recalculate metadata, metadata, rebuild': {
+    note: 'This step is not needed: Aether computes maven-metadata.xml from the stored versions.',
+  },
+  'compact, gc, blobstore compact, blob store compact': {
+    meant: ['storage', 'trash list'],
+    note: 'This step is not needed: Aether frees the space of files that have left the trash.',
+  },
+  'blobstore, blob store, disk, df': {
+    meant: ['storage'],
+    note: 'All repositories share one store. To limit one of them, set its --quota.',
+  },
+  'cleanup policy, retention': { meant: ['repo set <name> --keep-age <time> --dry-run'] },
+  'routing rule': {
+    meant: ['repo set <proxy> --allow <groups>', 'repo set <proxy> --deny <groups>'],
+  },
+  'repo add hosted, repo add local': { meant: ['repo add {name} --type hosted'] },
+  'repo add proxy, repo add remote, proxy add': { meant: ['repo add {name} --url {url}'] },
+  'repo add group, repo add virtual': { meant: ['repo add {name} --members {names}'] },
+  'add member, group add member, member add': { meant: ['repo set {group} --add-member {name}'] },
+  'remove member, group remove member, member remove': {
+    meant: ['repo set {group} --remove-member {name}'],
+  },
+  'repo offline, repo disable': { meant: ['repo set {proxy} --offline'] },
+  'repo online, repo enable': { meant: ['repo set {proxy} --no-offline'] },
+  'list, browse, component, asset, artifact': {
+    meant: ['search {text}', 'versions <group:artifact>'],
+    note: "To browse, open the server's URL, or /repository/<name>/ below it.",
+  },
+  'component remove, asset remove, artifact remove': { meant: ['delete {target}'] },
+  'component upload, asset upload, artifact upload': { meant: ['deploy {jar}'] },
+  'move, mv, copy, cp, staging move': {
+    meant: ['promote {group:artifact:version} --from {repository} --to {repository}'],
+    note: 'promote copies a release. To move it, then delete it from the source repository.',
+  },
+  'role add, role set, privilege add, permission add': {
+    meant: ['grant group:{name} {action}'],
+    note: NO_ROLES,
+  },
+  'role remove, privilege remove': {
+    meant: ['access revoke group:{name} <action>'],
+    note: NO_ROLES,
+  },
+  'role, privilege': { meant: ['access list'], note: NO_ROLES },
+  'grant list, grant show, permission': { meant: ['access list'] },
+  'grant remove, grant revoke, permission remove': { meant: ['access revoke {who} {action}'] },
+  'group add': {
+    meant: ['repo add {name} --members <names>', 'user set <user> --member-of {group}'],
+    note: 'A user group exists once it has a member. --member-of replaces all groups of the user.',
+  },
+  'group remove': { meant: ['repo remove {name}'] },
+  'group set': { meant: ['repo set {name}'] },
+  group: { meant: ['repo list', 'user list'] },
+  'anonymous disable, disable anonymous, anonymous off': {
+    meant: ['access require-tokens', 'access revoke anonymous read'],
+    note: 'require-tokens also closes localhost. revoke takes back a grant to anonymous users.',
+  },
+  'anonymous enable, enable anonymous, anonymous on': { meant: ['grant anonymous read'] },
+  anonymous: { meant: ['access list anonymous'] },
+  'user reset password, reset password, password reset, user password': {
+    meant: ['user reset {name}'],
+  },
+  'user passwd, user change password, user set password, change password, passwd, password': {
+    meant: ['user reset {name}', 'user password'],
+    note: 'user reset prints a link with which a user sets a password. user password changes yours.',
+  },
+  status: { meant: ['repo status {name}', 'blueprint status {name}'] },
+  login: { meant: ['login --user {name}'] },
+  log: {
+    meant: ['logs {blueprint}', 'audit'],
+    note: "logs is for applications, and audit shows who changed what. The server's own log is on its standard error, or in: journalctl -u aether",
+  },
+  'task list, job, schedule': {
+    meant: ['doctor', 'task list {blueprint}'],
+    note: 'Maintenance needs no tasks: it runs by itself, and doctor reports its failures. task is for applications.',
+  },
+  'support zip, support bundle': { meant: ['doctor --bundle'] },
+}
+
+/** A hint for options. `on` limits it to the commands that begin with these words. */
+export type OptionHint = { readonly on?: string; readonly meant?: string; readonly note?: string }
+
+const IMMUTABLE =
+  'No setting lets a release be overwritten, and a SNAPSHOT can always be redeployed. To replace a release, delete it first: aether delete <group:artifact:version>'
+
+/**
+ * Hints by option. `{}` stands for its value, which becomes an argument unless `meant` is an
+ * option. The first hint applies whose replacement the command has.
+ */
+export const OPTION_HINTS: readonly (readonly [string, OptionHint])[] = [
+  ['--allow-redeploy, --disable-redeploy, --redeploy, --overwrite', { note: IMMUTABLE }],
+  ['--write-policy deny, --read-only', { meant: '--admin-only' }],
+  ['--write-policy {}, --deployment-policy {}', { on: 'repo', note: IMMUTABLE }],
+  ['--version-policy release, --handle-releases', { meant: '--versions release' }],
+  ['--version-policy snapshot, --handle-snapshots', { meant: '--versions snapshot' }],
+  ['--version-policy mixed', { meant: '--versions any' }],
+  ['--version-policy {}', { meant: '--versions {}' }],
+  ['--remote-url {}, --remote {}, --upstream {}, --proxy-url {}', { meant: '--url {}' }],
+  ['--hosted, --local, --rclass local', { meant: '--type hosted' }],
+  ['--proxy, --rclass remote', { meant: '--type proxy' }],
+  ['--member-names {}, --repositories {}', { meant: '--members {}' }],
+  ['--member {}, --add {}', { meant: '--add-member {}' }],
+  ['--remove {}, --drop-member {}', { meant: '--remove-member {}' }],
+  ['--virtual, --rclass virtual', { meant: '--type group' }],
+  ['--blocked, --blacked-out', { meant: '--offline' }],
+  ['--online', { meant: '--no-offline' }],
+  ['--max-unique-snapshots {}', { meant: '--snapshot-builds-max {}' }],
+  ['--last-downloaded {}', { meant: '--keep-used {}' }],
+  [
+    '--cleanup-policy {}',
+    {
+      on: 'repo',
+      note: 'Set the rules on the repository itself, with --keep-versions, --keep-age or --keep-used.',
+    },
+  ],
+  [
+    '--format {}, --layout-policy {}, --blob-store {}',
+    { on: 'repo', note: 'All repositories have the Maven format, and share one store.' },
+  ],
+  ['--role {}, --roles {}, --group {}, --groups {}', { meant: '--member-of {}' }],
+  [
+    '--password {}, -p {}',
+    {
+      on: 'user',
+      note: 'Users set their own passwords, with a link that user add prints. For a new link: aether user reset <name>',
+    },
+  ],
+  ['--password {}, -p {}', { on: 'login', note: 'login prompts for the password.' }],
+  ['--user {}', { on: 'grant', meant: 'user:{}' }],
+  ['--user {}', { on: 'access', meant: 'user:{}' }],
+  ['--user {}, --username {}', { on: 'user', meant: '{}' }],
+  ['--user {}', { meant: '--by {}' }],
+  ['--username {}, -u {}', { meant: '--user {}' }],
+  ['--user {}', { meant: '--username {}' }],
+  [
+    '--user {}, --username {}, -u {}, --password {}, -p {}',
+    { note: 'Commands take no credentials. Sign in first: aether login --user <name>' },
+  ],
+  ['--group-id {}, --groupid {}, -g {}', { meant: '--group {}' }],
+  ['--artifact-id {}, --artifactid {}, -a {}', { meant: '--artifact {}' }],
+  ['--repo {}, -r {}', { meant: '--repository {}' }],
+  ['--url {}, --host {}', { meant: '--server {}' }],
+  ['--name {}, --id {}, --file {}', { meant: '{}' }],
+]
