@@ -73,6 +73,10 @@ test('repo status shows one repository, and the upstreams behind it', async () =
   expect(await remotesOf('one', await admin.createToken('reader'))).toEqual(['one'])
 })
 
+test('cache clear names the command for a proxy', async () => {
+  expect((await admin.run('cache clear one')).stderr).toContain('aether repo reset one')
+})
+
 test("whoami and status name a release token's blueprint", async () => {
   const pipeline = await admin.createToken('pipeline --role release --blueprint shop')
   expect(await pipeline.ok('whoami')).toContain('release the blueprint shop')

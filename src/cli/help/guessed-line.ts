@@ -1,5 +1,6 @@
 /** Writes the command line for a guess, with the user's arguments except secrets. */
 import type { Command } from 'commander'
+import { RESOURCE_NAME } from '../../base/names.ts'
 import { redact } from '../../base/redaction.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { plain } from '../../client/plain.ts'
@@ -27,7 +28,8 @@ export type Correction = Corrected & {
 
 /** Returns the command line. Placeholders stand for what is missing, and the surplus is dropped. */
 export function guessedLine(correction: Correction): string {
-  const { command, template, hasTail } = correction
+  const { command, template } = correction
+  const hasTail = correction.hasTail && command.registeredArguments.some((it) => it.variadic)
   const path = commandPath(command)
   const { operands, flags } = withInferredRoles(correction)
   const hinted = correctOptions(command, template)
@@ -52,9 +54,8 @@ export function guessedLine(correction: Correction): string {
     .map((option) => option.flags)
   const givenFlags = flags.map((flag) => showFlag(command, flag))
   const options = [...hintedFlags, ...mandatory, ...givenFlags]
-  return ['aether', path, ...positional, ...options, ...(hasTail ? ['-- <arguments>'] : [])].join(
-    ' ',
-  )
+  const tail = hasTail ? ['-- <arguments>'] : []
+  return ['aether', path, ...positional, ...options, ...tail].join(' ')
 }
 
 /** Turns `--repository` into the name that `repo` commands take, and a surplus URL into an option. */
@@ -63,8 +64,9 @@ function withInferredRoles(correction: Correction): Pick<Corrected, 'operands' |
   const repository = correction.flags.find(({ name }) => name === '--repository')
   const isIgnored = repositoryArity(command) === 'none'
   const flags = correction.flags.filter((flag) => !isIgnored || flag !== repository)
-  if (command.parent?.name() === 'repo' && operands.length === 0 && repository?.value) {
-    return { operands: [repository.value], flags }
+  const name = repository?.value ?? ''
+  if (command.parent?.name() === 'repo' && operands.length === 0 && RESOURCE_NAME.test(name)) {
+    return { operands: [name], flags }
   }
   const url = surplusUrlOf(correction)
   if (url === undefined) return { operands, flags }

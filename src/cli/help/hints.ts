@@ -16,10 +16,11 @@ const NO_ROLES = 'Aether has no roles to define. Grant permissions to a user gro
  * show for their synonyms. It also matches after `repo`, and with hyphens for its spaces.
  */
 export const COMMAND_HINTS: Readonly<Record<string, Hint>> = {
-  'invalidate cache, invalidate, cache invalidate, zap cache, zap, clear cache, repo refresh': {
-    meant: ['repo reset {name}', 'refresh <group:artifact>'],
-    note: "repo reset clears a proxy's failures and cached 404s. refresh renews a version list.",
-  },
+  'invalidate cache, invalidate, cache invalidate, zap cache, zap, clear cache, purge cache, expire cache, repo refresh':
+    {
+      meant: ['repo reset {name}', 'refresh <group:artifact>'],
+      note: "repo reset clears a proxy's failures and cached 404s. refresh renews a version list.",
+    },
   'rebuild index, reindex, index': {
     meant: ['search --reindex'],
     note: 'Aether keeps its search index current, so you rarely need to rebuild it.',
@@ -36,6 +37,7 @@ export const COMMAND_HINTS: Readonly<Record<string, Hint>> = {
     note: 'All repositories share one store. To limit one of them, set its --quota.',
   },
   'cleanup policy, retention': { meant: ['repo set <name> --keep-age <time> --dry-run'] },
+  'cleanup run': { meant: ['repo cleanup {name}'] },
   'routing rule': {
     meant: ['repo set <proxy> --allow <groups>', 'repo set <proxy> --deny <groups>'],
   },
@@ -58,7 +60,7 @@ export const COMMAND_HINTS: Readonly<Record<string, Hint>> = {
     meant: ['promote {group:artifact:version} --from {repository} --to {repository}'],
     note: 'promote copies a release. To move it, then delete it from the source repository.',
   },
-  'role add, role set, privilege add, permission add': {
+  'role add, role set, privilege add': {
     meant: ['grant group:{name} {action}'],
     note: NO_ROLES,
   },
@@ -67,6 +69,11 @@ export const COMMAND_HINTS: Readonly<Record<string, Hint>> = {
     note: NO_ROLES,
   },
   'role, privilege': { meant: ['access list'], note: NO_ROLES },
+  'permission add, access grant': { meant: ['grant {who} {action}'] },
+  'user add role, user add group': {
+    meant: ['user set {name} --member-of {groups}'],
+    note: '--member-of replaces all groups of the user.',
+  },
   'grant list, grant show, permission': { meant: ['access list'] },
   'grant remove, grant revoke, permission remove': { meant: ['access revoke {who} {action}'] },
   'group add': {
@@ -76,7 +83,7 @@ export const COMMAND_HINTS: Readonly<Record<string, Hint>> = {
   'group remove': { meant: ['repo remove {name}'] },
   'group set': { meant: ['repo set {name}'] },
   group: { meant: ['repo list', 'user list'] },
-  'anonymous disable, disable anonymous, anonymous off': {
+  'anonymous disable, disable anonymous, anonymous off, access disable anonymous': {
     meant: ['access require-tokens', 'access revoke anonymous read'],
     note: 'require-tokens also closes localhost. revoke takes back a grant to anonymous users.',
   },
@@ -91,7 +98,7 @@ export const COMMAND_HINTS: Readonly<Record<string, Hint>> = {
   },
   status: { meant: ['repo status {name}', 'blueprint status {name}'] },
   login: { meant: ['login --user {name}'] },
-  log: {
+  'log, blueprint log': {
     meant: ['logs {blueprint}', 'audit'],
     note: "logs is for applications, and audit shows who changed what. The server's own log is on its standard error, or in: journalctl -u aether",
   },
@@ -99,6 +106,8 @@ export const COMMAND_HINTS: Readonly<Record<string, Hint>> = {
     meant: ['doctor', 'task list {blueprint}'],
     note: 'Maintenance needs no tasks: it runs by itself, and doctor reports its failures. task is for applications.',
   },
+  'backup run, backup now, backup start': { meant: ['backup create {directory}'] },
+  'backup status': { meant: ['backup list {directory}'] },
   'support zip, support bundle': { meant: ['doctor --bundle'] },
 }
 
@@ -159,7 +168,7 @@ export const OPTION_HINTS: readonly (readonly [string, OptionHint])[] = [
   ['--user {}', { meant: '--username {}' }],
   [
     '--user {}, --username {}, -u {}, --password {}, -p {}',
-    { note: 'Commands take no credentials. Sign in first: aether login --user <name>' },
+    { note: 'To act as a user, sign in first: aether login --user <name>' },
   ],
   ['--group-id {}, --groupid {}, -g {}', { meant: '--group {}' }],
   ['--artifact-id {}, --artifactid {}, -a {}', { meant: '--artifact {}' }],

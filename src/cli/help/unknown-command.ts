@@ -41,7 +41,7 @@ const SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   up: ['start'],
   down: ['stop'],
   server: ['start'],
-  health: ['doctor'],
+  health: ['doctor', 'status'],
   signin: ['login'],
   signout: ['logout'],
   repository: ['repo'],
@@ -104,9 +104,12 @@ export function guessCommands(program: Command, words: readonly string[]): Guess
   return hinted ?? { guesses: guessBelow(program, words) }
 }
 
+/** The words in the longest guess, `repo group remove member`. Thousands of files may follow. */
+const HINT_WORDS_MAX = 4
+
 /** Finds the hint for the most leading words. `length` is the number of those words. */
 function findHint(program: Command, words: readonly string[]) {
-  for (let length = words.length; length > 0; length--) {
+  for (let length = Math.min(words.length, HINT_WORDS_MAX); length > 0; length--) {
     const parts = words.slice(0, length).flatMap((word) => word.split('-'))
     const phrase = parts.map(normalWord).join(' ')
     // `repo list` is a command, although `list` with a path has a hint.

@@ -8,7 +8,7 @@ import { OPTION_HINTS } from './hints.ts'
 export type Flag = { readonly name: string; readonly value?: string | undefined }
 
 export type Corrected = {
-  readonly operands: string[]
+  readonly operands: readonly string[]
   readonly flags: Flag[]
   /** The options that the command does not have. */
   readonly unknown: string[]
@@ -31,11 +31,12 @@ function optionsOf({ options, parent }: Command): readonly Option[] {
 }
 
 export function correctOptions(command: Command, args: readonly string[]): Corrected {
-  const result: Corrected = { operands: [], flags: [], unknown: [], unexplained: [], notes: [] }
+  const operands: string[] = []
+  const result: Corrected = { operands, flags: [], unknown: [], unexplained: [], notes: [] }
   const queue = [...args]
   for (let arg = queue.shift(); arg !== undefined; arg = queue.shift()) {
     if (!isFlag(arg)) {
-      result.operands.push(arg)
+      operands.push(arg)
       continue
     }
     const { name, value: attached } = splitFlag(command, arg)
@@ -53,7 +54,7 @@ export function correctOptions(command: Command, args: readonly string[]): Corre
     if (fix?.meant === undefined) continue
     const [meant = '', value] = fix.meant.split(' ')
     if (isFlag(meant)) result.flags.push({ name: meant, value: value === '{}' ? next : value })
-    else if (next !== undefined) result.operands.push(meant.replace('{}', () => next))
+    else if (next !== undefined) operands.push(meant.replace('{}', () => next))
   }
   return result
 }

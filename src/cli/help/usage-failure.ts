@@ -22,7 +22,9 @@ export function usageFailure(
 ): Failure {
   const { words, rest, hasTail } = splitArguments(program, args)
   const correct = ({ command, operands, template = [] }: Guess): Correction => {
-    return { command, template, hasTail, ...correctOptions(command, [...operands, ...rest]) }
+    const corrected = correctOptions(command, [...operands, ...rest])
+    // A subcommand may follow an option of its parent.
+    return { ...corrected, ...exactCommand(command, corrected.operands), template, hasTail }
   }
   const exact = exactCommand(program, words)
   const typed = correct({ ...exact, command: defaultCommandOf(exact.command) ?? exact.command })
@@ -62,8 +64,8 @@ function failureOf(message: string, lines: readonly string[], command: Command):
 /** Replaces the parser's messages that repeat values, which may be passwords. */
 function messageOf({ code, message }: ParseError, { command, unknown }: Correction): string {
   if (code === 'commander.excessArguments') return `too many arguments for ${commandPath(command)}`
-  if (code !== 'commander.unknownOption') return message
-  return unknown[0] === undefined ? 'unknown option' : `unknown option '${unknown[0]}'`
+  if (unknown[0] !== undefined) return `unknown option '${unknown[0]}'`
+  return code === 'commander.unknownOption' ? 'unknown option' : message
 }
 
 /** Reports whether the typed command is worth repeating with its corrected options. */
@@ -87,11 +89,9 @@ function splitArguments(program: Command, args: readonly string[]) {
   const global: string[] = []
   for (let arg = queue.shift(); arg !== undefined; arg = queue.shift()) {
     const option = optionOf(program, arg.replace(/=.*/s, ''))
+    const isValueNext = option?.required && arg === option.long
     if (option === undefined) own.push(arg)
-    else
-      global.push(
-        [arg, ...queue.splice(0, Number(option.required && arg === option.long))].join('='),
-      )
+    else global.push(isValueNext ? `${arg}=${queue.shift()}` : arg)
   }
   // The user name in `-u admin` is also the name of a command.
   const isCommand = (arg: string, index: number) =>

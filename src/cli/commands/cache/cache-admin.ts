@@ -1,7 +1,9 @@
 import { type CacheSummary, clearCache, getCache, listCaches } from '../../../api-types/caches.ts'
 import type { Infer } from '../../../api-types/endpoint.ts'
+import { RESOURCE_NAME } from '../../../base/names.ts'
 import { showBytes } from '../../../base/quantity.ts'
-import { ok } from '../../../base/result.ts'
+import { err, ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
@@ -57,7 +59,11 @@ export async function cacheStats(name: string, session: Session): CommandOutcome
 /** Runs `aether cache clear`. */
 export async function cacheClear(name: string, session: Session): CommandOutcome {
   const cleared = await callAdmin(session, CACHING, clearCache, { name })
-  if (!cleared.ok) return cleared
+  if (!cleared.ok) {
+    if (cleared.error.statusCode !== 404 || !RESOURCE_NAME.test(name)) return cleared
+    const hint = `  This command is for the caches of applications. For a proxy repository: aether repo reset ${shellWord(name)}`
+    return err({ ...cleared.error, lines: [hint] })
+  }
   const { cleared: count, name: fullName } = cleared.value
   return ok({
     data: cleared.value,

@@ -1,3 +1,4 @@
+import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { COMMAND_HINTS, OPTION_HINTS } from '../../../src/cli/help/hints.ts'
 import { usageFailure } from '../../../src/cli/help/usage-failure.ts'
@@ -69,6 +70,7 @@ test.each([
   ['logs shop --folow', '--folow', 'logs shop --follow'],
   ['delete g:a -dry-run', '-dry-run', 'delete g:a --dry-run'],
   ['user add ann --role dev', '--role', 'user add ann --member-of dev'],
+  ['user set ann --role dev', '--role', 'user set ann --member-of dev'],
   ['grant --user ann read', '--user', 'grant user:ann read'],
   ['-u admin repo list', '-u', 'repo list'],
 ])('%s names %s and suggests %s', async (guess, word, meant) => {
@@ -197,4 +199,32 @@ describe('every hint', () => {
     }
     for (const command of printed) await expectAccepted(command)
   })
+})
+
+test('any words get an answer without the token, whose commands have no unknown word', async () => {
+  const vocabulary = `repo repos user users add create list set delete stage trash block group role
+    move login logs constructor __proto__ a g:a:1 https://a - -- -u --hosted --url --name --json
+    --password --repository --server --members --write-policy --foo=1`.split(/\s+/)
+  const words = fc.array(fc.constantFrom('', ...vocabulary), { minLength: 1, maxLength: 6 })
+  const errorOf = (args: string[]) => {
+    const program = defineProgram({ stdout: { write() {} }, stderr: { write() {} } }, () => {})
+    program.hook('preAction', () => Promise.reject(new Error('the action would begin')))
+    return program.parseAsync(args, { from: 'user' }).catch((error) => error)
+  }
+  const property = fc.asyncProperty(words, async (typed) => {
+    const args = ['--token', 's3cret', ...typed]
+    const error = await errorOf(args)
+    if (error.code === undefined) return
+    const failure = usageFailure(
+      error,
+      defineProgram({}, () => {}),
+      args,
+    )
+    expect(JSON.stringify(failure)).not.toContain('s3cret')
+    for (const command of suggestionsIn(failure.lines.join('\n'))) {
+      const { code = '' } = await errorOf(command.split(' '))
+      expect(code, command).not.toMatch(/unknown|excess|missing/)
+    }
+  })
+  await fc.assert(property, { numRuns: 200 })
 })
