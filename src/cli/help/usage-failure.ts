@@ -56,7 +56,7 @@ export function usageFailure(
 }
 
 function failureOf(message: string, lines: readonly string[], command: Command): Failure {
-  const name = command.parent === null ? 'aether' : `aether ${commandPath(command)}`
+  const name = ['aether', ...(command.parent === null ? [] : [commandPath(command)])].join(' ')
   const failure = badUsage(plain(String(redact(message))), `See ${name} --help.`)
   return { ...failure, lines: lines.map((line) => `  ${plain(line)}`) }
 }
