@@ -8,9 +8,11 @@ import {
   listGrants,
   removeGrant,
   requireTokens,
+  Subject,
 } from '../../../api-types/grants.ts'
 import { suggestNear } from '../../../base/nearest.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
@@ -64,7 +66,8 @@ export async function revoke(
   const removed = await callApi(session.server, removeGrant, { query: query.value })
   if (!removed.ok) return removed
   const text = `Revoked the permission of ${who} to ${describeGranted(query.value)}.`
-  return ok({ data: removed.value, text })
+  const hints = who === 'anonymous' ? otherPermissionHints(who) : []
+  return ok({ data: removed.value, text: [text, ...hints].join('\n') })
 }
 
 const ANONYMOUS_ACCESS = {
@@ -111,6 +114,11 @@ export async function list(who: string | undefined, { server }: Session): Comman
 
 /** Returns hints about the permissions that a subject has in addition to its grants. */
 function otherPermissionHints(who = ''): readonly string[] {
+  if (who === 'anonymous') {
+    return [
+      'Settings can also allow reading without a token. To check: aether access check anonymous read',
+    ]
+  }
   if (who.startsWith('token:')) {
     return ['A token also has the permissions of its role. To see the role: aether token list']
   }
@@ -230,7 +238,16 @@ function parseGrant(
     warn(session, `${flag} ${scope} has no effect when combined with ${what}`)
   }
   const apiAction = action === 'admin' ? 'administer' : action
-  return checkUsage(AnyGrant, { subject, action: apiAction, repository, groupId, blueprint })
+  const parsed = checkUsage(AnyGrant, {
+    subject,
+    action: apiAction,
+    repository,
+    groupId,
+    blueprint,
+  })
+  if (parsed.ok || subject.includes(':') || Subject.safeParse(subject).success) return parsed
+  const [user, userGroup] = ['user', 'group'].map((kind) => shellWord(plain(`${kind}:${subject}`)))
+  return err({ ...parsed.error, next: `Did you mean ${user}, or ${userGroup} for a user group?` })
 }
 
 /**

@@ -74,7 +74,8 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
       if (!removed.ok) return err(clusterFailure(removed.error, SEE_GRANTS))
       if (!removed.value) {
         const { problem } = notFound(`There is no grant ${describeGrant(grant)}.`)
-        return err({ problem: { ...problem, next: `${SEE_GRANTS} '${grant.subject}'` } })
+        const opening = grant.subject === 'anonymous' ? OPEN_ACCESS[access.anonymous] : undefined
+        return err({ problem: { ...problem, next: opening ?? `${SEE_GRANTS} '${grant.subject}'` } })
       }
       await audit(describeGrant(grant))
       return ok({ grant })
@@ -110,6 +111,13 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
 }
 
 const SEE_GRANTS = 'See the grants: aether access list'
+
+/** What lets requests in without a token or a grant. */
+const OPEN_ACCESS = {
+  all: 'Requests from localhost still need no token. To require one: aether access require-tokens',
+  read: 'Anyone may still read, because anonymous_read is enabled. Set it to false in aether.toml, and restart each node.',
+  none: undefined,
+}
 
 const TOO_MANY = conflict(
   'too-many-grants',
