@@ -70,16 +70,16 @@ export async function runCli(
     const isJson = args.includes('--json')
     if (error instanceof NeedsLinux) return print(err(error.failure), isJson, environment)
     if (!(error instanceof CommanderError)) return reportBug(error, environment)
-    if (error.exitCode === 0) return 0
-    // No command was given, and Commander has already printed the help.
-    if (error.code === 'commander.help') return 2
-    const { usageFailure } = await import('./help/usage-failure.ts')
+    const { helpFailure, usageFailure } = await import('./help/usage-failure.ts')
+    if (error.exitCode === 0 || error.code === 'commander.help') {
+      // Commander has already printed the help, because it was requested or no command was given.
+      const failure = helpFailure(program, argv)
+      if (failure !== undefined) print(err(failure), false, environment)
+      return error.exitCode === 0 ? 0 : 2
+    }
     const message = error.message.replace(/^error: /, '').replaceAll('\n', ' ')
-    return print(
-      err(usageFailure({ code: error.code, message }, program, argv)),
-      isJson,
-      environment,
-    )
+    const failure = usageFailure({ code: error.code, message }, program, argv)
+    return print(err(failure), isJson, environment)
   }
   return exitCode
 }

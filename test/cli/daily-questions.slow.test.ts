@@ -1,10 +1,10 @@
 /** An administrator's small changes and obvious questions, on a real node. */
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { DirectoryLock } from '../../src/backup/lock.disk.ts'
 import { DiskStorage } from '../../src/backup/storage.disk.ts'
-import { type Actor, startCompany } from '../node/access/fixture.ts'
-import type { Server } from '../support/fixture/server.ts'
+import { Actor, startCompany } from '../node/access/fixture.ts'
+import { type Server, startServer } from '../support/fixture/server.ts'
 import { Upstream } from '../support/fixture/upstream.ts'
 
 let server: Server
@@ -71,6 +71,38 @@ test('repo status shows one repository, and the upstreams behind it', async () =
     stderr: expect.stringContaining('Did you mean releases?'),
   })
   expect(await remotesOf('one', await admin.createToken('reader'))).toEqual(['one'])
+})
+
+/** Returns the commands that the error for `guess` names. */
+const hintsFor = async (guess: string, actor = admin) =>
+  [...(await actor.run(guess)).stderr.matchAll(/: aether (.*)/g)].map(([, command]) => command)
+
+test('the hints list the files of a version, preview a cleanup, and free the space', async () => {
+  await admin.deploy('com.acme:demo:1.0')
+  const [browse] = await hintsFor('asset list com.acme:demo:1.0')
+  expect(await admin.ok(browse)).toContain('demo-1.0.pom')
+  const [cleanup] = await hintsFor('cleanup-policy create --repository releases --older-than 30d')
+  expect(await admin.ok(cleanup)).toContain('Nothing was changed')
+  await admin.ok('delete com.acme:demo:1.0')
+  const [preview, purge] = await hintsFor('compact')
+  expect(await admin.ok(preview)).toContain('com.acme:demo:1.0')
+  expect(await admin.ok(purge)).toContain('Purged 1 item')
+})
+
+test('the hints for anonymous access work on a default node, and name what keeps it open', async () => {
+  const local = await startServer()
+  onTestFinished(() => local.stop())
+  const owner = new Actor(local.url, local.token)
+  expect(await hintsFor('access revoke anonymous read', owner)).toEqual(['access require-tokens'])
+  expect(await owner.ok('access list anonymous')).toContain('aether access check anonymous read')
+  for (const command of await hintsFor('anonymous disable', owner)) await owner.ok(command)
+  expect(await new Actor(local.url).status('releases/a/b/1/b-1.pom')).toBe(401)
+})
+
+test('revoking a grant that anonymous lacks names anonymous_read', async () => {
+  const open = await startCompany('anonymous_read = true')
+  onTestFinished(() => open.server.stop())
+  expect((await open.admin.run('access revoke anonymous read')).stderr).toContain('anonymous_read')
 })
 
 test('cache clear names the command for a proxy', async () => {

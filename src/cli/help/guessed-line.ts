@@ -18,66 +18,87 @@ const SECRET_INPUTS: ReadonlySet<string> = new Set([
 /** Options to which users append a secret after a colon, as they do for curl. */
 const BEFORE_COLON: ReadonlySet<string> = new Set(['--user', '--username', '--header'])
 
+/** Commands that fail without their optional argument, unless `--all` or `--deletion` replaces it. */
+const NEEDS_TARGET: ReadonlySet<string> = new Set(['repo set', 'trash restore', 'block'])
+
+/** A grant's subject that lacks its kind, such as `user:`. */
+const BARE_SUBJECT = /^(?!anonymous$|authenticated$)[\w.@-]+$/
+
 /** A command that may be meant, the rest of its hint, and the user's corrected arguments. */
 export type Correction = Corrected & {
   readonly command: Command
   readonly template: readonly string[]
   /** Whether arguments follow `--`. They are another program's, and may hold any secret. */
   readonly hasTail: boolean
+  readonly isRearranged?: boolean
 }
 
-/** Returns the command line. Placeholders stand for what is missing, and the surplus is dropped. */
-export function guessedLine(correction: Correction): string {
-  const { command, template } = correction
-  const hasTail = correction.hasTail && command.registeredArguments.some((it) => it.variadic)
+/** Returns the command line, with placeholders for what is missing, and counts what it drops. */
+export function guessedLine(correction: Correction): { line: string; droppedCount: number } {
+  const { command, template, flags: allFlags } = correction
   const path = commandPath(command)
-  const { operands, flags } = withInferredRoles(correction)
-  const hinted = correctOptions(command, template)
+  const flags = allFlags.filter(
+    ({ name }) => name !== '--repository' || repositoryArity(command) !== 'none',
+  )
   const isMissing = (name: string | undefined) => flags.every((flag) => flag.name !== name)
-  const unused = operands.map(quote)
-  const fill = (word: string) => word.replace(/{(.*)}/, (_, name) => unused.shift() ?? `<${name}>`)
+  const repository = repositoryOperandOf(correction)
+  const unused = [...repository, ...correction.operands.filter((it) => it !== repository[0])]
+  const take = (count: number) => unused.splice(0, count).map(quote).join(',')
+  const fill = (word: string) =>
+    word === '<repository>'
+      ? take(repository.length) || word
+      : word.replace(/{(.*?)(\.{3})?}/, (_, name, all) => take(all ? Infinity : 1) || `<${name}>`)
+  const hinted = correctOptions(command, template)
   const filled = hinted.operands.map(fill)
   const hintedFlags = hinted.flags
     .filter(({ name }) => isMissing(name))
     .map(({ name, value }) => (value === undefined ? name : `${name} ${fill(value)}`))
-  const takesMore =
-    template.length === 0 || command.registeredArguments[filled.length - 1]?.variadic
-  const all = takesMore ? [...filled, ...unused] : filled
+  const needsTarget = NEEDS_TARGET.has(path) && isMissing('--all') && isMissing('--deletion')
+  const hasTail = correction.hasTail && command.registeredArguments.some((it) => it.variadic)
   const positional = command.registeredArguments.flatMap((argument, index) => {
+    const count = argument.variadic ? Infinity : 1
+    const takesMore = template.length === 0 || (argument.variadic && index < filled.length)
+    const more = takesMore ? unused.splice(0, count).map(quote) : []
+    const words = [...filled.slice(index, index + count), ...more]
+    if (words.length > 0 && !SECRET_INPUTS.has(`${path} ${argument.name()}`)) {
+      return argument.name() === 'who'
+        ? words.map((it) => it.replace(BARE_SUBJECT, 'user:$&'))
+        : words
+    }
     const isInTail = hasTail && argument.variadic
-    const placeholder = argument.required && !isInTail ? [`<${argument.name()}>`] : []
-    if (index >= all.length || SECRET_INPUTS.has(`${path} ${argument.name()}`)) return placeholder
-    return all.slice(index, argument.variadic ? undefined : index + 1)
+    return (argument.required || needsTarget) && !isInTail ? `<${argument.name()}>` : []
   })
   const mandatory = command.options
     .filter(({ mandatory, long = '' }) => mandatory && isMissing(long) && !template.includes(long))
     .map((option) => option.flags)
-  const givenFlags = flags.map((flag) => showFlag(command, flag))
-  const options = [...hintedFlags, ...mandatory, ...givenFlags]
+  const options = [...hintedFlags, ...mandatory, ...flags.map((flag) => showFlag(command, flag))]
   const tail = hasTail ? ['-- <arguments>'] : []
-  return ['aether', path, ...positional, ...options, ...tail].join(' ')
+  const line = ['aether', path, ...positional, ...options, ...tail].join(' ')
+  return { line, droppedCount: unused.length }
 }
 
-/** Turns `--repository` into the name that `repo` commands take, and a surplus URL into an option. */
-function withInferredRoles(correction: Correction): Pick<Corrected, 'operands' | 'flags'> {
-  const { command, operands } = correction
-  const repository = correction.flags.find(({ name }) => name === '--repository')
-  const isIgnored = repositoryArity(command) === 'none'
-  const flags = correction.flags.filter((flag) => !isIgnored || flag !== repository)
-  const name = repository?.value ?? ''
-  if (command.parent?.name() === 'repo' && operands.length === 0 && RESOURCE_NAME.test(name)) {
-    return { operands: [name], flags }
+/** Returns the value of `--repository` for the `repo` commands, which take it as an argument. */
+function repositoryOperandOf({ command, flags }: Correction): string[] {
+  const name = flags.find((flag) => flag.name === '--repository')?.value ?? ''
+  const takesName = command.parent?.name() === 'repo' && command.registeredArguments.length > 0
+  return takesName && RESOURCE_NAME.test(name) ? [name] : []
+}
+
+/** Moves surplus arguments into an option: a URL, or further members of a group. */
+export function withSurplusAsOption(correction: Correction): Correction {
+  const { command, operands, flags, template } = correction
+  const surplus = operands.slice(command.registeredArguments.length)
+  const moved = (words: readonly string[], newFlags: Flag[]) => {
+    const rest = operands.filter((it) => !words.includes(it))
+    return { ...correction, operands: rest, flags: newFlags, isRearranged: true }
   }
-  const url = surplusUrlOf(correction)
-  if (url === undefined) return { operands, flags }
-  return { operands: operands.filter((it) => it !== url.value), flags: [url, ...flags] }
-}
-
-/** Returns the option for a URL that was given as an argument too many. */
-export function surplusUrlOf({ command, operands }: Correction): Flag | undefined {
-  const value = operands.slice(command.registeredArguments.length).find((it) => /^https?:/.test(it))
+  const url = surplus.find((it) => /^https?:/.test(it))
   const name = command.name() === 'login' ? '--server' : '--url'
-  return value !== undefined && optionOf(command, name) ? { name, value } : undefined
+  if (url && optionOf(command, name)) return moved([url], [{ name, value: url }, ...flags])
+  const list = flags.findLast((flag) => /-members?$/.test(flag.name))
+  if (list === undefined || surplus.length === 0 || template.length > 0) return correction
+  const longer = { ...list, value: [list.value, ...surplus].join(',') }
+  return moved(surplus, flags.with(flags.indexOf(list), longer))
 }
 
 function showFlag(command: Command, { name, value }: Flag): string {

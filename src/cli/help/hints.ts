@@ -2,14 +2,23 @@
  * The words of Nexus, Artifactory and their command-line clients, and what Aether has instead. They
  * appear only in errors, since an alias would have to be kept for ever.
  */
+import { TRASH_DAYS } from '../../api-types/trash-retention.ts'
 
 /**
- * `meant` has the replacements. The user's arguments fill each `{placeholder}` in order, and a
- * `<placeholder>` is left for the user to fill.
+ * `meant` has the replacements. The user's arguments fill each `{placeholder}` in order, and
+ * `{names...}` takes all that remain. A `<placeholder>` is left for the user to fill.
  */
 export type Hint = { readonly meant?: readonly string[]; readonly note?: string }
 
-const NO_ROLES = 'Aether has no roles to define. Grant permissions to a user group instead.'
+const NO_ROLES = 'Aether has no roles to define. Grant permissions to a user group or a user.'
+
+/** `{directory}` is the directory of the coordinates that the user gave. */
+const FILES = `To list the files of a version: aether admin artifact-repo browse path={directory}
+They are also in the console, and at /repository/<name>/{directory}/ on the server.`
+
+const CLEANUP = 'A repository has its own cleanup rules: --keep-age, --keep-used, --keep-versions.'
+
+const RESET = "user reset revokes the user's password and personal tokens, and prints a new link."
 
 /**
  * Hints by guess. A guess is written in the singular, with the verbs add, list, remove, set and
@@ -29,31 +38,35 @@ export const COMMAND_HINTS: Readonly<Record<string, Hint>> = {
     note: 'This step is not needed: Aether computes maven-metadata.xml from the stored versions.',
   },
   'compact, gc, blobstore compact, blob store compact': {
-    meant: ['storage', 'trash list'],
-    note: 'This step is not needed: Aether frees the space of files that have left the trash.',
+    meant: ['trash purge --all'],
+    note: `Deleted files keep their space for ${TRASH_DAYS} days, in the trash. To free it now, purge the trash.`,
   },
   'blobstore, blob store, disk, df': {
     meant: ['storage'],
     note: 'All repositories share one store. To limit one of them, set its --quota.',
   },
-  'cleanup policy, retention': { meant: ['repo set <name> --keep-age <time> --dry-run'] },
+  'cleanup policy, cleanup policy add, cleanup policy set, retention': {
+    meant: ['repo set <repository> --keep-age <time> --dry-run'],
+    note: `${CLEANUP} --dry-run previews them. Omit it to save them.`,
+  },
   'cleanup run': { meant: ['repo cleanup {name}'] },
-  'routing rule': {
-    meant: ['repo set <proxy> --allow <groups>', 'repo set <proxy> --deny <groups>'],
+  'routing rule, routing rule add': {
+    meant: ['repo set <repository> --allow <groups>', 'repo set <repository> --deny <groups>'],
   },
   'repo add hosted, repo add local': { meant: ['repo add {name} --type hosted'] },
   'repo add proxy, repo add remote, proxy add': { meant: ['repo add {name} --url {url}'] },
-  'repo add group, repo add virtual': { meant: ['repo add {name} --members {names}'] },
-  'add member, group add member, member add': { meant: ['repo set {group} --add-member {name}'] },
+  'repo add group, repo add virtual': { meant: ['repo add {name} --members {names...}'] },
+  'add member, group add member, member add': {
+    meant: ['repo set {group} --add-member {names...}'],
+  },
   'remove member, group remove member, member remove': {
-    meant: ['repo set {group} --remove-member {name}'],
+    meant: ['repo set {group} --remove-member {names...}'],
   },
   'repo offline, repo disable': { meant: ['repo set {proxy} --offline'] },
   'repo online, repo enable': { meant: ['repo set {proxy} --no-offline'] },
-  'list, browse, component, asset, artifact': {
-    meant: ['search {text}', 'versions <group:artifact>'],
-    note: "To browse, open the server's URL, or /repository/<name>/ below it.",
-  },
+  'list, browse, component, asset, artifact': { meant: ['search {text}'], note: FILES },
+  'file, file list': { note: `${FILES}\nThe files command is for the S3 buckets of applications.` },
+  'component download, asset download': { meant: ['resolve {coordinates}'] },
   'component remove, asset remove, artifact remove': { meant: ['delete {target}'] },
   'component upload, asset upload, artifact upload': { meant: ['deploy {jar}'] },
   'move, mv, copy, cp, staging move': {
@@ -61,7 +74,7 @@ export const COMMAND_HINTS: Readonly<Record<string, Hint>> = {
     note: 'promote copies a release. To move it, then delete it from the source repository.',
   },
   'role add, role set, privilege add': {
-    meant: ['grant group:{name} {action}'],
+    meant: ['grant group:{name} {action}', 'grant user:<name> <action>'],
     note: NO_ROLES,
   },
   'role remove, privilege remove': {
@@ -71,7 +84,7 @@ export const COMMAND_HINTS: Readonly<Record<string, Hint>> = {
   'role, privilege': { meant: ['access list'], note: NO_ROLES },
   'permission add, access grant': { meant: ['grant {who} {action}'] },
   'user add role, user add group': {
-    meant: ['user set {name} --member-of {groups}'],
+    meant: ['user set {name} --member-of {groups...}'],
     note: '--member-of replaces all groups of the user.',
   },
   'grant list, grant show, permission': { meant: ['access list'] },
@@ -84,17 +97,18 @@ export const COMMAND_HINTS: Readonly<Record<string, Hint>> = {
   'group set': { meant: ['repo set {name}'] },
   group: { meant: ['repo list', 'user list'] },
   'anonymous disable, disable anonymous, anonymous off, access disable anonymous': {
-    meant: ['access require-tokens', 'access revoke anonymous read'],
-    note: 'require-tokens also closes localhost. revoke takes back a grant to anonymous users.',
+    meant: ['access require-tokens'],
+    note: 'Grants to anonymous stay in effect. To see them: aether access list anonymous',
   },
   'anonymous enable, enable anonymous, anonymous on': { meant: ['grant anonymous read'] },
   anonymous: { meant: ['access list anonymous'] },
   'user reset password, reset password, password reset, user password': {
     meant: ['user reset {name}'],
+    note: RESET,
   },
   'user passwd, user change password, user set password, change password, passwd, password': {
     meant: ['user reset {name}', 'user password'],
-    note: 'user reset prints a link with which a user sets a password. user password changes yours.',
+    note: `${RESET} user password changes your own.`,
   },
   status: { meant: ['repo status {name}', 'blueprint status {name}'] },
   login: { meant: ['login --user {name}'] },
@@ -106,7 +120,8 @@ export const COMMAND_HINTS: Readonly<Record<string, Hint>> = {
     meant: ['doctor', 'task list {blueprint}'],
     note: 'Maintenance needs no tasks: it runs by itself, and doctor reports its failures. task is for applications.',
   },
-  'backup run, backup now, backup start': { meant: ['backup create {directory}'] },
+  'backup, backup run, backup now, backup start': { meant: ['backup create {directory}'] },
+  'backup remove, backup prune': { note: 'backup create --keep <count> removes older backups.' },
   'backup status': { meant: ['backup list {directory}'] },
   'support zip, support bundle': { meant: ['doctor --bundle'] },
 }
@@ -123,6 +138,8 @@ const IMMUTABLE =
  */
 export const OPTION_HINTS: readonly (readonly [string, OptionHint])[] = [
   ['--allow-redeploy, --disable-redeploy, --redeploy, --overwrite', { note: IMMUTABLE }],
+  ['--files, --assets', { note: FILES }],
+  ['--dry-run', { on: 'trash purge', note: 'trash list is the preview of trash purge.' }],
   ['--write-policy deny, --read-only', { meant: '--admin-only' }],
   ['--write-policy {}, --deployment-policy {}', { on: 'repo', note: IMMUTABLE }],
   ['--version-policy release, --handle-releases', { meant: '--versions release' }],
@@ -139,26 +156,15 @@ export const OPTION_HINTS: readonly (readonly [string, OptionHint])[] = [
   ['--blocked, --blacked-out', { meant: '--offline' }],
   ['--online', { meant: '--no-offline' }],
   ['--max-unique-snapshots {}', { meant: '--snapshot-builds-max {}' }],
+  ['--older-than {}, --last-updated {}, --last-blob-updated {}', { meant: '--keep-age {}' }],
   ['--last-downloaded {}', { meant: '--keep-used {}' }],
-  [
-    '--cleanup-policy {}',
-    {
-      on: 'repo',
-      note: 'Set the rules on the repository itself, with --keep-versions, --keep-age or --keep-used.',
-    },
-  ],
+  ['--cleanup-policy {}', { on: 'repo', note: CLEANUP }],
   [
     '--format {}, --layout-policy {}, --blob-store {}',
     { on: 'repo', note: 'All repositories have the Maven format, and share one store.' },
   ],
   ['--role {}, --roles {}, --group {}, --groups {}', { meant: '--member-of {}' }],
-  [
-    '--password {}, -p {}',
-    {
-      on: 'user',
-      note: 'Users set their own passwords, with a link that user add prints. For a new link: aether user reset <name>',
-    },
-  ],
+  ['--password {}, -p {}', { on: 'user', note: `Users set passwords through a link. ${RESET}` }],
   ['--password {}, -p {}', { on: 'login', note: 'login prompts for the password.' }],
   ['--user {}', { on: 'grant', meant: 'user:{}' }],
   ['--user {}', { on: 'access', meant: 'user:{}' }],

@@ -101,7 +101,11 @@ export function guessCommands(program: Command, words: readonly string[]): Guess
     const guesses = noun === undefined ? [] : guessBelow(noun, reading.slice(1))
     if (guesses.some(({ command }) => command.parent === noun)) return { guesses }
   }
-  return hinted ?? { guesses: guessBelow(program, words) }
+  const guesses = guessBelow(program, words)
+  // The hint for a command group, such as `backup`, is for one word that is not a subcommand.
+  const group = program.commands.find((it) => normalWord(it.name()) === normalWord(first))
+  const isSubcommand = words.length > 2 || guesses.some(({ command }) => command.parent === group)
+  return hinted === undefined || (group?.commands.length && isSubcommand) ? { guesses } : hinted
 }
 
 /** The words in the longest guess, `repo group remove member`. Thousands of files may follow. */

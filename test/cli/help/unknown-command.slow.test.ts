@@ -31,7 +31,7 @@ async function expectAccepted(command: string) {
 test.each([
   ['users list', 'users', 'user list'],
   ['users', 'users', 'user list'],
-  ['repository ls --json', 'repository', 'repo list --json'],
+  ['repository ls', 'repository', 'repo list'],
   ['--server http://a tokens list', 'tokens', 'token list --server http://a'],
   ['backups list', 'backups', 'backup list <directory>'],
   ['custer stauts', 'custer', 'cluster status'],
@@ -48,8 +48,7 @@ test.each([
   ['stage lsit', 'lsit', 'stage list'],
   ['secret create', 'create', 'secret set <name>'],
   ['cache rm a', 'rm', 'cache clear a'],
-  ['trash rm com.acme:app:1', 'rm', 'trash purge com.acme:app:1'],
-  ['trash empty --all', 'empty', 'trash purge --all'],
+  ['repo edit --offline', 'edit', 'repo set <name> --offline'],
   ['create user ann', 'create', 'user add ann'],
   ['list-users', 'list-users', 'user list'],
   ['stages run -- mvn deploy', 'stages', 'stage run -- <arguments>'],
@@ -57,6 +56,20 @@ test.each([
   ['invalidate-cache --repository central', 'invalidate-cache', 'repo reset central'],
   ['repo rebuild-index releases', 'rebuild-index', 'search --reindex'],
   ['repo add-member public a', 'add-member', 'repo set public --add-member a'],
+  ['group add-member public a b', 'group', 'repo set public --add-member a,b'],
+  ['group remove-member --repository all a b', 'group', 'repo set all --remove-member a,b'],
+  ['user add-role ann dev ops', 'add-role', 'user set ann --member-of dev,ops'],
+  ['permission add ann read', 'permission', 'grant user:ann read'],
+  ['backup /mnt/b --keep 3', '/mnt/b', 'backup create /mnt/b --keep 3'],
+  ['backups restore out', 'backups', 'backup restore out'],
+  ['backup out', 'out', 'backup create out'],
+  ['backup lsit out', 'lsit', 'backup list out'],
+  ['files lsit', 'lsit', 'files list'],
+  [
+    'cleanup-policy create --repository snapshots --older-than 30d',
+    'cleanup-policy',
+    'repo set snapshots --dry-run --keep-age 30d',
+  ],
   ['move g:a:1 --to b', 'move', 'promote g:a:1 --from <repository> --to b'],
   ['role add dev', 'role', 'grant group:dev <action>'],
   ['group add all --members a,b', 'group', 'repo add all --members a,b'],
@@ -87,6 +100,9 @@ test.each([
   ['delete repo a', 'repo remove a'],
   ['repo create hosted a', 'repo add a --type hosted'],
   ['repo add a https://b/c', 'repo add a --url https://b/c'],
+  ['repo create group a b c', 'repo add a --members b,c'],
+  ['repo set a --add-member b c', 'repo set a --add-member b,c'],
+  ['login https://b', 'login --user <name> --server https://b'],
   ['task list', 'doctor'],
   ['logs', 'logs <blueprint>'],
 ])('%s, which begins with a command, suggests %s', async (guess, meant) => {
@@ -95,15 +111,74 @@ test.each([
 
 test.each([
   ['repo rebuild-metadata releases', 'This step is not needed'],
-  ['compact', 'This step is not needed'],
+  ['user reset-password ann', "revokes the user's password and personal tokens"],
+  ['user set ann --password a', "revokes the user's password and personal tokens"],
+  ['role create dev', 'or: aether grant user:<name> <action>'],
+  ['grant alice deploy --repository team-a', 'Did you mean user:alice, or group:alice'],
+  ['access revoke alice deploy', 'Did you mean user:alice'],
+  ['repo disable a b c', '(without 2 of your arguments)'],
+  ['repo set a --foo', 'repo set has no option --foo.\n'],
   ['repo set releases --allow-redeploy', 'delete it first: aether delete'],
   ['logs', 'journalctl -u aether'],
   ['refresh central', 'aether repo reset central'],
+  ['--verbose repo list', 'See aether repo list --help'],
   ['repo rename a b', 'The commands of repo are: add, set,'],
   ['backup list', 'Example: aether backup list /mnt/backup'],
   ['users add ann --email a@b', 'user add has no option --email. It has: --member-of'],
 ])('%s is told "%s"', async (guess, text) => {
   expect(await errorFor(guess)).toContain(text)
+})
+
+test.each([
+  ['asset list com.acme:demo:1.0', 'com/acme/demo/1.0'],
+  ['files com.acme:demo:1.0', 'com/acme/demo/1.0'],
+  ['files ls com.acme:demo:1.0', 'com/acme/demo/1.0'],
+  ['versions com.acme:demo --files', 'com/acme/demo/<version>'],
+  ['browse com/acme', 'com/acme'],
+])('%s is first told where the files are listed', async (guess, directory) => {
+  expect((await errorFor(guess)).split('\n')[1]).toBe(
+    `  To list the files of a version: aether admin artifact-repo browse path=${directory}`,
+  )
+})
+
+test.each([
+  ['compact', '', ' --all'],
+  ['blobstore compact default', '', ' --all'],
+  ['trash empty', '', ' --all'],
+  ['trash empty --all', '', ' --all'],
+  ['trash purge --all --dry-run', '', ' --all'],
+  ['trash empty --repository a', ' --repository a', ' --all --repository a'],
+  ['trash rm g:a:1', ' g:a:1', ' g:a:1'],
+  ['trash clear --deletion d', ' --deletion d', ' --deletion d'],
+])('%s gets a preview, and then a purge of the same items', async (guess, listed, purged) => {
+  const commands = [...(await errorFor(guess)).matchAll(/: aether (.*)/g)].map(([, it]) => it)
+  expect(commands).toEqual([`trash list${listed}`, `trash purge${purged}`])
+})
+
+test.each([
+  ['users --help', 0, ['user list']],
+  ['repo edit a -h', 0, ['repo set a']],
+  ['help users', 2, ['user list']],
+])('%s prints the help, and then what was meant', async (guess, exitCode, meant) => {
+  const ran = await aether(guess.split(' '))
+  expect(ran.stdout + ran.stderr).toMatch(/^Usage: aether.*^aether: unknown command/ms)
+  expect([ran.exitCode, suggestionsIn(ran.stderr)]).toEqual([exitCode, meant])
+})
+
+test.each(['--help', 'help repo', 'repo help add', 'backup -h', 'trash g:a -h', 'logs a --help'])(
+  '%s prints only the help',
+  async (words) => {
+    expect(await aether(words.split(' '))).toMatchObject({ exitCode: 0, stderr: '' })
+  },
+)
+
+test.each([
+  ['deplo', "unknown command 'deplo' (Did you mean deploy?)"],
+  ['logs shop --folow', "unknown option '--folow' (Did you mean --follow?)"],
+  ['versions a b', "too many arguments for 'versions'. Expected 1 argument but got 2."],
+])('with --json, the message for %s is complete without its lines', async (guess, message) => {
+  const { stdout } = await aether([...guess.split(' '), '--json'])
+  expect(JSON.parse(stdout).error).toMatchObject({ kind: 'bad-usage', message })
 })
 
 test('a verb alone suggests each command that has it', async () => {
@@ -120,6 +195,8 @@ test.each([
   'repo rename',
   'user lock',
   'token renew',
+  'backup prune',
+  'backup check out',
   'constructor',
   'delete g:a --simulate',
   'repo set releases --allow-redeploy',
@@ -164,6 +241,7 @@ test.each([
 describe('every hint', () => {
   const program = defineProgram({}, () => {})
   const below = (command) => command.commands.flatMap((child) => [child, ...below(child)])
+  const startOf = (note = '') => note.split('{')[0]
   const linesFor = (code: string, guess: string) =>
     usageFailure({ code, message: '' }, program, guess.split(' ')).lines.join('\n')
 
@@ -171,11 +249,12 @@ describe('every hint', () => {
     const printed = new Set<string>()
     for (const guess of guesses.split(', ')) {
       const text = linesFor('commander.unknownCommand', guess)
-      expect(text, guess).toContain(note ?? '')
-      expect(suggestionsIn(text), guess).toEqual(
-        meant.map((command) => command.replaceAll('{', '<').replaceAll('}', '>')),
-      )
-      for (const command of suggestionsIn(text)) printed.add(command)
+      expect(text, guess).toContain(startOf(note))
+      expect(suggestionsIn(text), guess).toHaveLength(meant.length)
+      for (const command of meant) {
+        expect(text, guess).toContain(command.replace(/{(.*?)\.*}/g, '<$1>'))
+      }
+      for (const [, command] of text.matchAll(/: aether (.*)/g)) printed.add(command)
     }
     for (const command of printed) await expectAccepted(command)
   })
@@ -192,7 +271,9 @@ describe('every hint', () => {
         .map((path) => linesFor('commander.unknownOption', `${path} ${guess}`))
       const replacement = ` ${meant?.replace('{}', 'sample')}`
       const text = texts.find((it) =>
-        meant === undefined ? it.includes(note) : suggestionsIn(it)[0]?.includes(replacement),
+        meant === undefined
+          ? it.includes(startOf(note))
+          : suggestionsIn(it)[0]?.includes(replacement),
       )
       expect(text, guess).toBeDefined()
       for (const [, command] of text.matchAll(/: aether (.*)/g)) printed.add(command)
