@@ -16,7 +16,8 @@ const NO_ROLES = 'Aether has no roles to define. Grant permissions to a user gro
 const FILES = `To list the files of a version: aether admin artifact-repo browse path={directory}
 They are also in the console, and at /repository/<name>/{directory}/ on the server.`
 
-const CLEANUP = 'A repository has its own cleanup rules: --keep-age, --keep-used, --keep-versions.'
+const CLEANUP =
+  'A repository has its own cleanup rules: --keep-age, --keep-used, --keep-versions, and --snapshot-builds-max for the builds of a SNAPSHOT.'
 
 const RESET = "user reset revokes the user's password and personal tokens, and prints a new link."
 
@@ -46,7 +47,7 @@ export const COMMAND_HINTS: Readonly<Record<string, Hint>> = {
     note: 'All repositories share one store. To limit one of them, set its --quota.',
   },
   'cleanup policy, cleanup policy add, cleanup policy set, retention': {
-    meant: ['repo set <repository> --keep-age <time> --dry-run'],
+    meant: ['repo set <repository> --dry-run'],
     note: `${CLEANUP} --dry-run previews them. Omit it to save them.`,
   },
   'cleanup run': { meant: ['repo cleanup {name}'] },
@@ -83,6 +84,11 @@ export const COMMAND_HINTS: Readonly<Record<string, Hint>> = {
   },
   'role, privilege': { meant: ['access list'], note: NO_ROLES },
   'permission add, access grant': { meant: ['grant {who} {action}'] },
+  'user grant, user add permission, user add privilege': {
+    meant: ['grant user:{name} {action}'],
+    note: 'The action for uploads is deploy, and that for downloads is read.',
+  },
+  'user revoke': { meant: ['access revoke user:{name} {action}'] },
   'user add role, user add group': {
     meant: ['user set {name} --member-of {groups...}'],
     note: '--member-of replaces all groups of the user.',
@@ -157,6 +163,7 @@ export const OPTION_HINTS: readonly (readonly [string, OptionHint])[] = [
   ['--online', { meant: '--no-offline' }],
   ['--max-unique-snapshots {}', { meant: '--snapshot-builds-max {}' }],
   ['--older-than {}, --last-updated {}, --last-blob-updated {}', { meant: '--keep-age {}' }],
+  ['--retain {}', { meant: '--keep-versions {}' }],
   ['--last-downloaded {}', { meant: '--keep-used {}' }],
   ['--cleanup-policy {}', { on: 'repo', note: CLEANUP }],
   [

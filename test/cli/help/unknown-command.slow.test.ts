@@ -70,6 +70,8 @@ test.each([
     'cleanup-policy',
     'repo set snapshots --dry-run --keep-age 30d',
   ],
+  ['retention --repository a --retain 5', 'retention', 'repo set a --dry-run --keep-versions 5'],
+  ['user grant bob deploy --repository a', 'grant', 'grant user:bob deploy --repository a'],
   ['move g:a:1 --to b', 'move', 'promote g:a:1 --from <repository> --to b'],
   ['role add dev', 'role', 'grant group:dev <action>'],
   ['group add all --members a,b', 'group', 'repo add all --members a,b'],
