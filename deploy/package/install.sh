@@ -43,11 +43,9 @@ create_settings() {
 # All settings: /usr/lib/aether/docs/reference/settings.md
 # After a change, run: sudo aether start --check && sudo systemctl restart aether
 
-# To accept requests from other machines:
-# host = "0.0.0.0"
-# hosts = ["repo.example.com"]
-# tls_certificate = "$SETTINGS/fullchain.pem"
-# tls_key = "$SETTINGS/privkey.pem"
+# To accept requests from other machines, with a certificate from Let's Encrypt:
+# public_url = "https://repo.example.com"
+# auto_https = true
 END
   sync $SETTINGS/aether.toml.new
   mv $SETTINGS/aether.toml.new $SETTINGS/aether.toml

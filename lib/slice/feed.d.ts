@@ -222,6 +222,8 @@ export type RoutingStatus = {
   readonly url: string
   /** The URL for clients, if it differs from `url`. */
   readonly publicUrl?: string | undefined
+  /** The port of the TLS listener, if the router has one. */
+  readonly httpsPort?: number | undefined
   /** The version of the route table in use. */
   readonly version: string
   /** The instances with requests in flight. An instance is not stopped until they complete. */

@@ -27,6 +27,8 @@ export type CertificateObstacle = Infer<typeof CertificateObstacle>
 const HostCertificate = z.object({
   host: z.string(),
   blueprints: z.array(z.string()),
+  /** Whether this is the host of `public_url`, which `auto_https` serves. */
+  isRepository: z.optional(z.literal(true)),
   /**
    * An `overdue` certificate is in the last quarter of its lifetime. A `missing` one should have
    * been ordered, while an `unmanaged` host gets none.
@@ -44,15 +46,25 @@ export type HostCertificate = Infer<typeof HostCertificate>
 export const listCertificates = endpoint({
   method: 'GET',
   path: '/certificates',
-  summary: 'List the hosts of public routes, each with its certificate or why it has none',
+  summary:
+    'List the hosts of public routes and of auto_https, each with its certificate or why it has none',
   right: 'administer',
   response: z.object({
-    /** Whether ACME is on, on any node. */
+    /** Whether ACME is on for routes, on any node. */
     isAutomatic: z.boolean(),
     certificates: z.array(HostCertificate),
   }),
 })
 export type CertificateList = Infer<typeof listCertificates.response>
+
+export const renewCertificate = endpoint({
+  method: 'POST',
+  path: '/certificates/{host}/renewal',
+  summary: 'Order a new certificate with a new key for one host now',
+  right: 'administer',
+  audit: { action: 'renew', subject: 'certificate {host}' },
+  response: HostCertificate,
+})
 
 export const orderCertificates = endpoint({
   method: 'POST',

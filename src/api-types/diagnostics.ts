@@ -12,6 +12,8 @@ const NodeDiagnostics = z.object({
   anonymous: z.enum(['all', 'read', 'none']),
   /** Expiry time of the TLS certificate served to clients. Absent without TLS. */
   certificateEndsMs: z.optional(z.number()),
+  /** Absent without the setting `auto_https`. */
+  autoHttps: z.optional(z.object({ url: z.string(), isOwnPortLocal: z.boolean() })),
   /** Expiry time of the TLS certificate used between nodes. Absent without TLS. */
   clusterCertificateEndsMs: z.optional(z.number()),
   /** Limit on open files. Absent if the system sets no limit. */

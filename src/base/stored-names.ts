@@ -63,3 +63,4 @@ export const REPOSITORY_PREFIX = 'repository/'
 
 /** Key prefix of the accounts, orders and certificates from ACME authorities. */
 export const ACME_PREFIX = 'acme/'
+export const ACME_HOST_PREFIX = `${ACME_PREFIX}host/`

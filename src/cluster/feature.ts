@@ -208,6 +208,10 @@ export const FEATURES = {
   acme: 11,
   /** The partition key `held-back` of the space `mirror`. Ungated: older nodes never read it. */
   'held-back-names': 11,
+  /** Orders for the repository's host, whose TLS-ALPN-01 challenge older nodes cannot answer. */
+  'repository-certificate': 12,
+  /** The field `isRenewalRequested` of a certificate, which an older leader would ignore. */
+  'requested-renewals': 12,
 } as const
 
 export type Feature = keyof typeof FEATURES

@@ -16,15 +16,15 @@ import { artifactsOf, repositoryMethods } from './artifacts.ts'
 import type { Auditor } from './audit/auditor.ts'
 import { createPlatformCalls } from './calls.ts'
 import type { Config } from './config/config.ts'
-import { publicHostOf } from './config/public-url.ts'
 import type { HttpServer } from './http/server.ts'
 import { localUrl } from './local-url.ts'
+import { VERSION } from './program-version.ts'
 import { readRemotesReport, refreshIndexerReport } from './repository-reports.ts'
 import { serveContexts } from './service-contexts.ts'
 import { bundledServices, compareVersions, outdatedService } from './services/bundled.ts'
 import { listLocalData } from './services/local-data.ts'
 import type { NodeServices } from './services/node-services.ts'
-import { hasPublicRouter } from './services/router-address.ts'
+import { routerPublicHostOf } from './services/router-address.ts'
 import { platformCall, ServiceAdmin } from './services/service-admin.ts'
 import { serviceTokens } from './services/service-tokens.ts'
 import type { LoadedSlices } from './slices.ts'
@@ -116,8 +116,7 @@ export function createApplications(
     learnLocations: (locations) => repositoryMethods(repository).learnLocations(locations),
     loadFigures: () => connections.load(),
     url: () => localUrl(config.host, url()),
-    // A router with a public address of its own is not behind the repository's load balancer.
-    publicHost: hasPublicRouter(config) ? undefined : publicHostOf(config),
+    publicHost: routerPublicHostOf(config),
     newRequestId,
     report: (level, message, detail) => logger[level](detail, message),
   })
@@ -135,7 +134,9 @@ export function createApplications(
   const calls = createPlatformCalls(cluster, platform, loaded, connections)
   const admin = new ServiceAdmin({ platform, calls, connections, bundled })
   const certificates = new RouteCertificates({
-    directory: services.https.acmeDirectory,
+    config,
+    version: VERSION,
+    isOnForRoutes: services.https.acmeDirectory !== undefined,
     cluster,
     platform,
     audit: auditor,
@@ -143,6 +144,7 @@ export function createApplications(
     newRequestId,
   })
   services.https.issued = () => certificates.issued
+  services.https.repository = () => certificates.repositoryReport
   services.https.files?.onRenewed(() => {
     if (platform.isKnown) platform.statusReports.publish()
   })

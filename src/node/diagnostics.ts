@@ -5,6 +5,7 @@ import type { NodeDiagnostics } from '../api-types/diagnostics.ts'
 import { isInside } from '../backup/files.disk.ts'
 import { BackupKey } from '../backup/key.disk.ts'
 import { redact } from '../base/redaction.ts'
+import { isLoopback } from './access/guard.ts'
 import { isReadableByOthers } from './config/cluster-section.ts'
 import type { Config } from './config/config.ts'
 import { openFilesMax } from './http/connection-limit.ts'
@@ -25,6 +26,7 @@ export async function collectDiagnostics(
     encryptionKeyFile,
     previousEncryptionKeyFile,
     tlsKey,
+    config.acmeEabKeyFile,
     backup?.keyFile,
     config.adminTokenFile?.path,
     ...(cluster?.keyFiles ?? []),
@@ -35,7 +37,9 @@ export async function collectDiagnostics(
     version: VERSION,
     runtime: `Node ${process.version} on ${process.platform} ${process.arch}`,
     isLocalOnly: isLocalOnly(config),
-
+    autoHttps: config.autoHttps
+      ? { url: config.publicUrl ?? '', isOwnPortLocal: isLoopback(config.host) }
+      : undefined,
     certificateEndsMs,
     clusterCertificateEndsMs: parseExpiryMs(cluster?.tls?.certificate),
     openFilesMax: openFilesMax(),

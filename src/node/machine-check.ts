@@ -7,6 +7,7 @@ import { AetherError, type FaultCode, isDamage } from '../base/fault.ts'
 import { errorMessage } from '../base/text.ts'
 import { checkControlState } from '../cluster/data-check.driver.ts'
 import { isRunning, readNode } from '../platform/agent/shutdown.process.ts'
+import { httpsAddressOf } from './config/automatic-https.ts'
 import type { Config } from './config/config.ts'
 import { containsData } from './config/data-directory.ts'
 
@@ -43,19 +44,38 @@ export async function checkData(config: Config, temporary: string): Promise<stri
  * for another machine, so it returns a warning instead.
  */
 export async function checkAddress({ data, host, port }: Config): Promise<string[]> {
+  const cause = await tryListening(data, host, port)
+  if (cause === undefined) return []
+  if (isFatal(cause, data)) throw cause
+  return [`this command cannot listen on the node's address: ${errorMessage(cause)}`]
+}
+
+/** Does the same as `checkAddress` for the listener of `auto_https`. */
+export async function checkHttpsAddress(config: Config): Promise<string[]> {
+  const address = httpsAddressOf(config)
+  const cause = address && (await tryListening(config.data, address.host, address.port))
+  if (cause === undefined) return []
+  const error = (await import('./https-listener.ts')).listenError(cause)
+  if (isFatal(cause, config.data)) throw error
+  return [`${error.message}. ${error.next}`]
+}
+
+async function tryListening(data: string, host: string | undefined, port: number) {
   const freePort = (await mayHoldPort(data, port)) ? 0 : port
   const server = createServer((socket) => socket.destroy())
   try {
     await once(server.listen(freePort, host), 'listening')
-    return []
+    return undefined
   } catch (cause) {
-    // The service may have a capability for low ports that this command lacks.
-    const isDenied = (cause as NodeJS.ErrnoException).code === 'EACCES'
-    if (containsData(data) && !isDenied) throw cause
-    return [`this command cannot listen on the node's address: ${errorMessage(cause)}`]
+    return cause as NodeJS.ErrnoException
   } finally {
     server.close()
   }
+}
+
+function isFatal({ code }: NodeJS.ErrnoException, data: string): boolean {
+  // The service may have a capability for low ports that this command lacks.
+  return code !== 'EACCES' && containsData(data)
 }
 
 /** Reports whether the node of `data` may be listening on `port`, even in another container. */
@@ -64,5 +84,6 @@ async function mayHoldPort(data: string, port: number): Promise<boolean> {
   const url = URL.parse(node?.url ?? '')
   if (node === undefined || url === null) return false
   const defaultPort = url.protocol === 'https:' ? 443 : 80
-  return Number(url.port || defaultPort) === port && (!node.isStopping || (await isRunning(node)))
+  const ports = [Number(url.port || defaultPort), node.httpsPort]
+  return ports.includes(port) && (!node.isStopping || (await isRunning(node)))
 }

@@ -7,6 +7,7 @@ import type { RestartRequests } from './api/restart-requests.ts'
 import type { ApiParts } from './api/route-table.ts'
 import type { Applications } from './applications.ts'
 import type { BackupParts } from './backup/cluster-access.ts'
+import { httpsAddressOf } from './config/automatic-https.ts'
 import type { Config } from './config/config.ts'
 import { publicPathOf } from './config/public-url.ts'
 import { lazyHandler } from './http/lazy-handler.ts'
@@ -61,6 +62,19 @@ export function createHttpServer(
       notReady: () => readiness.probeFailureReason(),
     }),
   })
+}
+
+/** Opens the listener of `auto_https`, if that is set. */
+export async function listenOnPublicUrl(
+  http: HttpServer,
+  { cluster }: NodeParts,
+  { config, logger }: NodeOptions,
+): Promise<void> {
+  const address = httpsAddressOf(config)
+  if (address === undefined) return
+  const { openHttpsListener } = await import('./https-listener.ts')
+  const { applied } = cluster.control
+  await openHttpsListener(http, { address, hosts: config.hosts, applied, logger })
 }
 
 /** Mounts the API. Its code is loaded on the first request. */

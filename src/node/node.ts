@@ -20,7 +20,7 @@ import { ClusterWait } from './cluster-wait.ts'
 import type { Config } from './config/config.ts'
 import { settingDigestsOf } from './config/shared-settings.ts'
 import { DrainDelay } from './drain-delay.ts'
-import { Certificates } from './http/certificates.ts'
+import { openNodeCertificates } from './http/certificates.ts'
 import type { HttpServer } from './http/server.ts'
 import { Invitations } from './joining/invitations.ts'
 import { trustsLoopback } from './local-only.ts'
@@ -28,7 +28,13 @@ import { consensusMeter, syncMeter } from './metrics/cluster-metrics.ts'
 import { NodeMetrics } from './metrics/metrics.ts'
 import { readMeter } from './metrics/read-metrics.ts'
 import { createAccess } from './node-access.ts'
-import { createHttpServer, mountApi, mountConsole, publicAddressOf } from './node-http.ts'
+import {
+  createHttpServer,
+  listenOnPublicUrl,
+  mountApi,
+  mountConsole,
+  publicAddressOf,
+} from './node-http.ts'
 import type { NodeOptions, NodeParts } from './node-parts.ts'
 import { publicUrlOf, urlOf } from './node-url.ts'
 import { openObjectStorage } from './object-storage.ts'
@@ -138,7 +144,7 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
   })
   try {
     const auditor = createAuditor(cluster, newRequestId, logger)
-    const tls = await openCertificates(config, report)
+    const tls = await openNodeCertificates(config, report)
     const parts: NodeParts = { cluster, metrics, loaded, services, auditor, invitations, tls }
     return await startNode(parts, options, wireNode(parts, options))
   } catch (cause) {
@@ -253,14 +259,13 @@ async function startNode(
   }
 }
 
-/** Binds the HTTP port, and then connects to the other nodes. */
-async function listen(
-  { cluster, auditor, invitations }: NodeParts,
-  { config }: NodeOptions,
-  { http, vitals }: WiredParts,
-): Promise<void> {
-  await http.listen(config.host, config.port)
+/** Binds the HTTP ports, and then connects to the other nodes. */
+async function listen(parts: NodeParts, options: NodeOptions, wired: WiredParts): Promise<void> {
+  const { cluster, auditor, invitations } = parts
+  const { http, vitals } = wired
+  await http.listen(options.config.host, options.config.port)
   try {
+    await listenOnPublicUrl(http, parts, options)
     await vitals.start()
     await cluster.start()
     auditor.start()
@@ -388,9 +393,4 @@ function createVitalSigns(
     health: () => cluster.health(),
     publish: (vitals) => cluster.setVitals(vitals),
   })
-}
-
-async function openCertificates({ tlsCertificate, tlsKey }: Config, report: Report) {
-  if (tlsCertificate === undefined || tlsKey === undefined) return undefined
-  return Certificates.openPair(tlsCertificate, tlsKey, report)
 }

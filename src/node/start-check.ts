@@ -15,15 +15,17 @@ import { findUnexpanded } from '../base/unexpanded.ts'
 import { fingerprintOf } from '../cluster/control/keyring.driver.ts'
 import { LEVEL } from '../cluster/index.ts'
 import { isS3Url } from '../storage/s3-client/index.ts'
+import { findUnusedAuthority, readBindingKey } from './acme/settings.ts'
 import type { Config } from './config/config.ts'
 import { describeCurrentUser } from './config/file-owner.ts'
 import { dataAccessError, isUnreadable, writeProblem } from './file-access.ts'
-import { Certificates } from './http/certificates.ts'
+import { openNodeCertificates } from './http/certificates.ts'
 import { trustsLoopback } from './local-only.ts'
-import { checkAddress, checkData } from './machine-check.ts'
+import { checkAddress, checkData, checkHttpsAddress } from './machine-check.ts'
 import { openObjectStorage } from './object-storage.ts'
 import { VERSION } from './program-version.ts'
 import { NodeServices } from './services/node-services.ts'
+import { findPortConflict } from './services/port-conflict.ts'
 import { LoadedSlices, linkLastVersions } from './slices.ts'
 
 const NEEDS_BUNDLED =
@@ -65,15 +67,13 @@ export function identityOf({ data, cluster, encryptionKeys }: Config): NodeIdent
  */
 export async function checkStart(config: Config, slices: string | undefined): Promise<string[]> {
   const report = () => {}
-  const { tlsCertificate, tlsKey } = config
   const accessError = dataAccessError(config.data)
   if (accessError !== undefined) throw accessError
   checkLazilyReadKeys(config)
   checkGeneratedFiles(config)
-  if (tlsCertificate !== undefined && tlsKey !== undefined) {
-    const certificates = await Certificates.openPair(tlsCertificate, tlsKey, report)
-    certificates.close()
-  }
+  checkBindingKey(config)
+  const certificates = await openNodeCertificates(config, report)
+  certificates?.close()
   checkClusterTls(config)
   await openObjectStorage(config.storage)
   const data = mkdtempSync(join(tmpdir(), 'aether-check-'))
@@ -88,6 +88,7 @@ export async function checkStart(config: Config, slices: string | undefined): Pr
       ...(loaded.needsBundled ? [NEEDS_BUNDLED] : []),
       ...(await checkData(config, data)),
       ...(await checkAddress(config)),
+      ...(await checkHttpsAddress(config)),
     ]
   } finally {
     rmSync(data, { recursive: true, force: true })
@@ -95,11 +96,14 @@ export async function checkStart(config: Config, slices: string | undefined): Pr
 }
 
 /** Returns warnings for settings that are valid, but will not have the intended effect. */
-export function settingsWarnings({ given }: Config): string[] {
+export function settingsWarnings(config: Config): string[] {
+  const { given, autoHttps } = config
+  // With `auto_https`, the conflict is an error.
+  const conflict = autoHttps ? undefined : findPortConflict(config)
   const unexpanded = findUnexpanded(given.all())
   return [
     ...unexpanded.map(({ path, sentence }) => given.locate(sentence, path)),
-    ...(given.dataWarning === undefined ? [] : [given.dataWarning]),
+    ...[given.dataWarning, conflict, findUnusedAuthority(config)].flatMap((it) => it ?? []),
   ]
 }
 
@@ -135,6 +139,13 @@ function checkLazilyReadKeys({ backup, mirror }: Config): void {
     const message = `${setting}: ${describeCurrentUser()} cannot read ${path}`
     throw new AetherError('settings-refused', message, 'Allow that user to read the file.')
   }
+}
+
+/** Throws if the key of the external account binding is unusable. Only an order reads it. */
+function checkBindingKey({ acmeEabKeyFile, given }: Config): void {
+  const key = acmeEabKeyFile === undefined ? undefined : readBindingKey(acmeEabKeyFile)
+  if (key === undefined || key.ok) return
+  throw new AetherError('settings-refused', given.locate(key.error, ['acme_eab_key_file']), '')
 }
 
 /**

@@ -17,6 +17,7 @@ import {
   stopRunner,
 } from '../platform/agent/shutdown.process.ts'
 import { RUNTIME_DIRECTORY } from './access/local-access.ts'
+import { httpsAddressOf } from './config/automatic-https.ts'
 import { type Config, readConfig } from './config/config.ts'
 import type { Flags } from './config/given.ts'
 import { prepareFirstStart } from './config/package-defaults.ts'
@@ -253,8 +254,12 @@ async function greet(
 }
 
 /** Records the process in the data directory, where `aether stop` looks for it. */
-async function recordProcess({ node, data, stop }: Running): Promise<void> {
-  const identity = { ...(await ownIdentity()), url: node.url }
+async function recordProcess({ node, data, config, stop }: Running): Promise<void> {
+  const identity = {
+    ...(await ownIdentity()),
+    url: node.url,
+    httpsPort: httpsAddressOf(config)?.port,
+  }
   recordNode(data, { ...identity, isStopping: false })
   const cause = await stop
   recordNode(data, { ...identity, isStopping: true, stopMs: stopMsOf(node, cause) })

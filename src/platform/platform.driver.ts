@@ -386,6 +386,7 @@ export class Platform {
       reports: this.statusReports.instances(),
       hosts: this.statusReports.hosts(),
       router: withHost(this.feed.routing?.publicUrl ?? this.routes.url, this.#options.publicHost),
+      routerHttps: this.feed.routerHttps,
     }
   }
 

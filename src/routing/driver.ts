@@ -44,7 +44,7 @@ export const slice: Slice = {
     await link.open()
     opened.resolve()
     if (httpsSocket === undefined) return
-    if (isPassed(httpsSocket)) await router.listenWithTls(httpsSocket)
+    if (isPassed(httpsSocket)) link.reportHttpsPort(await router.listenWithTls(httpsSocket))
     else log.warn({}, RUNNER_TOO_OLD)
   },
 

@@ -1,7 +1,9 @@
 /** Signed requests to an ACME authority (RFC 8555, section 6). Failures reject with `AcmeError`. */
-import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto'
+import { createPublicKey, type KeyObject } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { calculateJwkThumbprint, exportJWK, FlattenedSign } from 'jose'
 import * as z from 'zod/mini'
+import { backOffMs } from '../../base/back-off.ts'
 import { encodeJson, parseJson } from '../../base/json.ts'
 import { errorMessage } from '../../base/text.ts'
 import { fetchAs, readText } from '../../outbound/fetch.ts'
@@ -15,6 +17,15 @@ const RESPONSE_BYTES_MAX = 1_024 * 1_024
 const NONCE_ATTEMPTS_MAX = 10
 const BAD_NONCE = 'urn:ietf:params:acme:error:badNonce'
 
+/**
+ * Let's Encrypt reads from replicas, so a new resource can be missing for a moment. It also responds
+ * with 409 while it works on a resource.
+ */
+export const MISSING = 404
+export const BUSY = 409
+/** The repetitions of such a request, which take seven seconds. */
+const LAG = { firstMs: 1_000, maxMs: 4_000, repetitionsMax: 3 }
+
 export type Reply = {
   readonly url: string
   readonly status: number
@@ -23,23 +34,15 @@ export type Reply = {
 }
 
 export type Account = {
+  readonly userAgent: string
   readonly endpoints: z.output<typeof Directory>
   readonly key: KeyObject
   /** The account's URL. Absent while it is being registered. */
   readonly url?: string
 }
 
-/** Finds the account of `key`, or creates it and thereby agrees to the authority's terms. */
-export async function openAccount(
-  directory: string,
-  key: string,
-  signal: AbortSignal,
-): Promise<Account> {
-  const endpoints = parseReply(Directory, requireSuccess(await send(directory, { signal })))
-  const account = { endpoints, key: createPrivateKey(key) }
-  const client = new AcmeClient(account, signal)
-  const reply = await client.post(endpoints.newAccount, { termsOfServiceAgreed: true })
-  return { ...account, url: locationOf(reply) }
+export async function readDirectory(url: string, userAgent: string, signal: AbortSignal) {
+  return parseReply(Directory, requireSuccess(await send(url, userAgent, { signal })))
 }
 
 /** Sends the requests of one attempt, one at a time. */
@@ -55,19 +58,35 @@ export class AcmeClient {
 
   /** Sends a signed request. Without a payload, it reads the resource. */
   async post(url: string, payload?: object): Promise<Reply> {
-    const headers = { 'content-type': 'application/jose+json' }
-    for (let attempt = 1; ; attempt++) {
-      const body = await this.#sign(url, payload)
-      const reply = await send(url, { method: 'POST', headers, body, signal: this.signal })
-      this.#nonce = reply.headers.get('replay-nonce')
-      const isNonceRejected = problemOf(reply)?.type === BAD_NONCE
-      if (!isNonceRejected || attempt === NONCE_ATTEMPTS_MAX) return requireSuccess(reply)
+    for (let count = 1; ; count++) {
+      const reply = await this.#sendSigned(url, payload)
+      const mayPass = this.account.url !== undefined && [MISSING, BUSY].includes(reply.status)
+      if (!mayPass) return requireSuccess(reply)
+      // Only the caller can tell whether a change that has met a conflict is still needed.
+      const isConflict = reply.status === BUSY && payload !== undefined
+      if (isConflict || count > LAG.repetitionsMax) throw errorOf(reply, 'unavailable')
+      await sleep(backOffMs(LAG, count), undefined, { signal: this.signal })
     }
   }
 
   /** Returns the text that proves this account's control of a challenge's host. */
   async keyAuthorization(token: string): Promise<string> {
     return `${token}.${await calculateJwkThumbprint(createPublicKey(this.account.key))}`
+  }
+
+  async #sendSigned(url: string, payload: object | undefined): Promise<Reply> {
+    const headers = { 'content-type': 'application/jose+json' }
+    for (let attempt = 1; ; attempt++) {
+      const body = await this.#sign(url, payload)
+      const reply = await send(url, this.account.userAgent, {
+        method: 'POST',
+        headers,
+        body,
+        signal: this.signal,
+      })
+      this.#nonce = reply.headers.get('replay-nonce')
+      if (problemOf(reply)?.type !== BAD_NONCE || attempt === NONCE_ATTEMPTS_MAX) return reply
+    }
   }
 
   async #sign(url: string, payload: object | undefined): Promise<string> {
@@ -81,10 +100,8 @@ export class AcmeClient {
   }
 
   async #newNonce(): Promise<string> {
-    const reply = await send(this.account.endpoints.newNonce, {
-      method: 'HEAD',
-      signal: this.signal,
-    })
+    const { endpoints, userAgent } = this.account
+    const reply = await send(endpoints.newNonce, userAgent, { method: 'HEAD', signal: this.signal })
     const nonce = requireSuccess(reply).headers.get('replay-nonce')
     if (nonce === null) throw notAcme(reply)
     return nonce
@@ -114,10 +131,11 @@ export function retryAfterMsOf({ headers }: Reply): number | undefined {
 
 type Request = Parameters<typeof fetchAs>[2] & { readonly signal: AbortSignal }
 
-async function send(url: string, request: Request): Promise<Reply> {
+async function send(url: string, userAgent: string, request: Request): Promise<Reply> {
   const signal = AbortSignal.any([request.signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+  const headers = { 'user-agent': userAgent, ...request.headers }
   try {
-    const response = await fetchAs('acme', url, { ...request, signal })
+    const response = await fetchAs('acme', url, { ...request, headers, signal })
     const text = await readText(response, RESPONSE_BYTES_MAX)
     if (text === undefined) throw new Error('the response is too large')
     return { url, status: response.status, headers: response.headers, text }
@@ -132,10 +150,14 @@ function problemOf({ status, text }: Reply) {
 }
 
 function requireSuccess(reply: Reply): Reply {
+  if (reply.status < 300) return reply
+  throw errorOf(reply, reply.status < 500 ? 'refused' : 'unavailable')
+}
+
+function errorOf(reply: Reply, kind: AcmeError['failure']['kind']): AcmeError {
   const { url, status } = reply
-  if (status < 300) return reply
   const reason = explain(problemOf(reply)) ?? `${url} responded with status ${status}`
-  throw new AcmeError(status < 500 ? 'refused' : 'unavailable', reason, retryAfterMsOf(reply))
+  return new AcmeError(kind, reason, { status, retryAfterMs: retryAfterMsOf(reply) })
 }
 
 function notAcme({ url }: Reply): AcmeError {

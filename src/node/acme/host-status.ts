@@ -1,19 +1,33 @@
 /** Describes each host's certificate for the API and the metrics. Does no I/O. */
-import type { CertificateObstacle, HostCertificate } from '../../api-types/certificates.ts'
+import type { HostCertificate } from '../../api-types/certificates.ts'
 import { ORDER_COMMAND } from '../../api-types/certificates-text.ts'
 import type { RouteHost } from '../../platform/index.ts'
 import type { HostRecord, IssuedCertificate } from './records.ts'
-import { firstAttemptMs, overdueMs, progressAt } from './schedule.ts'
-import { expiryIn, fileExpiryMs, findExclusion, findObstacle, type Survey } from './survey.ts'
+import { firstAttemptMs, isFromWrongClock, overdueMs, progressAt } from './schedule.ts'
+import {
+  expiryIn,
+  fileExpiryMs,
+  findExclusion,
+  findObstacle,
+  hostsToOrder,
+  isRepository,
+  type Survey,
+} from './survey.ts'
 
 type Status = Omit<HostCertificate, 'host' | 'blueprints'>
 
 export function hostStatuses(survey: Survey): HostCertificate[] {
-  const obstacle = findObstacle(survey)
+  const ordered = new Set(hostsToOrder(survey))
   return survey.hosts.map((routeHost) => {
     const { host, blueprints } = routeHost
-    const status = fileStatus(host, survey) ?? orderStatus(routeHost, survey, obstacle)
-    return { host, blueprints, ...status }
+    if (isRepository(host, survey)) {
+      const status = orderStatus(routeHost, survey)
+      // Nothing else provides the repository's TLS.
+      const state = status.state === 'unmanaged' ? 'missing' : status.state
+      return { host, blueprints, isRepository: true, ...status, state }
+    }
+    const file = ordered.has(host) ? undefined : fileStatus(host, survey)
+    return { host, blueprints, ...(file ?? orderStatus(routeHost, survey)) }
   })
 }
 
@@ -30,11 +44,7 @@ function fileStatus(host: string, survey: Survey): Status | undefined {
   return expiresMs === undefined ? undefined : { state: 'valid', source: 'file', expiresMs }
 }
 
-function orderStatus(
-  routeHost: RouteHost,
-  survey: Survey,
-  obstacle: CertificateObstacle | undefined,
-): Status {
+function orderStatus(routeHost: RouteHost, survey: Survey): Status {
   const { directory = '', records, nowMs } = survey
   const record = records.get(routeHost.host)
   const issued = record?.certificate && issuedStatus(record.certificate, nowMs)
@@ -44,6 +54,7 @@ function orderStatus(
     return { state: 'unmanaged', ...issued, obstacle: { ...exclusion, reason } }
   }
   const status: Status = issued ?? { state: 'missing' }
+  const obstacle = findObstacle(routeHost.host, survey)
   return obstacle
     ? { ...status, obstacle }
     : { ...status, ...nextAttempt(directory, record, nowMs) }
@@ -67,7 +78,9 @@ function nextAttempt(
   record: HostRecord | undefined,
   nowMs: number,
 ): Pick<Status, 'obstacle' | 'nextOrderMs' | 'isOrdering'> {
-  const { claim, failure } = progressAt(directory, record) ?? {}
+  const progress = progressAt(directory, record)
+  if (isFromWrongClock(progress, nowMs)) return { nextOrderMs: nowMs }
+  const { claim, failure } = progress ?? {}
   const next = `fix the cause, and to retry at once, run: ${ORDER_COMMAND}`
   const obstacle = failure && ({ kind: failure.kind, reason: failure.reason, next } as const)
   if (claim !== undefined) return { obstacle, isOrdering: true }

@@ -6,10 +6,11 @@ import type { Cluster } from '../../cluster/cluster.driver.ts'
 import { isLeader, LEASE_MS } from '../../platform/index.ts'
 import type { Platform } from '../../platform/platform.driver.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
-import { type Account, AcmeClient, openAccount } from './client.ts'
+import { openAccount } from './account.ts'
+import { type Account, AcmeClient } from './client.ts'
 import { AcmeError } from './messages.ts'
 import { obtainCertificate } from './order.ts'
-import type { PlacedOrder } from './records.ts'
+import type { ChallengeType, PlacedOrder } from './records.ts'
 import {
   ATTEMPT_TIMEOUT_MS,
   type ClaimedRecord,
@@ -18,11 +19,21 @@ import {
   withClaim,
   withFailure,
 } from './schedule.ts'
+import type { Authority } from './settings.ts'
 import type { AcmeStore } from './store.ts'
-import { findObstacle, hostsToOrder, type Survey } from './survey.ts'
+import {
+  challengeTypesOf,
+  findObstacle,
+  hostsToOrder,
+  isRepository,
+  type Survey,
+} from './survey.ts'
 
 export type IssuerOptions = {
-  readonly directory: string
+  readonly authority: Authority
+  readonly version: string
+  /** Whether this node has `auto_https`. */
+  readonly hasRepository: boolean
   readonly cluster: Pick<Cluster, 'jobs' | 'members' | 'deletionClock'>
   readonly platform: Platform
   readonly store: AcmeStore
@@ -54,6 +65,7 @@ export class Issuer {
   /** Concurrent registrations of one key could create several accounts. */
   readonly #registration = new SingleFlight<Account>()
   #refreshedMs = performance.now()
+  #hasReported = false
 
   constructor(options: IssuerOptions) {
     this.#options = options
@@ -74,26 +86,50 @@ export class Issuer {
   }
 
   async #run(signal: AbortSignal): Promise<void> {
-    const { directory, cluster, platform, store, log } = this.#options
+    const { authority, cluster, platform, store, log } = this.#options
+    if (!platform.isKnown) return
+    await this.#exchangeReports()
     const status = cluster.members.status()
-    if (!isLeader(status) || !platform.isKnown) return
+    if (!isLeader(status)) return
     const survey = this.#options.survey()
     if (survey.isPaused) return
+    const { directory } = authority
     const wanted = hostsToOrder(survey)
-    const host = nextHost({
-      directory,
-      hosts: wanted.filter((it) => !this.#attempts.has(it)),
-      records: store.records,
-      peers: survey.nodes.flatMap(({ id, isUp }) => (isUp && id !== status.self ? id : [])),
-      nowMs: survey.nowMs,
-    })
-    if (host === undefined) return this.#deleteObsolete(new Set(wanted))
-    if (findObstacle(survey) !== undefined) return this.#refreshReports()
+    const firstDueOf = (hosts: readonly string[]) =>
+      nextHost({
+        directory,
+        hosts: hosts.filter((it) => !this.#attempts.has(it)),
+        records: store.records,
+        peers: survey.nodes.flatMap(({ id, isUp }) => (isUp && id !== status.self ? id : [])),
+        nowMs: survey.nowMs,
+      })
+    if (firstDueOf(wanted) === undefined) return this.#deleteObsolete(new Set(wanted))
+    const host = firstDueOf(wanted.filter((it) => findObstacle(it, survey) === undefined))
+    if (host === undefined) return this.#refreshReports()
+    if (isRepository(host, survey) && !(await this.#isStillWanted(host))) return
     const claim = { directory, node: status.self, nowMs: survey.nowMs }
     const attempt = this.#attempt(host, withClaim(store.records.get(host), claim), signal)
       .catch((cause) => log.error({ host, reason: errorMessage(cause) }, ORDER_FAILED))
       .finally(() => this.#attempts.delete(host))
     this.#attempts.set(host, attempt)
+  }
+
+  /** Without applications, nothing else makes the nodes report their settings to each other. */
+  async #exchangeReports(): Promise<void> {
+    const { platform, survey } = this.#options
+    if (!this.#options.hasRepository) return
+    const isComplete = survey().nodes.every(({ isUp, https }) => !isUp || https !== undefined)
+    if (this.#hasReported && isComplete) return
+    this.#hasReported = true
+    await platform.statusReports.ask()
+  }
+
+  /** Checks fresh reports, since a node that has restarted without `auto_https` sends none. */
+  async #isStillWanted(host: string): Promise<boolean> {
+    const { platform, store, survey } = this.#options
+    const revision = store.revisionOf(host)
+    await platform.statusReports.ask()
+    return store.revisionOf(host) === revision && findObstacle(host, survey()) === undefined
   }
 
   /** Asks the nodes again, since a report that was lost would hold up the orders forever. */
@@ -149,8 +185,15 @@ export class Issuer {
     try {
       const account = await this.#registration.run(directory, () => this.#openAccount(closing))
       const client = new AcmeClient(account, signal)
-      const untilServed = (token: string) => this.#untilServed(token, signal)
-      return { directory, ...(await obtainCertificate({ client, host, saved, save, untilServed })) }
+      const issued = await obtainCertificate({
+        client,
+        host,
+        challengeTypes: challengeTypesOf(host, this.#options.survey()),
+        saved,
+        save,
+        untilServed: (token, type) => this.#untilServed(token, type, signal),
+      })
+      return { directory, ...issued }
     } catch (cause) {
       if (cause instanceof AcmeError) return cause
       const reason = signal.aborted
@@ -161,26 +204,30 @@ export class Issuer {
   }
 
   async #openAccount(signal: AbortSignal): Promise<Account> {
-    const { directory, store } = this.#options
-    const key = await store.accountKey(directory)
+    const { authority, version, store } = this.#options
+    const key = await store.accountKey(authority.directory)
     if (key === undefined) throw new Error('the account key could not be stored')
-    return openAccount(directory, key, signal)
+    return openAccount(authority, { key, version }, signal)
   }
 
   /**
-   * Waits until every router that the authority may reach has confirmed a challenge. One router
+   * Waits until every router or listener that the authority may reach has confirmed a challenge. One
    * that does not start delays the orders, but must not prevent them.
    */
-  async #untilServed(token: string, signal: AbortSignal): Promise<void> {
+  async #untilServed(token: string, type: ChallengeType, signal: AbortSignal): Promise<void> {
     const { changes, statusReports } = this.#options.platform
     const confirmations = () =>
       statusReports
         .hosts()
         .filter(({ downMs }) => downMs < ROUTER_OUTLIVES_MS)
-        .map(({ id }) => statusReports.hostReport(id)?.https?.challenges?.includes(token))
+        .map(({ id }) => statusReports.hostReport(id)?.https)
+        .map((https) =>
+          (type === 'http-01' ? https : https?.repository)?.challenges?.includes(token),
+        )
     const isServed = () => signal.aborted || confirmations().every(Boolean)
     await changes.until(isServed, ROUTER_OUTLIVES_MS)
-    if (!confirmations().some(Boolean)) throw new Error('no router has received the challenge')
+    if (confirmations().some(Boolean)) return
+    throw new Error(`no ${type === 'http-01' ? 'router' : 'node'} has received the challenge`)
   }
 }
 

@@ -1,13 +1,15 @@
-/** Creates keys and certificate requests, and checks the certificates that come back. */
+/** Creates keys, certificate requests and challenge responses, and checks issued certificates. */
 import {
   createPrivateKey,
   createPublicKey,
   generateKeyPairSync,
+  hash,
   X509Certificate,
 } from 'node:crypto'
 import { createSecureContext } from 'node:tls'
 import {
   Attribute,
+  Certificate,
   CertificationRequest,
   Extension,
   Extensions,
@@ -17,13 +19,19 @@ import {
   PublicKeyInfo,
   RelativeDistinguishedNames,
 } from 'pkijs'
+import { DAY_MS } from '../../base/duration.ts'
 import { extractCertificates } from '../../base/pem.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { errorMessage } from '../../base/text.ts'
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256' }
 const EXTENSION_REQUEST = '1.2.840.113549.1.9.14'
+const ACME_IDENTIFIER = '1.3.6.1.5.5.7.1.31'
 const DNS_NAME = 2
+const X509_V3 = 2
+const OCTET_STRING = 4
+/** The name `CN=ACME` in DER. Parsers reject a certificate whose issuer is empty. */
+const CHALLENGE_NAME = Buffer.from('300f310d300b06035504030c0441434d45', 'hex')
 /** An empty subject in DER. A common name could not hold a host of more than 64 characters. */
 const NO_SUBJECT = Uint8Array.of(0x30, 0)
 
@@ -41,19 +49,49 @@ export function newKey(): string {
 
 /** Returns a PKCS #10 request for one host, in DER format. */
 export async function createRequest(host: string, key: string): Promise<Buffer> {
-  const names = new GeneralNames({ names: [new GeneralName({ type: DNS_NAME, value: host })] })
-  const extnValue = names.toSchema().toBER()
-  const extensions = new Extensions({
-    extensions: [new Extension({ extnID: id_SubjectAltName, critical: true, extnValue })],
-  })
-  const publicKey = createPublicKey(key).export({ type: 'spki', format: 'der' })
+  const extensions = new Extensions({ extensions: [hostExtension(host)] })
   const request = new CertificationRequest({
     subject: RelativeDistinguishedNames.fromBER(NO_SUBJECT),
-    subjectPublicKeyInfo: PublicKeyInfo.fromBER(publicKey),
+    subjectPublicKeyInfo: publicKeyOf(key),
     attributes: [new Attribute({ type: EXTENSION_REQUEST, values: [extensions.toSchema()] })],
   })
-  await request.sign(createPrivateKey(key).toCryptoKey(ALGORITHM, false, ['sign']), 'SHA-256')
+  await request.sign(signingKeyOf(key), 'SHA-256')
   return Buffer.from(request.toSchema().toBER())
+}
+
+/** Returns the self-signed certificate that answers a TLS-ALPN-01 challenge (RFC 8737). */
+export async function createChallengeCertificate(host: string, keyAuthorization: string) {
+  const key = newKey()
+  const digest = hash('sha256', keyAuthorization, 'buffer')
+  const extnValue = Uint8Array.of(OCTET_STRING, digest.length, ...digest).buffer
+  const proof = new Extension({ extnID: ACME_IDENTIFIER, critical: true, extnValue })
+  const name = RelativeDistinguishedNames.fromBER(CHALLENGE_NAME)
+  const certificate = new Certificate({
+    version: X509_V3,
+    subject: name,
+    issuer: name,
+    subjectPublicKeyInfo: publicKeyOf(key),
+    extensions: [hostExtension(host), proof],
+  })
+  certificate.serialNumber.valueBlock.valueDec = 1
+  certificate.notBefore.value = new Date(Date.now() - DAY_MS)
+  certificate.notAfter.value = new Date(Date.now() + DAY_MS)
+  await certificate.sign(signingKeyOf(key), 'SHA-256')
+  return { chain: `${new X509Certificate(Buffer.from(certificate.toSchema().toBER()))}`, key }
+}
+
+function hostExtension(host: string): Extension {
+  const names = new GeneralNames({ names: [new GeneralName({ type: DNS_NAME, value: host })] })
+  const extnValue = names.toSchema().toBER()
+  return new Extension({ extnID: id_SubjectAltName, critical: true, extnValue })
+}
+
+function publicKeyOf(key: string): PublicKeyInfo {
+  return PublicKeyInfo.fromBER(createPublicKey(key).export({ type: 'spki', format: 'der' }))
+}
+
+function signingKeyOf(key: string) {
+  return createPrivateKey(key).toCryptoKey(ALGORITHM, false, ['sign'])
 }
 
 /** Returns the chain in `pem` and its expiry, or why a router could not serve `host` with it. */

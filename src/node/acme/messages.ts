@@ -7,13 +7,22 @@ const TEXT_LENGTH_MAX = 1_000
 
 export const Url = z.url({ protocol: /^https$/ }).check(z.maxLength(TEXT_LENGTH_MAX))
 
-export const Directory = z.object({ newNonce: Url, newAccount: Url, newOrder: Url })
+export const Directory = z.object({
+  newNonce: Url,
+  newAccount: Url,
+  newOrder: Url,
+  meta: z.nullish(z.object({ externalAccountRequired: z.nullish(z.boolean()) })),
+})
+
+export const AccountState = z.object({ contact: z.nullish(z.array(z.string())) })
 
 export const Problem = z.object({
   type: z.nullish(z.string()),
   detail: z.nullish(z.string()),
   subproblems: z.nullish(z.array(z.object({ detail: z.nullish(z.string()) }))),
 })
+
+export const Resource = z.object({ status: z.string() })
 
 export const Order = z.object({
   status: z.string(),
@@ -52,8 +61,18 @@ export function explain(problem: z.output<typeof Problem> | null | undefined): s
 export class AcmeError extends Error {
   readonly failure: AttemptFailure
 
-  constructor(kind: AttemptFailure['kind'], reason: string, retryAfterMs?: number) {
+  constructor(
+    kind: AttemptFailure['kind'],
+    reason: string,
+    response: Pick<AttemptFailure, 'retryAfterMs' | 'status'> = {},
+  ) {
     super(reason.slice(0, TEXT_LENGTH_MAX).replace(/\s+/g, ' '))
-    this.failure = { kind, reason: this.message, retryAfterMs }
+    this.failure = { kind, reason: this.message, ...response }
+  }
+
+  /** Whether the authority has refused the request itself, and not just for the time being. */
+  get isFinal(): boolean {
+    const { kind, status, retryAfterMs } = this.failure
+    return kind === 'refused' && status !== 429 && retryAfterMs === undefined
   }
 }

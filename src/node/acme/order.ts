@@ -1,11 +1,11 @@
-/** Takes one order through its states (RFC 8555, section 7.4), with an HTTP-01 challenge. */
+/** Takes one order through its states (RFC 8555, section 7.4). */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type * as z from 'zod/mini'
 import { backOffMs } from '../../base/back-off.ts'
-import { type AcmeClient, locationOf, parseReply, retryAfterMsOf } from './client.ts'
-import { checkChain, createRequest, newKey } from './keys.ts'
-import { AcmeError, Authorization, explain, Order } from './messages.ts'
-import type { IssuedCertificate, PlacedOrder } from './records.ts'
+import { type AcmeClient, BUSY, locationOf, MISSING, parseReply, retryAfterMsOf } from './client.ts'
+import { checkChain, createChallengeCertificate, createRequest, newKey } from './keys.ts'
+import { AcmeError, Authorization, explain, Order, Resource } from './messages.ts'
+import type { ChallengeType, IssuedCertificate, PlacedOrder } from './records.ts'
 
 /** The delays between reads of an unfinished resource, unless the authority asks for longer ones. */
 const POLLING = { firstMs: 500, maxMs: 10_000 }
@@ -15,12 +15,14 @@ const POLL_DELAY_MS_MAX = 60_000
 export type OrderOptions = {
   readonly client: AcmeClient
   readonly host: string
+  /** The challenges that the cluster can answer for the host, best first. */
+  readonly challengeTypes: readonly ChallengeType[]
   /** The order of an attempt that was interrupted. */
   readonly saved: PlacedOrder | undefined
-  /** Stores the order, for the routers and for any node that has to finish it. */
+  /** Stores the order, for whatever answers its challenge, and for any node that has to finish it. */
   readonly save: (order: PlacedOrder) => Promise<void>
-  /** Resolves when the routers answer the challenge with this token. */
-  readonly untilServed: (token: string) => Promise<void>
+  /** Resolves when the nodes answer the challenge with this token. */
+  readonly untilServed: (token: string, type: ChallengeType) => Promise<void>
 }
 
 type OpenOrder = { readonly placed: PlacedOrder; readonly state: Order }
@@ -39,7 +41,8 @@ export async function obtainCertificate(
   let order = await poll(client, url, Order, ({ status }) => !isUnfinished(status))
   if (order.status === 'ready') {
     const request = await createRequest(host, key)
-    await client.post(order.finalize, { csr: request.toString('base64url') })
+    const csr = request.toString('base64url')
+    await advance(client, { url, status: 'ready' }, order.finalize, { csr })
     order = await poll(client, url, Order, ({ status }) => ['valid', 'invalid'].includes(status))
   }
   if (order.certificate === undefined) {
@@ -59,8 +62,8 @@ async function findSavedOrder({ client, saved }: OrderOptions): Promise<OpenOrde
     const state = parseReply(Order, await client.post(saved.url))
     return state.status === 'invalid' ? undefined : { placed: saved, state }
   } catch (cause) {
-    const failure = cause instanceof AcmeError ? cause.failure : undefined
-    if (failure?.kind === 'refused' && failure.retryAfterMs === undefined) return undefined
+    const isGone = cause instanceof AcmeError && (cause.isFinal || cause.failure.status === MISSING)
+    if (isGone) return undefined
     throw cause
   }
 }
@@ -74,18 +77,24 @@ async function placeOrder({ client, host, save }: OrderOptions): Promise<OpenOrd
 }
 
 async function authorize(url: string, placed: PlacedOrder, options: OrderOptions): Promise<void> {
-  const { client, save, untilServed } = options
+  const { client, host, challengeTypes, save, untilServed } = options
   const first = parseReply(Authorization, await client.post(url))
   if (first.status === 'valid') return
-  const challenge = first.challenges.find(({ type }) => type === 'http-01')
-  if (challenge?.token === undefined) {
-    throw new AcmeError('refused', 'the authority offers no HTTP-01 challenge for this host')
+  const offerOf = (type: string) => first.challenges.find((it) => it.type === type)
+  const type = challengeTypes.find(offerOf)
+  const challenge = type && offerOf(type)
+  if (type === undefined || challenge?.token === undefined) {
+    const names = challengeTypes.join(' or ').toUpperCase()
+    throw new AcmeError('refused', `the authority offers no ${names} challenge for this host`)
   }
   const { token } = challenge
   if (challenge.status === 'pending') {
-    await save({ ...placed, challenge: { token, response: await client.keyAuthorization(token) } })
-    await untilServed(token)
-    await client.post(challenge.url, {})
+    const response = await client.keyAuthorization(token)
+    const certificate =
+      type === 'tls-alpn-01' ? await createChallengeCertificate(host, response) : undefined
+    await save({ ...placed, challenge: { token, response, certificate } })
+    await untilServed(token, type)
+    await advance(client, { url, status: 'pending' }, challenge.url, {})
   }
   // Some authorities leave a failed challenge pending, with an error, until it is requested again.
   const { status, challenges } = await poll(client, url, Authorization, (it) => {
@@ -95,6 +104,28 @@ async function authorize(url: string, placed: PlacedOrder, options: OrderOptions
   if (status === 'valid') return
   const problem = challenges.find(({ error }) => error)?.error
   throw new AcmeError('refused', explain(problem) ?? `the authorization is ${status}`)
+}
+
+/**
+ * Sends the request that moves a resource on from its status. After a conflict, the authority may
+ * be working on an earlier request, so it is repeated only while the status stays the same.
+ */
+async function advance(
+  client: AcmeClient,
+  resource: { readonly url: string; readonly status: string },
+  url: string,
+  payload: object,
+): Promise<void> {
+  for (let count = 1; ; count++) {
+    try {
+      await client.post(url, payload)
+      return
+    } catch (cause) {
+      if (!(cause instanceof AcmeError) || cause.failure.status !== BUSY) throw cause
+    }
+    await sleep(backOffMs(POLLING, count), undefined, { signal: client.signal })
+    if (parseReply(Resource, await client.post(resource.url)).status !== resource.status) return
+  }
 }
 
 function isUnfinished(status: string): boolean {

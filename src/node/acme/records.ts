@@ -6,9 +6,9 @@
  *     resumed            the state of the restore after which an administrator has allowed orders
  */
 import { sha256Hex } from '../../base/hash.ts'
-import { ACME_PREFIX } from '../../base/stored-names.ts'
+import { ACME_HOST_PREFIX, ACME_PREFIX } from '../../base/stored-names.ts'
 
-export const HOSTS = `${ACME_PREFIX}host/`
+export const HOSTS = ACME_HOST_PREFIX
 export const RESUMED = `${ACME_PREFIX}resumed`
 
 export function accountKeyOf(directory: string): string {
@@ -30,6 +30,8 @@ export type IssuedCertificate = {
   /** When it was received. Its own start time is often backdated. */
   readonly receivedMs: number
   readonly untilMs: number
+  /** Whether an administrator has asked for its renewal. */
+  readonly isRenewalRequested?: true | undefined
 }
 
 /** The attempts to get a host's next certificate from one authority. */
@@ -48,7 +50,17 @@ export type PlacedOrder = {
   readonly url: string
   /** The private key of the ordered certificate. */
   readonly key: string
-  readonly challenge?: { readonly token: string; readonly response: string } | undefined
+  readonly challenge?: Challenge | undefined
+}
+
+/** Routers answer HTTP-01 on port 80, and the repository's listener TLS-ALPN-01 on port 443. */
+export type ChallengeType = 'http-01' | 'tls-alpn-01'
+
+export type Challenge = {
+  readonly token: string
+  readonly response: string
+  /** The response in the form of TLS-ALPN-01. Absent for HTTP-01. */
+  readonly certificate?: Pick<IssuedCertificate, 'chain' | 'key'> | undefined
 }
 
 export type Failure = {

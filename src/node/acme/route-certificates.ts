@@ -1,24 +1,36 @@
 import type { Logger } from 'pino'
-import type { CertificateList } from '../../api-types/certificates.ts'
+import type { CertificateList, CertificateObstacle } from '../../api-types/certificates.ts'
 import type { RequestId } from '../../base/ids.ts'
 import type { OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Cluster } from '../../cluster/cluster.driver.ts'
-import { BUNDLED_ROUTER, descriptorOf, routeHostsOf } from '../../platform/index.ts'
+import {
+  BUNDLED_ROUTER,
+  descriptorOf,
+  type HttpsReport,
+  type RouteHost,
+  routeHostsOf,
+} from '../../platform/index.ts'
 import type { Platform } from '../../platform/platform.driver.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
 import { RESTORE } from '../backup/control-keys.ts'
+import { HTTPS_PORT, httpsAddressOf } from '../config/automatic-https.ts'
+import type { Config } from '../config/config.ts'
 import { hostStatuses } from './host-status.ts'
 import type { Issuer } from './issuer.ts'
 import { isLetsEncrypt } from './lets-encrypt.ts'
 import { accountKeyOf, RESUMED } from './records.ts'
-import { withoutBackOff } from './schedule.ts'
+import { withoutBackOff, withRenewalRequest } from './schedule.ts'
+import { type Authority, authorityOf } from './settings.ts'
 import type { AcmeStore } from './store.ts'
-import { hostsToOrder, isAutomatic, type Survey } from './survey.ts'
+import { findExclusion, findObstacle, hostsToOrder, isAutomatic, type Survey } from './survey.ts'
 
 export type RouteCertificatesOptions = {
-  /** The authority's directory URL, or undefined if ACME is off on this node. */
-  readonly directory: string | undefined
+  readonly config: Config
+  /** The program's version. */
+  readonly version: string
+  /** Whether `acme` is set in `[routing]`. */
+  readonly isOnForRoutes: boolean
   readonly cluster: Cluster
   readonly platform: Platform
   readonly audit: AuditRecorder
@@ -27,24 +39,51 @@ export type RouteCertificatesOptions = {
 }
 
 /** What the router gets from the cluster's orders. */
-export type Issued = Pick<AcmeStore, 'certificates' | 'challenges'>
+export type Issued = Pick<AcmeStore, 'challenges'> & {
+  readonly certificates: () => AcmeStore['certificates']
+}
 
 type OrderRefusal = Unavailable | OutcomeUnknown | { readonly kind: 'off' | 'old-node' }
 
-/** The certificates of the routes' hosts. The code that orders them is loaded only if ACME is on. */
+type RenewalRefusal =
+  | { readonly kind: 'off' | 'old-node' | 'unknown-host' | 'file' | 'changed' }
+  | { readonly kind: 'obstacle'; readonly obstacle: CertificateObstacle }
+
+/**
+ * The certificates of the routes' hosts and of the repository. The code that orders them is loaded
+ * only if ACME is on.
+ */
 export class RouteCertificates {
   readonly #options: RouteCertificatesOptions
+  /** Undefined if ACME is off on this node. */
+  readonly #authority: Authority | undefined
+  readonly #repository: Omit<NonNullable<Survey['repository']>, 'isKnownByAll'> | undefined
   #store: AcmeStore | undefined
   #issuer: Issuer | undefined
   #acceptsName: Survey['acceptsName'] = () => true
   #isClosed = false
 
   constructor(options: RouteCertificatesOptions) {
+    const { config, isOnForRoutes } = options
+    const address = httpsAddressOf(config)
     this.#options = options
+    this.#authority = isOnForRoutes || address ? authorityOf(config) : undefined
+    this.#repository = address && {
+      url: config.publicUrl ?? '',
+      host: address.name,
+      hasDefaultPort: address.port === HTTPS_PORT,
+    }
   }
 
   get issued(): Issued | undefined {
-    return this.#store
+    const store = this.#store
+    return store && { challenges: store.challenges, certificates: () => this.#forRouter(store) }
+  }
+
+  get repositoryReport(): HttpsReport['repository'] {
+    if (this.#repository === undefined || this.#authority === undefined) return undefined
+    const challenges = this.#store?.tlsChallenges ?? []
+    return { url: this.#repository.url, acmeDirectory: this.#authority.directory, challenges }
   }
 
   /**
@@ -52,18 +91,33 @@ export class RouteCertificates {
    * survived the node's restart would be told that there are none.
    */
   async open(waitUntilAvailable: () => Promise<void>): Promise<void> {
-    const { directory, cluster, platform, audit, log, newRequestId } = this.#options
-    if (directory === undefined) return
+    const { version, cluster, platform, audit, log, newRequestId } = this.#options
+    const authority = this.#authority
+    if (authority === undefined) return
     const { AcmeStore } = await import('./store.ts')
     const { Issuer } = await import('./issuer.ts')
-    this.#acceptsName = await loadNameRule(directory)
+    this.#acceptsName = await loadNameRule(authority.directory)
     if (this.#isClosed) return
     const { control } = cluster
-    const onChange = () => platform.changes.notify()
+    const hasRepository = this.#repository !== undefined
+    const onChange = () => {
+      if (hasRepository && platform.isKnown) platform.statusReports.publish()
+      platform.changes.notify()
+    }
     const store = new AcmeStore({ control, newRequestId, waitUntilAvailable, onChange })
     const survey = () => this.#survey()
     this.#store = store
-    this.#issuer = new Issuer({ directory, cluster, platform, store, survey, audit, log })
+    this.#issuer = new Issuer({
+      authority,
+      version,
+      hasRepository,
+      cluster,
+      platform,
+      store,
+      survey,
+      audit,
+      log,
+    })
     await store.open()
   }
 
@@ -81,8 +135,8 @@ export class RouteCertificates {
 
   /** Allows orders on a restored server, and ends the back-off of failed orders. */
   async orderNow(): Promise<Result<{ wasPaused: boolean; retried: string[] }, OrderRefusal>> {
-    const { directory, cluster, newRequestId } = this.#options
-    if (directory === undefined) return err({ kind: 'off' })
+    const { cluster, newRequestId } = this.#options
+    if (this.#authority === undefined) return err({ kind: 'off' })
     if (!cluster.isKnownByAll('acme')) return err({ kind: 'old-node' })
     const restore = await cluster.control.get(RESTORE)
     if (!restore.ok) return restore
@@ -102,14 +156,57 @@ export class RouteCertificates {
     return ok({ wasPaused: survey.isPaused, retried })
   }
 
+  /** Makes a host's next order due, however new its certificate is. */
+  async renewNow(host: string): Promise<Result<void, RenewalRefusal | Unavailable>> {
+    const { cluster } = this.#options
+    if (this.#authority === undefined) return err({ kind: 'off' })
+    if (!cluster.isKnownByAll('requested-renewals')) return err({ kind: 'old-node' })
+    // The store's writes would wait for a quorum.
+    const read = await cluster.control.get(RESTORE)
+    if (!read.ok) return read
+    const survey = this.#survey()
+    const known = survey.hosts.find((it) => it.host === host)
+    if (known === undefined) return err({ kind: 'unknown-host' })
+    const obstacle = findExclusion(known, survey) ?? findObstacle(host, survey)
+    if (obstacle !== undefined) return err({ kind: 'obstacle', obstacle })
+    if (!hostsToOrder(survey).includes(host)) return err({ kind: 'file' })
+    const record = survey.records.get(host)
+    // An attempt that is under way has a new key, and a write would interrupt it.
+    if (record === undefined || record.progress?.claim !== undefined) return ok(undefined)
+    const written = await this.#store?.write(host, withRenewalRequest(record, survey.nowMs))
+    return written === undefined ? err({ kind: 'changed' }) : ok(undefined)
+  }
+
+  /** Withholds the repository's key from the router, unless a blueprint has the same host. */
+  #forRouter({ certificates }: AcmeStore): AcmeStore['certificates'] {
+    const host = this.#repository?.host
+    if (host === undefined) return certificates
+    const hosts = routeHostsOf(this.#options.platform.state.records)
+    if (hosts.some((it) => it.host === host && it.isApproved)) return certificates
+    return certificates.filter(({ names }) => !names.includes(host))
+  }
+
+  #hosts(): RouteHost[] {
+    const hosts = routeHostsOf(this.#options.platform.state.records)
+    const host = this.#repository?.host
+    if (host === undefined || hosts.some((it) => it.host === host)) return hosts
+    return [{ host, blueprints: [], isApproved: true }, ...hosts]
+  }
+
   #survey(): Survey {
-    const { directory, cluster, platform } = this.#options
+    const { cluster, platform, isOnForRoutes } = this.#options
+    const directory = this.#authority?.directory
     const { applied } = cluster.control
     const { records } = platform.state
     const { current, next } = records.services.get(BUNDLED_ROUTER)?.record ?? {}
     const restore = applied.get(RESTORE)?.value
     return {
-      hosts: routeHostsOf(records),
+      hosts: this.#hosts(),
+      repository: this.#repository && {
+        ...this.#repository,
+        isKnownByAll: cluster.isKnownByAll('repository-certificate'),
+      },
+      isRepositoryOnly: !isOnForRoutes,
       nodes: cluster.members.status().members.map(({ id, state }) => ({
         id,
         isUp: state !== 'down',

@@ -22,6 +22,12 @@ const BACK_OFF_SHARE_MAX = 1 / 24
 /** Limit of a `Retry-After`. The longest rate limits of Let's Encrypt last a week. */
 const RETRY_AFTER_MS_MAX = 7 * DAY_MS
 
+/** A stored time that is further ahead comes from a wrong clock, and must not delay a renewal. */
+const CLOCK_AHEAD_MS_MAX = HOUR_MS
+
+/** Failures after which an order is given up, if the authority still misses a part of it. */
+const MISSING_FAILURES_MAX = 3
+
 /**
  * Let's Encrypt allows an account 300 orders in three hours. First attempts get 100 of them, and
  * the spacing gives retries 60, so that failing hosts never use up the share of the others.
@@ -57,11 +63,15 @@ export type OrderQueue = {
 export function nextHost(queue: OrderQueue): string | undefined {
   const { directory, hosts, records, peers, nowMs } = queue
   const all = [...records.values()]
-  const recent = all.filter(({ orderedMs }) => nowMs - orderedMs < FIRST_ATTEMPTS.windowMs)
+  const recent = all.filter(({ orderedMs }) => {
+    return nowMs - orderedMs < FIRST_ATTEMPTS.windowMs && orderedMs - nowMs <= CLOCK_AHEAD_MS_MAX
+  })
   const mayBegin = !isLetsEncrypt(directory) || recent.length < FIRST_ATTEMPTS.countMax
   const mayRetry = all.every((record) => !isRecentRetry(progressAt(directory, record), nowMs))
   const isDue = (record: HostRecord | undefined) => {
-    const { claim, failure, startedMs = 0 } = progressAt(directory, record) ?? {}
+    const progress = progressAt(directory, record)
+    if (isFromWrongClock(progress, nowMs)) return true
+    const { claim, failure, startedMs = 0 } = progress ?? {}
     if (claim !== undefined) {
       return !peers.includes(claim.node) || nowMs - startedMs > ATTEMPT_TIMEOUT_MS + MINUTE_MS
     }
@@ -79,9 +89,17 @@ export function nextHost(queue: OrderQueue): string | undefined {
     .sort((a, b) => failuresOf(a) - failuresOf(b) || expiryOf(a) - expiryOf(b))[0]
 }
 
+export function isFromWrongClock(progress: Progress | undefined, nowMs: number): boolean {
+  const { startedMs = 0, failure } = progress ?? {}
+  const earliestFailureMs = (failure?.retryMs ?? 0) - RETRY_AFTER_MS_MAX
+  return Math.max(startedMs, earliestFailureMs) - nowMs > CLOCK_AHEAD_MS_MAX
+}
+
 /** Returns when a host's next certificate is due. That of another authority is replaced at once. */
 export function firstAttemptMs(directory: string, record: HostRecord | undefined): number {
-  return record?.certificate?.directory === directory ? renewalMs(record.certificate) : 0
+  const certificate = record?.certificate
+  if (certificate?.directory !== directory || certificate.isRenewalRequested) return 0
+  return renewalMs(certificate)
 }
 
 /** Reports whether a refused order was just retried, and has not succeeded. */
@@ -101,21 +119,25 @@ export function withClaim(
   const previous = progressAt(directory, record)
   const interruptions = previous?.claim === undefined ? 0 : previous.claim.interruptions + 1
   const isFirst = record === undefined || previous?.failure?.kind !== 'refused'
+  const failure = isFromWrongClock(previous, nowMs) ? undefined : previous?.failure
+  const claim = { node, interruptions }
   return {
     certificate: record?.certificate,
     orderedMs: isFirst ? nowMs : record.orderedMs,
-    progress: { ...previous, directory, startedMs: nowMs, claim: { node, interruptions } },
+    progress: { ...previous, directory, startedMs: nowMs, claim, failure },
   }
 }
 
 export type AttemptFailure = Pick<Failure, 'kind' | 'reason'> & {
+  /** The status of the authority's response. */
+  readonly status?: number | undefined
   readonly retryAfterMs?: number | undefined
 }
 
 /** Returns the record after a failed attempt. The certificate stays as it is. */
 export function withFailure(
   record: ClaimedRecord,
-  { kind, reason, retryAfterMs }: AttemptFailure,
+  { kind, reason, status, retryAfterMs }: AttemptFailure,
   nowMs: number,
 ): ClaimedRecord {
   const { certificate, progress } = record
@@ -129,7 +151,8 @@ export function withFailure(
   const notBeforeMs = retryAfterMs ? nowMs + Math.min(retryAfterMs, RETRY_AFTER_MS_MAX) : undefined
   const retryMs = Math.max(nowMs + delayMs, notBeforeMs ?? 0)
   const failure = { kind, reason, count, retryMs, notBeforeMs }
-  const order = kind === 'refused' ? undefined : progress.order
+  const isLost = status === 404 && count >= MISSING_FAILURES_MAX
+  const order = kind === 'refused' || isLost ? undefined : progress.order
   return { ...record, progress: { ...progress, claim: undefined, order, failure } }
 }
 
@@ -139,6 +162,15 @@ export function withoutBackOff(record: HostRecord, nowMs: number): HostRecord | 
   if (progress?.failure === undefined || progress.claim !== undefined) return undefined
   if (nowMs < (progress.failure.notBeforeMs ?? 0)) return undefined
   return { ...record, progress: { ...progress, failure: undefined } }
+}
+
+/** Makes a host's next attempt due, although its certificate may be new. */
+export function withRenewalRequest(record: HostRecord, nowMs: number): HostRecord {
+  const certificate = record.certificate && {
+    ...record.certificate,
+    isRenewalRequested: true as const,
+  }
+  return { ...(withoutBackOff(record, nowMs) ?? record), certificate }
 }
 
 /**

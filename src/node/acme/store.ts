@@ -19,8 +19,10 @@ export class AcmeStore {
   readonly records = new Map<string, HostRecord>()
   /** The certificates for the router. The array is replaced only when one of them changes. */
   certificates: readonly Certificate[] = []
-  /** The responses to open challenges, by token. */
+  /** The responses to open HTTP-01 challenges, by token. */
   challenges: Readonly<Record<string, string>> = {}
+  /** The tokens of open TLS-ALPN-01 challenges. */
+  tlsChallenges: readonly string[] = []
   readonly #revisions = new Map<string, Revision>()
   readonly #options: StoreOptions
   readonly #follower: ControlFollower
@@ -95,7 +97,9 @@ export class AcmeStore {
       this.certificates = [...this.records.keys()].sort().flatMap((it) => this.#certificateOf(it))
     }
     const open = [...this.records.values()].flatMap((it) => it.progress?.order?.challenge ?? [])
-    this.challenges = Object.fromEntries(open.map(({ token, response }) => [token, response]))
+    const plain = open.filter(({ certificate }) => certificate === undefined)
+    this.challenges = Object.fromEntries(plain.map(({ token, response }) => [token, response]))
+    this.tlsChallenges = open.flatMap(({ token, certificate }) => (certificate ? token : []))
     this.#options.onChange()
   }
 

@@ -5,14 +5,19 @@ import { ORDER_COMMAND } from '../../api-types/certificates-text.ts'
 import { ownValue } from '../../base/own-value.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { BUNDLED_ROUTER, type HttpsReport, type RouteHost } from '../../platform/index.ts'
-import type { HostRecord } from './records.ts'
+import type { ChallengeType, HostRecord } from './records.ts'
 
 /** Everything that the orders and the hosts' statuses depend on. */
 export type Survey = {
+  /** The hosts of routes, and the repository's. */
   readonly hosts: readonly RouteHost[]
+  /** Absent without `auto_https` on this node. */
+  readonly repository?: SurveyedRepository | undefined
   readonly nodes: readonly SurveyedNode[]
-  /** The authority in this node's settings, if ACME is on. */
+  /** The authority in this node's settings, if ACME is on for routes or for the repository. */
   readonly directory: string | undefined
+  /** Whether this node has ACME turned on for the repository alone. */
+  readonly isRepositoryOnly?: boolean | undefined
   /** Reports whether the authority may see a name. */
   readonly acceptsName: (host: string) => boolean
   readonly records: ReadonlyMap<string, HostRecord>
@@ -25,6 +30,14 @@ export type Survey = {
   readonly nowMs: number
 }
 
+type SurveyedRepository = {
+  readonly url: string
+  readonly host: string
+  /** Whether its listener is on port 443, where an authority can validate it without a router. */
+  readonly hasDefaultPort: boolean
+  readonly isKnownByAll: boolean
+}
+
 type SurveyedNode = {
   readonly id: string
   readonly isUp: boolean
@@ -35,13 +48,29 @@ type SurveyedNode = {
 /** Returns the hosts that should have a certificate of the authority. */
 export function hostsToOrder(survey: Survey): string[] {
   return survey.hosts
-    .filter((it) => !findExclusion(it, survey) && fileExpiryMs(it.host, survey) === undefined)
+    .filter((it) => !findExclusion(it, survey) && !isServedFromFile(it.host, survey))
     .map(({ host }) => host)
 }
 
-/** Reports whether any node has ACME turned on. */
-export function isAutomatic({ directory, nodes }: Survey): boolean {
-  return directory !== undefined || nodes.some(({ https }) => https?.acmeDirectory !== undefined)
+function isServedFromFile(host: string, survey: Survey): boolean {
+  return !isRepository(host, survey) && (fileExpiryMs(host, survey) ?? 0) > survey.nowMs
+}
+
+export function isRepository(host: string, { repository }: Survey): boolean {
+  return host === repository?.host
+}
+
+/** Returns the challenges that the cluster may answer for a host, best first. */
+export function challengeTypesOf(host: string, survey: Survey): ChallengeType[] {
+  if (!isRepository(host, survey) || !survey.repository?.hasDefaultPort) return ['http-01']
+  const hasRouter = survey.nodes.some(({ https }) => https?.challenges !== undefined)
+  return hasRouter ? ['tls-alpn-01', 'http-01'] : ['tls-alpn-01']
+}
+
+/** Reports whether any node has ACME turned on for routes. */
+export function isAutomatic({ directory, isRepositoryOnly, nodes }: Survey): boolean {
+  if (directory !== undefined && !isRepositoryOnly) return true
+  return nodes.some(({ https }) => https?.acmeDirectory !== undefined)
 }
 
 /** Returns when a host's certificate expires among those in `files`, as the router chooses it. */
@@ -57,7 +86,9 @@ export function fileExpiryMs(host: string, { nodes }: Survey): number | undefine
 }
 
 const USE_FILE = 'add a certificate file to certificates in [routing] of aether.toml'
-const ON_EVERY_NODE = 'in [routing] of aether.toml on every node, and restart them'
+const USE_OWN_FILES = 'replace auto_https with tls_certificate and tls_key'
+const ON_EVERY_NODE = 'aether.toml on every node, and restart them'
+const TURN_ON = `set acme = true in [routing] of ${ON_EVERY_NODE}`
 
 /** Returns why no certificate is ever ordered for a host, if that is so. */
 export function findExclusion(
@@ -70,17 +101,18 @@ export function findExclusion(
   if (isIP(host) !== 0) {
     return { kind: 'address', reason: 'it is an address', next: 'give the route a host name' }
   }
-  if (!isAutomatic(survey)) {
-    return { kind: 'off', reason: 'ACME is off', next: `set acme = true ${ON_EVERY_NODE}` }
+  if (!isAutomatic(survey) && !isRepository(host, survey)) {
+    return { kind: 'off', reason: 'ACME is off', next: TURN_ON }
   }
   if (!survey.acceptsName(host)) {
+    const useFiles = isRepository(host, survey) ? USE_OWN_FILES : USE_FILE
     return {
       kind: 'private-name',
       reason: "Let's Encrypt needs a name with a public suffix",
-      next: `set acme_directory to your own authority, or ${USE_FILE}`,
+      next: `set acme_directory to your own authority, or ${useFiles}`,
     }
   }
-  if (isApproved) return undefined
+  if (isApproved || isRepository(host, survey)) return undefined
   return {
     kind: 'unapproved',
     reason: 'no administrator has applied or promoted a blueprint with this host',
@@ -88,8 +120,8 @@ export function findExclusion(
   }
 }
 
-/** Returns why the cluster orders nothing at present, if that is so. */
-export function findObstacle(survey: Survey): CertificateObstacle | undefined {
+/** Returns why the cluster orders nothing for a host at present, if that is so. */
+export function findObstacle(host: string, survey: Survey): CertificateObstacle | undefined {
   if (survey.isPaused) {
     return {
       kind: 'restored',
@@ -97,27 +129,61 @@ export function findObstacle(survey: Survey): CertificateObstacle | undefined {
       next: `if this is the production server, run: ${ORDER_COMMAND}`,
     }
   }
-  if (!survey.isKnownByAll) {
-    const reason = 'orders begin when all nodes have run version 0.10.0 or newer'
-    return { kind: 'old-node', reason, next: 'aether cluster status' }
-  }
-  if (survey.isRouterOutdated) {
-    const next = `aether infra upgrade ${shellWord(BUNDLED_ROUTER)}`
-    return { kind: 'old-router', reason: 'the router is older than 0.10.0', next }
-  }
-  return findDisagreement(survey) ?? findMissingRouters(survey)
+  if (host === survey.repository?.host) return findRepositoryObstacle(survey.repository, survey)
+  if (!survey.isKnownByAll) return oldNodeObstacle('0.10.0')
+  return findOldRouter(survey) ?? findDisagreement(survey) ?? findMissingRouters(survey)
 }
+
+function oldNodeObstacle(version: string): CertificateObstacle {
+  const reason = `orders begin when all nodes have run version ${version} or newer`
+  return { kind: 'old-node', reason, next: 'aether cluster status' }
+}
+
+function findOldRouter({ isRouterOutdated }: Survey): CertificateObstacle | undefined {
+  if (!isRouterOutdated) return undefined
+  const next = `aether infra upgrade ${shellWord(BUNDLED_ROUTER)}`
+  return { kind: 'old-router', reason: 'the router is older than 0.10.0', next }
+}
+
+/** Requires all nodes for the first order. Renewals do without a node that is down. */
+function findRepositoryObstacle(
+  { url, host, hasDefaultPort, isKnownByAll }: SurveyedRepository,
+  survey: Survey,
+): CertificateObstacle | undefined {
+  const { nodes, directory, records } = survey
+  if (!isKnownByAll) return oldNodeObstacle('0.11.0')
+  const isRenewal = records.get(host)?.certificate !== undefined
+  const needed = nodes.filter(({ isUp }) => isUp || !isRenewal)
+  const silent = needed.filter(({ isUp, https }) => !isUp || https === undefined)
+  if (silent.length > 0) {
+    const reason = `the order waits for ${namesOf(silent)}`
+    return { kind: 'settings', reason, next: 'aether cluster status' }
+  }
+  const others = needed.filter(({ https }) => {
+    return https?.repository?.url !== url || https.repository.acmeDirectory !== directory
+  })
+  if (others.length > 0) {
+    const reason = `auto_https, public_url or acme_directory differs on ${namesOf(others)}`
+    return { kind: 'settings', reason, next: `set the same values in ${ON_EVERY_NODE}` }
+  }
+  if (hasDefaultPort) return undefined
+  const missing = findMissingRouters(survey)
+  if (missing === undefined) return findOldRouter(survey)
+  const reason = `${missing.reason}, since public_url is not on port 443`
+  return { ...missing, reason, next: ROUTER_NEEDED }
+}
+
+const ROUTER_NEEDED = `remove the port from public_url, or let the router listen on port 80, and apply a blueprint that requires ${BUNDLED_ROUTER}`
 
 function findDisagreement({ directory, nodes }: Survey): CertificateObstacle | undefined {
   const reported = nodes.filter(({ https }) => https !== undefined)
   const off = reported.filter(({ https }) => https?.acmeDirectory === undefined)
   if (off.length > 0) {
-    const next = `set acme = true ${ON_EVERY_NODE}`
-    return { kind: 'settings', reason: `ACME is off on ${namesOf(off)}`, next }
+    return { kind: 'settings', reason: `ACME is off on ${namesOf(off)}`, next: TURN_ON }
   }
   const others = reported.filter(({ https }) => https?.acmeDirectory !== directory)
   if (others.length === 0) return undefined
-  const next = `set the same acme_directory ${ON_EVERY_NODE}`
+  const next = `set the same acme_directory in ${ON_EVERY_NODE}`
   return { kind: 'settings', reason: `acme_directory differs on ${namesOf(others)}`, next }
 }
 

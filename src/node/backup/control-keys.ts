@@ -3,6 +3,8 @@ import type { ControlRecord, RestoreEnd } from '../../backup/index.ts'
 import { parseJsonObject } from '../../base/json.ts'
 import type { ControlOperation } from '../../base/port.ts'
 import {
+  ACME_HOST_PREFIX,
+  ACME_PREFIX,
   BUNDLE_SIGNING_KEY,
   COUNT_GAP_PREFIX,
   REPOSITORY_PREFIX,
@@ -58,7 +60,9 @@ export function isBackedUp(key: string): boolean {
 export function isAllowedInEmptyCluster(key: string): boolean {
   if (!isBackedUp(key) || [ORIGIN, TOKENS_REQUIRED, BUNDLE_SIGNING_KEY].includes(key)) return true
   if (ACCOUNTS.test(key)) return true
-  return [TOKEN_PREFIX, SERVICES, COUNT_GAP_PREFIX].some((prefix) => key.startsWith(prefix))
+  // With `auto_https`, a new server orders a certificate by itself.
+  const prefixes = [TOKEN_PREFIX, SERVICES, COUNT_GAP_PREFIX, ACME_PREFIX]
+  return prefixes.some((prefix) => key.startsWith(prefix))
 }
 
 export type ControlPlan = RestoreEnd & {
@@ -93,6 +97,9 @@ export function planControl(
       write.push(...oldSecretWrites(value, saved), ...taskWrites(value, saved))
     }
     const replaced = presentValues.get(key)
+    // Orders pause after a restore, so an older certificate could leave the server without HTTPS.
+    if (key.startsWith(ACME_HOST_PREFIX) && certificateEndMs(replaced) > certificateEndMs(value))
+      continue
     // Keep an existing token under a new name, so that the restoring administrator is not locked
     // out.
     if (key.startsWith(TOKEN_PREFIX) && replaced !== undefined && replaced !== value) {
@@ -107,6 +114,10 @@ export function planControl(
     writes.push(write)
   }
   return { writes, renamedTokens }
+}
+
+function certificateEndMs(record = '{}'): number {
+  return (JSON.parse(record) as { certificate?: { untilMs: number } }).certificate?.untilMs ?? 0
 }
 
 /**

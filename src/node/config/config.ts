@@ -8,6 +8,7 @@ import type { EncryptionKeys } from '../../cluster/control/keyring.driver.ts'
 import { boolean, integer, quantity, readSettings, type SliceSettings } from '../../slice/index.ts'
 import { SignInSection } from '../access/users/settings.ts'
 import { AdminTokenFile } from './admin-token-file.ts'
+import { AcmeDirectory, EMAIL, findHttpsFault } from './automatic-https.ts'
 import { BackupSection } from './backup-section.ts'
 import { type ClusterConfig, ClusterSection, readClusterConfig } from './cluster-section.ts'
 import { DEFAULT_DATA } from './data-directory.ts'
@@ -88,10 +89,29 @@ export const Settings = z.strictObject({
    */
   hosts: HostNames.default([]),
   /**
-   * The URL of the load balancer or proxy, which is printed instead of the node's own. Its host
-   * name is treated as if it were listed in `hosts`.
+   * The URL at which users reach the server, through a load balancer, a proxy or `auto_https`. It
+   * is printed instead of the node's own. Its host name is treated as if it were listed in `hosts`.
    */
   publicUrl: PublicUrl.optional(),
+  /**
+   * Serves `public_url` on a further listener, with a certificate that the node orders and renews.
+   * This accepts the authority's terms of service. It listens on all addresses, unless `host` names
+   * one that is not loopback.
+   */
+  autoHttps: z._default(boolean(), false),
+  /**
+   * The directory URL of the ACME authority, for `auto_https` and for `acme` in `[routing]`. The
+   * default is Let's Encrypt.
+   */
+  acmeDirectory: AcmeDirectory.optional(),
+  /** The contact address of the account at the ACME authority. */
+  acmeEmail: z
+    .email({ pattern: EMAIL, error: 'must be an address like "ops@example.com"' })
+    .optional(),
+  /** The key id of an external account binding, which some ACME authorities require. */
+  acmeEabKeyId: z.string().min(1).optional(),
+  /** A file with the HMAC key of that binding, in base64url as the authority gives it. */
+  acmeEabKeyFile: z.string().min(1).optional(),
   /**
    * Addresses and networks of the proxies whose `X-Forwarded-For` header identifies the client in
    * logs.
@@ -218,6 +238,8 @@ export function validateConfig(
       given.locate('tls_certificate and tls_key must be set together', [presentSetting]),
     )
   }
+  const httpsFault = findHttpsFault(settings)
+  if (httpsFault !== undefined) return refuse(given.locate(httpsFault.detail, [httpsFault.setting]))
   const keys = readEncryptionKeys(settings)
   if (!keys.ok) return refuse(given.locate(keys.error.detail, [keys.error.setting]))
   const encryptionKeys = keys.value

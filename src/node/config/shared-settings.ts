@@ -6,6 +6,7 @@ import { compareText, snakeCase, splitList } from '../../base/text.ts'
 import type { SettingDigest } from '../../cluster/wire/index.ts'
 import { isSameName } from '../../slice/index.ts'
 import type { Config } from './config.ts'
+import { acmeDirectoryOf } from './router-setting.ts'
 
 export type SettingValues = Readonly<Record<string, unknown>>
 
@@ -21,6 +22,11 @@ const SHARED: Readonly<Record<string, (config: Config, raw: unknown) => unknown>
   anonymous_read: ({ anonymousRead }) => anonymousRead,
   realm: ({ realm }) => realm,
   public_url: ({ publicUrl }) => publicUrl,
+  auto_https: ({ autoHttps }) => autoHttps,
+  acme_directory: (_, raw) => raw,
+  acme_email: (_, raw) => raw,
+  acme_eab_key_id: (_, raw) => raw,
+  acme_eab_key_file: (_, raw) => raw !== undefined,
   path_prefix: ({ pathPrefix }) => pathPrefix,
   trusted_proxies: ({ trustedProxies }) => trustedProxies.toSorted(),
   sign_in: (_, raw) => raw,
@@ -35,6 +41,7 @@ const FILE_KEYS = [
   'client_secret_file',
   'bind_password_file',
   'signing_key',
+  'acme_eab_key_file',
 ]
 
 /**
@@ -77,8 +84,10 @@ export function isTable(value: unknown): value is SettingValues {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-function rawValue({ given }: Config, name: string): unknown {
-  return Object.values(given.pick([name]))[0]
+function rawValue(config: Config, name: string): unknown {
+  // The repository's authority may be named in `[routing]`, which is not shared.
+  if (name === 'acme_directory' && config.autoHttps) return acmeDirectoryOf(config)
+  return Object.values(config.given.pick([name]))[0]
 }
 
 function isFileKey(key: string): boolean {

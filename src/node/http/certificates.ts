@@ -176,6 +176,15 @@ export class Certificates {
   }
 }
 
+/** Opens the certificate of the node's own port, if it has one. */
+export async function openNodeCertificates(
+  { tlsCertificate, tlsKey }: { tlsCertificate?: string | undefined; tlsKey?: string | undefined },
+  report: Report,
+): Promise<Certificates | undefined> {
+  if (tlsCertificate === undefined || tlsKey === undefined) return undefined
+  return Certificates.openPair(tlsCertificate, tlsKey, report)
+}
+
 type Source = {
   readonly paths: readonly string[]
   readonly list: (path: string) => Promise<readonly PemFile[]>

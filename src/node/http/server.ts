@@ -1,15 +1,10 @@
-import {
-  createServer as createPlainServer,
-  type IncomingMessage,
-  type Server,
-  ServerResponse,
-} from 'node:http'
-import { createServer as createTlsServer, type ServerOptions } from 'node:https'
-import type { AddressInfo, Socket } from 'node:net'
+import { type IncomingMessage, type Server, ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
+import { Server as TlsServer } from 'node:tls'
 import type { Logger } from 'pino'
 import { releasedProblemKind } from '../../base/released-wording.ts'
 import { CHALLENGE, challengeOf } from '../../slice/challenge.http.ts'
-import type { HttpHandler, Principal, Problem } from '../../slice/index.ts'
+import type { HttpHandler, Principal } from '../../slice/index.ts'
 import type { AccessState, Authenticator } from '../access/authenticator.ts'
 import type { Guard } from '../access/guard.ts'
 import { originOf } from '../access/guard.ts'
@@ -21,6 +16,7 @@ import { Connections, INACTIVITY_TIMEOUT_MS } from './connections.ts'
 import { closeWhenUnauthorized, verifyCredentials } from './credentials.ts'
 import { type ExchangeSettings, HttpExchange } from './exchange.ts'
 import { retainHiddenClasses } from './hidden-classes.ts'
+import { bind, countAgainst, createListener } from './listener.ts'
 import { Mounts, SliceMounts } from './mounts.ts'
 import { routedTarget } from './path-prefix.ts'
 import {
@@ -32,14 +28,8 @@ import {
 } from './request-class.ts'
 import { findViolation, splitTarget } from './request-head.ts'
 import { logRequest, type RequestLog } from './request-log.ts'
+import { GUARD_PROBLEMS, INTERNAL_ERROR, TOKEN_NEEDED } from './server-problems.ts'
 
-/** Timeout for receiving the request headers. Only a deliberately slow client takes longer. */
-const HEADERS_TIMEOUT_MS = 60_000
-/**
- * Size limit for the request line and headers, including credentials. A repository path takes at
- * most 1,024 bytes before it is percent-encoded.
- */
-const HEADER_BYTES_MAX = 16 * 1_024
 /** Time that in-flight requests get to finish during shutdown. */
 export const DRAIN_MS = 30_000
 /**
@@ -76,7 +66,9 @@ export type HttpParts = ExchangeSettings & {
  */
 export class HttpServer {
   readonly #parts: HttpParts
+  /** The listener of the node's own port. */
   readonly #server: Server
+  readonly #listeners: Server[] = []
   readonly #mounts = new Mounts()
   readonly #connections: Connections
   #console: HttpHandler | undefined
@@ -91,38 +83,37 @@ export class HttpServer {
   constructor(parts: HttpParts) {
     this.#parts = parts
     this.#connections = new Connections(parts.idleMs)
-    const options = {
-      noDelay: true,
-      // Node would set and clear this timeout for each request. `Connections` does the same more
-      // cheaply.
-      keepAliveTimeout: 0,
-      headersTimeout: HEADERS_TIMEOUT_MS,
-      requestTimeout: 0,
-      maxHeaderSize: HEADER_BYTES_MAX,
-      shouldUpgradeCallback: isFrameUpgrade,
-    }
-    this.#server = parts.tls ? tlsServer(options, parts.tls) : createPlainServer(options)
-    this.#server.maxConnections = connectionLimit()
-    this.#server.timeout = INACTIVITY_TIMEOUT_MS
-    this.#server.on('timeout', (socket) => this.#connections.onTimeout(socket))
-    this.#server.on('request', (request, response) => this.#enqueue(request, response, false))
-    this.#server.on('checkContinue', (request, response) => this.#enqueue(request, response, true))
-    this.#server.on('upgrade', (request, socket: Socket, head) => {
+    this.#server = createListener(parts.tls)
+    this.#attach(this.#server, parts.guard)
+  }
+
+  #attach(server: Server, guard: Guard): void {
+    const enqueue = (request: IncomingMessage, response: ServerResponse, awaitsContinue = false) =>
+      this.#connections.enqueue(request, response, () =>
+        this.#receive(new HttpExchange(request, response, awaitsContinue, this.#parts), guard),
+      )
+    this.#listeners.push(server)
+    server.maxConnections = connectionLimit()
+    server.timeout = INACTIVITY_TIMEOUT_MS
+    server.on('timeout', (socket) => this.#connections.onTimeout(socket))
+    server.on('request', enqueue)
+    server.on('checkContinue', (request, response) => enqueue(request, response, true))
+    server.on('upgrade', (request, socket: Socket, head) => {
       socket.on('error', () => {})
       socket.unshift(head)
       const response = new ServerResponse(request)
       response.shouldKeepAlive = false
       response.assignSocket(socket)
       response.on('finish', () => socket.destroySoon())
-      this.#enqueue(request, response, false)
+      enqueue(request, response)
     })
-    this.#server.on(parts.tls ? 'secureConnection' : 'connection', (socket) =>
+    server.on(server instanceof TlsServer ? 'secureConnection' : 'connection', (socket) =>
       this.#connections.add(socket),
     )
     // Override Node's implementation, which `close` also calls.
-    this.#server.closeIdleConnections = () => this.#connections.closeIdle()
+    server.closeIdleConnections = () => this.#connections.closeIdle()
     // A connection was dropped at the limit, so close idle connections to make room.
-    this.#server.on('drop', () => this.#server.closeIdleConnections())
+    server.on('drop', () => this.#connections.closeIdle())
   }
 
   /** The bound port, or 0 before the server listens. */
@@ -153,19 +144,16 @@ export class HttpServer {
   }
 
   /** Starts listening, and resolves with the bound port. Rejects with a system error. */
-  listen(host: string, port: number): Promise<number> {
-    return new Promise((resolve, reject) => {
-      this.#server.once('error', reject)
-      this.#server.listen(port, host, () => {
-        this.#server.off('error', reject)
-        // A failed accept loses only that connection, so just log it.
-        this.#server.on('error', (cause) =>
-          this.#parts.logger.warn({ err: cause }, 'a connection could not be accepted'),
-        )
-        this.#port = (this.#server.address() as AddressInfo).port
-        resolve(this.#port)
-      })
-    })
+  async listen(host: string, port: number): Promise<number> {
+    this.#port = await bind(this.#server, { host, port }, this.#parts.logger)
+    return this.#port
+  }
+
+  /** Serves the same handlers on a further listener, within the same limit of connections. */
+  addListener(server: Server, guard: Guard): void {
+    this.#attach(server, guard)
+    countAgainst(server, this.#server)
+    countAgainst(this.#server, server)
   }
 
   /**
@@ -195,9 +183,9 @@ export class HttpServer {
    */
   async close(): Promise<void> {
     this.drain()
-    const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()))
+    const closing = this.#listeners.map((server) => new Promise((resolve) => server.close(resolve)))
     const timer = setTimeout(() => this.#connections.closeAll(), DRAIN_MS)
-    await closed
+    await Promise.all(closing)
     clearTimeout(timer)
     await this.#waitUntilIdle()
     this.#parts.tls?.close()
@@ -230,14 +218,8 @@ export class HttpServer {
     })
   }
 
-  #enqueue(request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean): void {
-    this.#connections.enqueue(request, response, () =>
-      this.#receive(request, response, awaitsContinue),
-    )
-  }
-
-  #receive(request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean): void {
-    const exchange = new HttpExchange(request, response, awaitsContinue, this.#parts)
+  #receive(exchange: HttpExchange, guard: Guard): void {
+    const { request, response } = exchange
     this.#connections.onRequestStart(exchange)
     response.on('close', () => this.#onResponseClosed(exchange))
     if (this.#isDraining || this.#isLeaving) response.shouldKeepAlive = false
@@ -259,9 +241,7 @@ export class HttpServer {
     // `http://x?/health/live`.
     const skipsGuard = isProbe && authority === undefined && PROBE_METHODS.has(method)
     const host = authority ?? headers.host
-    const refusal = skipsGuard
-      ? undefined
-      : this.#parts.guard.check(method, host, originOf(headers))
+    const refusal = skipsGuard ? undefined : guard.check(method, host, originOf(headers))
     if (refusal) {
       exchange.refuse(GUARD_PROBLEMS[refusal.kind](refusal.detail))
       return
@@ -367,35 +347,4 @@ export class HttpServer {
  */
 function isDiskFullResponse({ problem }: HttpExchange): boolean {
   return problem?.status === 507 && (problem.kind ?? releasedProblemKind(problem)) === 'no-space'
-}
-
-function tlsServer(options: ServerOptions, certificates: Certificates): Server {
-  const pair = () => ({ cert: certificates.current[0]?.chain, key: certificates.current[0]?.key })
-  const server = createTlsServer({ ...options, ...pair() })
-  certificates.onRenewed(() => server.setSecureContext(pair()))
-  return server
-}
-
-const GUARD_PROBLEMS = {
-  'unknown-host': (detail: string) => ({
-    status: 421,
-    title: 'Host name not allowed by the hosts setting',
-    detail,
-  }),
-  'foreign-origin': (detail: string) => ({ status: 403, title: 'Foreign origin', detail }),
-  'bad-request': (detail: string) => ({ status: 400, title: 'Bad request', detail }),
-} as const
-
-const TOKEN_NEEDED: Problem = {
-  status: 401,
-  title: 'Token needed',
-  detail:
-    'Send a token as `Bearer <token>` or as the Basic authentication password. ' +
-    'Only /health/ is available without a token.',
-}
-
-const INTERNAL_ERROR: Problem = {
-  status: 500,
-  title: 'Internal error',
-  detail: 'The server could not process the request. Search its log for this request ID.',
 }

@@ -176,9 +176,10 @@ export class SettingsFile {
     return keyFile === undefined ? [] : [keyFile]
   }
 
-  /** Reports whether `host` must be set, because its default accepts only local connections. */
-  #opensToNetwork({ address }: ClusterMembership): boolean {
-    return !this.has('host') && !isLoopback(address.host)
+  /** Reports whether `host` must be set, because no other machine could reach the node otherwise. */
+  #opensToNetwork({ address, settings }: ClusterMembership): boolean {
+    const autoHttps = this.has('auto_https') ? this.config.autoHttps : settings?.['auto_https']
+    return !this.has('host') && !isLoopback(address.host) && `${autoHttps}`.toLowerCase() !== 'true'
   }
 
   #checkPreconditions(): void {

@@ -16,18 +16,15 @@ import {
   type SettingValues,
   servesInternalRoutes,
 } from '../../slice/service/index.ts'
+import { isLoopback } from '../access/guard.ts'
+import { authorityOf } from '../acme/settings.ts'
 import type { Config } from '../config/config.ts'
 import { publicHostOf } from '../config/public-url.ts'
 import { Certificates } from '../http/certificates.ts'
 import { CertificateSources } from './certificate-sources.ts'
 import { bindListeners, fixedPortOf, reachableHost } from './listeners.ts'
 import { findRouterAddresses } from './router-address.ts'
-import {
-  acmeDirectoryOf,
-  checkRouterSettings,
-  ROUTER_SETTINGS,
-  withTlsListener,
-} from './router-settings.ts'
+import { checkRouterSettings, ROUTER_SETTINGS, withTlsListener } from './router-settings.ts'
 import {
   checkSettings,
   findServiceTable,
@@ -236,6 +233,7 @@ export class NodeServices implements ServiceHost {
     if (!values.ok) throw new AetherError('settings-refused', values.error.detail, '')
     const { certificates } = await this.#openReloadable(descriptor, values.value)
     if (service === BUNDLED_ROUTER && certificates instanceof Certificates) {
+      this.https.configuredPort = values.value['httpsPort'] as number | undefined
       this.https.files = certificates
     }
   }
@@ -245,8 +243,10 @@ export class NodeServices implements ServiceHost {
     const values = checkSettings(config, selectKeys(table, ROUTER_SETTINGS), descriptor)
     if (!values.ok) throw new AetherError('settings-refused', values.error.detail, '')
     checkRouterSettings(config, table.path, values.value)
-    this.#routerHost = values.value['host'] as string | undefined
-    this.https.acmeDirectory = acmeDirectoryOf(values.value)
+    // With `auto_https`, a member's `host` stays on loopback, where no other router reaches it.
+    const privateHost = config.autoHttps && isLoopback(config.host) ? config.host : undefined
+    this.#routerHost = (values.value['host'] as string | undefined) ?? privateHost
+    this.https.acmeDirectory = values.value['acme'] ? authorityOf(config).directory : undefined
   }
 
   /** Enables the TLS listener of any version of the router, if ACME supplies its certificates. */

@@ -2,17 +2,23 @@
 import { lookup } from 'node:dns/promises'
 import { isIPv6 } from 'node:net'
 import { parseAddress } from '../../cluster/wire/index.ts'
-import { BUNDLED_ROUTER } from '../../platform/index.ts'
 import { isLoopback, isWildcard } from '../access/guard.ts'
 import type { Config } from '../config/config.ts'
+import { publicHostOf } from '../config/public-url.ts'
+import { routerSettingOf } from '../config/router-setting.ts'
 import { type NodeAddresses, reachableHost } from './listeners.ts'
-import { findServiceTable, selectKeys } from './service-settings.ts'
 
 /** Reports whether `host` in `[routing]` lets other machines reach the applications. */
 export function hasPublicRouter(config: Pick<Config, 'given' | 'services'>): boolean {
-  const found = findServiceTable(config, BUNDLED_ROUTER, 'routing')
-  const [host] = found.ok ? Object.values(selectKeys(found.value, ['host']).table ?? {}) : []
+  const host = routerSettingOf(config, 'host')
   return host !== undefined && !isLoopback(`${host}`)
+}
+
+/** Returns the host of `public_url`, if that name leads to the router too. */
+export function routerPublicHostOf(config: Config): string | undefined {
+  // A router with a public address of its own is not behind the repository's load balancer.
+  if (hasPublicRouter(config)) return undefined
+  return config.autoHttps && isLoopback(config.host) ? undefined : publicHostOf(config)
 }
 
 type RouterAddresses = {

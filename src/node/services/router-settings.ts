@@ -5,8 +5,9 @@
 import { isIP } from 'node:net'
 import { AetherError } from '../../base/fault.ts'
 import type { ServiceDescriptor, SettingValues } from '../../slice/service/index.ts'
-import { LETS_ENCRYPT_DIRECTORY } from '../acme/lets-encrypt.ts'
+import { DIRECTORY_RULE, isDirectoryUrl } from '../config/automatic-https.ts'
 import type { Config } from '../config/config.ts'
+import { findPortConflict } from './port-conflict.ts'
 
 export const ROUTER_SETTINGS = ['host', 'acme', 'acmeDirectory']
 
@@ -18,10 +19,11 @@ type RouterSettings = {
 
 /** Throws `settings-refused` if a value of the table at `path` cannot take effect. */
 export function checkRouterSettings(
-  { given }: Config,
+  config: Config,
   path: readonly string[],
   values: SettingValues,
 ): void {
+  const { given } = config
   const { host, acme, acmeDirectory } = values as RouterSettings
   const refuse = (key: string, rule: string) => {
     const place = [...path, key]
@@ -34,18 +36,20 @@ export function checkRouterSettings(
   if (host !== undefined && isIP(host) === 0 && !/^[a-z\d][\w.-]*$/i.test(host)) {
     refuse('host', 'must be an address of this machine without a port, such as "0.0.0.0" or "::"')
   }
+  // Without `auto_https` it is only a warning, since version 0.10.0 started with such settings.
+  const conflict = config.autoHttps ? findPortConflict(config) : undefined
+  if (conflict !== undefined) throw new AetherError('settings-refused', conflict, '')
   if (acmeDirectory === undefined) return
-  const url = URL.parse(acmeDirectory)
-  if (url?.protocol !== 'https:' || url.username !== '' || url.password !== '') {
-    refuse('acme_directory', 'must be a URL such as "https://ca.example/acme/directory"')
+  if (!isDirectoryUrl(acmeDirectory)) refuse('acme_directory', DIRECTORY_RULE)
+  if (acme === undefined) {
+    refuse(
+      'acme_directory',
+      'needs acme = true in the same section, or belongs above the first [section]',
+    )
   }
-  if (acme === undefined) refuse('acme_directory', 'needs acme = true in the same section')
-}
-
-/** Returns the authority's directory URL, or undefined if ACME is off. */
-export function acmeDirectoryOf(values: SettingValues): string | undefined {
-  const { acme, acmeDirectory = LETS_ENCRYPT_DIRECTORY } = values as RouterSettings
-  return acme ? new URL(acmeDirectory).href : undefined
+  if (new URL(config.acmeDirectory ?? acmeDirectory).href !== new URL(acmeDirectory).href) {
+    refuse('acme_directory', 'differs from acme_directory above the first [section]: keep only one')
+  }
 }
 
 /** Returns the descriptor of a router whose TLS listener needs no certificate files. */

@@ -18,7 +18,8 @@ export type Greeting = {
 /** Returns the text that a node prints when it is ready: its address and the next steps. */
 export function greeting(options: Greeting): string {
   const { baseUrl, homeUrl, anonymous, hasCentral, freshToken, command = 'aether' } = options
-  const serverOption = homeUrl === DEFAULT_SERVER ? '' : ` --server ${shellWord(homeUrl)}`
+  const serverOption =
+    homeUrl === DEFAULT_SERVER ? '' : ` --server ${shellWord(new URL(homeUrl).origin)}`
   const step = (purpose: string, args: string) => [purpose, `    ${command} ${args}${serverOption}`]
   return [
     `Aether is up at ${baseUrl}`,

@@ -15,6 +15,8 @@ export type { ProcessIdentity }
 
 export type NodeProcess = ProcessIdentity & {
   readonly url: string
+  /** The port of `auto_https`. */
+  readonly httpsPort?: number | undefined
   /**
    * Whether the node has received a stop signal. A second signal would make it exit without
    * draining requests.

@@ -12,6 +12,7 @@ import { listDirectories } from '../data/directory-list.ts'
 import {
   ownedRoutes,
   type RouteRecords,
+  type RouterHttps,
   superfluousRoutes,
   urlsOf,
 } from '../routes/owned-routes.ts'
@@ -48,6 +49,7 @@ export type View = {
   readonly isLost: (node: NodeId) => boolean
   /** The address of this node's HTTP router; undefined if no router is running. */
   readonly router: string | undefined
+  readonly routerHttps?: RouterHttps | undefined
 }
 
 /**
@@ -188,7 +190,7 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
     const services = new Set([...requires, ...latest.requires].map(({ service }) => service))
     const waitingFor = [...services].filter((service) => !view.isActive(service))
     return {
-      urls: view.router === undefined ? [] : urlsOf(name, owned, view.router),
+      urls: view.router === undefined ? [] : urlsOf(name, owned, view.router, view.routerHttps),
       superfluous: superfluousRoutes(desired, owned),
       name,
       environment: desired.environment,

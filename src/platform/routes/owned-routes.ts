@@ -224,6 +224,9 @@ export function superfluousRoutes(
   return routes.filter((route) => registered.has(routeKey(route))).map(routeText)
 }
 
+/** A router's TLS listener, and the hosts for which it has a certificate. */
+export type RouterHttps = { readonly port: number; readonly has: (host: string) => boolean }
+
 /**
  * Returns the public URLs of a blueprint's routes, except for wildcard hosts. `router` is the URL
  * of any router.
@@ -232,13 +235,16 @@ export function urlsOf(
   blueprint: string,
   owned: readonly OwnedRoute[],
   router: string,
+  https?: RouterHttps,
 ): readonly string[] {
-  const port = /:\d+$/.exec(router)?.[0] ?? ''
+  const [, routerHost = '', httpPort = ''] = /\/\/(.*?)(?::(\d+))?$/.exec(router) ?? []
   const urls = owned
     .filter((route) => route.blueprint === blueprint && route.isWanted)
     .filter(({ host }) => !host?.startsWith('*') && !isInternalHost(host))
-    .map(({ host, path }) => {
-      const origin = host === undefined ? router : `http://${host}${port}`
+    .map(({ host = routerHost, path }) => {
+      const origin = https?.has(host)
+        ? `https://${host}:${https.port}`.replace(/:443$/, '')
+        : `http://${host}:${httpPort}`.replace(/:(?:80)?$/, '')
       return origin + path.replace(/\*$/, '')
     })
   return [...new Set(urls)]

@@ -11,6 +11,7 @@ import {
   type ServiceView,
 } from '../../slice/service/index.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
+import type { RouterHttps } from '../routes/owned-routes.ts'
 import type { RouteTables } from '../routes/route-tables.driver.ts'
 import type { HttpsReport } from '../state/report.ts'
 import type { PlatformState } from '../state/state.driver.ts'
@@ -90,6 +91,13 @@ export class ServiceFeed {
 
   get https(): HttpsReport {
     return { ...this.#options.host.https.report, challenges: this.#routing?.challenges }
+  }
+
+  get routerHttps(): RouterHttps | undefined {
+    const { https } = this.#options.host
+    // Routers before 0.11.0 report no port.
+    const port = this.#routing?.httpsPort ?? https.configuredPort
+    return port === undefined ? undefined : { port, has: https.securedHosts() }
   }
 
   /** The latest status of each service on this node. */

@@ -35,6 +35,10 @@ export type ServiceHost = {
   readonly https: {
     readonly report: Omit<HttpsReport, 'challenges'>
     readonly challenges: ServiceView['challenges']
+    /** The setting `https_port`. */
+    readonly configuredPort: number | undefined
+    /** Returns a test for whether the router has a certificate for a host that has not expired. */
+    securedHosts(): (host: string) => boolean
   }
   /** Returns the keys for the links between a service's processes. Undefined on a single node. */
   keysOf(service: string): LinkSettings['keys'] | undefined

@@ -58,14 +58,24 @@ export type HostReport = ReleasedHostFields & {
   readonly services?: Readonly<Record<string, ServiceStatus>> | undefined
 }
 
-/** Where a node's router gets its certificates. */
+/** Where a node's router and its repository get their certificates. */
 export type HttpsReport = {
-  /** The authority's directory URL, if ACME is on. */
+  /** The authority's directory URL, if ACME is on for routes. */
   readonly acmeDirectory?: string | undefined
   /** The expiry of the certificates in files, by host name. */
   readonly files: Readonly<Record<string, number>>
   /** The tokens of the challenges that the router answers. Absent unless a router with ACME runs. */
   readonly challenges?: readonly string[] | undefined
+  /** Absent without `auto_https`. */
+  readonly repository?: RepositoryHttps | undefined
+}
+
+type RepositoryHttps = {
+  /** The setting `public_url`. */
+  readonly url: string
+  readonly acmeDirectory: string
+  /** The tokens of the challenges that the node's listener answers. */
+  readonly challenges: readonly string[]
 }
 
 /** A node's response to the autoscaler. It contains only fresh values. */

@@ -32,6 +32,7 @@ export class NodeLink {
   #hasLeavingInstance = false
   #reportedBusy = ''
   #challengeTokens: readonly string[] | undefined
+  #httpsPort: number | undefined
   #isClosed = false
 
   constructor(options: NodeLinkOptions) {
@@ -55,6 +56,11 @@ export class NodeLink {
       run,
       backOff: 'none',
     })
+  }
+
+  reportHttpsPort(port: number): void {
+    this.#httpsPort = port
+    if (!this.#isClosed) this.#report()
   }
 
   /** Stops reporting to the node. The router that replaces this process reports instead. */
@@ -102,7 +108,14 @@ export class NodeLink {
     // instance.
     const busyInstances = busy.map((key) => key.replace(/:\d+$/, ''))
     feed.report({
-      routing: { url, publicUrl, version, busy: busyInstances, challenges: this.#challengeTokens },
+      routing: {
+        url,
+        publicUrl,
+        httpsPort: this.#httpsPort,
+        version,
+        busy: busyInstances,
+        challenges: this.#challengeTokens,
+      },
       status: {
         address: routerAddressOf(url),
         features: internalProblem === undefined ? [INTERNAL_ROUTES_FEATURE] : undefined,

@@ -4,16 +4,20 @@ import type { Facts } from './facts.ts'
 import { type Finding, orGood, problem, warning, withResponse } from './finding.ts'
 
 /**
- * Checks the certificates of the routes' hosts. Without ACME, a host that has none is no finding,
- * since a load balancer may provide its TLS.
+ * Checks the certificates of the repository and of the routes' hosts. Without ACME, a route's host
+ * that has none is no finding, since a load balancer may provide its TLS.
  */
 export function checkRouteCertificates({ certificates: response, nowMs }: Facts): Finding[] {
   return withResponse(response, ({ isAutomatic, certificates }) => {
     const checked = certificates.filter(({ state }) => isAutomatic || state !== 'unmanaged')
     if (checked.length === 0) return []
     const findings = checked.flatMap((certificate) => findingOf(certificate, nowMs) ?? [])
-    const hosts = isAutomatic ? "every route's host" : 'every host with a certificate file'
-    return orGood(findings, `${hosts} has a current certificate`)
+    const holders = checked.some(({ isRepository }) => isRepository) ? ['the repository'] : []
+    if (checked.length > holders.length) {
+      holders.push(isAutomatic ? "every route's host" : 'every host with a certificate file')
+    }
+    const verb = holders.length === 1 ? 'has' : 'have'
+    return orGood(findings, `${holders.join(' and ')} ${verb} a current certificate`)
   })
 }
 

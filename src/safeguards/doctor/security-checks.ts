@@ -25,12 +25,18 @@ const CERTIFICATE_WARNING_MS = 14 * 86_400_000
 export const REQUIRE_TOKENS = 'aether access require-tokens'
 
 export function checkTls(facts: Facts): Finding[] {
-  const next = `set tls_certificate and tls_key, ${THEN_RESTART}`
-  return onEachNode(facts, ({ certificateEndsMs, isLocalOnly }) => {
+  const next = `set public_url and auto_https = true, or tls_certificate and tls_key, ${THEN_RESTART}`
+  return onEachNode(facts, ({ certificateEndsMs, isLocalOnly, autoHttps }) => {
     if (certificateEndsMs !== undefined) {
       const renew =
         'replace the tls_certificate and tls_key files, wait a minute, then: aether doctor'
       return certificateFinding(certificateEndsMs - facts.nowMs, renew)
+    }
+    // The check `certificates` reports on the listener's certificate.
+    if (autoHttps?.isOwnPortLocal) return good(`other machines need TLS, at ${autoHttps.url}`)
+    if (autoHttps !== undefined) {
+      const close = `remove the setting host, ${THEN_RESTART}. Or close that port in a firewall`
+      return warning(`beside ${autoHttps.url}, the node's own port is open without TLS`, close)
     }
     if (facts.url.startsWith('https:')) return good(`TLS terminates at the proxy ${facts.url}`)
     if (isLocalOnly) return good('no TLS, but only local connections are accepted')

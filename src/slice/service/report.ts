@@ -45,6 +45,7 @@ const Report = z.object({
     z.object({
       url: Text,
       publicUrl: z.optional(Text),
+      httpsPort: z.optional(z.int()),
       version: Text,
       busy: z.array(Text).check(z.maxLength(INSTANCES_MAX)),
       challenges: z.optional(z.array(Text).check(z.maxLength(CHALLENGES_MAX))),

@@ -7,6 +7,7 @@ import {
   withClaim,
   withFailure,
   withoutBackOff,
+  withRenewalRequest,
 } from '../../../src/node/acme/schedule.ts'
 
 const MINUTE_MS = 60_000
@@ -78,6 +79,43 @@ test('an outage keeps the order for the next attempt, and a refusal drops it', (
   const afterOutage = withFailure(record, { kind: 'unavailable' }, 0).progress
   expect(afterOutage).toMatchObject({ order: { url: 'u' }, failure: { retryMs: MINUTE_MS } })
   expect(withFailure(record, REFUSED, 0).progress.order).toBeUndefined()
+})
+
+test('an order of which a part stays missing is dropped with the third failure', () => {
+  let record = { progress: { directory, order: { url: 'u' } } }
+  const kept = [1, 2, 3].map(() => {
+    record = withFailure(claim(record, 0), { kind: 'unavailable', status: 404 }, 0)
+    return record.progress.order !== undefined
+  })
+  expect(kept).toEqual([true, true, false])
+})
+
+const YEAR_MS = 365 * DAY_MS
+
+test.each([
+  ['a failure a year ahead', withFailure(claim(undefined, YEAR_MS), REFUSED, YEAR_MS), 'a'],
+  ['a claim two hours ahead', claim(undefined, 2 * HOUR_MS, 'n2'), 'a'],
+  [
+    'a clock that jumps during the attempt',
+    withFailure(claim(undefined, 0), REFUSED, YEAR_MS),
+    'a',
+  ],
+  ['a claim a few minutes ahead', claim(undefined, 5 * MINUTE_MS, 'n2'), undefined],
+])('the host that is due after %s', (_, record, due) => {
+  const records = new Map([['a', record]])
+  expect(nextHost({ directory, hosts: ['a'], records, peers: ['n2'], nowMs: 0 })).toBe(due)
+})
+
+test('orders of a wrong clock do not use up the share of new hosts', () => {
+  const records = new Map(namesOf(100).map((host) => [host, { orderedMs: YEAR_MS }]))
+  expect(nextHost({ directory, hosts: ['new'], records, peers: [], nowMs: 0 })).toBe('new')
+})
+
+test('a requested renewal is retried until it succeeds, and only once', () => {
+  const certificate = { directory, receivedMs: 0, untilMs: 90 * DAY_MS }
+  const records = new Map([['a', withRenewalRequest({ certificate, orderedMs: 0 }, 0)]])
+  const respond = (nowMs) => (nowMs ? 90 * DAY_MS : REFUSED)
+  expect(simulate(['a'], DAY_MS, respond, { records })).toEqual([0, 15 * MINUTE_MS])
 })
 
 test("another node's attempt is taken over when that node is down, or its time is up", () => {

@@ -3,8 +3,7 @@ import { DAY_MS, HOUR_MS } from '../../../src/base/duration.ts'
 import { hostStatuses } from '../../../src/node/acme/host-status.ts'
 import { LETS_ENCRYPT_DIRECTORY } from '../../../src/node/acme/lets-encrypt.ts'
 import { loadNameRule } from '../../../src/node/acme/route-certificates.ts'
-import { findObstacle, hostsToOrder } from '../../../src/node/acme/survey.ts'
-import { acmeDirectoryOf } from '../../../src/node/services/router-settings.ts'
+import { challengeTypesOf, findObstacle, hostsToOrder } from '../../../src/node/acme/survey.ts'
 
 const directory = 'https://ca.test/dir'
 
@@ -26,12 +25,6 @@ function survey(changes) {
     ...changes,
   }
 }
-
-test("the authority is Let's Encrypt by default, and none without the setting", () => {
-  expect(acmeDirectoryOf({ acme: true })).toBe(LETS_ENCRYPT_DIRECTORY)
-  expect(acmeDirectoryOf({ acme: false, acmeDirectory: directory })).toBeUndefined()
-  expect(acmeDirectoryOf({})).toBeUndefined()
-})
 
 const PUBLIC = ['example.com', 'shop.example.co.uk', 'example.github.io', 'example.xn--p1ai']
 const PRIVATE = ['localhost', 'shop', 'a.internal', 'a.local', 'a.example', 'a.home.arpa', 'co.uk']
@@ -55,8 +48,8 @@ test.each([
   ['is down', { id: 'n2', isUp: false }, 'no-router', undefined],
 ])('the first order and later ones, if a node %s', (_, other, first, later) => {
   const nodes = [node('n1'), other]
-  expect(findObstacle(survey({ nodes, hasAccount: false }))?.kind).toBe(first)
-  expect(findObstacle(survey({ nodes, hasAccount: true }))?.kind).toBe(later)
+  expect(findObstacle('www.shop.test', survey({ nodes, hasAccount: false }))?.kind).toBe(first)
+  expect(findObstacle('www.shop.test', survey({ nodes, hasAccount: true }))?.kind).toBe(later)
 })
 
 test('a host is ordered unless every node has a file for it', () => {
@@ -65,7 +58,73 @@ test('a host is ordered unless every node has a file for it', () => {
   expect(hostsToOrder(survey({ nodes: [nodes[0], node('n2')] }))).toEqual(['www.shop.test'])
   expect(hostsToOrder(survey({ nodes }))).toEqual([])
   expect(hostStatuses(survey({ nodes }))).toMatchObject([{ state: 'valid', source: 'file' }])
-  expect(hostStatuses(survey({ nodes, nowMs: DAY_MS }))).toMatchObject([{ state: 'expired' }])
+})
+
+test('an expired file gives way to an order, and is reported where there is none', () => {
+  const files = { '*.shop.test': DAY_MS }
+  const expired = survey({ nodes: [node('n1', { files })], nowMs: DAY_MS })
+  expect(hostsToOrder(expired)).toEqual(['www.shop.test'])
+  expect(hostStatuses(expired)).toMatchObject([{ state: 'missing', nextOrderMs: DAY_MS }])
+  const nodes = [node('n1', { files, acmeDirectory: undefined })]
+  const off = { ...expired, nodes, directory: undefined }
+  expect(hostStatuses(off)).toMatchObject([{ state: 'expired', source: 'file' }])
+})
+
+const url = 'https://repo.test'
+const repository = { url, host: 'repo.test', hasDefaultPort: true, isKnownByAll: true }
+
+/** A node with `auto_https`, and without a router. */
+function repositoryNode(id, changes = {}, https = {}) {
+  const own = { url, acmeDirectory: directory, challenges: [], ...changes }
+  return node(id, { acmeDirectory: undefined, challenges: undefined, repository: own, ...https })
+}
+
+function repositorySurvey(changes = {}) {
+  const [hosts, nodes] = [approved('repo.test', 'www.shop.test'), [repositoryNode('n1')]]
+  return survey({ hosts, nodes, repository, isRepositoryOnly: true, ...changes })
+}
+
+test("auto_https orders for the repository alone, even if the router has its host's file", () => {
+  const nodes = [repositoryNode('n1', {}, { files: { '*.test': DAY_MS } })]
+  expect(hostsToOrder(repositorySurvey({ nodes }))).toEqual(['repo.test'])
+  expect(hostStatuses(repositorySurvey({ nodes }))).toMatchObject([
+    { isRepository: true, state: 'missing' },
+    { state: 'unmanaged', obstacle: { kind: 'off' } },
+  ])
+})
+
+test("a repository whose name Let's Encrypt must not see counts as missing, for the alert", () => {
+  const [status] = hostStatuses(repositorySurvey({ acceptsName: () => false }))
+  expect(status).toMatchObject({ state: 'missing', obstacle: { kind: 'private-name' } })
+})
+
+test.each([
+  ['is ready', repositoryNode('n2'), undefined, undefined],
+  ['lacks the setting', node('n2'), 'settings', 'settings'],
+  ['has another URL', repositoryNode('n2', { url: `${url}:8443` }), 'settings', 'settings'],
+  ['has another authority', repositoryNode('n2', { acmeDirectory: url }), 'settings', 'settings'],
+  ['has not reported', { id: 'n2', isUp: true }, 'settings', 'settings'],
+  ['is down', { id: 'n2', isUp: false }, 'settings', undefined],
+])("the repository's first order and its renewals, if a node %s", (_, other, first, later) => {
+  const nodes = [repositoryNode('n1'), other]
+  const records = new Map([['repo.test', { certificate: {} }]])
+  expect(findObstacle('repo.test', repositorySurvey({ nodes }))?.kind).toBe(first)
+  expect(findObstacle('repo.test', repositorySurvey({ nodes, records }))?.kind).toBe(later)
+})
+
+test('an older node holds up the repository, but not the routes', () => {
+  const mixed = survey({ repository: { ...repository, isKnownByAll: false } })
+  expect(findObstacle('repo.test', mixed).kind).toBe('old-node')
+  expect(findObstacle('www.shop.test', mixed)).toBeUndefined()
+})
+
+test('the repository needs a router only on another port than 443', () => {
+  expect(challengeTypesOf('repo.test', repositorySurvey())).toEqual(['tls-alpn-01'])
+  const other = repositorySurvey({ repository: { ...repository, hasDefaultPort: false } })
+  expect(challengeTypesOf('repo.test', other)).toEqual(['http-01'])
+  expect(findObstacle('repo.test', other).kind).toBe('no-router')
+  const nodes = [repositoryNode('n1', {}, { challenges: [] })]
+  expect(findObstacle('repo.test', { ...other, nodes })).toBeUndefined()
 })
 
 test.each([

@@ -16,6 +16,15 @@ function written(saved: Record<string, string | object>, present = {}) {
   return writes.map((write) => write.map((it) => `${it.key}=${it.kind === 'put' && it.value}`))
 }
 
+test("a new server's own certificate allows a restore, and stays unless the saved one is newer", () => {
+  const key = 'acme/host/repo.test'
+  const until = (untilMs) => ({ [key]: { certificate: { untilMs } } })
+  expect(isAllowedInEmptyCluster(key)).toBe(true)
+  expect(written(until(1), until(2))).toEqual([])
+  expect(written(until(2), until(1))).toHaveLength(1)
+  expect(written(until(1), { [key]: { progress: {} } })).toHaveLength(1)
+})
+
 test('leaves out what names the nodes of the old cluster', () => {
   const saved = {
     'cluster/partitions/3': '',

@@ -1,4 +1,5 @@
 import { once } from 'node:events'
+import { createServer } from 'node:http'
 import { connect, type Socket } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 import { pino } from 'pino'
@@ -39,6 +40,16 @@ beforeEach(async () => {
 })
 
 afterEach(() => http.close())
+
+test('a further listener shares the limit of connections', async () => {
+  const further = createServer()
+  http.addListener(further, new Guard('127.0.0.1', []))
+  const limit = further.maxConnections
+  const socket = connect(port, '127.0.0.1')
+  await expect.poll(() => further.maxConnections).toBe(limit - 1)
+  socket.destroy()
+  await expect.poll(() => further.maxConnections).toBe(limit)
+})
 
 /** The next request, which nobody else answers. */
 function nextRequest(): Promise<Exchange> {

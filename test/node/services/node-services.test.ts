@@ -120,7 +120,7 @@ test('a certificate in a file wins over an issued one, also as a wildcard', asyn
   const { services } = await open(...ACME, `certificates = "${file}"`)
   await services.setUp('http-routing', ROUTING)
   const certificates = ['a.shop.test', 'a.b.shop.test'].map((host) => ({ names: [host] }))
-  services.https.issued = () => ({ certificates })
+  services.https.issued = () => ({ certificates: () => certificates })
   const settings = services.reloadedSettings('http-routing')
   expect(settings.certificates.flatMap(({ names }) => names)).toEqual([
     '*.shop.test',

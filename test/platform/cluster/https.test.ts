@@ -8,10 +8,10 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { PATIENCE } from '../../node/acme/fixture.ts'
-import { issueCertificate } from '../../support/fixture/certificate.ts'
 import { moduleJarOf } from '../../support/fixture/jar.ts'
-import { isPebbleMissing, PEBBLE_ENV, PebbleLog } from '../../support/fixture/pebble.ts'
-import { missingForBed, NODES, PORTS, TestBed, until } from '../../system/hosts/bed.ts'
+import { isPebbleMissing, type PebbleLog } from '../../support/fixture/pebble.ts'
+import { missingForBed, NODES, PORTS, TestBed } from '../../system/hosts/bed.ts'
+import { startPebbleOn } from '../../system/hosts/pebble.ts'
 
 const VALIDITY_SECONDS = 75
 
@@ -52,23 +52,6 @@ describe.skipIf(isPebbleMissing || missingForBed())('three hosts', { shuffle: fa
       acme_directory = "https://${bed.client.hostname}:14000/dir"`
     const settings = readFileSync(file, 'utf8').replace(/^certificates = .*/m, routing)
     writeFileSync(file, `host = "${address}"\n${settings}`)
-  }
-
-  async function startPebble(): Promise<void> {
-    const { path } = issueCertificate(bed.client.hostname, { path: join(bed.directory, 'ca') })
-    const settings = {
-      listenAddress: ':14000',
-      managementListenAddress: ':15000',
-      certificate: `${path}.pem`,
-      privateKey: `${path}.key`,
-      httpPort: 80,
-      certificateValidityPeriod: VALIDITY_SECONDS,
-    }
-    writeFileSync(clientFile('pebble.json'), JSON.stringify({ pebble: settings }))
-    const command = ['pebble', '-strict', '-config', 'pebble.json']
-    pebble = new PebbleLog(bed.client.spawn(command, { asRoot: true, env: PEBBLE_ENV }))
-    const download = ['-o', 'root.pem', `https://${bed.client.hostname}:15000/roots/0`]
-    await until(async () => (await bed.curl(download)).stderr || undefined)
   }
 
   /** Pebble validates three times, and so asks every node. The delay leaves time to kill one. */
@@ -138,7 +121,8 @@ describe.skipIf(isPebbleMissing || missingForBed())('three hosts', { shuffle: fa
     }
     const names = `${balancer} shop.test late.test\n${publicAddressOf('a')} dead.test\n`
     appendFileSync(clientFile('etc/hosts'), names)
-    await startPebble()
+    const issuer = { path: join(bed.directory, 'ca') }
+    pebble = (await startPebbleOn(bed.client, { issuer, validitySeconds: VALIDITY_SECONDS })).log
     startBalancer()
     await bed.startRepository()
     const jar = await moduleJarOf('export default () => new Response("hello")')

@@ -156,6 +156,21 @@ test('lines of [routing] that slices register too are superfluous', () => {
   ])
 })
 
+test('an address has HTTPS if its host has a certificate, and no default port', () => {
+  const routes = ['a.example', 'b.example', undefined].map((host) => ({ ...web, host }))
+  const owned = ownedRoutes(view({ shop: { desired: version(routes, v1) } }, {}).records)
+  const has = (host) => host === 'a.example'
+  expect(urlsOf('shop', owned, 'http://[::1]:80', { port: 443, has })).toEqual([
+    'https://a.example/web',
+    'http://b.example/web',
+    'http://[::1]/web',
+  ])
+  expect(urlsOf('shop', owned, 'http://a.example:8080', { port: 8443, has })).toEqual([
+    'https://a.example:8443/web',
+    'http://b.example:8080/web',
+  ])
+})
+
 test('a canary gets its share while both versions have instances', () => {
   const routes = [{ path: '/shop/*', slice: 'web' }]
   const [desired, next] = [version(routes, v1), version(routes, v2)]

@@ -143,7 +143,7 @@ const ROOMS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>
     joining: ['access', 'config'],
     http: ['access', 'metrics'],
     backup: ['access', 'config'],
-    acme: ['backup'],
+    acme: ['config', 'backup'],
     api: ['access', 'audit', 'metrics', 'http', 'backup', 'joining', 'acme'],
     services: ['access', 'config', 'http', 'api', 'acme'],
     ui: ['access', 'metrics', 'http', 'api'],

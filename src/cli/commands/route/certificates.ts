@@ -2,6 +2,7 @@ import {
   type HostCertificate,
   listCertificates,
   orderCertificates,
+  renewCertificate,
 } from '../../../api-types/certificates.ts'
 import { describeExpiry, describeOutlook } from '../../../api-types/certificates-text.ts'
 import { ok } from '../../../base/result.ts'
@@ -51,6 +52,15 @@ export async function order(session: Session): CommandOutcome {
   if (lines.length === 0) lines.push(NOTHING_CHANGED)
   const text = [...lines, ...certificateLines(certificates.value)].join('\n')
   return ok({ data: { ...ordered.value, certificates: certificates.value }, text })
+}
+
+/** Implements `aether route renew-certificate`. */
+export async function renew(host: string, { server }: Session): CommandOutcome {
+  const renewed = await callApi(server, renewCertificate, { params: { host } })
+  if (!renewed.ok) return renewed
+  const requested = `Requested a new certificate for ${renewed.value.host}. To see the result, run: aether route list`
+  const text = [plain(requested), ...certificateLines([renewed.value])].join('\n')
+  return ok({ data: renewed.value, text })
 }
 
 const NOTHING_CHANGED =

@@ -27,4 +27,10 @@ export function defineRoute(
     .command('order-certificates')
     .description('allow certificate orders after a restore, and retry failed orders now')
     .action(() => run(async (session) => (await import('./certificates.ts')).order(session)))
+  route
+    .command('renew-certificate <host>')
+    .description('order a new certificate and key for one host now, as after a revocation')
+    .action((host: string) =>
+      run(async (session) => (await import('./certificates.ts')).renew(host, session)),
+    )
 }
