@@ -21,13 +21,7 @@ import {
 } from './schedule.ts'
 import type { Authority } from './settings.ts'
 import type { AcmeStore } from './store.ts'
-import {
-  challengeTypesOf,
-  findObstacle,
-  hostsToOrder,
-  isRepository,
-  type Survey,
-} from './survey.ts'
+import { challengeTypesOf, findObstacle, hostsToOrder, type Survey } from './survey.ts'
 
 export type IssuerOptions = {
   readonly authority: Authority
@@ -65,7 +59,6 @@ export class Issuer {
   /** Concurrent registrations of one key could create several accounts. */
   readonly #registration = new SingleFlight<Account>()
   #refreshedMs = performance.now()
-  #hasReported = false
 
   constructor(options: IssuerOptions) {
     this.#options = options
@@ -88,7 +81,7 @@ export class Issuer {
   async #run(signal: AbortSignal): Promise<void> {
     const { authority, cluster, platform, store, log } = this.#options
     if (!platform.isKnown) return
-    await this.#exchangeReports()
+    await this.#askForMissingReports()
     const status = cluster.members.status()
     if (!isLeader(status)) return
     const survey = this.#options.survey()
@@ -106,7 +99,6 @@ export class Issuer {
     if (firstDueOf(wanted) === undefined) return this.#deleteObsolete(new Set(wanted))
     const host = firstDueOf(wanted.filter((it) => findObstacle(it, survey) === undefined))
     if (host === undefined) return this.#refreshReports()
-    if (isRepository(host, survey) && !(await this.#isStillWanted(host))) return
     const claim = { directory, node: status.self, nowMs: survey.nowMs }
     const attempt = this.#attempt(host, withClaim(store.records.get(host), claim), signal)
       .catch((cause) => log.error({ host, reason: errorMessage(cause) }, ORDER_FAILED))
@@ -114,22 +106,11 @@ export class Issuer {
     this.#attempts.set(host, attempt)
   }
 
-  /** Without applications, nothing else makes the nodes report their settings to each other. */
-  async #exchangeReports(): Promise<void> {
-    const { platform, survey } = this.#options
-    if (!this.#options.hasRepository) return
-    const isComplete = survey().nodes.every(({ isUp, https }) => !isUp || https !== undefined)
-    if (this.#hasReported && isComplete) return
-    this.#hasReported = true
-    await platform.statusReports.ask()
-  }
-
-  /** Checks fresh reports, since a node that has restarted without `auto_https` sends none. */
-  async #isStillWanted(host: string): Promise<boolean> {
-    const { platform, store, survey } = this.#options
-    const revision = store.revisionOf(host)
-    await platform.statusReports.ask()
-    return store.revisionOf(host) === revision && findObstacle(host, survey()) === undefined
+  /** Without applications, nothing else asks for the reports of nodes that have started earlier. */
+  async #askForMissingReports(): Promise<void> {
+    const { hasRepository, platform, survey } = this.#options
+    const isMissing = hasRepository && survey().nodes.some(({ isUp, https }) => isUp && !https)
+    if (isMissing) await platform.statusReports.ask()
   }
 
   /** Asks the nodes again, since a report that was lost would hold up the orders forever. */

@@ -185,8 +185,8 @@ describe('three hosts with auto_https', SUITE, () => {
     await expect.poll(() => serialOf(), SLOWLY).toBeDefined()
   })
 
-  test('an order waits while a node lacks the setting', async () => {
-    const [before, { orders }] = [await serialOf(), pebble]
+  test('orders wait while a node lacks the setting', async () => {
+    const before = await serialOf()
     const settings = readFileSync(settingsFile('c'), 'utf8')
     const restartWith = async (content) => {
       await stop('c', 'KILL')
@@ -194,10 +194,12 @@ describe('three hosts with auto_https', SUITE, () => {
       await bed.startNode('c')
     }
     await restartWith(settings.replace('auto_https = true', ''))
-    await aether('a', 'route renew-certificate repo.example.com')
     await expect.poll(() => aether('a', 'route list'), SLOWLY).toContain('differs on c')
-    expect(pebble.orders).toBe(orders)
+    const renew = () => aether('a', 'route renew-certificate repo.example.com')
+    await expect(renew()).rejects.toThrow('Nothing is ordered')
     await restartWith(settings)
+    await expect.poll(() => aether('c', 'route list'), SLOWLY).toContain('renewal in')
+    await renew()
     await untilRenewed(before)
   })
 })

@@ -115,6 +115,17 @@ test('old and new routers get the same sockets, and with ACME one for TLS', asyn
   }
 })
 
+test("with auto_https, a member's router stays on loopback, but other routers reach it", async () => {
+  const secret = join(temporaryDirectory(), 'cluster.secret')
+  writeFileSync(secret, 's'.repeat(64))
+  const { services } = await open(
+    'public_url = "https://repo.test"\nauto_https = true',
+    `[cluster]\nname = "c"\nid = "a"\nadvertise = "192.0.2.1:8090"\nsecret_file = "${secret}"`,
+  )
+  const { listen } = (await services.setUp('http-routing', ROUTING)).value
+  expect(listen).toMatchObject({ host: '127.0.0.1', peerHost: '192.0.2.1', tlsPorts: undefined })
+})
+
 test('a certificate in a file wins over an issued one, also as a wildcard', async () => {
   const file = join(import.meta.dirname, '../../support/fixture/tls/wildcard.pem')
   const { services } = await open(...ACME, `certificates = "${file}"`)
