@@ -108,7 +108,7 @@ describe('the HTTPS guide', { ...SUITE, skip: SUITE.skip || isPebbleMissing }, (
     const maven = new Maven(temporaryDirectory(), url)
     const library = maven.project({ 'pom.xml': maven.pom({ artifactId: 'lib', version }) })
     await onClient(`cd ${library}; mvn -B -Dmaven.repo.local=${maven.localRepository()} deploy`)
-    const [repositories] = /^repositories \{.*?^\}/ms.exec(snippet)!
+    const [repositories] = /^ {2}repositories \{.*?^ {2}\}/ms.exec(snippet)!
     const build = maven.project({
       'settings.gradle': '',
       'build.gradle': `apply plugin: 'java'\n${repositories}
@@ -140,7 +140,7 @@ describe('the HTTPS guide', { ...SUITE, skip: SUITE.skip || isPebbleMissing }, (
     expect(await machine().run(RESTART, USER)).not.toContain('warning')
     await untilServed(`${URL}/health/ready`)
     const link = await machine().run(
-      `sudo aether grant group:developers deploy >/dev/null
+      `sudo aether grant group:developers deploy >/dev/null 2>&1
       sudo aether user add ann --member-of developers 2>/dev/null`,
       USER,
     )
