@@ -189,6 +189,7 @@ export const EXAMPLES: readonly string[] = [
   'aether route list shop',
   'aether route test GET /api/orders/7 --host shop.example.com',
   'aether route order-certificates',
+  'aether route renew-certificate repo.example.com',
   'aether slice new place-order --java',
   'aether slice update',
   'aether slice test -- --watch',

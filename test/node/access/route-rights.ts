@@ -137,6 +137,7 @@ export const ROUTES = {
   'GET /metrics/instances/{id}': READ,
   'GET /certificates': ADMIN,
   'POST /certificates/orders': ADMIN,
+  'POST /certificates/{host}/renewal': ADMIN,
   'GET /routes': ADMIN,
   'GET /routes/test': ADMIN,
   'GET /secrets': ADMIN,
