@@ -5,6 +5,7 @@ import type { NodeDiagnostics } from '../api-types/diagnostics.ts'
 import { isInside } from '../backup/files.disk.ts'
 import { BackupKey } from '../backup/key.disk.ts'
 import { redact } from '../base/redaction.ts'
+import { isSameName } from '../slice/index.ts'
 import { isLoopback } from './access/guard.ts'
 import { isReadableByOthers } from './config/cluster-section.ts'
 import type { Config } from './config/config.ts'
@@ -62,13 +63,15 @@ function wouldStartOwnCluster({ cluster }: Config): boolean {
 
 /**
  * Returns the settings with secrets redacted. Service strings are all redacted: service authors
- * choose the names, so a name does not reveal whether a value is secret.
+ * choose the names, so a name does not reveal whether a value is secret. The path of the binding's
+ * key may be the key itself by mistake, and the node starts with that.
  */
 function redactedSettings({ given }: Config): NodeDiagnostics['settings'] {
   const entries = Object.entries(given.all())
   return Object.fromEntries(
     entries.map(([name, value]) => {
-      const hidesAllStrings = name.toLowerCase() === 'services'
+      const hidesAllStrings =
+        name.toLowerCase() === 'services' || isSameName(name, 'acme_eab_key_file')
       return [name, redact(value, hidesAllStrings, name)]
     }),
   )

@@ -26,3 +26,17 @@ test('names the files of the first token and of both secrets if others may read 
   if (!config.ok) throw new Error(config.error.detail)
   expect((await collectDiagnostics(config.value, undefined, [])).openKeyFiles).toEqual(files)
 })
+
+test.each(['acme_eab_key_file', 'acmeEabKeyFile'])(
+  "hides a binding's key that was put into %s by mistake",
+  async (name) => {
+    const path = join(temporaryDirectory(), 'aether.toml')
+    writeFileSync(path, `acme_eab_key_id = "aether"\n${name} = "c2VjcmV0"`)
+    const diagnostics = await collectDiagnostics(
+      readConfig({ config: path }, {}).value,
+      undefined,
+      [],
+    )
+    expect(diagnostics.settings).toEqual({ acme_eab_key_id: 'aether', [name]: '[hidden]' })
+  },
+)
