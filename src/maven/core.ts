@@ -1,9 +1,12 @@
+import { hex } from '../base/bytes.ts'
 import { bytesToFree } from '../base/disk-shortage.ts'
+import { sha256 } from '../base/hash.ts'
 import type { Jobs } from '../base/jobs.ts'
 import type { Pace } from '../base/pace.ts'
 import type { ArtifactLocations, AuditRecorder, InlineContext } from '../slice/index.ts'
 import { AdvisoryPolicy } from './advisories/osv/advisory-policy.ts'
 import { AdvisoryStore } from './advisories/osv/advisory-store.ts'
+import { sharedResults } from './dependencies/shared-results.ts'
 import { PomGuesser } from './guessing/pom-guesser.ts'
 import type { ArtifactPath } from './model/layout.ts'
 import { BlockStore } from './policy/blocks/block-store.ts'
@@ -64,6 +67,7 @@ const NO_AUDIT: AuditRecorder = { record: async () => {}, enqueue: () => {} }
 
 /** Creates the stores, the download policy, admission and removal, and the reader. */
 export function createCore(context: InlineContext, runtime: Runtime) {
+  sharedResults.open({ digestOf: (bytes) => hex(sha256(bytes)), sleep: runtime.sleep })
   const stores = createStores(context, runtime)
   // The policy needs the date of a POM, which the proxies may have to fetch.
   const rules = createPolicy(stores, (proxy, layout) => reads.proxies.fetchForAge(proxy, layout))

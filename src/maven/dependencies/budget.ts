@@ -23,6 +23,10 @@ export class Budget {
     if (this.#remaining[unit] < 0) throw new OverBudget(`more than ${LIMITS[unit]} ${unit}`)
   }
 
+  remaining(unit: Unit): number {
+    return this.#remaining[unit]
+  }
+
   /** Charges a POM to the budget, once however often it is used. Throws like `spend`. */
   spendOnPom(name: string, sizeBytes: number): void {
     if (this.#poms.has(name)) return

@@ -125,12 +125,13 @@ type WalkOptions = {
 class Walk {
   hasNewAliases = false
   readonly #options: WalkOptions
+  /** By artifactId, which is cheap to group by: a tree looks up few of thousands of entries. */
   readonly #managed: ReadonlyMap<string, readonly Dependency[]>
   readonly #conflicts = new Map<string, Conflict>()
 
   constructor(options: WalkOptions) {
     this.#options = options
-    this.#managed = Map.groupBy(options.project.managed, conflictKey)
+    this.#managed = Map.groupBy(options.project.managed, ({ artifactId }) => artifactId)
   }
 
   async run(): Promise<Result<ReadonlyMap<string, Conflict>, string>> {
@@ -199,7 +200,8 @@ class Walk {
    * scopes.
    */
   #manage({ dependency, parent }: Declaration, beforeRelocation: Dependency | undefined) {
-    const rules = this.#managed.get(conflictKey(dependency)) ?? []
+    const named = this.#managed.get(dependency.artifactId) ?? []
+    const rules = named.filter((rule) => conflictKey(rule) === conflictKey(dependency))
     const exclusions = [...dependency.exclusions, ...rules.flatMap((rule) => rule.exclusions)]
     const overriding = parent === undefined ? [] : rules
     // After a relocation to another version of the same artifact, do not apply the managed version

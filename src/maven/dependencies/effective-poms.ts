@@ -4,11 +4,25 @@ import { sortVersions } from '../model/version.ts'
 import { parseVersionRange } from '../model/version-range.ts'
 import { Budget, OverBudget } from './budget.ts'
 import { type DeclaredPom, type Licence, type Profile, parseDeclaredPom } from './declared-pom.ts'
-import { type Dependency, managementKey } from './dependency.ts'
-import { mergeByKey, withParent, withProfiles, withSections } from './inheritance.ts'
+import type { Dependency } from './dependency.ts'
+import {
+  countEntries,
+  type InheritedPom,
+  withParent,
+  withProfiles,
+  withSections,
+} from './inheritance.ts'
 import { Interpolation } from './interpolation.ts'
+import {
+  declareManagement,
+  type Management,
+  NO_MANAGEMENT,
+  withImports,
+  withManagement,
+} from './management.ts'
 import { describeInvalid, isValidGav, type PomSource } from './pom-source.ts'
 import type { SystemProperties } from './profile-activation.ts'
+import { sharedResults } from './shared-results.ts'
 
 /** A POM with its profiles, parents, properties and imported BOMs applied. */
 export type EffectivePom = Gav & {
@@ -73,8 +87,9 @@ type BuildState = {
 }
 
 /**
- * Builds effective POMs with the same steps as Maven 3's model builder. Every POM is cached for the
- * lifetime of the instance, so use one instance per request.
+ * Builds effective POMs with the same steps as Maven 3's model builder. An instance asks its source
+ * only once for each POM, so use one instance per request. Instances share the work that depends
+ * only on the POMs' content (see `shared-results.ts`).
  */
 export class EffectivePoms {
   readonly #source: PomSource
@@ -117,15 +132,14 @@ export class EffectivePoms {
     if (base === undefined) return []
     const variants = [base]
     const budget = new Budget()
-    const newBuild = () => ({ budget, faults: [], sources: new Set([formatGav(gav)]) })
     try {
       const own = chargeBudget(budget, gav, read)
       if (typeof own !== 'object') return variants
-      const pom = await this.#inherit(own, newBuild())
+      const pom = await this.#inherit(own, newBuild(gav, budget))
       for (const profile of pom.profiles.filter(mayChangeReferences)) {
-        const variant = withSections(pom, [profile])
-        budget.spend('dependencies and properties', countEntries(variant))
-        variants.push(await this.#complete(gav, variant, [], newBuild()))
+        const variant = withSections(pom, [{ ...profile, managed: [] }])
+        budget.spend('dependencies and properties', countEntries(variant) + profile.managed.length)
+        variants.push(await this.#complete(gav, variant, newBuild(gav, budget), profile))
       }
       return variants
     } catch (cause) {
@@ -143,56 +157,33 @@ export class EffectivePoms {
     try {
       const budget = new Budget()
       const own = chargeBudget(budget, gav, read)
-      return own === undefined ? undefined : await this.#resolve(gav, own, [], budget)
+      return own === undefined ? undefined : await this.#resolve(gav, own, budget)
     } catch (cause) {
       if (!(cause instanceof OverBudget)) throw cause
       const fault = `the POM of ${formatGav(gav)} and its parents and BOMs are too large: ${cause.message} in total`
-      return this.#resolve(gav, fault, [], new Budget())
+      return this.#resolve(gav, fault, new Budget())
     }
   }
 
-  /** Reads and resolves a POM. `importers` is the chain of POMs whose imports led to it. */
-  async #build(
-    gav: Gav,
-    importers: readonly string[],
-    budget: Budget,
-  ): Promise<EffectivePom | undefined> {
-    const own = await this.#read(gav, budget)
-    return own === undefined ? undefined : this.#resolve(gav, own, importers, budget)
-  }
-
-  async #resolve(
-    gav: Gav,
-    own: DeclaredPom | string,
-    importers: readonly string[],
-    budget: Budget,
-  ): Promise<EffectivePom> {
-    const faults = typeof own === 'string' ? [{ detail: own }] : []
-    const build = { budget, faults, sources: new Set([formatGav(gav)]) }
+  async #resolve(gav: Gav, own: DeclaredPom | string, budget: Budget): Promise<EffectivePom> {
+    const build = newBuild(gav, budget)
+    if (typeof own === 'string') build.faults.push({ detail: own })
     const pom = typeof own === 'string' ? EMPTY_POM : await this.#inherit(own, build)
-    return this.#complete(gav, pom, importers, build)
+    return this.#complete(gav, pom, build)
   }
 
   /** Finishes a POM after inheritance: interpolates its properties and imports its BOMs. */
   async #complete(
     gav: Gav,
-    pom: DeclaredPom,
-    importers: readonly string[],
+    pom: InheritedPom,
     build: BuildState,
+    profile?: Profile,
   ): Promise<EffectivePom> {
     const interpolation = new Interpolation(pom, this.#system, build.budget)
     const interpolate = (text: string | undefined) => text && interpolation.text(text)
-    const declared = pom.managed.map((each) => interpolation.dependency(each))
-    const boms = declared.filter(isImport).map((each) => interpolation.gav(each))
-    const imports = [...new Map(boms.map((each) => [formatGav(each), each])).values()]
-    const imported = await this.#import(imports, [...importers, formatGav(gav)], build)
-    const managed =
-      imports.length === 0
-        ? declared
-        : mergeByKey(
-            declared.filter((each) => !isImport(each)),
-            imported,
-          )
+    const declared = declareManagement(pom, interpolation, profile)
+    const { imports } = declared
+    const management = withImports(declared, await this.#import(imports, [formatGav(gav)], build))
     const relocated = pom.relocation && interpolation.gav(pom.relocation)
     const packaging = interpolate(pom.packaging) ?? 'jar'
     return {
@@ -216,16 +207,16 @@ export class EffectivePoms {
       },
       dependencies: withManagement(
         pom.dependencies.map((each) => interpolation.dependency(each)),
-        managed,
+        management,
       ),
-      managed,
+      managed: management.managed,
       plugins: packaging === 'pom' ? pom.plugins.map((each) => interpolation.gav(each)) : [],
       sources: build.sources,
-      faults: [...new Map(build.faults.map((fault) => [fault.detail, fault])).values()],
+      faults: distinct(build.faults),
     }
   }
 
-  async #inherit(pom: DeclaredPom, build: BuildState, depth = 0): Promise<DeclaredPom> {
+  async #inherit(pom: DeclaredPom, build: BuildState, depth = 0): Promise<InheritedPom> {
     const { budget, faults, sources } = build
     budget.spend('dependencies and properties', countEntries(pom))
     if (pom.parent === undefined) return pom
@@ -253,12 +244,12 @@ export class EffectivePoms {
     return { ...gav, version: sortVersions(versions).findLast(isWithin) ?? gav.version }
   }
 
-  /** Returns the managed dependencies of the BOMs, in import order. */
+  /** Returns the management of each BOM. `importers` is the chain of POMs that led to them. */
   async #import(
     imports: readonly Gav[],
     importers: readonly string[],
     { budget, faults, sources }: BuildState,
-  ): Promise<readonly Dependency[]> {
+  ): Promise<readonly Management[]> {
     if (imports.length > IMPORTS_MAX) {
       faults.push({ detail: `${importers.at(-1)} imports more than ${IMPORTS_MAX} BOMs` })
       return []
@@ -267,19 +258,17 @@ export class EffectivePoms {
     await concurrently(imports, READ_CONCURRENCY, async (gav) => {
       await this.#read(gav, budget)
     })
-    const managed: Dependency[] = []
+    const all: Management[] = []
     for (const gav of imports) {
       const bom = await this.#bom(gav, importers, budget)
-      const entries = bom.managed.length + bom.sources.size + bom.faults.length
+      const entries = bom.management.managed.length + bom.sources.size + bom.faults.length
       budget.spend('dependencies and properties', entries)
-      for (const each of bom.managed) {
-        budget.spend('characters of text', managementKey(each).length)
-        managed.push(each)
-      }
+      budget.spend('characters of text', bom.management.keysLength)
+      all.push(bom.management)
       for (const source of bom.sources) sources.add(source)
       faults.push(...bom.faults)
     }
-    return managed
+    return all
   }
 
   async #bom(gav: Gav, importers: readonly string[], budget: Budget): Promise<Bom> {
@@ -289,12 +278,22 @@ export class EffectivePoms {
     }
     const cached = this.#boms.get(name)
     if (cached !== undefined) return cached
-    const built = await this.#build(gav, importers, budget)
-    const bom = built ?? failedBom(missingPom('BOM', gav))
-    const isKept = this.#boms.has(name) || this.#mayKeep(bom.managed.length)
+    const bom = await this.#buildBom(gav, [...importers, name], budget)
+    const isKept = this.#boms.has(name) || this.#mayKeep(bom.management.managed.length)
     if (!isKept) throw new OverBudget('too many managed dependencies')
     this.#boms.set(name, bom)
     return bom
+  }
+
+  async #buildBom(gav: Gav, importers: readonly string[], budget: Budget): Promise<Bom> {
+    const own = await this.#read(gav, budget)
+    if (own === undefined) return failedBom(missingPom('BOM', gav))
+    const build = newBuild(gav, budget)
+    if (typeof own === 'string') return { ...failedBom({ detail: own }), sources: build.sources }
+    const pom = await this.#inherit(own, build)
+    const declared = declareManagement(pom, new Interpolation(pom, this.#system, budget))
+    const management = withImports(declared, await this.#import(declared.imports, importers, build))
+    return { management, sources: build.sources, faults: distinct(build.faults) }
   }
 
   async #read(gav: Gav, budget: Budget): Promise<Parsed> {
@@ -325,7 +324,9 @@ export class EffectivePoms {
     if ('reason' in found) {
       return { pom: `${name} cannot be downloaded: ${found.reason}`, sizeBytes: 0 }
     }
-    const parsed = parseDeclaredPom(found)
+    const parse = () => parseDeclaredPom(found)
+    // A POM that the caller supplies is one of thousands of versions, and is rarely needed again.
+    const parsed = bytes === undefined ? sharedResults.parsed('pom', found, parse) : parse()
     const pom = parsed.ok
       ? withProfiles(parsed.value, this.#system)
       : `the POM of ${name} cannot be read: ${parsed.error.detail.replace(/\.$/, '')}`
@@ -338,16 +339,18 @@ function chargeBudget(budget: Budget, gav: Gav, { pom, sizeBytes }: ReadPom): Pa
   return pom
 }
 
-type Bom = Pick<EffectivePom, 'managed' | 'sources' | 'faults'>
+type Bom = Pick<EffectivePom, 'sources' | 'faults'> & { readonly management: Management }
 
 function failedBom(fault: PomFault): Bom {
-  return { managed: [], sources: new Set(), faults: [fault] }
+  return { management: NO_MANAGEMENT, sources: new Set(), faults: [fault] }
 }
 
-function countEntries({ properties, licences, dependencies, managed }: DeclaredPom): number {
-  const all = [...dependencies, ...managed]
-  const exclusions = all.reduce((sum, each) => sum + each.exclusions.length, 0)
-  return properties.size + licences.length + all.length + exclusions
+function newBuild(gav: Gav, budget: Budget): BuildState {
+  return { budget, faults: [], sources: new Set([formatGav(gav)]) }
+}
+
+function distinct(faults: readonly PomFault[]): readonly PomFault[] {
+  return [...new Map(faults.map((fault) => [fault.detail, fault])).values()]
 }
 
 function mayChangeReferences({ properties, dependencies, managed, plugins }: Profile): boolean {
@@ -357,35 +360,6 @@ function mayChangeReferences({ properties, dependencies, managed, plugins }: Pro
 
 function missingPom(role: 'parent' | 'BOM', gav: Gav): PomFault {
   return { detail: `no repository has the ${role} ${formatGav(gav)}`, missing: gav }
-}
-
-function isImport({ scope, type }: Dependency): boolean {
-  return scope === 'import' && type === 'pom'
-}
-
-/**
- * Fills in omitted fields from dependency management. Maven does not manage `optional` here
- * (MNG-1577).
- */
-function withManagement(
-  dependencies: readonly Dependency[],
-  managed: readonly Dependency[],
-): readonly Dependency[] {
-  if (dependencies.length === 0) return dependencies
-  const rules = Map.groupBy(managed, managementKey)
-  return dependencies.map((own) => {
-    const all = [own, ...(rules.get(managementKey(own)) ?? [])]
-    const first = (field: 'version' | 'scope' | 'systemPath') =>
-      all.find((dependency) => dependency[field])?.[field]
-    return {
-      ...own,
-      version: first('version') ?? '',
-      scope: first('scope') ?? 'compile',
-      isOptional: own.isOptional ?? false,
-      systemPath: first('systemPath') ?? '',
-      exclusions: all.find(({ exclusions }) => exclusions.length > 0)?.exclusions ?? [],
-    }
-  })
 }
 
 /** Placeholder for a POM that cannot be read. */

@@ -1,7 +1,17 @@
 /** Merges a POM with its active profiles and with its parent, before properties are replaced. */
-import type { DeclaredPom, Sections } from './declared-pom.ts'
+import type { DeclaredDependency, DeclaredPom, Sections } from './declared-pom.ts'
 import { type Keyed, managementKey } from './dependency.ts'
 import { activeProfiles, type SystemProperties } from './profile-activation.ts'
+import { sharedResults } from './shared-results.ts'
+
+/** A POM merged with its parents, except for their managed dependencies. See `management.ts`. */
+export type InheritedPom = DeclaredPom & {
+  /** The `managed` of each parent, nearest first. */
+  readonly managedByParents?: readonly (readonly DeclaredDependency[])[]
+}
+
+/** Estimated memory of a list's reference to an entry that is counted elsewhere. */
+export const REFERENCE_BYTES = 32
 
 /** Applies the active profiles. Inactive profiles remain in `profiles`. */
 export function withProfiles(pom: DeclaredPom, system: SystemProperties): DeclaredPom {
@@ -13,21 +23,31 @@ export function withProfiles(pom: DeclaredPom, system: SystemProperties): Declar
 /**
  * Merges profile sections into a POM. A later declaration replaces an earlier declaration in place.
  */
-export function withSections(pom: DeclaredPom, added: readonly Sections[]): DeclaredPom {
+export function withSections(pom: InheritedPom, added: readonly Sections[]): InheritedPom {
   const all = [pom, ...added]
-  const managed = added.flatMap((profile) => profile.managed)
   return {
     ...pom,
     properties: new Map(all.flatMap(({ properties }) => [...properties])),
-    dependencies: [...byKey(all.flatMap((each) => each.dependencies)).values()],
-    managed: managed.length === 0 ? pom.managed : [...byKey([...pom.managed, ...managed]).values()],
+    dependencies: mergeByKey(
+      all.flatMap((each) => each.dependencies),
+      [],
+    ),
+    managed: withManagedOf(pom.managed, added),
     plugins: all.flatMap(({ plugins }) => plugins),
     modules: all.flatMap(({ modules }) => modules),
   }
 }
 
+/** Returns the same list for the same sections, so that what is derived from it can be shared. */
+function withManagedOf(own: Sections['managed'], added: readonly Sections[]) {
+  const lists = added.map(({ managed }) => managed).filter(({ length }) => length > 0)
+  if (lists.length === 0) return own
+  const merge = () => mergeByKey([own, ...lists].flat(), [])
+  return sharedResults.of(['profiles', own, ...lists], merge, (it) => REFERENCE_BYTES * it.length)
+}
+
 /** Merges a parent into its child. The child's declarations take precedence and come first. */
-export function withParent(child: DeclaredPom, parent: DeclaredPom): DeclaredPom {
+export function withParent(child: DeclaredPom, parent: InheritedPom): InheritedPom {
   const inheritUrl = (url: string | undefined, appendsArtifactId = true) => {
     if (!url || !appendsArtifactId) return url
     return `${url.replace(/\/$/, '')}/${child.coordinates.artifactId}`
@@ -43,11 +63,18 @@ export function withParent(child: DeclaredPom, parent: DeclaredPom): DeclaredPom
     licences: child.licences.length > 0 ? child.licences : parent.licences,
     properties: new Map([...parent.properties, ...child.properties]),
     dependencies: mergeByKey(child.dependencies, parent.dependencies),
-    managed:
-      parent.managed.length === 0 ? child.managed : mergeByKey(child.managed, parent.managed),
+    managedByParents: [parent.managed, ...(parent.managedByParents ?? [])],
     plugins: [...child.plugins, ...parent.plugins],
     profiles: [...child.profiles, ...parent.profiles],
   }
+}
+
+export function countEntries(pom: InheritedPom): number {
+  let count = pom.properties.size + pom.licences.length
+  for (const list of [pom.dependencies, pom.managed, ...(pom.managedByParents ?? [])]) {
+    for (const { exclusions } of list) count += 1 + exclusions.length
+  }
+  return count
 }
 
 function inheritedFields(child: DeclaredPom, parent: DeclaredPom) {
@@ -66,14 +93,19 @@ export function mergeByKey<Each extends Keyed>(
   own: readonly Each[],
   others: readonly Each[],
 ): readonly Each[] {
-  const merged = byKey(own)
+  return mergeBy(managementKey, own, others)
+}
+
+/** Merges like `mergeByKey`, by any key. */
+export function mergeBy<Each>(
+  keyOf: (each: Each) => string,
+  own: readonly Each[],
+  others: readonly Each[],
+): readonly Each[] {
+  const merged = new Map(own.map((each) => [keyOf(each), each]))
   for (const other of others) {
-    const key = managementKey(other)
+    const key = keyOf(other)
     if (!merged.has(key)) merged.set(key, other)
   }
   return [...merged.values()]
-}
-
-function byKey<Each extends Keyed>(all: readonly Each[]) {
-  return new Map(all.map((each) => [managementKey(each), each]))
 }

@@ -3,6 +3,7 @@ import type { Budget } from './budget.ts'
 import type { DeclaredDependency, DeclaredPom } from './declared-pom.ts'
 import type { Dependency } from './dependency.ts'
 import type { SystemProperties } from './profile-activation.ts'
+import { sharedResults } from './shared-results.ts'
 
 type Model = Pick<DeclaredPom, 'coordinates' | 'parent' | 'properties'> &
   Partial<Pick<DeclaredPom, 'packaging' | 'name' | 'description' | 'url'>>
@@ -15,6 +16,11 @@ const TEXT_LENGTH_MAX = 10_000
 
 /** Nesting limit for property references. A longer chain is circular or malicious. */
 const DEPTH_MAX = 50
+
+const EXPRESSION = /\$\{([^${}]+)\}/g
+
+/** Estimated memory of interpolated entries, for each character of their text. */
+const BYTES_PER_CHARACTER = 8
 
 /**
  * Replaces `${…}` expressions in a POM after inheritance. Unknown and circular references are left
@@ -54,7 +60,7 @@ export class Interpolation {
     this.#budget.spend('characters of text', raw.length)
     if (!raw.includes('${')) return raw
     let length = raw.length
-    return raw.replace(/\$\{([^${}]+)\}/g, (expression, name: string) => {
+    return raw.replace(EXPRESSION, (expression, name: string) => {
       const value = this.#resolveProperty(name) ?? expression
       length += value.length
       if (length > TEXT_LENGTH_MAX) return expression
@@ -89,6 +95,25 @@ export class Interpolation {
     }
   }
 
+  /**
+   * Returns the result of `derive`, whose name is `kind`. It is shared with all POMs in which every
+   * expression in `parts` has the same value, so `derive` must read and interpolate only `parts`.
+   * It costs the same budget whether or not it was shared.
+   */
+  shared<T>(kind: string, parts: readonly object[], derive: () => T): T {
+    const budget = this.#budget
+    const values = parts.flatMap(expressionsIn).map((expression) => this.text(expression))
+    const remaining = budget.remaining('characters of text')
+    const spent = () => remaining - budget.remaining('characters of text')
+    const { result, characters } = sharedResults.of(
+      [kind, ...parts, JSON.stringify(values)],
+      () => ({ result: derive(), characters: spent() }),
+      (it) => BYTES_PER_CHARACTER * it.characters,
+    )
+    budget.spend('characters of text', characters - spent())
+    return result
+  }
+
   #resolveProperty(name: string): string | undefined {
     if (this.#values.has(name) || this.#depth >= DEPTH_MAX) return this.#values.get(name)
     // Store a placeholder first, so that a circular reference resolves to undefined.
@@ -114,4 +139,21 @@ export class Interpolation {
       this.#model.get(name)
     )
   }
+}
+
+const expressionsByPart = new WeakMap<object, readonly string[]>()
+
+/** Returns the distinct expressions in all texts of a parsed part of a POM. */
+function expressionsIn(part: object): readonly string[] {
+  const known = expressionsByPart.get(part)
+  if (known !== undefined) return known
+  const found = new Set<string>()
+  const visit = (value: unknown) => {
+    if (typeof value === 'string') for (const each of value.match(EXPRESSION) ?? []) found.add(each)
+    else if (typeof value === 'object' && value !== null) Object.values(value).forEach(visit)
+  }
+  visit(part)
+  const expressions = [...found]
+  expressionsByPart.set(part, expressions)
+  return expressions
 }

@@ -5,6 +5,7 @@
 import type { Gav } from '../model/coordinates.ts'
 import { baseVersionOf } from '../model/version.ts'
 import { parseVersionRange, type VersionRange } from '../model/version-range.ts'
+import type { Dependency } from './dependency.ts'
 import type { EffectivePom } from './effective-poms.ts'
 
 export type Role =
@@ -32,12 +33,27 @@ export type Need = Gav & {
 }
 
 /**
- * Yields the needs of an effective POM, including inherited declarations and imported managed
- * dependencies. Grandparents and nested BOMs are omitted: they are needs of the parent or BOM that
- * refers to them.
+ * Returns the needs of an effective POM's variants, including inherited declarations and imported
+ * managed dependencies. Grandparents and nested BOMs are omitted: they are needs of the parent or
+ * BOM that refers to them.
  */
-export function* needsOf(pom: EffectivePom): Generator<Need> {
-  const { parent, imports, relocation, dependencies, managed, plugins } = pom
+export function needsOf(variants: readonly EffectivePom[]): Need[] {
+  const needs: Need[] = []
+  const seen = new Set<readonly Dependency[]>()
+  for (const pom of variants) {
+    for (const each of requestsOf(pom)) needs.push(each)
+    for (const each of seen.has(pom.managed) ? [] : pom.managed) {
+      if (each.version !== '') needs.push(managedNeed(each))
+    }
+    seen.add(pom.managed)
+    for (const each of pom.plugins) {
+      if (each.version !== '') needs.push(need(each, 'plugin', false))
+    }
+  }
+  return needs
+}
+
+function* requestsOf({ parent, imports, relocation, dependencies }: EffectivePom): Generator<Need> {
   if (parent !== undefined) yield transitiveNeed(parent, 'parent')
   for (const bom of imports) yield transitiveNeed(bom, 'BOM')
   if (relocation !== undefined) yield transitiveNeed(relocation, 'relocation')
@@ -45,20 +61,21 @@ export function* needsOf(pom: EffectivePom): Generator<Need> {
     const isTransitive = !each.isOptional && ['compile', 'runtime'].includes(each.scope)
     if (each.scope !== 'system') yield need(each, 'dependency', isTransitive)
   }
-  for (const each of managed) {
-    if (each.version !== '') yield nonTransitiveNeed(each, 'managed dependency')
-  }
-  for (const each of plugins) {
-    if (each.version !== '') yield nonTransitiveNeed(each, 'plugin')
-  }
 }
 
 function transitiveNeed(gav: Gav, role: Role): Need {
   return need(gav, role, true)
 }
 
-function nonTransitiveNeed(gav: Gav, role: Role): Need {
-  return need(gav, role, false)
+/** The modules of a parent share its managed dependencies, and so their needs. */
+const managedNeeds = new WeakMap<Dependency, Need>()
+
+function managedNeed(dependency: Dependency): Need {
+  const known = managedNeeds.get(dependency)
+  if (known !== undefined) return known
+  const created = need(dependency, 'managed dependency', false)
+  managedNeeds.set(dependency, created)
+  return created
 }
 
 /**

@@ -150,7 +150,7 @@ export class StoredNeeds {
     if (!bytes.ok) return bytes
     const moduleNeeds = bytes.value && needsOfModule(bytes.value)
     const { poms, inputs } = variants.value
-    const needs = [...poms.flatMap((pom) => [...needsOf(pom)]), ...(moduleNeeds ?? [])]
+    const needs = needsOf(poms).concat(moduleNeeds ?? [])
     const [pom] = poms
     const isPomUnreadable = fileOfKind(files, 'pom') !== undefined && pom === undefined
     const isModuleUnreadable = module !== undefined && moduleNeeds === undefined

@@ -8,9 +8,10 @@ import { childrenOf, parseXml, textOf, type XmlElement } from '../../model/xml.t
 import { Budget, OverBudget } from '../budget.ts'
 import { artifactName } from '../closure/dependency-graph.ts'
 import { type Dependency, dependencyOn, managementKey } from '../dependency.ts'
-import { mergeByKey } from '../inheritance.ts'
+import { mergeByKey, REFERENCE_BYTES } from '../inheritance.ts'
 import { Interpolation } from '../interpolation.ts'
 import { isValidGav, type PomSource } from '../pom-source.ts'
+import { sharedResults } from '../shared-results.ts'
 
 /** A module's POM, or one of its parents. Only the project's own POMs have a `file`. */
 export type Layer = { readonly pom: XmlElement; readonly file?: string | undefined }
@@ -74,7 +75,8 @@ export async function readLayers(
   for (let gav = first; isValidGav(gav) && layers.length < layersMax; ) {
     const bytes = await source.pom(gav)
     if (!(bytes instanceof Uint8Array)) break
-    const pom = parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX })
+    const parse = () => parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX })
+    const pom = sharedResults.parsed('xml', bytes, parse)
     if (!pom.ok) break
     layers.push({ pom: pom.value })
     gav = artifactIn(childrenOf(pom.value, 'parent')[0])
@@ -146,7 +148,11 @@ function declare(
     budget,
   )
   const expand = (text: string) => interpolation.text(text)
-  const management = 'dependencyManagement/dependencies/dependency'
+  const [builds, ownBuilds] = [elementsAt(all, 'build'), elementsAt(own, 'build')]
+  const ownership = builds.map((build) => ownBuilds.includes(build))
+  const plugins = interpolation.shared(`plugins ${ownership}`, builds, () =>
+    pluginsIn(builds, ownBuilds, expand),
+  )
   return {
     gav: interpolation.gav({
       groupId: coordinates.groupId || (parent?.groupId ?? ''),
@@ -156,17 +162,30 @@ function declare(
     packaging: expand(textOf(project, 'packaging') ?? 'jar'),
     parents: artifactsAt(all, 'parent', expand),
     dependencies: artifactsAt(all, 'dependencies/dependency', expand),
-    managed: artifactsAt(all, management, expand),
-    pinned: artifactsAt(own, management, expand),
-    plugins: pluginsIn(all, own, expand),
+    managed: managedIn(all, interpolation),
+    pinned: managedIn(own, interpolation),
+    plugins,
   }
 }
 
+/** Returns the same list for all modules and profiles whose management is the same. */
+function managedIn(sections: readonly XmlElement[], interpolation: Interpolation) {
+  const expand = (text: string) => interpolation.text(text)
+  const lists = elementsAt(sections, 'dependencyManagement').map((part) =>
+    interpolation.shared('managed', [part], () =>
+      artifactsAt([part], 'dependencies/dependency', expand),
+    ),
+  )
+  const merge = () => mergeByKey([], lists.flat())
+  return sharedResults.of(['merged', ...lists], merge, (it) => REFERENCE_BYTES * it.length)
+}
+
+/** Reads the plugins of `<build>` elements, of which `own` are the project's. */
 function pluginsIn(all: readonly XmlElement[], own: readonly XmlElement[], expand: Expand) {
-  const management = 'build/pluginManagement/plugins/plugin'
+  const management = 'pluginManagement/plugins/plugin'
   const used = new Set([
-    ...elementsAt(all, 'build/plugins/plugin'),
-    ...elementsAt(all, 'build/extensions/extension'),
+    ...elementsAt(all, 'plugins/plugin'),
+    ...elementsAt(all, 'extensions/extension'),
     ...elementsAt(own, management),
   ])
   const artifactOf = (element: XmlElement | undefined) => {

@@ -24,7 +24,7 @@ import {
 import type { Entry } from '../../store/store.ts'
 import type { Stream } from '../../store/walk.ts'
 import { readWholeVersion, streamWholeVersions } from '../../store/whole-versions.ts'
-import { isFollowed, readNeedFilter } from './need-filter.ts'
+import { isFollowed, readOrganisations } from './need-filter.ts'
 import { NeedsCache, type NeedsCacheParts } from './needs-cache.ts'
 
 export type CandidatesParts = ResolverParts &
@@ -164,9 +164,9 @@ export class Candidates {
    */
   async *keepNeeded(): Stream<void> {
     if (this.#isEmpty) return
-    const filter = await readNeedFilter(this.#parts)
-    if (!filter.ok) return yield filter
-    const cache = new NeedsCache(this.#parts, this.#storedNeeds, filter.value)
+    const organisations = await readOrganisations(this.#parts)
+    if (!organisations.ok) return yield organisations
+    const cache = new NeedsCache(this.#parts, this.#storedNeeds, organisations.value)
     this.#cache = cache
     try {
       yield* this.#scanKeptVersions()

@@ -1,5 +1,4 @@
 /** Selects the needs that can keep a hosted version. A large BOM manages thousands that cannot. */
-import { sha256Hex } from '../../../base/hash.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import type { Need } from '../../dependencies/needs.ts'
 import { artifactDirectoryOf } from '../../model/artifact-ids.ts'
@@ -7,8 +6,11 @@ import type { Refusal } from '../../model/refusal.ts'
 import type { Repositories } from '../../repositories/repository.ts'
 import type { Tree } from '../../store/tree.ts'
 
-/** A predicate on needs. Filters with the same digest accept the same needs. */
-export type NeedFilter = { readonly digest: string; readonly accepts: (need: Need) => boolean }
+/**
+ * The organisations with hosted files. An organisation is the first two directories of a path, such
+ * as `com/acme`.
+ */
+export type Organisations = ReadonlySet<string>
 
 /**
  * Reports whether a cleanup also reads the cached upstream POM of this need, which may in turn need
@@ -18,15 +20,11 @@ export function isFollowed({ role }: Need): boolean {
   return role !== 'managed dependency' && role !== 'plugin'
 }
 
-/**
- * Builds a filter that accepts the followed needs (see `isFollowed`), and the needs that point into
- * an organisation with hosted files. An organisation is the first two directories of a path, such
- * as `com/acme`. The filter is valid for all versions stored before this call.
- */
-export async function readNeedFilter(parts: {
+/** Reads the organisations. They include those of all versions stored before this call. */
+export async function readOrganisations(parts: {
   readonly tree: Tree
   readonly repositories: Repositories
-}): Promise<Result<NeedFilter, Refusal>> {
+}): Promise<Result<Organisations, Refusal>> {
   const organisations = new Set<string>()
   for (const { name } of parts.repositories.hosted()) {
     const roots = await parts.tree.directories(name, '')
@@ -37,12 +35,31 @@ export async function readNeedFilter(parts: {
       for (const each of below.value) organisations.add(`${root}/${each}`)
     }
   }
-  return ok({
-    digest: sha256Hex(JSON.stringify([...organisations].sort())),
-    accepts: (need) => isFollowed(need) || organisations.has(organisationOf(need)),
-  })
+  return ok(organisations)
 }
 
+/**
+ * Selects the followed needs (see `isFollowed`), and those that point into a hosted organisation.
+ * `omitted` has the organisations of the other needs.
+ */
+export function selectNeeds(all: readonly Need[], hosted: Organisations) {
+  const omitted = new Set<string>()
+  const needs = all.filter((need) => {
+    if (isFollowed(need)) return true
+    const organisation = organisationOf(need)
+    if (!hosted.has(organisation)) omitted.add(organisation)
+    return hosted.has(organisation)
+  })
+  return { needs, omitted: [...omitted] }
+}
+
+/** The modules of a parent share the needs of its managed dependencies. */
+const organisationsByNeed = new WeakMap<Need, string>()
+
 function organisationOf(need: Need): string {
-  return artifactDirectoryOf(need).split('/', 2).join('/')
+  const known = organisationsByNeed.get(need)
+  if (known !== undefined) return known
+  const organisation = artifactDirectoryOf(need).split('/', 2).join('/')
+  organisationsByNeed.set(need, organisation)
+  return organisation
 }

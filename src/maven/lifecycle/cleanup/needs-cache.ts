@@ -3,9 +3,10 @@
  *
  * Invariant: the result of a cleanup does not depend on what earlier runs have stored. Each entry
  * has a digest of its inputs: the version's POM and module files, all parents and BOMs, and the
- * service jar that parsed them. An entry is used only if the current records give the same digest.
- * Writers never have to invalidate entries, so older releases, restores and lost writes are
- * harmless. Incomplete results are never stored.
+ * service jar that parsed them. An entry is used only if the current records give the same digest,
+ * and none of the organisations whose needs it omits has hosted files. Writers never have to
+ * invalidate entries, so older releases, restores and lost writes are harmless. Incomplete results
+ * are never stored.
  */
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { bytesToFree } from '../../../base/disk-shortage.ts'
@@ -22,7 +23,7 @@ import type { Refusal } from '../../model/refusal.ts'
 import { bucketOf, cleanupNeedsKey } from '../../search/index-store.ts'
 import { decodeRecord, isQuarantined } from '../../store/record.ts'
 import type { ArtifactStore, Entry } from '../../store/store.ts'
-import type { NeedFilter } from './need-filter.ts'
+import { type Organisations, selectNeeds } from './need-filter.ts'
 
 export type NeedsCacheParts = {
   readonly store: ArtifactStore
@@ -45,6 +46,8 @@ type CacheEntry = {
   readonly digest: string
   readonly poms: readonly string[]
   readonly rows: readonly Row[]
+  /** The organisations whose needs are not among the rows. */
+  readonly omitted: readonly string[]
 }
 
 /** Entries up to this size are not worth compressing. */
@@ -65,20 +68,20 @@ export class NeedsCache {
   readonly #parts: NeedsCacheParts
   readonly #space: MapSpace
   readonly #storedNeeds: StoredNeeds
-  readonly #filter: NeedFilter
+  readonly #hosted: Organisations
   /** Entries waiting to be written, by bucket and then by sort key. */
   readonly #unwritten = new Map<string, Map<string, Uint8Array>>()
   /** The last queued write. It resolves with true if more entries may be written. */
   #lastWrite: Promise<boolean> | undefined
 
-  constructor(parts: NeedsCacheParts, stored: StoredNeeds, filter: NeedFilter) {
+  constructor(parts: NeedsCacheParts, stored: StoredNeeds, hosted: Organisations) {
     this.#parts = parts
     this.#space = parts.map.space(SEARCH_SPACE)
     this.#storedNeeds = stored
-    this.#filter = filter
+    this.#hosted = hosted
   }
 
-  /** Returns at least the needs that pass the filter. `entries` are the version's records. */
+  /** Returns at least the needs that `selectNeeds` selects. `entries` are the version's records. */
   async of(dependent: StoredVersion, entries: readonly Entry[]): Promise<Result<Needs, Refusal>> {
     const descriptors = await this.#storedNeeds.descriptorsOf(dependent, entries)
     if (!descriptors.ok) return descriptors
@@ -87,9 +90,10 @@ export class NeedsCache {
     const parsed = await this.#storedNeeds.ofDescriptors(dependent, descriptors.value)
     if (!parsed.ok || parsed.value.inputs === undefined) return parsed
     const { inputs } = parsed.value
-    const needs = parsed.value.needs.filter(this.#filter.accepts)
+    const { needs, omitted } = selectNeeds(parsed.value.needs, this.#hosted)
     const digest = this.#digestOf(descriptors.value, [...inputs.values()])
-    await this.#add(dependent, pack({ digest, poms: [...inputs.keys()], rows: rowsOf(needs) }))
+    const poms = [...inputs.keys()]
+    await this.#add(dependent, pack({ digest, poms, rows: rowsOf(needs), omitted }))
     return ok({ needs, fault: undefined })
   }
 
@@ -107,12 +111,13 @@ export class NeedsCache {
       const bucket = bucketOf(dependent.artifactDirectory)
       const found = await this.#space.get(bucket, cleanupNeedsKey(dependent, dependent.version))
       if (!found.ok || found.value === undefined) return undefined
-      const { digest, poms, rows } = unpack(found.value.value)
+      const { digest, poms, rows, omitted } = unpack(found.value.value)
+      if (omitted.some((organisation) => this.#hosted.has(organisation))) return undefined
       const current = await this.#storedNeeds.pomDigests(dependent.repository, poms)
       if (!current.ok || this.#digestOf(descriptors, current.value) !== digest) return undefined
       return rows.map(needOf)
     } catch {
-      // A damaged entry, or an entry in a later format, counts as missing.
+      // A damaged entry, or an entry in another format, counts as missing.
       return undefined
     }
   }
@@ -126,7 +131,7 @@ export class NeedsCache {
       return [sortKey, record.sums.sha256, isQuarantined(record)]
     })
     const serviceDigest = this.#parts.context.identity?.digest
-    return sha256Hex(JSON.stringify([serviceDigest, this.#filter.digest, files, pomDigests]))
+    return sha256Hex(JSON.stringify([serviceDigest, files, pomDigests]))
   }
 
   async #add(dependent: StoredVersion, value: Uint8Array): Promise<void> {

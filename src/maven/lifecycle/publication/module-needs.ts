@@ -92,7 +92,9 @@ async function readModules(
     const found = await stored.of({ repository: from, ...dependent })
     if (!found.ok) return found
     const { needs, fault } = found.value
-    const dependencies = needs.map((need) => ({ need, dependent, sibling: findSibling(need) }))
+    const dependencies = needs
+      .filter((need) => need.isTransitive || affectsConsumers({ need, dependent }))
+      .map((need) => ({ need, dependent, sibling: findSibling(need) }))
     modules.push({ name: nameOf(dependent), dependencies, fault })
   }
   return ok(modules)
@@ -172,7 +174,7 @@ function matcherOf({ version: needed }: Need): (version: string) => boolean {
  * Reports whether a dependency matters to consumers of the release. Plugins do not, and neither do
  * managed versions of other organisations: a BOM manages hundreds that nobody uses.
  */
-function affectsConsumers({ need, dependent }: Dependency): boolean {
+function affectsConsumers({ need, dependent }: Omit<Dependency, 'sibling'>): boolean {
   if (need.role === 'plugin') return false
   return need.role !== 'managed dependency' || isSameOrganisation(need, dependent)
 }
