@@ -9,6 +9,7 @@ import type { Refusal } from '../model/refusal.ts'
 import { redirectTarget } from '../repositories/redirect-target.ts'
 import type { ProxyRepository, Repositories, Repository } from '../repositories/repository.ts'
 import { exclusiveElsewhere } from '../repositories/upstream-policy.ts'
+import { Combined } from '../store/derived.ts'
 import type { FoundFile } from '../store/found-file.ts'
 import { recordKeyOf } from '../store/partition-key.ts'
 import { timesOf } from '../store/published.ts'
@@ -64,9 +65,18 @@ const SERVED: Decision = { kind: 'served' }
  */
 export class DownloadPolicy {
   readonly #parts: DownloadPolicyParts
+  readonly #unblocked = new Combined<Metadata>()
+  readonly #revisions = new Combined<number>()
+  #revisionCount = 0
 
   constructor(parts: DownloadPolicyParts) {
     this.#parts = parts
+  }
+
+  /** A number that changes, and never returns, when the blocks or restrictions may have changed. */
+  get revision(): number {
+    const { blocks, repositories } = this.#parts
+    return this.#revisions.of([blocks.all, repositories.settings], () => ++this.#revisionCount)
   }
 
   /**
@@ -197,22 +207,26 @@ export class DownloadPolicy {
   }
 
   /**
-   * Removes the blocked versions from an artifact's metadata. Calls `readFiles` only if there are
+   * Removes the blocked versions from an artifact's metadata. Calls `readFacts` only if there are
    * checksum blocks.
    */
   async listedVersions(
     artifactDirectory: string,
     metadata: Metadata,
-    readFiles: () => Promise<Result<readonly FileFact[], Refusal>>,
+    readFacts: () => Promise<Result<readonly ArtifactFacts[], Refusal>>,
   ): Promise<Result<Metadata, Refusal>> {
     const { blocks } = this.#parts
     if (!blocks.mayAffect(artifactDirectory)) return ok(metadata)
-    const files = blocks.hasChecksums ? await readFiles() : ok([])
-    if (!files.ok) return files
-    const byVersion = Map.groupBy(files.value, ({ baseVersion }) => baseVersion)
-    const isBlocked = (version: string) =>
-      this.blockOnVersion(artifactDirectory, version, byVersion.get(version) ?? []) !== undefined
-    return ok(withoutVersions(metadata, isBlocked))
+    const facts = blocks.hasChecksums ? await readFacts() : ok([])
+    if (!facts.ok) return facts
+    const derive = () => {
+      const files = facts.value.flatMap((each) => each.files)
+      const byVersion = Map.groupBy(files, ({ baseVersion }) => baseVersion)
+      const isBlocked = (version: string) =>
+        this.blockOnVersion(artifactDirectory, version, byVersion.get(version) ?? []) !== undefined
+      return withoutVersions(metadata, isBlocked)
+    }
+    return ok(this.#unblocked.of([metadata, blocks.all, ...facts.value], derive))
   }
 
   hasBlockedBuild(artifactDirectory: string, { files }: ArtifactFacts): boolean {

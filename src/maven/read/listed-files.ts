@@ -18,14 +18,15 @@ export type ListedFiles = {
 const PAGE_ENTRIES = 128
 
 /**
- * Returns the files below `directory` that are stored under the artifact's partition key, except
- * quarantined files. One file that passes `isShown` is enough to list a SNAPSHOT version, so the
- * scan then skips the rest of that version.
+ * Returns the files below `directory` whose relative paths begin with `start`, and that are stored
+ * under the artifact's partition key, except quarantined files. One file that passes `isShown` is
+ * enough to list a SNAPSHOT version, so the scan then skips the rest of that version.
  */
 export async function readListedFiles(
   store: ArtifactStore,
   { repository, artifactDirectory }: ArtifactKey,
   directory: string,
+  start: string,
   isShown: (file: FileBelow) => boolean,
 ): Promise<Result<ListedFiles, Refusal>> {
   const partitionKey = partitionKeyOf(repository, artifactDirectory)
@@ -35,7 +36,7 @@ export async function readListedFiles(
   let after: string | undefined
   do {
     const options = { limit: PAGE_ENTRIES, ...(after !== undefined && { after }) }
-    const page = await store.artifacts.scan(partitionKey, prefix, options)
+    const page = await store.artifacts.scan(partitionKey, prefix + start, options)
     if (!page.ok) return err(storeRefusal(page.error))
     const pageFiles = page.value.entries
       .filter(({ sortKey }) => isFileKey(sortKey))

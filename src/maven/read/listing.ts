@@ -12,6 +12,8 @@ import type { DownloadPolicy } from '../policy/download-policy.ts'
 import { containsFiles, type FileBelow, isDirectory, under } from '../repositories/directories.ts'
 import { hostedOf, type Member, membersOf, type Repository } from '../repositories/repository.ts'
 import type { FactSource } from '../store/facts.ts'
+import type { ListedPath } from '../store/listing-view.ts'
+import type { ArtifactKey } from '../store/partition-key.ts'
 import { publishedMs, timesOf } from '../store/published.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
@@ -98,7 +100,8 @@ export async function listDirectory(
 /** Adds a path, which is relative to the directory, as a file or as the version that contains it. */
 function addPath({ files, versions }: DirectoryContent, path: string, timeMs: number): void {
   const slash = path.indexOf('/')
-  if (slash >= 0) addVersion(versions, path.slice(0, slash), timeMs)
+  const version = path.slice(0, slash)
+  if (slash >= 0) versions.set(version, versionTime(version, timeMs, versions.get(version)))
   else if (!files.has(path)) files.set(path, timeMs)
 }
 
@@ -140,38 +143,64 @@ function sortedChildren({ files, directories, versions }: DirectoryContent): Chi
 
 /** Returns the member's visible files and versions below a directory, with their times. */
 async function readVisiblePaths(
-  { store, policy, facts }: ListingParts,
+  parts: ListingParts,
   member: Member,
   directory: string,
   principal: Principal,
-): Promise<Result<readonly { path: string; timeMs: number }[], Refusal>> {
-  const filterVisible = (files: readonly FileBelow[]) =>
-    withoutHidden(policy, member, directory, files).filter(({ path }) =>
-      maySeeFile(principal, member, under(directory, path)),
-    )
-  const isVisible = (file: FileBelow) => filterVisible([file]).length > 0
-  const published: { path: string; timeMs: number }[] = []
+): Promise<Result<readonly ListedPath[], Refusal>> {
+  const maySee = ({ path }: ListedPath) => maySeeFile(principal, member, under(directory, path))
+  let visible: readonly ListedPath[] = []
   // A version's files are stored under its artifact, other files under their own directory.
   for (const artifactDirectory of new Set([directory, parentOf(directory)])) {
     const key = { repository: member.name, artifactDirectory }
-    const listed = await readListedFiles(store, key, directory, isVisible)
-    if (!listed.ok) return listed
-    for (const { path, record } of filterVisible(listed.value.files)) {
-      published.push({ path, timeMs: publishedMs(timesOf(record)) })
-    }
-    for (const version of listed.value.abridged) {
-      const recent = await facts.recent(member.name, artifactDirectory, version)
-      if (!recent.ok) return recent
-      for (const { timeMs } of recent.value.files) published.push({ path: `${version}/`, timeMs })
-    }
+    const read = (start: string) => readShownPaths(parts, key, directory, start)
+    const shown = await (artifactDirectory === directory
+      ? parts.facts.listing(key, String(parts.policy.revision), read)
+      : read(''))
+    if (!shown.ok) return shown
+    // The files with coordinates all belong to one artifact, and so need the same permission.
+    const sample = shown.value.find(({ hasCoordinates }) => hasCoordinates)
+    const seesArtifact = sample !== undefined && maySee(sample)
+    visible = visible.concat(
+      shown.value.filter((it) => (it.hasCoordinates ? seesArtifact : maySee(it))),
+    )
   }
-  return ok(published)
+  return ok(visible)
 }
 
-/** Records a version's time: that of its first file for a release, its last file for a SNAPSHOT. */
-function addVersion(versions: Map<string, number>, version: string, timeMs: number): void {
-  const choose = isSnapshot(version) ? Math.max : Math.min
-  versions.set(version, choose(timeMs, versions.get(version) ?? timeMs))
+/** Reads the paths that the download policy shows. A version's files with coordinates yield one. */
+async function readShownPaths(
+  { store, policy, facts }: ListingParts,
+  key: ArtifactKey,
+  directory: string,
+  start: string,
+): Promise<Result<readonly ListedPath[], Refusal>> {
+  const { repository, artifactDirectory } = key
+  const shownOf = (files: readonly FileBelow[]) =>
+    withoutHidden(policy, repository, directory, files)
+  const listsVersion = (file: FileBelow) => shownOf([file]).some((it) => it.hasCoordinates)
+  const listed = await readListedFiles(store, key, directory, start, listsVersion)
+  if (!listed.ok) return listed
+  const paths = new Map<string, ListedPath>()
+  const add = (name: string, added: ListedPath) => {
+    paths.set(name, { ...added, timeMs: versionTime(name, added.timeMs, paths.get(name)?.timeMs) })
+  }
+  for (const { path, record, hasCoordinates } of shownOf(listed.value.files)) {
+    const [name = `/${path}`] = hasCoordinates ? path.split('/') : []
+    add(name, { path, hasCoordinates, timeMs: publishedMs(timesOf(record)) })
+  }
+  for (const version of listed.value.abridged) {
+    const recent = await facts.recent(repository, artifactDirectory, version)
+    if (!recent.ok) return recent
+    const first = paths.get(version)
+    if (first) for (const { timeMs } of recent.value.files) add(version, { ...first, timeMs })
+  }
+  return ok([...paths.values()])
+}
+
+/** Returns a version's time: that of its first file for a release, its last file for a SNAPSHOT. */
+function versionTime(version: string, timeMs: number, otherMs = timeMs): number {
+  return isSnapshot(version) ? Math.max(timeMs, otherMs) : Math.min(timeMs, otherMs)
 }
 
 /** Reports whether the path is a directory with files that the principal may see. */
@@ -227,17 +256,18 @@ function formatTime(timeMs: number): string {
  */
 function withoutHidden(
   policy: DownloadPolicy,
-  { name: repository }: Member,
+  repository: string,
   directory: string,
   files: readonly FileBelow[],
-): FileBelow[] {
+): (FileBelow & { readonly hasCoordinates: boolean })[] {
   const judged = files.map(({ path, record }) => {
     const layout = parseLayout(under(directory, path))
     const isRelease = layout.kind === 'artifact' && layout.snapshot === undefined
     // Files with the same unit are hidden together. In an artifact's listing, the unit of a
     // release's file is its version directory.
     const unit = isRelease ? path.replace(/\/.*/, '/') : path
-    return { path, record, unit, isHidden: !policy.isShown({ repository, layout, record }) }
+    const isHidden = !policy.isShown({ repository, layout, record })
+    return { path, record, unit, isHidden, hasCoordinates: layout.kind === 'artifact' }
   })
   const hiddenUnits = new Set(judged.filter(({ isHidden }) => isHidden).map(({ unit }) => unit))
   return judged.filter(({ unit }) => !hiddenUnits.has(unit))

@@ -1,6 +1,6 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Coordinates } from '../model/coordinates.ts'
-import type { ArtifactFacts, FileFact } from '../model/file-fact.ts'
+import type { ArtifactFacts } from '../model/file-fact.ts'
 import { type LayoutPath, METADATA_FILE, type MetadataPath, parseLayout } from '../model/layout.ts'
 import {
   artifactMetadata,
@@ -18,7 +18,8 @@ import { isSnapshot } from '../model/version.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import type { Proxies } from '../proxy/index.ts'
 import { hostedOf, membersOf, type Repository } from '../repositories/repository.ts'
-import { Derived } from '../store/derived.ts'
+import { Combined, Derived } from '../store/derived.ts'
+import type { VersionList } from '../store/fact-views.ts'
 import type { FactSource } from '../store/facts.ts'
 import type { LocationIndex } from '../store/location-index.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
@@ -57,6 +58,9 @@ export class MetadataReader {
   readonly #parts: ReaderParts
   readonly #rendered = new WeakMap<Metadata, Generated>()
   readonly #artifacts = new Derived<Metadata | undefined>()
+  readonly #incomplete = new Derived<Metadata>()
+  readonly #merged = new Combined<Metadata | undefined>()
+  readonly #versions = new Derived<readonly string[]>()
   readonly #builds = new Derived<SnapshotBuilds>()
 
   constructor(parts: ReaderParts) {
@@ -114,8 +118,8 @@ export class MetadataReader {
       if (metadata !== undefined) {
         listed.push(metadata)
       } else if (which === 'stored' || which === 'any') {
-        const stored = [...versions.value.values()].filter(({ isStored }) => isStored)
-        incomplete.push(metadataOfVersions(stored.map(({ version }) => version)))
+        const derive = () => storedVersionsOf(versions.value)
+        incomplete.push(this.#incomplete.of(versions.value, directory, derive))
       }
     }
     const includesProxies = listed.length > 0 || which === 'complete' || which === 'any'
@@ -124,10 +128,16 @@ export class MetadataReader {
       if (!copies.ok) return copies
       listed.push(...copies.value.filter(({ versions }) => versions.length > 0))
     }
-    const merged = mergeMetadata(listed.length > 0 ? listed : incomplete)
+    const merged = this.#merge(listed.length > 0 ? listed : incomplete)
     const allowed = await this.#withoutBlocked(repository, directory, merged)
     if (!allowed.ok) return allowed
-    return ok(allowed.value?.versions.filter(fitsXml) ?? [])
+    const all = allowed.value?.versions
+    return ok(all ? this.#versions.of(all, '', () => all.filter(fitsXml)) : [])
+  }
+
+  /** Returns the same object while the members' metadata is unchanged, so it is rendered once. */
+  #merge(members: readonly Metadata[]): Metadata | undefined {
+    return this.#merged.of(members, () => mergeMetadata(members))
   }
 
   async #withoutBlocked(
@@ -138,7 +148,7 @@ export class MetadataReader {
     const { policy, facts } = this.#parts
     if (metadata === undefined) return ok(undefined)
     return policy.listedVersions(artifactDirectory, metadata, async () => {
-      const files: (readonly FileFact[])[] = []
+      const all: ArtifactFacts[] = []
       for (const { name } of membersOf(repository)) {
         // Only releases are blocked by file checksum, so members with only SNAPSHOTs are skipped.
         const versions = await facts.versions(name, artifactDirectory)
@@ -146,9 +156,9 @@ export class MetadataReader {
         if ([...versions.value.keys()].every(isSnapshot)) continue
         const artifactFacts = await facts.of(name, artifactDirectory)
         if (!artifactFacts.ok) return artifactFacts
-        files.push(artifactFacts.value.files)
+        all.push(artifactFacts.value)
       }
-      return ok(files.flat())
+      return ok(all)
     })
   }
 
@@ -242,9 +252,14 @@ export class MetadataReader {
     }
     const upstream = others.ok ? others.value : []
     const found = [...own, ...withoutPrefixesOf(own, upstream)]
-    const merged = found.length === 1 ? found[0] : mergeMetadata(found)
+    const merged = found.length === 1 ? found[0] : this.#merge(found)
     return this.#withoutBlocked(repository, artifactDirectory, merged)
   }
+}
+
+function storedVersionsOf(summaries: VersionList): Metadata {
+  const stored = [...summaries.values()].filter(({ isStored }) => isStored)
+  return metadataOfVersions(stored.map(({ version }) => version))
 }
 
 /**

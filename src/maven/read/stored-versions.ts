@@ -128,7 +128,11 @@ export async function readVersions(
 
 /** Returns the highest release, or the highest SNAPSHOT if there is no release. */
 export function latestOf(versions: Iterable<string>): string | undefined {
-  const sorted = sortVersions(versions)
+  return latestOfSorted(sortVersions(versions))
+}
+
+/** Returns the result of `latestOf` for versions in ascending order. */
+export function latestOfSorted(sorted: readonly string[]): string | undefined {
   return sorted.findLast((version) => !isSnapshot(version)) ?? sorted.at(-1)
 }
 

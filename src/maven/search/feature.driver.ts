@@ -23,6 +23,7 @@ import { JarReader } from '../read/jar/stored-jar.ts'
 import { Tickets } from '../read/jar/tickets.ts'
 import type { Reader } from '../read/reader.ts'
 import type { Repositories } from '../repositories/repository.ts'
+import type { FactSource } from '../store/facts.ts'
 import { orRefusal } from '../store/read-failure.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
@@ -46,6 +47,7 @@ export type CatalogParts = {
   readonly context: InlineContext
   readonly serverId: string
   readonly store: ArtifactStore
+  readonly facts: FactSource
   readonly tree: Tree
   readonly repositories: Repositories
   readonly reader: Reader
@@ -77,7 +79,7 @@ export class ArtifactCatalog {
   readonly #parts: CatalogParts
 
   constructor(parts: CatalogParts) {
-    const { context, store, reader, policy, sleep } = parts
+    const { context, store, facts, reader, policy, sleep } = parts
     const { log, hosting } = context
     const space = context.map.space(SEARCH_SPACE)
     const tickets = new Tickets({
@@ -106,8 +108,8 @@ export class ArtifactCatalog {
     const refresh = () => this.index.refresh()
     const catalog = new Catalog(space, sleep)
     const popularity = new Popularity(parts)
-    this.search = { store, reader, space, policy, refresh, catalog, popularity }
-    this.details = { store, reader, policy, tickets, hosting }
+    this.search = { store, facts, reader, space, policy, refresh, catalog, popularity }
+    this.details = { store, facts, reader, policy, tickets, hosting }
     this.archetypes = new Archetypes({ search: this.search, reader, sleep })
   }
 

@@ -4,7 +4,9 @@ import type { Refusal } from '../model/refusal.ts'
 import type { Scope } from '../policy/access/scope.ts'
 import type { WantedVersions } from '../read/metadata-reader.ts'
 import type { Reader } from '../read/reader.ts'
-import { latestOf, type VersionFile } from '../read/stored-versions.ts'
+import { latestOfSorted } from '../read/stored-versions.ts'
+import { Derived } from '../store/derived.ts'
+import type { ArtifactKey } from '../store/partition-key.ts'
 
 /** An artifact, and the repositories that have it. */
 type Places = { readonly artifactDirectory: string; readonly repositories: readonly string[] }
@@ -31,32 +33,25 @@ export async function newestVersion(
   places: Places,
 ): Promise<Result<string | undefined, Refusal>> {
   const versions = await offeredVersions(reader, scope, places, 'any')
-  return versions.ok ? ok(latestOf(versions.value)) : versions
+  return versions.ok ? ok(latestOfSorted(versions.value)) : versions
 }
 
+const versionSets = new Derived<ReadonlySet<string>>()
+
 /**
- * Returns the files whose version cannot count as the newest, because the metadata does not list
- * it. If no repository lists any version, incomplete hosted versions count instead, but only for
- * hosted files. Otherwise a proxy's copy would be returned for a file that an incomplete deploy is
- * missing.
+ * Returns the versions that can count as the newest among one repository's files, because the
+ * metadata lists them. If no repository lists any version, incomplete hosted versions count instead,
+ * but only for hosted files. Otherwise a proxy's copy would be returned for a file that an
+ * incomplete deploy is missing.
  */
-export async function findUnlistedFiles(
+export async function versionsThatCount(
   reader: Reader,
   scope: Scope,
-  artifactDirectory: string,
-  files: readonly VersionFile[],
-): Promise<Result<readonly VersionFile[], Refusal>> {
-  const proxies = scope.membersFor(artifactDirectory).filter(({ type }) => type === 'proxy')
-  const wantedFor = ({ repository }: VersionFile): WantedVersions =>
-    proxies.some(({ name }) => name === repository) ? 'complete' : 'any'
-  const unlisted: VersionFile[] = []
-  for (const [which, group] of Map.groupBy(files, wantedFor)) {
-    const versions = await offeredVersions(reader, scope, scope.placesOf(artifactDirectory), which)
-    if (!versions.ok) return versions
-    const offered = new Set(versions.value)
-    for (const file of group) {
-      if (!offered.has(file.layout.baseVersion)) unlisted.push(file)
-    }
-  }
-  return ok(unlisted)
+  { repository, artifactDirectory }: ArtifactKey,
+): Promise<Result<ReadonlySet<string>, Refusal>> {
+  const isProxy = scope.members.some(({ name, type }) => name === repository && type === 'proxy')
+  const places = scope.placesOf(artifactDirectory)
+  const versions = await offeredVersions(reader, scope, places, isProxy ? 'complete' : 'any')
+  if (!versions.ok) return versions
+  return ok(versionSets.of(versions.value, '', () => new Set(versions.value)))
 }

@@ -4,34 +4,15 @@ import { compareText } from '../../base/text.ts'
 import { artifactDirectoryOf, idsOf } from '../model/artifact-ids.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
-import { baseVersionOf, sortVersions } from '../model/version.ts'
+import { baseVersionOf } from '../model/version.ts'
 import type { Scope } from '../policy/access/scope.ts'
 import type { RepositoryFile } from '../read/repository-files.ts'
-import {
-  blockOnFile,
-  blockOnVersion,
-  newestFirst,
-  readVersions,
-  type VersionFile,
-} from '../read/stored-versions.ts'
-import type { ArtifactKey } from '../store/partition-key.ts'
-import { findUnlistedFiles } from './newest-version.ts'
+import { type Candidate, type Component, readComponents } from './nexus-components.ts'
 import { findFiles } from './nexus-file-search.ts'
 import type { NexusQuery } from './nexus-query.ts'
 import { findByChecksum, rankByWords } from './ranking.ts'
-import { hasChecksum, type SearchParts } from './search.ts'
+import type { SearchParts } from './search.ts'
 import { matchesWildcard } from './wildcard.ts'
-
-/** A component's files. `matching` has the files that match the query, and is never empty. */
-export type Component = {
-  readonly files: readonly VersionFile[]
-  readonly matching: readonly VersionFile[]
-  /**
-   * Set if the metadata does not list this version. It is checked only for a query that sorts by
-   * version, and names neither one version nor a checksum.
-   */
-  readonly isUnlisted?: true
-}
 
 /**
  * The start of a page: the name of a batch (see `batchOf`), and the number of its components to
@@ -90,10 +71,7 @@ export async function findPage(
   })
 }
 
-/**
- * Finds a page of Maven components. Blocked files are found only by checksum, which is how scanners
- * identify them.
- */
+/** Finds a page of Maven components. */
 async function findComponents(
   parts: SearchParts,
   scope: Scope,
@@ -114,20 +92,16 @@ async function findComponents(
   const components: Component[] = []
   for (const [count, [name, batch]] of batches.entries()) {
     if (count === ARTIFACTS_PER_PAGE_MAX) return ok({ components, next: [name, 0] })
-    const found = await readComponents(parts, batch, query)
-    if (!found.ok) return found
-    const all = await sortByVersion(parts, scope, found.value, query)
-    if (!all.ok) return all
     const start = name === firstBatch ? skipped : 0
-    const end = start + PAGE_COMPONENTS - components.length
-    components.push(...all.value.slice(start, end))
-    if (end < all.value.length) return ok({ components, next: [name, end] })
+    const room = PAGE_COMPONENTS - components.length
+    // One component beyond the page shows that there is a next page.
+    const found = await readComponents(parts, scope, batch, query, { start, count: room + 1 })
+    if (!found.ok) return found
+    components.push(...found.value.slice(0, room))
+    if (found.value.length > room) return ok({ components, next: [name, start + room] })
   }
   return ok({ components, next: undefined })
 }
-
-/** An artifact that may match. If `version` is set, only that version can match. */
-type Candidate = ArtifactKey & { readonly version?: string | undefined }
 
 async function findCandidates(
   { space, catalog, refresh }: SearchParts,
@@ -167,10 +141,11 @@ async function findCandidates(
   )
   if (!lines.ok) return lines
   return ok(
-    lines.value.map(({ repository, artifactDirectory }) => ({
+    lines.value.map(({ repository, artifactDirectory, versions }) => ({
       repository,
       artifactDirectory,
       version,
+      versions,
     })),
   )
 }
@@ -203,84 +178,4 @@ function batchOf(
     version: ['all'],
   }
   return names[sort].join(' ')
-}
-
-/** Returns the matching components of a batch, highest version first. */
-async function readComponents(
-  { store, policy }: SearchParts,
-  batch: readonly Candidate[],
-  query: NexusQuery,
-): Promise<Result<Component[], Refusal>> {
-  const showsBlocked = query.checksums.length > 0
-  const found: VersionFile[][] = []
-  for (const { repository, artifactDirectory, version } of batch) {
-    const versions = await readVersions(
-      store,
-      { repositories: [repository], artifactDirectory },
-      version,
-    )
-    if (!versions.ok) return versions
-    for (const files of versions.value.values()) {
-      if (showsBlocked) {
-        found.push(files)
-      } else if (blockOnVersion(policy, files) === undefined) {
-        found.push(files.filter((file) => blockOnFile(policy, file) === undefined))
-      }
-    }
-  }
-  const byVersion = Map.groupBy(found.flat(), ({ layout }) => layout.baseVersion)
-  const components = sortVersions(byVersion.keys())
-    .reverse()
-    .flatMap((version) => {
-      const files = newestFirst(byVersion.get(version) ?? [])
-      return [...Map.groupBy(files, componentKeyOf).values()]
-    })
-    .map((files) => ({ files, matching: files.filter((file) => isMatching(file, query)) }))
-    .filter(({ matching }) => matching.length > 0)
-  return ok(components)
-}
-
-function componentKeyOf({ place, layout }: VersionFile): string {
-  return `${place.partitionKey}:${layout.fileVersion}`
-}
-
-/** Orders components for `sort=version`. Versions that the metadata does not list rank lowest. */
-async function sortByVersion(
-  { reader }: SearchParts,
-  scope: Scope,
-  descending: readonly Component[],
-  query: NexusQuery,
-): Promise<Result<readonly Component[], Refusal>> {
-  if (query.sort !== 'version') return ok(descending)
-  const isExact = namedVersion(query) !== undefined || query.checksums.length > 0
-  const files = isExact ? [] : descending.flatMap(({ matching }) => matching)
-  const unlisted = new Set<VersionFile | undefined>()
-  const byArtifact = Map.groupBy(files, ({ layout }) => layout.artifactDirectory)
-  for (const [artifactDirectory, artifactFiles] of byArtifact) {
-    const found = await findUnlistedFiles(reader, scope, artifactDirectory, artifactFiles)
-    if (!found.ok) return found
-    for (const file of found.value) unlisted.add(file)
-  }
-  const isUnlisted = ({ matching }: Component) => unlisted.has(matching[0])
-  const ranked: Component[] = [
-    ...descending.filter((component) => !isUnlisted(component)),
-    ...descending.filter(isUnlisted).map((each) => ({ ...each, isUnlisted: true }) as const),
-  ]
-  return ok(query.isDescending ? ranked : ranked.reverse())
-}
-
-function isMatching(file: VersionFile, query: NexusQuery): boolean {
-  const { baseVersion, fileVersion, snapshot, coordinates } = file.layout
-  const isSnapshotFile = snapshot !== undefined
-  const matchesVersion =
-    matchesWildcard(query.version, fileVersion) || matchesWildcard(query.version, baseVersion)
-  const matchesSnapshot = query.isSnapshot === undefined || query.isSnapshot === isSnapshotFile
-  return (
-    matchesVersion &&
-    matchesWildcard(query.baseVersion, baseVersion) &&
-    matchesWildcard(query.extension, coordinates.extension) &&
-    matchesWildcard(query.classifier ?? '*', coordinates.classifier ?? '') &&
-    matchesSnapshot &&
-    query.checksums.every((hex) => hasChecksum(file, hex))
-  )
 }

@@ -17,6 +17,7 @@ import {
   readVersions,
   type VersionFile,
 } from '../read/stored-versions.ts'
+import type { FactSource } from '../store/facts.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { streamPages } from '../store/walk.ts'
 import type { Catalog, StoredCatalogEntry } from './catalog.ts'
@@ -37,6 +38,7 @@ import {
 
 export type SearchParts = {
   readonly store: ArtifactStore
+  readonly facts: FactSource
   readonly reader: Reader
   readonly space: MapSpace
   readonly catalog: Catalog

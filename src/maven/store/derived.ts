@@ -19,3 +19,23 @@ export class Derived<Value> {
     return value
   }
 }
+
+/** Combinations kept for each first input: an artifact is read through only a few groups. */
+const COMBINATIONS_MAX = 4
+
+/** Caches values that are derived from several immutable objects, while the first of them lives. */
+export class Combined<Value> {
+  readonly #values = new WeakMap<object, { inputs: readonly object[]; value: Value }[]>()
+
+  of(inputs: readonly object[], derive: () => Value): Value {
+    const [first] = inputs
+    if (first === undefined) return derive()
+    const isSame = (other: readonly object[]) =>
+      other.length === inputs.length && other.every((each, at) => each === inputs[at])
+    const known = this.#values.get(first) ?? []
+    const found = known.find((each) => isSame(each.inputs)) ?? { inputs, value: derive() }
+    const others = known.filter((each) => each !== found)
+    this.#values.set(first, [found, ...others].slice(0, COMBINATIONS_MAX))
+    return found.value
+  }
+}

@@ -20,22 +20,22 @@ export type VersionList = ReadonlyMap<string, VersionSummary>
  * Size of an empty view. It is not zero, so that requests for unknown artifacts cannot grow a cache
  * without limit.
  */
-const EMPTY_SIZE = 1
+export const EMPTY_SIZE = 1
 
 /** Fixed cost of a scan. An empty scan takes as long as reading this many entries. */
-const SCAN_COST = 10
+export const SCAN_COST = 10
 
 /** Number of files below which dropping old builds is not worthwhile. */
 const DROP_AT_FILES_MIN = 64
 
 /** Size of a version summary, relative to the memory for the facts of one file. */
-const SUMMARY_SIZE = 0.25
+export const SUMMARY_SIZE = 0.25
 
 /**
  * Maximum number of changed versions to track. Beyond it, one scan of the artifact is faster than
  * one scan per version.
  */
-const CHANGED_VERSIONS_MAX = 64
+export const CHANGED_VERSIONS_MAX = 64
 
 /** Maximum number of open releases per artifact. Rarely are two deployed at the same time. */
 const OPEN_RELEASES_MAX = 4

@@ -1,19 +1,21 @@
-import { ok, type Result } from '../../base/result.ts'
+import { err, ok, type Result } from '../../base/result.ts'
 import type { ArtifactFacts } from '../model/file-fact.ts'
 import { mayInheritKind } from '../model/metadata/file-kind.ts'
 import { isRecentBuild, type RecentFacts } from '../model/metadata/recent-builds.ts'
-import type { Refusal } from '../model/refusal.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { isSnapshot } from '../model/version.ts'
 import { scanArtifact, scanVersion, scanVersions } from './fact-scans.ts'
 import { FilesView, RecentView, type VersionList, VersionsView } from './fact-views.ts'
+import { type ListedPath, ListingView, type ReadPaths } from './listing-view.ts'
 import type { ArtifactKey } from './partition-key.ts'
 import type { ArtifactStore } from './store.ts'
-import { ViewCache } from './view-cache.ts'
+import { partitionKeyOfArtifact, ViewCache } from './view-cache.ts'
 
 /** Cache sizes, counted in facts of about 700 bytes each. */
 const ALL_FILES_MAX = 25_000
 const RECENT_FILES_MAX = 40_000
 const SUMMARIES_MAX = 25_000
+const LISTINGS_MAX = 10_000
 
 type Facts = Promise<Result<ArtifactFacts, Refusal>>
 
@@ -28,13 +30,15 @@ export class FactSource {
   readonly #all: ViewCache<RecentFacts>
   readonly #recent: ViewCache<RecentFacts>
   readonly #summaries: ViewCache<VersionList>
+  readonly #listings: ViewCache<readonly ListedPath[]>
 
   constructor(store: ArtifactStore) {
     this.#store = store
     this.#all = new ViewCache(store, ALL_FILES_MAX)
     this.#recent = new ViewCache(store, RECENT_FILES_MAX)
     this.#summaries = new ViewCache(store, SUMMARIES_MAX)
-    const caches = [this.#all, this.#recent, this.#summaries]
+    this.#listings = new ViewCache(store, LISTINGS_MAX)
+    const caches = [this.#all, this.#recent, this.#summaries, this.#listings]
     store.onWritten = (partitionKey, operations, written) => {
       for (const cache of caches) cache.follow(partitionKey, operations, written)
     }
@@ -55,6 +59,18 @@ export class FactSource {
       const readVersion = (version: string) => this.recent(repository, artifactDirectory, version)
       const view = new VersionsView(artifactDirectory, scanned.value, readVersion)
       return ok({ view, version: scanned.value.version })
+    })
+  }
+
+  /** Returns the paths that `read` finds in an artifact's directory under the named `rules`. */
+  listing(artifact: ArtifactKey, rules: string, read: ReadPaths): ReturnType<ReadPaths> {
+    return this.#listings.get(artifact, rules, async () => {
+      const version = await this.#store.artifacts.version(partitionKeyOfArtifact(artifact))
+      if (!version.ok) return err(storeRefusal(version.error))
+      const paths = await read('')
+      if (!paths.ok) return paths
+      const view = new ListingView(artifact.artifactDirectory, paths.value, read)
+      return ok({ view, version: version.value })
     })
   }
 

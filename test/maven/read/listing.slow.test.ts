@@ -6,7 +6,7 @@ import { openRepository } from '../fixture.ts'
 const READER = { name: 'ci', isAnonymous: false, may: () => true }
 
 test('looks into a thousand directories at most, some at a time, and lists the others as they are', async () => {
-  const { repository, store, tree, reader, policy, close } = await openRepository('release')
+  const { repository, store, facts, tree, reader, policy, close } = await openRepository('release')
   const names = Array.from({ length: 1_100 }, (_, i) => `${10_000 + i}`)
   await Promise.all(names.map((name) => tree.add(repository.name, `group/${name}`)))
   const scan = store.artifacts.scan.bind(store.artifacts)
@@ -20,7 +20,12 @@ test('looks into a thousand directories at most, some at a time, and lists the o
     underWay--
     return page
   }
-  const children = await listDirectory({ store, tree, reader, policy }, repository, 'group', READER)
+  const children = await listDirectory(
+    { store, facts, tree, reader, policy },
+    repository,
+    'group',
+    READER,
+  )
   const others = names.slice(1_000).map((name) => ({ name, isDirectory: true }))
   expect(children).toEqual({ ok: true, value: others })
   expect(scans).toBeLessThan(1_010)
@@ -29,7 +34,8 @@ test('looks into a thousand directories at most, some at a time, and lists the o
 })
 
 test('lists a directory of several pages while files come into it', async () => {
-  const { repository, store, tree, reader, policy, put, close } = await openRepository('release')
+  const { repository, store, facts, tree, reader, policy, put, close } =
+    await openRepository('release')
   const names = Array.from({ length: SCAN_LIMIT_MAX + 1 }, (_, i) => `${10_000 + i}.txt`)
   await Promise.all(names.map((name) => put(`notes/${name}`, name)))
   const scan = store.artifacts.scan.bind(store.artifacts)
@@ -39,7 +45,12 @@ test('lists a directory of several pages while files come into it', async () => 
     await store.write(store.artifacts, 'r/notes', [operation])
     return page
   }
-  const children = await listDirectory({ store, tree, reader, policy }, repository, 'notes', READER)
+  const children = await listDirectory(
+    { store, facts, tree, reader, policy },
+    repository,
+    'notes',
+    READER,
+  )
   const listed = children.ok ? (children.value ?? []).map(({ name }) => name) : []
   expect(listed).toEqual(expect.arrayContaining(names))
   await close()

@@ -22,6 +22,8 @@ import { filesDeclaringKinds } from './file-kind.ts'
 export type VersionSummary = {
   readonly version: string
   readonly isListed: boolean
+  /** Whether the version has a file that is not quarantined. */
+  readonly isReadable: boolean
   /** Whether the version has a readable file and is not reserved. */
   readonly isStored: boolean
   /** Whether a client's metadata upload has named the version since its first file arrived. */
@@ -43,6 +45,7 @@ export function summarizeVersion(version: string, { files, marks }: ArtifactFact
   return {
     version,
     isListed: listedVersions(files, ownMarks).length > 0,
+    isReadable: files.some(({ quarantined }) => !quarantined),
     isStored: listableFiles(files, ownMarks).length > 0,
     isNamed: isNamed(files, mark),
     isDamaged: files.some(isDamagedReleaseFile),

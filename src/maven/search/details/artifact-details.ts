@@ -6,7 +6,7 @@ import type { Hosting } from '../../../slice/index.ts'
 import { isMainFile } from '../../model/file-fact.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import { type ArtifactSelector, parseArtifactSelector } from '../../model/selector.ts'
-import { baseVersionOf, sortVersions } from '../../model/version.ts'
+import { baseVersionOf } from '../../model/version.ts'
 import type { Scope } from '../../policy/access/scope.ts'
 import type { DownloadPolicy } from '../../policy/download-policy.ts'
 import { contentsPath, type JarName, type Tickets } from '../../read/jar/tickets.ts'
@@ -15,12 +15,14 @@ import {
   blockOnFile,
   blockOnVersion,
   fileOfKind,
-  latestUsable,
+  latestOf,
   newestFirst,
   readVersions,
   summaryOf,
   type VersionFile,
 } from '../../read/stored-versions.ts'
+import { type HeldVersion, listStoredVersions, readPage } from '../../read/version-pages.ts'
+import type { FactSource } from '../../store/facts.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import { newestVersion } from '../newest-version.ts'
 import { badgeVersion } from './badge-version.ts'
@@ -28,6 +30,7 @@ import { type Paging, pageOf } from './paging.ts'
 
 export type DetailsParts = {
   readonly store: ArtifactStore
+  readonly facts: FactSource
   readonly reader: Reader
   readonly policy: DownloadPolicy
   readonly tickets: Tickets
@@ -58,17 +61,22 @@ export async function describeArtifact(
   const artifact = parseArtifact(request.artifact)
   if (!artifact.ok) return artifact
   const { groupId, artifactId, artifactDirectory } = artifact.value
-  const found = await readVersions(store, scope.placesOf(artifactDirectory))
-  if (!found.ok) return found
-  const { repositories } = summaryOf([...found.value.values()].flat())
+  const stored = await listVersionsIn(scope, parts.facts, artifactDirectory)
+  if (!stored.ok) return stored
+  const repositories = stored.value.holders.map(({ repository }) => repository)
   const newest = await newestVersion(parts.reader, scope, { artifactDirectory, repositories })
   if (!newest.ok) return newest
-  const latest = newest.value ?? latestUsable(policy, found.value)
-  if (latest === undefined) return err(notFoundRefusal(request.artifact))
-  const page = pageOf(sortVersions(found.value.keys()).reverse(), request)
+  const latest =
+    newest.value === undefined
+      ? await latestUnlisted(parts, artifactDirectory, stored.value.versions)
+      : newest
+  if (!latest.ok) return latest
+  if (latest.value === undefined) return err(notFoundRefusal(request.artifact))
+  const page = pageOf(stored.value.versions, request)
   if (!page.ok) return page
-  const versions = page.value.items.map((version) => {
-    const all = found.value.get(version) ?? []
+  const shown = await readPage(store, page.value.items)
+  if (!shown.ok) return shown
+  const versions = shown.value.map(({ version, files: all }) => {
     const { repositories, files, bytes } = summaryOf(all)
     const blocked = blockOnVersion(policy, all)
     return { version, repositories, files, bytes, ...provenanceOf(mainFileOf(all)), blocked }
@@ -80,7 +88,7 @@ export async function describeArtifact(
   return ok({
     groupId,
     artifactId,
-    latest,
+    latest: latest.value,
     repositories,
     versions,
     total: page.value.total,
@@ -90,6 +98,26 @@ export async function describeArtifact(
     hasBadge: badge.value !== undefined,
     isProxied: areProxies(scope, repositories),
   })
+}
+
+/** Lists the versions of an artifact in the repositories in which it is visible. */
+export function listVersionsIn(scope: Scope, facts: FactSource, artifactDirectory: string) {
+  const { repositories } = scope.placesOf(artifactDirectory)
+  const keys = repositories.map((repository) => ({ repository, artifactDirectory }))
+  return listStoredVersions(facts, keys)
+}
+
+/** Returns the result of `latestUsable`. Versions that are blocked by name are not read. */
+async function latestUnlisted(
+  { store, policy }: DetailsParts,
+  artifactDirectory: string,
+  all: readonly HeldVersion[],
+): Promise<Result<string | undefined, Refusal>> {
+  const candidates = all.filter((it) => !policy.blockOnVersion(artifactDirectory, it.version, []))
+  const read = await readPage(store, candidates)
+  if (!read.ok) return read
+  const usable = read.value.filter(({ files }) => blockOnVersion(policy, files) === undefined)
+  return ok(latestOf((usable.length > 0 ? usable : all).map(({ version }) => version)))
 }
 
 /** Reports whether all named repositories are proxies. Names outside the scope are ignored. */

@@ -3,7 +3,7 @@ import type { Refusal } from '../../model/refusal.ts'
 import type { ArtifactSelector } from '../../model/selector.ts'
 import type { Scope } from '../../policy/access/scope.ts'
 import type { Reader } from '../../read/reader.ts'
-import { latestOf } from '../../read/stored-versions.ts'
+import { latestOfSorted } from '../../read/stored-versions.ts'
 
 /** Returns the latest version that builds can resolve, if a hosted repository has the artifact. */
 export async function badgeVersion(
@@ -13,5 +13,5 @@ export async function badgeVersion(
 ): Promise<Result<string | undefined, Refusal>> {
   const members = scope.membersFor(artifact.artifactDirectory)
   const versions = await reader.versions({ type: 'group', name: 'all', members }, artifact)
-  return versions.ok ? ok(latestOf(versions.value)) : versions
+  return versions.ok ? ok(latestOfSorted(versions.value)) : versions
 }

@@ -7,7 +7,6 @@ import { parseLayout } from '../../model/layout.ts'
 import { checkPath } from '../../model/path.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { parentOf } from '../../model/selector.ts'
-import { sortVersions } from '../../model/version.ts'
 import type { Scope } from '../../policy/access/scope.ts'
 import {
   blockOnFile,
@@ -16,11 +15,13 @@ import {
   readVersions,
   summaryOf,
 } from '../../read/stored-versions.ts'
+import { type HeldVersion, readPage } from '../../read/version-pages.ts'
 import { decodeRecord, type FileRecord } from '../../store/record.ts'
 import { streamVersions } from '../../store/walk.ts'
 import type { StoredCatalogEntry } from '../catalog.ts'
 import { newestVersion } from '../newest-version.ts'
 import type { SearchParts } from '../search.ts'
+import { listVersionsIn } from './artifact-details.ts'
 import { type Paging, pageOf } from './paging.ts'
 
 /** Lists a directory. Subdirectories come from the catalog, versions and files from the records. */
@@ -43,25 +44,28 @@ export async function browse(
   const looseFileLines = lines.value.filter(
     ({ artifactDirectory, versions }) => artifactDirectory === path && versions === 0,
   )
+  const stored = await listVersionsIn(scope, parts.facts, path)
+  if (!stored.ok) return stored
   const read = await Promise.all([
-    listVersions(parts, scope, path),
     listVersionFiles(parts, scope, path),
     ...looseFileLines.map((line) => listLooseFiles(parts, line)),
   ])
   const below = lines.value.filter(({ artifactDirectory }) => artifactDirectory !== path)
-  const sections = [summarizeDirectories(scope, below, base)]
+  let all: (BrowseEntry | HeldVersion)[] = summarizeDirectories(scope, below, base)
+  all = all.concat(stored.value.versions)
   for (const entries of read) {
     if (!entries.ok) return entries
-    sections.push(entries.value)
+    all = all.concat(entries.value)
   }
-  const all = sections.flat()
   if (all.length === 0 && path !== '' && !isIndexing) {
     return err(refusal('not-found', `There is nothing in ${path}/.`))
   }
   const page = pageOf(all, request)
   if (!page.ok) return page
   const { items, total, next } = page.value
-  const entries = await withNewestVersions(parts, scope, items)
+  const described = await describeVersions(parts, path, items)
+  if (!described.ok) return described
+  const entries = await withNewestVersions(parts, scope, described.value)
   return entries.ok ? ok({ path, entries: entries.value, total, next, isIndexing }) : entries
 }
 
@@ -142,15 +146,18 @@ function isArtifactLine({ versions }: StoredCatalogEntry): boolean {
   return versions > 0
 }
 
-async function listVersions(
+/** Replaces the versions in a page by their entries. */
+async function describeVersions(
   { store, policy }: SearchParts,
-  scope: Scope,
   artifactDirectory: string,
+  page: readonly (BrowseEntry | HeldVersion)[],
 ): Promise<Result<BrowseEntry[], Refusal>> {
-  const versions = await readVersions(store, scope.placesOf(artifactDirectory))
-  if (!versions.ok) return versions
-  const entries = sortVersions(versions.value.keys()).map((name): BrowseEntry => {
-    const files = versions.value.get(name) ?? []
+  const versions = page.filter((each) => 'holders' in each)
+  const read = await readPage(store, versions)
+  if (!read.ok) return read
+  const filesOf = new Map(read.value.map(({ version, files }) => [version, files]))
+  const describe = ({ version: name }: HeldVersion): BrowseEntry => {
+    const files = filesOf.get(name) ?? []
     return {
       name,
       kind: 'version',
@@ -159,8 +166,8 @@ async function listVersions(
       artifact: nameOf(artifactDirectory),
       blocked: blockOnVersion(policy, files),
     }
-  })
-  return ok(entries.reverse())
+  }
+  return ok(page.map((each) => ('holders' in each ? describe(each) : each)))
 }
 
 async function listVersionFiles(
