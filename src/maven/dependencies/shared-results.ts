@@ -53,6 +53,7 @@ export class SharedResults {
 
   /** Returns the result for `key`, which must determine what `derive` returns. */
   of<T>(key: Key, derive: () => T, sizeBytesOf: (value: T) => number): T {
+    if (this.sizeBytesMax === 0) return derive()
     const name = key.map((it) => (typeof it === 'string' ? it : this.#nameOf(it))).join(' ')
     const current = this.#current.get(name)
     if (current !== undefined) return current.value as T
@@ -82,7 +83,7 @@ export class SharedResults {
   }
 
   #keep(name: string, entry: Entry): void {
-    if (this.sizeBytesMax === 0 || entry.sizeBytes === UNSHARED) return
+    if (entry.sizeBytes === UNSHARED) return
     // An oversized result counts too, and so soon displaces the small ones that refer to it.
     if (this.#currentBytes + entry.sizeBytes > this.sizeBytesMax / 2) this.#beginGeneration()
     this.#current.set(name, entry)

@@ -142,22 +142,25 @@ async function readRange(
   const remaining = versions[Symbol.iterator]()
   const components: Component[] = []
   let toSkip = start
-  // Read more versions each time, in case few of them match.
-  for (let spare = 0; components.length < count; spare = 2 * spare + 1) {
+  let spare = 0
+  while (components.length < count) {
     const page: RankedVersion[] = []
-    let expected = components.length - spare
-    while (expected < toSkip + count) {
+    for (let expected = components.length; expected < toSkip + count + spare; ) {
       const next = remaining.next()
       if (next.done) break
       const known = counts.of(next.value)
-      if (known === 0) continue
-      if (known !== undefined && known <= toSkip && page.length === 0) {
+      const isSkipped = known !== undefined && known <= toSkip
+      if (known === 0 || (isSkipped && page.length === 0)) {
         toSkip -= known
-      } else {
-        page.push(next.value)
-        expected += known ?? 1
+        continue
       }
+      page.push(next.value)
+      expected += known ?? 1
+      // Learn the unknown counts first, so that the next known ones can be skipped.
+      if (isSkipped) break
     }
+    // Read more versions each time, in case few of them match.
+    if (toSkip === 0) spare = 2 * spare + 1
     if (page.length === 0) break
     const read = await readPage(store, page)
     if (!read.ok) return read

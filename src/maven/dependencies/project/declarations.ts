@@ -171,11 +171,12 @@ function declare(
 /** Returns the same list for all modules and profiles whose management is the same. */
 function managedIn(sections: readonly XmlElement[], interpolation: Interpolation) {
   const expand = (text: string) => interpolation.text(text)
-  const lists = elementsAt(sections, 'dependencyManagement').map((part) =>
-    interpolation.shared('managed', [part], () =>
-      artifactsAt([part], 'dependencies/dependency', expand),
-    ),
-  )
+  const parts = elementsAt(sections, 'dependencyManagement/dependencies')
+  const lists = parts
+    .filter(({ children }) => children.length > 0)
+    .map((part) =>
+      interpolation.shared('managed', [part], () => artifactsAt([part], 'dependency', expand)),
+    )
   const merge = () => mergeByKey([], lists.flat())
   return sharedResults.of(['merged', ...lists], merge, (it) => REFERENCE_BYTES * it.length)
 }
