@@ -1,15 +1,16 @@
 /** Lists an artifact's versions from their cached summaries, and reads the files of only some. */
-import { concurrently } from '../../base/concurrently.ts'
-import { ok, type Result } from '../../base/result.ts'
-import type { Refusal } from '../model/refusal.ts'
+import { compareBytes, utf8 } from '../../base/bytes.ts'
+import { SCAN_LIMIT_MAX } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { sortVersions } from '../model/version.ts'
 import { Combined } from '../store/derived.ts'
 import type { VersionList } from '../store/fact-views.ts'
 import type { FactSource } from '../store/facts.ts'
-import type { ArtifactKey } from '../store/partition-key.ts'
-import { orRefusal, orThrow } from '../store/read-failure.ts'
+import { type ArtifactKey, partitionKeyOf } from '../store/partition-key.ts'
+import { isFileKey } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import { readVersions, type VersionFile } from './stored-versions.ts'
+import { filesOf, type VersionFile } from './stored-versions.ts'
 
 /** An artifact in one repository. */
 export type Holder = ArtifactKey & { readonly summaries: VersionList }
@@ -24,8 +25,8 @@ type StoredVersions = {
   readonly holders: readonly Holder[]
 }
 
-/** Limit on the concurrent scans of one page. Build requests queue behind them. */
-const CONCURRENT_SCANS_MAX = 16
+/** The smallest scan. Starting a scan costs as much as reading this many entries. */
+const SCAN_ENTRIES_MIN = 16
 
 const sorted = new Combined<StoredVersions>()
 
@@ -65,31 +66,53 @@ export async function readPage<Each extends HeldVersion>(
   store: ArtifactStore,
   page: readonly Each[],
 ): Promise<Result<readonly (Each & { readonly files: readonly VersionFile[] })[], Refusal>> {
-  const found = new Map<Holder, Map<string, readonly VersionFile[]>>()
-  const pairs = page.flatMap(({ version, holders }) =>
-    holders.map((holder) => ({ version, holder })),
-  )
-  // One scan of an artifact is cheaper than a scan for each of most of its versions.
-  const scans = [...Map.groupBy(pairs, ({ holder }) => holder)].flatMap<Scan>(([holder, wanted]) =>
-    2 * wanted.length > holder.summaries.size ? [{ holder }] : wanted,
-  )
-  const scan = async ({ holder, version }: Scan) => {
-    const { repository, artifactDirectory } = holder
-    const read = await readVersions(
-      store,
-      { repositories: [repository], artifactDirectory },
-      version,
+  const found = new Map<Holder, ReadonlyMap<string, readonly VersionFile[]>>()
+  for (const holder of new Set(page.flatMap(({ holders }) => holders))) {
+    const versions = page.flatMap((each) => (each.holders.includes(holder) ? each.version : []))
+    const files = await readChosenVersions(store, holder, versions)
+    if (!files.ok) return files
+    found.set(
+      holder,
+      Map.groupBy(files.value, ({ layout }) => layout.baseVersion),
     )
-    const byVersion = found.get(holder) ?? new Map()
-    for (const [name, files] of orThrow(read)) byVersion.set(name, files)
-    found.set(holder, byVersion)
   }
-  const scanned = await orRefusal(concurrently(scans, CONCURRENT_SCANS_MAX, scan))
-  if (!scanned.ok) return scanned
-  const filesOf = ({ version, holders }: HeldVersion) =>
+  const filesIn = ({ version, holders }: HeldVersion) =>
     holders.flatMap((holder) => found.get(holder)?.get(version) ?? [])
-  return ok(page.map((each) => ({ ...each, files: filesOf(each) })))
+  return ok(page.map((each) => ({ ...each, files: filesIn(each) })))
 }
 
-/** Without a version, a scan reads all versions. */
-type Scan = { readonly holder: Holder; readonly version?: string }
+/**
+ * Reads the files of some versions. Most versions of a page have adjacent keys, so each scan begins
+ * at the next unfinished version, and is twice as long as the useful part of the scan before it.
+ */
+async function readChosenVersions(
+  store: ArtifactStore,
+  key: ArtifactKey,
+  versions: readonly string[],
+): Promise<Result<readonly VersionFile[], Refusal>> {
+  const partitionKey = partitionKeyOf(key.repository, key.artifactDirectory)
+  const base = `${key.artifactDirectory}/`
+  const directories = new Set(versions.map((version) => `${base}${version}/`))
+  const isWanted = (sortKey: string) =>
+    isFileKey(sortKey) && directories.has(sortKey.slice(0, sortKey.indexOf('/', base.length) + 1))
+  const inKeyOrder = [...directories]
+    .map((directory) => ({ directory, bytes: utf8(directory) }))
+    .sort((a, b) => compareBytes(a.bytes, b.bytes))
+  const files: VersionFile[] = []
+  let usefulCount = versions.length
+  let reached = base
+  for (const { directory, bytes } of inKeyOrder) {
+    while (reached.startsWith(directory) || compareBytes(utf8(reached), bytes) < 0) {
+      const after = reached.startsWith(directory) ? reached : directory
+      const limit = Math.min(SCAN_LIMIT_MAX, Math.max(SCAN_ENTRIES_MIN, 2 * usefulCount))
+      const page = await store.artifacts.scan(partitionKey, base, { after, limit })
+      if (!page.ok) return err(storeRefusal(page.error))
+      const useful = page.value.entries.filter(({ sortKey }) => isWanted(sortKey))
+      files.push(...filesOf(store, key, useful))
+      if (page.value.next === undefined) return ok(files)
+      reached = page.value.next
+      usefulCount = useful.length
+    }
+  }
+  return ok(files)
+}

@@ -1,12 +1,17 @@
 import { hash } from 'node:crypto'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { concurrently } from '../../../src/base/concurrently.ts'
 import { parseLayout } from '../../../src/maven/model/layout.ts'
 import { sortVersions } from '../../../src/maven/model/version.ts'
 import { scopeOf } from '../../../src/maven/policy/access/scope.ts'
 import { listDirectory } from '../../../src/maven/read/listing.ts'
 import * as stored from '../../../src/maven/read/stored-versions.ts'
-import { describeArtifact } from '../../../src/maven/search/details/artifact-details.ts'
+import { readPage } from '../../../src/maven/read/version-pages.ts'
+import {
+  describeArtifact,
+  listVersionsIn,
+} from '../../../src/maven/search/details/artifact-details.ts'
 import { browse } from '../../../src/maven/search/details/browse.ts'
 import { ArtifactCatalog } from '../../../src/maven/search/feature.driver.ts'
 import { readComponents } from '../../../src/maven/search/nexus-components.ts'
@@ -145,18 +150,18 @@ test('a page reads only the versions that it shows, also after a deploy', async 
   const opened = await open()
   const { store, scope, search, details, reader, group, put } = opened
   const deploy = (version) => put(`g/app/${version}/app-${version}.pom`, POM)
-  await Promise.all(Array.from({ length: 300 }, (_, version) => deploy(version)))
+  await concurrently(Array(600).keys(), 32, deploy)
   await put('g/app/0-SNAPSHOT/app-0-20240102.030405-1.pom', POM, 'staging')
-  const lastPage = ['g app', 250]
+  const laterPage = ['g app', 400]
   const answers = {
     artifact: () => describeArtifact(details, scope, { artifact: 'g:app', after: '99', limit: 50 }),
     browse: () => browse(search, scope, { path: 'g/app', limit: 50 }),
-    continued: () => findPage(search, scope, queryOf(''), lastPage),
+    continued: () => findPage(search, scope, queryOf(''), laterPage),
     latest: () => findPage(search, scope, queryOf('sort=version')),
     listing: () => opened.list(),
   }
   for (const answer of Object.values(answers)) await answer()
-  await deploy(300)
+  await deploy(600)
   let records = 0
   const scan = store.artifacts.scan.bind(store.artifacts)
   store.artifacts.scan = async (...range) => {
@@ -167,10 +172,18 @@ test('a page reads only the versions that it shows, also after a deploy', async 
   for (const [name, answer] of Object.entries(answers)) {
     records = 0
     await answer()
-    expect(records, name).toBeLessThan(name === 'listing' ? 5 : 60)
+    expect(records, name).toBeLessThan(name === 'listing' ? 5 : 200)
   }
   const { components, next } = unwrap(await answers.continued())
-  expect([components[0].files[0].layout.baseVersion, next]).toEqual(['50', ['g app', 300]])
+  expect([components[0].files[0].layout.baseVersion, next]).toEqual(['200', ['g app', 450]])
+
+  const all = unwrap(await stored.readVersions(store, scope.placesOf('g/app')))
+  const { versions } = unwrap(await listVersionsIn(scope, opened.facts, 'g/app'))
+  for (const stride of [1, 2, 7, 100]) {
+    const page = versions.filter((_, at) => at % stride === 0)
+    const read = unwrap(await readPage(store, page))
+    expect(read.map(({ files }) => files)).toEqual(page.map(({ version }) => all.get(version)))
+  }
 
   const metadata = async () =>
     unwrap(await reader.metadata(group, parseLayout('g/app/maven-metadata.xml')))
