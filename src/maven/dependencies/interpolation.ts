@@ -102,7 +102,7 @@ export class Interpolation {
    */
   shared<T>(kind: string, parts: readonly object[], derive: () => T): T {
     const budget = this.#budget
-    const values = parts.flatMap(expressionsIn).map((expression) => this.text(expression))
+    const values = parts.map((part) => namesIn(part).map((name) => this.#resolveProperty(name)))
     const remaining = budget.remaining('characters of text')
     const spent = () => remaining - budget.remaining('characters of text')
     const { result, characters } = sharedResults.of(
@@ -141,19 +141,20 @@ export class Interpolation {
   }
 }
 
-const expressionsByPart = new WeakMap<object, readonly string[]>()
+const namesByPart = new WeakMap<object, readonly string[]>()
 
-/** Returns the distinct expressions in all texts of a parsed part of a POM. */
-function expressionsIn(part: object): readonly string[] {
-  const known = expressionsByPart.get(part)
+/** Returns the distinct names of the expressions in all texts of a parsed part of a POM. */
+function namesIn(part: object): readonly string[] {
+  const known = namesByPart.get(part)
   if (known !== undefined) return known
   const found = new Set<string>()
   const visit = (value: unknown) => {
-    if (typeof value === 'string') for (const each of value.match(EXPRESSION) ?? []) found.add(each)
-    else if (typeof value === 'object' && value !== null) Object.values(value).forEach(visit)
+    if (typeof value === 'object' && value !== null) Object.values(value).forEach(visit)
+    if (typeof value !== 'string') return
+    for (const expression of value.match(EXPRESSION) ?? []) found.add(expression.slice(2, -1))
   }
   visit(part)
-  const expressions = [...found]
-  expressionsByPart.set(part, expressions)
-  return expressions
+  const names = [...found]
+  namesByPart.set(part, names)
+  return names
 }

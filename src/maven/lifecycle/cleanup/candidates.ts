@@ -72,6 +72,11 @@ export class Candidates {
    * would keep nothing more.
    */
   readonly #appliedNeeds = new Set<string>()
+  /**
+   * The same for managed dependencies, by object: the modules of a parent share thousands of them.
+   * The key has what else decides which versions a need keeps.
+   */
+  readonly #appliedShared = new Map<string, WeakSet<Need>>()
   /** Needs that have already been looked up in the proxy caches. */
   readonly #followedNeeds = new Set<string>()
   /** Builds whose own needs have already been read, by their timestamped `g:a:v`. */
@@ -251,7 +256,11 @@ export class Candidates {
         this.#firstPomError ??= `For ${versionName(dependent.artifactDirectory, dependent.version)}, ${fault.detail}`
       }
       const relevantNeeds = isHosted ? needs : needs.filter(({ isTransitive }) => isTransitive)
-      for (const need of relevantNeeds) {
+      const context = `${dependent.repository}:${fault !== undefined}`
+      const applied = this.#appliedShared.get(context) ?? new WeakSet()
+      this.#appliedShared.set(context, applied)
+      for (const need of relevantNeeds.filter((each) => !applied.has(each))) {
+        if (need.role === 'managed dependency') applied.add(need)
         // Skip the `await` if the artifact has no candidates, as for most needs from a large BOM.
         const kept = this.#byArtifact.get(artifactDirectoryOf(need))?.size
           ? await this.#keepMatching(need, dependent, fault)

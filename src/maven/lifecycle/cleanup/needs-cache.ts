@@ -172,16 +172,20 @@ export class NeedsCache {
 
 /** Drops duplicates, since each profile repeats most needs of its POM. */
 function rowsOf(needs: readonly Need[]): readonly Row[] {
-  const rows = needs.map(
-    ({ groupId, artifactId, version, build, role, isTransitive }): Row => [
-      groupId,
-      artifactId,
-      build ?? version,
-      role,
-      isTransitive,
-    ],
-  )
-  return [...new Map(rows.map((row) => [JSON.stringify(row), row])).values()]
+  return [...new Map(needs.map(keyedRowOf)).values()]
+}
+
+/** The modules of a parent share the needs of its managed dependencies. */
+const rowsByNeed = new WeakMap<Need, readonly [key: string, Row]>()
+
+function keyedRowOf(need: Need): readonly [key: string, Row] {
+  const known = rowsByNeed.get(need)
+  if (known !== undefined) return known
+  const { groupId, artifactId, version, build, role, isTransitive } = need
+  const row: Row = [groupId, artifactId, build ?? version, role, isTransitive]
+  const keyed = [JSON.stringify(row), row] as const
+  rowsByNeed.set(need, keyed)
+  return keyed
 }
 
 function needOf([groupId, artifactId, version, role, isTransitive]: Row): Need {
