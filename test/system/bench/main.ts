@@ -8,6 +8,7 @@ const BENCHMARKS = {
   'cache-links': () => import('./cache-links.ts'),
   calls: () => import('./calls.ts'),
   cluster: () => import('./cluster.ts'),
+  company: () => import('./company.ts'),
   compare: () => import('./compare.ts'),
   consensus: () => import('./consensus.ts'),
   console: () => import('./console.ts'),

@@ -120,7 +120,6 @@ async function listing(site: Site): Promise<Row[]> {
   return [
     ...(await repeated(site, 'listing: all groups', `${RELEASES}/com/acme/`, 'team0/')),
     ...(await repeated(site, 'listing: a group', `${RELEASES}/com/acme/team0/`, 'service7/')),
-    ...(await repeated(site, `listing: ${site.versions} versions`, `${LARGE_DIRECTORY}/`, '1.7/')),
     ...(await repeated(site, 'browse: all groups', '/api/v1/browse?path=com/acme', 'team0')),
   ]
 }
