@@ -19,6 +19,7 @@ import {
   NO_MANAGEMENT,
   withImports,
   withManagement,
+  withSharedManaged,
 } from './management.ts'
 import { describeInvalid, isValidGav, type PomSource } from './pom-source.ts'
 import type { SystemProperties } from './profile-activation.ts'
@@ -328,7 +329,7 @@ export class EffectivePoms {
     // A POM that the caller supplies is one of thousands of versions, and is rarely needed again.
     const parsed = bytes === undefined ? sharedResults.parsed('pom', found, parse) : parse()
     const pom = parsed.ok
-      ? withProfiles(parsed.value, this.#system)
+      ? withProfiles(bytes ? withSharedManaged(parsed.value) : parsed.value, this.#system)
       : `the POM of ${name} cannot be read: ${parsed.error.detail.replace(/\.$/, '')}`
     return { pom, sizeBytes: found.length }
   }

@@ -3,7 +3,7 @@
  * parents and BOMs yield the same entries as another's gets the same list.
  */
 import { formatGav, type Gav } from '../model/coordinates.ts'
-import type { DeclaredDependency, Profile } from './declared-pom.ts'
+import type { DeclaredDependency, DeclaredPom, Profile } from './declared-pom.ts'
 import { type Dependency, managementKey } from './dependency.ts'
 import { type InheritedPom, mergeBy, REFERENCE_BYTES } from './inheritance.ts'
 import type { Interpolation } from './interpolation.ts'
@@ -89,6 +89,15 @@ export function withManagement(
       exclusions: all.find(({ exclusions }) => exclusions.length > 0)?.exclusions ?? [],
     }
   })
+}
+
+/** Gives POMs that manage the same, as most versions of a service do, the same list. */
+export function withSharedManaged(pom: DeclaredPom): DeclaredPom {
+  if (pom.managed.length === 0) return pom
+  const text = JSON.stringify(pom.managed)
+  // The copy does not keep the POM's whole text in memory.
+  const copy = (): DeclaredPom['managed'] => JSON.parse(text)
+  return { ...pom, managed: sharedResults.of(['written', text], copy, () => 2 * text.length) }
 }
 
 function rulesOf(declared: readonly DeclaredDependency[], interpolation: Interpolation) {

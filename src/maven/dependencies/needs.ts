@@ -7,6 +7,7 @@ import { baseVersionOf } from '../model/version.ts'
 import { parseVersionRange, type VersionRange } from '../model/version-range.ts'
 import type { Dependency } from './dependency.ts'
 import type { EffectivePom } from './effective-poms.ts'
+import { sharedResults } from './shared-results.ts'
 
 export type Role =
   | 'parent'
@@ -32,28 +33,32 @@ export type Need = Gav & {
   readonly build?: string | undefined
 }
 
+/** Estimated memory of a need, whose texts are counted elsewhere. */
+export const NEED_BYTES = 100
+
 /**
- * Returns the needs of an effective POM's variants, including inherited declarations and imported
- * managed dependencies. Grandparents and nested BOMs are omitted: they are needs of the parent or
- * BOM that refers to them.
+ * Returns the needs of an effective POM's variants, including inherited declarations. Grandparents
+ * and nested BOMs are omitted: they are needs of the parent or BOM that refers to them. The managed
+ * dependencies, including imported ones, come in lists that the modules of a parent share.
  */
-export function needsOf(variants: readonly EffectivePom[]): Need[] {
-  const needs: Need[] = []
-  const seen = new Set<readonly Dependency[]>()
-  for (const pom of variants) {
-    for (const each of requestsOf(pom)) needs.push(each)
-    for (const each of seen.has(pom.managed) ? [] : pom.managed) {
-      if (each.version !== '') needs.push(managedNeed(each))
-    }
-    seen.add(pom.managed)
-    for (const each of pom.plugins) {
-      if (each.version !== '') needs.push(need(each, 'plugin', false))
-    }
+export function needsOf(variants: readonly EffectivePom[]) {
+  const lists = new Set(variants.map(({ managed }) => managed))
+  return {
+    own: variants.flatMap((pom) => [...ownNeedsOf(pom)]),
+    managed: [...lists].filter(({ length }) => length > 0).map(managedNeedsOf),
   }
-  return needs
 }
 
-function* requestsOf({ parent, imports, relocation, dependencies }: EffectivePom): Generator<Need> {
+function managedNeedsOf(managed: readonly Dependency[]): readonly Need[] {
+  const derive = () =>
+    managed
+      .filter(({ version }) => version !== '')
+      .map((each) => nonTransitiveNeed(each, 'managed dependency'))
+  return sharedResults.of(['needs', managed], derive, ({ length }) => NEED_BYTES * length)
+}
+
+function* ownNeedsOf(pom: EffectivePom): Generator<Need> {
+  const { parent, imports, relocation, dependencies, plugins } = pom
   if (parent !== undefined) yield transitiveNeed(parent, 'parent')
   for (const bom of imports) yield transitiveNeed(bom, 'BOM')
   if (relocation !== undefined) yield transitiveNeed(relocation, 'relocation')
@@ -61,21 +66,17 @@ function* requestsOf({ parent, imports, relocation, dependencies }: EffectivePom
     const isTransitive = !each.isOptional && ['compile', 'runtime'].includes(each.scope)
     if (each.scope !== 'system') yield need(each, 'dependency', isTransitive)
   }
+  for (const each of plugins) {
+    if (each.version !== '') yield nonTransitiveNeed(each, 'plugin')
+  }
 }
 
 function transitiveNeed(gav: Gav, role: Role): Need {
   return need(gav, role, true)
 }
 
-/** The modules of a parent share its managed dependencies, and so their needs. */
-const managedNeeds = new WeakMap<Dependency, Need>()
-
-function managedNeed(dependency: Dependency): Need {
-  const known = managedNeeds.get(dependency)
-  if (known !== undefined) return known
-  const created = need(dependency, 'managed dependency', false)
-  managedNeeds.set(dependency, created)
-  return created
+function nonTransitiveNeed(gav: Gav, role: Role): Need {
+  return need(gav, role, false)
 }
 
 /**

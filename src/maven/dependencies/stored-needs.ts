@@ -26,7 +26,8 @@ export type StoredVersion = ArtifactKey & { readonly version: string }
  * may be incomplete.
  */
 export type Needs = {
-  readonly needs: readonly Need[]
+  /** The first list is the version's own. Other versions may have the same further lists. */
+  readonly lists: readonly (readonly Need[])[]
   readonly fault: PomFault | undefined
   /**
    * The parents and BOMs that were used. Set only if the needs depend on nothing but these POMs and
@@ -114,7 +115,7 @@ export class StoredNeeds {
     const current = await readDescriptors(this.#parts, stored, name)
     if (!current.ok) return current
     const isMissingBuild = name !== stored.version && current.value.served.length === 0
-    if (isMissingBuild) return ok({ needs: [], fault: undefined })
+    if (isMissingBuild) return ok({ lists: [], fault: undefined })
     const found = await this.#needsFromDescriptors(stored, current.value)
     return found.ok ? ok({ ...found.value, inputs: undefined }) : found
   }
@@ -132,8 +133,8 @@ export class StoredNeeds {
     if (!now.ok || blocked === undefined) return now
     const later = await this.#needsFromFiles(stored, blocked)
     if (!later.ok) return later
-    const needs = [...now.value.needs, ...later.value.needs]
-    return ok({ needs, fault: now.value.fault ?? later.value.fault })
+    const lists = [...now.value.lists, ...later.value.lists]
+    return ok({ lists, fault: now.value.fault ?? later.value.fault })
   }
 
   async #needsFromFiles(
@@ -150,14 +151,15 @@ export class StoredNeeds {
     if (!bytes.ok) return bytes
     const moduleNeeds = bytes.value && needsOfModule(bytes.value)
     const { poms, inputs } = variants.value
-    const needs = needsOf(poms).concat(moduleNeeds ?? [])
+    const { own, managed } = needsOf(poms)
+    const lists = [own.concat(moduleNeeds ?? []), ...managed]
     const [pom] = poms
     const isPomUnreadable = fileOfKind(files, 'pom') !== undefined && pom === undefined
     const isModuleUnreadable = module !== undefined && moduleNeeds === undefined
     const isUnreadable = isPomUnreadable || isModuleUnreadable
     const fault = isUnreadable ? UNREADABLE : pom?.faults[0]
     return ok({
-      needs: withSbtPlugins(artifactDirectory, needs),
+      lists: lists.map((needs) => withSbtPlugins(artifactDirectory, needs)),
       fault,
       inputs: isUnreadable ? undefined : inputs,
     })

@@ -64,7 +64,9 @@ async function findFirstNeed(
 ): Promise<Result<Need | undefined, Refusal>> {
   const found = await storedNeeds.of(dependent)
   if (!found.ok) return found
-  for (const need of found.value.needs.filter((each) => each.isTransitive && matches(each))) {
+  for (const need of found.value.lists
+    .flat()
+    .filter((each) => each.isTransitive && matches(each))) {
     const needed = { artifactDirectory: artifactDirectoryOf(need), version: need.version }
     const isStaged = await storedNeeds.has({ ...needed, repository: dependent.repository })
     if (!isStaged.ok) return isStaged

@@ -93,8 +93,8 @@ async function answersOf(opened, map) {
     const { artifactDirectory, version } = pathsOf(name)
     const [groupId, artifactId] = name.split(':')
     const stored = { repository: 'r', artifactDirectory, version }
-    const { needs, fault } = unwrap(await new StoredNeeds(opened).of(stored))
-    answers[name] = { needs: new Set(needs.map((each) => JSON.stringify(each))), fault }
+    const { lists, fault } = unwrap(await new StoredNeeds(opened).of(stored))
+    answers[name] = { needs: new Set(lists.flat().map((each) => JSON.stringify(each))), fault }
     for (const [at, caller] of TOKENS.entries()) {
       const scope = unwrap(scopeOf(opened.repositories, caller, undefined))
       const { poms } = new StoredLibraries(opened, { origin, caller })

@@ -4,7 +4,7 @@ import { EffectivePoms } from '../../../src/maven/dependencies/effective-poms.ts
 import { declarationsOf, readLayers } from '../../../src/maven/dependencies/project/declarations.ts'
 import { SharedResults, sharedResults } from '../../../src/maven/dependencies/shared-results.ts'
 import { formatGav } from '../../../src/maven/index.ts'
-import { profilesOf, sourceOf } from './poms.ts'
+import { pomOf, profilesOf, sourceOf } from './poms.ts'
 
 const digestOf = (bytes) => hash('sha256', bytes)
 sharedResults.open({ digestOf, sleep: () => new Promise(() => {}) })
@@ -29,9 +29,10 @@ const COMPANY = {
 
 /** Resolves a child in a request of its own. */
 async function managedOf(name, child = {}, { java = '17', changed = {} } = {}) {
-  const source = sourceOf({ ...COMPANY, ...changed, [name]: { parent: 'g:parent:1', ...child } })
+  const source = sourceOf({ ...COMPANY, ...changed })
+  const bytes = Buffer.from(pomOf(name, { parent: 'g:parent:1', ...child }))
   const poms = new EffectivePoms(source, new Map([['java.version', java]]))
-  return (await poms.of(gavOf(name))).managed
+  return (await poms.of(gavOf(name), bytes)).managed
 }
 
 test('the modules of a parent get one list of managed dependencies, in any request', async () => {
@@ -39,6 +40,7 @@ test('the modules of a parent get one list of managed dependencies, in any reque
   expect(await managedOf('g:two:5', { properties: { other: '1' } })).toBe(first)
   const withOwn = await managedOf('g:three:5', { managed: ['g:more:1'] })
   expect(withOwn.slice(1).map((each, at) => each === first[at])).toEqual(first.map(() => true))
+  expect(await managedOf('g:four:5', { managed: ['g:more:1'] })).toBe(withOwn)
 })
 
 test.each([

@@ -72,11 +72,8 @@ export class Candidates {
    * would keep nothing more.
    */
   readonly #appliedNeeds = new Set<string>()
-  /**
-   * The same for managed dependencies, by object: the modules of a parent share thousands of them.
-   * The key has what else decides which versions a need keeps.
-   */
-  readonly #appliedShared = new Map<string, WeakSet<Need>>()
+  /** The same for whole lists, by the repository of the dependent and by whether it has a fault. */
+  readonly #appliedLists = new Map<string, WeakSet<readonly Need[]>>()
   /** Needs that have already been looked up in the proxy caches. */
   readonly #followedNeeds = new Set<string>()
   /** Builds whose own needs have already been read, by their timestamped `g:a:v`. */
@@ -250,17 +247,14 @@ export class Candidates {
     for (let dependent = pending.pop(); dependent !== undefined; dependent = pending.pop()) {
       const found = dependent === first ? ok(firstNeeds) : await this.#readNeeds(dependent)
       if (!found.ok) return found
-      const { needs, fault } = found.value
+      const { lists, fault } = found.value
       const isHosted = !proxies.includes(dependent.repository)
       if (fault && isHosted) {
         this.#firstPomError ??= `For ${versionName(dependent.artifactDirectory, dependent.version)}, ${fault.detail}`
       }
+      const needs = this.#takeUnapplied(lists, `${dependent.repository}:${fault !== undefined}`)
       const relevantNeeds = isHosted ? needs : needs.filter(({ isTransitive }) => isTransitive)
-      const context = `${dependent.repository}:${fault !== undefined}`
-      const applied = this.#appliedShared.get(context) ?? new WeakSet()
-      this.#appliedShared.set(context, applied)
-      for (const need of relevantNeeds.filter((each) => !applied.has(each))) {
-        if (need.role === 'managed dependency') applied.add(need)
+      for (const need of relevantNeeds) {
         // Skip the `await` if the artifact has no candidates, as for most needs from a large BOM.
         const kept = this.#byArtifact.get(artifactDirectoryOf(need))?.size
           ? await this.#keepMatching(need, dependent, fault)
@@ -273,6 +267,15 @@ export class Candidates {
       }
     }
     return ok(undefined)
+  }
+
+  /** Skips the lists that another module of the same parent has had. */
+  #takeUnapplied(lists: Needs['lists'], context: string): readonly Need[] {
+    const applied = this.#appliedLists.get(context) ?? new WeakSet()
+    this.#appliedLists.set(context, applied)
+    const unapplied = lists.filter((list) => !applied.has(list))
+    for (const list of unapplied) applied.add(list)
+    return unapplied.flat()
   }
 
   /**

@@ -53,13 +53,6 @@ export function selectNeeds(all: readonly Need[], hosted: Organisations) {
   return { needs, omitted: [...omitted] }
 }
 
-/** The modules of a parent share the needs of its managed dependencies. */
-const organisationsByNeed = new WeakMap<Need, string>()
-
 function organisationOf(need: Need): string {
-  const known = organisationsByNeed.get(need)
-  if (known !== undefined) return known
-  const organisation = artifactDirectoryOf(need).split('/', 2).join('/')
-  organisationsByNeed.set(need, organisation)
-  return organisation
+  return artifactDirectoryOf(need).split('/', 2).join('/')
 }

@@ -9,14 +9,15 @@
  * are never stored.
  */
 import { gunzipSync, gzipSync } from 'node:zlib'
+import { utf8 } from '../../../base/bytes.ts'
 import { bytesToFree } from '../../../base/disk-shortage.ts'
 import { sha256Hex } from '../../../base/hash.ts'
-import { decodeJson, encodeJson } from '../../../base/json.ts'
 import { type DistributedMap, type MapSpace, OPERATIONS_MAX } from '../../../base/port.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import { SEARCH_SPACE } from '../../../base/stored-names.ts'
 import type { Hosting, InlineContext } from '../../../slice/index.ts'
-import { type Need, need, type Role } from '../../dependencies/needs.ts'
+import { NEED_BYTES, type Need, need, type Role } from '../../dependencies/needs.ts'
+import { sharedResults } from '../../dependencies/shared-results.ts'
 import type { Descriptors } from '../../dependencies/stored-descriptors.ts'
 import type { Needs, StoredNeeds, StoredVersion } from '../../dependencies/stored-needs.ts'
 import type { Refusal } from '../../model/refusal.ts'
@@ -41,14 +42,18 @@ type Row = readonly [
   isTransitive: boolean,
 ]
 
-/** A stored entry. `poms` holds the coordinates of the parents and BOMs. */
-type CacheEntry = {
+/** The first line of a stored entry. `poms` holds the coordinates of the parents and BOMs. */
+type Head = {
   readonly digest: string
   readonly poms: readonly string[]
-  readonly rows: readonly Row[]
-  /** The organisations whose needs are not among the rows. */
-  readonly omitted: readonly string[]
+  readonly listCount: number
 }
+
+/** A further line. `omitted` has the organisations whose needs are not among the rows. */
+type StoredList = { readonly rows: readonly Row[]; readonly omitted: readonly string[] }
+
+/** The selected needs of a list, with their line. The versions that share the list share this too. */
+type Selection = { readonly needs: readonly Need[]; readonly line: string; packed?: Uint8Array }
 
 /** Entries up to this size are not worth compressing. */
 const PLAIN_BYTES_MAX = 1_000
@@ -69,6 +74,7 @@ export class NeedsCache {
   readonly #space: MapSpace
   readonly #storedNeeds: StoredNeeds
   readonly #hosted: Organisations
+  readonly #selections = new WeakMap<readonly Need[], Selection>()
   /** Entries waiting to be written, by bucket and then by sort key. */
   readonly #unwritten = new Map<string, Map<string, Uint8Array>>()
   /** The last queued write. It resolves with true if more entries may be written. */
@@ -86,15 +92,25 @@ export class NeedsCache {
     const descriptors = await this.#storedNeeds.descriptorsOf(dependent, entries)
     if (!descriptors.ok) return descriptors
     const cached = await this.#readIfCurrent(dependent, descriptors.value)
-    if (cached !== undefined) return ok({ needs: cached, fault: undefined })
+    if (cached !== undefined) return ok({ lists: cached, fault: undefined })
     const parsed = await this.#storedNeeds.ofDescriptors(dependent, descriptors.value)
     if (!parsed.ok || parsed.value.inputs === undefined) return parsed
     const { inputs } = parsed.value
-    const { needs, omitted } = selectNeeds(parsed.value.needs, this.#hosted)
+    const selections = parsed.value.lists.map((list) => this.#select(list))
     const digest = this.#digestOf(descriptors.value, [...inputs.values()])
-    const poms = [...inputs.keys()]
-    await this.#add(dependent, pack({ digest, poms, rows: rowsOf(needs), omitted }))
-    return ok({ needs, fault: undefined })
+    const head = { digest, poms: [...inputs.keys()], listCount: selections.length }
+    await this.#add(dependent, pack(head, selections))
+    return ok({ lists: selections.map(({ needs }) => needs), fault: undefined })
+  }
+
+  #select(list: readonly Need[]): Selection {
+    const known = this.#selections.get(list)
+    if (known !== undefined) return known
+    const { needs, omitted } = selectNeeds(list, this.#hosted)
+    const stored: StoredList = { rows: rowsOf(needs), omitted }
+    const selection = { needs, line: `\n${JSON.stringify(stored)}` }
+    this.#selections.set(list, selection)
+    return selection
   }
 
   /** Writes the remaining entries, and waits for all writes. */
@@ -106,16 +122,19 @@ export class NeedsCache {
   async #readIfCurrent(
     dependent: StoredVersion,
     descriptors: Descriptors,
-  ): Promise<readonly Need[] | undefined> {
+  ): Promise<Needs['lists'] | undefined> {
     try {
       const bucket = bucketOf(dependent.artifactDirectory)
       const found = await this.#space.get(bucket, cleanupNeedsKey(dependent, dependent.version))
       if (!found.ok || found.value === undefined) return undefined
-      const { digest, poms, rows, omitted } = unpack(found.value.value)
-      if (omitted.some((organisation) => this.#hosted.has(organisation))) return undefined
+      const [head = '', ...lines] = unpack(found.value.value).split('\n')
+      const { digest, poms, listCount }: Head = JSON.parse(head)
+      if (lines.length !== listCount) return undefined
       const current = await this.#storedNeeds.pomDigests(dependent.repository, poms)
       if (!current.ok || this.#digestOf(descriptors, current.value) !== digest) return undefined
-      return rows.map(needOf)
+      const lists = lines.map((line, at) => (at === 0 ? parseList(line) : parseSharedList(line)))
+      const lacksNeeds = lists.some(({ omitted }) => omitted.some((it) => this.#hosted.has(it)))
+      return lacksNeeds ? undefined : lists.map(({ needs }) => needs)
     } catch {
       // A damaged entry, or an entry in another format, counts as missing.
       return undefined
@@ -172,32 +191,46 @@ export class NeedsCache {
 
 /** Drops duplicates, since each profile repeats most needs of its POM. */
 function rowsOf(needs: readonly Need[]): readonly Row[] {
-  return [...new Map(needs.map(keyedRowOf)).values()]
-}
-
-/** The modules of a parent share the needs of its managed dependencies. */
-const rowsByNeed = new WeakMap<Need, readonly [key: string, Row]>()
-
-function keyedRowOf(need: Need): readonly [key: string, Row] {
-  const known = rowsByNeed.get(need)
-  if (known !== undefined) return known
-  const { groupId, artifactId, version, build, role, isTransitive } = need
-  const row: Row = [groupId, artifactId, build ?? version, role, isTransitive]
-  const keyed = [JSON.stringify(row), row] as const
-  rowsByNeed.set(need, keyed)
-  return keyed
+  const rows = needs.map(
+    ({ groupId, artifactId, version, build, role, isTransitive }): Row => [
+      groupId,
+      artifactId,
+      build ?? version,
+      role,
+      isTransitive,
+    ],
+  )
+  return [...new Map(rows.map((row) => [JSON.stringify(row), row])).values()]
 }
 
 function needOf([groupId, artifactId, version, role, isTransitive]: Row): Need {
   return need({ groupId, artifactId, version }, role, isTransitive)
 }
 
-function pack(cached: CacheEntry): Uint8Array {
-  const json = encodeJson(cached)
-  return json.length > PLAIN_BYTES_MAX ? gzipSync(json) : json
+function parseList(line: string) {
+  const { rows, omitted }: StoredList = JSON.parse(line)
+  return { needs: rows.map(needOf), omitted }
 }
 
-function unpack(value: Uint8Array): CacheEntry {
-  if (value[0] !== GZIP_FIRST_BYTE) return decodeJson(value)
-  return decodeJson(gunzipSync(value, { maxOutputLength: UNPACKED_BYTES_MAX }))
+function parseSharedList(line: string) {
+  return sharedResults.of(
+    ['stored needs', line],
+    () => parseList(line),
+    ({ needs }) => 2 * line.length + NEED_BYTES * needs.length,
+  )
+}
+
+/** Compresses each shared line once, as a gzip member of its own (RFC 1952, section 2.2). */
+function pack(head: Head, [own, ...shared]: readonly Selection[]): Uint8Array {
+  const first = JSON.stringify(head) + (own?.line ?? '')
+  const lines = [first, ...shared.map(({ line }) => line)]
+  const length = lines.reduce((sum, line) => sum + line.length, 0)
+  if (length <= PLAIN_BYTES_MAX) return utf8(lines.join(''))
+  for (const selection of shared) selection.packed ??= gzipSync(selection.line)
+  return Buffer.concat([gzipSync(first), ...shared.flatMap(({ packed }) => packed ?? [])])
+}
+
+function unpack(value: Uint8Array): string {
+  if (value[0] !== GZIP_FIRST_BYTE) return new TextDecoder().decode(value)
+  return gunzipSync(value, { maxOutputLength: UNPACKED_BYTES_MAX }).toString()
 }

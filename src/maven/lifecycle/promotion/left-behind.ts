@@ -48,7 +48,7 @@ export async function findLeftBehind(
         `The dependency list of ${versionName(dependent.artifactDirectory, dependent.version)} may be incomplete: ${fault.detail}.`,
       )
     }
-    for (const need of found.value.needs) {
+    for (const need of found.value.lists.flat()) {
       const artifactDirectory = artifactDirectoryOf(need)
       const requested = versionName(artifactDirectory, need.version)
       if (seen.has(requested) || !build.isVisible(artifactDirectory)) continue

@@ -91,8 +91,9 @@ async function readModules(
   for (const dependent of versions) {
     const found = await stored.of({ repository: from, ...dependent })
     if (!found.ok) return found
-    const { needs, fault } = found.value
-    const dependencies = needs
+    const { lists, fault } = found.value
+    const dependencies = lists
+      .flat()
       .filter((need) => need.isTransitive || affectsConsumers({ need, dependent }))
       .map((need) => ({ need, dependent, sibling: findSibling(need) }))
     modules.push({ name: nameOf(dependent), dependencies, fault })
