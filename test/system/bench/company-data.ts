@@ -6,6 +6,10 @@ import { type Project, pomOf, profilesOf } from '../../maven/dependencies/poms.t
 import { jarOf } from '../../support/fixture/jar.ts'
 import { type Contender, store } from './server.ts'
 
+/** The usual size. */
+export const MODULES = 50
+export const VERSIONS = 500
+
 export const BOOT = '3.3.5'
 
 const BOOT_PARENT = `org.springframework.boot:spring-boot-starter-parent:${BOOT}`
@@ -23,8 +27,8 @@ function rootOf(modules: number): Project {
 export const WITH_PARENT: Project = { parent: ROOT, dependencies: [WEB] }
 export const WITHOUT_PARENT: Project = { dependencies: [`${WEB}:${BOOT}`] }
 
-export function deployRoot(server: Contender, modules: number): Promise<void> {
-  return deploy(server, ROOT, rootOf(modules))
+export function deployRoot(server: Contender, size: number): Promise<void> {
+  return deploy(server, ROOT, rootOf(MODULES * size))
 }
 
 /** Uploads a version as Maven does, one file after the other. */
@@ -44,9 +48,10 @@ export async function deploy(server: Contender, name: string, project: Project):
   }
 }
 
-/** Uploads only the POM and the jar, which is quicker. */
+/** Uploads only a POM with the parent, and a jar, which is quicker. */
 export async function upload(server: Contender, name: string): Promise<void> {
-  for (const [path, body] of await filesOf(name, {})) await store(server, path, Buffer.from(body))
+  for (const [path, body] of await filesOf(name, { parent: ROOT }))
+    await store(server, path, Buffer.from(body))
 }
 
 async function filesOf(name: string, project: Project) {

@@ -6,9 +6,10 @@ import { promisify } from 'node:util'
 import { concurrently } from '../../../src/base/concurrently.ts'
 import {
   deploy,
-  deployRoot,
+  MODULES,
   range,
   upload,
+  VERSIONS,
   WITH_PARENT,
   WITHOUT_PARENT,
   writeProject,
@@ -20,6 +21,8 @@ export type Site = {
   /** 1 for the usual size. */
   readonly size: number
   readonly directory: string
+  /** The number of versions with the parent that the jobs have deployed. */
+  children: number
   /** Absent for Nexus. */
   readonly aether?: {
     readonly launcher: string
@@ -30,8 +33,6 @@ export type Site = {
 
 export type Figures = Record<string, number>
 
-const MODULES = 50
-const VERSIONS = 500
 export const PAGE_VERSIONS = 50
 
 /** The time in which Maven builds a module. Both indexes have begun their work by then. */
@@ -49,10 +50,9 @@ export const WANTED_CPU = 'mirror wanted, ms'
 export const WANTED_MEMORY = 'mirror wanted, MB'
 
 export async function modules(site: Site): Promise<Figures> {
-  const { server, size, aether } = site
+  const { server, size } = site
   const count = MODULES * size
-  await deployRoot(server, count)
-  await untilIndexed(site)
+  site.children += count + PACED_MODULES
   const deployAll = async () => {
     for (const index of range(count))
       await deploy(server, `com.acme:module-${index}:1.0`, WITH_PARENT)
@@ -69,24 +69,25 @@ export async function modules(site: Site): Promise<Figures> {
     })
     paced[name] += cpuMs / PACED_MODULES
   }
-  const figures = { 'a module of a deploy without pauses, ms': inOneGo, ...paced }
-  if (aether === undefined) return figures
-  return { ...figures, [CLEANUP]: (await firstCleanup(site)) / (count + PACED_MODULES) }
+  return { 'a module of a deploy without pauses, ms': inOneGo, ...paced }
 }
 
 /** Previews a cleanup after a restart, so that the node has no POM in memory. */
-async function firstCleanup(site: Site): Promise<number> {
+export async function cleanup(site: Site): Promise<Figures> {
+  if (site.aether === undefined || site.children === 0) return {}
   for (const version of ['1', '2']) await deploy(site.server, `com.acme:old:${version}`, {})
   await untilIndexed(site)
   await site.aether.restart()
-  await call(site, 'PATCH', '/api/v1/repositories/releases', { keepVersions: 1, keepUsed: '1ms' })
+  const rules = { keepVersions: 1, keepUsed: '1ms', cleanupInclude: ['com.acme:old'] }
+  await call(site, 'PATCH', '/api/v1/repositories/releases', rules)
   await sleep(FIRST_CHECKS_MS)
   await untilIdle(site, QUIET_MS)
-  return cpuMsOf(site.server, async () => {
+  const cpuMs = await cpuMsOf(site.server, async () => {
     const input = { repository: 'releases', dryRun: true }
     const { versions } = await call(site, 'POST', '/api/v1/services/artifact-repo/clean-up', input)
     if (versions !== 1) throw new Error(`the cleanup would remove ${versions} versions`)
   })
+  return { [CLEANUP]: cpuMs / site.children }
 }
 
 const NEXUS = '/service/rest/v1'
@@ -110,6 +111,7 @@ export async function pages(site: Site): Promise<Figures> {
   for (const [name, count] of Object.entries(counts)) {
     await concurrently(range(count), 8, (index) => upload(server, `com.acme:${name}:1.${index}`))
     await deploy(server, `com.acme:${name}:2.0-SNAPSHOT`, {})
+    site.children += count
   }
   await untilIndexed(site)
   const figures: Figures = {}

@@ -1,10 +1,11 @@
 /**
  * `npm run bench -- company`: the CPU time that a company costs a server, with its background jobs.
- * At its usual size, it has 50 modules under Spring Boot's parent, and a service with 500 versions.
- * It is also measured at ten times that size, except with `--quick`.
+ * At its usual size, it has 50 modules and a service with 500 versions, all under Spring Boot's
+ * parent. It is also measured at ten times that size, except with `--quick`.
  *
- * `--server`, which can be repeated, chooses among `aether`, `0.10.0` and `nexus`. The default is the
- * first two. `--only` chooses among `modules`, `pages` and `wanted`, and `--size` sets the factors.
+ * `--server` chooses among `aether`, `0.10.0` and `nexus`. The default is the first two. `--only`
+ * chooses among `modules`, `pages`, `cleanup` and `wanted`; the cleanup covers what the first two
+ * have deployed. `--size` sets the factor. All three can be repeated.
  * Exit code 1 when a bar is missed, 2 when the machine lacks something.
  */
 import { globSync, mkdirSync } from 'node:fs'
@@ -16,7 +17,7 @@ import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
 import { LAUNCHER, startAether } from './aether.ts'
 import { FLAGS, type Outcome, type Running, runBench, unknownName } from './bench.ts'
-import { BOOT } from './company-data.ts'
+import { BOOT, deployRoot } from './company-data.ts'
 import * as jobs from './company-jobs.ts'
 import { describeMachine } from './machine.ts'
 import { startNexusRepository } from './nexus.ts'
@@ -26,7 +27,12 @@ import { fetchClassPath, LIBRARIES } from './spring-services.ts'
 
 /** The last release that resolved the parent for each module. */
 const BASELINE = '0.10.0'
-const JOBS = { modules: jobs.modules, pages: jobs.pages, wanted: jobs.wanted }
+const JOBS = {
+  modules: jobs.modules,
+  pages: jobs.pages,
+  cleanup: jobs.cleanup,
+  wanted: jobs.wanted,
+}
 
 const MODULE_RATIO_MAX = 2
 const CLEANUP_RATIO_MAX = 0.25
@@ -77,6 +83,7 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
       for (const path of [...globSync('**/*.pom', { cwd: LIBRARIES }), ...jars]) {
         await fetchBytes(site.server, `/repository/public/${path}`)
       }
+      await deployRoot(site.server, size)
       await jobs.untilIndexed(site)
       const figures = {}
       for (const [job, work] of Object.entries(JOBS)) {
@@ -143,10 +150,17 @@ async function aetherSite(name: string, size: number, directory: string, upstrea
     await site.server.stop()
     site.server = await start()
   }
-  const site: jobs.Site = { server, size, directory, aether: { launcher, token, restart } }
+  const site: jobs.Site = {
+    server,
+    size,
+    directory,
+    children: 0,
+    aether: { launcher, token, restart },
+  }
   return site
 }
 
 async function nexusSite(_: string, size: number, directory: string, upstream: Upstream) {
-  return { server: await startNexusRepository({ upstreamUrl: upstream.url }), size, directory }
+  const server = await startNexusRepository({ upstreamUrl: upstream.url })
+  return { server, size, directory, children: 0 }
 }
