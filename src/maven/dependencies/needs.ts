@@ -36,6 +36,9 @@ export type Need = Gav & {
 /** Estimated memory of a need, whose texts are counted elsewhere. */
 export const NEED_BYTES = 100
 
+/** Managed dependencies in one list of needs. Spring Boot's fill four. */
+const SLICE_ENTRIES = 400
+
 /**
  * Returns the needs of an effective POM's variants, including inherited declarations. Grandparents
  * and nested BOMs are omitted: they are needs of the parent or BOM that refers to them. The managed
@@ -45,16 +48,28 @@ export function needsOf(variants: readonly EffectivePom[]) {
   const lists = new Set(variants.map(({ managed }) => managed))
   return {
     own: variants.flatMap((pom) => [...ownNeedsOf(pom)]),
-    managed: [...lists].filter(({ length }) => length > 0).map(managedNeedsOf),
+    managed: [...new Set([...lists].flatMap(slicesOf).map(managedNeedsOf))],
   }
 }
 
-function managedNeedsOf(managed: readonly Dependency[]): readonly Need[] {
+/**
+ * Counts slices from the end. The entries of distant parents and of BOMs come last, and stay the
+ * same when a module's version or properties change the entries before them.
+ */
+function slicesOf(managed: readonly Dependency[]): readonly (readonly Dependency[])[] {
+  const slices = []
+  for (let end = managed.length; end > 0; end -= SLICE_ENTRIES) {
+    slices.unshift(managed.slice(Math.max(0, end - SLICE_ENTRIES), end))
+  }
+  return slices
+}
+
+function managedNeedsOf(slice: readonly Dependency[]): readonly Need[] {
   const derive = () =>
-    managed
+    slice
       .filter(({ version }) => version !== '')
       .map((each) => nonTransitiveNeed(each, 'managed dependency'))
-  return sharedResults.of(['needs', managed], derive, ({ length }) => NEED_BYTES * length)
+  return sharedResults.of(['needs', ...slice], derive, ({ length }) => NEED_BYTES * length)
 }
 
 function* ownNeedsOf(pom: EffectivePom): Generator<Need> {

@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { EffectivePoms } from '../../../src/maven/dependencies/effective-poms.ts'
+import { needsOf } from '../../../src/maven/dependencies/needs.ts'
 import { declarationsOf, readLayers } from '../../../src/maven/dependencies/project/declarations.ts'
 import { SharedResults, sharedResults } from '../../../src/maven/dependencies/shared-results.ts'
 import { formatGav } from '../../../src/maven/index.ts'
@@ -57,6 +58,19 @@ test('a module that cannot read a BOM gets none of its entries', async () => {
   await managedOf('g:app:5')
   const managed = await managedOf('g:app:5', {}, { changed: { 'g:bom:1': undefined } })
   expect(managed.map(formatGav)).not.toContain('g:imported:1')
+})
+
+test("modules of different versions share the needs of their parent's BOM", async () => {
+  const libraries = Array.from({ length: 1_000 }, (_, at) => `g:library${at}:1`)
+  const source = sourceOf({ ...COMPANY, 'g:bom:1': { managed: libraries } })
+  const listsOf = async (name) => {
+    const bytes = Buffer.from(pomOf(name, { parent: 'g:parent:1' }))
+    return needsOf(await new EffectivePoms(source).variantsOf(gavOf(name), bytes)).managed
+  }
+  const [first, second] = [await listsOf('g:app:5'), await listsOf('g:app:6')]
+  expect(second.map((list) => first.includes(list))).toEqual([false, true, true])
+  const own = ['g:a:1', 'g:own:6', 'g:jdk:${java.version}', 'g:usual:1']
+  expect(second.flat().map(formatGav)).toEqual([...own, ...libraries])
 })
 
 test('a POM is too large whether or not its parts are shared', async () => {
