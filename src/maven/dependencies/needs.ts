@@ -69,7 +69,13 @@ function managedNeedsOf(slice: readonly Dependency[]): readonly Need[] {
     slice
       .filter(({ version }) => version !== '')
       .map((each) => nonTransitiveNeed(each, 'managed dependency'))
-  return sharedResults.of(['needs', ...slice], derive, ({ length }) => NEED_BYTES * length)
+  // Comparing the entries is cheaper than a key that names them all.
+  const shared = sharedResults.of(
+    [`needs ${slice.length}`, ...slice.slice(0, 1), ...slice.slice(-1)],
+    () => ({ slice, needs: derive() }),
+    () => NEED_BYTES * slice.length,
+  )
+  return shared.slice.every((each, at) => each === slice[at]) ? shared.needs : derive()
 }
 
 function* ownNeedsOf(pom: EffectivePom): Generator<Need> {

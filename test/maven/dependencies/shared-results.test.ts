@@ -73,6 +73,19 @@ test("modules of different versions share the needs of their parent's BOM", asyn
   expect(second.flat().map(formatGav)).toEqual([...own, ...libraries])
 })
 
+test('a module gets the needs of a replaced BOM between two unchanged ones', async () => {
+  for (const version of ['1', '2']) {
+    const source = sourceOf({
+      'g:app:1': { imports: ['g:first:1', 'g:second:1', 'g:third:1'] },
+      'g:first:1': { managed: ['g:a:1'] },
+      'g:second:1': { managed: [`g:b:${version}`] },
+      'g:third:1': { managed: ['g:c:1'] },
+    })
+    const { managed } = needsOf(await new EffectivePoms(source).variantsOf(gavOf('g:app:1')))
+    expect(managed.flat().map(formatGav)).toEqual(['g:a:1', `g:b:${version}`, 'g:c:1'])
+  }
+})
+
 test('a POM is too large whether or not its parts are shared', async () => {
   const imports = Array.from({ length: 80 }, (_, at) => `g:bom${at}:1`)
   const source = sourceOf({
