@@ -1,169 +1,187 @@
-/** Finds the artifacts that Gradle's scripts and version catalogs name, without running them. */
-import { type Dependency, dependencyOn } from '../maven/index.ts'
+/** Finds the artifacts, constants and groups that the calls of a Gradle script name. */
+import type { Dependency } from '../maven/index.ts'
+import { type Call, UNKNOWN } from './gradle-calls.ts'
+import { accessorOf, artifactOf, artifactsOfPlugin, KOTLIN } from './gradle-catalog.ts'
 
-export type Constants = ReadonlyMap<string, string>
+/** The values that a script sees. */
+export type Scope = {
+  constant(name: string): string | undefined
+  /** See `Catalog.accessors`. */
+  readonly accessors: ReadonlyMap<string, string>
+}
 
-const STRING_OR_COMMENT = /("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*')|\/\/.*|\/\*[\s\S]*?(?:\*\/|$)/g
+const PLACEHOLDER = /\$\{([^{}]*)\}|\$(\w+(?:\.[a-z]\w*)*)/g
 
-/** `name = "x"`, `name: "x"`, `group "x"`, `set("name", "x")` or `name by extra("x")`. */
-const ASSIGNMENT =
-  /\b(\w+)(?:"?\]?\s*[=:]\s*|: String = |",\s*| by extra\(|(?<=\bgroup) )"([^"\n]*)"/g
+/** The name in a placeholder such as `property("name")`, `extra["name"]` or `name.get()`. */
+const REFERENCE = /^[\w.]*[([]["']([\w.-]+)["'][)\]]|^([\w.-]+?)(?:\.get\(\))?$/
 
-/** A string with coordinates, and the function or variable that receives it. */
-const NOTATION =
-  /(?:\b(\w+)[\s(=:]*)?"([a-z][\w.-]*):([a-z][\w.${}-]*)(?::([^":@\n]*))?(?::([^":@\s]+))?(?:@([\w.]+))?"/gi
+/** Limits for constants that refer to others, which may form a cycle or multiply. */
+const EXPANSIONS_MAX = 4
+const VALUE_LENGTH_MAX = 500
 
-/** Two or more arguments such as `group: "g", name: "a"`, in any order. */
-const ARGUMENT = /\b(group|name|module|version|classifier|ext)\s*[:=]\s*("[^"\n]*"|[\w.]+)/g
-const NAMED_ARGUMENTS = new RegExp(`${ARGUMENT.source}(?:,\\s*${ARGUMENT.source})+`, 'g')
-
-/** A library of a catalog in a settings script. */
-const LIBRARY =
-  /\blibrary\("[^"]*",\s*"([^"]+)",\s*"([^"]+)"\)(?:\s*\.version(Ref)?\("([^"]+)"\))?/g
-
-const KOTLIN_MODULE = /\(kotlin\("([\w-]+)"(?:,\s*(?:version\s*=\s*)?("[^"]+"|[\w.]+))?/g
-
-const PLACEHOLDER = /\$\{(?:\w+\.)?property\("([\w.]+)"\)\}|\$\{([\w.]+)\}|\$(\w+(?:\.[a-z]\w*)*)/g
-
-/** A statement that sets a group. That of a dependency is an argument instead. */
-const GROUP = /(?:^|[{;])(?<![(,]\s*)[ \t]*(?:\w+\.)?group(?:Id)?[ =]+("[^"\n]+"|[\w.]+\b)(?!,)/gm
-
-const SECRET = /password|secret|token|url|host|image/i
-
-const PLUGIN = /\b(id|kotlin)[ (]+"([\w.-]+)"\)?[ .]*version[ (]+("[^"]+"|[\w.]+)/g
+const NOTATION = /^([a-z][\w.-]*):([a-z][\w.${}-]*)(?::([^:@\n]*))?(?::([^:@\s]+))?(?:@([\w.]+))?$/i
 
 /** The functions that declare dependencies. Elsewhere, `a:b` may be an image or a login. */
 const CONFIGURATION = /(?:implementation|api|only|compile|runtime|classpath|processor|kapt|ksp)$/i
 const PLATFORM = /^(?:platform|enforcedPlatform|mavenBom)$/
 
-const KOTLIN = 'org.jetbrains.kotlin'
+/** Names whose values stay off the list, unless they end like `imageLib` or `tokenDependency`. */
+const SECRET = /password|secret|token|url|host|image/i
+const LIBRARY = /(?:Lib|Library|Dep|Dependency|Bom|[._-](?:lib|LIB))s?$/
 
-/** The BOMs that plugins apply in their own version. */
-const IMPLIED_BOMS = new Map([
-  ['org.springframework.boot', 'org.springframework.boot:spring-boot-dependencies'],
-  [`${KOTLIN}.jvm`, `${KOTLIN}:kotlin-bom`],
-])
+/** The tools of Gradle's built-in plugins, by the extension in which a script sets their version. */
+const TOOLS: readonly (readonly [RegExp, string])[] = [
+  [/jacoco.*toolVersion/i, 'org.jacoco:org.jacoco.agent'],
+  [/checkstyle.*toolVersion/i, 'com.puppycrawl.tools:checkstyle'],
+  [/pmd.*toolVersion/i, 'net.sourceforge.pmd:pmd-java'],
+  [/codenarc.*toolVersion/i, 'org.codenarc:CodeNarc'],
+  [/zincVersion/, 'org.scala-sbt:zinc_2.13'],
+]
 
-/** Removes the comments of a Groovy or Kotlin script, and gives its strings double quotes. */
-export function normalizeScript(script: string): string {
-  return script.replace(STRING_OR_COMMENT, (_, text = ' ') => text.replaceAll("'", '"'))
+/** Returns the templates that a script assigns, also by `set("name", "x")` or in a catalog. */
+export function constantsIn(calls: readonly Call[]): ReadonlyMap<string, string> {
+  const constants = new Map<string, string>()
+  for (const { name, isAssignment, isArgument, args } of calls) {
+    const [first = '', second] = args.map(({ value }) => value)
+    const isCoordinate = /^(?:group|name|module|version|classifier|ext)$/.test(name) && isArgument
+    const isSetter = /^(?:set|setProperty|version)$/.test(name) && second !== undefined
+    const [key, value] = isSetter ? [first, second] : [name, first]
+    const isSet = isSetter || (args.length === 1 && (isAssignment || name === 'group'))
+    // `val v = property("v")` and `version: v` define nothing.
+    const isAlias = value === `\${${key}}` || value.endsWith(`.${key}}`) || value === UNKNOWN
+    if (!key || !isSet || isAlias || isCoordinate) continue
+    // Which of two computed values applies is only known when the script runs.
+    const earlier = constants.get(key) ?? value
+    const isOpen = earlier !== value && value.includes('$')
+    if (!isOpen) constants.set(key, value)
+    else if (earlier.includes('$')) constants.set(key, UNKNOWN)
+  }
+  return constants
 }
 
-export function constantsIn(script: string): readonly (readonly [string, string])[] {
-  const assignments = script.replace(NAMED_ARGUMENTS, '').matchAll(ASSIGNMENT)
-  return [...assignments].map(([, name = '', value = '']) => [name, value])
-}
-
-/** Replaces the known constants in a text. The others remain, as `${name}`. */
-function expand(text: string, constants: Constants): string {
-  return text.replace(PLACEHOLDER, (_, property, braced, bare = '') => {
-    const path: string = property ?? braced ?? bare
+/** Replaces the known constants in a template. The others remain, as `${name}`. */
+function expand(template: string, scope: Scope, depth = 0): string {
+  if (depth > EXPANSIONS_MAX || template.length > VALUE_LENGTH_MAX) return template
+  const expanded = template.replace(PLACEHOLDER, (_, braced, bare = '') => {
     const [first = '', ...rest] = bare.split('.')
+    const base = scope.constant(first)
     // In Kotlin, `$base.pay` ends before the dot.
-    if (constants.has(first)) return [constants.get(first), ...rest].join('.')
-    return constants.get(path) ?? constants.get(path.replace(/.*\./, '')) ?? `\${${path}}`
+    if (base !== undefined && !base.includes('$')) return [base, ...rest].join('.')
+    const [, key, name = '?'] = REFERENCE.exec(braced ?? bare) ?? []
+    const path: string = key ?? name
+    const value =
+      scope.constant(path) ??
+      scope.accessors.get(`versions.${accessorOf(path.replace(/^\w+\.versions\./, ''))}`) ??
+      scope.constant(path.replace(/.*\./, ''))
+    return value ?? `\${${path}}`
   })
-}
-
-/** Evaluates a string literal or the name of a constant. */
-function evaluate(expression: string, constants: Constants): string {
-  return expand(
-    expression.startsWith('"') ? expression.slice(1, -1) : `\${${expression}}`,
-    constants,
-  )
+  return expanded === template ? template : expand(expanded, scope, depth + 1)
 }
 
 /** Returns the groups that a script gives to projects. Those of tasks have no dot. */
-export function groupsInScript(script: string, constants: Constants): readonly string[] {
-  return [...script.matchAll(GROUP)].flatMap(({ 0: statement, 1: value = '', index }) => {
-    const group = evaluate(value, constants)
-    const isOfProject =
-      /^\w/.test(statement) || /projects\s*\{[^{]*$/.test(script.slice(0, index + 1))
+export function groupsInScript(calls: readonly Call[], scope: Scope): readonly string[] {
+  return calls.flatMap(({ name, isArgument, block, args }) => {
+    if (!/^group(?:Id)?$/.test(name) || isArgument || args.length !== 1) return []
+    const group = expand(args[0]?.value ?? '', scope)
+    const isOfProject = block === '' || block.endsWith('projects')
     return /^[\w.-]+$/.test(group) && (isOfProject || group.includes('.')) ? group : []
   })
 }
 
-export function artifactsInScript(script: string, constants: Constants): readonly Dependency[] {
-  const argument = (expression = '""') => evaluate(expression, constants)
-  const expanded = expand(script, constants)
-    .replace(/:"\s*\+\s*([\w.]+)/g, (_, version) => `:${argument(version)}"`)
-    .replace(
-      KOTLIN_MODULE,
-      (_, name, version) => `("${KOTLIN}:kotlin-${name}:${argument(version)}"`,
-    )
-    .replace(
-      LIBRARY,
-      (_, group, name, isRef, version = '') =>
-        `api("${group}:${name}:${isRef ? argument(version) : version}")`,
-    )
-  let previous = { receiver: '', end: 0 }
-  const literals = [...expanded.matchAll(NOTATION)].flatMap((match) => {
-    const [text, word = '', group = '', name, version = '', classifier = '', type = 'jar'] = match
-    const isNextArgument = !word && expanded.slice(previous.end, match.index).trim() === ','
-    const receiver = isNextArgument ? previous.receiver : word
-    previous = { receiver, end: match.index + text.length }
+export function artifactsInScript(calls: readonly Call[], scope: Scope): readonly Dependency[] {
+  return calls.flatMap((call, at) => {
+    const previous = calls[at - 1]
+    const found = [
+      ...(mayBeSecret(call, previous) ? [] : inNotations(call, scope)),
+      ...inNamedArguments(call, scope),
+      ...inSpecialCall(call, previous, calls[at + 1], scope),
+    ]
+    if (call.name === 'testFixtures') {
+      return found.map((each) => ({ ...each, classifier: 'test-fixtures' }))
+    }
+    return PLATFORM.test(call.name) ? found.map((each) => ({ ...each, scope: 'import' })) : found
+  })
+}
+
+function declares({ name, isAssignment }: Call): boolean {
+  const isDeclaring = CONFIGURATION.test(name) || PLATFORM.test(name) || name === 'testFixtures'
+  return isDeclaring && !isAssignment
+}
+
+/** Judges values by their receiver, its variable, and a key as in `set("password", …)`. */
+function mayBeSecret(call: Call, previous: Call | undefined): boolean {
+  if (declares(call) || call.name === 'library') return false
+  const isAssigned = previous?.args[0]?.value === `\${${call.path}}`
+  const keys = call.args.slice(0, -1).map(({ value }) => (value.includes(':') ? '' : value))
+  const names = [call.path, isAssigned ? previous.path : '', ...keys]
+  return names.some((name) => SECRET.test(name) && !LIBRARY.test(name))
+}
+
+function inNotations(call: Call, scope: Scope): readonly Dependency[] {
+  const isDeclared = declares(call)
+  return call.args.flatMap(({ key, value }) => {
+    const variable = /^\$\{([\w.-]+)\}$/.exec(value)?.[1]
+    // A named argument is an assignment of its own, and so is the value of a variable.
+    if (key !== undefined || (variable !== undefined && !isDeclared)) return []
+    const notation = (variable && libraryIn(variable, scope)) ?? expand(value, scope)
+    const [, group = '', artifact, version = '', classifier = '', type = 'jar'] =
+      NOTATION.exec(notation) ?? []
     const isEvident = /^\d+\.\d/.test(version) || (group.includes('.') && /^v?[\d$]/.test(version))
-    const isDeclared = CONFIGURATION.test(receiver) || PLATFORM.test(receiver)
-    if (!isDeclared && (!isEvident || SECRET.test(receiver))) return []
-    const scope = PLATFORM.test(receiver) ? 'import' : 'compile'
-    return { ...artifactOf(`${group}:${name}`, version), classifier, type, scope }
+    if (artifact === undefined || !(isDeclared || isEvident)) return []
+    return { ...artifactOf(`${group}:${artifact}`, version), classifier, type }
   })
-  const named = [...expanded.matchAll(NAMED_ARGUMENTS)].flatMap(([text]) => {
-    const pairs = [...text.matchAll(ARGUMENT)].map(
-      ([, key = '', value]) => [key, argument(value)] as const,
-    )
-    const { group, name, version = '', classifier = '', ext = 'jar' } = Object.fromEntries(pairs)
-    return group && name
-      ? { ...artifactOf(`${group}:${name}`, version), classifier, type: ext }
-      : []
-  })
-  const plugins = [...expanded.matchAll(PLUGIN)].flatMap(([, call, id = '', version]) =>
-    artifactsOfPlugin(call === 'id' ? id : `${KOTLIN}.${id}`, argument(version)),
-  )
-  return [...literals, ...named, ...plugins]
 }
 
-type Table = Readonly<Record<string, unknown>>
+/** Resolves `libs.web`, whatever the catalog is called, or the alias that `findLibrary` gets. */
+function libraryIn(variable: string, { accessors }: Scope): string | undefined {
+  return accessors.get(variable.replace(/^\w+\./, '')) ?? accessors.get(accessorOf(variable))
+}
 
-export function artifactsInCatalog({ versions, libraries, plugins }: Table): readonly Dependency[] {
-  const versionOf = (declared: unknown): string => {
-    const { ref } = tableOf(declared)
-    const version = typeof ref === 'string' ? tableOf(versions)[ref] : declared
-    const { prefer, strictly, require } = tableOf(version)
-    return [version, prefer, strictly, require].find((each) => typeof each === 'string') ?? ''
+function inNamedArguments({ args }: Call, scope: Scope): readonly Dependency[] {
+  const argument = (name: string) =>
+    expand(args.find(({ key }) => key === name)?.value ?? '', scope)
+  if (!argument('group') || !argument('name')) return []
+  const artifact = artifactOf(`${argument('group')}:${argument('name')}`, argument('version'))
+  return [{ ...artifact, classifier: argument('classifier'), type: argument('ext') || 'jar' }]
+}
+
+/** Reads plugins, Kotlin's modules, the libraries of a settings script, and the built-in tools. */
+function inSpecialCall(
+  call: Call,
+  previous: Call | undefined,
+  next: Call | undefined,
+  scope: Scope,
+): readonly Dependency[] {
+  const { name, path, block, isArgument, isAssignment } = call
+  const argument = ({ args }: Call, at: number) => expand(args[at]?.value ?? '', scope)
+  const hasVersion = next?.isAssignment === false && /^version(?:Ref)?$/.test(next.name)
+  const given = hasVersion ? argument(next, 0) : ''
+  const version = next?.name === 'versionRef' ? expand(`\${${given}}`, scope) : given
+  if (isAssignment && !path.endsWith('Version')) return []
+  if (name === 'kotlin' && (isArgument || CONFIGURATION.test(previous?.name ?? ''))) {
+    return [artifactOf(`${KOTLIN}:kotlin-${argument(call, 0)}`, argument(call, 1))]
   }
-  const ofLibraries = Object.values(tableOf(libraries)).map((entry) => {
-    if (typeof entry === 'string') return artifactOf(entry, entry.split(':')[2] ?? '')
-    const { module, group = '', name = '', version } = tableOf(entry)
-    return artifactOf(String(module ?? `${group}:${name}`), versionOf(version))
-  })
-  const ofPlugins = Object.values(tableOf(plugins)).flatMap((entry) => {
-    const [id = '', version] =
-      typeof entry === 'string'
-        ? entry.split(':')
-        : [tableOf(entry)['id'], tableOf(entry)['version']]
-    return artifactsOfPlugin(String(id), versionOf(version))
-  })
-  return [...ofLibraries, ...ofPlugins]
+  if (name === 'kotlin') return artifactsOfPlugin(`${KOTLIN}.${argument(call, 0)}`, version)
+  if (name === 'id') return artifactsOfPlugin(argument(call, 0), version)
+  if (name === 'plugin' && call.args.length === 2)
+    return artifactsOfPlugin(argument(call, 1), version)
+  if (name === 'library' && call.args.length === 3) {
+    return [artifactOf(`${argument(call, 1)}:${argument(call, 2)}`, version)]
+  }
+  const tool = TOOLS.find(([pattern]) => pattern.test(`${block} ${path}`))?.[1]
+  return tool && call.args.length === 1 ? [artifactOf(tool, argument(call, 0))] : []
 }
 
-function tableOf(value: unknown): Table {
-  return typeof value === 'object' ? { ...value } : {}
-}
-
-function artifactsOfPlugin(id: string, version: string): readonly Dependency[] {
-  // Such a plugin is part of Gradle or of the build.
-  if (version === '' || version === 'unspecified') return []
-  const names = [`${id}:${id}.gradle.plugin`, IMPLIED_BOMS.get(id) ?? []].flat()
-  return names.map((name) => artifactOf(name, version))
-}
-
-function artifactOf(name: string, declared: string): Dependency {
-  const [groupId = '', artifactId = ''] = name.split(':')
-  // `1.0!!` is a strict version, and `[1,2)!!1.5` a strict range with its preferred version.
-  return dependencyOn({
-    groupId,
-    artifactId,
-    version: declared.split('!!').findLast(Boolean) ?? '',
+/** Returns the accessors of the libraries that a settings script adds to a catalog. */
+export function accessorsInScript(calls: readonly Call[], scope: Scope) {
+  return calls.flatMap((call, at) => {
+    if (call.name !== 'library') return []
+    const [library] = [
+      ...inNotations(call, scope),
+      ...inSpecialCall(call, undefined, calls[at + 1], scope),
+    ]
+    if (library === undefined) return []
+    const notation = `${library.groupId}:${library.artifactId}:${library.version}`
+    return [[accessorOf(call.args[0]?.value ?? ''), notation] as const]
   })
 }

@@ -8,12 +8,14 @@ import { TomlFile } from '../base/toml.ts'
 import { decodeUserText } from '../base/user-text.ts'
 import { type Failure, fileFailure, refused } from '../client/failure.ts'
 import type { Dependency } from '../maven/index.ts'
+import { type Call, callsIn } from './gradle-calls.ts'
+import { readCatalog } from './gradle-catalog.ts'
 import {
-  artifactsInCatalog,
+  accessorsInScript,
   artifactsInScript,
   constantsIn,
   groupsInScript,
-  normalizeScript,
+  type Scope,
 } from './gradle-declarations.ts'
 import { findDirectoryWith } from './maven-launcher.ts'
 
@@ -34,6 +36,11 @@ const FILES = [
 const IGNORED = new Set(['build', 'target', 'node_modules', 'resources'])
 
 const SETTINGS = ['settings.gradle', 'settings.gradle.kts']
+
+/** The files that give a module its values, of which the earlier ones win. */
+const MODULE_FILES = ['build.gradle', 'build.gradle.kts', 'gradle.properties']
+
+const GROUP_PROPERTY = /^(?:project|maven)?[._]?group_?(?:id)?$/i
 
 const BUILD_LOGIC = /^(?:buildSrc|build-logic)\b/
 
@@ -59,47 +66,98 @@ export async function readGradleBuild(directory: string): Promise<Result<GradleB
   const root = roots.sort().at(-1) ?? directory
   const files = new Set(filesOf(root))
   const artifacts: Dependency[] = []
-  const scripts = new Map<string, string>()
-  const shared = new Map<string, string>()
+  const scripts = new Map<string, readonly Call[]>()
+  const values = new Values()
   const groups = new Set<string>()
   for (const file of files) {
     const bytes = await readFile(file).catch((cause: Error) => cause)
     if (bytes instanceof Error) return err(fileFailure(file, bytes))
     if (file.endsWith('.toml')) {
-      const catalog = TomlFile.read(bytes)
-      if (!catalog.ok)
-        return err(refused(`${file}, line ${catalog.error.line}: ${catalog.error.detail}`))
-      artifacts.push(...artifactsInCatalog(catalog.value.table))
+      const toml = TomlFile.read(bytes)
+      if (!toml.ok) return err(refused(`${file}, line ${toml.error.line}: ${toml.error.detail}`))
+      const catalog = readCatalog(toml.value.table)
+      artifacts.push(...catalog.artifacts)
+      values.addAccessors(catalog.accessors)
     } else if (file.endsWith('.properties')) {
-      for (const [name, value] of parseProperties(bytes)) {
-        shared.set(name, value.trim())
-        if (/^(?:project|maven)?[._]?group_?(?:id)?$/i.test(name)) groups.add(value.trim())
-      }
+      const properties = [...parseProperties(bytes)].map(([key, it]) => [key, it.trim()] as const)
+      values.add(file, new Map(properties))
+      for (const [name, value] of properties) if (GROUP_PROPERTY.test(name)) groups.add(value)
     } else {
-      const script = normalizeScript(decodeUserText(bytes))
-      scripts.set(file, script)
-      for (const catalog of catalogsOf(file, script)) files.add(catalog)
-      for (const [name, value] of constantsIn(script)) shared.set(name, value)
+      const calls = callsIn(decodeUserText(bytes), /\.kts?$/.test(file) ? 'kotlin' : 'groovy')
+      scripts.set(file, calls)
+      for (const catalog of catalogsOf(file, calls)) files.add(catalog)
+      values.add(file, constantsIn(calls))
     }
   }
+  for (const [file, calls] of scripts) {
+    values.addAccessors(accessorsInScript(calls, values.scopeOf(file)))
+  }
   const names = new Set([...files].map((file) => basename(dirname(file))))
+  const withProperties = [...files].filter((file) => file.endsWith('.properties')).map(dirname)
   let hasGroup = groups.size > 0
-  for (const [file, script] of scripts) {
-    const constants = new Map([...shared, ...constantsIn(script)])
-    artifacts.push(...artifactsInScript(script, constants))
-    for (const group of groupsInScript(script, constants)) {
+  for (const [file, calls] of scripts) {
+    const scope = values.scopeOf(file)
+    artifacts.push(...artifactsInScript(calls, scope))
+    for (const module of configuresModules(file, calls) ? withProperties : []) {
+      artifacts.push(...artifactsInScript(calls, values.scopeOf(file, module)))
+    }
+    for (const group of groupsInScript(calls, scope)) {
       groups.add(group)
       hasGroup ||= !BUILD_LOGIC.test(relative(root, file)) || !basename(file).startsWith('build.')
     }
-    for (const [, name = ''] of script.matchAll(/\.name\s*=\s*"([\w.-]+)"/g)) names.add(name)
+    for (const { name, isArgument, isAssignment, args } of calls) {
+      if (name === 'name' && isAssignment && !isArgument && args[0]) names.add(args[0].value)
+    }
   }
   const modules = [...groups].flatMap((group) => [...names].map((name) => `${group}:${name}`))
-  return ok({ artifacts, modules, hasGroup })
+  const distinct = new Map(artifacts.map((artifact) => [JSON.stringify(artifact), artifact]))
+  return ok({ artifacts: [...distinct.values()], modules, hasGroup })
+}
+
+/** Reports whether a script may run for other modules, and so with their properties. */
+function configuresModules(file: string, calls: readonly Call[]): boolean {
+  const isShared = !/^(?:build|settings)\.gradle/.test(basename(file))
+  return (
+    isShared || calls.some(({ outermost }) => /^(?:sub|all)projects|^configure/.test(outermost))
+  )
 }
 
 /** Returns the version catalogs that a settings script imports from files. */
-function catalogsOf(file: string, script: string): readonly string[] {
-  return [...script.matchAll(/\bfrom[ (]+files\("([^"]+\.toml)"/g)]
-    .map(([, path = '']) => resolve(file, '..', path))
-    .filter((path) => existsSync(path))
+function catalogsOf(file: string, calls: readonly Call[]): readonly string[] {
+  return calls
+    .filter(({ name }, at) => name === 'files' && calls[at - 1]?.name === 'from')
+    .map(({ args }) => resolve(file, '..', args[0]?.value ?? ''))
+    .filter((path) => path.endsWith('.toml') && existsSync(path))
+}
+
+type Constants = ReadonlyMap<string, string>
+
+/** The properties, constants and catalogs of a build. */
+class Values {
+  readonly #byFile = new Map<string, Constants>()
+  readonly #anywhere = new Map<string, string>()
+  readonly #accessors = new Map<string, string>()
+
+  add(file: string, constants: Constants): void {
+    this.#byFile.set(file, constants)
+    for (const [name, value] of constants) this.#anywhere.set(name, value)
+  }
+
+  addAccessors(accessors: Iterable<readonly [string, string]>): void {
+    for (const [name, value] of accessors) this.#accessors.set(name, value)
+  }
+
+  /** A script sees its own values, then its module's, then those above, and then any other. */
+  scopeOf(file: string, module = dirname(file)): Scope {
+    const files = module === dirname(file) ? [file] : []
+    for (let at = module; ; at = dirname(at)) {
+      files.push(...MODULE_FILES.map((name) => join(at, name)))
+      if (at === dirname(at)) break
+    }
+    const layers = [...[...files, file].flatMap((it) => this.#byFile.get(it) ?? []), this.#anywhere]
+    return {
+      accessors: this.#accessors,
+      constant: (name) => layers.find((layer) => layer.has(name))?.get(name),
+    }
+  }
 }
