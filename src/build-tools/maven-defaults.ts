@@ -5,10 +5,11 @@ import { POM_BYTES_MAX } from '../base/pom-limit.ts'
 import type { DefaultVersions } from '../maven/index.ts'
 import { openZip, readEntryStart } from '../slice/zip.disk.ts'
 
-/** The lifecycles, which Maven 3 has in XML and Maven 4 in constants, and the super POM. */
-const ENTRIES = /plexus\/components\.xml$|Lifecycle[\w$]*\.class$|pom-4\.0\.0\.xml$/
+/** The super POM, and the lifecycles: XML up to Maven 3.9, properties in 3.10, constants in 4. */
+const ENTRIES =
+  /plexus\/components\.xml$|plugin-versions\.properties$|Lifecycle[\w$]*\.class$|pom-4\.0\.0\.xml$/
 
-const VERSION = /(maven-[a-z]+-plugin)(?::|<\/artifactId>\s*<version>)(\d[\w.-]*)[:<]/g
+const VERSION = /(maven-[a-z]+-plugin)(?:[:=]|<\/artifactId>\s*<version>)(\d[\w.-]*)(?=[:<]|$)/gm
 
 export function defaultsOfInstallation(home: string): Promise<DefaultVersions> {
   const jars = globSync('lib/maven-{core,model-builder}-*.jar', { cwd: home })
@@ -28,7 +29,7 @@ async function readEntries(path: string): Promise<string> {
     let text = ''
     for await (const entry of zip.eachEntry()) {
       if (!ENTRIES.test(entry.fileName)) continue
-      text += (await readEntryStart(zip, entry, POM_BYTES_MAX)).toString('latin1')
+      text += `${(await readEntryStart(zip, entry, POM_BYTES_MAX)).toString('latin1')}\n`
     }
     return text
   } finally {

@@ -1,6 +1,7 @@
 /** Reads the POMs of a project's modules and their parents, without starting Maven. */
-import { readFile } from 'node:fs/promises'
-import { join, resolve } from 'node:path'
+import { existsSync } from 'node:fs'
+import { readdir, readFile } from 'node:fs/promises'
+import { dirname, join, resolve } from 'node:path'
 import { POM_BYTES_MAX } from '../base/pom-limit.ts'
 import {
   artifactPath,
@@ -41,6 +42,7 @@ const PARENTS_MAX = 20
 const ELEMENTS_MAX = 100_000
 
 const PARSED_ELEMENTS = [
+  'modelVersion',
   'parent',
   'groupId',
   'artifactId',
@@ -96,6 +98,7 @@ export class MavenProject {
       const names = [
         ...textsAt(sections, 'modules/module'),
         ...textsAt(sections, 'subprojects/subproject'),
+        ...(await discoverSubprojects(file, module.layers[0]?.pom)),
       ]
       for (const name of names.slice(0, MODULES_MAX - files.size)) {
         const path = name.replace(
@@ -180,6 +183,16 @@ export class MavenProject {
         childrenOf(profile, 'activation').length > 0,
     )
   }
+}
+
+/** Applies Maven 4's rule: an aggregator without a list has every child folder with a POM. */
+async function discoverSubprojects(file: string, pom?: XmlElement): Promise<readonly string[]> {
+  const hasList = ['modules', 'subprojects'].some((name) => childrenOf(pom, name).length > 0)
+  const namespaceVersion = /POM\/([\d.]+)$/.exec(pom?.attributes?.['xmlns'] ?? '')?.[1]
+  const modelVersion = textOf(pom, 'modelVersion') ?? namespaceVersion ?? '4.0.0'
+  if (hasList || modelVersion === '4.0.0' || textOf(pom, 'packaging') !== 'pom') return []
+  const names = await readdir(dirname(file)).catch(() => [])
+  return names.filter((name) => existsSync(join(dirname(file), name, 'pom.xml'))).sort()
 }
 
 /** Returns the coordinates of a `<project>` or `<parent>`, without expanding properties. */

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { ZipFile } from 'yazl'
+import { defaultsOfInstallation } from '../../../../src/build-tools/maven-defaults.ts'
 import { createProject } from '../../../system/clients/air-gap-projects.ts'
 import { Publisher, Side } from './sides.ts'
 
@@ -191,6 +192,28 @@ test("reads Gradle's version catalog and the coordinates in its scripts", async 
     'org.x:managed:7',
   ])
   expect(stderr).toMatch(/:\n {2}com.acme.radar:api:1\n$/)
+})
+
+test('reads the default plugins of Maven 3.10 from their properties', async () => {
+  const zip = new ZipFile()
+  const versions = 'maven-clean-plugin=3.5.0\r\nmaven-install-plugin=3.2.0'
+  zip.addBuffer(Buffer.from(versions), 'org/apache/maven/plugin-versions.properties')
+  zip.end()
+  const home = createProject({ files: { 'lib/maven-core-3.jar': await buffer(zip.outputStream) } })
+  expect([...(await defaultsOfInstallation(home)).values()]).toEqual(['3.5.0', '3.2.0'])
+})
+
+test.each([
+  [tag('modelVersion', '4.1.0'), ['org.x:web:1']],
+  [tag('modelVersion', '4.1.0') + tag('subprojects'), []],
+  [tag('modelVersion', '4.0.0'), []],
+])('follows Maven 4 in discovering the subprojects of %s', async (head, expected) => {
+  const { others } = await wantedBy({
+    'pom.xml': tag('project', head, gav('com.acme:all:1'), POM),
+    'web/pom.xml': tag('project', '<parent/>', tag('artifactId', 'web'), needs('org.x:web:1')),
+    'docs/index.md': '',
+  })
+  expect(others).toEqual(expected)
 })
 
 test('warns about the modules and names that it cannot read', async () => {
