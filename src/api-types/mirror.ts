@@ -64,9 +64,39 @@ export const describeSite = adminSpec({
   description: 'List the libraries and BOMs that were recorded for an air-gapped site',
   right: 'deploy',
   readOnly: true,
-  input: z.object({ site: z.string() }),
+  /** With `isForProjects`, there are no `libraries`, and `boms` has only the hosted ones. */
+  input: z.object({ site: z.string(), isForProjects: z.optional(z.boolean()) }),
   /** `attachments` has the files besides POMs and main jars, such as native libraries. */
-  output: z.object({ libraries: Versions, boms: Versions, attachments: z.optional(Files) }),
+  output: z.object({
+    libraries: Versions,
+    boms: Versions,
+    attachments: z.optional(Files),
+    isEmpty: z.optional(z.boolean()),
+  }),
+})
+
+export const listUnsent = adminSpec({
+  name: 'list-unsent',
+  description: 'List the paths that were recorded for an air-gapped site, and not yet exported',
+  right: 'deploy',
+  readOnly: true,
+  input: z.object({ site: z.string() }),
+  output: z.object({ paths: Texts }),
+})
+
+/** Limit on lines per request, so that even the longest fit into a request body. */
+export const PROJECT_LINES_MAX = 200
+
+const Lines = Texts.check(z.maxLength(PROJECT_LINES_MAX))
+
+export const resendFiles = adminSpec({
+  name: 'resend-files',
+  description: "Include the files that these coordinates name again in a site's next export",
+  right: 'deploy',
+  audit: { action: 'reset', subject: 'listed files of site {site}' },
+  input: z.object({ site: z.string(), lines: Lines }),
+  /** `files` counts those that had been exported. */
+  output: z.object({ files: z.number() }),
 })
 
 export const setSiteSources = adminSpec({
@@ -196,9 +226,6 @@ export const listMissing = adminSpec({
   aliases: [{ method: 'GET', path: '/mirror/missing' }],
 })
 
-/** Limit on lines per request, so that even the longest fit into a request body. */
-export const PROJECT_LINES_MAX = 200
-
 export const listWanted = adminSpec({
   name: 'list-wanted',
   description: 'List the artifacts that builds could not download from offline proxies',
@@ -206,14 +233,16 @@ export const listWanted = adminSpec({
   readOnly: true,
   /**
    * With `project`, the result has those of its `lines` that the repository lacks, instead of the
-   * requests of builds. Names in or below its `groups` are held back.
+   * requests of builds. Names in or below its `groups` are held back. Of the versions in `present`,
+   * the result has as `bundled` the unblocked ones that a bundle has brought through a proxy.
    */
   input: z.object({
     project: z.optional(
       z.object({
         repository: z.string(),
-        lines: Texts.check(z.maxLength(PROJECT_LINES_MAX)),
+        lines: Lines,
         groups: Texts,
+        present: z.optional(Lines),
       }),
     ),
   }),
@@ -221,7 +250,12 @@ export const listWanted = adminSpec({
    * `heldBack` has the names that may be our own. `isFull` means that the oldest requests may have
    * been dropped.
    */
-  output: z.object({ wanted: Texts, heldBack: z.optional(Texts), isFull: z.boolean() }),
+  output: z.object({
+    wanted: Texts,
+    heldBack: z.optional(Texts),
+    bundled: z.optional(Texts),
+    isFull: z.boolean(),
+  }),
 })
 
 export const getSigningKey = adminSpec({

@@ -1,4 +1,4 @@
-import type { ZipFile } from 'yauzl'
+import { fromBufferPromise, type ZipFile } from 'yauzl'
 import { POM_BYTES_MAX } from '../base/pom-limit.ts'
 import { err, type Result } from '../base/result.ts'
 import { errorMessage } from '../base/text.ts'
@@ -34,8 +34,15 @@ export async function readEmbeddedProjects(
  * Reads the first jar entry whose name matches `name`. Returns undefined if there is no such entry,
  * if it is larger than `POM_BYTES_MAX`, or if the jar is unreadable.
  */
-export async function readFromJar(path: string, name: RegExp): Promise<Uint8Array | undefined> {
-  const zip = await openZip(path).catch(() => {})
+export async function readFromJar(
+  pathOrBytes: string | Uint8Array,
+  name: RegExp,
+): Promise<Uint8Array | undefined> {
+  const opening =
+    typeof pathOrBytes === 'string'
+      ? openZip(pathOrBytes)
+      : fromBufferPromise(Buffer.from(pathOrBytes))
+  const zip = await opening.catch(() => {})
   if (zip === undefined) return undefined
   try {
     for await (const entry of zip.eachEntry()) {

@@ -18,6 +18,7 @@ const READS_MAX = 4
 export class SitePoms implements PomSource {
   /** The first failed request. After it, all results are meaningless. */
   failure: Failure | undefined
+  knowsBundled = true
   readonly #server: Server
   readonly #repository: string
   readonly #onRead: (files: number) => void
@@ -46,6 +47,23 @@ export class SitePoms implements PomSource {
       }
     }
     return { wanted, heldBack }
+  }
+
+  /**
+   * Returns the unblocked versions that a bundle has brought through a proxy. A server before
+   * 0.11.0 cannot tell, and sets `knowsBundled` to false.
+   */
+  async bundled(all: readonly string[]): Promise<readonly string[]> {
+    const bundled: string[] = []
+    for (let at = 0; at < all.length && this.failure === undefined; at += PROJECT_LINES_MAX) {
+      const present = all.slice(at, at + PROJECT_LINES_MAX)
+      const project = { repository: this.#repository, lines: [], groups: [], present }
+      const checked = await callRepository(this.#server, listWanted, { project })
+      if (!checked.ok) this.failure ??= checked.error
+      else if (checked.value.bundled === undefined) this.knowsBundled = false
+      else bundled.push(...checked.value.bundled)
+    }
+    return bundled
   }
 
   pom({ groupId, artifactId, version }: Gav): Promise<Uint8Array | undefined> {

@@ -9,8 +9,16 @@ export type { ClosureRepository } from './dependencies/closure/closure-files.ts'
 export { artifactName } from './dependencies/closure/dependency-graph.ts'
 export { type Dependency, dependencyOn } from './dependencies/dependency.ts'
 export { EffectivePoms } from './dependencies/effective-poms.ts'
-export { parseArtifactList } from './dependencies/lists/list.ts'
-export { extensionsOf, type Project, type Wanted } from './dependencies/lists/wanted.ts'
+export { parseTransferList } from './dependencies/lists/list.ts'
+export { formatMarks } from './dependencies/lists/site-list.ts'
+export {
+  extensionsOf,
+  formatEntry,
+  type Project,
+  type ProjectContext,
+  type TransferList,
+  type Wanted,
+} from './dependencies/lists/wanted.ts'
 export { isValidGav, type PomSource } from './dependencies/pom-source.ts'
 export { artifactIn, declarationsOf, elementsAt } from './dependencies/project/declarations.ts'
 export {

@@ -18,6 +18,7 @@ import {
   artifactName,
   childrenOf,
   declarationsOf,
+  type ProjectContext,
   ProjectNeeds,
   parseLayout,
   parseXml,
@@ -29,6 +30,7 @@ export type Lines = {
   readonly heldBack?: readonly string[] | undefined
   /** The names that could not be listed for lack of exact coordinates. */
   readonly unresolved?: readonly string[]
+  readonly context?: ProjectContext<string> | undefined
 }
 
 /** Prefixes that many organizations share, as in `io.github.acme`, `org.apache.acme` and `uk.co.acme`. */
@@ -65,7 +67,7 @@ export class ProjectList {
         )
       }
       for (const name of build.value.modules) this.#ownNames.add(name)
-      await this.#needs.addArtifacts(build.value.artifacts)
+      await this.#needs.addGradleBuild(build.value.artifacts)
     } else if (!isMaven) {
       const next =
         'Name the directory with its pom.xml or build.gradle. For other tools, run the build, and then: aether mirror wanted'
@@ -82,6 +84,7 @@ export class ProjectList {
     const inexact = await this.#site.check(unresolved.map(withoutProperties), groups)
     const among = (lines: readonly string[]) =>
       unresolved.filter((name) => lines.includes(withoutProperties(name)))
+    const { under, uses } = await this.#needs.context((names) => this.#site.bundled(names))
     if (this.#site.failure !== undefined) return err(this.#site.failure)
     const foreign = (lines: readonly string[]) =>
       [...new Set(lines)].filter((line) => !this.#ownNames.has(line.split(':', 2).join(':'))).sort()
@@ -90,7 +93,9 @@ export class ProjectList {
       ...among(inexact.heldBack),
       ...(requested.heldBack ?? []),
     ])
+    const context = { under, uses: uses.filter((name) => !lacking.wanted.includes(name)) }
     return ok({
+      context: this.#site.knowsBundled ? context : undefined,
       wanted: foreign([...lacking.wanted, ...requested.wanted]).filter((it) => !heldBack.has(it)),
       heldBack: foreign([...heldBack]),
       unresolved: foreign(among(inexact.wanted)),
@@ -132,10 +137,7 @@ export class ProjectList {
     if (mavens.every(({ size }) => size === 0)) {
       this.#warn('Maven was not found, so its default plugins are unknown. Put mvn on the PATH.')
     }
-    await this.#needs.addArtifacts([
-      ...(await mavenWrapperFiles(root)),
-      ...(await coreExtensions(root)),
-    ])
+    this.#needs.addArtifacts([...(await mavenWrapperFiles(root)), ...(await coreExtensions(root))])
     await this.#needs.addModules(modules, mavens)
     return ok(undefined)
   }

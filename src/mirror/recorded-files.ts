@@ -1,5 +1,6 @@
 import { err, ok, type Result } from '../base/result.ts'
 import { Semaphore } from '../base/semaphore.ts'
+import { readFromJar } from '../build-tools/jar.ts'
 import { type Failure, refused } from '../client/failure.ts'
 import type { Server } from '../client/server.ts'
 import type { ClosureRepository } from '../maven/index.ts'
@@ -26,6 +27,8 @@ class Stopped extends Error {}
 export class RecordedFiles {
   files = 0
   sizeBytes = 0
+  /** The sizes of the recorded files, by their paths. */
+  readonly sizes = new Map<string, number>()
   readonly #server: Server
   readonly #onFile: (files: number) => void
   readonly #semaphore = new Semaphore(FETCHES_MAX, Number.POSITIVE_INFINITY)
@@ -47,20 +50,27 @@ export class RecordedFiles {
     }
   }
 
-  in(repository: string): ClosureRepository {
+  /** `unrecorded` is the same server without the recording's token. */
+  in(repository: string, unrecorded: Server): ClosureRepository {
     const server = this.#server
+    const readFrom = async (source: Server, path: string) => {
+      const found = await this.#request(() => source.read(source.urlOf(repository, path)))
+      if (!(found instanceof Uint8Array)) return found
+      this.#readBytes += found.length
+      if (source === server) this.#count(path, found.length)
+      return found
+    }
     return {
-      read: async (path) => {
-        const found = await this.#request(() => server.read(server.urlOf(repository, path)))
-        if (!(found instanceof Uint8Array)) return found
-        this.#readBytes += found.length
-        this.#count(found.length)
-        return found
+      read: (path) => readFrom(server, path),
+      peek: (path) => readFrom(unrecorded, path),
+      readInJar: async (path, entry) => {
+        const jar = await readFrom(unrecorded, path)
+        return jar instanceof Uint8Array ? readFromJar(jar, entry) : undefined
       },
       fetch: async (path) => {
         const found = await this.#request(() => server.stat(server.urlOf(repository, path)))
         if (found === undefined || 'reason' in found) return found
-        this.#count(found.sizeBytes)
+        this.#count(path, found.sizeBytes)
         return true
       },
     }
@@ -78,7 +88,8 @@ export class RecordedFiles {
     })
   }
 
-  #count(sizeBytes: number): void {
+  #count(path: string, sizeBytes: number): void {
+    this.sizes.set(path, sizeBytes)
     this.files++
     this.sizeBytes += sizeBytes
     if (this.files > FILES_MAX || this.#readBytes > READ_BYTES_MAX) this.#failure ??= TOO_LARGE

@@ -36,6 +36,10 @@ type SettingsRequest = { name: string; settings: Readonly<Record<string, unknown
  */
 type ExplainRequest = { repository: string; artifact: string; caller?: Principal }
 type SiteRequest = { site: string }
+type DescribeRequest = SiteRequest & {
+  readonly task: Task
+  readonly isForProjects?: boolean | undefined
+}
 type PartRequest = { manifest: Manifest }
 type ImportRequest = PartRequest & FrameContents & { frame: Frame }
 
@@ -93,7 +97,11 @@ export function createBackend(parts: BackendParts, { registry, catalog, mirror }
     mirrorExamine: ({ manifest }: PartRequest) => mirror.import.examine(manifest),
     mirrorTake: ({ manifest, frame, ...contents }: ImportRequest) =>
       mirror.import.importFrom(manifest, contents, frame),
-    mirrorDescribe: ({ site, task }: SiteRequest & { task: Task }) => mirror.describe(site, task),
+    mirrorDescribe: ({ site, task, isForProjects }: DescribeRequest) =>
+      mirror.describe(site, isForProjects === true, task),
+    mirrorUnsent: ({ site }: SiteRequest) => mirror.unsent(site),
+    mirrorResend: ({ site, lines }: SiteRequest & { lines: readonly string[] }) =>
+      mirror.resend(site, lines),
     mirrorSetSources: ({ site, sources }: SiteRequest & { sources: boolean }) =>
       mirror.setSources(site, sources),
     mirrorSources: ({ site }: SiteRequest) => mirror.sources(site),

@@ -39,8 +39,16 @@ export function siteMethods(parts: () => AdminParts): AdminMethod[] {
       return reset.ok ? ok({}) : withNextStep(reset)
     }),
 
-    defineAdminMethod(api.describeSite, async ({ site }, task) =>
-      withNextStep(await parts().backend.mirrorDescribe({ site, task })),
+    defineAdminMethod(api.describeSite, async (input, task) =>
+      withNextStep(await parts().backend.mirrorDescribe({ ...input, task })),
+    ),
+
+    defineAdminMethod(api.listUnsent, async (input) =>
+      withNextStep(await parts().backend.mirrorUnsent(input)),
+    ),
+
+    defineAdminMethod(api.resendFiles, async (input) =>
+      withNextStep(await parts().backend.mirrorResend(input)),
     ),
 
     defineAdminMethod(api.setSiteSources, async (input) => {

@@ -4,6 +4,6 @@
  */
 export { Mirror } from './mirror.ts'
 export type { FrameContents } from './part-import.ts'
-export type { Task } from './site-contents.ts'
+export type { Task } from './site-boms.ts'
 export { recordingName } from './site-store.ts'
 export type { ProjectLines } from './wanted-files.ts'

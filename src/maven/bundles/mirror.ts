@@ -26,22 +26,17 @@ import { PartExport } from './part-export.ts'
 import { PartImport } from './part-import.ts'
 import type { SharedClaimsParts } from './shared-claims.ts'
 import { SiteAnswers } from './site-answers.ts'
-import {
-  attachmentsAmong,
-  bomsAmong,
-  librariesAmong,
-  type SiteContentsParts,
-  type Task,
-  unrecordedSources,
-} from './site-contents.ts'
+import { bomsAmong, type SiteBomsParts, type Task } from './site-boms.ts'
+import { attachmentsAmong, librariesAmong, unrecordedSources } from './site-contents.ts'
 import { SiteStore } from './site-store.ts'
+import { sentAmong, unsentPaths } from './unsent-files.ts'
 import { type UpstreamChecksumParts, upstreamChecksum } from './upstream-checksum.ts'
 import { WantedFiles, type WantedFilesParts } from './wanted-files.ts'
 import { WithdrawalImport } from './withdrawal-import.ts'
 
 type MirrorParts = Pick<InlineContext, 'map' | 'blobs' | 'newRequestId'> &
   UpstreamChecksumParts &
-  SiteContentsParts &
+  SiteBomsParts &
   WantedFilesParts &
   SharedClaimsParts & {
     readonly reader: Reader
@@ -182,17 +177,32 @@ export class Mirror {
   }
 
   /** Returns what a closure needs to know about the site. */
-  async describe(name: string, task: Task) {
+  async describe(name: string, isForProjects: boolean, task: Task) {
     const site = await this.sites.read(name)
     if (!site.ok) return site
     const { wanted } = site.value
-    const boms = await bomsAmong(this.#parts, wanted, task)
+    const boms = await bomsAmong(this.#parts, wanted, isForProjects, task)
     if (!boms.ok) return boms
     return ok({
       boms: boms.value,
-      libraries: librariesAmong(wanted),
+      libraries: isForProjects ? [] : librariesAmong(wanted),
       attachments: attachmentsAmong(wanted),
+      isEmpty: !wanted.some((file) => file.endsWith('.jar')),
     })
+  }
+
+  async unsent(name: string) {
+    const site = await this.sites.read(name)
+    return site.ok ? ok({ paths: unsentPaths(site.value) }) : site
+  }
+
+  /** Makes the next export include the files that the lines name. Counts those sent before. */
+  async resend(name: string, lines: readonly string[]) {
+    const site = await this.sites.read(name)
+    if (!site.ok) return site
+    const files = sentAmong(site.value, lines)
+    const marked = await this.sites.markUnsent(name, files)
+    return marked.ok ? ok({ files: files.size }) : marked
   }
 
   async setSources(name: string, hasSources: boolean): Promise<Result<void, Refusal>> {

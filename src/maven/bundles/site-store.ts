@@ -55,6 +55,9 @@ const RECORDING_MS_MAX = 7 * 86_400_000
 
 const SITES = 'sites'
 
+/** A site's rounds start at 1. */
+const NO_ROUND = 0
+
 /**
  * Tracks, for each air-gapped site, the files that recorded builds have used and the files that
  * were exported. The state is in the map, so that all nodes can contribute to one recording. Only
@@ -159,6 +162,12 @@ export class SiteStore {
       return { kind: 'put', sortKey: SENT + name, value: utf8(JSON.stringify(sent)) } as const
     })
     return this.#write(partitionOf(site), operations)
+  }
+
+  /** Makes files due again. Their records stay, since a withdrawal needs the exported digest. */
+  markUnsent(site: string, files: ReadonlyMap<string, Sent>): Promise<Result<void, Refusal>> {
+    const records = [...files].map(([name, sent]) => [name, { ...sent, round: NO_ROUND }] as const)
+    return this.markSent(site, new Map(records))
   }
 
   /** Starts a new export round, in which all files are sent again. */

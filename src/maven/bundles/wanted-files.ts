@@ -7,7 +7,9 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { type ArtifactPath, type LayoutPath, readLayout } from '../model/layout.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { OfflineAnswers } from '../proxy/offline-answers.ts'
+import type { Reader } from '../read/reader.ts'
 import { proxiesOf, type Repository } from '../repositories/repository.ts'
+import { bundledAmong } from './bundled-versions.ts'
 import type { ImportedBundles } from './imported-bundles.ts'
 import { eachEntry, parseName } from './site-store.ts'
 import {
@@ -19,13 +21,15 @@ import {
   type WantedRulesParts,
 } from './wanted-rules.ts'
 
-export type WantedFilesParts = WantedRulesParts & { readonly jobs: Jobs }
+export type WantedFilesParts = WantedRulesParts & { readonly jobs: Jobs; readonly reader: Reader }
 
 export type WantedList = {
   /** Coordinates, in ascending order. */
   readonly wanted: readonly string[]
   /** Coordinates that are left out because they may be our own. */
   readonly heldBack: readonly string[]
+  /** The versions among a project's `present` ones that a list may mention. */
+  readonly bundled?: readonly string[]
   /** Whether the list is at its limit, so that older requests may have been dropped. */
   readonly isFull: boolean
 }
@@ -35,6 +39,7 @@ export type ProjectLines = {
   readonly repository: string
   readonly lines: readonly string[]
   readonly groups: readonly string[]
+  readonly present?: readonly string[] | undefined
 }
 
 type Candidate = {
@@ -128,7 +133,11 @@ export class WantedFiles {
       filesOfLine(line).map((layout) => ({ repository, layout, line })),
     )
     const missing = await this.#selectObtainable(files, project.groups)
-    return missing.ok ? ok({ ...linesOf(missing.value), isFull: false }) : missing
+    if (!missing.ok) return missing
+    const { reader } = this.#parts
+    const bundled = await bundledAmong(reader, this.#bundles, repository, project.present ?? [])
+    if (!bundled.ok) return bundled
+    return ok({ ...linesOf(missing.value), bundled: bundled.value, isFull: false })
   }
 
   /** Takes these paths off the list, until a build requests them again. */

@@ -36,13 +36,17 @@ const requires = (module, version) => ({ group: 'g', module, version: { requires
 async function closureOf(
   entries: string,
   contents,
-  { boms = [], libraries = [], attachments = [] } = {},
+  { boms = [], libraries = [], attachments = [], kind, under = [], uses = [] } = {},
 ) {
   const fetched: string[] = []
   const contentOf = (path: string) => contents[basename(path).replace(/\.\w+$/, '')] ?? ''
   const repository = {
-    async read(path: string) {
+    read(path: string) {
       fetched.push(basename(path))
+      return repository.peek(path)
+    },
+    readInJar: async (path) => Buffer.from(contents[basename(path)] ?? ''),
+    async peek(path: string) {
       const content = contentOf(path)
       if (content === false) return undefined
       if (content instanceof Error) throw content
@@ -57,8 +61,18 @@ async function closureOf(
       return true
     },
   }
-  const site = { boms: boms.map(gavOf), libraries: libraries.map(gavOf), attachments }
-  const skipped = await fetchClosure(entries.split(' ').map(gavOf), site, repository)
+  const site = {
+    boms: boms.map(gavOf),
+    libraries: libraries.map(gavOf),
+    attachments,
+  }
+  const list = {
+    entries: entries.split(' ').map(gavOf),
+    kind,
+    under: under.map(gavOf),
+    uses: uses.map(gavOf),
+  }
+  const { skipped, lines } = await fetchClosure(list, site, repository)
   expect(new Set(fetched).size).toBe(fetched.length)
   const names = (ending: string) =>
     fetched
@@ -66,7 +80,7 @@ async function closureOf(
       .map((it) => it.replace(ending, ''))
       .sort()
       .join(' ')
-  return { jars: names('.jar'), poms: names('.pom'), executables: names('.exe'), skipped }
+  return { jars: names('.jar'), poms: names('.pom'), executables: names('.exe'), skipped, lines }
 }
 
 test('the nearest and the highest version get their jars, and losers only their POMs', async () => {
@@ -76,7 +90,7 @@ test('the nearest and the highest version get their jars, and losers only their 
     'c-1': needs('x-3'),
     'x-2': needs('y-1'),
   })
-  expect(closure).toEqual({
+  expect(closure).toMatchObject({
     jars: 'a-1 b-1 c-1 x-1 x-3',
     poms: 'a-1 b-1 c-1 p-1 x-1 x-2 x-3 y-1',
     executables: '',
@@ -264,4 +278,82 @@ test("the version that wins only on Gradle's compile class path gets its jar", a
     'm-1': [variant('java-api', '1'), variant('java-runtime', '2')],
   })
   expect(jars).toBe('a-1 b-1 m-1 x-1 x-2 y-1 y-2')
+})
+
+test("a list is resolved under its projects' BOMs, which it does not request", async () => {
+  const contents = {
+    'a-1': needs('x-9'),
+    'ours-1': manages('x-2', 'unused-1'),
+    'company-1': manages('x-3'),
+  }
+  const site = { boms: ['company-1'], under: ['ours-1'] }
+  expect(await closureOf('a-1', contents, { ...site, kind: 'projects' })).toMatchObject({
+    jars: 'a-1 x-2 x-3 x-9',
+    poms: 'a-1 x-2 x-3 x-9',
+  })
+})
+
+test("a new BOM brings what the list's projects use, and not the rest of the site", async () => {
+  const contents = { 'bom-2': manages('x-2', 'y-2'), 'lib-1': needs('x-1') }
+  const site = { kind: 'projects', libraries: ['x-1', 'y-1'], uses: ['lib-1'] }
+  expect(await closureOf('bom-2', contents, site)).toMatchObject({ jars: 'x-2', poms: 'bom-2 x-2' })
+})
+
+test('a BOM of the projects that is not available is reported', async () => {
+  const { skipped } = await closureOf('a-1', { 'gone-1': false }, { under: ['gone-1'] })
+  expect(skipped).toMatchObject([{ name: 'g:gone:1', kind: 'missing' }])
+})
+
+test("other lists guess a limited number of the site's libraries", async () => {
+  const names = Array.from({ length: 300 }, (_, at) => `x${at}`)
+  const contents = { 'bom-2': manages(...names.map((name) => `${name}-2`)) }
+  const { jars } = await closureOf('bom-2', contents, { libraries: names.map((it) => `${it}-1`) })
+  expect(jars.split(' ')).toHaveLength(250)
+})
+
+test('an optional feature comes only if its capability is requested', async () => {
+  const feature = (name, module) => ({
+    capabilities: [{ group: 'g', name }],
+    dependencies: [requires(module, '1')],
+  })
+  const asking = { ...requires('lib', '1'), requestedCapabilities: [{ name: 'lib-json' }] }
+  const contents = {
+    'lib-1': [feature('lib', 'core'), feature('lib-json', 'json'), feature('lib-db', 'db')],
+    'a-1': [{ dependencies: [requires('lib', '1'), asking] }],
+  }
+  expect((await closureOf('lib-1', contents)).jars).toBe('core-1 lib-1')
+  expect((await closureOf('a-1', contents)).jars).toBe('a-1 core-1 json-1')
+})
+
+test.each([
+  ['org.jacoco:org.jacoco.agent:1', 'org.jacoco.ant-1'],
+  ['net.sourceforge.pmd:pmd-java:7', 'pmd-ant-7'],
+  ['org.apache.groovy:groovy:5', 'groovy-groovydoc-5'],
+  ['org.scala-lang:scala3-library_3:3', 'scala3-sbt-bridge-3'],
+  ['org.scala-lang:scala-library:2', 'scala-compiler-2'],
+])('the entry %s brings %s, but a library that depends on it does not', async (entry, tool) => {
+  expect((await closureOf(entry, {})).jars).toContain(tool)
+  expect((await closureOf('a-1', { 'a-1': needs(entry) })).jars).not.toContain(tool)
+})
+
+test("Scala's compiler brings the POMs of its test dependencies, and Zinc its bridge", async () => {
+  const contents = { 'scala3-compiler_3-3': needs('t-1 <scope>test</scope>'), 't-1': needs('u-1') }
+  const entries = 'org.scala-lang:scala3-library_3:3 org.scala-sbt:zinc_2.13:1'
+  const { jars, poms } = await closureOf(entries, contents)
+  expect(poms).toContain('t-1 u-1')
+  expect(jars).toContain('compiler-bridge_2.13-1-sources')
+  expect(jars).not.toContain('u-1')
+})
+
+test('Surefire brings the engines in the version that its jar names, if any', async () => {
+  const entry = 'org.apache.maven.plugins:maven-surefire-plugin:3'
+  const { jars } = await closureOf(entry, { 'maven-surefire-common-3.jar': 'junit.version=5\n' })
+  expect(jars).toMatch(/junit-jupiter-engine-5 junit-vintage-engine-5 .*testng-engine-1.1.0/)
+  expect((await closureOf(entry, {})).jars).not.toContain('engine')
+})
+
+test('every version knows the lines that have brought it', async () => {
+  const contents = { 'a-1': needs('x-1'), 'b-1': needs('x-1', 'y-1'), 'bom-1': manages('b-1') }
+  const { lines } = await closureOf('a-1 b bom-1', contents)
+  expect([lines.get('g:x:1'), lines.get('g:y:1')]).toEqual([['g:a:1', 'g:b'], ['g:b']])
 })

@@ -215,6 +215,8 @@ export const ADMIN_METHODS = {
   'artifact-repo/compare-jars': READ_PART,
   'artifact-repo/list-wanted': READ,
   'artifact-repo/describe-site': DEPLOY,
+  'artifact-repo/list-unsent': DEPLOY,
+  'artifact-repo/resend-files': DEPLOY,
   'artifact-repo/set-site-sources': ADMIN,
   'artifact-repo/list-site-sources': ADMIN,
   'artifact-repo/clean-up': ADMIN,

@@ -5,30 +5,35 @@ import { err, ok } from '../../../base/result.ts'
 import { showCount } from '../../../base/text.ts'
 import { plain } from '../../../client/plain.ts'
 import { Server } from '../../../client/server.ts'
-import { fetchClosure, type Wanted } from '../../../maven/index.ts'
+import { fetchClosure, type TransferList } from '../../../maven/index.ts'
 import { pluginsOfDistributions } from '../../../mirror/distribution-plugins.ts'
 import { RecordedFiles } from '../../../mirror/recorded-files.ts'
 import { TaskProgress } from '../../output/task-progress.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
+import { describeAdditions, settleAdditions } from './additions.ts'
 import { exportHint, withRecording } from './recording.ts'
 import { explainOldServer } from './wanted.ts'
 
 /** Implements `aether mirror fetch --closure`. Skipped files do not fail it. */
 export async function recordClosure(
   site: string,
-  entries: readonly Wanted[],
+  list: TransferList,
   session: Session,
 ): CommandOutcome {
+  const { entries } = list
   if (entries.length === 0) {
     const data = { site, artifacts: 0, files: 0, sizeBytes: 0, skipped: [] }
     return ok({ data, text: 'The list is empty, so nothing was recorded.' })
   }
   const recorded = await withRecording(site, session, async (token): CommandOutcome => {
-    const contents = await callAdmin(session, ARTIFACT_REPO, describeSite, { site })
+    const contents = await callAdmin(session, ARTIFACT_REPO, describeSite, {
+      site,
+      isForProjects: list.kind === 'projects',
+    })
     if (!contents.ok) return err(explainOldServer(contents.error, '--closure'))
-    if (contents.value.libraries.length === 0) {
+    if (contents.value.isEmpty ?? contents.value.libraries.length === 0) {
       warn(session, `${site} has no recorded libraries. Check its name: aether mirror list`)
     }
     using progress = new TaskProgress(session)
@@ -36,27 +41,41 @@ export async function recordClosure(
     const requests = new RecordedFiles(server, (done) =>
       progress.show({ message: 'Fetching files', done }),
     )
-    const repository = requests.in(session.repository ?? 'public')
+    const repository = requests.in(session.repository ?? 'public', session.server)
     const fetched = await requests.run(async () => {
       const plugins = await pluginsOfDistributions(entries, repository, (text) =>
         warn(session, text),
       )
-      return fetchClosure([...entries, ...plugins], contents.value, repository)
+      return fetchClosure(
+        { ...list, entries: [...entries, ...plugins] },
+        contents.value,
+        repository,
+      )
     })
     if (!fetched.ok) {
       // The response to a HEAD request has no body, which would name the cause.
       const next = 'To see why an upstream fails: aether repo status'
       return fetched.error.statusCode === 503 ? err({ ...fetched.error, next }) : fetched
     }
-    const skipped = fetched.value
-    const { files, sizeBytes } = requests
+    const { skipped, lines: origins } = fetched.value
+    const { files, sizeBytes, sizes } = requests
+    const additions = await settleAdditions(site, list, { sizes, origins }, session)
+    if (!additions.ok) return additions
     const lines = skipped.map(({ name, reason }) => `  ${name}: ${reason}`)
     if (skipped.length > 0) lines.unshift('Skipped, so a build that needs them may still fail:')
     lines.push(
       `Recorded ${showCount(files, 'file')} (${showBytes(sizeBytes)}) for ${showCount(entries.length, 'artifact')}, including files that ${site} already has.`,
+      ...describeAdditions(site, additions.value),
       exportHint(site),
     )
-    const data = { site, artifacts: entries.length, files, sizeBytes, skipped }
+    const data = {
+      site,
+      artifacts: entries.length,
+      files,
+      sizeBytes,
+      skipped,
+      additions: additions.value,
+    }
     return ok({ data, text: lines.map(plain).join('\n') })
   })
   return recorded.ok ? ok(recorded.value.result) : recorded

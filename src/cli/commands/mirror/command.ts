@@ -3,6 +3,7 @@ import { repositoryOption, withoutServer } from '../../input/global-options.ts'
 import { collectFiles } from '../../input/wildcards.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { ExportFlags } from './export.ts'
+import type { VerifyFlags } from './verify.ts'
 
 const PARTS_HELP = 'files written by aether mirror export'
 
@@ -20,8 +21,9 @@ export function defineMirror(
     .argument('<part...>', PARTS_HELP, collectFiles)
     .description('verify the integrity of bundle parts and show their signers; needs no server')
     .option('--trusted <key>', 'require a signature from this public key or key file')
-    .action((parts: string[], { trusted }: { trusted?: string }) =>
-      run(async (session) => (await import('./verify.ts')).verify(parts, trusted, session)),
+    .option('--list', 'list the libraries in each part, with their sizes')
+    .action((parts: string[], flags: VerifyFlags) =>
+      run(async (session) => (await import('./verify.ts')).verify(parts, flags, session)),
     )
   withoutServer(mirror.command('approve'))
     .argument('<part...>', PARTS_HELP, collectFiles)

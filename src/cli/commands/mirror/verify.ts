@@ -2,6 +2,7 @@ import { generateKeyPairSync } from 'node:crypto'
 import { open, readFile, writeFile } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
 import { utf8 } from '../../../base/bytes.ts'
+import { showBytes } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { showCount } from '../../../base/text.ts'
 import {
@@ -14,6 +15,8 @@ import {
   signManifest,
 } from '../../../bundle-format/index.ts'
 import { type Failure, fileFailure, refused } from '../../../client/failure.ts'
+import { plain } from '../../../client/plain.ts'
+import { type Contents, contentsOf } from '../../../mirror/contents.ts'
 import { findDamage, type Part, withPart } from '../../../mirror/part.ts'
 import { writeAt } from '../../../mirror/part-writer.ts'
 import { damaged } from '../../../mirror/zip.ts'
@@ -21,12 +24,15 @@ import { Progress } from '../../output/progress.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { loadPublicKey } from './trust.ts'
 
-/**
- * Implements `aether mirror verify`. If `keyOrPath` is given, each part must be signed by that key.
- */
+/** The width of a size such as `1023 KB`. */
+const SIZE_COLUMNS = 7
+
+export type VerifyFlags = { readonly trusted?: string; readonly list?: boolean }
+
+/** Implements `aether mirror verify`. With `trusted`, each part must be signed by that key. */
 export async function verify(
   paths: readonly string[],
-  keyOrPath: string | undefined,
+  { trusted: keyOrPath, list }: VerifyFlags,
   session: Session,
 ): CommandOutcome {
   let trustedKey: string | undefined
@@ -38,19 +44,21 @@ export async function verify(
   const verified = await forEachPart(paths, async (part) => {
     const checked = await checkPart(part, session)
     if (!checked.ok) return checked
-    if (trustedKey === undefined || part.signers.includes(trustedKey)) return checked
+    if (trustedKey === undefined || part.signers.includes(trustedKey)) {
+      return list ? ok({ ...checked.value, ...contentsOf(part.manifest.files) }) : checked
+    }
     const signedBy = describeSigners(part.signers)
     return err(
       refused(`${part.path} is ${signedBy}`, 'Only accept parts signed with a key that you trust.'),
     )
   })
   if (!verified.ok) return verified
-  const lines = verified.value.map(({ path, files, advisories, signers }) => {
+  const lines = verified.value.flatMap(({ path, files, advisories, signers, ...listed }) => {
     const signedBy = describeSigners(signers)
     const contents = advisories
       ? showCount(advisories, 'advisory', 'advisories')
       : showCount(files, 'file')
-    return `${path}  ${contents}, unchanged, ${signedBy}`
+    return [`${path}  ${contents}, unchanged, ${signedBy}`, ...describeContents(listed)]
   })
   return ok({ data: { parts: verified.value }, text: lines.join('\n') })
 }
@@ -108,7 +116,7 @@ async function createKeyFile(path: string): Promise<Result<boolean, Failure>> {
   }
 }
 
-type CheckedPart = {
+type CheckedPart = Partial<Contents> & {
   readonly path: string
   readonly site: string
   readonly files: number
@@ -175,6 +183,14 @@ async function addSignature(
   }
   const { signatures } = JSON.parse(envelope.value) as { signatures: { keyid: string }[] }
   return ok(signatures.map(({ keyid }) => keyid))
+}
+
+function describeContents({ libraries = [], metadata }: Partial<Contents>): readonly string[] {
+  const row = (sizeBytes: number, text: string) =>
+    `  ${showBytes(sizeBytes).padStart(SIZE_COLUMNS)}  ${plain(text)}`
+  const rows = libraries.map(({ name, sizeBytes }) => row(sizeBytes, name))
+  if (!metadata?.files) return rows
+  return [...rows, row(metadata.sizeBytes, `${showCount(metadata.files, 'file')} of metadata`)]
 }
 
 function describeSigners(signers: readonly string[]): string {

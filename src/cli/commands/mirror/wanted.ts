@@ -4,6 +4,7 @@ import { callRepository } from '../../../client/api.ts'
 import type { Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { SitePoms } from '../../../client/site-poms.ts'
+import { formatMarks } from '../../../maven/index.ts'
 import { type Lines, ProjectList } from '../../../mirror/project-list.ts'
 import { TaskProgress } from '../../output/task-progress.ts'
 import { warn } from '../../output/warn.ts'
@@ -15,6 +16,8 @@ const HEADER = [
   '# or deployed groupIds are left out.',
   '# Other internal names may appear.',
   '# Delete the lines that must not leave this network.',
+  '# Lines with an = request nothing. They tell the outside',
+  '# who asks and what the projects already have.',
   '# Put a # before any remark. Then run this outside:',
   '#   aether mirror fetch --closure <site> <this file>',
 ]
@@ -32,14 +35,15 @@ export async function wanted(projects: readonly string[], session: Session): Com
   const listed = await withProjects(requested.value, projects, session)
   if (!listed.ok) return listed
   const { isFull } = requested.value
-  const { wanted: lines, heldBack = [], unresolved = [] } = listed.value
+  const { wanted: lines, heldBack = [], unresolved = [], context } = listed.value
   if (isFull) warn(session, 'The list is full, so the oldest requests may have been dropped.')
   warnAbout(heldBack, HELD_BACK, session)
   warnAbout(unresolved, UNRESOLVED, session)
-  const entries = lines.length === 0 ? ['# The list is empty.'] : lines.map(plain)
+  const entries =
+    lines.length === 0 ? ['# The list is empty.'] : [...formatMarks(context), ...lines]
   // The JSON may leave the network too, so it has no names that were held back.
-  const data = { wanted: lines, isFull, heldBackCount: heldBack.length, unresolved }
-  return ok({ data, text: [...HEADER, ...entries].join('\n') })
+  const data = { wanted: lines, isFull, heldBackCount: heldBack.length, unresolved, ...context }
+  return ok({ data, text: [...HEADER, ...entries.map(plain)].join('\n') })
 }
 
 async function withProjects(

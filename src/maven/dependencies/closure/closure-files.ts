@@ -1,5 +1,6 @@
 import { utf8 } from '../../../base/bytes.ts'
 import { POM_BYTES_MAX } from '../../../base/pom-limit.ts'
+import { parseProperties } from '../../../base/properties.ts'
 import {
   artifactPath,
   type Coordinates,
@@ -12,11 +13,13 @@ import { METADATA_FILE } from '../../model/layout.ts'
 import { parseMetadataHint } from '../../model/metadata/metadata-hint.ts'
 import { sortVersions } from '../../model/version.ts'
 import { childrenOf, decodeXml, parseXml, textOf } from '../../model/xml.ts'
+import { type Dependency, dependencyOn, fileOf } from '../dependency.ts'
 import type { Descriptor } from '../descriptors.ts'
 import { hasGradleMarker } from '../gradle-metadata.ts'
 import { type JvmVariants, jvmVariantsOf } from '../gradle-module.ts'
 import { rangeOf } from '../needs.ts'
 import { describeInvalid, isValidGav, type PomSource, type Withheld } from '../pom-source.ts'
+import { nodeKey } from './dependency-graph.ts'
 import { compareGradleVersions, gradleRangeOf } from './gradle-versions.ts'
 
 /**
@@ -27,6 +30,10 @@ export type ClosureRepository = {
   read(path: string): Promise<Uint8Array | Withheld | undefined>
   /** Fetches a file whose content the closure does not need. */
   fetch(path: string): Promise<true | Withheld | undefined>
+  /** Reads a file without making it a part of the closure. */
+  peek(path: string): Promise<Uint8Array | Withheld | undefined>
+  /** Reads an entry of a jar. */
+  readInJar(path: string, entry: RegExp): Promise<Uint8Array | undefined>
 }
 
 /** A part of the closure that could not be fetched. */
@@ -41,7 +48,9 @@ export class ClosureFiles implements PomSource {
   readonly #repository: ClosureRepository
   readonly #skipped = new Map<string, Skipped>()
   readonly #poms = new Map<string, ReturnType<PomSource['pom']>>()
-  readonly #modules = new Map<string, JvmVariants | undefined>()
+  readonly #modules = new Map<string, Uint8Array>()
+  readonly #variants = new Map<string, JvmVariants | undefined>()
+  readonly #peeks = new Map<string, ReturnType<PomSource['pom']>>()
   readonly #versions = new Map<string, Promise<readonly string[]>>()
   readonly #exactVersions = new Map<string, Promise<string | undefined>>()
   readonly #withOsProfiles = new Set<string>()
@@ -80,6 +89,17 @@ export class ClosureFiles implements PomSource {
     })
   }
 
+  /** Reads a POM that the closure consults, and that no build asks for on its account. */
+  unrecordedPom({ groupId, artifactId, version }: Gav): ReturnType<PomSource['pom']> {
+    const path = artifactPath({ groupId, artifactId, version, extension: 'pom' })
+    return once(this.#peeks, path, () => this.#repository.peek(path))
+  }
+
+  async propertiesInJar(gav: Gav, entry: RegExp): Promise<ReadonlyMap<string, string>> {
+    const bytes = await this.#repository.readInJar(artifactPath(fileOf(dependencyOn(gav))), entry)
+    return parseProperties(bytes ?? new Uint8Array())
+  }
+
   /** Reports whether a guessed version has a POM. If not, it does not count as skipped. */
   async exists({ groupId, artifactId, version }: Gav): Promise<boolean> {
     const gav = { groupId, artifactId, version }
@@ -92,9 +112,10 @@ export class ClosureFiles implements PomSource {
   }
 
   /** Returns what Gradle reads instead of the POM, if the version has module metadata. */
-  async module(gav: Gav): Promise<JvmVariants | undefined> {
-    if (isValidGav(gav)) await this.pom(gav)
-    return this.#modules.get(formatGav(gav))
+  async module(node: Dependency): Promise<JvmVariants | undefined> {
+    if (isValidGav(node)) await this.pom(node)
+    const bytes = this.#modules.get(formatGav(node))
+    return bytes && once(this.#variants, nodeKey(node), () => jvmVariantsOf(node, bytes))
   }
 
   versions(groupId: string, artifactId: string): Promise<readonly string[]> {
@@ -162,7 +183,8 @@ export class ClosureFiles implements PomSource {
     if (!(bytes instanceof Uint8Array)) return this.#report(name, bytes)
     const variants = jvmVariantsOf(gav, bytes)
     if (variants === undefined) this.skip(name, 'unresolvable', 'it is not valid module metadata')
-    this.#modules.set(formatGav(gav), variants)
+    this.#modules.set(formatGav(gav), bytes)
+    this.#variants.set(nodeKey(dependencyOn(gav)), variants)
   }
 
   async #read(file: Coordinates): ReturnType<ClosureRepository['read']> {

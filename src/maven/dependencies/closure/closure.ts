@@ -2,10 +2,10 @@
 import { concurrently } from '../../../base/concurrently.ts'
 import { compareText } from '../../../base/text.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
-import { conflictKey, type Dependency, dependencyOn, fileOf } from '../dependency.ts'
+import { type Dependency, dependencyOn, fileOf } from '../dependency.ts'
 import { Descriptors } from '../descriptors.ts'
 import { type EffectivePom, EffectivePoms } from '../effective-poms.ts'
-import type { Wanted } from '../lists/wanted.ts'
+import { formatEntry, type TransferList, type Wanted } from '../lists/wanted.ts'
 import { isValidGav } from '../pom-source.ts'
 import { systemPropertiesOf } from '../profile-activation.ts'
 import {
@@ -19,12 +19,16 @@ import { ClosureFiles, type ClosureRepository, type Skipped } from './closure-fi
 import {
   Companions,
   conditionalDependenciesOf,
+  enginesOf,
   isRequestedWithBom,
   type SiteContents,
 } from './companions.ts'
-import { artifactName, inheritedFrom } from './dependency-graph.ts'
+import { artifactName, inheritedFrom, nodeKey } from './dependency-graph.ts'
+import { firstUsesOfEntry } from './first-uses.ts'
 import type { GraphParts } from './gradle-graph.ts'
-import { Resolution } from './resolution.ts'
+import { Resolution, type ResolutionParts } from './resolution.ts'
+import { type Surroundings, surroundingsOf } from './surroundings.ts'
+import { type Winner, Winners } from './winners.ts'
 
 /** The JDKs for which profiles are activated. Nearly all profiles distinguish 8 from later ones. */
 const JAVA_VERSIONS = [8, 21]
@@ -40,78 +44,112 @@ const OTHER_SYSTEMS = [
   ['darwin', 'arm64'],
 ] as const
 
+/** Limit on the site's libraries that a list's BOMs bring as guesses. An application has fewer. */
+const GUESSED_LIBRARIES_MAX = 250
+
+export type ClosureResult = {
+  readonly skipped: readonly Skipped[]
+  /** The lines that have led to each version with files, by its coordinates. */
+  readonly lines: ReadonlyMap<string, readonly string[]>
+}
+
+/** An artifact to resolve, and the line of the list that has led to it. */
+type Root = { readonly node: Dependency; readonly line: string }
+
 /**
- * Fetches the closure of the entries, and returns what had to be skipped. An entry with an empty
- * version gets the versions that the parents and BOMs among the entries manage.
+ * Fetches the closure of a list. An entry with an empty version gets the versions that the parents
+ * and BOMs among the entries manage.
  */
 export async function fetchClosure(
-  entries: readonly Wanted[],
+  list: TransferList,
   site: SiteContents,
   repository: ClosureRepository,
-): Promise<readonly Skipped[]> {
+): Promise<ClosureResult> {
   const files = new ClosureFiles(repository)
-  const roots = entries.map(({ extension = 'jar', classifier = '', ...gav }) => {
-    return { ...dependencyOn(gav), classifier, type: extension }
-  })
-  for (const java of JAVA_VERSIONS) await new Closure(files, site, java).fetch(roots)
-  return files.skipped.toSorted((a, b) => compareText(a.name, b.name))
+  const lines = new Map<string, readonly string[]>()
+  for (const java of JAVA_VERSIONS) {
+    const surroundings = await surroundingsOf(list, site, files, systemOf(java, 'linux', 'x64'))
+    const closure = new Closure(files, java, surroundings, site)
+    for (const [name, winner] of await closure.fetch(list)) {
+      lines.set(name, [...new Set([...winner.lines, ...(lines.get(name) ?? [])])].sort())
+    }
+  }
+  return { skipped: files.skipped.toSorted((a, b) => compareText(a.name, b.name)), lines }
+}
+
+function systemOf(java: number, platform: string, arch: string): ReadonlyMap<string, string> {
+  return new Map([...systemPropertiesOf(java, platform, arch), ...DETECTED_PROPERTIES])
 }
 
 function partsFor(files: ClosureFiles, java: number, platform: string, arch: string): GraphParts {
-  const system = new Map([...systemPropertiesOf(java, platform, arch), ...DETECTED_PROPERTIES])
-  const poms = new EffectivePoms(files, system)
+  const poms = new EffectivePoms(files, systemOf(java, platform, arch))
   return { files, poms, descriptors: new Descriptors(poms, files) }
 }
 
-const keyOf = (node: Dependency) => `${conflictKey(node)}:${node.version}`
+function rootOf(entry: Wanted): Root {
+  const { extension = 'jar', classifier = '' } = entry
+  return { node: { ...dependencyOn(entry), classifier, type: extension }, line: formatEntry(entry) }
+}
 
 class Closure {
-  readonly #parts: GraphParts
+  readonly #parts: ResolutionParts
   readonly #otherSystems: readonly GraphParts[]
-  readonly #site: SiteContents
   readonly #companions: Companions
-  readonly #resolution: Resolution
-  readonly #boms: Bom[] = []
+  readonly #boms: Bom[]
   readonly #added = new Set<string>()
 
-  constructor(files: ClosureFiles, site: SiteContents, java: number) {
-    this.#parts = partsFor(files, java, 'linux', 'x64')
+  constructor(
+    files: ClosureFiles,
+    java: number,
+    { boms, libraries }: Surroundings,
+    { attachments }: SiteContents,
+  ) {
+    const parts = partsFor(files, java, 'linux', 'x64')
+    this.#companions = new Companions(libraries, attachments)
+    this.#parts = {
+      ...parts,
+      winners: new Winners(parts, this.#companions),
+      libraries: new Map(libraries.map((each) => [artifactName(each), each.version])),
+    }
     this.#otherSystems = OTHER_SYSTEMS.map(([os, arch]) => partsFor(files, java, os, arch))
-    this.#site = site
-    this.#companions = new Companions(site)
-    this.#resolution = new Resolution(this.#parts, site.libraries, this.#companions)
+    this.#boms = [...boms]
   }
 
-  async fetch(entries: readonly Dependency[]): Promise<void> {
-    const roots = entries.filter(({ version }) => version !== '')
+  async fetch({ entries, kind }: TransferList): Promise<ReadonlyMap<string, Winner>> {
+    const { files, winners } = this.#parts
+    const roots = entries.filter(({ version }) => version !== '').map(rootOf)
     const unversioned = new Set(entries.filter(({ version }) => version === '').map(artifactName))
     const managers = await this.#managersAmong(roots)
-    for (const pom of await this.#managersAmong([...this.#site.boms, ...managers])) {
-      this.#boms.push(bomOf(pom.managed))
-    }
-    const managed: Dependency[] = []
-    for (const pom of managers) managed.push(...(await this.#declaredBy(pom, unversioned)))
-    for (const each of managed) unversioned.delete(artifactName(each))
+    for (const pom of managers) this.#boms.push(bomOf(pom.managed))
+    for (const pom of managers) roots.push(...(await this.#declaredBy(pom, unversioned)))
+    for (const { line } of roots) unversioned.delete(line)
     for (const name of unversioned) {
-      this.#parts.files.skip(
-        name,
-        'unresolvable',
-        'no parent or BOM on the list manages its version',
-      )
+      files.skip(name, 'unresolvable', 'no parent or BOM on the list manages its version')
     }
-    roots.push(...managed)
     await this.#add(roots, () => this.#boms)
     // A tool's own modules have its version. Its other dependencies request nothing.
-    const versions = new Set(roots.map(({ version }) => version))
-    const tools = [...this.#resolution.winners.values()].filter((it) => versions.has(it.version))
-    for (const pom of managers) await this.#addLibrariesOfSite(pom)
-    await this.#addGuesses(tools.flatMap((tool) => this.#companions.fromHistory(tool)))
+    const versions = new Set(roots.map(({ node }) => node.version))
+    const tools = this.#winners().filter(({ node }) => versions.has(node.version))
+    await this.#addLibrariesInUse(managers, kind === 'projects' ? Infinity : GUESSED_LIBRARIES_MAX)
+    if (kind !== 'projects') await this.#addGuesses(tools, (it) => this.#companions.fromHistory(it))
+    await this.#addGuesses(roots, firstUsesOfEntry)
     await this.#addFollowUps()
+    return winners.all
+  }
+
+  #winners(): readonly Root[] {
+    return [...this.#parts.winners.all.values()].map(({ node, lines: [line = ''] }) => {
+      return { node, line }
+    })
+  }
+
+  #isUsed(gav: Gav): boolean {
+    return isValidGav(gav) && this.#parts.libraries.has(artifactName(gav))
   }
 
   /** Returns the parents and BOMs. */
-  async #managersAmong(all: readonly Gav[]): Promise<readonly EffectivePom[]> {
-    const distinct = new Map(all.map((gav) => [formatGav(gav), gav]))
+  async #managersAmong(roots: readonly Root[]): Promise<readonly EffectivePom[]> {
+    const distinct = new Map(roots.map(({ node }) => [formatGav(node), node]))
     const managers: EffectivePom[] = []
     for (const gav of distinct.values()) {
       const pom = await this.#parts.poms.of(gav)
@@ -122,9 +160,9 @@ class Closure {
 
   /**
    * Returns what a project gets from a parent or BOM: the entries that it manages, and the plugins
-   * that it runs or the site uses. A build that lacks its parent stops before it requests any.
+   * that it runs or that are in use. A build that lacks its parent stops before it requests any.
    */
-  async #declaredBy(pom: EffectivePom, unversioned: ReadonlySet<string>) {
+  async #declaredBy(pom: EffectivePom, unversioned: ReadonlySet<string>): Promise<readonly Root[]> {
     const { files } = this.#parts
     const isListed = (gav: Gav) => unversioned.has(artifactName(gav))
     for (const each of pom.managed.filter(isRequestedWithBom)) await files.probe(fileOf(each))
@@ -133,7 +171,7 @@ class Closure {
         // The plugins that build a BOM do not reach the projects that import it.
         const used = plugins.filter(
           ({ artifact, isUsed }) =>
-            isListed(artifact) || this.#resolution.isUsed(artifact) || (isUsed && !hasBomName(pom)),
+            isListed(artifact) || this.#isUsed(artifact) || (isUsed && !hasBomName(pom)),
         )
         const artifacts = used.flatMap((it) => [it.artifact, ...it.dependencies, ...it.configured])
         return [
@@ -145,28 +183,38 @@ class Closure {
     const libraries = pom.managed.filter(isListed)
     return [...libraries, ...inherited.map((each) => withManagedVersion(each, pom.managed))]
       .filter((each) => isValidGav(each) && !['sources', 'javadoc'].includes(each.classifier))
-      .map((each) => ({ ...each, scope: 'compile', exclusions: [] }))
+      .map((each) => ({
+        node: { ...each, scope: 'compile', exclusions: [] },
+        line: isListed(each) ? artifactName(each) : formatGav(pom),
+      }))
   }
 
-  /** Adds the site's libraries in the versions that a parent or BOM manages. */
-  async #addLibrariesOfSite(pom: EffectivePom): Promise<void> {
-    const bom = bomOf(pom.managed)
-    const used = bom.managed.filter((each) => this.#resolution.isUsed(each))
-    const libraries = new Map(used.map((each) => [formatGav(each), dependencyOn(each)]))
-    await concurrently(libraries.values(), ENTRIES_MAX, async (library) => {
-      await this.#resolution.addUnder(bom, pom, library)
+  /** Adds the libraries that are in use, in the versions that the parents and BOMs manage. */
+  async #addLibrariesInUse(managers: readonly EffectivePom[], countMax: number): Promise<void> {
+    const all = managers.flatMap((pom) => {
+      const bom = bomOf(pom.managed)
+      const used = bom.managed.filter((each) => this.#isUsed(each))
+      const libraries = new Map(used.map((each) => [formatGav(each), dependencyOn(each)]))
+      return [...libraries.values()].map((library) => ({ pom, bom, library }))
+    })
+    await concurrently(all.slice(0, countMax), ENTRIES_MAX, async ({ pom, bom, library }) => {
+      await new Resolution(this.#parts, formatGav(pom)).addUnder(bom, pom, library)
     })
   }
 
   /** Adds the companions and native libraries of all winners, and then of the new winners. */
   async #addFollowUps(): Promise<void> {
-    for (let done = 0; done < this.#resolution.winners.size; ) {
-      const winners = [...this.#resolution.winners.values()].slice(done)
+    for (let done = 0; done < this.#parts.winners.all.size; ) {
+      const winners = this.#winners().slice(done)
       done += winners.length
-      await this.#addGuesses(winners.flatMap((winner) => this.#companions.atFirstUse(winner)))
-      for (const winner of winners) {
-        await this.#addGuesses(await conditionalDependenciesOf(winner, this.#parts))
-        await this.#add(await this.#nativesOf(winner), () => this.#boms)
+      await this.#addGuesses(winners, async (node) => [
+        ...this.#companions.atFirstUse(node),
+        ...(await conditionalDependenciesOf(node, this.#parts)).map(dependencyOn),
+        ...(await enginesOf(node, this.#parts)).map(dependencyOn),
+      ])
+      for (const { node, line } of winners) {
+        const natives = (await this.#nativesOf(node)).map((native) => ({ node: native, line }))
+        await this.#add(natives, () => this.#boms)
       }
     }
   }
@@ -176,26 +224,34 @@ class Closure {
     const { files, poms, descriptors } = this.#parts
     const sources = (await poms.of(node))?.sources ?? []
     if (![...sources].some((name) => files.hasOsProfiles(name))) return []
-    const onLinux = new Set(inheritedFrom(node, await descriptors.of(node)).map(keyOf))
+    const onLinux = new Set(inheritedFrom(node, await descriptors.of(node)).map(nodeKey))
     const others = await Promise.all(this.#otherSystems.map((it) => it.descriptors.of(node)))
     return others
       .flatMap((descriptor) => inheritedFrom(node, descriptor))
-      .filter((each) => isValidGav(each) && !onLinux.has(keyOf(each)))
+      .filter((each) => isValidGav(each) && !onLinux.has(nodeKey(each)))
   }
 
   /** Adds the guesses that exist, each under the BOMs that manage its very version. */
-  async #addGuesses(guesses: readonly Gav[]): Promise<void> {
-    const exists = await Promise.all(guesses.map((guess) => this.#parts.files.exists(guess)))
-    await this.#add(guesses.filter((_, index) => exists[index]).map(dependencyOn), (root) =>
-      this.#boms.filter(({ byName }) => byName.get(artifactName(root)) === root.version),
+  async #addGuesses(
+    causes: readonly Root[],
+    guessFrom: (node: Dependency) => readonly Dependency[] | Promise<readonly Dependency[]>,
+  ): Promise<void> {
+    const guesses: Root[] = []
+    for (const { node, line } of causes) {
+      for (const guess of await guessFrom(node)) guesses.push({ node: guess, line })
+    }
+    const exists = await Promise.all(guesses.map(({ node }) => this.#parts.files.exists(node)))
+    await this.#add(
+      guesses.filter((_, index) => exists[index]),
+      (root) => this.#boms.filter(({ byName }) => byName.get(artifactName(root)) === root.version),
     )
   }
 
-  #add(roots: readonly Dependency[], bomsOf: (root: Dependency) => readonly Bom[]): Promise<void> {
-    return concurrently(roots, ENTRIES_MAX, async (root) => {
-      if (this.#added.has(keyOf(root))) return
-      this.#added.add(keyOf(root))
-      await this.#resolution.add(root, bomsOf(root))
+  #add(roots: readonly Root[], bomsOf: (root: Dependency) => readonly Bom[]): Promise<void> {
+    return concurrently(roots, ENTRIES_MAX, async ({ node, line }) => {
+      if (this.#added.has(nodeKey(node))) return
+      this.#added.add(nodeKey(node))
+      await new Resolution(this.#parts, line).add(node, bomsOf(node))
     })
   }
 }

@@ -1,11 +1,9 @@
-/**
- * Predicts *companions*: the files that a tool requests while it runs, which no POM names. A wrong
- * guess costs a request, and a missing one another transfer.
- */
+/** Predicts *companions*: the files that a tool requests while it runs, which no POM names. */
 import { type Coordinates, endingOf, type FileKind, type Gav } from '../../model/coordinates.ts'
-import type { Dependency } from '../dependency.ts'
+import { type Dependency, dependencyOn } from '../dependency.ts'
 import { declarationsOf, readLayers } from '../project/declarations.ts'
 import { artifactName } from './dependency-graph.ts'
+import { each, firstUsesOf, QUARKUS_EXTENSION, SUREFIRE } from './first-uses.ts'
 import type { GraphParts } from './gradle-graph.ts'
 
 /** What was recorded for the site so far. Servers before 0.10.0 report no attachments. */
@@ -15,39 +13,18 @@ export type SiteContents = {
   readonly attachments?: readonly (Gav & FileKind)[] | undefined
 }
 
-const SUREFIRE = /^org\.apache\.maven\.plugins:maven-(?:surefire|failsafe)-plugin$/
-
 /** The libraries by which Surefire chooses its provider. */
 const TEST_FRAMEWORK = /^(?:junit:junit|org\.testng:testng|org\.junit\.platform:.*)$/
 
-const QUARKUS_EXTENSION = /^.*:(?:camel-)?quarkus-(?!.*(?:deployment|spi|dev|bom|plugin)$).*$/
+/** Surefire has this version in its code. */
+const TESTNG_ENGINE = {
+  groupId: 'org.junit.support',
+  artifactId: 'testng-engine',
+  version: '1.1.0',
+}
 
-const each = (prefix: string, endings: string) => endings.split(' ').map((it) => prefix + it)
-
-/** Patterns for `group:artifact`, and their replacements that are requested in the same version. */
-const FIRST_USES: readonly (readonly [RegExp, readonly string[]])[] = [
-  [
-    SUREFIRE,
-    each('org.apache.maven.surefire:surefire-', 'junit-platform junit3 junit4 junit47 testng'),
-  ],
-  [/^(org\.junit\.platform:junit-platform)-(?:commons|engine)$/, ['$1-launcher']],
-  [
-    /^(org\.junit\.jupiter:junit-jupiter)-api$/,
-    ['$1-engine', 'org.junit.vintage:junit-vintage-engine'],
-  ],
-  [
-    /^(org\.jetbrains\.kotlin:kotlin-)gradle-plugin$/,
-    [
-      ...each('$1', 'stdlib build-tools-impl build-tools-compat annotation-processing-gradle'),
-      ...each('$1', 'compiler-embeddable scripting-compiler-embeddable'),
-    ],
-  ],
-  [
-    /^org\.jetbrains\.kotlin:kotlin-(?:allopen|noarg|serialization|lombok|sam-with-receiver)$/,
-    ['$&-compiler-plugin-embeddable'],
-  ],
-  [QUARKUS_EXTENSION, ['$&-deployment']],
-]
+/** Limit on the versions of an artifact from which companions are guessed, the newest first. */
+const VERSIONS_MAX = 4
 
 /** The classifiers of native files in the spelling of os-maven-plugin, JavaCPP, JavaFX and LWJGL. */
 const PLATFORMS = [
@@ -82,42 +59,53 @@ export async function conditionalDependenciesOf(
   ]
 }
 
+/** Returns the engines through which Surefire runs JUnit 4 and TestNG, from its version 3.6 on. */
+export async function enginesOf(node: Gav, { files }: GraphParts): Promise<readonly Gav[]> {
+  if (artifactName(node) !== 'org.apache.maven.surefire:surefire-junit-platform') return []
+  const common = { ...node, artifactId: 'maven-surefire-common' }
+  const properties = await files.propertiesInJar(common, /^surefire\.junit\.version\.properties$/)
+  const version = properties.get('junit.version')?.trim()
+  if (version === undefined) return []
+  return [
+    { groupId: 'org.junit.vintage', artifactId: 'junit-vintage-engine', version },
+    { groupId: 'org.junit.jupiter', artifactId: 'junit-jupiter-engine', version },
+    TESTNG_ENGINE,
+  ]
+}
+
 export class Companions {
   readonly #byName: ReadonlyMap<string, readonly Gav[]>
   readonly #byRelease: ReadonlyMap<string, readonly Gav[]>
   readonly #attachments: ReadonlyMap<string, readonly FileKind[]>
   readonly #testPlugins: readonly Gav[]
 
-  constructor({ libraries, attachments = [] }: SiteContents) {
+  /** `libraries` are those in use, the newest versions first. */
+  constructor(libraries: readonly Gav[], attachments: SiteContents['attachments'] = []) {
     const all = [...libraries, ...attachments]
     this.#byName = Map.groupBy(all, artifactName)
     this.#byRelease = Map.groupBy(all, releaseOf)
     this.#attachments = Map.groupBy(attachments, artifactName)
-    this.#testPlugins = libraries.filter((library) => SUREFIRE.test(artifactName(library)))
+    const testPlugins = libraries.filter((library) => SUREFIRE.test(artifactName(library)))
+    this.#testPlugins = testPlugins.slice(0, VERSIONS_MAX)
   }
 
   /** Returns the artifacts that the first use of this one needs. */
-  atFirstUse(gav: Gav): readonly Gav[] {
+  atFirstUse(gav: Gav): readonly Dependency[] {
     const tools = TEST_FRAMEWORK.test(artifactName(gav)) ? [gav, ...this.#testPlugins] : [gav]
-    return tools.flatMap((tool) => {
-      const name = artifactName(tool)
-      const [pattern = '', replacements = []] = FIRST_USES.find(([it]) => it.test(name)) ?? []
-      return replacements.map((replacement) => {
-        const [groupId = '', artifactId = ''] = name.replace(pattern, replacement).split(':')
-        return { groupId, artifactId, version: tool.version }
-      })
-    })
+    return tools.flatMap(firstUsesOf)
   }
 
-  /** Returns the artifacts that share the groupId and version of the site's other versions. */
-  fromHistory(gav: Gav): readonly Gav[] {
+  /** Returns the artifacts that share the groupId and version of the other versions in use. */
+  fromHistory(gav: Gav): readonly Dependency[] {
     const { groupId, version } = gav
     const others = this.#byName.get(artifactName(gav))?.filter((it) => it.version !== version) ?? []
-    const siblings = others.flatMap((other) => this.#byRelease.get(releaseOf(other)) ?? [])
+    const siblings = others
+      .slice(0, VERSIONS_MAX)
+      .flatMap((other) => this.#byRelease.get(releaseOf(other)) ?? [])
     // The plugins of a groupId share a version only by chance.
     return [...new Set(siblings.map(({ artifactId }) => artifactId))]
       .filter((artifactId) => !/^maven-.*-plugin$|-maven-plugin$/.test(artifactId))
-      .map((artifactId) => ({ groupId, artifactId, version }))
+      .map((artifactId) => dependencyOn({ groupId, artifactId, version }))
   }
 
   /** Returns the further files of the version to try: the site's kinds, for all platforms. */

@@ -5,6 +5,7 @@
 import type { Gav } from '../../model/coordinates.ts'
 import { conflictKey, type Dependency, type Exclusion, isExcluded } from '../dependency.ts'
 import type { Descriptor } from '../descriptors.ts'
+import type { ModuleDependency } from '../gradle-module.ts'
 
 export type GraphRules = {
   /** Returns the exact version to visit for a declaration, or undefined to leave it out. */
@@ -21,7 +22,7 @@ export async function walkGraph(
   const visit = async (declared: Dependency, isRoot: boolean): Promise<readonly Dependency[]> => {
     const version = await rules.versionOf(declared, isRoot)
     if (version === undefined) return []
-    const key = `${conflictKey(declared)}:${version}`
+    const key = nodeKey({ ...declared, version })
     const earlier = nodes.get(key)?.exclusions
     const exclusions = earlier ? sharedBy(earlier, declared.exclusions) : declared.exclusions
     // A version is visited again only if this path excludes less, so cycles end.
@@ -37,6 +38,11 @@ export async function walkGraph(
     level = (await Promise.all(level.map((each) => visit(each, isRoot)))).flat()
   }
   return [...nodes.values()]
+}
+
+/** Identifies a node. Each optional feature of a Gradle module has its own dependencies. */
+export function nodeKey(node: ModuleDependency): string {
+  return `${conflictKey(node)}:${node.version}:${node.capabilities ?? ''}`
 }
 
 function sharedBy(left: readonly Exclusion[], right: readonly Exclusion[]): readonly Exclusion[] {

@@ -1,70 +1,57 @@
 /**
- * Fetches the dependencies of artifacts. The project and its build tool are unknown, so each is
- * resolved by Maven's and by Gradle's rules, alone and under each BOM. Winners are fetched with
- * their files, and losers with their metadata.
+ * Fetches the dependencies that one line of a list leads to. Each artifact is resolved by Maven's
+ * and by Gradle's rules, alone and under each BOM. Winners are fetched with their files, and losers
+ * with their metadata.
  */
 import { formatGav, type Gav } from '../../model/coordinates.ts'
-import { compareVersions } from '../../model/version.ts'
-import {
-  conflictKey,
-  type Dependency,
-  dependencyOn,
-  fileOf,
-  includesDependencies,
-} from '../dependency.ts'
+import { conflictKey, type Dependency, dependencyOn, includesDependencies } from '../dependency.ts'
 import { resolveTree } from '../dependency-tree.ts'
 import type { EffectivePom } from '../effective-poms.ts'
-import { extensionsOf } from '../lists/wanted.ts'
 import { isValidGav } from '../pom-source.ts'
 import { type Bom, bomOf, changesAny } from './boms.ts'
-import { once } from './closure-files.ts'
-import type { Companions } from './companions.ts'
 import { artifactName, inheritedFrom, isAtRuntime, walkGraph } from './dependency-graph.ts'
+import { SCALA_TOOL } from './first-uses.ts'
 import {
   type GradleProject,
   type GraphParts,
   selectedByGradle,
   type Versions,
 } from './gradle-graph.ts'
+import type { Winners } from './winners.ts'
+
+export type ResolutionParts = GraphParts & {
+  readonly winners: Winners
+  /** The lowest version of each library that is in use. */
+  readonly libraries: Versions
+}
 
 /** Maven before 3.9 adds this to every plugin that has no other version of it. */
 const PLEXUS_UTILS = { groupId: 'org.codehaus.plexus', artifactId: 'plexus-utils', version: '1.1' }
 
 export class Resolution {
-  /** The versions that may be on a class path, by their coordinates. */
-  readonly winners = new Map<string, Dependency>()
-  readonly #parts: GraphParts
-  readonly #companions: Companions
-  /** The lowest version of each library of the site. */
-  readonly #libraries: Versions
-  readonly #fetches = new Map<string, Promise<void>>()
+  readonly #parts: ResolutionParts
+  readonly #line: string
 
-  constructor(parts: GraphParts, libraries: readonly Gav[], companions: Companions) {
-    this.#companions = companions
+  constructor(parts: ResolutionParts, line: string) {
     this.#parts = parts
-    const descending = libraries.toSorted((a, b) => compareVersions(b.version, a.version))
-    this.#libraries = new Map(descending.map((each) => [artifactName(each), each.version]))
+    this.#line = line
   }
 
   async add(root: Dependency, boms: readonly Bom[]): Promise<void> {
     const pom = await this.#parts.poms.of(root)
     await this.#fetchFile(root)
     if (pom === undefined) return
+    if (SCALA_TOOL.test(artifactName(root))) await this.#readGraph(pom.dependencies, bomOf([]))
     if (pom.packaging === 'maven-plugin') return this.#addMavenPlugin(pom)
     // The BOMs and libraries of a project do not affect its plugins.
     if (root.artifactId.endsWith('.gradle.plugin')) await this.#resolveAsGradle(root, {})
     else await this.#addLibrary(pom, root, boms)
   }
 
-  /** Reports whether the site has any version of the artifact. */
-  isUsed(gav: Gav): boolean {
-    return isValidGav(gav) && this.#libraries.has(artifactName(gav))
-  }
-
   async #addLibrary(pom: EffectivePom, root: Dependency, boms: readonly Bom[]): Promise<void> {
     const alone = [
       ...(await this.#resolveAsMaven(pom, [root], bomOf([]))),
-      ...(await this.#resolveAsGradle(root, { libraries: this.#libraries })),
+      ...(await this.#resolveAsGradle(root, { libraries: this.#parts.libraries })),
     ]
     // Maven 4 also applies a library's own dependency management.
     await this.#resolveAsMaven(pom, [root], bomOf(pom.managed))
@@ -104,7 +91,19 @@ export class Resolution {
   /** Fetches what Maven needs for a project with these dependencies. Returns all versions read. */
   async #resolveAsMaven(pom: Gav, dependencies: readonly Dependency[], bom: Bom) {
     const { files, descriptors } = this.#parts
-    const nodes = await walkGraph(dependencies, {
+    const nodes = await this.#readGraph(dependencies, bom)
+    const tree = await resolveTree({ dependencies, managed: bom.managed }, descriptors)
+    if (!tree.ok) files.skip(formatGav(pom), 'unresolvable', tree.error)
+    const winners = tree.ok ? tree.value.flatMap(({ winner }) => winner?.dependency ?? []) : []
+    const inRepository = winners.filter((each) => each.scope !== 'system' && isValidGav(each))
+    await Promise.all(inRepository.map((winner) => this.#fetchFile(winner)))
+    return nodes
+  }
+
+  /** Reads the POMs that Maven reads for these dependencies. */
+  #readGraph(dependencies: readonly Dependency[], bom: Bom) {
+    const { files, descriptors } = this.#parts
+    return walkGraph(dependencies, {
       versionOf: async (declared, isRoot) => {
         const managed = isRoot ? undefined : bom.byKey.get(conflictKey(declared))
         const wanted = managed ?? declared.version
@@ -119,53 +118,15 @@ export class Resolution {
         return includesDependencies(node) ? [] : inheritedFrom(node, descriptor)
       },
     })
-    const tree = await resolveTree({ dependencies, managed: bom.managed }, descriptors)
-    if (!tree.ok) files.skip(formatGav(pom), 'unresolvable', tree.error)
-    const winners = tree.ok ? tree.value.flatMap(({ winner }) => winner?.dependency ?? []) : []
-    const inRepository = winners.filter((each) => each.scope !== 'system' && isValidGav(each))
-    await Promise.all(inRepository.map((winner) => this.#fetchFile(winner)))
-    return nodes
   }
 
   async #resolveAsGradle(root: Dependency, project: GradleProject) {
     const selected = await selectedByGradle(this.#parts, root, project)
-    await Promise.all(selected.map((node) => this.#fetchVariants(node)))
+    await Promise.all(selected.map((node) => this.#parts.winners.addVariants(node, this.#line)))
     return selected
   }
 
-  #fetchVariants(node: Dependency): Promise<void> {
-    return once(this.#fetches, `variants of ${conflictKey(node)}:${node.version}`, async () => {
-      const { files, poms } = this.#parts
-      const module = await files.module(node)
-      if (module === undefined || node.classifier !== '') await this.#fetchFile(node)
-      await this.#addWinner(node)
-      for (const file of module?.files ?? []) {
-        // The file may belong to another version, whose POM the next project needs.
-        await Promise.all([files.require(file), poms.of(file)])
-      }
-    })
-  }
-
-  /** Fetches a winner's further files, and returns whether it has any. */
-  async #addWinner(node: Dependency): Promise<boolean> {
-    this.winners.set(formatGav(node), node)
-    const attachments = this.#companions.attachmentsOf(fileOf(node))
-    return (await Promise.all(attachments.map((it) => this.#parts.files.probe(it)))).includes(true)
-  }
-
   #fetchFile(node: Dependency): Promise<void> {
-    return once(this.#fetches, `${conflictKey(node)}:${node.version}`, async () => {
-      const { files, poms } = this.#parts
-      const pom = await poms.of(node)
-      const file = fileOf(node)
-      const hasAttachments = await this.#addWinner(node)
-      if (await files.probe(file)) return
-      if (pom?.relocation !== undefined) return
-      const isMainJar = file.extension === 'jar' && file.classifier === undefined
-      if (isMainJar && hasAttachments && pom?.packaging === 'jar') return
-      // Without a jar, the packaging names the main file, which may be the POM itself.
-      const [extension = 'jar'] = extensionsOf(pom ?? file, pom?.packaging ?? 'jar')
-      await files.require(isMainJar ? { ...file, extension } : file)
-    })
+    return this.#parts.winners.addFile(node, this.#line)
   }
 }

@@ -2,6 +2,7 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { parseCoordinates } from '../../model/coordinates.ts'
 import { mayBeCommentedOut, withoutCells, withoutWrappedComments } from './reviewed-lines.ts'
 import { runtimeLines } from './runtime-lines.ts'
+import { kindOf, roleOf, withoutRole } from './site-list.ts'
 import { type Listing, type ListRefusal, ofType, type Project, type Wanted } from './wanted.ts'
 
 /**
@@ -77,11 +78,12 @@ export function parseLines(
     return err({ kind: 'no-coordinates', detail: `it has more than ${LINES_MAX} lines` })
   }
   const isLockFile = rawLines.some((line) => LOCK_FILE.test(line))
-  let lines = rawLines.map(parseLine)
+  const entryLines = isForTransfer ? rawLines.map(withoutRole) : rawLines
+  let lines = entryLines.map(parseLine)
   const isToolOutput = lines.some(
     ({ text, isLogged }) => isLogged || HEADING.test(text) || BRANCH.test(text),
   )
-  if (!isToolOutput) lines = withoutWrappedComments(rawLines).map(parseLine)
+  if (!isToolOutput) lines = withoutWrappedComments(entryLines).map(parseLine)
   const texts = lines.map(({ text }) => text)
   const isKept = isRuntimeOnly
     ? runtimeLines(texts, (text) => BRANCH.test(text))
@@ -91,6 +93,7 @@ export function parseLines(
   }
   const wanted: Wanted[] = []
   const projects: Project[] = []
+  const context = { under: [] as Wanted[], uses: [] as Wanted[] }
   for (const [index, line] of lines.entries()) {
     const refuse = (reason: string) =>
       err({ kind: 'no-coordinates', detail: `line ${index + 1}: ${reason}` } as const)
@@ -103,16 +106,22 @@ export function parseLines(
     const entry = parseEntry(line, isLockFile)
     if (entry === undefined) continue
     if (isToolOutput && isChatter(line, entry, isForTransfer)) continue
-    if (isForTransfer && mayBeCommentedOut(entry.coordinates, rawLines[index - 1])) {
+    const role = roleOf(rawLines[index] ?? '')
+    const previous = rawLines[index - 1]
+    const isDoubtful = role
+      ? previous?.trim() === '#'
+      : mayBeCommentedOut(entry.coordinates, previous)
+    if (isForTransfer && isDoubtful) {
       return refuse('mail may have separated it from the # above. Delete this line, or that one.')
     }
     const parsed = toWanted(entry, isForTransfer)
     if (!parsed.ok) return refuse(parsed.error)
-    wanted.push(parsed.value)
+    const target = role ? context[role] : wanted
+    target.push(parsed.value)
     const isRoot = !BRANCH.test(line.text) && BRANCH.test(next)
     if (isRoot) projects.push(parsed.value)
   }
-  return ok({ wanted, projects })
+  return ok({ wanted, projects, marks: { kind: kindOf(rawLines), ...context } })
 }
 
 function parseLine(raw: string): Line {

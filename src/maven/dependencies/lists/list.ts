@@ -1,7 +1,7 @@
 import { ok, type Result } from '../../../base/result.ts'
 import { type LineOptions, parseLines } from './line-list.ts'
 import { parseSbom } from './sbom-list.ts'
-import type { ListRefusal, Project, Wanted } from './wanted.ts'
+import type { ListRefusal, Project, TransferList, Wanted } from './wanted.ts'
 
 type ListContext = LineOptions & {
   /** Projects that the list may belong to, in case the list does not name them. */
@@ -19,8 +19,24 @@ const COLOUR = /(?!\s)\p{Cc}\[[\d;?]*[A-Za-z]/gu
  */
 export function parseArtifactList(
   input: string,
-  { projects = [], notice = () => {}, ...options }: ListContext = {},
+  context: ListContext = {},
 ): Result<readonly Wanted[], ListRefusal> {
+  const list = parseList(input, context)
+  return list.ok ? ok(list.value.entries) : list
+}
+
+/** Parses a list for `aether mirror fetch`, with the marks of `aether mirror wanted`. */
+export function parseTransferList(
+  input: string,
+  context: ListContext = {},
+): Result<TransferList, ListRefusal> {
+  return parseList(input, { ...context, isForTransfer: true })
+}
+
+function parseList(
+  input: string,
+  { projects = [], notice = () => {}, ...options }: ListContext,
+): Result<TransferList, ListRefusal> {
   // Lists pasted from a wiki or chat may contain non-breaking spaces, code fences and comments.
   const text = input
     .replace(COLOUR, '')
@@ -38,7 +54,8 @@ export function parseArtifactList(
       : each
   })
   const distinct = new Map(wanted.map((each) => [JSON.stringify(each), each]))
-  return ok([...distinct.values()])
+  const { marks = { kind: undefined, under: [], uses: [] } } = listing.value
+  return ok({ ...marks, entries: [...distinct.values()] })
 }
 
 function isSbom(text: string): boolean {

@@ -1,4 +1,4 @@
-import type { Coordinates } from '../../model/coordinates.ts'
+import { type Coordinates, formatCoordinates, type Gav } from '../../model/coordinates.ts'
 import { fileOf } from '../dependency.ts'
 
 /** An artifact in a list. If it has no extension, its POM determines the file. */
@@ -15,12 +15,36 @@ export type Wanted = Omit<Coordinates, 'extension'> & {
 export type Listing = {
   readonly wanted: readonly Wanted[]
   readonly projects: readonly Project[]
+  readonly marks?: Omit<TransferList, 'entries'>
+}
+
+/** Whether a site's list was written for projects, or has only the requests of builds. */
+export type ListKind = 'projects' | 'requests'
+
+/** What the projects of a list already have at the site. */
+export type ProjectContext<Name = Gav> = {
+  /** The parents and BOMs that they build under. */
+  readonly under: readonly Name[]
+  /** The libraries and tools whose needs the entries may change. */
+  readonly uses: readonly Name[]
+}
+
+/** A list for `aether mirror fetch`. Only those of `aether mirror wanted` have a kind. */
+export type TransferList = ProjectContext & {
+  readonly kind: ListKind | undefined
+  readonly entries: readonly Wanted[]
 }
 
 export type Project = Pick<Coordinates, 'groupId' | 'version'>
 
 /** A parse error. `detail` is a clause for use in a longer message. */
 export type ListRefusal = { readonly kind: 'no-coordinates'; readonly detail: string }
+
+/** Returns an entry as a line of a list. */
+export function formatEntry(entry: Wanted): string {
+  if (entry.version === '') return `${entry.groupId}:${entry.artifactId}`
+  return formatCoordinates({ extension: 'jar', ...entry })
+}
 
 /** Applies a dependency type, which tools print in place of the extension. */
 export function ofType(wanted: Wanted, type: string): Wanted {

@@ -3,12 +3,14 @@ import { formatCoordinates, formatGav, type Gav } from '../../model/coordinates.
 import { hasBomName } from '../closure/boms.ts'
 import { once } from '../closure/closure-files.ts'
 import { artifactName, isAtRuntime } from '../closure/dependency-graph.ts'
+import { SUREFIRE } from '../closure/first-uses.ts'
 import { gradleRangeOf } from '../closure/gradle-versions.ts'
 import { type Dependency, dependencyOn, fileOf } from '../dependency.ts'
 import { resolveTree, type TreeRoot } from '../dependency-tree.ts'
 import { type DescriptorSource, Descriptors, NO_POM } from '../descriptors.ts'
 import { EffectivePoms } from '../effective-poms.ts'
 import { mergeByKey } from '../inheritance.ts'
+import type { ProjectContext } from '../lists/wanted.ts'
 import { isUnknown } from '../needs.ts'
 import { isValidGav, type PomSource } from '../pom-source.ts'
 import { systemPropertiesOf } from '../profile-activation.ts'
@@ -18,6 +20,7 @@ import {
   PLUGIN_GROUP,
   withManagedVersion,
 } from './declarations.ts'
+import { contextOf, type Mentionable } from './project-context.ts'
 
 export type MavenModule = {
   /** The result of `declarationsOf`. */
@@ -55,6 +58,8 @@ export class ProjectNeeds {
   readonly #resolvedTools = new Set<string>()
   readonly #listedNames = new Set<string>()
   readonly #inexact = new Map<string, Gav>()
+  readonly #managers = new Map<string, Gav>()
+  readonly #used = new Map<string, Gav>()
 
   constructor(source: PomSource) {
     const system = new Map([...systemPropertiesOf(21, 'linux', 'x64'), ...DETECTED_PROPERTIES])
@@ -77,14 +82,32 @@ export class ProjectNeeds {
     return [...names]
   }
 
-  /** Adds artifacts that belong to no POM. The BOMs among them manage the others. */
-  async addArtifacts(artifacts: readonly Dependency[]): Promise<void> {
+  /** Returns what the projects build under and use, as far as a list may mention it. */
+  context(mentionable: Mentionable): Promise<ProjectContext<string>> {
+    const foreign = (gavs: Map<string, Gav>) =>
+      [...gavs.values()].filter((gav) => !this.#modules.has(formatGav(gav)))
+    const found = { under: foreign(this.#managers), uses: foreign(this.#used) }
+    return contextOf(found, this.#poms, mentionable)
+  }
+
+  /** Adds artifacts that nothing manages. */
+  addArtifacts(artifacts: readonly Dependency[]): void {
+    for (const each of artifacts) this.#list(each, false)
+  }
+
+  /** Adds what a Gradle build declares. The BOMs among these artifacts manage the others. */
+  async addGradleBuild(artifacts: readonly Dependency[]): Promise<void> {
     const isBom = (each: Dependency) => each.scope === 'import' || hasBomName(each)
     const imports = artifacts.filter((each) => isBom(each) && isValidGav(each))
     const { managed, isComplete } = await this.#import(
       imports.map((it) => ({ ...it, scope: 'import' })),
     )
-    for (const each of artifacts) this.#list(withManagedVersion(each, managed), !isComplete)
+    for (const each of artifacts) {
+      const artifact = withManagedVersion(each, managed)
+      this.#list(artifact, !isComplete)
+      // Any new library may raise the versions of the others.
+      if (!isBom(each) && !each.artifactId.endsWith('.gradle.plugin')) keep(this.#used, artifact)
+    }
   }
 
   /** Adds the modules of a build, which any of the `mavens` may run. */
@@ -111,6 +134,9 @@ export class ProjectNeeds {
         for (const each of [...declared.parents, ...pinned, ...dependencies]) {
           this.#list(each, !management.isComplete)
         }
+        for (const parent of declared.parents) keep(this.#managers, parent)
+        // A missing parent or BOM may change the versions of what these depend on.
+        if (!management.isComplete) for (const each of dependencies) keep(this.#used, each)
         await this.#addPlugins(declared, management, hasAllParents, mavens)
         if (declared === variants[0] && management.isComplete) {
           this.#roots.set(formatGav(declared.gav), { dependencies, managed })
@@ -139,6 +165,8 @@ export class ProjectNeeds {
       for (const version of [artifact.version, ...defaults]) {
         this.#list({ ...artifact, version }, !hasAllParents)
         await this.#addTool({ ...artifact, version }, dependencies)
+        // A new test framework needs another provider of the same Surefire.
+        if (SUREFIRE.test(artifactName(artifact))) keep(this.#used, { ...artifact, version })
       }
       for (const each of dependencies) this.#list(each, !hasAllParents)
       for (const each of configured) this.#list(withManagedVersion(each, managed), !isComplete)
@@ -200,6 +228,7 @@ export class ProjectNeeds {
   }
 
   async #readBom(bom: Gav): Promise<Management> {
+    keep(this.#managers, bom)
     const pom = await this.#poms.of(bom)
     const missing = pom?.faults.flatMap((fault) => fault.missing ?? []) ?? [bom]
     for (const each of missing) this.#list(dependencyOn(each), false)
@@ -223,6 +252,11 @@ export class ProjectNeeds {
     }
     this.#listedNames.add(artifactName(artifact))
   }
+}
+
+function keep(gavs: Map<string, Gav>, { groupId, artifactId, version }: Gav): void {
+  const gav = { groupId, artifactId, version }
+  gavs.set(formatGav(gav), gav)
 }
 
 function hasValidName(gav: Gav): boolean {

@@ -194,6 +194,41 @@ test("reads Gradle's version catalog and the coordinates in its scripts", async 
   expect(stderr).toMatch(/:\n {2}com.acme.radar:api:1\n$/)
 })
 
+test('names what a project builds under, if a bundle has brought it through a proxy', async () => {
+  const imports = (...all: string[]) =>
+    tag(
+      'dependencyManagement/dependencies',
+      ...all.map((it) => tag('dependency', gav(it), tag('type', 'pom'), tag('scope', 'import'))),
+    )
+  const poms = [
+    central.artifact('org.u:inner:1', POM),
+    central.artifact('org.u:frame:1', POM + imports('org.u:inner:1')),
+    central.artifact('org.u:blocked:1', POM),
+  ]
+  await outside.record('site', ...poms.map(({ pom }) => pom))
+  await inside.import(await outside.export('site'))
+  await inside.json('block', 'org.u:blocked:1', '--reason', 'old')
+  await inside.client.send('PUT', '/repository/releases/net/secret/base/1/base-1.pom', {
+    headers: { Authorization: `Bearer ${inside.server.token}` },
+    body: tag('project', gav('net.secret:base:1'), POM, imports('org.u:frame:1')),
+  })
+  const { stdout } = await wantedBy({
+    'pom.xml': tag(
+      'project',
+      gav('com.acme:app:1'),
+      POM,
+      imports('net.secret:base:1', 'org.u:inner:1', 'org.u:blocked:1', 'org.u:missing:1'),
+      needs('org.had:lib:1'),
+    ),
+  })
+  expect(stdout.match(/^#\w.*/gm)).toEqual([
+    '#list=projects',
+    '#under=org.u:frame:1',
+    '#uses=org.had:lib:1',
+  ])
+  expect(stdout).not.toMatch(/secret|u:blocked/)
+})
+
 test('reads the default plugins of Maven 3.10 from their properties', async () => {
   const zip = new ZipFile()
   const versions = 'maven-clean-plugin=3.5.0\r\nmaven-install-plugin=3.2.0'

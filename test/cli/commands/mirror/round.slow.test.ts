@@ -159,6 +159,85 @@ test('a version that was missing outside is listed again when a build asks again
   expect(await wanted()).not.toContain('com.vendor:driver:1')
 })
 
+test('what a site asks for is sent again, and what another list names is not', async () => {
+  const [lost, kept] = ['lost', 'kept'].map((name) => central.artifact(`org.r:${name}:1`))
+  await outside.record('r', lost.jar, kept.jar)
+  await transfer('r')
+  await inside.json('delete', 'org.r:lost:1', '--repository', 'central')
+  expect(await inside.get(lost.pom)).toBe(403)
+  expect((await fetchClosure('r', 'org.r:lost:1')).additions).toMatchObject({ alreadySent: 1 })
+  await transfer('r')
+  expect(await inside.get(lost.jar)).toBe(403)
+
+  const { stdout: list } = await inside.run(['mirror', 'wanted'])
+  const { additions } = await fetchClosure('r', `${list}#uses=org.r:kept:1`)
+  expect(additions).toMatchObject({ files: 2, resent: 2, alreadySent: 0 })
+  await transfer('r')
+  expect(await inside.get(lost.jar)).toBe('org.r:lost:1')
+  expect(await outside.export('r')).toEqual([])
+})
+
+test('a file that is blocked between fetch and export is still withdrawn', async () => {
+  const { jar } = central.artifact('org.w:lib:1')
+  await outside.record('w', jar)
+  await transfer('w')
+  await fetchClosure('w', '#list=requests\norg.w:lib:1')
+  await outside.json('block', 'org.w:lib:1', '--reason', 'malware')
+  expect(await inside.get(jar)).toBe('org.w:lib:1')
+  await transfer('w')
+  expect(await inside.get(jar)).toBe(403)
+})
+
+test("a site's old BOMs bring no versions for a project, and only a few for other lists", async () => {
+  const versions = [1, 2, 3, 4, 5, 6]
+  const drivers = versions.map((version) => central.artifact(`org.b:driver:${version}`))
+  const boms = versions.map((it) =>
+    central.artifact(`org.b:bom:${it}`, manages(`org.b:driver:${it}`)),
+  )
+  central.artifact('org.b:client:1', needs('org.b:driver:1'))
+  await outside.record('b', ...boms.map(({ pom }) => pom))
+  const arrivedAfter = async (list: string) => {
+    await fetchClosure('b', list)
+    await transfer('b')
+    const answers = await Promise.all(drivers.map(({ jar }) => inside.get(jar)))
+    return versions.filter((_, at) => answers[at] !== 403)
+  }
+  expect(await arrivedAfter('#list=projects\n#under=org.b:bom:3\norg.b:client:1')).toEqual([1, 3])
+  expect(await arrivedAfter('org.b:client:1')).toEqual([1, 3, 5, 6])
+})
+
+test('a list for projects is also resolved under the newest hosted BOM', async () => {
+  const headers = { Authorization: `Bearer ${outside.server.token}` }
+  for (const version of [2, 3]) {
+    central.artifact(`org.h:driver:${version}`)
+    const path = `net/ours/base/${version}/base-${version}.pom`
+    const body = `<project>${gav(`net.ours:base:${version}`)}${manages(`org.h:driver:${version}`)}</project>`
+    await outside.client.send('PUT', `/repository/releases/${path}`, { headers, body })
+    await outside.record('h', path)
+  }
+  central.artifact('org.h:client:1', needs('org.h:driver:1'))
+  const { additions } = await fetchClosure('h', '#list=projects\norg.h:client:1')
+  expect(additions.largest.map(({ name }) => name)).toEqual(['org.h:client:1', 'org.h:driver:3'])
+})
+
+test('fetch names what is new and why, and verify lists what a part has', async () => {
+  const had = central.artifact('org.l:had:1')
+  central.file(central.artifact('org.l:big:1').jar, Buffer.alloc(2_048))
+  central.artifact('org.l:lib:1', needs('org.l:big:1', 'org.l:had:1'))
+  await outside.record('l', had.pom, had.jar)
+  await outside.export('l')
+  const file = join(temporaryDirectory(), 'wanted.txt')
+  writeFileSync(file, 'org.l:lib:1')
+  const { stdout } = await outside.run(['mirror', 'fetch', '--closure', 'l', file])
+  expect(stdout).toMatch(/New for l: 4 files .*\n.*\n {2}2.0 KB +org.l:big:1 +org.l:lib:1\n/)
+  const verified = await outside.run(['mirror', 'verify', '--list', ...(await outside.export('l'))])
+  expect(verified.stdout.split('\n').slice(1, 4)).toEqual([
+    '   2.0 KB  org.l:big:1',
+    '     11 B  org.l:lib:1',
+    expect.stringContaining('2 files of metadata'),
+  ])
+})
+
 test('a list is refused if it is too large, or needs --closure for its versions', async () => {
   const file = join(temporaryDirectory(), 'wanted.txt')
   const fetch = async () => (await outside.run(['mirror', 'fetch', 'large', file])).stderr
