@@ -357,3 +357,10 @@ test('every version knows the lines that have brought it', async () => {
   const { lines } = await closureOf('a-1 b bom-1', contents)
   expect([lines.get('g:x:1'), lines.get('g:y:1')]).toEqual([['g:a:1', 'g:b'], ['g:b']])
 })
+
+test('a BOM that depends on its whole stack brings only the entries that it manages', async () => {
+  const stack = Array.from({ length: 40 }, (_, at) => `x${at}-1`)
+  const contents = { 'stack-1': manages(...stack) + needs(...stack, 't-1 <scope>test</scope>') }
+  expect(await closureOf('stack-1 x7', contents)).toMatchObject({ jars: 'x7-1', skipped: [] })
+  expect((await closureOf('stack-1', contents)).jars).toContain('x39-1')
+})

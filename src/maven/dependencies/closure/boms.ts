@@ -1,5 +1,6 @@
 import type { Gav } from '../../model/coordinates.ts'
 import { conflictKey, type Dependency } from '../dependency.ts'
+import type { EffectivePom } from '../effective-poms.ts'
 import { isUnknown } from '../needs.ts'
 import { artifactName } from './dependency-graph.ts'
 import type { Versions } from './gradle-graph.ts'
@@ -26,4 +27,16 @@ export function changesAny({ byName }: Bom, nodes: readonly Dependency[]): boole
 /** Reports whether the name is usual for a BOM. Some BOMs are also the parents of libraries. */
 export function hasBomName({ artifactId }: Gav): boolean {
   return /(?:^|[-_.])(?:bom|dependencies|platform)(?:$|[-_.])/.test(artifactId)
+}
+
+/** More dependencies than a parent gives to all of its children. */
+const PARENT_DEPENDENCIES_MAX = 30
+
+/**
+ * Reports whether a POM that supplies versions also depends on its whole stack, as Vert.x's does.
+ * Projects import such a POM, and so get none of its dependencies.
+ */
+export function isImportedStack(pom: EffectivePom, unversioned: ReadonlySet<string>): boolean {
+  const suppliesVersions = pom.managed.some((each) => unversioned.has(artifactName(each)))
+  return suppliesVersions && pom.dependencies.length > PARENT_DEPENDENCIES_MAX
 }

@@ -14,7 +14,7 @@ import {
   readLayers,
   withManagedVersion,
 } from '../project/declarations.ts'
-import { type Bom, bomOf, hasBomName } from './boms.ts'
+import { type Bom, bomOf, hasBomName, isImportedStack } from './boms.ts'
 import { ClosureFiles, type ClosureRepository, type Skipped } from './closure-files.ts'
 import {
   Companions,
@@ -117,9 +117,11 @@ class Closure {
 
   async fetch({ entries, kind }: TransferList): Promise<ReadonlyMap<string, Winner>> {
     const { files, winners } = this.#parts
-    const roots = entries.filter(({ version }) => version !== '').map(rootOf)
+    const listed = entries.filter(({ version }) => version !== '').map(rootOf)
     const unversioned = new Set(entries.filter(({ version }) => version === '').map(artifactName))
-    const managers = await this.#managersAmong(roots)
+    const managers = await this.#managersAmong(listed)
+    const stacks = managers.filter((pom) => isImportedStack(pom, unversioned)).map(formatGav)
+    const roots = listed.filter(({ node }) => !stacks.includes(formatGav(node)))
     for (const pom of managers) this.#boms.push(bomOf(pom.managed))
     for (const pom of managers) roots.push(...(await this.#declaredBy(pom, unversioned)))
     for (const { line } of roots) unversioned.delete(line)
@@ -166,20 +168,19 @@ class Closure {
     const { files } = this.#parts
     const isListed = (gav: Gav) => unversioned.has(artifactName(gav))
     for (const each of pom.managed.filter(isRequestedWithBom)) await files.probe(fileOf(each))
-    const inherited = declarationsOf(await readLayers(pom, files)).flatMap(
-      ({ plugins, dependencies }) => {
-        // The plugins that build a BOM do not reach the projects that import it.
-        const used = plugins.filter(
-          ({ artifact, isUsed }) =>
-            isListed(artifact) || this.#isUsed(artifact) || (isUsed && !hasBomName(pom)),
-        )
-        const artifacts = used.flatMap((it) => [it.artifact, ...it.dependencies, ...it.configured])
-        return [
-          ...artifacts,
-          ...dependencies.filter(({ scope }) => ['test', 'provided'].includes(scope)),
-        ]
-      },
-    )
+    const layers = isImportedStack(pom, unversioned) ? [] : await readLayers(pom, files)
+    const inherited = declarationsOf(layers).flatMap(({ plugins, dependencies }) => {
+      // The plugins that build a BOM do not reach the projects that import it.
+      const used = plugins.filter(
+        ({ artifact, isUsed }) =>
+          isListed(artifact) || this.#isUsed(artifact) || (isUsed && !hasBomName(pom)),
+      )
+      const artifacts = used.flatMap((it) => [it.artifact, ...it.dependencies, ...it.configured])
+      return [
+        ...artifacts,
+        ...dependencies.filter(({ scope }) => ['test', 'provided'].includes(scope)),
+      ]
+    })
     const libraries = pom.managed.filter(isListed)
     return [...libraries, ...inherited.map((each) => withManagedVersion(each, pom.managed))]
       .filter((each) => isValidGav(each) && !['sources', 'javadoc'].includes(each.classifier))
