@@ -336,13 +336,12 @@ test.each([
   expect((await closureOf('a-1', { 'a-1': needs(entry) })).jars).not.toContain(tool)
 })
 
-test("Scala's compiler brings the POMs of its test dependencies, and Zinc its bridge", async () => {
+test("Scala's compiler brings its test dependencies, and Zinc its bridge", async () => {
   const contents = { 'scala3-compiler_3-3': needs('t-1 <scope>test</scope>'), 't-1': needs('u-1') }
   const entries = 'org.scala-lang:scala3-library_3:3 org.scala-sbt:zinc_2.13:1'
-  const { jars, poms } = await closureOf(entries, contents)
-  expect(poms).toContain('t-1 u-1')
+  const { jars } = await closureOf(entries, contents)
+  expect(jars).toContain('t-1 u-1')
   expect(jars).toContain('compiler-bridge_2.13-1-sources')
-  expect(jars).not.toContain('u-1')
 })
 
 test('Surefire brings the engines in the version that its jar names, if any', async () => {
@@ -363,4 +362,13 @@ test('a BOM that depends on its whole stack brings only the entries that it mana
   const contents = { 'stack-1': manages(...stack) + needs(...stack, 't-1 <scope>test</scope>') }
   expect(await closureOf('stack-1 x7', contents)).toMatchObject({ jars: 'x7-1', skipped: [] })
   expect((await closureOf('stack-1', contents)).jars).toContain('x39-1')
+})
+
+test("a parent brings the managed plugins that an extension's lifecycle runs", async () => {
+  const plugins = ['tool-1', 'shade-2', 'other-2'].map((it) => `<plugin>${xmlOf(it)}</plugin>`)
+  const { jars } = await closureOf('p-1 tool', {
+    'p-1': `${POM}<build><pluginManagement><plugins>${plugins.join('')}</plugins></pluginManagement></build>`,
+    'tool-1.jar': '<package>g:tool:jar,\n g:shade:shade</package>',
+  })
+  expect(jars).toBe('shade-2 tool-1')
 })

@@ -1,6 +1,5 @@
 import { utf8 } from '../../../base/bytes.ts'
 import { POM_BYTES_MAX } from '../../../base/pom-limit.ts'
-import { parseProperties } from '../../../base/properties.ts'
 import {
   artifactPath,
   type Coordinates,
@@ -50,6 +49,7 @@ export class ClosureFiles implements PomSource {
   readonly #poms = new Map<string, ReturnType<PomSource['pom']>>()
   readonly #modules = new Map<string, Uint8Array>()
   readonly #variants = new Map<string, JvmVariants | undefined>()
+  readonly #entries = new Map<string, Promise<Uint8Array>>()
   readonly #peeks = new Map<string, ReturnType<PomSource['pom']>>()
   readonly #versions = new Map<string, Promise<readonly string[]>>()
   readonly #exactVersions = new Map<string, Promise<string | undefined>>()
@@ -95,9 +95,12 @@ export class ClosureFiles implements PomSource {
     return once(this.#peeks, path, () => this.#repository.peek(path))
   }
 
-  async propertiesInJar(gav: Gav, entry: RegExp): Promise<ReadonlyMap<string, string>> {
-    const bytes = await this.#repository.readInJar(artifactPath(fileOf(dependencyOn(gav))), entry)
-    return parseProperties(bytes ?? new Uint8Array())
+  /** Reads an entry of a version's jar. It is empty if there is none. */
+  readInJar(gav: Gav, entry: RegExp): Promise<Uint8Array> {
+    const path = artifactPath(fileOf(dependencyOn(gav)))
+    return once(this.#entries, `${path} ${entry}`, async () => {
+      return (await this.#repository.readInJar(path, entry)) ?? new Uint8Array()
+    })
   }
 
   /** Reports whether a guessed version has a POM. If not, it does not count as skipped. */

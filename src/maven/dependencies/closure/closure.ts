@@ -21,6 +21,7 @@ import {
   conditionalDependenciesOf,
   enginesOf,
   isRequestedWithBom,
+  pluginsBoundBy,
   type SiteContents,
 } from './companions.ts'
 import { artifactName, inheritedFrom, nodeKey } from './dependency-graph.ts'
@@ -169,18 +170,20 @@ class Closure {
     const isListed = (gav: Gav) => unversioned.has(artifactName(gav))
     for (const each of pom.managed.filter(isRequestedWithBom)) await files.probe(fileOf(each))
     const layers = isImportedStack(pom, unversioned) ? [] : await readLayers(pom, files)
-    const inherited = declarationsOf(layers).flatMap(({ plugins, dependencies }) => {
+    const inherited: Dependency[] = []
+    for (const { plugins, dependencies } of declarationsOf(layers)) {
       // The plugins that build a BOM do not reach the projects that import it.
       const used = plugins.filter(
         ({ artifact, isUsed }) =>
           isListed(artifact) || this.#isUsed(artifact) || (isUsed && !hasBomName(pom)),
       )
-      const artifacts = used.flatMap((it) => [it.artifact, ...it.dependencies, ...it.configured])
-      return [
-        ...artifacts,
+      const names = await Promise.all(used.map((it) => pluginsBoundBy(it.artifact, this.#parts)))
+      const bound = plugins.filter(({ artifact }) => names.flat().includes(artifactName(artifact)))
+      inherited.push(
+        ...[...used, ...bound].flatMap((it) => [it.artifact, ...it.dependencies, ...it.configured]),
         ...dependencies.filter(({ scope }) => ['test', 'provided'].includes(scope)),
-      ]
-    })
+      )
+    }
     const libraries = pom.managed.filter(isListed)
     return [...libraries, ...inherited.map((each) => withManagedVersion(each, pom.managed))]
       .filter((each) => isValidGav(each) && !['sources', 'javadoc'].includes(each.classifier))

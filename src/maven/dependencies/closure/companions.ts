@@ -1,7 +1,10 @@
 /** Predicts *companions*: the files that a tool requests while it runs, which no POM names. */
+import { parseProperties } from '../../../base/properties.ts'
 import { type Coordinates, endingOf, type FileKind, type Gav } from '../../model/coordinates.ts'
+import { decodeXml } from '../../model/xml.ts'
 import { type Dependency, dependencyOn } from '../dependency.ts'
-import { declarationsOf, readLayers } from '../project/declarations.ts'
+import { isValidGav } from '../pom-source.ts'
+import { declarationsOf, PLUGIN_GROUP, readLayers } from '../project/declarations.ts'
 import { artifactName } from './dependency-graph.ts'
 import { each, firstUsesOf, QUARKUS_EXTENSION, SUREFIRE } from './first-uses.ts'
 import type { GraphParts } from './gradle-graph.ts'
@@ -63,14 +66,21 @@ export async function conditionalDependenciesOf(
 export async function enginesOf(node: Gav, { files }: GraphParts): Promise<readonly Gav[]> {
   if (artifactName(node) !== 'org.apache.maven.surefire:surefire-junit-platform') return []
   const common = { ...node, artifactId: 'maven-surefire-common' }
-  const properties = await files.propertiesInJar(common, /^surefire\.junit\.version\.properties$/)
-  const version = properties.get('junit.version')?.trim()
+  const properties = await files.readInJar(common, /^surefire\.junit\.version\.properties$/)
+  const version = parseProperties(properties).get('junit.version')?.trim()
   if (version === undefined) return []
   return [
     { groupId: 'org.junit.vintage', artifactId: 'junit-vintage-engine', version },
     { groupId: 'org.junit.jupiter', artifactId: 'junit-jupiter-engine', version },
     TESTNG_ENGINE,
   ]
+}
+
+/** Returns the names of the plugins that the lifecycles of a build extension run. */
+export async function pluginsBoundBy(plugin: Gav, { files }: GraphParts): Promise<string[]> {
+  if (plugin.groupId === PLUGIN_GROUP || !isValidGav(plugin)) return []
+  const components = await files.readInJar(plugin, /^META-INF\/plexus\/components\.xml$/)
+  return decodeXml(components)?.match(/(?<=[>,\s])[\w.-]+:[\w.-]+(?=:)/g) ?? []
 }
 
 export class Companions {

@@ -62,7 +62,7 @@ const FIRST_USES_OF_ENTRIES: Table = [
   ],
 ]
 
-/** scala-maven-plugin resolves these like projects, and so reads their test dependencies' POMs. */
+/** scala-maven-plugin resolves these like projects, and so requests their test dependencies. */
 export const SCALA_TOOL = /^org\.scala-lang:scala3?-(?:compiler|library)(?:_3)?$/
 
 export const firstUsesOf = (gav: Gav) => lookUp(FIRST_USES, gav)

@@ -41,7 +41,10 @@ export class Resolution {
     const pom = await this.#parts.poms.of(root)
     await this.#fetchFile(root)
     if (pom === undefined) return
-    if (SCALA_TOOL.test(artifactName(root))) await this.#readGraph(pom.dependencies, bomOf([]))
+    if (SCALA_TOOL.test(artifactName(root))) {
+      // The tree of a project includes its test dependencies.
+      await this.#resolveAsMaven(pom, pom.dependencies, bomOf([]))
+    }
     if (pom.packaging === 'maven-plugin') return this.#addMavenPlugin(pom)
     // The BOMs and libraries of a project do not affect its plugins.
     if (root.artifactId.endsWith('.gradle.plugin')) await this.#resolveAsGradle(root, {})
