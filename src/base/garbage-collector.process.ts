@@ -149,31 +149,6 @@ export function noteDiscardedBuffer(sizeBytes: number): void {
   runCollector('minor')
 }
 
-/** Growth of the old generation and the buffers after which a job's garbage is collected. */
-const JOB_GARBAGE_BYTES_MAX = 16 * 1_024 ** 2
-
-/** A larger heap would pause the process for too long, and `limitHeapGrowth` covers it. */
-const COLLECTED_HEAP_BYTES_MAX = 160 * 1_024 ** 2
-
-/**
- * Returns a function that collects the whole heap if it has grown. It is for jobs whose garbage
- * outlives minor collections, which V8 would keep until the heap has four times its live size.
- */
-export function watchHeapGrowth(): () => void {
-  const usedBytes = () => {
-    const old = getHeapSpaceStatistics().filter(({ space_name }) => !space_name.startsWith('new_'))
-    return old.reduce((sum, it) => sum + it.space_used_size, getHeapStatistics().external_memory)
-  }
-  let liveBytes = usedBytes()
-  return () => {
-    const bytes = usedBytes()
-    liveBytes = Math.min(liveBytes, bytes)
-    if (bytes < liveBytes + JOB_GARBAGE_BYTES_MAX || liveBytes > COLLECTED_HEAP_BYTES_MAX) return
-    runCollector('major')
-    liveBytes = usedBytes()
-  }
-}
-
 let collector = globalThis.gc
 
 /**

@@ -1,7 +1,7 @@
 import * as z from 'zod/mini'
 import { listPublicProxies } from '../api-types/repositories.ts'
 import { assert } from '../base/assert.ts'
-import { noteDiscardedBuffer, watchHeapGrowth } from '../base/garbage-collector.process.ts'
+import { noteDiscardedBuffer } from '../base/garbage-collector.process.ts'
 import { ok } from '../base/result.ts'
 import {
   type AdvisoryQuery,
@@ -99,7 +99,6 @@ export const slice = defineSlice({
         jars: catalog().jars,
         inflate: UNPACKERS.inflate,
         noteGarbage: noteDiscardedBuffer,
-        watchHeapGrowth,
       }
     }),
     defineAdminMethod(listPublicProxies, async (_, { principal }) => {

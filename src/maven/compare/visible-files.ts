@@ -35,7 +35,6 @@ export type CompareParts = LibraryParts & {
   readonly jars: JarReader
   readonly pace: Pace
   readonly noteGarbage: (sizeBytes: number) => void
-  readonly watchHeapGrowth: () => () => void
   readonly inflate: InventoryParts['inflate']
 }
 

@@ -49,7 +49,7 @@ const isBroken = (index: number) => index % 7 === 0
 const nameOf = (index: number) => `com.acme:service-${index}:1.0`
 
 const DURATION_MS_MAX = 60_000
-const RESIDENT_BYTES_MAX = 300e6
+const RESIDENT_BYTES_MAX = 400e6
 
 /** After this long without news, a user doubts that anything is happening. */
 const SILENCE_MS_MAX = 10_000

@@ -34,9 +34,6 @@ type Context = CheckerOptions &
 const INDEX_ATTEMPTS_MAX = 20
 const INDEX_RETRY_MS = 500
 
-/** This many steps leave a few megabytes of garbage. */
-const PAUSES_PER_HEAP_CHECK = 50
-
 export async function checkDependents(context: Context): Promise<Part<CheckedDependents>> {
   const { targets, siblings, ignored, progress, isFromUsed, isRisky } = context
   const files = context.files.everywhere()
@@ -50,7 +47,7 @@ export async function checkDependents(context: Context): Promise<Part<CheckedDep
   const byVersion = Map.groupBy(wanted.slice(0, DEPENDENTS_MAX), ([it]) => it && usedVersion(it))
   const queue = [...byVersion.values()].flat()
 
-  const checker = new DependentChecker({ ...context, pause: collectingPause(context) })
+  const checker = new DependentChecker(context)
   const results = new Results(ignored)
   for (const [done, same] of queue.entries()) {
     progress({ message: 'checking dependents', done, total: queue.length })
@@ -79,16 +76,6 @@ export async function checkDependents(context: Context): Promise<Part<CheckedDep
   const ahead = new Set(others.filter(isCertain).map(identityOf))
   for (const user of behind) ahead.delete(identityOf(user))
   return { value: { ...listed, isComplete, neededGrant, totalAhead: ahead.size }, notes }
-}
-
-/** Adds full garbage collections to the pauses, except while those would delay builds. */
-function collectingPause({ files: { parts }, pause }: Context): Context['pause'] {
-  const collectIfGrown = parts.watchHeapGrowth()
-  let count = 0
-  return () => {
-    if (++count % PAUSES_PER_HEAP_CHECK === 0 && !parts.pace.isBusy) collectIfGrown()
-    return pause()
-  }
 }
 
 async function findUsers(context: Context) {
