@@ -111,6 +111,39 @@ test('a caller is named if and only if the JVM throws a linkage error', async ()
   expect([...failing].filter((name) => !reported.has(name.split('_')[0]))).toEqual([])
 }, 300_000)
 
+test('a class is named if the JVM finds its default methods in conflict', async () => {
+  const library = (body) => ({ 'l/Priced.java': `package l; public interface Priced { ${body} }` })
+  const label = 'default String label() { return ""; }'
+  const types = {
+    Conflicting: 'implements l.Priced, Named {',
+    Inheriting: 'extends Base implements l.Priced {',
+    Overriding: 'implements l.Priced, Named { public String label() { return ""; }',
+    Extending: 'extends Labelled implements l.Priced, Named {',
+    Refining: 'implements l.Priced, Refined {',
+  }
+  const source = `${MAIN} interface Named { ${label} } abstract class Base implements Named {}
+    interface Refined extends l.Priced { ${label} } class Labelled { public String label() { return ""; } }
+    ${Object.entries(types)
+      .map(([name, head]) => `class ${name} ${head} { label(); } }`)
+      .join(' ')}`
+  const root = temporaryDirectory()
+  const old = await classesOf(await compile(join(root, 'old'), library('')))
+  const now = await classesOf(await compile(join(root, 'new'), library(label)))
+  const dependent = await compile(join(root, 'callers'), { 'Main.java': source }, '../old')
+  const args = ['-cp', `callers${delimiter}new`, 'Main', ...Object.keys(types)]
+  const failing = (await run('java', args, { cwd: root })).stdout.match(/\S+/g)
+  expect(failing).toEqual(['Conflicting', 'Inheriting'])
+
+  const broken = await brokenReferences([dependent], old.classes, now.classes)
+  expect(new Set(broken.map(({ caller }) => caller))).toEqual(new Set(failing))
+  expect(broken[0]).toMatchObject({
+    kind: 'must-be-implemented',
+    className: 'l.Priced',
+    detail: 'in conflict with the default method of Named',
+  })
+  expect(await brokenReferences([dependent], now.classes, now.classes)).toEqual([])
+}, 120_000)
+
 test('the table of JDK types has all their instance methods', async () => {
   const hierarchy = new Hierarchy()
   const { stdout } = await run('javap', ['-protected', '-s', ...JDK_TYPES.keys()])

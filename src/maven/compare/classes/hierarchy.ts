@@ -73,14 +73,26 @@ export class Hierarchy {
 
   /** Finds a member in a type or its known supertypes. */
   resolve(type: ClassOutline, wanted: MemberName): Resolved | undefined {
-    const id = idOf(wanted)
-    const own = this.#declared(type, id)
+    const own = this.#declared(type, idOf(wanted))
     if (own !== undefined || wanted.name === CONSTRUCTOR) return own
+    const candidates = this.#inherited(type, wanted)
+    return candidates.find(({ member }) => !has(member, 'abstract')) ?? candidates[0]
+  }
+
+  /** Lists the default methods among which the JVM refuses to choose (section 5.4.6), if any. */
+  conflictingDefaults(type: ClassOutline, wanted: MemberName): Resolved[] {
+    const defaults = this.#inherited(type, wanted).filter(({ member }) => !has(member, 'abstract'))
+    return defaults.length > 1 ? defaults : []
+  }
+
+  /** Returns the member of the nearest class, or else the most specific methods of interfaces. */
+  #inherited(type: ClassOutline, wanted: MemberName): Resolved[] {
+    const id = idOf(wanted)
     const inherited = this.ancestryOf(type).known.flatMap((it) => this.#declared(it, id) ?? [])
-    if (!isMethod(wanted)) return inherited[0]
+    if (!isMethod(wanted)) return inherited.slice(0, 1)
     const inClass = inherited.find(({ owner }) => !has(owner, 'interface'))
     // An interface has only the public methods of `Object`.
-    if (inClass && (!has(type, 'interface') || has(inClass.member, 'public'))) return inClass
+    if (inClass && (!has(type, 'interface') || has(inClass.member, 'public'))) return [inClass]
     const inInterfaces = inherited.filter(
       ({ owner, member }) =>
         has(owner, 'interface') && has(member, 'public') && !has(member, 'static'),
@@ -90,8 +102,7 @@ export class Hierarchy {
       if (overridden.has(owner)) continue
       for (const parent of this.ancestryOf(owner).known.slice(1)) overridden.add(parent)
     }
-    const mostSpecific = inInterfaces.filter(({ owner }) => !overridden.has(owner))
-    return mostSpecific.find(({ member }) => !has(member, 'abstract')) ?? mostSpecific[0]
+    return inInterfaces.filter(({ owner }) => !overridden.has(owner))
   }
 
   /** Reports whether `type` is `ancestor` or one of its subtypes. */

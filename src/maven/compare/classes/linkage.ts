@@ -21,6 +21,7 @@ export type Fault = {
   readonly kind: BreakKind
   readonly owner: string
   readonly member?: MemberName
+  readonly detail?: string
   /** An unknown supertype that may prevent the error. */
   readonly supplier?: string | undefined
   /** Whether the code may be legal in a way that only the verifier sees. */
@@ -83,9 +84,10 @@ export function atOrigin(fault: Fault, old: Hierarchy): Fault {
 }
 
 export function describeFault(caller: string, fault: Fault): BrokenReference {
-  const { kind, owner, member, supplier } = fault
+  const { kind, owner, member, detail, supplier } = fault
   return {
     kind,
+    ...(detail && { detail }),
     ...declarationOf(owner, member),
     unlessInheritedFrom: supplier && dotted(supplier),
     caller: dotted(caller),
@@ -112,8 +114,13 @@ function* checksOf(
   for (const name of lambdaTypes) yield (linker) => linker.checkSupertype(name, true)
   const instantiated = has(caller, 'abstract') ? lambdaTypes : [caller.name, ...lambdaTypes]
   for (const type of instantiated.flatMap((name) => hierarchy.get(name) ?? [])) {
-    for (const { members } of hierarchy.ancestryOf(type).known) {
-      for (const member of members) yield (linker) => linker.checkImplemented(type.name, member)
+    for (const owner of hierarchy.ancestryOf(type).known) {
+      for (const member of owner.members) {
+        if (has(member, 'abstract')) yield (linker) => linker.checkImplemented(type.name, member)
+        else if (has(owner, 'interface') && isVirtual(member)) {
+          yield (linker) => linker.checkDefault(type.name, owner.name, member)
+        }
+      }
     }
   }
 }
@@ -168,9 +175,8 @@ class Linker {
     return isOverridden ? { kind: 'now-final', owner: found.owner.name, member } : undefined
   }
 
-  /** Checks that a type has code for a supertype's method, if that is abstract. */
+  /** Checks that a type has code for a supertype's abstract method. */
   checkImplemented(name: string, member: ClassMember): Fault | undefined {
-    if (!has(member, 'abstract')) return undefined
     const type = this.#hierarchy.get(name)
     if (type === undefined) return { kind: 'removed', owner: name }
     const found = this.#hierarchy.resolve(type, member)
@@ -179,6 +185,18 @@ class Linker {
       ? this.#hierarchy.possibleSupplier(type, member, false)
       : undefined
     return { kind: 'must-be-implemented', owner: found.owner.name, member, supplier }
+  }
+
+  /** Checks that a type does not inherit a rival of an interface's default method. */
+  checkDefault(name: string, owner: string, member: ClassMember): Fault | undefined {
+    const type = this.#hierarchy.get(name)
+    if (type === undefined) return { kind: 'removed', owner: name }
+    const owners = this.#hierarchy.conflictingDefaults(type, member).map((it) => it.owner.name)
+    const rival = owners.find((it) => it !== owner)
+    if (rival === undefined || !owners.includes(owner)) return undefined
+    const supplier = this.#hierarchy.possibleSupplier(type, member, false)
+    const detail = `in conflict with the default method of ${dotted(rival)}`
+    return { kind: 'must-be-implemented', owner, member, detail, supplier }
   }
 
   #checkClass(owner: string, expectsInterface: boolean | undefined): Fault | undefined {
