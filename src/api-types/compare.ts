@@ -111,6 +111,8 @@ export const CheckedDependents = z.object({
   uncheckedLibraries: z.optional(z.array(UncheckedLibrary)),
   /** With `fromUsed`, the jars whose references into the library fail before and after. */
   alreadyBroken: z.optional(z.array(ThirdPartyCaller)),
+  /** Changed libraries that refer to an absent library, and do without it. They fail no gate. */
+  notes: z.optional(z.array(ThirdPartyCaller)),
   /** The command that lets the caller see all dependents. Set only if a change could break one. */
   neededGrant: OptionalText,
 })

@@ -9,14 +9,20 @@ import {
   compileAll,
   deploy,
   gate,
+  importing,
   local,
+  managing,
   markOf,
   node,
+  offer,
+  parentPom,
   pomNeeding,
   proxy,
   release,
+  releaseWith,
   start,
   stop,
+  upgrade,
   upstream,
 } from './dependents-fixture.ts'
 
@@ -61,16 +67,6 @@ beforeAll(async () => {
 
 afterAll(stop)
 
-/** Offers a library upstream. Builds have downloaded only version 1. */
-const offer = (name, files, needs = [], more = '') =>
-  proxy(name, files, name.endsWith(':1') ? undefined : [], pomNeeding(name, needs, more))
-
-const managing = (names, more = '') =>
-  `<dependencyManagement>${/<dependencies>.*<\/dependencies>/s.exec(pomNeeding('g:a:1', names, more))[0]}</dependencyManagement>`
-const importing = (bom) => managing([bom], '<type>pom</type><scope>import</scope>')
-const parentPom = (name, more) => pomOf(name, { more: `<packaging>pom</packaging>${more}` })
-const releaseWith = (name, files, options) => release(name, files, [], pomOf(name, options))
-const upgrade = (...args) => gate([...args, '--from-used'], node.token, 'may-break')
 const requested = (name) => upstream.requests.some(({ path }) => path.startsWith(stemOf(name)))
 
 /** Offers `core`, whose version 2 needs version 2 of `api`. Returns the old jars as in a fat jar. */

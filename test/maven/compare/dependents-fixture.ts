@@ -81,3 +81,14 @@ export async function gate(args, token = node.token, failOn = 'dependents') {
 }
 
 export const breakingGate = (...args) => gate(args, node.token, 'breaking')
+
+/** Offers a library upstream. Builds have downloaded only version 1. */
+export const offer = (name, files, needs = [], more = '') =>
+  proxy(name, files, name.endsWith(':1') ? undefined : [], pomNeeding(name, needs, more))
+
+export const managing = (names, more = '') =>
+  `<dependencyManagement>${/<dependencies>.*<\/dependencies>/s.exec(pomNeeding('g:a:1', names, more))[0]}</dependencyManagement>`
+export const importing = (bom) => managing([bom], '<type>pom</type><scope>import</scope>')
+export const parentPom = (name, more) => pomOf(name, { more: `<packaging>pom</packaging>${more}` })
+export const releaseWith = (name, files, options) => release(name, files, [], pomOf(name, options))
+export const upgrade = (...args) => gate([...args, '--from-used'], node.token, 'may-break')

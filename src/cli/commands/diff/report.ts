@@ -59,6 +59,7 @@ function dependentSections({ dependents }: Comparison): Section[] {
     thirdParty = [],
     uncheckedLibraries = [],
     alreadyBroken = [],
+    notes = [],
   } = dependents ?? {}
   return [
     ...(dependents ? adviceIn(dependents) : []).map((advice) => ({
@@ -76,6 +77,9 @@ function dependentSections({ dependents }: Comparison): Section[] {
         it.problem,
       ]),
     },
+    ...notes.flatMap((it) =>
+      callerSections(`Note: ${it.library} refers to an absent library that seems optional`, it),
+    ),
   ]
 }
 

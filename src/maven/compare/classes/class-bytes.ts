@@ -36,6 +36,10 @@ export class Cursor {
     return (this.uint8() << 8) | this.uint8()
   }
 
+  int16(): number {
+    return (this.uint16() << 16) >> 16
+  }
+
   int32(): number {
     return (this.uint16() << 16) | this.uint16()
   }
@@ -61,6 +65,7 @@ export class Cursor {
 export const TAG = {
   integer: 3,
   class: 7,
+  string: 8,
   field: 9,
   method: 10,
   interfaceMethod: 11,
@@ -122,6 +127,11 @@ export class Constants {
     this.#textLength += text.length
     if (this.#textLength > TEXT_LENGTH_MAX) throw new MalformedClass()
     return text
+  }
+
+  /** Lists the indexes of the constants that have this tag. */
+  indexesOf(tag: number): number[] {
+    return [...this.#offsets.keys()].filter((index) => this.tagOf(index) === tag)
   }
 
   className(index: number): string {

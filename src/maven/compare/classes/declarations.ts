@@ -65,6 +65,15 @@ export function packageOf(className: string): string {
   return className.slice(0, className.lastIndexOf('/') + 1)
 }
 
+/** Deeper than any real package. A crafted name could have thousands of levels. */
+const PACKAGE_LEVELS_MAX = 16
+
+/** Lists the class's package and the packages above it, outermost first, as `packageOf` does. */
+export function packagesAround(className: string): string[] {
+  const levels = packageOf(className).split('/', PACKAGE_LEVELS_MAX).filter(Boolean)
+  return levels.map((_, depth) => `${levels.slice(0, depth + 1).join('/')}/`)
+}
+
 export function slashed(className: string): string {
   return className.replaceAll('.', '/')
 }

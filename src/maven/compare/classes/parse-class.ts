@@ -1,5 +1,6 @@
 /** Parses the declarations and references of a class file (JVM specification, chapter 4). */
 import type { ClassMember, ClassOutline } from '../../../api-types/compare.ts'
+import { UTF8_TAG } from '../../advisories/archive/constant-pool.ts'
 import type { KotlinFacts } from '../kotlin/internal.ts'
 import { parseKotlinMetadata } from '../kotlin/metadata.ts'
 import { readAnnotations } from './annotations.ts'
@@ -44,6 +45,21 @@ export function readHeader(bytes: Uint8Array) {
   const superclass = superIndex === 0 ? undefined : constants.className(superIndex)
   const java = majorVersion - JAVA_VERSION_OFFSET
   return { cursor, constants, name, flags, java, superclass, interfaces }
+}
+
+/**
+ * Reports whether a class file names a class below a package, anywhere in its constants. Code has
+ * such names with slashes, and strings have them with dots.
+ */
+export function namesClassBelow(bytes: Uint8Array, root: string): boolean {
+  if (!Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(root)) return false
+  const isName = (text: string) =>
+    text.includes(`L${root}`) || (text.startsWith(root) && /[./][A-Z][\w$]*$/.test(text))
+  const found = unlessMalformed(() => {
+    const constants = new Constants(bytes)
+    return constants.indexesOf(UTF8_TAG).some((index) => isName(constants.text(index)))
+  })
+  return found === true
 }
 
 function parse(bytes: Uint8Array, depth: Depth): ParsedClass {

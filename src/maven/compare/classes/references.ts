@@ -4,6 +4,7 @@
  * source of an inlined constant, and it does not say whether a field is read or written.
  */
 import { type Constants, Cursor, TAG } from './class-bytes.ts'
+import { packageOf, slashed } from './declarations.ts'
 
 /** `inherited` is a use through `this` or `super`, which may reach a protected member. */
 export type Usage = 'instance' | 'inherited' | 'write' | 'static' | 'static-write' | 'construct'
@@ -20,7 +21,10 @@ export type Reference = {
   readonly member?: MemberReference
   /** Whether a lambda implements `owner`. */
   readonly isLambda?: true
-  /** Whether its method catches the errors of missing classes or members, and so expects them. */
+  /**
+   * Whether the code expects that the target is missing. Its method catches those errors, or it is
+   * in an `if` on a static flag, and its class has the name of a class in that package as a string.
+   */
   readonly isProbe?: true
 }
 
@@ -29,6 +33,7 @@ const OP = {
   ldcW: 0x13,
   aload0: 0x2a,
   iinc: 0x84,
+  ifeq: 0x99,
   tableswitch: 0xaa,
   lookupswitch: 0xab,
   getstatic: 0xb2,
@@ -100,6 +105,7 @@ const MISSING_ERROR =
 export function readReferences(constants: Constants, bodies: readonly Cursor[]): Reference[] {
   const collector = new ReferenceCollector(constants)
   const probes = new ReferenceCollector(constants)
+  const flagged = new ReferenceCollector(constants)
   for (const body of bodies) {
     // The sizes of the stack and of the local variables precede the code.
     body.skip(4)
@@ -110,11 +116,27 @@ export function readReferences(constants: Constants, bodies: readonly Cursor[]):
       return body.uint16()
     })
     const isProbe = caught.some((it) => it !== 0 && MISSING_ERROR.test(constants.className(it)))
-    const target = isProbe ? probes : collector
-    target.addBody(code, caught)
+    if (isProbe) probes.addBody(code, caught, probes)
+    else collector.addBody(code, caught, flagged)
   }
   collector.addLambdas()
-  return collector.references().concat(probes.references().map((it) => ({ ...it, isProbe: true })))
+  const asProbe = (it: Reference): Reference => ({ ...it, isProbe: true })
+  const behindFlags = flagged.references()
+  const tested = new Set(behindFlags.length > 0 ? packagesInStrings(constants) : [])
+  return [
+    ...collector.references(),
+    ...behindFlags.map((it) => (tested.has(packageOf(it.owner)) ? asProbe(it) : it)),
+    ...probes.references().map(asProbe),
+  ]
+}
+
+function packagesInStrings(constants: Constants): string[] {
+  const strings = constants
+    .indexesOf(TAG.string)
+    .map((index) => constants.text(constants.open(index, TAG.string).uint16()))
+  return strings
+    .filter((it) => /^[\w.]+\.[A-Z][\w$]*$/.test(it))
+    .map((it) => packageOf(slashed(it)))
 }
 
 /** Returns the classes that a descriptor mentions. */
@@ -146,8 +168,9 @@ class ReferenceCollector {
     ]
   }
 
-  addBody(code: Cursor, caught: readonly number[]): void {
-    this.#addInstructions(code)
+  /** `flagged` gets the references within `if (FLAG) { … }`, where the flag is a static field. */
+  addBody(code: Cursor, caught: readonly number[], flagged: ReferenceCollector): void {
+    this.#addInstructions(code, flagged)
     for (const index of caught) this.#classIndexes.add(index)
   }
 
@@ -173,11 +196,14 @@ class ReferenceCollector {
     }
   }
 
-  #addInstructions(code: Cursor): void {
+  #addInstructions(code: Cursor, flagged: ReferenceCollector): void {
     // A constructor call belongs to a preceding `new`. Without one, it is `super(…)` or `this(…)`.
     let uninitialized = 0
     let previous: number | undefined
+    let flaggedEnd = 0
     while (!code.isAtEnd) {
+      const start = code.position
+      const target = start < flaggedEnd ? flagged : this
       const opcode = code.uint8()
       const operands = code.position
       let usage = USAGE_BY_OPCODE.get(opcode)
@@ -188,10 +214,13 @@ class ReferenceCollector {
           usage = 'construct'
           uninitialized--
         }
-        this.#addMember(index, usage)
+        target.#addMember(index, usage)
       } else if (opcode === OP.new) uninitialized++
-      else if (opcode === OP.ldc) this.#classIndexes.add(code.uint8())
-      else if (CLASS_OPCODES.has(opcode)) this.#classIndexes.add(code.uint16())
+      else if (opcode === OP.ldc) target.#classIndexes.add(code.uint8())
+      else if (CLASS_OPCODES.has(opcode)) target.#classIndexes.add(code.uint16())
+      else if (opcode === OP.ifeq && previous === OP.getstatic) {
+        flaggedEnd = Math.max(flaggedEnd, start + code.int16())
+      }
       code.position = operands
       skipOperands(code, opcode)
       previous = opcode

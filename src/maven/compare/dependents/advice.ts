@@ -34,7 +34,9 @@ export async function findAdvice(
   const visibleIn = ({ observations }: Outcome) =>
     observations.filter((it) => !isIgnored(ignored, it))
   const failuresIn = (outcome: Outcome) =>
-    visibleIn(outcome).filter((it): it is Failure => it.reference !== undefined)
+    visibleIn(outcome).filter(
+      (it): it is Failure => it.reference !== undefined && it.kind !== 'note',
+    )
   const changes = new Map<string, Choice>()
   let outcome = first
   let fewest = failuresIn(first).length

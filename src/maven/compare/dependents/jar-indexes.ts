@@ -2,7 +2,8 @@
 import { boundedMap } from '../../../base/bounded-map.ts'
 import { orRefusal } from '../../store/read-failure.ts'
 import type { Archive } from '../archive.ts'
-import { classFilesOf, RETAINED_BYTES_MAX } from '../classes/jar-classes.ts'
+import { classFilesOf, RETAINED_BYTES_MAX, visitClasses } from '../classes/jar-classes.ts'
+import { namesClassBelow } from '../classes/parse-class.ts'
 import type { Pause } from '../classes/steps.ts'
 import { type ClassIndex, indexClasses, indexOutlines } from '../linking/class-index.ts'
 import type { IndexedJar } from '../linking/class-reader.ts'
@@ -23,12 +24,16 @@ const CACHED_INDEX_BYTES_MAX = 64 * 1_024 * 1_024
 
 const CACHED_FILE_NAMES_MAX = 50_000
 
+/** An upgrade of Spring Boot needs about ten. */
+const CACHED_SEARCHES_MAX = 1_000
+
 /** Its methods reject with `ReadFailure`. */
 export class JarIndexes {
   readonly #paths: ClassPaths
   readonly #pause: Pause
   readonly #indexes = boundedMap<string, ClassIndex>(CACHED_INDEX_BYTES_MAX, (it) => it.sizeBytes)
   readonly #fileNames = boundedMap<string, string[]>(CACHED_FILE_NAMES_MAX, (it) => it.length)
+  readonly #searches = boundedMap<string, boolean>(CACHED_SEARCHES_MAX)
 
   constructor(paths: ClassPaths, pause: Pause) {
     this.#paths = paths
@@ -66,6 +71,21 @@ export class JarIndexes {
       classFilesOf(await this.#paths.open(jar)).map(([path]) => fileNameOf(path))
     this.#fileNames.set(jar.key, names)
     return names
+  }
+
+  /** Searches the jar's class files, since the index has only hashes of whole names. */
+  async namesClassBelow(jar: PathJar, root: string): Promise<boolean> {
+    const key = `${jar.key} ${root}`
+    const cached = this.#searches.get(key)
+    if (cached !== undefined) return cached
+    const archive = await this.#paths.open(jar)
+    let isNamed = false
+    await visitClasses(archive.zip, classFilesOf(archive), this.#pause, (bytes) => {
+      isNamed ||= namesClassBelow(bytes, root)
+      return undefined
+    })
+    this.#searches.set(key, isNamed)
+    return isNamed
   }
 
   async #indexOf(jar: PathJar): Promise<ClassIndex> {

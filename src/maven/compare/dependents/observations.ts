@@ -22,6 +22,7 @@ type Doubt = {
 export type Observation = Failure | Doubt
 
 export function answerFor({ kind, owner, reference }: Observation): Answer {
+  if (kind === 'note') return 'links'
   if (kind === 'already-broken') return kind
   // A container may supply an absent library.
   if (kind === 'absent' || kind === 'still-absent' || kind === 'optional') return 'may-break'

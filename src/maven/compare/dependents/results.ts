@@ -26,6 +26,7 @@ export class Results {
   readonly #releases: CheckedDependent[] = []
   readonly #callers: Callers = new Map()
   readonly #alreadyBroken: Callers = new Map()
+  readonly #notes: Callers = new Map()
   readonly #unchecked = new Map<string, { dependents: Set<string>; problem: string }>()
 
   constructor(ignored: Ignored) {
@@ -41,6 +42,7 @@ export class Results {
       const { kind, owner, reference } = observation
       const library = owner.library ?? name
       if (kind === 'already-broken') addCaller(this.#alreadyBroken, library, name, reference)
+      else if (kind === 'note') addCaller(this.#notes, library, name, reference)
       else if (reference && answerFor(observation) === 'may-break')
         addCaller(this.#callers, library, name, reference)
       else if (owner.kind === 'third-party') this.#addUnchecked(library, name, observation)
@@ -81,7 +83,13 @@ export class Results {
       },
     )
     const alreadyBroken = listCallers(this.#alreadyBroken)
-    return { releases, thirdParty, uncheckedLibraries, alreadyBroken }
+    return {
+      releases,
+      thirdParty,
+      uncheckedLibraries,
+      alreadyBroken,
+      notes: listCallers(this.#notes),
+    }
   }
 
   #hides(dependent: string, observation: Observation): boolean {

@@ -4,6 +4,8 @@ import { slashed } from '../classes/declarations.ts'
 import { findJavaRise } from '../classes/java-level.ts'
 import type { Pause } from '../classes/steps.ts'
 import { type ClassIndex, hashOf } from '../linking/class-index.ts'
+import { withSubtypes } from '../linking/class-loader.ts'
+import type { LinkResult } from '../linking/link-results.ts'
 import type { PathLinker } from '../linking/path-linker.ts'
 import { nameOf } from '../resolution/library-files.ts'
 import { type Choices, isRequired, type Resolutions } from '../resolution/resolutions.ts'
@@ -11,6 +13,7 @@ import { fail } from '../visible-files.ts'
 import type { PathJar } from './class-paths.ts'
 import type { JarIndexes, ReadJar, ReadPath } from './jar-indexes.ts'
 import type { Observation } from './observations.ts'
+import { doesWithout } from './optional-libraries.ts'
 import { isJarOf, type Owners } from './owners.ts'
 import { findJar, type PathPlanner, type PlannedPath } from './path-planner.ts'
 
@@ -137,20 +140,55 @@ async function linkAll(trial: Trial, { before, after, unread, unknown }: Paths) 
       })
       continue
     }
-    const hasOptional = linked.value.some(({ kind }) => kind === 'optional')
-    const excluded = hasOptional ? await readExcluded(trial, jar, old, after) : []
-    for (const { kind, reference } of linked.value) {
-      const target = hashOf(slashed(reference.className))
-      if (kind === 'optional' && !excluded.some(({ index }) => index.byName.has(target))) continue
+    const results = isChanged
+      ? await judgeAbsent(trial, { before, after }, jar, linked.value)
+      : linked.value
+    for (const { kind, reference } of results) {
       if (isPartial && reference.isMissing && reference.member === undefined) continue
       const caller = slashed(reference.caller)
-      // A library guards its optional parts, but not against the dependent's own calls.
-      if (kind === 'still-absent' && !isCalledBy(own, hashOf(caller), today)) continue
       const owner = isChanged ? owners.ofJar(jar) : owners.ofClass(caller, jar, after)
       if (owner !== undefined) observations.push({ kind, reference, owner, jar })
     }
   }
   return observations
+}
+
+/** Decides which of a changed jar's references to absent libraries count, and which are notes. */
+async function judgeAbsent(
+  trial: Trial,
+  { before, after }: Pick<Paths, 'before' | 'after'>,
+  now: ReadJar,
+  results: readonly LinkResult[],
+): Promise<readonly LinkResult[]> {
+  const isAbsent = ({ kind }: LinkResult) => ['absent', 'still-absent', 'optional'].includes(kind)
+  if (!results.some(isAbsent)) return results
+  const old = counterpartOf(now, before)
+  const change = old && { old, now, jars: [...before, ...after, ...trial.own] }
+  const excluded = await readExcluded(trial, now, old, after)
+  const judged = results.filter((it) => !isAbsent(it))
+  for (const { kind, reference } of results.filter(isAbsent)) {
+    const { caller, className } = reference
+    const isExcluded = excluded.some(({ index }) => index.byName.has(hashOf(slashed(className))))
+    if (kind === 'optional' && !isExcluded) continue
+    // A library guards its optional parts, but not against the application's own calls.
+    const mayBeNote = change && !isExcluded && !(await isCalled(trial, after, now, caller))
+    const isNote =
+      mayBeNote &&
+      (kind === 'still-absent' || (await doesWithout(trial.indexes, change, className)))
+    judged.push({ kind: isNote ? 'note' : kind, reference })
+  }
+  return judged
+}
+
+/** Reports whether the company's code uses a library's class, or one of its subtypes. */
+async function isCalled(trial: Trial, after: readonly ReadJar[], home: ReadJar, className: string) {
+  const { own, owners, today, pause } = trial
+  const company = after.filter((it) => it !== home && owners.ofJar(it).kind === 'company')
+  const hashes = await withSubtypes([hashOf(slashed(className))], [home], pause)
+  return [...hashes].some(
+    (hash) =>
+      isCalledBy(own, hash, today) || company.some(({ index }) => index.byMention.has(hash)),
+  )
 }
 
 /** Reads the libraries that a jar has begun to require, and that the dependent excludes. */

@@ -7,7 +7,7 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import type { ZipEntry } from '../../../base/zip-directory.ts'
 import type { Archive } from '../archive.ts'
 import { type Constants, TAG, unlessMalformed } from '../classes/class-bytes.ts'
-import { packageOf, supertypesOf } from '../classes/declarations.ts'
+import { packageOf, packagesAround, supertypesOf } from '../classes/declarations.ts'
 import type { Classes } from '../classes/hierarchy.ts'
 import {
   classFilesOf,
@@ -34,6 +34,8 @@ export type ClassIndex = {
   /** The classes, without their variants. */
   readonly classes: readonly IndexedClass[]
   readonly packages: ReadonlySet<number>
+  /** The packages, and all packages above them. */
+  readonly namespaces: ReadonlySet<number>
   readonly byName: Postings
   readonly bySupertype: Postings
   /** A class mentions itself, its supertypes, the classes in its code, and their packages. */
@@ -76,6 +78,7 @@ class IndexBuilder {
   sizeBytes = 0
   readonly #classes: IndexedClass[] = []
   readonly #packages = new Set<number>()
+  readonly #namespaces = new Set<number>()
   readonly #postings = {
     byName: new Postings(this.#classes),
     bySupertype: new Postings(this.#classes),
@@ -89,7 +92,7 @@ class IndexBuilder {
   ): void {
     const { byName, bySupertype, byMention } = this.#postings
     const position = this.#classes.push(type) - 1
-    this.#packages.add(hashOf(packageOf(header.name)))
+    this.#addPackage(header.name)
     byName.add(type.hash, position)
     for (const name of new Set(supertypesOf(header))) bySupertype.add(hashOf(name), position)
     for (const mention of mentions) byMention.add(mention, position)
@@ -100,7 +103,21 @@ class IndexBuilder {
     for (const postings of Object.values(this.#postings)) await postings.sort(pause)
     const classes = this.#classes.filter(({ java }) => java !== 0)
     const java = javaLevelOf(classes)
-    return { ...this.#postings, classes, packages: this.#packages, java, sizeBytes: this.sizeBytes }
+    return {
+      ...this.#postings,
+      classes,
+      packages: this.#packages,
+      namespaces: this.#namespaces,
+      java,
+      sizeBytes: this.sizeBytes,
+    }
+  }
+
+  #addPackage(className: string): void {
+    const hash = hashOf(packageOf(className))
+    if (this.#packages.has(hash)) return
+    this.#packages.add(hash)
+    for (const name of packagesAround(className)) this.#namespaces.add(hashOf(name))
   }
 }
 

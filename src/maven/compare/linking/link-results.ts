@@ -7,6 +7,7 @@ import { fail } from '../visible-files.ts'
  * - `absent`: a class that linked before needs a library that is not on the class path at all.
  * - `still-absent` is the same, but other classes of the jar's old version missed that class too.
  * - `optional`: any other class has begun to need such a library.
+ * - `note`: an `absent` or `still-absent` library that the jar does without on this class path.
  * - `lost-supertype`: the caller links, but the verifier may reject it.
  */
 export type LinkResult = {
@@ -15,6 +16,7 @@ export type LinkResult = {
     | 'absent'
     | 'still-absent'
     | 'optional'
+    | 'note'
     | 'already-broken'
     | 'lost-supertype'
   readonly reference: BrokenReference

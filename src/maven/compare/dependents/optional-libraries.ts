@@ -1,0 +1,42 @@
+/**
+ * Tells a changed jar's optional integrations from the libraries that it needs. Frameworks refer to
+ * hundreds of libraries that an application lacks, and test for them before they use them.
+ */
+import { isReverseDomain, organisationOf } from '../../advisories/contents/names.ts'
+import { dotted, packageOf, packagesAround, slashed } from '../classes/declarations.ts'
+import { hashOf } from '../linking/class-index.ts'
+import type { JarIndexes, ReadJar } from './jar-indexes.ts'
+
+type Change = {
+  readonly old: ReadJar
+  readonly now: ReadJar
+  /** The jars of both class paths. */
+  readonly jars: readonly ReadJar[]
+}
+
+/** Unrelated libraries share this package, although it is longer than their organisation's. */
+const COMMONS = 'org/apache/commons/'
+
+/**
+ * Reports whether a class's library is on neither class path, and the jar does without it: its old
+ * version referred to that library too, or it names one of the library's classes in a string, as a
+ * test for its presence does. Rejects with `ReadFailure`.
+ */
+export async function doesWithout(indexes: JarIndexes, change: Change, className: string) {
+  const { old, now, jars } = change
+  const name = slashed(className)
+  const root = packagesAround(name)
+    .filter(isOneLibrary)
+    .find((it) => !jars.some(({ index }) => index.namespaces.has(hashOf(it))))
+  if (root === undefined) return false
+  return (
+    old.index.byMention.has(hashOf(packageOf(name))) ||
+    (await indexes.namesClassBelow(old, root)) ||
+    (await indexes.namesClassBelow(now, dotted(root)))
+  )
+
+  function isOneLibrary(root: string): boolean {
+    if (root === packageOf(name) || !isReverseDomain(className)) return true
+    return root !== COMMONS && root.length > `${organisationOf(className)}.`.length
+  }
+}
