@@ -1,6 +1,6 @@
 /** The wording of a comparison, shared by the command line and the console. */
 import { showCount } from '../base/text.ts'
-import { abbreviateList } from './advisories-text.ts'
+import { abbreviateList, commonName } from './advisories-text.ts'
 import type {
   Advice,
   Answer,
@@ -12,6 +12,7 @@ import type {
   Comparison,
 } from './compare.ts'
 import { ANSWERS } from './upgrade-answers.ts'
+import { libraryOf } from './upgrades-text.ts'
 
 /** The manual's section on what no comparison checks, relative to the console. */
 export const LIMITS_PAGE = 'manual/reference-details-compare.html#what-is-not-checked'
@@ -75,8 +76,10 @@ export function adviceIn({ releases }: CheckedDependents) {
   })
 }
 
-export function describeChange({ library, from, to }: Advice['changes'][number]): string {
-  return from === undefined ? `Also add ${library} ${to}` : `Also raise ${library} to ${to}`
+export function describeChange({ library, from, to, advisory }: Advice['changes'][number]): string {
+  const change = from === undefined ? `Also add ${library} ${to}` : `Also raise ${library} to ${to}`
+  if (advisory === undefined) return change
+  return `${change}, which is vulnerable: ${commonName(advisory)} (${advisory.severity})`
 }
 
 /** Says what is left with the advice, such as `then links`. */
@@ -94,10 +97,6 @@ export function verdictOf(comparison: Comparison): Verdict {
   if (dependents === undefined) return libraryVerdict(comparison)
   const { releases, isComplete, neededGrant } = dependents
   const byAnswer = Object.groupBy(releases, (it) => answerOf(it, dependents))
-  const counts = ANSWERS.flatMap((answer) => {
-    const count = byAnswer[answer]?.length
-    return count ? showCount(count, ...PREDICATES[answer]) : []
-  }).join(', ')
   const isGood = isComplete && releases.length === (byAnswer.links?.length ?? 0)
   const unbroken = isGood ? 'good' : 'warning'
   const tone = byAnswer['would-break'] ? 'bad' : unbroken
@@ -109,19 +108,39 @@ export function verdictOf(comparison: Comparison): Verdict {
   if (isFromUsed) {
     const others = comparison.with?.length
     const upgrade = others ? `these ${others + 1} upgrades` : comparison.to
-    const headline = counts
-      ? `${showCount(releases.length, 'application')} with ${upgrade}: ${counts}.`
-      : `No application was found that uses a version before ${upgrade}.`
+    const intro = others ? `With ${upgrade}` : `With the upgrade to ${upgrade}`
+    const headline =
+      releases.length > 0
+        ? `${intro}, ${describeAnswers(dependents, 'application')}.`
+        : `No application was found that uses a version before ${upgrade}.`
     return { tone, headline, details: notes }
   }
   const own = libraryVerdict(comparison)
   const none = isComplete ? ['No dependents were checked.'] : []
-  const summary = counts ? [`${showCount(releases.length, 'dependent')}: ${counts}.`] : none
+  const answers = describeAnswers(dependents, 'dependent')
+  const summary = answers ? [`${answers.charAt(0).toUpperCase()}${answers.slice(1)}.`] : none
   return {
     tone: own.tone === 'bad' || tone === 'good' ? own.tone : tone,
     headline: own.headline,
     details: [...summary, ...own.details, ...notes],
   }
+}
+
+/** Writes a clause such as `2 of 3 applications would break, and 1 links`, or nothing. */
+function describeAnswers(dependents: CheckedDependents, noun: string): string {
+  const total = dependents.releases.length
+  const byAnswer = Object.groupBy(dependents.releases, (it) => answerOf(it, dependents))
+  const clauses = ANSWERS.filter((answer) => byAnswer[answer]).map((answer, index) => {
+    const count = byAnswer[answer]?.length ?? 0
+    const [singular, plural] = PREDICATES[answer]
+    const predicate = count === 1 ? singular : plural
+    if (total === 1) return `the only ${noun} ${predicate}`
+    if (count === total) return `${total === 2 ? 'both' : `all ${total}`} ${noun}s ${predicate}`
+    return index === 0 ? `${count} of ${total} ${noun}s ${predicate}` : `${count} ${predicate}`
+  })
+  return clauses
+    .map((it, index) => (index > 0 && index === clauses.length - 1 ? `and ${it}` : it))
+    .join(', ')
 }
 
 function libraryVerdict({ api, apiProblem, managed, dependents }: Comparison): Verdict {
@@ -149,10 +168,23 @@ function libraryVerdict({ api, apiProblem, managed, dependents }: Comparison): V
   return { tone: totalUncertain > 0 ? 'warning' : 'good', headline, details }
 }
 
-function describeOmitted({ dependents, ignored }: Comparison): string[] {
-  const { totalAhead = 0 } = dependents ?? {}
+function describeOmitted(comparison: Comparison): string[] {
+  const { totalAhead = 0 } = comparison.dependents ?? {}
   const ahead = `${showCount(totalAhead, 'dependent is', 'dependents are')} past this upgrade already.`
-  return (totalAhead > 0 ? [ahead] : []).concat(describeIgnored(ignored))
+  return [
+    ...describeOnly(comparison),
+    ...(totalAhead > 0 ? [ahead] : []),
+    ...describeIgnored(comparison.ignored),
+  ]
+}
+
+function describeOnly({ only, dependents, ignored }: Comparison): string[] {
+  if (only === undefined) return []
+  const limit = `The check was limited to ${abbreviateList(only)}.`
+  const listed = new Set(dependents?.releases.map(({ dependent }) => libraryOf(dependent)))
+  const others = only.filter((name) => !listed.has(libraryOf(name)))
+  if (others.length === 0 || ignored?.dependents) return [limit]
+  return [limit, `No use of an older version was found in ${abbreviateList(others)}.`]
 }
 
 function describeIgnored(ignored: Comparison['ignored']): string[] {

@@ -25,7 +25,7 @@ export type Declaration = Infer<typeof Declaration>
 
 export const BreakingChange = z.extend(Declaration, {
   kind: z.enum(BREAK_KINDS),
-  /** The new declaration or visibility, or the supertype that was removed. */
+  /** The new declaration or visibility, the supertype that was removed, or a conflict. */
   detail: OptionalText,
   /** An unknown supertype that may still supply the member. If set, the change is not certain. */
   unlessInheritedFrom: OptionalText,
@@ -39,6 +39,8 @@ export const BrokenReference = z.extend(BreakingChange, {
   library: OptionalText,
   /** Set if the class path lacks the target, without the upgrade having `removed` it. */
   isMissing: z.optional(z.boolean()),
+  /** Set if `caller` is a third party's class that the dependent's own classes use. */
+  isCalled: z.optional(z.boolean()),
 })
 export type BrokenReference = Infer<typeof BrokenReference>
 
@@ -47,8 +49,16 @@ export type Answer = Infer<typeof Answer>
 
 /** Further changes, which were checked together with the upgrade. */
 export const Advice = z.object({
-  /** Each `library` is a `g:a`. Without `from`, it must be added. */
-  changes: z.array(z.object({ library: z.string(), from: OptionalText, to: z.string() })),
+  changes: z.array(
+    z.object({
+      /** A `g:a`. Without `from`, it must be added. */
+      library: z.string(),
+      from: OptionalText,
+      to: z.string(),
+      /** The worst open advisory of that version. It is set if no fixed version does as well. */
+      advisory: z.optional(Finding.shape.advisory),
+    }),
+  ),
   /** The answer with these changes, and the libraries whose references still fail. */
   answer: Answer,
   remaining: Texts,
@@ -56,7 +66,7 @@ export const Advice = z.object({
 export type Advice = Infer<typeof Advice>
 
 export const CheckedDependent = z.object({
-  /** A latest release, or the jar of a running application, as `g:a:v`. */
+  /** A latest release or SNAPSHOT, or the jar of a running application, as `g:a:v`. */
   dependent: z.string(),
   /** Where it runs, as `<blueprint>.<slice>`. */
   running: z.optional(Texts),
@@ -104,7 +114,7 @@ export const CheckedDependents = z.object({
   totalAhead: z.optional(z.int()),
   /**
    * Third-party libraries with references that no longer link, which may be on optional paths, and
-   * any library that now needs an absent one.
+   * any library that now needs an absent one. The likeliest crashes come first.
    */
   thirdParty: z.optional(z.array(ThirdPartyCaller)),
   /** Third-party libraries that were not checked, usually because their jars are not stored. */
@@ -168,10 +178,12 @@ export const Comparison = z.object({
   with: z.optional(Texts),
   /** Whether each dependent was compared from the version that it uses, instead of `from`. */
   isFromUsed: z.optional(z.boolean()),
+  /** The applications to which the request has limited `dependents`. */
+  only: z.optional(Texts),
   api: z.optional(ApiChanges),
   /** Why `api` is absent. */
   apiProblem: OptionalText,
-  /** The latest releases and running applications that have the library on their class path. */
+  /** The latest versions and running applications that have the library on their class path. */
   dependents: z.optional(CheckedDependents),
   /** What the request's `ignore` has hidden, and its entries that matched nothing. */
   ignored: z.optional(
@@ -212,6 +224,8 @@ export const CompareRequest = z.strictObject({
   with: z.optional(z.array(Name).check(z.maxLength(100))),
   /** Classes, packages, and dependents or third-party libraries as `g:a[:v]`, to leave out. */
   ignore: z.optional(z.array(Name).check(z.maxLength(1_000))),
+  /** The only dependents to check, as `g:a[:v]`. Each must be an application that you may read. */
+  only: z.optional(z.array(Name).check(z.minLength(1), z.maxLength(1_000))),
 })
 export type CompareRequest = Infer<typeof CompareRequest>
 

@@ -128,7 +128,7 @@ test("the viewer keeps the file's name and the tree in view", async () => {
 
 test('a comparison shows who would break, and the changed lines', async () => {
   const page = await open('/compare/com.acme/money')
-  await see(page, '3 dependents: 2 would break')
+  await see(page, '2 of 3 dependents would break')
   await rows(page, 'Dependents', 'checkout', 'Cart', 'times(int)').waitFor()
   const added = page.locator('.line-added', { hasText: 'long factor' })
   await added.waitFor()
@@ -143,7 +143,7 @@ test('a comparison shows who would break, and the changed lines', async () => {
 
 test('the oldest version is compared with the newest', async () => {
   const page = await open('/compare/com.acme/money?to=1.4', [404])
-  await see(page, '3 dependents: 2 would break')
+  await see(page, '2 of 3 dependents would break')
 })
 
 test("a class hit and a jar's entries lead to the viewer", async () => {

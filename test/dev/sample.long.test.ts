@@ -28,7 +28,7 @@ test('leads from Home to a fix that breaks one application, and to a conflict', 
   await see(page, 'ACME-2026-0002')
   await checkPage(page, 'sample-findings')
   await follow(page, 'Check upgrade of templates')
-  await see(page, '2 applications with 1.5.0: 1 would break, 1 link')
+  await see(page, '1 of 2 applications would break, and 1 links')
   await see(page, 'Refunds')
   await checkPage(page, 'sample-upgrade')
   await follow(page, /refunds/)

@@ -43,7 +43,8 @@ export async function chooseStoredSides(
   const to = await openStoredSide(files, newer, pause)
   const siblings = new Map<string, Side>()
   if (request.fromUsed && !request.from) {
-    return { artifact, from: (await openLowestUsed(files, newer, pause)) ?? to, to, siblings }
+    const lowest = await openLowestUsed(files, newer, request.only, pause)
+    return { artifact, from: lowest ?? to, to, siblings }
   }
   const version = request.from ?? (await versionBefore(files, newer, newer.version))
   if (version === undefined) {
@@ -115,8 +116,13 @@ async function releasesOf(files: VisibleFiles, artifact: string): Promise<string
   return (await files.versions(idsOfArtifact(artifact))).filter((it) => !isSnapshot(it))
 }
 
-async function openLowestUsed(files: VisibleFiles, { version: target, ...ids }: Gav, pause: Pause) {
-  const { dependents } = await findDependents(files.everywhere(), ids)
+async function openLowestUsed(
+  files: VisibleFiles,
+  { version: target, ...ids }: Gav,
+  only: CompareRequest['only'],
+  pause: Pause,
+) {
+  const { dependents } = await findDependents(files.everywhere(), ids, { only })
   const certain = dependents.filter(isCertain)
   const used = sortVersions(new Set(certain.flatMap((it) => usedVersion(it) ?? [])))
   const lowest = used

@@ -53,7 +53,8 @@ export function compareMethods(parts: () => CompareParts): AdminMethod[] {
     const pause = async () => {
       if (signal.aborted) fail('unavailable', 'The node is stopping. Try again.')
       if (current.store.nowMs() > deadlineMs) {
-        fail('unavailable', `The time limit of ${DURATION_MINUTES_MAX} minutes was reached.`)
+        const hint = queue === comparisons ? ' Check fewer dependents, with --only.' : ''
+        fail('unavailable', `The time limit of ${DURATION_MINUTES_MAX} minutes was reached.${hint}`)
       }
       current.noteGarbage(STEP_GARBAGE_BYTES)
       await current.pace.pause()

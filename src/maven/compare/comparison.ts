@@ -24,6 +24,7 @@ import type { Pause } from './classes/steps.ts'
 import { foreignSupertypes, readDependencyClasses } from './dependency-classes.ts'
 import { checkDependents } from './dependents/check-dependents.ts'
 import type { Target } from './dependents/dependent-checker.ts'
+import { checkOnly } from './dependents/only.ts'
 import { Ignored } from './ignored.ts'
 import { comparePoms } from './pom-changes.ts'
 import type { Part, Side } from './side.ts'
@@ -43,7 +44,8 @@ type ComparedClasses = { readonly api: ApiChanges; readonly hasSameDeclarations:
 
 export async function compareSides(sides: Sides, options: Options): Promise<Comparison> {
   const { artifact, from, to } = sides
-  const { ignore, fromUsed: isFromUsed } = options.request
+  const { ignore, only, fromUsed: isFromUsed } = options.request
+  if (only) await checkOnly(options.files.everywhere(), only)
   const companions = await openCompanions(options.files, options.request, options.pause)
   const context = { ...sides, ...options, companions, ignored: new Ignored(ignore) }
   async function attempt<T>(
@@ -80,6 +82,7 @@ export async function compareSides(sides: Sides, options: Options): Promise<Comp
         ? Array.from(companions, ([name, it]) => `${name}:${it.label}`)
         : undefined,
     isFromUsed,
+    only,
     api: classes.value?.api,
     apiProblem: classes.problem,
     dependents: users.value ?? unchecked,
@@ -115,7 +118,7 @@ async function compareClasses(context: Context): Promise<Part<ComparedClasses>> 
     found || context.request.ignore
       ? await compareApis(
           old,
-          found?.after ?? now,
+          found?.withMoved ?? now,
           pause,
           (it) => ignored.hidesChange(it),
           found?.inherited,
@@ -173,6 +176,7 @@ async function compareDependents(
     ...context,
     targets,
     isFromUsed,
+    only: request.only,
     isHarmless: isPlain && compared?.hasSameDeclarations === true,
     isRisky: !isPlain || mayBreak({ api: compared?.api }),
   })

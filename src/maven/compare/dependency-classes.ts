@@ -27,24 +27,31 @@ export function foreignSupertypes(classes: Classes): Set<string> {
   return new Set(supertypes.filter((name) => !classes.has(name) && !isJdkClass(name)))
 }
 
-/** Adds the moved classes to `now`. Rejects with `ReadFailure`. */
-export async function readDependencyClasses(context: Context, before: Classes, now: Classes) {
+/**
+ * Returns the new version's classes together with those that have moved to its dependencies, and
+ * the supertypes that each version inherits from its own. Rejects with `ReadFailure`.
+ */
+export async function readDependencyClasses(context: Context, oldJar: Classes, newJar: Classes) {
   const resolutions = await resolutionsFor(context)
   const newPath = await openClassPath(context, resolutions, context.to)
-  const after = new Map(now)
+  const withMoved = new Map(newJar)
   const counts = new Map<string, number>()
-  for (const type of before.values()) {
-    const found = isApiClass(type) && !now.has(type.name) && (await newPath.find(type.name))
+  for (const type of oldJar.values()) {
+    const found = isApiClass(type) && !newJar.has(type.name) && (await newPath.find(type.name))
     if (!found) continue
-    after.set(type.name, found.outline)
+    withMoved.set(type.name, found.outline)
     counts.set(found.library, (counts.get(found.library) ?? 0) + 1)
   }
-  const old = await supertypesOn(await openClassPath(context, resolutions, context.from), before)
-  const current = await supertypesOn(newPath, after)
+  const oldPath = await openClassPath(context, resolutions, context.from)
+  const oldSupertypes = await supertypesOn(oldPath, oldJar)
+  const newSupertypes = await supertypesOn(newPath, withMoved)
   // A supertype that only one side could read is taken to be unchanged.
-  const inherited = { before: new Map([...current, ...old]), after: new Map([...old, ...current]) }
+  const inherited = {
+    before: new Map([...newSupertypes, ...oldSupertypes]),
+    after: new Map([...oldSupertypes, ...newSupertypes]),
+  }
   const moved = Array.from(counts, ([library, classes]) => ({ library, classes }))
-  return { after, inherited, moved, unread: newPath.unread }
+  return { withMoved, inherited, moved, unread: newPath.unread }
 }
 
 async function resolutionsFor({ artifact, to, files, pause }: Context): Promise<Resolutions> {

@@ -104,8 +104,18 @@ test('the headline counts each answer, also for a server that sends none', () =>
   const releases = statuses.map((status, index) => ({ dependent: `d${index}`, status }))
   const dependents = { releases, thirdParty: [{ dependents: ['d0', 'd1'] }] }
   expect(verdictOf({ to: '2', isFromUsed: true, dependents }).headline).toBe(
-    '5 applications with 2: 1 would break, 1 may break in a library, 1 was not checked, 2 link.',
+    'With the upgrade to 2, 1 of 5 applications would break, 1 may break in a library, 1 was not checked, and 2 link.',
   )
+})
+
+test.each([
+  [1, 'the only application links'],
+  [2, 'both applications link'],
+  [3, 'all 3 applications link'],
+])('the headline is a sentence if all of %i answers are the same', (length, clause) => {
+  const dependents = { releases: Array.from({ length }, () => ({ answer: 'links' })) }
+  const { headline } = verdictOf({ to: '2', isFromUsed: true, dependents })
+  expect(headline).toBe(`With the upgrade to 2, ${clause}.`)
 })
 
 test('the verdict is good only if nothing is in doubt', async () => {

@@ -375,6 +375,6 @@ test('findings name one version that exists for a whole family, and its check', 
     const { stdout } = await node.run('advisories', ...args)
     expect(stdout).toContain('Upgrade together in org.k: api, core: 1 → 2')
     const checked = await node.run(.../aether (diff .*)/.exec(stdout)[1].split(' '))
-    expect(checked.stdout).toMatch(/^1 application with these 2 upgrades: 1 links\./)
+    expect(checked.stdout).toMatch(/^With these 2 upgrades, the only application links\./)
   }
 })

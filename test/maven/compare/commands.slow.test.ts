@@ -54,7 +54,7 @@ describe('aether diff', () => {
     expect(stdout.replace(node.urlOf(), '')).toMatchInlineSnapshot(`
       "com.acme:money 1.4 → 2.0
       3 breaking changes found in public classes and members.
-      3 dependents: 2 would break, 1 was not checked.
+      2 of 3 dependents would break, and 1 was not checked.
 
       com.acme:checkout:3.2 (uses 1.4) would break
         app.Cart  signature changed  com.acme.money.Money: Money times(int), now Money times(long)
@@ -63,10 +63,10 @@ describe('aether diff', () => {
         app.Payslip  removed  com.acme.money.Money: double toDouble()
 
       com.acme:catalog:1.8 (uses 1.4) was not checked
-        Its class path after the upgrade is unknown: the POM of org.lib:text:2.1 is not available.
+        Its class path after the upgrade is unknown: the POM of org.lib:text:2.1 is not available. Deploy what is missing, or build once with the new version through this server.
 
       Third-party jars that were not checked
-        org.lib:text:2.0  in com.acme:catalog:1.8 and 2 more  Its jar is not stored.
+        org.lib:text:2.0  in com.acme:catalog:1.8 and 2 more  Its jar is not stored. Deploy that jar, or download it once through this server.
 
       Breaking changes
         removed            com.acme.money.Money: double toDouble()

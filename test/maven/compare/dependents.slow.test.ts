@@ -176,7 +176,9 @@ describe('dependents', () => {
     ]) {
       const [, printed] = /aether (diff .*)/.exec((await node.run(...command.split(' '))).stdout)
       const { stdout } = await node.run(...printed.split(' '))
-      expect(stdout).toMatch(/^3 applications with 3: 2 would break, 1 links\./)
+      expect(stdout).toMatch(
+        /^With the upgrade to 3, 2 of 3 applications would break, and 1 links\./,
+      )
     }
   })
 })

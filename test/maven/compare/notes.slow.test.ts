@@ -16,6 +16,8 @@ const NAME = '"org.glitter.fx.shine.Sparkle"'
 const ABSENT = {
   'org.glitter.fx.Effect': '{}',
   'org.glitter.fx.shine.Sparkle': '{}',
+  'org.apache.catalina.Context': '{}',
+  'org.apache.catalina.core.Listener': '{}',
   'org.apache.commons.pool.Pool': '{}',
   'org.apache.commons.codec.Codec': '{}',
 }
@@ -24,6 +26,7 @@ const SOURCES = {
   'org.frame.Adapter': '{}',
   'org.frame.Facade': 'extends Adapter {}',
   'org.frame.Plugin': '{ { new org.glitter.fx.Effect(); new org.apache.commons.pool.Pool(); } }',
+  'org.frame.Tomcat': '{ { new org.apache.catalina.Context(); } }',
   'org.frame.Detector': `{ String name = ${NAME}; }`,
   'com.acme.Direct': '{ { new org.frame.Adapter(); } }',
   'com.acme.Indirect': '{ { new org.frame.Facade(); } }',
@@ -33,17 +36,21 @@ const SOURCES = {
 const ADAPTERS = {
   plain: `{ { ${SPARKLE} } }`,
   codec: '{ { new org.apache.commons.codec.Codec(); } }',
+  tomcat: '{ { new org.apache.catalina.core.Listener(); } }',
   guarded: `{ static boolean has = Boolean.getBoolean(${NAME}); { if (has) ${SPARKLE} } }`,
   afterGuard: `{ static boolean has = Boolean.getBoolean(${NAME}); { if (has) toString(); ${SPARKLE} } }`,
   otherFlag: `{ static boolean isOn = true; { if (isOn) ${SPARKLE} } }`,
 }
 
 let old: Record<string, [string, Buffer]>
+let detector: [string, Buffer]
 const adapters = {}
 
 beforeAll(async () => {
   await start()
   old = await compileAll('old', { ...ABSENT, ...SOURCES })
+  const sources = { ...ABSENT, 'org.frame.Detector': ADAPTERS.codec }
+  detector = (await compileAll('detector', sources)).Detector
   for (const [name, body] of Object.entries(ADAPTERS)) {
     adapters[name] = (await compileAll(name, { ...ABSENT, 'org.frame.Adapter': body })).Adapter
   }
@@ -72,6 +79,24 @@ async function check(adapter, options) {
 const NOTE = ['links', 1]
 const ALARM = ['may-break', 0]
 
+test('the libraries that may break are sorted by how likely a crash is', async () => {
+  await offer('org.order:absent:1', [old.Detector])
+  await offer('org.order:absent:2', [detector])
+  await offer('org.order:mismatch:1', [old.Plugin])
+  await offer('org.order:pool:1', [old.Pool])
+  await offer('org.order:pool:2', [old.Effect])
+  await offer('org.order:used:1', [old.Adapter])
+  await offer('org.order:used:2', [adapters.codec])
+  const names = ['absent', 'mismatch', 'pool', 'used'].map((it) => `org.order:${it}:1`)
+  await release('com.acme.order:shop:1', [old.Direct], names)
+  const { dependents } = await upgrade('org.order:absent:2', 'org.order:pool:2', 'org.order:used:2')
+  expect(dependents.thirdParty).toMatchObject([
+    { library: 'org.order:used:2', references: [{ isCalled: true }] },
+    { library: 'org.order:mismatch:1' },
+    { library: 'org.order:absent:2' },
+  ])
+})
+
 describe('a new reference to an absent library', () => {
   test('is a note that fails no gate and gets no advice, if the old version referred to it too', async () => {
     await offer('org.glitter:fx:1', [old.Effect, old.Sparkle])
@@ -91,6 +116,10 @@ describe('a new reference to an absent library', () => {
 
   test('is a note if the jar names a class of that library in a string', async () => {
     expect(await check('plain', { after: [old.Detector] })).toEqual(NOTE)
+  })
+
+  test('is a note if the old version referred to another package of that library', async () => {
+    expect(await check('tomcat', { before: [old.Tomcat] })).toEqual(NOTE)
   })
 
   test('is an alarm if the jar does without other libraries only', async () => {

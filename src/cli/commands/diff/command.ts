@@ -5,6 +5,10 @@ import type { DiffFlags } from './diff.ts'
 
 type Run = (work: (session: Session) => CommandOutcome) => Promise<void>
 
+function collectNames(names: string, earlier: string[] = []): string[] {
+  return earlier.concat(names.match(/[^\s,]+/g) ?? [])
+}
+
 /** Adds `aether diff`. */
 export function defineDiff(program: Command, run: Run): void {
   const failOn = new Option(
@@ -28,7 +32,12 @@ export function defineDiff(program: Command, run: Run): void {
     .option(
       '--ignore <name>',
       "leave out a class, a package, or a dependent's group:artifact (repeatable)",
-      (names: string, earlier: string[] = []) => earlier.concat(names.match(/[^\s,]+/g) ?? []),
+      collectNames,
+    )
+    .option(
+      '--only <name>',
+      'check only this application, as group:artifact (repeatable)',
+      collectNames,
     )
     .action((first: string, others: string[], flags: DiffFlags) =>
       run(async (session) => (await import('./diff.ts')).diff([first, ...others], flags, session)),

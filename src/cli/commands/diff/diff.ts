@@ -20,6 +20,8 @@ export type DiffFlags = RequestFlags & {
 /** Entries of each list without `--all`, so that the verdict does not scroll far away. */
 const ROWS_MAX = 20
 
+const APPLICATION = /^[^:]+:[^:]+(?::[^:]+)?$/
+
 /** Runs `aether diff`. */
 export async function diff(
   words: readonly string[],
@@ -32,6 +34,11 @@ export async function diff(
   if (isSeveral && (flags.patch || flags.failOn === 'breaking')) {
     const next = 'Compare each library alone, or use --fail-on dependents or may-break.'
     return err(badUsage('--patch and --fail-on breaking apply to one library', next))
+  }
+  // An unset variable in a pipeline gives an empty list.
+  if (flags.only?.length === 0 || flags.only?.some((name) => !APPLICATION.test(name))) {
+    const next = 'For example: --only com.acme:shop,com.acme:billing'
+    return err(badUsage('--only takes applications as group:artifact', next))
   }
   const compared = await requestComparisons(operands.value, flags, session)
   if (!compared.ok) return compared

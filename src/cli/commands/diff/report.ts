@@ -142,7 +142,11 @@ function dependentSection({
   const name = facts.length === 0 ? dependent : `${dependent} (${facts.join(', ')})`
   const title = `${name} ${status === 'affected' ? 'would break' : 'was not checked'}`
   if (references.length === 0) return { title, rows: problem ? [[problem]] : [] }
-  return { title, rows: references.map(referenceRow), total: totalReferences }
+  return {
+    title: problem ? [title, `  ${problem}`] : title,
+    rows: references.map(referenceRow),
+    total: totalReferences,
+  }
 }
 
 function callerSections(title: string, caller: ThirdPartyCaller): Section[] {

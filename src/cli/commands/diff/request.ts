@@ -20,7 +20,7 @@ import type { Session } from '../../session/session.ts'
 import { describeLocalJar } from './local-archive.ts'
 import type { LocalOperand, Operands } from './operands.ts'
 
-export type RequestFlags = Pick<CompareRequest, 'fromUsed' | 'ignore'> & {
+export type RequestFlags = Pick<CompareRequest, 'fromUsed' | 'ignore' | 'only'> & {
   readonly allowFirst?: true
 }
 
@@ -34,6 +34,8 @@ type Compared = {
 
 const FIRST_RELEASE_HINT = 'If this is its first release, add --allow-first.'
 
+const ONLY_HINT = 'Note that --only needs a server with Aether 0.11.0 or newer.'
+
 const TOO_OLD = refused(
   'this server is too old for several jars, --allow-first, --from-used and --ignore',
   'They need Aether 0.9.0 or newer.',
@@ -45,6 +47,9 @@ export async function requestComparisons(
   session: Session,
 ): Promise<Result<Compared, Failure>> {
   const compared = await send(operands, flags, session)
+  if (flags.only && !compared.ok && compared.error.statusCode === 400) {
+    return err({ ...compared.error, next: compared.error.next ?? ONLY_HINT })
+  }
   const isNew = operands.kind === 'release' || flags.allowFirst || flags.fromUsed || flags.ignore
   if (compared.ok || !isNew || compared.error.statusCode === undefined) return compared
   // A server that has this method rejects the empty release with 400.
@@ -54,10 +59,10 @@ export async function requestComparisons(
 
 async function send(
   operands: Operands,
-  { fromUsed, ignore, allowFirst }: RequestFlags,
+  { fromUsed, ignore, only, allowFirst }: RequestFlags,
   session: Session,
 ): Promise<Result<Compared, Failure>> {
-  const options = { fromUsed, ignore, repository: session.repository }
+  const options = { fromUsed, ignore, only, repository: session.repository }
   const mayBeFirst =
     operands.kind !== 'stored' && operands.jars.some((it) => it.side === 'to' && !it.from)
   if (allowFirst && !mayBeFirst) {

@@ -208,7 +208,7 @@ export class ContentsIndex {
    * Queues the outdated artifacts within the scope, waits up to `CATCH_UP_WAIT_MS` for indexing,
    * and returns the state of the index.
    */
-  async catchUp(scope: Scope): Promise<IndexState> {
+  async catchUp(scope: Pick<Scope, 'sees'>): Promise<IndexState> {
     const readVisible = async () =>
       (await this.#readArtifactStates()).filter((it) => scope.sees(it))
     await this.#checkRules()

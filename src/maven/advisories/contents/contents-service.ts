@@ -269,7 +269,7 @@ export class ContentsService {
    * Waits briefly for the latest deploys to be indexed, and returns the coverage and the hosted
    * artifacts that have versions.
    */
-  async catchUp(scope: Scope) {
+  async catchUp(scope: Pick<Scope, 'sees'>) {
     const isIndexing = await this.#parts.refresh()
     const caughtUp = await orRefusal(this.index.catchUp(scope))
     if (!caughtUp.ok) return caughtUp

@@ -1,159 +1,113 @@
 /** Looks for further changes that repair an upgrade, and checks them together with it. */
 import type { Advice } from '../../../api-types/compare.ts'
 import { ANSWERS } from '../../../api-types/upgrade-answers.ts'
-import { organisationOf } from '../../advisories/contents/names.ts'
-import { fileOf } from '../../dependencies/dependency.ts'
-import { isValidGav } from '../../dependencies/pom-source.ts'
-import type { Gav } from '../../model/coordinates.ts'
+import { isOpen } from '../../advisories/findings/checked.ts'
+import type { AdvisoryStore } from '../../advisories/osv/advisory-store.ts'
+import type { Matcher } from '../../advisories/osv/matcher.ts'
+import { formatGav } from '../../model/coordinates.ts'
 import { compareVersions } from '../../model/version.ts'
-import { orRefusal } from '../../store/read-failure.ts'
-import { slashed } from '../classes/declarations.ts'
+import { orRefusal, orThrow } from '../../store/read-failure.ts'
 import type { Ignored } from '../ignored.ts'
-import { hashOf } from '../linking/class-index.ts'
 import { nameOf } from '../resolution/library-files.ts'
 import type { Choice, Choices } from '../resolution/resolutions.ts'
-import type { PathJar } from './class-paths.ts'
-import type { ReadJar } from './jar-indexes.ts'
 import { type Failure, isIgnored, worstAnswer } from './observations.ts'
 import { findJar, versionOf } from './path-planner.ts'
-import { counterpartOf, type Outcome, type Trial, tryUpgrade } from './upgrade-trial.ts'
+import { propose } from './proposals.ts'
+import { type Outcome, type Trial, tryUpgrade } from './upgrade-trial.ts'
+
+type Context = Trial & { readonly ignored: Ignored; readonly advisories: AdvisoryStore }
+
+/** The upgrade with further changes. Its failures include neither notes nor what is ignored. */
+type Attempt = {
+  readonly changes: Choices
+  readonly outcome: Outcome
+  readonly failures: readonly Failure[]
+  readonly answer: Advice['answer']
+}
 
 /** Each round follows one more level of dependencies. Netty's modules have four. */
 const ROUNDS_MAX = 5
 
-/** Limit on the optional dependencies that are fetched to look for a jar's absent classes. */
-const ABSENT_CANDIDATES_MAX = 3
+/** Limit on the fixed versions that are tried one by one, each of which links a class path. */
+const SINGLE_FIXES_MAX = 4
 
 /** Returns the changes that leave the fewest failures, unless they make the answer worse. */
 export async function findAdvice(
-  trial: Trial,
+  context: Context,
   to: Choices,
-  first: Outcome,
-  ignored: Ignored,
+  outcome: Outcome,
 ): Promise<Advice | undefined> {
-  const visibleIn = ({ observations }: Outcome) =>
-    observations.filter((it) => !isIgnored(ignored, it))
-  const failuresIn = (outcome: Outcome) =>
-    visibleIn(outcome).filter(
-      (it): it is Failure => it.reference !== undefined && it.kind !== 'note',
-    )
-  const changes = new Map<string, Choice>()
-  let outcome = first
-  let fewest = failuresIn(first).length
-  let advice: Advice | undefined
-  for (let round = 0; round < ROUNDS_MAX && fewest > 0 && isKnown(outcome); round++) {
-    const proposed = await propose(trial, outcome, failuresIn(outcome))
+  const start = assess(context, new Map(), outcome)
+  const repair = start && (await findRepair(context, to, start))
+  if (repair === undefined) return undefined
+  const matcher = orThrow(await context.advisories.current())
+  const { changes, answer, failures } = await preferFixed(context, to, repair, matcher)
+  return {
+    changes: Array.from(changes, ([library, choice]) => {
+      const jar = findJar(outcome.after, choice)
+      const advisory = matcher.findings([choice], context.gav).find(isOpen)?.advisory
+      return { library, from: jar && versionOf(jar), to: choice.version, advisory }
+    }),
+    answer,
+    remaining: [...new Set(failures.flatMap(({ owner }) => owner.library ?? []))].sort(),
+  }
+}
+
+/** Goes on after a round that does not help, since the next may repair what that one broke. */
+async function findRepair(context: Context, to: Choices, start: Attempt) {
+  let best = start
+  let latest = start
+  for (let round = 0; round < ROUNDS_MAX && best.failures.length > 0; round++) {
+    const proposed = await propose(context, latest.outcome, latest.failures)
     const usable = proposed.filter((it) => !to.get(nameOf(it))?.local)
     if (usable.length === 0) break
+    const changes = new Map(latest.changes)
     for (const gav of usable.sort((a, b) => compareVersions(a.version, b.version))) {
       const { groupId, artifactId, version } = gav
-      const role = findJar(first.after, gav) ? 'library' : 'added'
+      const role = findJar(start.outcome.after, gav) ? 'library' : 'added'
       changes.set(nameOf(gav), { groupId, artifactId, version, role })
     }
-    const tried = await orRefusal(tryUpgrade(trial, new Map([...to, ...changes])))
-    if (!tried.ok || !isKnown(tried.value)) break
-    outcome = tried.value
-    const failures = failuresIn(outcome)
-    const answer = worstAnswer(visibleIn(outcome))
-    const isWorse = ANSWERS.indexOf(answer) < ANSWERS.indexOf(worstAnswer(visibleIn(first)))
-    if (isWorse || failures.length >= fewest) continue
-    fewest = failures.length
-    advice = {
-      changes: Array.from(changes, ([library, choice]) => {
-        const jar = findJar(first.after, choice)
-        return { library, from: jar && versionOf(jar), to: choice.version }
-      }),
-      answer,
-      remaining: [...new Set(failures.flatMap(({ owner }) => owner.library ?? []))].sort(),
-    }
+    const tried = await attempt(context, to, changes)
+    if (tried === undefined) break
+    latest = tried
+    if (tried.failures.length < best.failures.length && !hasWorseAnswer(tried, start)) best = tried
   }
-  return advice
+  return best === start ? undefined : best
 }
 
-function isKnown({ observations }: Outcome): boolean {
-  return observations.every(
-    ({ kind }) => kind !== 'unknown-path' && kind !== 'unknown-changed-path',
-  )
-}
-
-async function propose(trial: Trial, outcome: Outcome, failures: readonly Failure[]) {
-  const { before, after } = outcome
-  const proposed: Gav[] = []
-  for (const [jar, own] of Map.groupBy(failures, ({ jar }) => jar)) {
-    const classNames = [...new Set(own.map(({ reference }) => reference.className))]
-    const dropped = before.filter((it) => hasAny(it, classNames) && !counterpartOf(it, after))
-    const isLibrary = after.some((it) => it === jar)
-    const wanted = isLibrary ? await findWanted(trial, outcome, jar, own) : []
-    const sibling =
-      isLibrary && wanted.length === 0 ? siblingOf(jar, outcome, classNames) : undefined
-    if (sibling && (await read(trial, sibling))) proposed.push(sibling)
-    else proposed.push(...wanted, ...dropped.flatMap(({ gav }) => gav ?? []))
-  }
-  return proposed
-}
-
-/** Finds the libraries that a jar was built with, and that are older here, or absent. */
-async function findWanted(trial: Trial, { after }: Outcome, jar: PathJar, failures: Failure[]) {
-  const { resolutions } = trial
-  if (jar.gav === undefined) return []
-  const { dependencies } = await resolutions.declaredBy(jar.gav)
-  const direct = dependencies.filter(({ scope }) => scope !== 'test').map(fileOf)
-  const { jars } = await resolutions.resolveAlone([jar.gav])
-  const all = new Map([...direct, ...jars.values()].map((it) => [nameOf(it), it]))
-  const candidates = [...all.values()].filter(
-    (it) => isValidGav(it) && it.extension === 'jar' && !it.classifier,
-  )
-  const classNames = [...new Set(failures.map(({ reference }) => reference.className))]
-  const missing = classNames.filter((name) => !after.some((it) => hasAny(it, [name])))
-  const newer = candidates.filter((it) => {
-    const present = findJar(after, it)
-    return present && compareVersions(it.version, versionOf(present) ?? '') > 0
+/** Replaces vulnerable versions with their fixes where those do as well: together, or else singly. */
+async function preferFixed(context: Context, to: Choices, repair: Attempt, matcher: Matcher) {
+  const fixes = [...repair.changes].flatMap(([name, choice]): [string, Choice][] => {
+    const isVulnerable = matcher.findings([choice], context.gav).some(isOpen)
+    const version = isVulnerable ? matcher.upgradeOf(formatGav(choice)).to : undefined
+    return version === undefined ? [] : [[name, { ...choice, version }]]
   })
-  const absent = candidates
-    .filter((it) => missing.length > 0 && !findJar(after, it))
-    .sort((a, b) => likenessOf(b, missing) - likenessOf(a, missing))
-  const wanted: Gav[] = []
-  let unexplained = classNames
-  for (const candidate of [...newer, ...absent.slice(0, ABSENT_CANDIDATES_MAX)]) {
-    const found = unexplained.length > 0 && (await read(trial, candidate))
-    if (!found || !hasAny(found, unexplained)) continue
-    wanted.push(candidate)
-    unexplained = unexplained.filter((name) => !hasAny(found, [name]))
+  const withFixes = async (base: Attempt, some: typeof fixes) => {
+    const tried = await attempt(context, to, new Map([...base.changes, ...some]))
+    const isAsGood = tried && tried.failures.length <= base.failures.length
+    return isAsGood && !hasWorseAnswer(tried, base) ? tried : undefined
   }
-  // A reference to an inherited member names the subclass, and not the library that lacks it.
-  const mayBeInherited = failures.some(({ reference }) => reference.isMissing && reference.member)
-  return wanted.length === 0 && mayBeInherited ? newer : wanted
+  const together = fixes.length > 1 ? await withFixes(repair, fixes) : undefined
+  if (together !== undefined) return together
+  let best = repair
+  for (const fix of fixes.slice(0, SINGLE_FIXES_MAX)) best = (await withFixes(best, [fix])) ?? best
+  return best
 }
 
-/** Returns the version that a module needs to keep up with another module of its project. */
-function siblingOf({ gav }: PathJar, { before, after }: Outcome, classNames: readonly string[]) {
-  const used = before.find(
-    (it) =>
-      gav &&
-      it.gav?.version === gav.version &&
-      it.gav.artifactId !== gav.artifactId &&
-      organisationOf(it.gav.groupId) === organisationOf(gav.groupId) &&
-      hasAny(it, classNames),
-  )
-  const now = used && counterpartOf(used, after)
-  const version = now && !now.classes && versionOf(now)
-  return gav && version && compareVersions(version, gav.version) > 0
-    ? { ...gav, version }
-    : undefined
+async function attempt(context: Context, to: Choices, changes: Choices) {
+  const tried = await orRefusal(tryUpgrade(context, new Map([...to, ...changes])))
+  return tried.ok ? assess(context, changes, tried.value) : undefined
 }
 
-async function read({ indexes, planner }: Trial, gav: Gav): Promise<ReadJar | undefined> {
-  return (await indexes.readAll([await planner.jarOf(gav)])).jars[0]
+/** Returns undefined if the class path is unknown. */
+function assess({ ignored }: Context, changes: Choices, outcome: Outcome): Attempt | undefined {
+  const kinds = new Set(outcome.observations.map(({ kind }) => kind))
+  if (kinds.has('unknown-path') || kinds.has('unknown-changed-path')) return undefined
+  const counted = outcome.observations.filter((it) => it.kind !== 'note' && !isIgnored(ignored, it))
+  const failures = counted.filter((it): it is Failure => it.reference !== undefined)
+  return { changes, outcome, failures, answer: worstAnswer(counted) }
 }
 
-function hasAny({ index }: ReadJar, classNames: readonly string[]): boolean {
-  return classNames.some((name) => index.byName.has(hashOf(slashed(name))))
-}
-
-/** Returns the share of the words in a library's name that occur in the class names. */
-function likenessOf(library: Gav, classNames: readonly string[]): number {
-  const words = nameOf(library).split(/\W/)
-  return (
-    words.filter((word) => classNames.some((name) => name.includes(word))).length / words.length
-  )
+function hasWorseAnswer({ answer }: Attempt, than: Attempt): boolean {
+  return ANSWERS.indexOf(answer) < ANSWERS.indexOf(than.answer)
 }

@@ -1,5 +1,6 @@
 /** Checks everything that has a library on its class path against the library's new version. */
 import type { CheckedDependents } from '../../../api-types/compare.ts'
+import { ok } from '../../../base/result.ts'
 import type { AdminCall } from '../../../slice/index.ts'
 import { formatGav } from '../../model/coordinates.ts'
 import { compareVersions } from '../../model/version.ts'
@@ -15,19 +16,22 @@ import {
 } from './dependent-checker.ts'
 import {
   DEPENDENTS_MAX,
+  type FindUses,
   findDependents,
   identityOf,
   indexScopeOf,
   isCertain,
   usedVersion,
 } from './find-dependents.ts'
-import { findPomUsers } from './pom-users.ts'
+import { findHiddenUses } from './only.ts'
+import { findPomUses } from './pom-users.ts'
 import { Results } from './results.ts'
 
 type Context = CheckerOptions &
   Pick<AdminCall, 'progress'> & {
     /** Whether a dependent that is not found could break. */
     readonly isRisky: boolean
+    readonly only: readonly string[] | undefined
   }
 
 /** A release job should not fail because another job has just deployed, so it waits for the index. */
@@ -35,7 +39,7 @@ const INDEX_ATTEMPTS_MAX = 20
 const INDEX_RETRY_MS = 500
 
 export async function checkDependents(context: Context): Promise<Part<CheckedDependents>> {
-  const { targets, siblings, ignored, progress, isFromUsed, isRisky } = context
+  const { targets, siblings, ignored, progress, isFromUsed, isRisky, only } = context
   const files = context.files.everywhere()
   const { users, notes, isIndexing } = await findUsers(context)
   const upgraded = new Set([...siblings.keys(), ...targets.map(nameOf)])
@@ -51,17 +55,16 @@ export async function checkDependents(context: Context): Promise<Part<CheckedDep
   const results = new Results(ignored)
   for (const [done, same] of queue.entries()) {
     progress({ message: 'checking dependents', done, total: queue.length })
-    const dependent = same.find(isCertain) ?? same[0]
-    if (dependent === undefined) continue
-    const checked = await orRefusal(checker.check(dependent, same))
-    if (!checked.ok) results.addUnchecked(dependent, checked.error.detail)
-    else if (checked.value) results.add(dependent, checked.value)
+    await checkOne(checker, same, results)
   }
   const listed = results.list()
 
-  const grant = findNeededGrant(indexScopeOf(files))
-  if (isIndexing) notes.push('Dependents that are still being indexed.')
-  if (queue.length < wanted.length) notes.push(`Dependents after the first ${DEPENDENTS_MAX}.`)
+  // The named applications are known to be readable.
+  const grant = only ? undefined : findNeededGrant(indexScopeOf(files))
+  if (isIndexing) notes.push('Dependents that are still being indexed. Try again in a minute.')
+  if (queue.length < wanted.length) {
+    notes.push(`Dependents after the first ${DEPENDENTS_MAX}. Select others with --only.`)
+  }
   if (grant) notes.push('Any dependents that you do not have permission to read.')
   if (!files.scope.principal.may('deploy')) {
     notes.push('Any running applications that you do not have permission to see.')
@@ -78,6 +81,20 @@ export async function checkDependents(context: Context): Promise<Part<CheckedDep
   return { value: { ...listed, isComplete, neededGrant, totalAhead: ahead.size }, notes }
 }
 
+/** Checks a dependent, of which `same` has one entry for each target that it was found for. */
+async function checkOne(checker: DependentChecker, same: readonly TargetUser[], results: Results) {
+  const dependent = same.find(isCertain) ?? same[0]
+  if (dependent === undefined) return
+  const known = same.filter(({ uses }) => uses.some(({ kind }) => kind !== 'unknown'))
+  const checked =
+    known.length > 0 ? await orRefusal(checker.check(dependent, known)) : ok(undefined)
+  if (!checked.ok) return results.addUnchecked(dependent, checked.error.detail)
+  const doubted = same.filter((it) => !isCertain(it)).flatMap(({ uses }) => uses)
+  const problem = doubted.find(({ kind }) => kind === 'unknown')?.problem
+  if (problem !== undefined) results.addUnchecked(dependent, problem, checked.value)
+  else if (checked.value) results.add(dependent, checked.value)
+}
+
 async function findUsers(context: Context) {
   const users: TargetUser[] = []
   const notes: string[] = []
@@ -91,21 +108,24 @@ async function findUsers(context: Context) {
   return { users, notes, isIndexing }
 }
 
-async function findWhenIndexed(
-  { files, pause, progress }: Context,
-  target: Target,
-  mayWait: boolean,
-) {
+async function findWhenIndexed(context: Context, target: Target, mayWait: boolean) {
+  const { files, pause, progress, only } = context
   const all = files.everywhere()
   for (let attempt = 1; ; attempt++) {
-    const found = await findDependents(all, target)
+    const found = await findDependents(all, target, { only })
     if (!found.isIndexing || !mayWait || attempt === INDEX_ATTEMPTS_MAX) {
-      return target.role === 'pom' ? findPomUsers(all, target, pause, progress) : found
+      const findUses = await unindexedUsesOf(context, target)
+      return findUses ? findDependents(all, target, { only, findUses }) : found
     }
     progress({ message: 'waiting for recent deploys to be indexed' })
     await files.parts.sleep(INDEX_RETRY_MS)
     await pause()
   }
+}
+
+async function unindexedUsesOf(context: Context, target: Target): Promise<FindUses | undefined> {
+  if (target.role === 'pom') return findPomUses(context, target)
+  return context.only && context.isRisky ? findHiddenUses(context.files.everywhere()) : undefined
 }
 
 /** Reports whether a dependent is past this upgrade, as a user of 2.0 is past the release 1.0.1. */

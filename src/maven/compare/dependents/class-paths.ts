@@ -9,12 +9,18 @@ import { findByFileName, isFileOf, parseMavenNotation } from '../../advisories/c
 import { readDescriptor } from '../../dependencies/stored-poms.ts'
 import {
   type Coordinates,
+  endingOf,
   formatCoordinates,
   formatGav,
   type Gav,
 } from '../../model/coordinates.ts'
 import { DIRECTORY_LIMITS } from '../../read/jar/stored-jar.ts'
-import { blockOnFile, fileOfKind, type VersionFile } from '../../read/stored-versions.ts'
+import {
+  blockOnFile,
+  fileOfKind,
+  newestBuild,
+  type VersionFile,
+} from '../../read/stored-versions.ts'
 import { orRefusal, orThrow } from '../../store/read-failure.ts'
 import { type Archive, readEmbeddedPom } from '../archive.ts'
 import type { Classes } from '../classes/hierarchy.ts'
@@ -61,6 +67,8 @@ const OWN_JARS_MAX = 16
 /** An application server has about 1,500. */
 const LIBRARIES_MAX = 5_000
 
+export const STORE_JAR = 'Deploy that jar, or download it once through this server.'
+
 const ARCHIVE = /\.(?:[jwe]ar|zip)$/
 const NOT_RUN = /-(?:sources|javadoc|tests)\.jar$/
 
@@ -81,20 +89,24 @@ export class ClassPaths {
   async rootsOf({ gav, builds: [build], repository, uses }: Dependent) {
     if (build !== undefined) return [await this.#pinned(gav, build.jar)]
     const files = (await this.#stored(gav)).filter((file) => file.repository === repository)
-    const archives = files.filter(
+    const archives = newestBuild(files).filter(
       ({ place }) => ARCHIVE.test(place.path) && !NOT_RUN.test(place.path),
     )
-    const roots = archives.filter(({ layout, place }) => {
-      const hasLibrary = uses.some(({ chain }) => chain[0] === fileNameOf(place.path))
-      return hasLibrary || layout.coordinates.classifier === undefined
+    const roots = archives.filter(({ layout: { coordinates } }) => {
+      // The index names a file without its version.
+      const name = coordinates.artifactId + endingOf(coordinates)
+      return coordinates.classifier === undefined || uses.some(({ chain }) => chain[0] === name)
     })
     const isPomOnly = fileOfKind(files, 'pom')?.stored.record.packaging === 'pom'
-    if (roots.length === 0 && !isPomOnly) fail('not-found', `${formatGav(gav)} has no jar.`)
+    if (roots.length === 0 && !isPomOnly)
+      fail('not-found', `${formatGav(gav)} has no jar. Deploy it.`)
     return roots.map((file) => this.#jarOf(gav, file))
   }
 
   async of(dependent: Dependent, roots: readonly PathJar[]): Promise<ClassPath> {
-    const whole = (await dependent.analysis()) ?? fail('unavailable', 'It is still being indexed.')
+    const whole =
+      (await dependent.analysis()) ??
+      fail('unavailable', 'It is still being indexed. Try again in a minute.')
     const { principal } = indexScopeOf(this.#files)
     const components = whole.components.filter((it) => mayRead(principal, it))
     const analysis = { ...whole, components }
@@ -239,7 +251,9 @@ export class ClassPaths {
     if (file === undefined || blockOnFile(policy, file)) {
       const mayBeHidden = !this.#files.scope.principal.may('read')
       const absence = mayBeHidden ? 'is not stored, or you may not read it' : 'is not stored'
-      const problem = `Its jar ${file ? 'is blocked' : absence}.`
+      const problem = file
+        ? 'Its jar is blocked. Use another version, or have it unblocked.'
+        : `Its jar ${absence}. ${STORE_JAR}`
       return {
         key: name,
         name,

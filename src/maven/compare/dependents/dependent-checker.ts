@@ -12,10 +12,11 @@ import { type Choice, resolutionsByOrganisation } from '../resolution/resolution
 import type { Side } from '../side.ts'
 import { fail, type VisibleFiles } from '../visible-files.ts'
 import { findAdvice } from './advice.ts'
-import { type ClassPath, ClassPaths, fileNameOf } from './class-paths.ts'
+import { type ClassPath, ClassPaths, fileNameOf, STORE_JAR } from './class-paths.ts'
 import { type Dependent, isCertain, usedVersion } from './find-dependents.ts'
 import { JarIndexes, type ReadJar } from './jar-indexes.ts'
 import type { Observation } from './observations.ts'
+import { HIDDEN } from './only.ts'
 import { isJarOf, Owners } from './owners.ts'
 import { findJar, PathPlanner, versionOf } from './path-planner.ts'
 import { type Trial, tryUpgrade } from './upgrade-trial.ts'
@@ -50,8 +51,8 @@ export type Checked = {
 /** Libraries may share a few class names, as all bindings of SLF4J do. */
 const NAMESAKE_SHARE_MAX = 0.1
 
-const RELOCATED = 'Its copy of the library is relocated to other packages.'
-const HIDDEN = 'You do not have permission to read all of its dependencies.'
+const RELOCATED =
+  'Its copy of the library is relocated to other packages. To find out, build it with the new version.'
 
 export class DependentChecker {
   readonly #options: CheckerOptions
@@ -103,6 +104,7 @@ export class DependentChecker {
     const { used, from, to, named } = this.#choicesFor(users, path)
     const planner = new PathPlanner({ dependent, path, paths, resolutions, used })
     const trial: Trial = {
+      gav: dependent.gav,
       pause,
       indexes,
       linker: this.#linker,
@@ -128,7 +130,8 @@ export class DependentChecker {
         observations: [{ kind: 'unchecked', owner: { kind: 'own' }, problem }, ...observations],
       }
     }
-    const advice = await orRefusal(findAdvice(trial, to, outcome, ignored))
+    const { advisories } = this.#options.files.parts
+    const advice = await orRefusal(findAdvice({ ...trial, ignored, advisories }, to, outcome))
     return { observations, advice: advice.ok ? advice.value : undefined }
   }
 
@@ -186,7 +189,9 @@ export class DependentChecker {
       ? this.#paths.local(gav, from)
       : this.#paths.brought(gav, files))
     const [read] = (await this.#indexes.readAll([jar])).jars
-    const { classes } = read?.index ?? fail('not-found', 'Its version is unknown.')
+    const { classes } =
+      read?.index ??
+      fail('not-found', `It may have a copy of ${jar.name}, whose jar cannot be read. ${STORE_JAR}`)
     const countIn = ({ index }: ReadJar) => classes.filter((it) => index.byName.has(it.hash)).length
     return (
       own.some(countIn) || libraries.some((it) => countIn(it) > classes.length * NAMESAKE_SHARE_MAX)

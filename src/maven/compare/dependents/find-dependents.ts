@@ -1,5 +1,5 @@
-/** Finds the latest releases and running applications that have a library on their class path. */
-import { abbreviateList } from '../../../api-types/advisories-text.ts'
+/** Finds the latest versions and running applications that have a library on their class path. */
+import { libraryOf } from '../../../api-types/upgrades-text.ts'
 import { compareText } from '../../../base/text.ts'
 import type { RunningBuild } from '../../../slice/index.ts'
 import { type Analysis, mayRead } from '../../advisories/contents/analysis.ts'
@@ -8,16 +8,17 @@ import {
   isFileOf,
   isSameArtifact,
   organisationOf,
+  parseGav,
   parseSliceGav,
   shortPackage,
 } from '../../advisories/contents/names.ts'
 import { isWithin } from '../../advisories/contents/packages.ts'
 import { artifactDirectoryOf, type Ids, idsOf } from '../../model/artifact-ids.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
-import { isSnapshot } from '../../model/version.ts'
+import { baseVersionOf } from '../../model/version.ts'
 import { parseVersionRange } from '../../model/version-range.ts'
 import { Scope } from '../../policy/access/scope.ts'
-import { latestOf } from '../../read/stored-versions.ts'
+import { latestOf, newestBuild } from '../../read/stored-versions.ts'
 import { withPublicUpstreams } from '../../repositories/public-proxies.ts'
 import { listDependents } from '../../search/details/dependents.ts'
 import { orThrow } from '../../store/read-failure.ts'
@@ -26,17 +27,19 @@ import type { VisibleFiles } from '../visible-files.ts'
 /**
  * How a dependent has the library, most telling first: as a jar that it contains or runs with, as
  * classes in its own jar, or by its POM. Only its classes can confirm a possible use, such as a
- * copy inside another library.
+ * copy inside another library. Nothing can confirm an unknown use.
  */
-const USE_KINDS = ['jar', 'shaded', 'declared', 'possible'] as const
+const USE_KINDS = ['jar', 'shaded', 'declared', 'possible', 'unknown'] as const
 
 type Use = {
   readonly kind: (typeof USE_KINDS)[number]
   readonly version: string | undefined
   readonly chain: readonly string[]
+  /** What an unknown use lacks, and how to supply it. */
+  readonly problem?: string
 }
 
-/** A release in `repository`, or the running `builds` that have the same jars. */
+/** A version in `repository`, or the running `builds` that have the same jars. */
 export type Dependent = {
   readonly gav: Gav
   readonly uses: readonly Use[]
@@ -47,17 +50,24 @@ export type Dependent = {
 }
 
 /** Finds the uses that no index has. */
-export type FindUses = (dependent: Gav) => Promise<readonly Use[]>
+export type FindUses = (candidate: Pick<Dependent, 'gav' | 'analysis'>) => Promise<readonly Use[]>
 
-type Search = {
+export type SearchOptions = {
+  readonly findUses?: FindUses | undefined
+  /** The only applications to look at, as `g:a[:v]`. */
+  readonly only?: readonly string[] | undefined
+}
+
+type Search = SearchOptions & {
   readonly files: VisibleFiles
   readonly scope: Scope
   readonly library: Ids
   readonly packages: readonly string[]
-  readonly findUses: FindUses | undefined
 }
 
-type HostedUse = Gav & { readonly repository: string; readonly use: Use }
+type HostedVersion = Gav & { readonly repository: string }
+
+type HostedUse = HostedVersion & { readonly use: Use }
 
 /** This many take a few minutes, which is the time limit of a comparison. */
 export const DEPENDENTS_MAX = 1_000
@@ -80,49 +90,75 @@ export function usedVersion(dependent: Dependent): string | undefined {
 }
 
 export function isCertain({ uses }: Dependent): boolean {
-  return uses.some(({ kind }) => kind !== 'possible')
+  return uses.some(({ kind }) => kind !== 'possible' && kind !== 'unknown')
 }
 
-export async function findDependents(files: VisibleFiles, library: Ids, findUses?: FindUses) {
-  const { contents } = files.parts
+export function unknownUse(problem: string): Use {
+  return { kind: 'unknown', version: undefined, chain: [], problem }
+}
+
+/** Reports whether a list has the version's `g:a` or `g:a:v`. No list stands for all. */
+export function isNamedIn(names: readonly string[] | undefined, gav: Gav): boolean {
+  const exact = formatGav({ ...gav, version: baseVersionOf(gav.version) })
+  return names?.some((it) => it === exact || it === libraryOf(exact)) ?? true
+}
+
+/**
+ * Lists the versions that findings cover: each artifact's highest release, or else its highest
+ * SNAPSHOT. The state of the index is that of the named artifacts alone.
+ */
+export async function readLatest(files: VisibleFiles, only: SearchOptions['only']) {
   const scope = indexScopeOf(files)
-  const { current, coverage, isIndexing } = orThrow(await contents.catchUp(scope))
-  const roots = orThrow(await contents.packagesOf(scope, [library])).map((it) =>
+  const wanted = only && new Set(only.map((name) => artifactDirectoryOf(parseGav(name))))
+  const sees: Scope['sees'] = (it) => scope.sees(it) && (wanted?.has(it.artifactDirectory) ?? true)
+  const { current, coverage, isIndexing } = orThrow(await files.parts.contents.catchUp({ sees }))
+  const byArtifact = Map.groupBy(current, ({ artifactDirectory }) => artifactDirectory)
+  const latest = [...byArtifact].flatMap(([directory, copies]): HostedVersion[] => {
+    const version = latestOf(copies.map((it) => it.latest).filter(Boolean)) ?? ''
+    const holders = copies.filter((it) => version !== '' && it.latest === version)
+    return holders.map(({ repository }) => ({ ...idsOf(directory), version, repository }))
+  })
+  return { latest, coverage, isIndexing: isIndexing || coverage.notIndexed > 0 }
+}
+
+export async function findDependents(
+  files: VisibleFiles,
+  library: Ids,
+  options: SearchOptions = {},
+) {
+  const { findUses, only } = options
+  const { latest: all, coverage, isIndexing } = await readLatest(files, only)
+  const latest = all.filter((it) => isNamedIn(only, it) && !isSameArtifact(it, library))
+  const scope = indexScopeOf(files)
+  const roots = orThrow(await files.parts.contents.packagesOf(scope, [library])).map((it) =>
     shortPackage(it, 1),
   )
-  const search = { files, scope, library, packages: [...new Set(roots)], findUses }
-  const copies = Map.groupBy(current, ({ artifactDirectory }) => artifactDirectory)
-  const latestOfArtifact = (ids: Ids) =>
-    latestOf(copies.get(artifactDirectoryOf(ids))?.map(({ latest }) => latest) ?? [])
-  const uses = [...(await findIndexed(search, latestOfArtifact)), ...(await findDirect(search))]
-  for (const { artifactDirectory, repository, latest: version } of findUses ? current : []) {
-    const gav = { ...idsOf(artifactDirectory), version }
-    for (const use of (await findUses?.(gav)) ?? []) uses.push({ ...gav, repository, use })
+  const search = { ...options, files, scope, library, packages: [...new Set(roots)] }
+  const versions = new Map(latest.map((it) => [artifactDirectoryOf(it), it.version]))
+  const latestOfArtifact = (ids: Ids) => versions.get(artifactDirectoryOf(ids))
+  const direct = (await findDirect(search)).filter((it) => it.version === latestOfArtifact(it))
+  const uses = [...(await findIndexed(search, latestOfArtifact)), ...direct]
+  for (const version of findUses ? latest : []) {
+    const found = (await findUses?.(dependentOf(files, version, []))) ?? []
+    uses.push(...found.map((use) => ({ ...version, use })))
   }
-  const latest = uses.filter((it) => it.version === latestOfArtifact(it))
 
   const dependents = await findRunning(search)
-  const unreleased: string[] = []
-  for (const [first, ...others] of Map.groupBy(latest, formatGav).values()) {
-    if (first === undefined || isSameArtifact(first, library)) continue
-    if (isSnapshot(first.version)) unreleased.push(`${first.groupId}:${first.artifactId}`)
-    else if (!(await isRunning(files, first, dependents))) {
-      dependents.push(releaseOf(files, first, others))
-    }
+  for (const same of Map.groupBy(uses, formatGav).values()) {
+    const [first] = same
+    if (first === undefined || (await isRunning(files, first, dependents))) continue
+    dependents.push(dependentOf(files, first, same))
   }
   dependents.sort((a, b) => compareText(formatGav(a.gav), formatGav(b.gav)))
 
   const notes: string[] = []
-  if (unreleased.length > 0) {
-    notes.push(`Dependents in SNAPSHOT versions only: ${abbreviateList(unreleased.sort())}.`)
-  }
   const { aborted = 0, unread = 0 } = coverage.byWorstGap ?? {}
   if (aborted + unread > 0) {
     notes.push(
       'Unknown libraries of partly analysed versions. To list them: aether advisories gaps',
     )
   }
-  return { dependents, notes, isIndexing: isIndexing || coverage.notIndexed > 0 }
+  return { dependents, notes, isIndexing }
 }
 
 async function findIndexed(search: Search, latest: (ids: Ids) => string | undefined) {
@@ -174,10 +210,11 @@ async function findRunning(search: Search): Promise<Dependent[]> {
     const [first] = same
     if (first === undefined) continue
     const gav = parseSliceGav(first.build.jar.artifact)
-    const uses = usesIn(first.analysis, search).concat((await search.findUses?.(gav)) ?? [])
-    if (uses.length === 0 || isSameArtifact(gav, search.library)) continue
+    if (!isNamedIn(search.only, gav) || isSameArtifact(gav, search.library)) continue
+    const candidate = { gav, analysis: async () => first.analysis }
+    const uses = usesIn(first.analysis, search).concat((await search.findUses?.(candidate)) ?? [])
     const builds = same.map(({ build }) => build)
-    dependents.push({ gav, uses, builds, analysis: async () => first.analysis })
+    if (uses.length > 0) dependents.push({ ...candidate, uses, builds })
   }
   return dependents
 }
@@ -209,24 +246,24 @@ function usesIn({ components, unidentified }: Analysis, search: Search): Use[] {
   return uses.sort(mostTellingFirst)
 }
 
-/** Reports whether a running application has the release's jar, and so stands for it. */
-async function isRunning(files: VisibleFiles, release: Gav, running: readonly Dependent[]) {
+/** Reports whether a running application has the version's jar, and so stands for it. */
+async function isRunning(files: VisibleFiles, latest: Gav, running: readonly Dependent[]) {
   const builds = running
-    .filter(({ gav }) => isSameArtifact(gav, release) && gav.version === release.version)
+    .filter(({ gav }) => isNamedIn([formatGav(latest)], gav))
     .flatMap((it) => it.builds)
-  const stored = builds.length > 0 ? await files.stored(release) : []
+  const stored = builds.length > 0 ? newestBuild(await files.stored(latest)) : []
   return stored.some((file) =>
     builds.some((it) => it.jar.digest === file.stored.record.sums.sha256),
   )
 }
 
-function releaseOf(files: VisibleFiles, first: HostedUse, others: HostedUse[]): Dependent {
-  const { groupId, artifactId, version, repository } = first
+function dependentOf(files: VisibleFiles, hosted: HostedVersion, uses: HostedUse[]): Dependent {
+  const { groupId, artifactId, version, repository } = hosted
   const index = files.parts.contents.index.store
-  const key = { repository, artifactDirectory: artifactDirectoryOf(first) }
+  const key = { repository, artifactDirectory: artifactDirectoryOf(hosted) }
   return {
     gav: { groupId, artifactId, version },
-    uses: [first, ...others].map(({ use }) => use).sort(mostTellingFirst),
+    uses: uses.map(({ use }) => use).sort(mostTellingFirst),
     repository,
     builds: [],
     async analysis() {

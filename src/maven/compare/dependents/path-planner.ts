@@ -4,7 +4,7 @@
  */
 import { parseFileName } from '../../advisories/contents/names.ts'
 import type { Ids } from '../../model/artifact-ids.ts'
-import type { Coordinates, Gav } from '../../model/coordinates.ts'
+import { type Coordinates, formatGav, type Gav } from '../../model/coordinates.ts'
 import { baseVersionOf, compareVersions } from '../../model/version.ts'
 import { nameOf } from '../resolution/library-files.ts'
 import {
@@ -22,7 +22,7 @@ export type PlannedPath = {
   readonly libraries: readonly PathJar[]
   /** The old versions of changed dependencies that a container provides. */
   readonly provided: readonly PathJar[]
-  /** Why the class path may differ from this. */
+  /** Why the class path may differ from this, and how to supply what is missing. */
   readonly unknown: string | undefined
 }
 
@@ -40,6 +40,11 @@ type Difference = {
   readonly now: Resolution
   readonly unknown: string | undefined
 }
+
+export const PUBLISH_DEPENDENCIES =
+  'Publish its dependencies in its POM. In Gradle, use "from components.java" and "versionMapping"'
+
+const STORE_POM = 'Deploy what is missing, or build once with the new version through this server'
 
 export function versionOf({ gav, name }: PathJar): string | undefined {
   const version = (gav ?? parseFileName(name))?.version
@@ -99,28 +104,54 @@ export class PathPlanner {
   async #resolve(choices: Choices): Promise<Difference> {
     const { dependent, path, paths, resolutions, used } = this.#context
     const libraries = [...used.values()].filter(({ role }) => role === 'library')
-    let unknown = 'it has no POM'
+    let fault: string | undefined
+    let omission = 'it has no POM'
     for await (const pom of paths.pomsOf(dependent, path)) {
       const today = await resolutions.project(dependent.gav, pom)
       const upgraded = await resolutions.project(dependent.gav, pom, choices)
-      const fault = today?.faults[0] ?? upgraded?.faults[0]
-      if (fault !== undefined || !today || !upgraded) {
-        unknown = fault?.detail ?? unknown
-        continue
-      }
+      fault = (today?.faults[0] ?? upgraded?.faults[0])?.detail
+      if (fault !== undefined || !today || !upgraded) continue
       const old = await resolutions.resolve(today, used)
       const resolved = new Set(Array.from(old.jars.values(), nameOf))
       const unexplained = libraries.find((it) => !resolved.has(nameOf(it)))
       const isBare = old.jars.size === 0 && path.libraries.length > 0
       if (unexplained === undefined && !isBare) {
         const now = await resolutions.resolve(upgraded, choices)
-        return { old, now, unknown: faultOnlyIn(now, old) ?? faultOnlyIn(old, now) }
+        fault = faultOnlyIn(now, old) ?? faultOnlyIn(old, now)
+        return { old, now, unknown: fault && `${fault}. ${STORE_POM}` }
       }
       const what = unexplained ? nameOf(unexplained) : 'its libraries'
-      unknown = [...old.faults.values()][0] ?? `its POM does not lead to ${what}`
+      fault = [...old.faults.values()][0]
+      omission = `its POM does not lead to ${what}`
     }
     const old = await resolutions.resolveAlone(libraries, used)
-    return { old, now: await resolutions.resolveAlone(libraries, choices), unknown }
+    const now = await resolutions.resolveAlone(libraries, choices)
+    if (fault !== undefined) return { old, now, unknown: `${fault}. ${STORE_POM}` }
+    const names = await this.#companionsIn(old, now, choices)
+    const other = names && `. Or check it with --from-used, together with ${names.join(' ')}`
+    return { old, now, unknown: `${omission}. ${PUBLISH_DEPENDENCIES}${other ?? ''}` }
+  }
+
+  /** Names the libraries with which an upgrade would need no POM, since nothing else changes. */
+  async #companionsIn(old: Resolution, now: Resolution, choices: Choices) {
+    const { path, resolutions, used } = this.#context
+    // A local jar cannot be combined with stored libraries.
+    if ([...choices.values()].some(({ local }) => local)) return undefined
+    const before = new Map(used)
+    const after = new Map(choices)
+    const names: string[] = []
+    for (const [slot, file] of now.jars) {
+      if (choices.has(nameOf(file)) || old.jars.get(slot)?.version === file.version) continue
+      const present = findJar(path.libraries, file)
+      const today = present && versionOf(present)
+      // Naming a version that the dependent is past would check a downgrade.
+      if (today === undefined || compareVersions(today, file.version) >= 0) return undefined
+      before.set(nameOf(file), { ...file, role: 'library', version: today })
+      after.set(nameOf(file), { ...file, role: 'library' })
+      names.push(formatGav(file))
+    }
+    const isEnough = names.length > 0 && (await resolutions.compare(before, after)) === 'same'
+    return isEnough ? names : undefined
   }
 
   /** An unknown difference only adds jars, in which moved classes are then found. */

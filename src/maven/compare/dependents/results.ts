@@ -12,14 +12,20 @@ import { FirstItems } from '../classes/steps.ts'
 import type { Ignored } from '../ignored.ts'
 import type { Checked } from './dependent-checker.ts'
 import { type Dependent, usedVersion } from './find-dependents.ts'
-import { answerFor, isIgnored, type Observation, worstAnswer } from './observations.ts'
+import {
+  answerFor,
+  type Failure,
+  isIgnored,
+  type Observation,
+  worstAnswer,
+} from './observations.ts'
 
 /** References listed for each dependent or library, enough to judge the work of an upgrade. */
 const REFERENCES_MAX = 50
 
 const STATUS_ORDER = ['affected', 'not-checked', 'unaffected']
 
-type Callers = Map<string, { dependents: Set<string>; references: References }>
+type Callers = Map<string, { dependents: Set<string>; references: References; rank: number }>
 
 export class Results {
   readonly #ignored: Ignored
@@ -36,15 +42,16 @@ export class Results {
   add(dependent: Dependent, { observations: all, advice }: Checked): void {
     const name = formatGav(dependent.gav)
     const observations = all.filter((it) => !this.#hides(name, it))
+    observations.sort((a, b) => rankOf(a) - rankOf(b))
     const references = new References()
     const doubts: Observation[] = []
     for (const observation of observations) {
       const { kind, owner, reference } = observation
       const library = owner.library ?? name
-      if (kind === 'already-broken') addCaller(this.#alreadyBroken, library, name, reference)
-      else if (kind === 'note') addCaller(this.#notes, library, name, reference)
+      if (kind === 'already-broken') addCaller(this.#alreadyBroken, library, name, observation)
+      else if (kind === 'note') addCaller(this.#notes, library, name, observation)
       else if (reference && answerFor(observation) === 'may-break')
-        addCaller(this.#callers, library, name, reference)
+        addCaller(this.#callers, library, name, observation)
       else if (owner.kind === 'third-party') this.#addUnchecked(library, name, observation)
       else {
         if (kind === 'broken') references.add({ ...reference, library: owner.library })
@@ -65,8 +72,10 @@ export class Results {
     })
   }
 
-  addUnchecked(dependent: Dependent, problem: string): void {
-    this.add(dependent, { observations: [{ kind: 'unchecked', owner: { kind: 'own' }, problem }] })
+  /** `partly` has what could be checked in spite of the problem. */
+  addUnchecked(dependent: Dependent, problem: string, partly?: Checked): void {
+    const doubt: Observation = { kind: 'unchecked', owner: { kind: 'own' }, problem }
+    this.add(dependent, { observations: [doubt, ...(partly?.observations ?? [])] })
   }
 
   list() {
@@ -112,25 +121,38 @@ export class Results {
 function describeDoubt(doubt: Observation): string {
   if (doubt.reference === undefined) return doubt.problem
   const { className, detail, unlessInheritedFrom } = doubt.reference
-  return doubt.kind === 'lost-supertype'
-    ? `It uses ${className}, and may break if it treats that as a ${detail}.`
-    : `The result depends on the members of ${unlessInheritedFrom}.`
+  const reason =
+    doubt.kind === 'lost-supertype'
+      ? `It uses ${className}, and may break if it treats that as a ${detail}.`
+      : `The result depends on the members of ${unlessInheritedFrom}.`
+  return `${reason} To find out, compile it against the new version.`
 }
 
-function addCaller(
-  callers: Callers,
-  library: string,
-  dependent: string,
-  reference: BrokenReference,
-) {
-  const entry = callers.get(library) ?? { dependents: new Set(), references: new References() }
+/**
+ * Ranks by how likely a crash is: first a class that the dependent uses, then a mismatch between
+ * two of its libraries, and last a library that it lacks, which is often optional.
+ */
+function rankOf({ kind, reference }: Observation): number {
+  if (reference === undefined || reference.isCalled) return 0
+  return kind === 'broken' ? 1 : 2
+}
+
+function addCaller(callers: Callers, library: string, dependent: string, failure: Failure) {
+  const rank = rankOf(failure)
+  const entry = callers.get(library) ?? {
+    dependents: new Set(),
+    references: new References(),
+    rank,
+  }
   entry.dependents.add(dependent)
-  entry.references.add(reference)
+  entry.references.add(failure.reference)
+  entry.rank = Math.min(entry.rank, rank)
   callers.set(library, entry)
 }
 
 function listCallers(callers: Callers): ThirdPartyCaller[] {
-  return sorted(callers).map(([library, { dependents, references }]) => {
+  const likeliestFirst = sorted(callers).sort(([, a], [, b]) => a.rank - b.rank)
+  return likeliestFirst.map(([library, { dependents, references }]) => {
     return { library, dependents: [...dependents].sort(), ...references.list() }
   })
 }

@@ -1,4 +1,5 @@
 /** Tries sets of new versions on one dependent. */
+import type { Gav } from '../../model/coordinates.ts'
 import { orRefusal } from '../../store/read-failure.ts'
 import { slashed } from '../classes/declarations.ts'
 import { findJavaRise } from '../classes/java-level.ts'
@@ -18,6 +19,8 @@ import { isJarOf, type Owners } from './owners.ts'
 import { findJar, type PathPlanner, type PlannedPath } from './path-planner.ts'
 
 export type Trial = {
+  /** The dependent. */
+  readonly gav: Gav
   readonly pause: Pause
   readonly indexes: JarIndexes
   readonly linker: PathLinker
@@ -147,7 +150,14 @@ async function linkAll(trial: Trial, { before, after, unread, unknown }: Paths) 
       if (isPartial && reference.isMissing && reference.member === undefined) continue
       const caller = slashed(reference.caller)
       const owner = isChanged ? owners.ofJar(jar) : owners.ofClass(caller, jar, after)
-      if (owner !== undefined) observations.push({ kind, reference, owner, jar })
+      if (owner === undefined) continue
+      const isCalled = owner.kind === 'third-party' && isCalledBy(own, hashOf(caller), today)
+      observations.push({
+        kind,
+        reference: isCalled ? { ...reference, isCalled } : reference,
+        owner,
+        jar,
+      })
     }
   }
   return observations
@@ -171,7 +181,7 @@ async function judgeAbsent(
     const isExcluded = excluded.some(({ index }) => index.byName.has(hashOf(slashed(className))))
     if (kind === 'optional' && !isExcluded) continue
     // A library guards its optional parts, but not against the application's own calls.
-    const mayBeNote = change && !isExcluded && !(await isCalled(trial, after, now, caller))
+    const mayBeNote = change && !isExcluded && !(await isUsedByCompany(trial, after, now, caller))
     const isNote =
       mayBeNote &&
       (kind === 'still-absent' || (await doesWithout(trial.indexes, change, className)))
@@ -181,7 +191,12 @@ async function judgeAbsent(
 }
 
 /** Reports whether the company's code uses a library's class, or one of its subtypes. */
-async function isCalled(trial: Trial, after: readonly ReadJar[], home: ReadJar, className: string) {
+async function isUsedByCompany(
+  trial: Trial,
+  after: readonly ReadJar[],
+  home: ReadJar,
+  className: string,
+) {
   const { own, owners, today, pause } = trial
   const company = after.filter((it) => it !== home && owners.ofJar(it).kind === 'company')
   const hashes = await withSubtypes([hashOf(slashed(className))], [home], pause)
@@ -232,7 +247,7 @@ function findJavaProblem({ own, today }: Trial, { before, after }: Paths): strin
     if (old === jar.index || jar.index.classes.every((it) => it.java <= java)) continue
     const needed = old?.java ? findJavaRise(byHash(old), byHash(jar.index))?.to : jar.index.java
     if (needed !== undefined && needed > java) {
-      return `It is built for Java ${java}, but ${jar.name} needs Java ${needed}.`
+      return `It is built for Java ${java}, but ${jar.name} needs Java ${needed}. Build and run it with that Java first.`
     }
   }
   return undefined
