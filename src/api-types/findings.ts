@@ -89,6 +89,8 @@ export const FindingSummary = z.object({
   /** Number of libraries with open findings, and the severity of the worst finding. */
   libraries: z.int(),
   severity: z.optional(Severity),
+  /** The libraries by their worst finding, most severe first. Absent up to 0.10.0. */
+  bySeverity: z.optional(z.array(z.object({ severity: Severity, libraries: z.int() }))),
   /** Whether everything was checked. The method `findings` describes what was not. */
   isComplete: z.boolean(),
   /** When the findings were counted. A count that took long is reused for a while. */

@@ -71,7 +71,7 @@ test('shows a version with its snippets, files, origin and downloads', {
 }, async () => {
   await developer.get(`public/${stemOf(`${LEDGER}:2.1.0`)}.jar`)
   const page = await open(developer, LEDGER_PAGE)
-  for (const text of ['Apache-2.0', 'Books payments', /^builds$/, /^\d+ in 30 days/])
+  for (const text of ['Apache-2.0', 'Books payments', /^builds$/, /^\d+ downloads? in 30 days/])
     await see(page, text)
   await checkPage(page, 'artifact')
 

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { unpackEntry } from '../../src/maven/compare/archive.ts'
+import { propertiesOf } from '../maven/advisories/contents/fixture.ts'
 import { clientOf, indexed } from '../maven/advisories/osv/fixture.ts'
 import { affected, record } from '../maven/advisories/osv/osv.ts'
 import { archiveOf } from '../maven/compare/fixture.ts'
@@ -58,6 +59,7 @@ beforeAll(async () => {
     await deploy({ [name]: await copyOf(like, name, needs) })
   await client.load(
     record('X-cash', 'HIGH', [affected('org.far:cash', 'introduced 0', 'fixed 2.0')]),
+    record('X-cash-2', 'LOW', [affected('org.far:cash', 'introduced 0', 'fixed 2.0')]),
     record('X-cart', 'LOW', [affected('org.far:cart', 'introduced 0', 'fixed 2.0')]),
   )
   await indexed(client)
@@ -72,13 +74,24 @@ test('a finding leads to the applications that its fix would break', async () =>
   await see(page, 'Check upgrade')
   await checkPage(page, 'findings-upgrade')
   await follow(page, 'Check upgrade of cash to 2.0')
-  await see(page, '4 applications with 2.0: 1 would break, 2 may break in a library, 1 links.')
-  expect(await page.locator('h2').first().textContent()).toBe('What else to change')
+  await see(page, '1 of 4 applications would break, 2 may break in a library, and 1 links.')
+  expect((await page.locator('h2').allTextContents()).slice(0, 3)).toEqual([
+    'Dependents',
+    'Libraries that may break',
+    'What else to change',
+  ])
   await rows(page, 'What else to change', 'Also raise cart to 2.0', 'kiosk 1 then links').waitFor()
   await rows(page, 'Dependents', 'checkout', 'would break', 'times(int)').waitFor()
   await rows(page, 'Dependents', 'portal', 'through framework', 'may break').waitFor()
   await rows(page, 'Dependents', 'catalog', 'links').waitFor()
-  await rows(page, 'Libraries that may break', 'framework', 'portal', 'toDouble()').waitFor()
+  await rows(
+    page,
+    'Libraries that may break',
+    'framework',
+    'portal',
+    'com.acme.money.Money',
+    'toDouble()',
+  ).waitFor()
   await rows(page, 'Third-party jars that were not checked', 'lost', 'portal').waitFor()
   await see(page, 'The changes below are from 1.4.')
   await rows(page, 'Breaking changes', 'toDouble()', 'format()', 'times(int)').waitFor()
@@ -86,14 +99,14 @@ test('a finding leads to the applications that its fix would break', async () =>
   await follow(page, 'portal 1')
   await page.locator('h1', { hasText: 'portal' }).waitFor()
   await page.goBack()
-  await see(page, '4 applications with 2.0')
+  await see(page, '1 of 4 applications')
   expect(comparisons).toHaveLength(1)
 
   await page.goto(`${server.url}/console/advisories/X-cash`)
   await see(page, 'org.far:cash 1.4 → 2.0')
   await checkPage(page, 'advisory-upgrade')
   await page.getByRole('link', { name: 'Check upgrade' }).first().click()
-  await see(page, '4 applications with 2.0')
+  await see(page, '1 of 4 applications')
 })
 
 test('a family of findings is checked as one upgrade, whose limits are in the manual', async () => {
@@ -103,6 +116,26 @@ test('a family of findings is checked as one upgrade, whose limits are in the ma
   await rows(page, 'Dependents', 'kiosk', 'links').waitFor()
   await page.getByRole('link', { name: 'Limits of this check' }).click()
   await page.locator(':target', { hasText: 'What is not checked' }).waitFor()
+})
+
+test("the home page counts each severity, and a tab's count matches its rows", async () => {
+  const page = await open('/')
+  await see(page, /2 vulnerable libraries.*: 1 high 1 low/)
+  await page.goto(`${server.url}/console/artifacts/com.acme/checkout?tab=findings`)
+  await page.getByRole('link', { name: /^Findings\s*1$/ }).waitFor()
+  expect(await rows(page, 'Findings in 3.2', 'X-cash').count()).toBe(1)
+})
+
+test("a fat jar's dependencies lead to its contents", async () => {
+  const name = 'com.acme:fat:1'
+  const nested = await jarOf([], Object.entries(propertiesOf('org.far:inner:1')))
+  const jar = await jarOf([], [['BOOT-INF/lib/inner-1.jar', nested]])
+  await deploy({ [name]: { '.jar': jar, '.pom': pomOf(name) } })
+  const page = await open('/artifacts/com.acme/fat?tab=dependencies')
+  await see(page, 'This version bundles 1 library.')
+  await checkPage(page, 'tree-fat-jar')
+  await follow(page, 'Show the contents')
+  await rows(page, 'Libraries of 1', 'inner').waitFor()
 })
 
 test('a comparison shows progress until it ends', async () => {

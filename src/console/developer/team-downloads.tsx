@@ -11,7 +11,7 @@ import { DottedName } from '../components/dotted-name.tsx'
 import { Card } from '../components/page.tsx'
 import { Plot } from '../components/plot.tsx'
 import { Time } from '../components/time.tsx'
-import { showNumber } from '../format.ts'
+import { showCount } from '../format.ts'
 import { artifactHref } from './links.ts'
 
 /** Interval of the requests to a node that has not counted yet. */
@@ -41,7 +41,7 @@ export function TeamDownloads() {
 function Summary({ days, hosted, proxied, countedMs }: DownloadSummary) {
   const total = [...hosted.daily, ...proxied.daily].reduce((sum, count) => sum + count, 0)
   if (total === 0) return null
-  const text = `${showNumber(total)} in ${days.length} days`
+  const text = `${showCount(total, 'download')} in ${days.length} days`
   return (
     <div class="split even">
       <Card
@@ -82,7 +82,7 @@ function MostUsed({ title, share }: { readonly title: string; readonly share: Do
             <Link href={artifactHref(library)} title={`${library.groupId}:${library.artifactId}`}>
               <DottedName name={library.artifactId} />
             </Link>
-            <span class="faint nowrap">{showNumber(library.downloads)}</span>
+            <span class="faint nowrap">{showCount(library.downloads, 'download')}</span>
           </li>
         ))}
       </ol>

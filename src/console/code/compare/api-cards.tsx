@@ -8,7 +8,7 @@ import { Badge } from '../../components/feedback.tsx'
 import type { Column } from '../../components/table.tsx'
 import { showCount } from '../../format.ts'
 import { type SourceVersion, sourceHref } from '../links.ts'
-import { Count, ListCard, ShortList } from './list-card.tsx'
+import { ListCard, ShortList, showListed } from './list-card.tsx'
 
 /** Classes link to their sources in `version`, which is undefined if there are none. */
 type Props = { readonly api: ApiChanges; readonly version: SourceVersion | undefined }
@@ -85,12 +85,8 @@ function ClassesCard<Change extends Declaration>(props: ClassesProps<Change>) {
     },
     { title: 'Changes', cell: ([, members]) => <ShortList items={members} render={render} /> },
   ]
-  const count = (
-    <span class="faint">
-      <Count listed={changes.length} total={total} /> in{' '}
-      {showCount(classes.length, 'class', 'classes')}
-    </span>
-  )
+  const listed = showListed(changes.length, total, 'change')
+  const count = `${listed} in ${showCount(classes.length, 'class', 'classes')}`
   return <ListCard title={title} columns={columns} rows={classes} count={count} layout="details" />
 }
 

@@ -14,14 +14,17 @@ import {
   adviceIn,
   answerOf,
   describeChange,
+  describeDetail,
   describeKind,
   describeOutcome,
 } from '../../../api-types/compare-text.ts'
 import { ANSWERS } from '../../../api-types/upgrade-answers.ts'
 import { simpleNameOf } from '../../../base/text.ts'
+import { DottedName } from '../../components/dotted-name.tsx'
 import { Badge } from '../../components/feedback.tsx'
 import type { Column } from '../../components/table.tsx'
 import { coordinatesHref } from '../../developer/links.ts'
+import { showCount } from '../../format.ts'
 import { sourceHref } from '../links.ts'
 import { ListCard, ShortList } from './list-card.tsx'
 
@@ -41,11 +44,60 @@ function rankOf({ answer }: Row): number {
 }
 
 export function DependentsCards({ dependents }: { readonly dependents: CheckedDependents }) {
+  const { thirdParty = [], uncheckedLibraries = [], alreadyBroken = [], notes = [] } = dependents
+  const rows = rowsOf(dependents)
+  const advice = adviceIn(dependents)
+  return (
+    <>
+      <ListCard
+        title="Dependents"
+        columns={DEPENDENT_COLUMNS}
+        rows={rows}
+        count={showCount(rows.length, 'dependent')}
+        layout="details"
+      />
+      <CallersCard
+        title="Libraries that may break"
+        description="These references do not link after the upgrade. An application fails only if it runs that code. The likeliest crashes come first."
+        callers={thirdParty}
+      />
+      <ListCard
+        title="What else to change"
+        description="Each set was checked together with the upgrade."
+        columns={ADVICE_COLUMNS}
+        rows={advice}
+        count={showCount(advice.length, 'set')}
+        layout="details"
+      />
+      <CallersCard
+        title="Already broken"
+        description="These references into the library fail before and after the upgrade."
+        callers={alreadyBroken}
+      />
+      <ListCard
+        title="Third-party jars that were not checked"
+        columns={UNCHECKED_COLUMNS}
+        rows={uncheckedLibraries}
+        count={showCount(uncheckedLibraries.length, 'jar')}
+        layout="details"
+      />
+      <CallersCard
+        title="Notes on optional integrations"
+        description="These classes refer to libraries that the application has neither before nor after the upgrade, and that their jars seem to do without. They fail no gate."
+        callers={notes}
+      />
+    </>
+  )
+}
+
+/** Sorts by answer, and then as the server has sorted the libraries that may break. */
+function rowsOf(dependents: CheckedDependents): Row[] {
   const { releases, thirdParty = [], uncheckedLibraries = [], alreadyBroken = [] } = dependents
   const lists = Object.entries({
     'May break in': thirdParty,
     'Already broken in': alreadyBroken,
     'Not checked:': uncheckedLibraries,
+    'Notes on': dependents.notes ?? [],
   })
   const rows = releases.map((release): Row => {
     const notes = lists.flatMap(([label, libraries]) => {
@@ -55,38 +107,21 @@ export function DependentsCards({ dependents }: { readonly dependents: CheckedDe
     })
     return { ...release, answer: answerOf(release, dependents), notes }
   })
-  rows.sort((a, b) => rankOf(a) - rankOf(b))
+  const placeOf = ({ answer, dependent }: Row) =>
+    answer === 'may-break' ? thirdParty.findIndex((it) => it.dependents.includes(dependent)) : 0
+  return rows.sort((a, b) => rankOf(a) - rankOf(b) || placeOf(a) - placeOf(b))
+}
+
+type CallersProps = {
+  readonly title: string
+  readonly description: string
+  readonly callers: readonly ThirdPartyCaller[]
+}
+
+function CallersCard({ callers, ...texts }: CallersProps) {
+  const count = showCount(callers.length, 'library', 'libraries')
   return (
-    <>
-      <ListCard
-        title="What else to change"
-        description="Each set was checked together with the upgrade."
-        columns={ADVICE_COLUMNS}
-        rows={adviceIn(dependents)}
-        layout="details"
-      />
-      <ListCard title="Dependents" columns={DEPENDENT_COLUMNS} rows={rows} layout="details" />
-      <ListCard
-        title="Libraries that may break"
-        description="These references do not link after the upgrade. An application fails only if it runs that code."
-        columns={CALLER_COLUMNS}
-        rows={thirdParty}
-        layout="details"
-      />
-      <ListCard
-        title="Already broken"
-        description="These references into the library fail before and after the upgrade."
-        columns={CALLER_COLUMNS}
-        rows={alreadyBroken}
-        layout="details"
-      />
-      <ListCard
-        title="Third-party jars that were not checked"
-        columns={UNCHECKED_COLUMNS}
-        rows={uncheckedLibraries}
-        layout="details"
-      />
-    </>
+    <ListCard {...texts} columns={CALLER_COLUMNS} rows={callers} count={count} layout="details" />
   )
 }
 
@@ -158,7 +193,7 @@ const LIBRARY_COLUMN: Column<ThirdPartyCaller | UncheckedLibrary> = {
 
 const CALLER_COLUMNS: readonly Column<ThirdPartyCaller>[] = [
   LIBRARY_COLUMN,
-  { title: 'Broken uses', cell: (caller) => <BrokenUses of={caller} owner={caller.library} /> },
+  { title: 'References', cell: (caller) => <BrokenUses of={caller} owner={caller.library} /> },
 ]
 
 const UNCHECKED_COLUMNS: readonly Column<UncheckedLibrary>[] = [
@@ -195,17 +230,26 @@ type UsesProps = { readonly of: CheckedDependent | ThirdPartyCaller; readonly ow
 
 function BrokenUses({ of: { references, totalReferences }, owner }: UsesProps) {
   const render = (reference: BrokenReference) => {
-    const { caller, library, className, member } = reference
+    const { caller, library, className, member, isCalled } = reference
     const version = coordinatesOf(library ?? owner)
     const name = simpleNameOf(caller)
     return (
       <div>
         <p title={caller}>
-          {version ? <Link href={sourceHref(version, '', { class: caller })}>{name}</Link> : name}
-          {library && ` in ${shortNameOf(library)}`} → {simpleNameOf(className)}
+          {version ? (
+            <Link href={sourceHref(version, '', { class: caller })}>
+              <DottedName name={name} />
+            </Link>
+          ) : (
+            name
+          )}
+          {library && ` in ${shortNameOf(library)}`} → <DottedName name={className} />
         </p>
         {member && <code>{member} </code>}
-        <span class="faint small">{describeKind(reference)}</span>
+        <span class="faint small">
+          {[describeKind(reference), describeDetail(reference)].filter(Boolean).join(', ')}
+        </span>{' '}
+        {isCalled && <Badge tone="bad">your code uses {name}</Badge>}
       </div>
     )
   }

@@ -14,8 +14,18 @@ type FindingsProps = { readonly findings: NonNullable<Comparison['findings']> }
 export function FindingsCards({ findings: { added, removed, unchanged } }: FindingsProps) {
   return (
     <>
-      <ListCard title="New findings" columns={FINDING_COLUMNS} rows={added} />
-      <ListCard title="Findings that are gone" columns={FINDING_COLUMNS} rows={removed} />
+      <ListCard
+        title="New findings"
+        columns={FINDING_COLUMNS}
+        rows={added}
+        count={showCount(added.length, 'finding')}
+      />
+      <ListCard
+        title="Findings that are gone"
+        columns={FINDING_COLUMNS}
+        rows={removed}
+        count={showCount(removed.length, 'finding')}
+      />
       {unchanged > 0 && (
         <p>{showCount(unchanged, 'finding is', 'findings are')} open in both versions.</p>
       )}
@@ -78,5 +88,13 @@ function VersionChange({ name, from, to, before, after }: DependencyChange) {
 type DependenciesProps = { readonly title: string; readonly changes: readonly DependencyChange[] }
 
 export function DependenciesCard({ title, changes }: DependenciesProps) {
-  return <ListCard title={title} columns={DEPENDENCY_COLUMNS} rows={changes} layout="details" />
+  return (
+    <ListCard
+      title={title}
+      columns={DEPENDENCY_COLUMNS}
+      rows={changes}
+      count={showCount(changes.length, 'library', 'libraries')}
+      layout="details"
+    />
+  )
 }

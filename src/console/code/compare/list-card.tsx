@@ -4,15 +4,15 @@ import { Button } from '../../components/button.tsx'
 import { Empty } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { showNumber } from '../../format.ts'
+import { showCount, showNumber } from '../../format.ts'
 
 type Props<Row> = {
   readonly title: string
   readonly columns: readonly Column<Row>[]
   readonly rows: readonly Row[]
   readonly description?: string
-  /** The default is the number of rows. */
-  readonly count?: ComponentChildren
+  /** The number of rows with its unit, such as `3 libraries`. */
+  readonly count: ComponentChildren
   /** `details` has a name and its details. Phones show those below each other, without titles. */
   readonly layout?: 'details'
 }
@@ -26,7 +26,7 @@ export function ListCard<Row>({ title, description, columns, rows, count, layout
   if (rows.length === 0) return null
   const actions = (
     <>
-      {count ?? <span class="faint">{showNumber(rows.length)}</span>}
+      <span class="faint">{count}</span>
       {rows.length > INITIAL_ROWS && (
         <input
           type="search"
@@ -93,11 +93,8 @@ export function ShortList<Item>({ items, total = items.length, render }: ShortLi
   )
 }
 
-export function Count({ listed, total }: { readonly listed: number; readonly total: number }) {
-  return (
-    <span class="faint">
-      {listed < total && `The first ${showNumber(listed)} of `}
-      {showNumber(total)}
-    </span>
-  )
+/** Formats the length of a list that the server may have shortened. */
+export function showListed(listed: number, total: number, unit: string): string {
+  const all = showCount(total, unit)
+  return listed < total ? `The first ${showNumber(listed)} of ${all}` : all
 }

@@ -11,7 +11,7 @@ import { Card } from '../../components/page.tsx'
 import { CodeLine, LINES_MAX, Listing, loadEntry, NO_TEXT } from '../entry-text.tsx'
 import { type SourceVersion, sourceHref } from '../links.ts'
 import { type DiffRow, diffRows } from './diff-rows.ts'
-import { Count } from './list-card.tsx'
+import { showListed } from './list-card.tsx'
 
 type Props = {
   readonly sources: NonNullable<Comparison['sources']>
@@ -35,7 +35,10 @@ export function SourceChanges(props: Props) {
   if (total === 0) return <p class="faint">The sources are identical.</p>
   const matches = files.filter(({ path }) => path.toLowerCase().includes(filter))
   return (
-    <Card title="Changed sources" actions={<Count listed={files.length} total={total} />}>
+    <Card
+      title="Changed sources"
+      actions={<span class="faint">{showListed(files.length, total, 'file')}</span>}
+    >
       {total > OPEN_FILES_MAX && (
         <Field
           label="Find a file"

@@ -5,6 +5,7 @@ import { commonName, SEVERITIES } from '../../../api-types/advisories-text.ts'
 import { upgradeHref } from '../../code/links.ts'
 import { Badge, type Tone } from '../../components/feedback.tsx'
 import type { Column } from '../../components/table.tsx'
+import { showNumber } from '../../format.ts'
 import { href } from '../../location.ts'
 
 const TONES: Readonly<Record<Severity, Tone>> = {
@@ -16,8 +17,11 @@ const TONES: Readonly<Record<Severity, Tone>> = {
   low: 'neutral',
 }
 
-export function SeverityBadge({ severity }: { readonly severity: Severity }) {
-  return <Badge tone={TONES[severity]}>{severity}</Badge>
+type BadgeProps = { readonly severity: Severity; readonly count?: number }
+
+export function SeverityBadge({ severity, count }: BadgeProps) {
+  const text = count === undefined ? severity : `${showNumber(count)} ${severity}`
+  return <Badge tone={TONES[severity]}>{text}</Badge>
 }
 
 export function AdvisoryLink({ name }: { readonly name: string }) {

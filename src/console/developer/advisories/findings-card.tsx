@@ -42,11 +42,11 @@ export function openFindings(checked: AdvisoryCheck): readonly LocatedFinding[] 
 }
 
 /**
- * Returns the number of open findings for a tab's badge. Returns undefined instead of 0 if anything
- * could not be checked.
+ * Counts the rows of the findings tab, which has one for each vulnerable library. Returns undefined
+ * instead of 0 if anything could not be checked.
  */
 export function findingCount(checks: readonly AdvisoryCheck[]): number | undefined {
-  const count = checks.flatMap(openFindings).length
+  const count = checks.flatMap(groupByLibrary).length
   if (count === 0 && checks.some(({ doubts }) => doubts.length > 0)) return undefined
   return count
 }
@@ -146,11 +146,12 @@ export function FindingsNotice({ checked, href }: NoticeProps) {
   )
   const hasUnreadContents = checked.worstGap === 'aborted' || checked.worstGap === 'unread'
   if (severe.length === 0 && !hasUnreadContents) return null
+  const libraries = showCount(new Set(severe.map(libraryKeyOf)).size, 'library', 'libraries')
   return (
     <Notice tone="warning">
       <p>
         {severe.length > 0 &&
-          `This version has ${showCount(severe.length, 'finding')} of high severity or worse. `}
+          `This version has ${showCount(severe.length, 'finding')} of high severity or worse, in ${libraries}. `}
         {hasUnreadContents && 'Some contents could not be read and were not checked. '}
         <Link href={href}>Show the findings</Link>
       </p>

@@ -20,10 +20,9 @@ export function FindingsLine() {
   if (value === undefined) return <NotCounted reason="are being counted…" />
   if (value.summary === undefined)
     return <NotCounted reason="are not checked: no advisories are loaded." />
-  const { libraries, severity, isComplete, countedMs } = value.summary
+  const { libraries, bySeverity = [], isComplete, countedMs } = value.summary
   return (
     <p>
-      {severity && <SeverityBadge severity={severity} />}{' '}
       <Link href="/findings">{describeVulnerable(libraries)}</Link> in running applications and
       latest releases
       {Date.now() - countedMs > NOTABLE_AGE_MS && (
@@ -31,7 +30,13 @@ export function FindingsLine() {
           , as of <Time ms={countedMs} />
         </>
       )}
-      . <span class="faint">{describeLimits(isComplete, value.advisories)}</span>
+      {bySeverity.length > 0 ? ': ' : '. '}
+      {bySeverity.map(({ severity, libraries }) => (
+        <span key={severity}>
+          <SeverityBadge severity={severity} count={libraries} />{' '}
+        </span>
+      ))}
+      <span class="faint">{describeLimits(isComplete, value.advisories)}</span>
     </p>
   )
 }

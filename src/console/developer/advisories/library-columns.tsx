@@ -8,6 +8,7 @@ import type { ListedLibrary } from '../../../api-types/findings.ts'
 import { familiesIn, upgradeSteps } from '../../../api-types/upgrades-text.ts'
 import { showCount } from '../../../base/text.ts'
 import { upgradeHref } from '../../code/links.ts'
+import { DottedName } from '../../components/dotted-name.tsx'
 import { Badge } from '../../components/feedback.tsx'
 import type { Column } from '../../components/table.tsx'
 import { href } from '../../location.ts'
@@ -34,12 +35,14 @@ export const LIBRARY_COLUMNS: readonly Column<VulnerableLibrary>[] = [
     title: 'Library',
     sortBy: ({ library }) => library,
     cell: ({ library, isProbable }) => {
-      const [groupId, artifactId] = library.split(':')
+      const [groupId = '', artifactId] = library.split(':')
       return (
         <div class="library-name">
           <Link href={href`/search?q=${library}`}>{artifactId}</Link>{' '}
           {isProbable && <Badge>probable</Badge>}
-          <div class="faint small">{groupId}</div>
+          <div class="faint small">
+            <DottedName name={groupId} />
+          </div>
         </div>
       )
     },

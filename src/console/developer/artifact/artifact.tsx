@@ -56,12 +56,7 @@ function Details({ shown, onChange }: DetailsProps) {
   const tabs = [
     { id: '', label: 'Overview', Content: Overview },
     { id: 'versions', label: 'Versions', Content: Versions, count: artifact.total },
-    {
-      id: 'dependencies',
-      label: 'Dependencies',
-      Content: Dependencies,
-      count: pom.dependencies.length,
-    },
+    { id: 'dependencies', label: 'Dependencies', Content: Dependencies },
     { id: 'contents', label: 'Contents', Content: Contents },
     { id: 'findings', label: 'Findings', count: findings.count },
     { id: 'used-by', label: 'Used by', Content: Dependents },

@@ -5,7 +5,7 @@ import { useLoad } from '../../api/use-load.ts'
 import { Loaded } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { Plot } from '../../components/plot.tsx'
-import { showNumber } from '../../format.ts'
+import { showCount } from '../../format.ts'
 
 const DAYS_SHOWN = 30
 
@@ -33,7 +33,7 @@ export function Downloads({ artifact }: { readonly artifact: string }) {
     [artifact],
   )
   const total = usage.value?.values.reduce((sum, count) => sum + count, 0) ?? 0
-  const summary = `${showNumber(total)} in ${DAYS_SHOWN} days`
+  const summary = `${showCount(total, 'download')} in ${DAYS_SHOWN} days`
   if (usage.isPending) return null
   if (usage.value !== undefined && total === 0) {
     return <p class="faint small">No downloads in the last {DAYS_SHOWN} days.</p>

@@ -12,6 +12,7 @@ import { Card } from '../../components/page.tsx'
 import { showNumber } from '../../format.ts'
 import { useQueryParameter } from '../../location.ts'
 import type { ShownArtifact } from '../artifact/shown-artifact.ts'
+import { NoDependencies } from './no-dependencies.tsx'
 import { TreeLine } from './tree-line.tsx'
 import { type Folding, visibleRows } from './tree-rows.ts'
 
@@ -44,12 +45,14 @@ export function Dependencies({ shown }: { readonly shown: ShownArtifact }) {
   }
   if (value === undefined) return <Spinner />
   const { entries, gaps } = value
-  const emptyText =
-    gaps.length > 0 ? 'No dependencies are known' : `${input.version} has no dependencies`
   return (
     <>
       <div>
-        <p class="verdict">{entries.length === 0 ? emptyText : describeCounts(entries)}.</p>
+        {entries.length === 0 ? (
+          <NoDependencies shown={shown} isComplete={gaps.length === 0} />
+        ) : (
+          <p class="verdict">{describeCounts(entries)}.</p>
+        )}
         <Caveats
           summary="This tree is incomplete, and builds may get other versions."
           notes={gaps}

@@ -1,3 +1,4 @@
+import { SEVERITIES } from '../../../api-types/advisories-text.ts'
 import type { FindingSummary } from '../../../api-types/findings.ts'
 import { boundedMap } from '../../../base/bounded-map.ts'
 import { ok, type Result } from '../../../base/result.ts'
@@ -48,6 +49,10 @@ export class FindingSummaries {
     const summary = {
       libraries: libraries.length,
       severity: libraries[0]?.severity,
+      bySeverity: SEVERITIES.flatMap((severity) => {
+        const { length } = libraries.filter((it) => it.severity === severity)
+        return length > 0 ? { severity, libraries: length } : []
+      }),
       isComplete: doubts.length === 0,
       countedMs: startMs,
     }

@@ -26,6 +26,15 @@ test('a fast listing is repeated for every visit', async () => {
   expect([await count(ANN), await count(ANN)]).toEqual([1, 2])
 })
 
+test('each library counts once, under its worst severity', async () => {
+  const libraries = ['critical', 'critical', 'low'].map((severity) => ({ severity }))
+  const { value } = await setUp(50).summaries.of(ANN, async () => ok({ libraries, doubts: [] }))
+  expect(value.bySeverity).toEqual([
+    { severity: 'critical', libraries: 2 },
+    { severity: 'low', libraries: 1 },
+  ])
+})
+
 test('a slow listing is shared for a while, only among users with equal permissions', async () => {
   const { clock, count } = setUp(10_000)
   expect(await Promise.all([ANN, BOB, ANN].map(count))).toEqual([1, 1, 1])
