@@ -1,5 +1,5 @@
 /** The applications and upgrades with which the comparison was developed. */
-const BOOT = 'org.springframework.boot:spring-boot-starter'
+export const BOOT = 'org.springframework.boot:spring-boot-starter'
 
 /** Returns a class `Main` that runs `body`, and then exits in spite of other threads. */
 export function mainOf(body: string, members = ''): string {
@@ -16,7 +16,7 @@ export function mainOf(body: string, members = ''): string {
   }`
 }
 
-function bootOf(body = '', members = ''): string {
+export function bootOf(body = '', members = ''): string {
   const start = `var context = org.springframework.boot.SpringApplication.run(
     Main.class, "--server.port=0", "--server.address=127.0.0.1");
     org.slf4j.LoggerFactory.getLogger("main").warn("started", new Exception());`
@@ -62,6 +62,12 @@ export const KNOWN_APPLICATIONS = [
       get(io.vertx.core.Vertx.vertx().createHttpServer().requestHandler(it -> it.response().end(json))
         .listen(0, "127.0.0.1").toCompletionStage().toCompletableFuture().get().actualPort());`),
   },
+  {
+    name: 'minio',
+    needs: ['io.minio:minio:8.5.17'],
+    source: mainOf(`
+      io.minio.MinioClient.builder().endpoint("http://127.0.0.1:9").credentials("a", "b").build();`),
+  },
 ]
 
 /** Each of these crashes an application, because the new version needs a newer or absent jar. */
@@ -75,6 +81,8 @@ export const CRASHES = {
 
 export const KNOWN_UPGRADES = [
   ...Object.values(CRASHES),
+  // Its OkHttp 5 is a jar without classes, unless the build reads Gradle's metadata.
+  'io.minio:minio:8.6.0',
   'org.apache.tomcat.embed:tomcat-embed-core:9.0.110',
   'org.springframework:spring-core:5.3.39',
   'org.springframework:spring-web:5.3.39',

@@ -1,7 +1,7 @@
 /** Resolves small applications with Maven, before and after an upgrade, and runs them on a JVM. */
 import { hash } from 'node:crypto'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { delimiter, join, relative, sep } from 'node:path'
@@ -101,9 +101,14 @@ export function librariesOf(application: Application): string[] {
   })
 }
 
-export function compileMain(application: Application) {
+/** Compiles the application, unless an earlier run has. Returns its class files. */
+export async function compileMain(application: Application) {
+  const cwd = fileOf(application, 'classes')
+  if (existsSync(fileOf(application, 'outcome.json'))) {
+    return globSync('**/*.class', { cwd }).map((it) => [it, readFileSync(join(cwd, it))])
+  }
   const sources = { 'com/acme/Main.java': `package com.acme; ${application.source}` }
-  return compile(fileOf(application, 'classes'), sources, classPathOf(application).join(delimiter))
+  return compile(cwd, sources, classPathOf(application).join(delimiter))
 }
 
 /** Runs the compiled application on the class path of `upgraded`, once. */
@@ -123,6 +128,11 @@ export async function outcomeOf(application: Application, upgraded = application
   return outcome
 }
 
+export function shuffled(names: readonly string[], seed: string): string[] {
+  const ranks = new Map(names.map((name) => [name, hash('sha256', `${seed} ${name}`)]))
+  return names.toSorted((a, b) => ranks.get(a).localeCompare(ranks.get(b)))
+}
+
 const fetchFile = (name) => maven(`${PLUGIN}:get`, `-Dartifact=${name}`, '-Dtransitive=false')
 
 export async function publishedVersions(library: string): Promise<string[]> {
@@ -132,12 +142,19 @@ export async function publishedVersions(library: string): Promise<string[]> {
   return readFileSync(list, 'utf8').match(/(?<=<version>)[^<]+/g)
 }
 
+/** Spares Maven the files that it has missed before, and the jars of parents. */
+function mayExist(file: string): boolean {
+  if (!/(?<!-sources)\.(?:jar|pom)$/.test(file) || existsSync(`${file}.lastUpdated`)) return false
+  const pom = file.replace(/\.jar$/, '.pom')
+  return !existsSync(pom) || !readFileSync(pom, 'utf8').includes('<packaging>pom<')
+}
+
 /** Serves Maven's local repository, and lets Maven fetch the POMs and jars that it lacks. */
 export async function startUpstream() {
   const server = createServer(async (request, response) => {
     const path = request.url.slice(1)
     const file = join(LIBRARIES, path)
-    if (!existsSync(file) && /(?<!-sources)\.(?:jar|pom)$/.test(path)) {
+    if (!existsSync(file) && mayExist(file)) {
       const { groupId, artifactId, version, extension, classifier } = parseLayout(path).coordinates
       const name = [groupId, artifactId, version, extension, classifier].filter(Boolean).join(':')
       await fetchFile(name).catch(() => console.log(`Maven cannot fetch ${name}`))

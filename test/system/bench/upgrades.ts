@@ -1,9 +1,9 @@
 /**
  * `npm run bench -- upgrades`: scores `aether diff --from-used` against a JVM, on class paths that
  * Maven has resolved. `--unseen` takes the drawn upgrades, and `--draw <seed>` draws others.
+ * `--boot` scores upgrades of Spring Boot instead of single libraries.
  * Exit code 1 when a bar is missed, 2 when the machine lacks something.
  */
-import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -18,11 +18,17 @@ import { LAUNCHER, startAether } from './aether.ts'
 import { FLAGS, type Outcome, type Running, runBench } from './bench.ts'
 import { describeMachine } from './machine.ts'
 import { table, verdict } from './report.ts'
+import { bootPairOf, drawBootPairs, KNOWN_BOOT_PAIRS, UNSEEN_BOOT_PAIRS } from './upgrades-boot.ts'
 import { CRASHES, KNOWN_APPLICATIONS, KNOWN_UPGRADES } from './upgrades-known.ts'
 import * as projects from './upgrades-projects.ts'
 import { UNSEEN_APPLICATIONS, UNSEEN_UPGRADES } from './upgrades-unseen.ts'
 
-const options = { ...FLAGS, unseen: { type: 'boolean' }, draw: { type: 'string' } }
+const options = {
+  ...FLAGS,
+  boot: { type: 'boolean' },
+  unseen: { type: 'boolean' },
+  draw: { type: 'string' },
+}
 const { values: flags } = parseArgs({ options })
 const APPLICATIONS = flags.unseen || flags.draw ? UNSEEN_APPLICATIONS : KNOWN_APPLICATIONS
 const UPGRADES = flags.unseen ? UNSEEN_UPGRADES : KNOWN_UPGRADES
@@ -31,6 +37,7 @@ const DRAWN_UPGRADES = 20
 const FALSE_ALARM_SHARE_MAX = 0.2
 
 const RELEASE = /^\d{1,3}(?:\.\d+)*(?:\.Final|\.RELEASE|-jre|-GA|\.v\d+)?$/
+const nameOf = (application) => `com.acme:${application.name}:1`
 const versionOf = (name) => name.split(':')[2]
 
 process.exitCode = await runBench({
@@ -41,23 +48,21 @@ process.exitCode = await runBench({
 })
 
 async function measure(scratch: string, running: Running): Promise<Outcome> {
-  await projects.resolveAll(APPLICATIONS)
-  const upgrades = flags.draw ? await draw(flags.draw) : UPGRADES
-  console.log(upgrades.join('\n'))
-  const all = upgrades.flatMap((upgrade) =>
-    APPLICATIONS.filter((it) => isBehind(it, upgrade)).map((application) => {
-      return { upgrade, application, upgraded: { ...application, forced: [upgrade] } }
-    }),
-  )
-  await projects.resolveAll(all.map(({ upgraded }) => upgraded))
+  const all = (await (flags.boot ? bootPairs() : libraryPairs())).map((pair) => {
+    return { ...pair, upgraded: { ...pair.application, forced: [pair.upgrade] } }
+  })
+  await projects.resolveAll(all.flatMap(({ application, upgraded }) => [application, upgraded]))
   const pairs = all.filter(({ upgraded }) => projects.isResolved(upgraded))
-  const aether = await startFilledNode(scratch, running)
+  const byName = new Map(pairs.map(({ application }) => [application.name, application]))
+  const aether = await startFilledNode([...byName.values()], scratch, running)
   const results = {}
   for (const pair of pairs) {
     const { upgrade, application, upgraded } = pair
-    results[upgrade] ??= (await aether('diff', upgrade, '--from-used')).dependents
-    const name = `com.acme:${application.name}:1`
-    const found = results[upgrade]?.releases.find(({ dependent }) => dependent === name)
+    const only = pairs.filter((it) => it.upgrade === upgrade).map((it) => nameOf(it.application))
+    results[upgrade] ??= (
+      await aether('diff', upgrade, '--from-used', '--only', only.join())
+    ).dependents
+    const found = results[upgrade]?.releases.find((it) => it.dependent === nameOf(application))
     pair.answer = found?.answer ?? 'not listed'
     pair.advised = found?.advice && withAdvice(upgraded, found.advice)
     pair.outcome = await projects.outcomeOf(application, upgraded)
@@ -69,6 +74,25 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   return { ...score(pairs), report: { pairs, results } }
 }
 
+async function libraryPairs() {
+  await projects.resolveAll(APPLICATIONS)
+  const upgrades = flags.draw ? await draw(flags.draw) : UPGRADES
+  console.log(upgrades.join('\n'))
+  return upgrades.flatMap((upgrade) =>
+    APPLICATIONS.filter((it) => isBehind(it, upgrade)).map((application) => ({
+      upgrade,
+      application,
+    })),
+  )
+}
+
+async function bootPairs() {
+  const listed = flags.unseen ? UNSEEN_BOOT_PAIRS : KNOWN_BOOT_PAIRS
+  const pairs = flags.draw ? await drawBootPairs(flags.draw) : listed
+  console.log(pairs.join('\n'))
+  return pairs.map(bootPairOf)
+}
+
 function isBehind(application, upgrade: string): boolean {
   const names = projects.librariesOf(application).concat(application.parent ?? [])
   const used = names.find((name) => libraryOf(name) === libraryOf(upgrade))
@@ -76,19 +100,18 @@ function isBehind(application, upgrade: string): boolean {
 }
 
 function withAdvice(upgraded, { changes }) {
-  const nameOf = ({ library, to }) => `${library}:${to}`
+  const gavOf = ({ library, to }) => `${library}:${to}`
   const added = changes.filter(({ from }) => from === undefined)
   return {
     ...upgraded,
-    needs: upgraded.needs.concat(added.map(nameOf)),
-    forced: upgraded.forced.concat(changes.map(nameOf)),
+    needs: upgraded.needs.concat(added.map(gavOf)),
+    forced: upgraded.forced.concat(changes.map(gavOf)),
   }
 }
 
 /** Draws distinct libraries from the class paths, and any later release of each. */
 async function draw(seed: string): Promise<string[]> {
-  const rankOf = (name) => hash('sha256', `${seed} ${name}`)
-  const shuffled = (names) => names.toSorted((a, b) => rankOf(a).localeCompare(rankOf(b)))
+  const shuffled = (names) => projects.shuffled(names, seed)
   const drawn = new Map<string, string>()
   for (const used of shuffled(APPLICATIONS.flatMap(projects.librariesOf))) {
     const library = libraryOf(used)
@@ -102,7 +125,7 @@ async function draw(seed: string): Promise<string[]> {
 }
 
 /** Starts a node that has the applications and their current libraries. Returns its command. */
-async function startFilledNode(scratch: string, running: Running) {
+async function startFilledNode(applications, scratch: string, running: Running) {
   // A node keeps its administrator's token there.
   process.env['XDG_CONFIG_HOME'] = scratch
   const upstream = await projects.startUpstream()
@@ -115,10 +138,10 @@ async function startFilledNode(scratch: string, running: Running) {
     return JSON.parse((await run(process.execPath, command, { env, maxBuffer: 64e6 })).stdout)
   }
   await aether('repo', 'add', 'central', '--url', upstream.url)
-  await projects.resolveThrough(`${node.origin}/repository/public`, APPLICATIONS, scratch)
-  for (const application of APPLICATIONS) {
+  await projects.resolveThrough(`${node.origin}/repository/public`, applications, scratch)
+  for (const application of applications) {
     const files = { '.jar': await build(application), '.pom': projects.pomOf(application) }
-    await deployReleases(node.origin, token, { [`com.acme:${application.name}:1`]: files })
+    await deployReleases(node.origin, token, { [nameOf(application)]: files })
   }
   while ((await aether('affected', 'g:a')).coverage.notIndexed > 0) await sleep(3_000)
   return aether
@@ -136,16 +159,23 @@ async function build(application) {
 }
 
 function score(pairs) {
-  const isAlarm = ({ answer }) => answer !== 'links' && answer !== 'not listed'
+  const failsGate = ({ answer }) => answer !== 'links' && answer !== 'not listed'
+  const isUnchecked = ({ answer }) => answer === 'not-checked'
+  const isAlarm = (pair) => failsGate(pair) && !isUnchecked(pair)
   const having = (kind) => pairs.filter(({ outcome }) => outcome.kind === kind)
   const runs = having('runs')
   const crashes = pairs.filter((it) => CRASHES[it.application.name] === it.upgrade)
   const isCured = ({ outcome, cure }) => outcome.kind !== 'runs' && cure?.kind === 'runs'
-  const isSharp = having('linkage error').every(isAlarm) && crashes.every(isCured)
-  const isQuiet = runs.filter(isAlarm).length <= runs.length * FALSE_ALARM_SHARE_MAX
+  const isSharp = having('linkage error').every(failsGate) && crashes.every(isCured)
+  const noise = runs.filter(flags.boot ? isAlarm : failsGate)
+  const isQuiet = noise.length <= runs.length * FALSE_ALARM_SHARE_MAX
   const bars = { 'linkage error': verdict(isSharp), 'other error': '', runs: verdict(isQuiet) }
   const totals = Object.entries(bars).map(([kind, bar]) => {
-    return [kind, `${having(kind).length}`, `${having(kind).filter(isAlarm).length}`, bar]
+    const all = having(kind)
+    const counts = [all, all.filter(isAlarm), all.filter(isUnchecked)].map(
+      ({ length }) => `${length}`,
+    )
+    return [kind, ...counts, bar]
   })
   const short = (name) => name.split(':').slice(1).join(' ')
   const rows = pairs.map(({ upgrade, application, outcome, answer, advised, cure }) => {
@@ -154,7 +184,7 @@ function score(pairs) {
   })
   const tables = [
     table(['Upgrade', 'Application', 'JVM', 'Aether', 'With its advice'], rows),
-    table(['JVM', 'Pairs', 'Alarms', 'Bar'], totals),
+    table(['JVM', 'Pairs', 'Alarms', 'Not checked', 'Bar'], totals),
   ]
   return { passed: isSharp && isQuiet, text: tables.join('\n\n') }
 }
