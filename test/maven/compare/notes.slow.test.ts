@@ -158,9 +158,9 @@ describe('a new reference to an absent library', () => {
     expect((await upgrade(`${frame}:2`)).answers.shop).toBe('may-break')
   })
 
-  test('does not count where its own class has tested for that library', async () => {
+  test("is a note in a used class only behind that class's own test for that library", async () => {
     const own = [old.Direct]
-    expect(await check('guarded', { own })).toEqual(['links', 0])
+    expect(await check('guarded', { own })).toEqual(NOTE)
     expect(await check('afterGuard', { own })).toEqual(ALARM)
     expect(await check('otherFlag', { own })).toEqual(ALARM)
   })

@@ -27,6 +27,7 @@ export type Fault = {
   /** Whether the code may be legal in a way that only the verifier sees. */
   readonly needsVerifier?: boolean
   readonly isProbe?: true | undefined
+  readonly isGuarded?: true | undefined
 }
 
 type Check = (linker: Linker) => Fault | undefined
@@ -105,7 +106,7 @@ function* checksOf(
   for (const reference of references) {
     yield (linker) => {
       const fault = linker.checkReference(reference)
-      return fault && { ...fault, isProbe: reference.isProbe }
+      return fault && { ...fault, isProbe: reference.isProbe, isGuarded: reference.isGuarded }
     }
   }
   for (const member of members) yield (linker) => linker.checkOverride(member)

@@ -21,11 +21,10 @@ export type Reference = {
   readonly member?: MemberReference
   /** Whether a lambda implements `owner`. */
   readonly isLambda?: true
-  /**
-   * Whether the code expects that the target is missing. Its method catches those errors, or it is
-   * in an `if` on a static flag, and its class has the name of a class in that package as a string.
-   */
+  /** Whether its method catches the errors of missing classes or members, and so expects them. */
   readonly isProbe?: true
+  /** Whether it is in an `if` on a static flag, in a class with a string that names its package. */
+  readonly isGuarded?: true
 }
 
 const OP = {
@@ -121,11 +120,12 @@ export function readReferences(constants: Constants, bodies: readonly Cursor[]):
   }
   collector.addLambdas()
   const asProbe = (it: Reference): Reference => ({ ...it, isProbe: true })
+  const asGuarded = (it: Reference): Reference => ({ ...it, isGuarded: true })
   const behindFlags = flagged.references()
   const tested = new Set(behindFlags.length > 0 ? packagesInStrings(constants) : [])
   return [
     ...collector.references(),
-    ...behindFlags.map((it) => (tested.has(packageOf(it.owner)) ? asProbe(it) : it)),
+    ...behindFlags.map((it) => (tested.has(packageOf(it.owner)) ? asGuarded(it) : it)),
     ...probes.references().map(asProbe),
   ]
 }

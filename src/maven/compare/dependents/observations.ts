@@ -25,7 +25,7 @@ export function answerFor({ kind, owner, reference }: Observation): Answer {
   if (kind === 'note') return 'links'
   if (kind === 'already-broken') return kind
   // A container may supply an absent library.
-  if (kind === 'absent' || kind === 'still-absent' || kind === 'optional') return 'may-break'
+  if (kind === 'absent') return 'may-break'
   if (kind !== 'broken') return 'not-checked'
   if (owner.kind === 'third-party') return 'may-break'
   return reference.unlessInheritedFrom === undefined ? 'would-break' : 'not-checked'

@@ -42,6 +42,8 @@ export type Outcome = {
   readonly after: readonly ReadJar[]
 }
 
+const ABSENT_KINDS = ['absent', 'still-absent', 'guarded', 'optional']
+
 const OWN = { kind: 'own' } as const
 
 /** Rejects with `ReadFailure`. */
@@ -170,7 +172,7 @@ async function judgeAbsent(
   now: ReadJar,
   results: readonly LinkResult[],
 ): Promise<readonly LinkResult[]> {
-  const isAbsent = ({ kind }: LinkResult) => ['absent', 'still-absent', 'optional'].includes(kind)
+  const isAbsent = ({ kind }: LinkResult) => ABSENT_KINDS.includes(kind)
   if (!results.some(isAbsent)) return results
   const old = counterpartOf(now, before)
   const change = old && { old, now, jars: [...before, ...after, ...trial.own] }
@@ -181,11 +183,12 @@ async function judgeAbsent(
     const isExcluded = excluded.some(({ index }) => index.byName.has(hashOf(slashed(className))))
     if (kind === 'optional' && !isExcluded) continue
     // A library guards its optional parts, but not against the application's own calls.
-    const mayBeNote = change && !isExcluded && !(await isUsedByCompany(trial, after, now, caller))
+    const isExposed = kind !== 'guarded' && (await isUsedByCompany(trial, after, now, caller))
+    const mayBeNote = change && !isExcluded && !isExposed
     const isNote =
       mayBeNote &&
       (kind === 'still-absent' || (await doesWithout(trial.indexes, change, className)))
-    judged.push({ kind: isNote ? 'note' : kind, reference })
+    judged.push({ kind: isNote ? 'note' : 'absent', reference })
   }
   return judged
 }

@@ -27,14 +27,15 @@ export async function linkChangedJar(
   const oldCallers = new Set(oldFaults.map(({ caller }) => caller))
   const results = new LinkResults()
   for (const fault of faults) {
-    const { kind, caller, owner, member, isProbe } = fault
+    const { kind, caller, owner, member, isProbe, isGuarded } = fault
     const isMissing = kind === 'removed'
     const reference = { ...describeFault(caller, fault), isMissing: isMissing || undefined }
     const isOld = oldTargets.has(targetOf(fault)) || oldTargets.has(owner)
     const packageHash = hashOf(packageOf(owner))
     if (isMissing && member === undefined && !after.hasLibraryOf(owner)) {
       const hasLinked = before?.home.index.byName.has(hashOf(caller)) && !oldCallers.has(caller)
-      if (hasLinked && !isProbe) results.add(isOld ? 'still-absent' : 'absent', reference)
+      const absence = isOld ? 'still-absent' : 'absent'
+      if (hasLinked && !isProbe) results.add(isGuarded ? 'guarded' : absence, reference)
       else if (!isOld && !isProbe) results.add('optional', reference)
     } else if (!isOld) {
       results.add('broken', reference)
@@ -78,7 +79,8 @@ async function findUnresolved(loader: ClassLoader, only?: ReadonlySet<number>) {
       await runSteps(findFaults(each, hierarchy), reader.pause, (fault) => {
         // The jar was compiled as a whole, so only a member that it inherits can be wrong.
         if (fault.kind !== 'removed' && byName.has(hashOf(fault.owner))) return
-        faults.set(`${caller} ${targetOf(fault)} ${fault.isProbe}`, { ...fault, caller })
+        const key = [caller, targetOf(fault), fault.isProbe, fault.isGuarded].join(' ')
+        faults.set(key, { ...fault, caller })
       })
     }
     if (faults.size > REFERENCES_MAX) fail('too-large', 'It has too many unresolved references.')

@@ -6,8 +6,9 @@ import { fail } from '../visible-files.ts'
  * - `broken` is the upgrade's effect.
  * - `absent`: a class that linked before needs a library that is not on the class path at all.
  * - `still-absent` is the same, but other classes of the jar's old version missed that class too.
+ * - `guarded` is one of these two, behind the class's own test for that library.
  * - `optional`: any other class has begun to need such a library.
- * - `note`: an `absent` or `still-absent` library that the jar does without on this class path.
+ * - `note`: an absent library that the jar does without on this class path.
  * - `lost-supertype`: the caller links, but the verifier may reject it.
  */
 export type LinkResult = {
@@ -15,6 +16,7 @@ export type LinkResult = {
     | 'broken'
     | 'absent'
     | 'still-absent'
+    | 'guarded'
     | 'optional'
     | 'note'
     | 'already-broken'
