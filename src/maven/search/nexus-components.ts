@@ -68,7 +68,7 @@ export async function readComponents(
   query: NexusQuery,
   { start, count }: Range,
 ): Found {
-  const isExact = batch.some(({ version }) => version !== undefined)
+  const isExact = query.checksums.length > 0 || batch.some(({ version }) => version !== undefined)
   // A search through thousands of small artifacts must not evict the summaries that builds use.
   const isSmall = query.sort !== 'version' && batch.every((it) => (it.versions ?? Infinity) <= FEW)
   if (!isExact && !isSmall) {
@@ -175,7 +175,7 @@ async function readRange(
   return ok(components)
 }
 
-/** The entry of `countsByQuery` for one query, under the current blocks and restrictions. */
+/** The counts of a query without checksums, under the current blocks and restrictions. */
 class ComponentCounts {
   readonly #counts: WeakMap<VersionSummary, number>
 

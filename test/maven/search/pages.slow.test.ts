@@ -189,3 +189,19 @@ test('a page reads only the versions that it shows, also after a deploy', async 
     unwrap(await reader.metadata(group, parseLayout('g/app/maven-metadata.xml')))
   expect(await metadata()).toBe(await metadata())
 })
+
+test('a search by name and checksum finds a blocked version, and hides nothing from other searches', async () => {
+  const { scope, search, put, block } = await open()
+  for (const version of [1, 2, 3]) {
+    await put(`g/app/${version}/app-${version}.jar`, `jar ${version}`)
+    await put(`g/app/${version}/app-${version}.pom`, '<project/>')
+  }
+  block('g:app:1')
+  const find = async (text) =>
+    unwrap(await findPage(search, scope, queryOf(text))).components.map(
+      ({ files, isUnlisted }) => isUnlisted ?? files[0].layout.baseVersion,
+    )
+  expect(await find(`sha1=${hash('sha1', 'jar 2')}`)).toEqual(['2'])
+  expect(await find('')).toEqual(['3', '2'])
+  expect(await find(`sha1=${hash('sha1', 'jar 1')}&sort=version`)).toEqual(['1'])
+})
