@@ -2,6 +2,7 @@
 import { compareBytes, utf8 } from '../../base/bytes.ts'
 import { SCAN_LIMIT_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { compareText } from '../../base/text.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { sortVersions } from '../model/version.ts'
 import { Combined } from '../store/derived.ts'
@@ -15,13 +16,13 @@ import { filesOf, type VersionFile } from './stored-versions.ts'
 /** An artifact in one repository. */
 export type Holder = ArtifactKey & { readonly summaries: VersionList }
 
-/** A version, and the artifacts that have readable files of it. */
+/** A version, and the artifacts that have readable files of it, in the order of their keys. */
 export type HeldVersion = { readonly version: string; readonly holders: readonly Holder[] }
 
 type StoredVersions = {
   /** The highest version comes first. */
   readonly versions: readonly HeldVersion[]
-  /** The holders of any version. Here and in each version, they have the order of the keys. */
+  /** The holders of any version, in the order in which `readVersions` first has their files. */
   readonly holders: readonly Holder[]
 }
 
@@ -51,14 +52,16 @@ function sortByVersion(all: readonly Holder[]): StoredVersions {
   const pairs = all.flatMap((holder) =>
     [...holder.summaries.values()]
       .filter(({ isReadable }) => isReadable)
-      .map(({ version }) => ({ version, holder })),
+      .map(({ version }) => ({ version, directory: `${version}/`, holder }))
+      .sort((a, b) => compareText(a.directory, b.directory)),
   )
   const byVersion = Map.groupBy(pairs, ({ version }) => version)
   const versions = sortVersions(byVersion.keys()).map((version) => ({
     version,
     holders: byVersion.get(version)?.map(({ holder }) => holder) ?? [],
   }))
-  return { versions: versions.reverse(), holders: [...new Set(pairs.map(({ holder }) => holder))] }
+  const holders = new Set([...byVersion.values()].flat().map(({ holder }) => holder))
+  return { versions: versions.reverse(), holders: [...holders] }
 }
 
 /** Reads the files of the versions in a page. */

@@ -7,7 +7,7 @@ import { sortVersions } from '../../../src/maven/model/version.ts'
 import { scopeOf } from '../../../src/maven/policy/access/scope.ts'
 import { listDirectory } from '../../../src/maven/read/listing.ts'
 import * as stored from '../../../src/maven/read/stored-versions.ts'
-import { readPage } from '../../../src/maven/read/version-pages.ts'
+import { listStoredVersions, readPage } from '../../../src/maven/read/version-pages.ts'
 import {
   describeArtifact,
   listVersionsIn,
@@ -204,4 +204,27 @@ test('a search by name and checksum finds a blocked version, and hides nothing f
   expect(await find(`sha1=${hash('sha1', 'jar 2')}`)).toEqual(['2'])
   expect(await find('')).toEqual(['3', '2'])
   expect(await find(`sha1=${hash('sha1', 'jar 1')}&sort=version`)).toEqual(['1'])
+})
+
+test("an artifact's repositories appear in the order of their versions' paths", async () => {
+  const { store, facts, put, repositories: registry } = await open()
+  const settings = { type: 'hosted', versions: 'any', adminOnly: false }
+  registry.use(['staging', 'qa'].map((name) => ({ name, settings, since: 1, revision: 1 })))
+  const repositories = ['r', 'staging', 'qa']
+  const keys = repositories.map((repository) => ({ repository, artifactDirectory: 'g/app' }))
+  for (const [version, to] of [
+    ['2', 'r'],
+    ['2', 'staging'],
+    ['10', 'r'],
+    ['10', 'qa'],
+  ]) {
+    await put(`g/app/${version}/app-${version}.pom`, POM, to)
+    const all = unwrap(
+      await stored.readVersions(store, { repositories, artifactDirectory: 'g/app' }),
+    )
+    const { holders } = unwrap(await listStoredVersions(facts, keys))
+    expect(holders.map(({ repository }) => repository)).toEqual(
+      stored.summaryOf([...all.values()].flat()).repositories,
+    )
+  }
 })
