@@ -23,17 +23,23 @@ export class Derived<Value> {
 /** Combinations kept for each first input: an artifact is read through only a few groups. */
 const COMBINATIONS_MAX = 4
 
+/** The references are weak, since the caches of the inputs limit their memory. */
+type Combination<Value> = { readonly inputs: readonly WeakRef<object>[]; readonly value: Value }
+
 /** Caches values that are derived from several immutable objects, while the first of them lives. */
 export class Combined<Value> {
-  readonly #values = new WeakMap<object, { inputs: readonly object[]; value: Value }[]>()
+  readonly #values = new WeakMap<object, readonly Combination<Value>[]>()
 
   of(inputs: readonly object[], derive: () => Value): Value {
     const [first] = inputs
     if (first === undefined) return derive()
-    const isSame = (other: readonly object[]) =>
-      other.length === inputs.length && other.every((each, at) => each === inputs[at])
+    const isSame = (other: readonly WeakRef<object>[]) =>
+      other.length === inputs.length && other.every((each, at) => each.deref() === inputs[at])
     const known = this.#values.get(first) ?? []
-    const found = known.find((each) => isSame(each.inputs)) ?? { inputs, value: derive() }
+    const found = known.find((each) => isSame(each.inputs)) ?? {
+      inputs: inputs.map((each) => new WeakRef(each)),
+      value: derive(),
+    }
     const others = known.filter((each) => each !== found)
     this.#values.set(first, [found, ...others].slice(0, COMBINATIONS_MAX))
     return found.value
