@@ -9,7 +9,7 @@
  * are never stored.
  */
 import { gunzipSync, gzipSync } from 'node:zlib'
-import { utf8 } from '../../../base/bytes.ts'
+import { text, utf8 } from '../../../base/bytes.ts'
 import { bytesToFree } from '../../../base/disk-shortage.ts'
 import { sha256Hex } from '../../../base/hash.ts'
 import { type DistributedMap, type MapSpace, OPERATIONS_MAX } from '../../../base/port.ts'
@@ -231,6 +231,6 @@ function pack(head: Head, [own, ...shared]: readonly Selection[]): Uint8Array {
 }
 
 function unpack(value: Uint8Array): string {
-  if (value[0] !== GZIP_FIRST_BYTE) return new TextDecoder().decode(value)
+  if (value[0] !== GZIP_FIRST_BYTE) return text(value)
   return gunzipSync(value, { maxOutputLength: UNPACKED_BYTES_MAX }).toString()
 }
