@@ -36,7 +36,7 @@ const requires = (module, version) => ({ group: 'g', module, version: { requires
 async function closureOf(
   entries: string,
   contents,
-  { boms = [], libraries = [], attachments = [], kind, under = [], uses = [] } = {},
+  { boms = [], libraries = [], attachments = [], kind, under = [], uses = [], file } = {},
 ) {
   const fetched: string[] = []
   const contentOf = (path: string) => contents[basename(path).replace(/\.\w+$/, '')] ?? ''
@@ -67,7 +67,7 @@ async function closureOf(
     attachments,
   }
   const list = {
-    entries: entries.split(' ').map(gavOf),
+    entries: entries.split(' ').map((name) => ({ ...gavOf(name), ...file })),
     kind,
     under: under.map(gavOf),
     uses: uses.map(gavOf),
@@ -202,6 +202,17 @@ test('a parent brings the plugins that its children run, but a BOM does not', as
   expect((await closureOf('p-1', { 'p-1': pom })).jars).toBe('rules-1 tool-1')
   expect((await closureOf('bom-1', { 'bom-1': pom })).jars).toBe('')
 })
+
+test.each([{ extension: 'zip', classifier: 'bin' }, { extension: 'zip' }, { classifier: 'all' }])(
+  'a distribution %o does not bring the plugins that have built it',
+  async (file) => {
+    const contents = {
+      'p-1': `${POM}<build><plugins><plugin>${xmlOf('tool-1')}</plugin></plugins></build>`,
+    }
+    expect((await closureOf('p-1', contents, { file })).jars).not.toContain('tool-1')
+    expect((await closureOf('p-1', contents, { file: { extension: 'pom' } })).jars).toBe('tool-1')
+  },
+)
 
 test("a parent's profile brings its plugins, unless it needs a flag", async () => {
   const profiles = ['user.home', '!skip', 'release'].map(

@@ -92,6 +92,11 @@ function rootOf(entry: Wanted): Root {
   return { node: { ...dependencyOn(entry), classifier, type: extension }, line: formatEntry(entry) }
 }
 
+/** A distribution, such as Maven's zip, has the packaging `pom` too, but is nobody's parent. */
+function isAttachment({ classifier, type }: Dependency): boolean {
+  return classifier !== '' || !['jar', 'pom', 'module'].includes(type)
+}
+
 class Closure {
   readonly #parts: ResolutionParts
   readonly #otherSystems: readonly GraphParts[]
@@ -152,7 +157,8 @@ class Closure {
 
   /** Returns the parents and BOMs. */
   async #managersAmong(roots: readonly Root[]): Promise<readonly EffectivePom[]> {
-    const distinct = new Map(roots.map(({ node }) => [formatGav(node), node]))
+    const candidates = roots.map(({ node }) => node).filter((node) => !isAttachment(node))
+    const distinct = new Map(candidates.map((node) => [formatGav(node), node]))
     const managers: EffectivePom[] = []
     for (const gav of distinct.values()) {
       const pom = await this.#parts.poms.of(gav)
