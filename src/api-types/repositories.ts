@@ -300,11 +300,11 @@ export const searchArtifacts = adminSpec({
  */
 const UpstreamCause = z.optional(z.string())
 
-/** The POMs that a proxy has requested ahead of builds, and how many of them were then used. */
+/** The POMs that a proxy has prefetched, and how many of them were then used. */
 const GuessStatus = z.object({
   sent: z.number(),
   used: z.number(),
-  /** Why guessing is paused: a recent rate limit, a failed request, or too many unused guesses. */
+  /** Why prefetching is paused: a recent rate limit, a failed request, or too many unused POMs. */
   pause: z.optional(z.enum(['rate-limit', 'failure', 'unused'])),
 })
 export type GuessStatus = Infer<typeof GuessStatus>
@@ -322,7 +322,7 @@ export const UpstreamStatus = z.object({
   /** Number of files served from the cache. `misses` counts the files that had to be fetched. */
   hits: z.number(),
   misses: z.number(),
-  /** Absent before 0.10.0. `requests` counts a guess only when it is used. */
+  /** Absent before 0.10.0. `requests` counts a prefetch only when it is used. */
   guesses: z.optional(GuessStatus),
   /** Cached files, summed over all nodes. */
   stored: z.object({ files: z.number(), bytes: z.number() }),
