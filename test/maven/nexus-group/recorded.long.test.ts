@@ -4,7 +4,7 @@ import { compare, DIFFERENCES } from './differences.ts'
 import { recordedSequences } from './recording.ts'
 import { runOnAether } from './run.ts'
 
-const PAGE = new URL('../../../docs/repository/migrate-from-nexus.md', import.meta.url)
+const PAGE = new URL('../../../docs/reference/details/migrate-from-nexus.md', import.meta.url)
 
 test('a group responds as Nexus did, except for the listed differences', async () => {
   const compared = recordedSequences().map(async ({ seed, steps, seenOnNexus }) => {
