@@ -44,6 +44,16 @@ const BYTES_AT_START = 40 * 1_024 ** 2
 /** Growth of the heap and buffers above which an idle process runs a full collection. */
 const GROWTH_BYTES_MAX = 8 * 1_024 ** 2
 
+let hasUploads = false
+
+/**
+ * Records that the process is not idle. A build that deploys each module as it finishes costs little
+ * CPU time, but a full collection would hold up its next upload.
+ */
+export function noteUpload(): void {
+  hasUploads = true
+}
+
 /**
  * Makes an idle process release the young generation memory that V8 took during startup or a burst
  * of work, often 60 MB. V8 resizes that space only when it collects it, which can be minutes away
@@ -61,7 +71,8 @@ export function releaseMemoryWhenIdle({ isHeapSmall } = { isHeapSmall: false }):
   setInterval(() => {
     const { user, system } = process.threadCpuUsage()
     const cpuMs = (user + system) / 1_000
-    const isIdle = cpuMs - cpuMsBefore < IDLE_CPU_MS_PER_CHECK
+    const isIdle = !hasUploads && cpuMs - cpuMsBefore < IDLE_CPU_MS_PER_CHECK
+    hasUploads = false
     idleChecks = isIdle ? idleChecks + 1 : 0
     cpuMsBefore = cpuMs
     if (isHeapSmall) limitHeapGrowth()

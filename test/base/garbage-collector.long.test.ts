@@ -39,6 +39,23 @@ test('an idle process with a small heap gives back what its old objects took', a
   expect(busyBytes).toBeGreaterThan(60e6)
 }, 30_000)
 
+test('a process that receives uploads is not idle, however little they cost', async () => {
+  const fullCount = await printedBy(`
+    const { NODE_PERFORMANCE_GC_FLAGS_ALL_AVAILABLE_GARBAGE: LAST_RESORT } = perf_hooks.constants
+    let fullCount = 0
+    new PerformanceObserver((list) => {
+      fullCount += list.getEntries().filter(({ detail }) => detail.flags & LAST_RESORT).length
+    }).observe({ type: 'gc' })
+    globalThis.kept = Array.from({ length: 2_000_000 }, (_, at) => ({ at }))
+    collector.releaseMemoryWhenIdle({ isHeapSmall: true })
+    for (let module = 0; module < 5; module++) {
+      collector.noteUpload()
+      await new Promise((resolve) => setTimeout(resolve, 4_000))
+    }
+    console.log(fullCount)`)
+  expect(fullCount).toBe(0)
+}, 30_000)
+
 test('an idle process with a small heap frees the buffers of dead objects', async () => {
   const busyBytes = await printedBy(`
     const bufferBytes = () => process.memoryUsage().arrayBuffers

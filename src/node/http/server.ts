@@ -2,6 +2,7 @@ import { type IncomingMessage, type Server, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { Server as TlsServer } from 'node:tls'
 import type { Logger } from 'pino'
+import { noteUpload } from '../../base/garbage-collector.process.ts'
 import { releasedProblemKind } from '../../base/released-wording.ts'
 import { CHALLENGE, challengeOf } from '../../slice/challenge.http.ts'
 import type { HttpHandler, Principal } from '../../slice/index.ts'
@@ -219,6 +220,7 @@ export class HttpServer {
   }
 
   #receive(exchange: HttpExchange, guard: Guard): void {
+    if (exchange.request.method === 'PUT') noteUpload()
     const { request, response } = exchange
     this.#connections.onRequestStart(exchange)
     response.on('close', () => this.#onResponseClosed(exchange))
