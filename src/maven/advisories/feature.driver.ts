@@ -40,6 +40,7 @@ export function advisoriesFeature(parts: Parts, catalog: ArtifactCatalog) {
     tree: parts.tree,
     blocks: parts.blocks,
     locations: parts.locations,
+    facts: parts.facts,
     hosting: parts.hosting,
     serverId: parts.serverId,
     pace: parts.pace,

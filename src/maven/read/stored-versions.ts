@@ -8,6 +8,7 @@ import type { Refusal } from '../model/refusal.ts'
 import { isSnapshot, sortVersions } from '../model/version.ts'
 import { sbtSuffixOf, withCoordinates } from '../model/version-membership.ts'
 import type { Blocked, DownloadPolicy } from '../policy/download-policy.ts'
+import type { FactSource } from '../store/facts.ts'
 import {
   type ArtifactKey,
   partitionKeyOf,
@@ -88,6 +89,19 @@ export async function readNamedFiles(
   }
   const entries = await readWholeVersion(parts, key, version)
   return entries.ok ? ok(contentOf(parts.store, key.repository, entries.value).files) : entries
+}
+
+/**
+ * Reads the files of a release that other POMs refer to, without a scan if it is unchanged. Returns
+ * undefined for a SNAPSHOT, which may be large, and for an sbt plugin, which has two partition keys.
+ */
+export function readCachedRelease(
+  { store, facts }: { readonly store: ArtifactStore; readonly facts: FactSource },
+  key: ArtifactKey,
+  version: string,
+): Promise<Result<readonly VersionFile[], Refusal>> | undefined {
+  if (isSnapshot(version) || sbtSuffixOf(key.artifactDirectory) !== undefined) return undefined
+  return facts.records(key, version).then((it) => (it.ok ? ok(filesOf(store, key, it.value)) : it))
 }
 
 /** Reads the files of a version. Returns an empty list if the repository does not have it. */

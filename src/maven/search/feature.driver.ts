@@ -93,6 +93,7 @@ export class ArtifactCatalog {
     this.index = new SearchIndex({
       context,
       store,
+      facts,
       sleep,
       tree: parts.tree,
       repositories: parts.repositories,

@@ -3,7 +3,9 @@ import type { Result } from '../../base/result.ts'
 import { StoredPoms } from '../dependencies/stored-poms.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { JarReader } from '../read/jar/stored-jar.ts'
+import { readCachedRelease } from '../read/stored-versions.ts'
 import type { Repositories } from '../repositories/repository.ts'
+import type { FactSource } from '../store/facts.ts'
 import { type UpdateParts, type UpdateRequest, updateArtifact } from './artifact-update.ts'
 import type { WriterParts } from './index-writer.ts'
 import type { Updater } from './indexer.ts'
@@ -12,6 +14,7 @@ import { readNewestFiles } from './newest-files.ts'
 export type SearchUpdaterParts = WriterParts &
   Pick<UpdateParts, 'onIndexed'> & {
     readonly repositories: Repositories
+    readonly facts: FactSource
     readonly jars: JarReader
   }
 
@@ -53,7 +56,8 @@ export class SearchUpdater implements Updater {
     const poms = new StoredPoms(
       store,
       () => [...new Set([repository, ...all])],
-      (key, version) => readNewestFiles(this.#parts, key, version),
+      (key, version) =>
+        readCachedRelease(this.#parts, key, version) ?? readNewestFiles(this.#parts, key, version),
     )
     this.#poms.set(repository, poms)
     return poms

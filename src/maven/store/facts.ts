@@ -8,7 +8,8 @@ import { scanArtifact, scanVersion, scanVersions } from './fact-scans.ts'
 import { FilesView, RecentView, type VersionList, VersionsView } from './fact-views.ts'
 import { type ListedPath, ListingView, type ReadPaths } from './listing-view.ts'
 import type { ArtifactKey } from './partition-key.ts'
-import type { ArtifactStore } from './store.ts'
+import { scanRecords } from './records-view.ts'
+import type { ArtifactStore, Entry } from './store.ts'
 import { partitionKeyOfArtifact, ViewCache } from './view-cache.ts'
 
 /** Cache sizes, counted in facts of about 700 bytes each. */
@@ -16,6 +17,9 @@ const ALL_FILES_MAX = 25_000
 const RECENT_FILES_MAX = 40_000
 const SUMMARIES_MAX = 25_000
 const LISTINGS_MAX = 10_000
+
+/** The 250 POMs of a Spring Boot service take a fifth of this if seven repositories are searched. */
+const RECORDS_MAX = 15_000
 
 type Facts = Promise<Result<ArtifactFacts, Refusal>>
 
@@ -31,6 +35,7 @@ export class FactSource {
   readonly #recent: ViewCache<RecentFacts>
   readonly #summaries: ViewCache<VersionList>
   readonly #listings: ViewCache<readonly ListedPath[]>
+  readonly #records: ViewCache<readonly Entry[]>
 
   constructor(store: ArtifactStore) {
     this.#store = store
@@ -38,7 +43,8 @@ export class FactSource {
     this.#recent = new ViewCache(store, RECENT_FILES_MAX)
     this.#summaries = new ViewCache(store, SUMMARIES_MAX)
     this.#listings = new ViewCache(store, LISTINGS_MAX)
-    const caches = [this.#all, this.#recent, this.#summaries, this.#listings]
+    this.#records = new ViewCache(store, RECORDS_MAX)
+    const caches = [this.#all, this.#recent, this.#summaries, this.#listings, this.#records]
     store.onWritten = (partitionKey, operations, written) => {
       for (const cache of caches) cache.follow(partitionKey, operations, written)
     }
@@ -72,6 +78,11 @@ export class FactSource {
       const view = new ListingView(artifact.artifactDirectory, paths.value, read)
       return ok({ view, version: version.value })
     })
+  }
+
+  /** Returns the file records of a release. Use it for dependencies, which are read repeatedly. */
+  records(artifact: ArtifactKey, version: string): Promise<Result<readonly Entry[], Refusal>> {
+    return this.#records.get(artifact, version, () => scanRecords(this.#store, artifact, version))
   }
 
   /** Returns all files and marks of one version. */

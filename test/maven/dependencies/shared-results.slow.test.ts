@@ -8,6 +8,7 @@ import { StoredNeeds } from '../../../src/maven/dependencies/stored-needs.ts'
 import { Cleanup } from '../../../src/maven/lifecycle/cleanup/cleanup.ts'
 import { scopeOf } from '../../../src/maven/policy/access/scope.ts'
 import { describePom } from '../../../src/maven/search/details/pom-details.ts'
+import { FactSource } from '../../../src/maven/store/facts.ts'
 import { newRemovalCause } from '../../../src/maven/write/removal.ts'
 import { createPrincipal } from '../../../src/slice/index.ts'
 import { openLifecycle, pathsOf, unwrap } from '../lifecycle-fixture.ts'
@@ -121,7 +122,14 @@ async function modelAnswersOf(opened) {
   const suffix = opened.newRequestId()
   sharedResults.sizeBytesMax = 0
   try {
-    return await answersOf(opened, { space: (name) => opened.map.space(`${name}-${suffix}`) })
+    // A `FactSource` would otherwise take over the notices of the server's writes.
+    const { onWritten } = opened.store
+    const facts = new FactSource(opened.store)
+    opened.store.onWritten = onWritten
+    return await answersOf(
+      { ...opened, facts },
+      { space: (name) => opened.map.space(`${name}-${suffix}`) },
+    )
   } finally {
     sharedResults.sizeBytesMax = sizeBytesMax
   }

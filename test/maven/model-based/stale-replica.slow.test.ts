@@ -5,6 +5,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { decodeReferences, REFERENCES_KEY } from '../../../src/cluster/blob/manifest.ts'
 import { scanVersions } from '../../../src/maven/store/fact-scans.ts'
+import { scanRecords } from '../../../src/maven/store/records-view.ts'
 import { newRemovalCause } from '../../../src/maven/write/removal.ts'
 import { rounds } from '../../support/fixture/seed.ts'
 import { metadataNaming } from '../protocol/client.ts'
@@ -147,6 +148,9 @@ async function stateOf({ store, facts, locations, map }, place) {
   const references = sums && (await map.space('blobs').get(sums.sha256, REFERENCES_KEY)).value
   const { value: versions } = await facts.versions(repository, artifactDirectory)
   expect(versions).toEqual((await scanVersions(store, place)).value.versions)
+  const version = place.path.split('/').at(-2)
+  const { value: records } = await facts.records(place, version)
+  expect(records).toEqual((await scanRecords(store, place, version)).value.view.value)
   return {
     record: { sums, verified, mismatched },
     bytes: source?.bytes && Buffer.from(source.bytes).toString(),

@@ -27,3 +27,22 @@ test('tells the present state, and takes over what has not changed', async () =>
   expect((await read()).map(({ path }) => path)).toEqual([file('1.1'), file('1.2')])
   await close()
 })
+
+test('keeps the records of a release until one of its files changes', async () => {
+  const { facts, repository, remove, put, close } = await openRepository('release')
+  const artifact = { repository: repository.name, artifactDirectory: HOME }
+  const read = async () => (await facts.records(artifact, '1.0')).value
+  expect(await read()).toEqual([])
+
+  await put(file('1.0'), 'one')
+  const records = await read()
+  expect(records.map(({ sortKey }) => sortKey)).toEqual([file('1.0')])
+  await put(file('1.0.1'), 'another version')
+  expect(await read()).toBe(records)
+
+  expect(await put(`${file('1.0')}.sha1`, '0'.repeat(40))).toBe('mismatch')
+  expect(await read()).not.toEqual(records)
+  await remove(file('1.0'))
+  expect(await read()).toEqual([])
+  await close()
+})

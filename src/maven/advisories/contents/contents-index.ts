@@ -5,11 +5,7 @@ import { sha256Hex } from '../../../base/hash.ts'
 import type { Job, Jobs } from '../../../base/jobs.ts'
 import { decodeJson } from '../../../base/json.ts'
 import { ok } from '../../../base/result.ts'
-import {
-  type ResolutionRules,
-  type ResolverParts,
-  resolutionRulesOf,
-} from '../../dependencies/resolver.ts'
+import { type ResolutionRules, resolutionRulesOf } from '../../dependencies/resolver.ts'
 import { idsOf } from '../../model/artifact-ids.ts'
 import { refusal } from '../../model/refusal.ts'
 import { baseVersionOf } from '../../model/version.ts'
@@ -31,11 +27,11 @@ import { DependentVersions } from './dependent-versions.ts'
 import type { Inventories } from './inventories.ts'
 import type { SummarisedArtifact } from './partly-known.ts'
 import { PomFetcher } from './pom-fetcher.ts'
-import { StoredLibraries } from './stored-libraries.ts'
+import { type LibraryParts, StoredLibraries } from './stored-libraries.ts'
 
 export type ContentsIndexParts = WriterParts &
   IndexerParts &
-  ResolverParts & {
+  LibraryParts & {
     readonly blocks: Blocks
     readonly locations: LocationIndex
     readonly catalog: Catalog

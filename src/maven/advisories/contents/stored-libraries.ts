@@ -17,6 +17,7 @@ import {
   fileOfKind,
   filesOf,
   newestBuild,
+  readCachedRelease,
   readNamedFiles,
   readVersion,
   readVersions,
@@ -26,13 +27,14 @@ import type { Member } from '../../repositories/repository.ts'
 import { checksumTerm, scanPostings } from '../../search/index-store.ts'
 import { readLongSnapshot } from '../../search/newest-files.ts'
 import { hasChecksum } from '../../search/search.ts'
+import type { FactSource } from '../../store/facts.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import { type AnalysisInput, joinPlaces, mayRead } from './analysis.ts'
 import { isSameArtifact } from './names.ts'
 
-export type LibraryParts = ResolverParts & { readonly space: MapSpace }
+export type LibraryParts = ResolverParts & { readonly space: MapSpace; readonly facts: FactSource }
 
 type LibraryView = {
   /** The repository or stage of the version that is analysed. */
@@ -188,6 +190,8 @@ export class StoredLibraries implements PomSource {
     const version = baseVersionOf(gav.version)
     const files = await this.#resolver.files(artifactDirectory, version, async ({ name, type }) => {
       const key = { repository: name, artifactDirectory }
+      const release = readCachedRelease(this.#parts, key, version)
+      if (release !== undefined) return release
       // A proxy's rules may withhold its newest files, so its older files are needed too.
       const newest = type === 'hosted' ? await this.#newestIfLong(key, version) : undefined
       return newest ? ok(newest) : readNamedFiles(this.#parts, key, version)
