@@ -1,5 +1,5 @@
 /** Reads Gradle's version catalogs, and the notations that they share with scripts. */
-import { type Dependency, dependencyOn } from '../maven/index.ts'
+import { type Dependency, dependencyOn, formatGav } from '../maven/index.ts'
 
 type Table = Readonly<Record<string, unknown>>
 
@@ -41,7 +41,7 @@ export function readCatalog({ versions, libraries, plugins }: Table): Catalog {
       typeof entry === 'string'
         ? artifactOf(entry, entry.split(':')[2] ?? '')
         : artifactOf(String(module ?? `${group}:${name}`), versionOf(version))
-    accessors.set(accessorOf(alias), `${library.groupId}:${library.artifactId}:${library.version}`)
+    accessors.set(accessorOf(alias), formatGav(library))
     return library
   })
   const ofPlugins = Object.values(tableOf(plugins)).flatMap((entry) => {

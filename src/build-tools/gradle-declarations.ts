@@ -1,5 +1,5 @@
 /** Finds the artifacts, constants and groups that the calls of a Gradle script name. */
-import type { Dependency } from '../maven/index.ts'
+import { type Dependency, formatGav } from '../maven/index.ts'
 import { type Call, UNKNOWN } from './gradle-calls.ts'
 import { accessorOf, artifactOf, artifactsOfPlugin, KOTLIN } from './gradle-catalog.ts'
 
@@ -181,7 +181,7 @@ export function accessorsInScript(calls: readonly Call[], scope: Scope) {
       ...inSpecialCall(call, undefined, calls[at + 1], scope),
     ]
     if (library === undefined) return []
-    const notation = `${library.groupId}:${library.artifactId}:${library.version}`
+    const notation = formatGav(library)
     return [[accessorOf(call.args[0]?.value ?? ''), notation] as const]
   })
 }

@@ -6,7 +6,6 @@ export { type Archive, readEntryText } from './compare/archive.ts'
 export { readClasses } from './compare/classes/jar-classes.ts'
 export { fetchClosure } from './dependencies/closure/closure.ts'
 export type { ClosureRepository } from './dependencies/closure/closure-files.ts'
-export { artifactName } from './dependencies/closure/dependency-graph.ts'
 export { type Dependency, dependencyOn } from './dependencies/dependency.ts'
 export { EffectivePoms } from './dependencies/effective-poms.ts'
 export { parseTransferList } from './dependencies/lists/list.ts'
@@ -37,6 +36,7 @@ export {
   artifactPath,
   type Coordinates,
   formatCoordinates,
+  formatGa,
   formatGav,
   type Gav,
   parseCoordinates,

@@ -3,10 +3,10 @@ import { join } from 'node:path'
 import { defaultsInJars } from '../build-tools/maven-defaults.ts'
 import { inPrivateDirectory } from '../build-tools/run-build.ts'
 import {
-  artifactName,
   artifactPath,
   type ClosureRepository,
   defaultPluginsOf,
+  formatGa,
   type Gav,
   isValidGav,
 } from '../maven/index.ts'
@@ -21,7 +21,7 @@ export async function pluginsOfDistributions(
   warn: (text: string) => void,
 ): Promise<readonly Gav[]> {
   const plugins: Gav[] = []
-  const distributions = entries.filter((it) => artifactName(it) === 'org.apache.maven:apache-maven')
+  const distributions = entries.filter((it) => formatGa(it) === 'org.apache.maven:apache-maven')
   for (const { groupId, version } of distributions.filter(isValidGav)) {
     const core = await repository.read(
       artifactPath({ groupId, artifactId: 'maven-core', version, extension: 'jar' }),

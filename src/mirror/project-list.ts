@@ -15,9 +15,9 @@ import { type Failure, refused } from '../client/failure.ts'
 import type { SitePoms } from '../client/site-poms.ts'
 import {
   artifactIn,
-  artifactName,
   childrenOf,
   declarationsOf,
+  formatGa,
   type ProjectContext,
   ProjectNeeds,
   parseLayout,
@@ -120,7 +120,7 @@ export class ProjectList {
         return err(refused(`${file} is not a valid POM`, 'To see why, run: mvn validate'))
       }
       const localPoms = layers.filter((layer) => layer.file).map(({ pom }) => gavOf(pom))
-      for (const gav of [main.gav, ...localPoms]) this.#ownNames.add(artifactName(gav))
+      for (const gav of [main.gav, ...localPoms]) this.#ownNames.add(formatGa(gav))
       modules.push({
         variants,
         hasAllParents: childrenOf(layers.at(-1)?.pom, 'parent').length === 0,

@@ -1,7 +1,13 @@
 /** Extracts a build's failed request from an error message, a URL or coordinates. */
 
 import { decodePath } from '../base/text.ts'
-import { artifactPath, baseVersionOf, parseCoordinates, readLayout } from '../maven/model/index.ts'
+import {
+  artifactPath,
+  baseVersionOf,
+  formatGav,
+  parseCoordinates,
+  readLayout,
+} from '../maven/model/index.ts'
 
 export type FailedRequest = {
   readonly groupId: string
@@ -149,5 +155,5 @@ function parseCoordinatesSubject(text: string): Subject | undefined {
  */
 function ifValid(subject: Subject): Subject | undefined {
   const { groupId, artifactId, version = '1' } = subject
-  return parseCoordinates(`${groupId}:${artifactId}:${version}`).ok ? subject : undefined
+  return parseCoordinates(formatGav({ groupId, artifactId, version })).ok ? subject : undefined
 }

@@ -3,10 +3,10 @@ import { Link } from 'wouter-preact'
 import type { Evidence, LicensedComponent, LicensedContents } from '../../api-types/contents.ts'
 import { describeChain, describeDoubts } from '../../api-types/contents-text.ts'
 import type { getDependencyTree } from '../../api-types/dependency-tree.ts'
+import { formatGa, formatGav } from '../../maven/model/coordinates.ts'
 import { callRepository } from '../api/client.ts'
 import { useLoad } from '../api/use-load.ts'
-import { type ArtifactId, artifactHref } from '../developer/links.ts'
-import { coordinatesOf } from '../developer/tree/tree-rows.ts'
+import { artifactHref } from '../developer/links.ts'
 import { href } from '../location.ts'
 import { Caveats } from './caveats.tsx'
 import { DottedName } from './dotted-name.tsx'
@@ -31,7 +31,7 @@ export function ContentsCard({ title, contents, actions }: Props) {
   const inclusion: Column<LicensedComponent> = {
     title: 'How it is included',
     cell: (component) => (
-      <Inclusion component={component} link={links.value?.get(coordinatesOf(component))} />
+      <Inclusion component={component} link={links.value?.get(formatGav(component))} />
     ),
   }
   return (
@@ -41,7 +41,7 @@ export function ContentsCard({ title, contents, actions }: Props) {
           label={title}
           columns={[...COLUMNS, inclusion]}
           rows={libraries}
-          keyOf={coordinatesOf}
+          keyOf={formatGav}
           empty={<p>No bundled libraries or dependencies were found.</p>}
           isStacked
         />
@@ -62,15 +62,15 @@ async function loadTreeLinks({ components }: LicensedContents, signal: AbortSign
   const own = components.find(({ evidence }) => evidence === 'itself')
   const hasDependencies = components.some((it) => it.evidence === 'dependency' || it.neededBy)
   if (own === undefined || !hasDependencies) return links
-  const input = { artifact: nameOf(own), version: own.version }
+  const input = { artifact: formatGa(own), version: own.version }
   const tree = await callRepository<typeof getDependencyTree>('dependency-tree', input, signal)
   let direct = ''
   for (const entry of tree.entries) {
     if (entry.depth === 0) direct = entry.artifactId
     const isAtRuntime = entry.scope === 'compile' || entry.scope === 'runtime'
     if (entry.omittedFor !== undefined || !isAtRuntime) continue
-    links.set(coordinatesOf(entry), {
-      href: artifactHref(own, own.version) + href`?tab=dependencies&filter=${nameOf(entry)}:`,
+    links.set(formatGav(entry), {
+      href: artifactHref(own, own.version) + href`?tab=dependencies&filter=${formatGa(entry)}:`,
       text: entry.depth === 0 ? 'direct dependency' : `via ${direct}`,
     })
   }
@@ -100,10 +100,10 @@ const BUNDLED: readonly Evidence[] = ['checksum', 'pom.properties', 'file-name']
 const COLUMNS: readonly Column<LicensedComponent>[] = [
   {
     title: 'Library',
-    sortBy: nameOf,
+    sortBy: formatGa,
     cell: (component) => (
-      <Link href={href`/search?q=${coordinatesOf(component)}`}>
-        <DottedName name={nameOf(component)} />
+      <Link href={href`/search?q=${formatGav(component)}`}>
+        <DottedName name={formatGa(component)} />
       </Link>
     ),
   },
@@ -114,10 +114,6 @@ const COLUMNS: readonly Column<LicensedComponent>[] = [
     cell: (component) => showLicences(component) || <span class="faint">unknown</span>,
   },
 ]
-
-function nameOf({ groupId, artifactId }: ArtifactId): string {
-  return `${groupId}:${artifactId}`
-}
 
 /** Formats a component's licences. A name that has no SPDX identifier is shown in quotes. */
 function showLicences({ licenses }: LicensedComponent): string {

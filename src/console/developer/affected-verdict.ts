@@ -1,5 +1,6 @@
 import type { Affected } from '../../api-types/contents.ts'
 import { showCount } from '../../base/text.ts'
+import { formatGa } from '../../maven/model/coordinates.ts'
 
 type Uses = Pick<Affected, 'running' | 'hosted' | 'suspects'> & {
   /** Whether further pages of hosted artifacts exist. */
@@ -9,8 +10,7 @@ type Uses = Pick<Affected, 'running' | 'hosted' | 'suspects'> & {
 /** Says in a sentence or two how many applications and artifacts use a library at run time. */
 export function describeUses({ running, hosted, suspects = [], hasMore }: Uses): string {
   const applications = new Set(running.map(({ blueprint }) => blueprint)).size
-  const artifacts = new Set(hosted.map(({ groupId, artifactId }) => `${groupId}:${artifactId}`))
-    .size
+  const artifacts = new Set(hosted.map(formatGa)).size
   const counts = [
     applications > 0 && showCount(applications, 'running application'),
     (artifacts > 0 || hasMore) &&

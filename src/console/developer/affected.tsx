@@ -18,6 +18,7 @@ import {
   RECENT_DAYS,
 } from '../../api-types/contents-text.ts'
 import { libraryOf, upgradeSteps } from '../../api-types/upgrades-text.ts'
+import { formatGa } from '../../maven/model/coordinates.ts'
 import { callRepository } from '../api/client.ts'
 import { useSession } from '../api/session.ts'
 import { usePages } from '../api/use-pages.ts'
@@ -167,9 +168,7 @@ const HOSTED_COLUMNS: readonly Column<AffectedVersions>[] = [
     title: 'Artifact',
     cell: (row) => (
       <div class="library">
-        <Link href={`${artifactHref(row, row.versions[0])}?tab=contents`}>
-          {row.groupId}:{row.artifactId}
-        </Link>
+        <Link href={`${artifactHref(row, row.versions[0])}?tab=contents`}>{formatGa(row)}</Link>
       </div>
     ),
   },

@@ -3,6 +3,7 @@ import { abbreviateList } from '../../api-types/advisories-text.ts'
 import type { listDependents } from '../../api-types/catalog.ts'
 import type { getAffected } from '../../api-types/contents.ts'
 import { showCount } from '../../base/text.ts'
+import { formatGa } from '../../maven/model/coordinates.ts'
 import { callRepository } from '../api/client.ts'
 import { useLoad } from '../api/use-load.ts'
 import { Loaded } from '../components/feedback.tsx'
@@ -107,7 +108,7 @@ type HostedDependent = {
 function describeKept(hosted: readonly HostedDependent[], deleted: ReadonlySet<string>): string[] {
   const keptByArtifact = new Map<string, Set<string>>()
   for (const { groupId, artifactId, versions } of hosted) {
-    const name = `${groupId}:${artifactId}`
+    const name = formatGa({ groupId, artifactId })
     for (const version of versions) {
       if (deleted.has(`${name}:${version}`)) continue
       const kept = keptByArtifact.get(name) ?? new Set<string>()

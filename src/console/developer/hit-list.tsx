@@ -1,5 +1,6 @@
 import { Link } from 'wouter-preact'
 import type { SearchHit } from '../../api-types/catalog.ts'
+import { formatGav } from '../../maven/model/coordinates.ts'
 import { sourceHref } from '../code/links.ts'
 import { Badge } from '../components/feedback.tsx'
 import { Time } from '../components/time.tsx'
@@ -12,7 +13,7 @@ export function HitList({ hits }: { readonly hits: readonly SearchHit[] }) {
   return (
     <ul class="hits" onKeyDown={moveFocus}>
       {hits.map((hit) => (
-        <Hit key={`${hit.groupId}:${hit.artifactId}:${hit.version}:${hit.path}`} hit={hit} />
+        <Hit key={`${formatGav(hit)}:${hit.path}`} hit={hit} />
       ))}
     </ul>
   )

@@ -5,6 +5,7 @@ import type {
   DownloadSummary,
   summarizeDownloads,
 } from '../../api-types/download-summary.ts'
+import { formatGa } from '../../maven/model/coordinates.ts'
 import { callRepository } from '../api/client.ts'
 import { useLoad } from '../api/use-load.ts'
 import { DottedName } from '../components/dotted-name.tsx'
@@ -79,7 +80,7 @@ function MostUsed({ title, share }: { readonly title: string; readonly share: Do
       <ol class="pairs" aria-label={`Most used: ${title}`}>
         {share.mostUsed.map((library) => (
           <li key={artifactHref(library)}>
-            <Link href={artifactHref(library)} title={`${library.groupId}:${library.artifactId}`}>
+            <Link href={artifactHref(library)} title={formatGa(library)}>
               <DottedName name={library.artifactId} />
             </Link>
             <span class="faint nowrap">{showCount(library.downloads, 'download')}</span>

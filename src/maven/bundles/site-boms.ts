@@ -4,9 +4,8 @@ import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { AdminCall } from '../../slice/index.ts'
 import { hasBomName } from '../dependencies/closure/boms.ts'
-import { artifactName } from '../dependencies/closure/dependency-graph.ts'
 import { type DeclaredPom, parseDeclaredPom } from '../dependencies/declared-pom.ts'
-import { formatGav, type Gav } from '../model/coordinates.ts'
+import { formatGa, formatGav, type Gav } from '../model/coordinates.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { compareVersions } from '../model/version.ts'
 import type { Reader } from '../read/reader.ts'
@@ -84,7 +83,7 @@ function newestWithoutJar(names: readonly string[]): readonly SiteFile[] {
 }
 
 function newest<T extends Gav>(all: readonly T[], versionsMax: number): readonly T[] {
-  return [...Map.groupBy(all, artifactName).values()].flatMap((versions) =>
+  return [...Map.groupBy(all, formatGa).values()].flatMap((versions) =>
     versions.sort((a, b) => compareVersions(b.version, a.version)).slice(0, versionsMax),
   )
 }

@@ -1,9 +1,8 @@
 /** Turns a request into the two sides of a comparison, and fills in the default versions. */
 import type { CompareRequest } from '../../api-types/compare.ts'
 import { libraryOf } from '../../api-types/upgrades-text.ts'
-import { parseGav } from '../advisories/contents/names.ts'
 import type { Ids } from '../model/artifact-ids.ts'
-import type { Gav } from '../model/coordinates.ts'
+import { type Gav, parseGav } from '../model/coordinates.ts'
 import { compareVersions, isSnapshot, sortVersions } from '../model/version.ts'
 import { Scope } from '../policy/access/scope.ts'
 import { latestOf } from '../read/stored-versions.ts'

@@ -1,7 +1,7 @@
 /** Reads what a library's API gets from its dependencies: moved classes, and supertypes. */
 import type { ClassOutline } from '../../api-types/compare.ts'
-import { organisationOf, parseGav } from '../advisories/contents/names.ts'
-import { formatGav } from '../model/coordinates.ts'
+import { organisationOf } from '../advisories/contents/names.ts'
+import { formatGa, formatGav, parseGav } from '../model/coordinates.ts'
 import type { Sides } from './choose-sides.ts'
 import { isApiClass, supertypesOf } from './classes/declarations.ts'
 import type { Classes } from './classes/hierarchy.ts'
@@ -11,7 +11,7 @@ import { ClassPaths } from './dependents/class-paths.ts'
 import { findDependents } from './dependents/find-dependents.ts'
 import { JarIndexes } from './dependents/jar-indexes.ts'
 import { ClassReader } from './linking/class-reader.ts'
-import { LibraryFiles, nameOf } from './resolution/library-files.ts'
+import { LibraryFiles } from './resolution/library-files.ts'
 import { type Choice, Resolutions } from './resolution/resolutions.ts'
 import type { Side } from './side.ts'
 import type { VisibleFiles } from './visible-files.ts'
@@ -78,7 +78,7 @@ async function openClassPath(context: Context, resolutions: Resolutions, side: S
     choices.set(name, { ...parseGav(name), role: 'spare', local: sibling })
   }
   const { jars } = await resolutions.resolveAlone([library], choices)
-  const dependencies = [...jars.values()].filter((it) => nameOf(it) !== artifact)
+  const dependencies = [...jars.values()].filter((it) => formatGa(it) !== artifact)
   const paths = new ClassPaths(files, pause)
   const indexes = new JarIndexes(paths, pause)
   const reader = new ClassReader(pause)
@@ -87,7 +87,7 @@ async function openClassPath(context: Context, resolutions: Resolutions, side: S
     for (const file of dependencies.slice(0, DEPENDENCIES_MAX)) {
       const library = formatGav(file)
       if (unread.has(library)) continue
-      const sibling = choices.get(nameOf(file))?.local
+      const sibling = choices.get(formatGa(file))?.local
       const jar = await (sibling
         ? paths.local(file, sibling)
         : paths.brought(file, resolutions.files))

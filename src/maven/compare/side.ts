@@ -4,7 +4,7 @@ import type { ArchiveLocation } from '../../api-types/sources.ts'
 import type { ZipEntry } from '../../base/zip-directory.ts'
 import { type EffectivePom, EffectivePoms } from '../dependencies/effective-poms.ts'
 import { readDescriptor } from '../dependencies/stored-poms.ts'
-import { formatGav, type Gav } from '../model/coordinates.ts'
+import { formatGa, formatGav, type Gav } from '../model/coordinates.ts'
 import { fileOfKind, summaryOf } from '../read/stored-versions.ts'
 import { areProxies, notFoundRefusal } from '../search/details/artifact-details.ts'
 import { orThrow, ReadFailure } from '../store/read-failure.ts'
@@ -34,7 +34,7 @@ export type Side = {
 }
 
 export async function openStoredSide(files: VisibleFiles, gav: Gav, pause: Pause): Promise<Side> {
-  const { groupId, artifactId, version } = gav
+  const { version } = gav
   const { repositories } = summaryOf(await files.stored(gav))
   const exists = repositories.length > 0 || (await files.find({ ...gav, extension: 'pom' }))
   if (!exists) throw new ReadFailure(notFoundRefusal(formatGav(gav)))
@@ -50,7 +50,7 @@ export async function openStoredSide(files: VisibleFiles, gav: Gav, pause: Pause
       return bytes && effectivePoms(files, isProxied).of(gav, bytes)
     },
     async contents() {
-      const request = { artifact: `${groupId}:${artifactId}`, version, ownOnly: isProxied }
+      const request = { artifact: formatGa(gav), version, ownOnly: isProxied }
       return orThrow(await files.parts.contents.ofCheckedVersion(files.scope, request))
     },
     sources: () => openSources(files, gav),

@@ -2,6 +2,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import {
   type Coordinates,
   formatCoordinates,
+  formatGa,
   formatGav,
   type Gav,
   parseCoordinates,
@@ -94,11 +95,11 @@ export function faultIn({ nodes, winner }: Conflict): PomFault | undefined {
 }
 
 function describeRanges(nodes: readonly TreeNode[]): string {
-  const { groupId, artifactId } = nodes[0]?.dependency ?? {}
+  const name = nodes[0] && formatGa(nodes[0].dependency)
   const ranges = nodes.flatMap((node) =>
     node.range ? node.range + describeNeededBy(ancestorNames(node)) : [],
   )
-  return `no available version of ${groupId}:${artifactId} matches ${ranges.join(' and ')}`
+  return `no available version of ${name} matches ${ranges.join(' and ')}`
 }
 
 /** Reports whether the dependencies in the node's POM can be on the class path. */

@@ -1,4 +1,4 @@
-import { formatGav, type Gav } from '../model/coordinates.ts'
+import { formatGa, formatGav, type Gav } from '../model/coordinates.ts'
 import { sortVersions } from '../model/version.ts'
 import { parseVersionRange } from '../model/version-range.ts'
 import type { Dependency } from './dependency.ts'
@@ -77,7 +77,7 @@ export class Descriptors {
     if (isWithin === undefined) return [version]
     const exact = /^\[([^,*]+)\]$/.exec(version)?.[1]
     if (exact !== undefined) return [exact.trim()]
-    const name = `${groupId}:${artifactId}`
+    const name = formatGa({ groupId, artifactId })
     const listed = this.#versions.get(name) ?? this.#list(groupId, artifactId)
     this.#versions.set(name, listed)
     return (await listed).filter(isWithin)
@@ -97,7 +97,7 @@ function toDescriptor(name: string, pom: EffectivePom | undefined): Descriptor {
   if (faults.length > 0) return { ...NO_POM, fault: faults[0] }
   const invalid = dependencies.find(isInvalid)
   if (invalid !== undefined) {
-    const invalidName = `${invalid.groupId}:${invalid.artifactId}`
+    const invalidName = formatGa(invalid)
     return {
       ...NO_POM,
       warning: `the POM of ${name} declares the invalid dependency ${invalidName}`,

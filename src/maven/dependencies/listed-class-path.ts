@@ -1,6 +1,12 @@
 import { ok, type Result } from '../../base/result.ts'
 import { decodeUserText } from '../../base/user-text.ts'
-import { type Coordinates, formatCoordinates, formatGav, type Gav } from '../model/coordinates.ts'
+import {
+  type Coordinates,
+  formatCoordinates,
+  formatGa,
+  formatGav,
+  type Gav,
+} from '../model/coordinates.ts'
 import { compareVersions } from '../model/version.ts'
 import { parseVersionRange } from '../model/version-range.ts'
 import { type ClassPath, refuse, type Unresolvable } from './class-path.ts'
@@ -68,10 +74,10 @@ function parseEntries(
   const parsed = parseArtifactList(text, { isRuntimeOnly: true, notice })
   if (!parsed.ok) return refuse(`${name}, ${parsed.error.detail}`)
   const entries = parsed.value.filter(
-    (entry) => nameOf(entry) !== nameOf(project) && (entry.extension ?? 'jar') === 'jar',
+    (entry) => formatGa(entry) !== formatGa(project) && (entry.extension ?? 'jar') === 'jar',
   )
   if (entries.length > ENTRIES_MAX) return refuse(`${name} has more than ${ENTRIES_MAX} entries`)
-  const byArtifact = Map.groupBy(entries, (entry) => nameOf(entry) + (entry.classifier ?? ''))
+  const byArtifact = Map.groupBy(entries, (entry) => formatGa(entry) + (entry.classifier ?? ''))
   for (const [artifact, duplicates] of byArtifact) {
     const versions = [...new Set(duplicates.map(({ version }) => version))]
     if (versions.length === 1) continue
@@ -88,28 +94,28 @@ function parseEntries(
  * list, or is listed with an older version than the POM declares.
  */
 async function compareWithPom(project: Gav, listed: readonly Wanted[], poms: EffectivePoms) {
-  const versions = new Map(listed.map((entry) => [nameOf(entry), entry.version]))
-  versions.set(nameOf(project), project.version)
+  const versions = new Map(listed.map((entry) => [formatGa(entry), entry.version]))
+  versions.set(formatGa(project), project.version)
   const modules: Wanted[] = []
   const differences: string[] = []
   const queue = [project]
   for (const owner of queue) {
     for (const dependency of runtimeDependenciesOf(await poms.of(owner))) {
       const { groupId, artifactId, version } = dependency
-      const listedVersion = versions.get(nameOf(dependency))
+      const listedVersion = versions.get(formatGa(dependency))
       const isModule = isModuleOf(project, dependency) && isValidGav(dependency)
       if (listedVersion === undefined && isModule && modules.length < ENTRIES_MAX) {
-        versions.set(nameOf(dependency), version)
+        versions.set(formatGa(dependency), version)
         modules.push({ groupId, artifactId, version })
         queue.push(dependency)
         continue
       }
       if (owner !== project) continue
       if (listedVersion === undefined) {
-        differences.push(`is missing ${nameOf(dependency)}, which the POM declares`)
+        differences.push(`is missing ${formatGa(dependency)}, which the POM declares`)
       } else if (isOlder(listedVersion, dependency)) {
         differences.push(
-          `has ${nameOf(dependency)}:${listedVersion}, but the POM declares ${version}`,
+          `has ${formatGa(dependency)}:${listedVersion}, but the POM declares ${version}`,
         )
       }
     }
@@ -137,11 +143,11 @@ async function findJars(
   if (entry.extension !== undefined || entry.classifier !== undefined) return [main]
   const classified = poms
     .flatMap(runtimeDependenciesOf)
-    .filter((dependency) => nameOf(dependency) === nameOf(entry))
+    .filter((dependency) => formatGa(dependency) === formatGa(entry))
     .map((dependency) => fileOf({ ...dependency, version: entry.version }))
     .filter(({ classifier }) => classifier !== undefined && !classifier.includes('${'))
   const packaging = poms.find((pom) => formatGav(pom) === formatGav(entry))?.packaging
-  const isMultiplatform = listed.some((other) => nameOf(other) === `${nameOf(entry)}-jvm`)
+  const isMultiplatform = listed.some((other) => formatGa(other) === `${formatGa(entry)}-jvm`)
   const isJarOptional = classified.length > 0 || packaging === 'pom' || isMultiplatform
   const hasMainJar = !isJarOptional || (await source.has(main))
   return hasMainJar ? [main, ...classified] : classified
@@ -154,8 +160,4 @@ function runtimeDependenciesOf(pom: EffectivePom | undefined): readonly Dependen
       !dependency.isOptional &&
       fileOf(dependency).extension === 'jar',
   )
-}
-
-function nameOf({ groupId, artifactId }: Gav): string {
-  return `${groupId}:${artifactId}`
 }

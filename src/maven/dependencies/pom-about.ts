@@ -1,5 +1,6 @@
 import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import type { Licence, PomMetadata } from '../../bundle-format/index.ts'
+import { formatGav } from '../model/coordinates.ts'
 import { spdxOf } from '../model/spdx.ts'
 import { childrenOf, parseXml, textOf } from '../model/xml.ts'
 
@@ -34,7 +35,7 @@ export class PomAbout {
   }
 
   #readInfo(gav: Gav): Promise<PomInfo | undefined> {
-    const key = `${gav.groupId}:${gav.artifactId}:${gav.version}`
+    const key = formatGav(gav)
     let info = this.#cache.get(key)
     if (info === undefined) {
       info = this.#readPom(gav).then((bytes) => bytes && parsePomInfo(bytes))

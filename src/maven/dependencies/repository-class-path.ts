@@ -6,6 +6,7 @@ import {
   artifactPath,
   type Coordinates,
   formatCoordinates,
+  formatGa,
   formatGav,
   type Gav,
   parseCoordinates,
@@ -110,7 +111,7 @@ class RepositorySource implements JarSource {
     if (!read.ok && (read.error.kind === 'not-found' || isWithheld(read.error))) return []
     const metadata = read.ok ? parseMetadataHint(read.value.bytes) : read
     if (metadata.ok) return metadata.value.versions ?? []
-    const name = `${groupId}:${artifactId}`
+    const name = formatGa({ groupId, artifactId })
     throw new SourceFailure(`the versions of ${name} cannot be read: ${clauseOf(metadata.error)}`)
   }
 

@@ -2,6 +2,7 @@
  * Serves `/badge/<groupId>/<artifactId>.svg`, which shows the latest version of a hosted artifact.
  */
 import { type Exchange, maySomewhere } from '../../slice/index.ts'
+import { formatGa } from '../model/coordinates.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
 import { scopeOf } from '../policy/access/scope.ts'
@@ -23,11 +24,11 @@ export async function sendBadge(
 ): Promise<Refusal | undefined> {
   const { principal, request } = exchange
   if (!maySomewhere(principal, 'read')) return forbidden()
-  const [, groupId, artifactId, query] = TARGET.exec(request.url ?? '') ?? []
+  const [, groupId, artifactId = '', query] = TARGET.exec(request.url ?? '') ?? []
   if (groupId === undefined) {
     return refusal('not-found', 'Badge URLs have the form /badge/<groupId>/<artifactId>.svg.')
   }
-  const artifact = parseArtifactSelector(`${groupId}:${artifactId}`)
+  const artifact = parseArtifactSelector(formatGa({ groupId, artifactId }))
   if (!artifact.ok) return artifact.error
   const parameters = new URLSearchParams(query)
   const scope = scopeOf(repositories, principal, parameters.get('repository') ?? undefined)
@@ -37,7 +38,7 @@ export async function sendBadge(
   const latest = await badgeVersion(reader, scope.value, artifact.value)
   if (!latest.ok) return latest.error
   if (latest.value === undefined) {
-    return refusal('not-found', `No hosted repository has ${groupId}:${artifactId}.`)
+    return refusal('not-found', `No hosted repository has ${formatGa(artifact.value)}.`)
   }
   const bytes = Buffer.from(renderBadge(parameters.get('label') || 'maven', latest.value))
   sendBytes(exchange, generatedHead('image/svg+xml', bytes), bytes)

@@ -5,7 +5,7 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Exchange, maySomewhere } from '../../slice/index.ts'
 import { artifactDirectoryOf } from '../model/artifact-ids.ts'
-import { artifactPath, parseCoordinates } from '../model/coordinates.ts'
+import { artifactPath, formatGa, formatGav, parseCoordinates } from '../model/coordinates.ts'
 import { parseLayout } from '../model/layout.ts'
 import { encodePath } from '../model/path.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
@@ -129,7 +129,7 @@ export class JarContentsHttp {
     const requestUse = useOf(exchange)
     // Viewing an entry is a use of the jar, but not a download.
     const use = requestUse && { ...requestUse, isDownload: false }
-    const name = `${jar.groupId}:${jar.artifactId}:${jar.version}`
+    const name = formatGav(jar)
     const notFound = () => err(refusal('not-found', `${name} has no ${jar.classifier} jar.`))
     if (layout.kind !== 'artifact') return notFound()
     const found = await this.#parts.reader.file(repository, layout, use)
@@ -154,7 +154,7 @@ export class JarContentsHttp {
       return redirect(exchange, { ...target, jar: { ...jar, version }, ticket: undefined })
     }
     if (this.#needsCredentials(exchange, repository)) return forbidden()
-    return refusal('not-found', `No hosted repository has ${jar.groupId}:${jar.artifactId}.`)
+    return refusal('not-found', `No hosted repository has ${formatGa(jar)}.`)
   }
 }
 

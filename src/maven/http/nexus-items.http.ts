@@ -1,6 +1,7 @@
 /** Formats files and versions as the assets and components of Nexus's REST API. */
 import { ok, type Result } from '../../base/result.ts'
 import type { Exchange } from '../../slice/index.ts'
+import { formatGav } from '../model/coordinates.ts'
 import { mediaTypeOf } from '../model/media-type.ts'
 import { encodePath } from '../model/path.ts'
 import type { Refusal } from '../model/refusal.ts'
@@ -63,7 +64,7 @@ export class NexusItems {
     const { repository } = first
     const { groupId, artifactId, version } = first.layout.coordinates
     return {
-      id: encodeId(`${repository}:${groupId}:${artifactId}:${version}`),
+      id: encodeId(`${repository}:${formatGav(first.layout.coordinates)}`),
       repository,
       format: 'maven2',
       group: groupId,

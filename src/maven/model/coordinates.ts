@@ -18,8 +18,19 @@ export type Gav = {
   readonly version: string
 }
 
+/** Formats `groupId:artifactId`, which names an artifact in all its versions. */
+export function formatGa({ groupId, artifactId }: Omit<Gav, 'version'>): string {
+  return `${groupId}:${artifactId}`
+}
+
 export function formatGav({ groupId, artifactId, version }: Gav): string {
   return `${groupId}:${artifactId}:${version}`
+}
+
+/** Parses `groupId:artifactId:version` without validating it. Missing fields become empty strings. */
+export function parseGav(name: string): Gav {
+  const [groupId = '', artifactId = '', version = ''] = name.split(':')
+  return { groupId, artifactId, version }
 }
 
 /** The classifier and extension, which distinguish the files of one version. */
@@ -75,7 +86,7 @@ export function formatCoordinates(coordinates: Coordinates): string {
     return `${groupId}:${artifactId}:${extension}:${classifier ?? ''}:${version}`
   }
   if (extension !== 'jar') return `${groupId}:${artifactId}:${extension}:${version}`
-  return `${groupId}:${artifactId}:${version}`
+  return formatGav(coordinates)
 }
 
 /**

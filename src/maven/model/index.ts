@@ -1,5 +1,5 @@
 /** The Maven rules that also run in a browser. */
-export { artifactPath, formatGav, type Gav, parseCoordinates } from './coordinates.ts'
+export { artifactPath, formatGa, formatGav, type Gav, parseCoordinates } from './coordinates.ts'
 export { METADATA_FILE, readLayout } from './layout.ts'
 export { parseMetadataHint } from './metadata/metadata-hint.ts'
 export { parsePom } from './pom.ts'

@@ -1,6 +1,7 @@
 import { ok, type Result } from '../../base/result.ts'
 import type { Principal } from '../../slice/index.ts'
-import { artifactPath, parseCoordinates } from '../model/coordinates.ts'
+import { idsOf } from '../model/artifact-ids.ts'
+import { artifactPath, formatGa, formatGav, parseCoordinates } from '../model/coordinates.ts'
 import type { ArtifactFacts } from '../model/file-fact.ts'
 import { type ArtifactPath, isRelease, METADATA_FILE, parseLayout } from '../model/layout.ts'
 import { invalidValue, type Refusal } from '../model/refusal.ts'
@@ -131,7 +132,7 @@ export class ArtifactSources {
     const excluded = await withClaimAdvice(this.#parts, layout, verdict.value.excluded)
     const jar = parseLayout(artifactPath({ groupId, artifactId, version, extension: 'jar' }))
     const source = {
-      artifact: `${groupId}:${artifactId}:${version}`,
+      artifact: formatGav(layout.coordinates),
       through: repository.name,
       blocked: policy.blockOnVersion(layout.artifactDirectory, version, []),
       ...describeUpstreams(verdict.value.queried, excluded),
@@ -248,7 +249,7 @@ export class ArtifactSources {
       if (!directory.ok) return yield directory
       const versions = await this.#parts.facts.versions(repository, directory.value)
       if (!versions.ok) return yield versions
-      yield ok(versions.value.size > 0 ? nameOf(directory.value) : undefined)
+      yield ok(versions.value.size > 0 ? formatGa(idsOf(directory.value)) : undefined)
     }
   }
 
@@ -314,10 +315,4 @@ function representativePath({ files }: ArtifactFacts, version: string): string |
     (each) => each.baseVersion === version || each.fileVersion === version,
   )
   return (versionFiles.find(({ extension }) => extension === 'pom') ?? versionFiles[0])?.path
-}
-
-function nameOf(artifactDirectory: string): string {
-  const slash = artifactDirectory.lastIndexOf('/')
-  const groupId = artifactDirectory.slice(0, slash).replaceAll('/', '.')
-  return `${groupId}:${artifactDirectory.slice(slash + 1)}`
 }

@@ -1,4 +1,5 @@
 import { err, ok, type Result } from '../../base/result.ts'
+import { formatGav } from '../model/coordinates.ts'
 import type { ArtifactPath } from '../model/layout.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
@@ -55,15 +56,14 @@ export class AwaitedVersions {
     const state = await this.#classifyMissing(repository, layout)
     if (!state.ok) return state.error
     if (state.value === 'absent') return undefined
-    const { groupId, artifactId, version } = layout.coordinates
     if (state.value === 'removed') {
-      const name = `${groupId}:${artifactId}:${version}`
+      const name = formatGav(layout.coordinates)
       return refusal(
         'not-found',
         `${name} was deleted. Either someone deleted it here, or this server imported a bundle that withdraws the version. See aether trash.`,
       )
     }
-    const detail = `${groupId}:${artifactId}:${version} has not been imported from a bundle yet.`
+    const detail = `${formatGav(layout.coordinates)} has not been imported from a bundle yet.`
     const error = offlineError ?? refusal('withheld', detail)
     return { ...error, isAwaited: error.kind === 'withheld' }
   }

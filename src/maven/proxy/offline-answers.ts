@@ -1,6 +1,7 @@
 import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import { OPERATIONS_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { formatGav } from '../model/coordinates.ts'
 import { type ArtifactFacts, type FileFact, isMainFile } from '../model/file-fact.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import { type Metadata, mergeMetadata } from '../model/metadata/metadata.ts'
@@ -60,10 +61,9 @@ export class OfflineAnswers {
     const isAbsent = await isDeclaredAbsent(this.#parts.store, layout.path)
     if (!isAbsent.ok) return isAbsent
     if (isAbsent.value) return ABSENT
-    const { groupId, artifactId, version } = layout.coordinates
     const partState = files.some(isPom) ? 'Only the POM is cached' : 'The POM is not cached'
     const cacheState = files.length === 0 ? 'No files are cached' : partState
-    const detail = `'${name}' is offline. ${cacheState} for ${groupId}:${artifactId}:${version}. To list what to import: aether mirror wanted`
+    const detail = `'${name}' is offline. ${cacheState} for ${formatGav(layout.coordinates)}. To list what to import: aether mirror wanted`
     return err({ kind: 'withheld', detail, summary: 'offline, see aether mirror wanted' })
   }
 

@@ -13,6 +13,7 @@ import {
   renderArchetype,
 } from '../model/archetype-catalog.ts'
 import { idsOf } from '../model/artifact-ids.ts'
+import { formatGa } from '../model/coordinates.ts'
 import type { OtherPath } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { Scope } from '../policy/access/scope.ts'
@@ -165,14 +166,14 @@ export class Archetypes {
     hosted: readonly Archetype[],
     stored: readonly StoredCatalog[],
   ): Promise<Result<Generated, Refusal>> {
-    const hostedArtifacts = new Set(
-      hosted.map(({ groupId, artifactId }) => `${groupId}:${artifactId}`),
-    )
+    const nameOf = ({ groupId = '', artifactId = '' }: Archetype) =>
+      formatGa({ groupId, artifactId })
+    const hostedArtifacts = new Set(hosted.map(nameOf))
     const seen = new Set<string>()
     const renderUnseen = (archetypes: readonly Archetype[]) => {
       const entries: string[] = []
       for (const archetype of archetypes) {
-        const artifact = `${archetype.groupId}:${archetype.artifactId}`
+        const artifact = nameOf(archetype)
         const name = `${artifact}:${archetype.version}`
         if (hostedArtifacts.has(artifact) || seen.has(name)) continue
         seen.add(name)

@@ -18,6 +18,7 @@ import { crc32 } from 'node:zlib'
 import { text, utf8 } from '../../base/bytes.ts'
 import type { MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { formatGav } from '../model/coordinates.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
 import type { Entry } from '../store/store.ts'
@@ -104,7 +105,7 @@ export function classTerm(simpleName: string): string {
  * version has the dependency.
  */
 export function dependencyTerm(groupId: string, artifactId: string, version = ''): string {
-  return `needs:${groupId}:${artifactId}:${version}`
+  return `needs:${formatGav({ groupId, artifactId, version })}`
 }
 
 /**

@@ -2,6 +2,7 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import { compareText } from '../../base/text.ts'
 import { artifactDirectoryOf, idsOf } from '../model/artifact-ids.ts'
+import { formatGa } from '../model/coordinates.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
 import { baseVersionOf } from '../model/version.ts'
@@ -108,9 +109,9 @@ async function findCandidates(
   scope: Scope,
   query: NexusQuery,
 ): Promise<Result<readonly Candidate[], Refusal>> {
-  const { groupId, artifactId, words, checksums } = query
+  const { words, checksums } = query
   const version = namedVersion(query)
-  const selector = parseArtifactSelector(`${groupId}:${artifactId}`)
+  const selector = parseArtifactSelector(formatGa(query))
   const namesOneArtifact = selector.ok && selector.value.version === undefined
   if (namesOneArtifact && words.length === 0) {
     const { artifactDirectory, repositories } = scope.placesOf(artifactDirectoryOf(query))

@@ -4,6 +4,7 @@ import type { MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { compareText } from '../../base/text.ts'
 import { artifactDirectoryOf, idsOf } from '../model/artifact-ids.ts'
+import { formatGa } from '../model/coordinates.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
 import { compareVersions } from '../model/version.ts'
@@ -141,7 +142,7 @@ async function findMatches(
   if (!listed.ok) return listed
   if (query.kind === 'coordinates') {
     // Complete coordinates are looked up directly, even if they are not indexed yet.
-    const isComplete = parseArtifactSelector(`${query.groupId}:${query.artifactId}`).ok
+    const isComplete = parseArtifactSelector(formatGa(query)).ok
     if (isComplete) {
       best.offer({ artifactDirectory: artifactDirectoryOf(query), rank: EXACT_RANK, version })
     }

@@ -6,7 +6,7 @@ import type { EffectivePom } from '../dependencies/effective-poms.ts'
 import type { PlacedPom } from '../dependencies/stored-poms.ts'
 import { ARCHETYPE_PACKAGING } from '../model/archetype-catalog.ts'
 import { idsOf } from '../model/artifact-ids.ts'
-import type { Gav } from '../model/coordinates.ts'
+import { formatGav, type Gav } from '../model/coordinates.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
 import type { FileRecord } from '../store/record.ts'
 import {
@@ -160,7 +160,7 @@ function requirementsOf(pom: EffectivePom): readonly (Gav & { readonly scope: st
   ]
   return all
     .map((gav) => (gav.version.includes('${') ? { ...gav, version: '' } : gav))
-    .filter((gav) => INDEXABLE.test(`${gav.groupId}:${gav.artifactId}:${gav.version}`))
+    .filter((gav) => INDEXABLE.test(formatGav(gav)))
     .slice(0, DEPENDENCIES_MAX)
 }
 

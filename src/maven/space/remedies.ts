@@ -4,6 +4,7 @@
  */
 import { shellWord } from '../../base/shell-word.ts'
 import { idsOf } from '../model/artifact-ids.ts'
+import { formatGa } from '../model/coordinates.ts'
 import { isSnapshot } from '../model/version.ts'
 import { hasRules } from '../repositories/cleanup-rules.ts'
 import type { HostedRepository, Repositories } from '../repositories/repository.ts'
@@ -46,8 +47,7 @@ export function remedyOfArtifact(repositories: Repositories, artifact: CatalogEn
 /** Returns `g:a`, or the directory of files that belong to no version. */
 export function artifactName({ artifactDirectory, versions }: CatalogEntry): string {
   if (versions === 0) return `${artifactDirectory}/`
-  const { groupId, artifactId } = idsOf(artifactDirectory)
-  return `${groupId}:${artifactId}`
+  return formatGa(idsOf(artifactDirectory))
 }
 
 function cleanupRemedy(repositories: Repositories, repository: HostedRepository): string {

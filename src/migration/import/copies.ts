@@ -5,7 +5,13 @@ import { ok, type Result } from '../../base/result.ts'
 import { callRepository } from '../../client/api.ts'
 import type { Failure } from '../../client/failure.ts'
 import type { Server } from '../../client/server.ts'
-import { artifactPath, type Coordinates, encodePath, parseLayout } from '../../maven/index.ts'
+import {
+  artifactPath,
+  type Coordinates,
+  encodePath,
+  formatGa,
+  parseLayout,
+} from '../../maven/index.ts'
 import { readSha1 } from './checksums.ts'
 import type { SourceFile } from './source.ts'
 import type { StoredFiles } from './stored-files.ts'
@@ -90,7 +96,7 @@ export class Copies {
       const open = async () => ({ ...(await file.open()), sum })
       return ok({ file: { ...file, origin: { remote }, open }, earlier })
     }
-    this.#deployed.set(nameOf(coordinates), layout.artifactDirectory)
+    this.#deployed.set(formatGa(coordinates), layout.artifactDirectory)
     return ok({ file })
   }
 
@@ -108,7 +114,7 @@ export class Copies {
     const layout = parseLayout(file.path)
     if (layout.kind === 'artifact') {
       const { coordinates, artifactDirectory } = layout
-      this.#claimCandidates.set(nameOf(coordinates), artifactDirectory)
+      this.#claimCandidates.set(formatGa(coordinates), artifactDirectory)
       this.#claimCandidates.set(coordinates.groupId, coordinates.groupId.replaceAll('.', '/'))
     }
     return server.request('DELETE', `/repository/${earlier.repository}/${encodePath(file.path)}`)
@@ -195,7 +201,7 @@ export class Copies {
   /** Returns the proxy repository whose upstream has this version. The result is cached. */
   async #findProxy(coordinates: Coordinates): Promise<string | undefined> {
     const { version } = coordinates
-    const name = nameOf(coordinates)
+    const name = formatGa(coordinates)
     const versions =
       this.#proxyByVersion.get(name) ?? new Map<string, Promise<string | undefined>>()
     this.#proxyByVersion.set(name, versions)
@@ -211,13 +217,9 @@ export class Copies {
     const pom = { groupId, artifactId, version, extension: 'pom' }
     for (const repository of this.#parts.proxies) {
       if ((await this.#checksums.fetchSha1(repository, artifactPath(pom))) === undefined) continue
-      this.#proxyByArtifact.set(nameOf(pom), repository)
+      this.#proxyByArtifact.set(formatGa(pom), repository)
       return repository
     }
     return undefined
   }
-}
-
-function nameOf({ groupId, artifactId }: Coordinates): string {
-  return `${groupId}:${artifactId}`
 }

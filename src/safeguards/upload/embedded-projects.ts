@@ -1,7 +1,7 @@
 import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import { parseProperties } from '../../base/properties.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { parsePom } from '../../maven/model/index.ts'
+import { formatGa, parsePom } from '../../maven/model/index.ts'
 import type { EmbeddedProject } from './project-choice.ts'
 
 /** An archive entry. `read` rejects if the entry is damaged or too large. */
@@ -37,7 +37,7 @@ export async function listEmbeddedProjects(
   for await (const file of files) {
     const [, groupId = '', artifactId = '', kind] = DESCRIPTOR.exec(file.name) ?? []
     if (kind === undefined) continue
-    const key = `${groupId}:${artifactId}`
+    const key = formatGa({ groupId, artifactId })
     descriptors.set(key, { groupId, artifactId, ...descriptors.get(key), [kind]: file })
     if (descriptors.size > DESCRIPTORS_MAX) {
       return err(`contains more than ${DESCRIPTORS_MAX} Maven projects`)

@@ -5,6 +5,7 @@ import { EffectivePoms, isUnknown } from '../../maven/dependencies/index.ts'
 import {
   artifactPath,
   childrenOf,
+  formatGa,
   formatGav,
   type Gav,
   METADATA_FILE,
@@ -109,11 +110,11 @@ async function checkReferences(
     ({ version, scope }) => isUnknown(version) && ['compile', 'runtime'].includes(scope),
   )
   if (unversioned === undefined) return undefined
-  const { groupId, artifactId, version } = unversioned
+  const { version } = unversioned
   const reason =
     version === ''
-      ? `its dependency ${groupId}:${artifactId} has no version`
-      : `the version of its dependency ${groupId}:${artifactId}, ${version}, uses a property that no POM defines`
+      ? `its dependency ${formatGa(unversioned)} has no version`
+      : `the version of its dependency ${formatGa(unversioned)}, ${version}, uses a property that no POM defines`
   return { reason, next }
 }
 

@@ -1,5 +1,6 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
+import { formatGa } from '../../maven/model/index.ts'
 
 /** A Maven project described in a jar; a jar that bundles others has several. */
 export type EmbeddedProject = {
@@ -51,7 +52,7 @@ export function chooseProject(
     if (isExplicit || matchesFileName || !hasVersionInName) return ok(only)
     return err(
       rejection(
-        `the jar contains the Maven project ${only.groupId}:${only.artifactId}, which does not match its file name`,
+        `the jar contains the Maven project ${formatGa(only)}, which does not match its file name`,
         `Add --artifact ${shellWord(only.artifactId)} if that is the correct project; otherwise specify --group, --artifact and --version.`,
       ),
     )
@@ -63,9 +64,7 @@ export function chooseProject(
   // If the flags give the coordinates, the jar may bundle libraries without a project of its own.
   const hasCoordinateFlags = flags.group !== undefined && flags.artifact !== undefined
   if (matching.length === 1 || hasCoordinateFlags) return ok(matching[0])
-  const list = candidates
-    .slice(0, LISTED_MAX)
-    .map(({ groupId, artifactId }) => `${groupId}:${artifactId}`)
+  const list = candidates.slice(0, LISTED_MAX).map(formatGa)
   if (candidates.length > LISTED_MAX) list.push(`${candidates.length - LISTED_MAX} more`)
   const matches = matching.length === 0 ? 'none matches' : `${matching.length} match`
   return err(

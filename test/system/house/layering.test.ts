@@ -161,8 +161,12 @@ const OPEN_FOLDERS = ['base', 'api-types', 'safeguards']
 /** A type, and constants. */
 const OPEN_FILES = ['src/cluster/feature.ts', 'src/cluster/report.ts']
 
-/** Every instance loads these, and must not pay for the packages behind their index. */
-const SMALL_FILES = ['src/slice/context-error.ts', 'src/slice/principal.ts']
+/** Every instance or console page loads these, and must not pay for the packages behind their index. */
+const SMALL_FILES = [
+  'src/slice/context-error.ts',
+  'src/slice/principal.ts',
+  'src/maven/model/coordinates.ts',
+]
 
 /** Who uses a package. A package that does I/O or keeps module state stays out of the pure files. */
 const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }>> = {

@@ -16,7 +16,7 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
-import { groupIdOfDirectory, groupIdOfFile, parseLayout } from '../../../maven/index.ts'
+import { formatGa, groupIdOfDirectory, groupIdOfFile, parseLayout } from '../../../maven/index.ts'
 import { describePermission, isForArtifact, type Permission } from '../../../slice/index.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
@@ -263,8 +263,7 @@ function parseTarget(what: string | undefined): Omit<Permission, 'action'> {
   if (rest.length <= 1) return { repository: first, groupId: withoutVersion(rest[0]) }
   const layout = parseLayout(rest.join('/'))
   if (layout.kind === 'artifact') {
-    const { groupId, artifactId } = layout.coordinates
-    return { repository: first, groupId: `${groupId}:${artifactId}` }
+    return { repository: first, groupId: formatGa(layout.coordinates) }
   }
   const groupId = layout.kind === 'other' ? groupIdOfDirectory(layout.path) : groupIdOfFile(layout)
   return { repository: first, groupId }

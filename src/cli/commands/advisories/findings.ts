@@ -26,6 +26,7 @@ import { showCount } from '../../../base/text.ts'
 import { callRepository } from '../../../client/api.ts'
 import { badUsage, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
+import { formatGa } from '../../../maven/index.ts'
 import { readLocalJar } from '../../input/local-jar.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
@@ -177,7 +178,7 @@ async function checkLocalFile(path: string, { as }: CheckFlags, session: Session
 async function checkStoredVersion(target: string, { as }: CheckFlags, session: Session) {
   const { repository } = session
   if (as !== undefined) return err(badUsage('--as can only be used when checking a local file'))
-  const [groupId, artifactId, version, ...rest] = target.split(':')
+  const [groupId = '', artifactId = '', version, ...rest] = target.split(':')
   if (!version || rest.length > 0) {
     return err(
       badUsage(
@@ -186,7 +187,7 @@ async function checkStoredVersion(target: string, { as }: CheckFlags, session: S
       ),
     )
   }
-  const input = { artifact: `${groupId}:${artifactId}`, version, repository }
+  const input = { artifact: formatGa({ groupId, artifactId }), version, repository }
   return callAdmin(session, ARTIFACT_REPO, checkVersion, input)
 }
 

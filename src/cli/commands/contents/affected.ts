@@ -13,6 +13,7 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { formatUtcMinute } from '../../../base/timestamp.ts'
 import { plain } from '../../../client/plain.ts'
+import { formatGa } from '../../../maven/index.ts'
 import { plainTable } from '../../output/table.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
@@ -71,7 +72,7 @@ function hostedSection({ hosted, totalArtifacts, next, coverage }: Affected): st
   const indexed = showCount(coverage.versions - coverage.notIndexed, 'indexed version')
   if (hosted.length === 0) return `Hosted: none found in ${indexed}`
   const rows = hosted.map((match) => [
-    `${match.groupId}:${match.artifactId}`,
+    formatGa(match),
     describeVersions(match),
     match.repository,
     ...libraryCells(match.library),

@@ -3,6 +3,7 @@ import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { err, ok } from '../../../base/result.ts'
 import { showCount } from '../../../base/text.ts'
 import { badUsage } from '../../../client/failure.ts'
+import { formatGa } from '../../../maven/index.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
@@ -14,7 +15,11 @@ export async function sbom(coordinates: string, session: Session): CommandOutcom
     const example = 'aether sbom com.acme:shop:1.4'
     return err(badUsage(`"${coordinates}" is not group:artifact:version`, example))
   }
-  const input = { artifact: `${groupId}:${artifactId}`, version, repository: session.repository }
+  const input = {
+    artifact: formatGa({ groupId, artifactId }),
+    version,
+    repository: session.repository,
+  }
   const found = await callAdmin(session, ARTIFACT_REPO, getSbom, input)
   if (!found.ok) return found
   const { properties } = found.value.metadata

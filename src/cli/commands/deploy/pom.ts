@@ -1,4 +1,4 @@
-import { type Coordinates, escapeXml } from '../../../maven/index.ts'
+import { type Coordinates, escapeXml, formatGav } from '../../../maven/index.ts'
 
 /** Returns the `<dependency>` element for an artifact, to paste into a `pom.xml`. */
 export function mavenSnippet(coordinates: Coordinates): string {
@@ -19,8 +19,8 @@ export function mavenSnippet(coordinates: Coordinates): string {
 
 /** Returns the dependency line for an artifact, to paste into a `build.gradle`. */
 export function gradleSnippet(coordinates: Coordinates): string {
-  const { groupId, artifactId, version, classifier, extension } = coordinates
+  const { classifier, extension } = coordinates
   const classifierSuffix = classifier === undefined ? '' : `:${classifier}`
   const extensionSuffix = extension === 'jar' ? '' : `@${extension}`
-  return `implementation '${groupId}:${artifactId}:${version}${classifierSuffix}${extensionSuffix}'`
+  return `implementation '${formatGav(coordinates)}${classifierSuffix}${extensionSuffix}'`
 }

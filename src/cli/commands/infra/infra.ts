@@ -5,6 +5,7 @@ import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { callApi } from '../../../client/api.ts'
 import { refused } from '../../../client/failure.ts'
+import { formatGav } from '../../../maven/index.ts'
 import { VERSION } from '../../../node/program-version.ts'
 import { compareVersions } from '../../../node/services/bundled.ts'
 import { SERVICE_GROUP } from '../../../slice/index.ts'
@@ -145,9 +146,8 @@ async function installJar(jar: string, session: Session): CommandOutcome {
   const path = resolve(session.environment.cwd, jar)
   const slice = await readSliceJar(path)
   if (!slice.ok) return err(refused(`${jar} is not a service: ${slice.error.detail}`))
-  const { groupId, artifactId, version } = slice.value.manifest
-  if (groupId !== SERVICE_GROUP) {
-    const detail = `${jar} is not a service: its Slice-Artifact ${groupId}:${artifactId}:${version} has the wrong groupId`
+  if (slice.value.manifest.groupId !== SERVICE_GROUP) {
+    const detail = `${jar} is not a service: its Slice-Artifact ${formatGav(slice.value.manifest)} has the wrong groupId`
     return err(refused(detail, `Services must have the groupId ${SERVICE_GROUP}.`))
   }
   const serviceJar = await readServiceJar(path)

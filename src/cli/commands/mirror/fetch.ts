@@ -10,6 +10,7 @@ import { plain } from '../../../client/plain.ts'
 import { Server } from '../../../client/server.ts'
 import {
   formatEntry,
+  formatGa,
   formatGav,
   parseTransferList,
   type TransferList,
@@ -56,7 +57,7 @@ export async function fetchList(
   const { entries } = list.value
   const managed = entries.find(({ version }) => version === '')
   if (managed !== undefined) {
-    const message = `${path}: ${managed.groupId}:${managed.artifactId} has no version`
+    const message = `${path}: ${formatGa(managed)} has no version`
     return err(
       refused(message, "Add one, or pass --closure to take it from the list's parents and BOMs."),
     )

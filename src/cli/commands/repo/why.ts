@@ -8,6 +8,7 @@ import { callRepository } from '../../../client/api.ts'
 import { badUsage } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import type { Server } from '../../../client/server.ts'
+import { formatGav } from '../../../maven/index.ts'
 import { readFailedRequest } from '../../../safeguards/failed-request.ts'
 import { type Reason, reasonsFor, versionDirectory } from '../../../safeguards/why.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
@@ -23,9 +24,7 @@ export async function why(
   { server, repository: repositoryFlag }: Session,
 ): CommandOutcome {
   const request = COORDINATES.test(text) ? undefined : readFailedRequest(text)
-  const artifact = request?.version
-    ? `${request.groupId}:${request.artifactId}:${request.version}`
-    : text
+  const artifact = request?.version ? formatGav({ ...request, version: request.version }) : text
   if (!COORDINATES.test(artifact)) {
     return err(badUsage(`"${text}" is not group:artifact:version, or the URL of a version's file`))
   }

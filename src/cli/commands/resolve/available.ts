@@ -2,7 +2,7 @@ import { explainArtifact } from '../../../api-types/repositories.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { callRepository } from '../../../client/api.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
-import { isSnapshot, parseMetadataHint, sortVersions } from '../../../maven/index.ts'
+import { formatGav, isSnapshot, parseMetadataHint, sortVersions } from '../../../maven/index.ts'
 import type { Session } from '../../session/session.ts'
 
 /** Maximum number of directory listings to request concurrently. */
@@ -72,7 +72,7 @@ export async function availableVersions(
    */
   async function highestDeployed(ascending: readonly string[]): Promise<string | undefined> {
     for (const version of ascending.toReversed()) {
-      const artifact = `${groupId}:${artifactId}:${version}`
+      const artifact = formatGav({ groupId, artifactId, version })
       const source = await callRepository(server, explainArtifact, { artifact, repository })
       const isCached = source.ok && source.value.found?.url !== undefined
       if (!isCached) return version

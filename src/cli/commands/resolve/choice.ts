@@ -1,7 +1,7 @@
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
-import { isSnapshot, parseVersionRange, type VersionRange } from '../../../maven/index.ts'
+import { formatGa, isSnapshot, parseVersionRange, type VersionRange } from '../../../maven/index.ts'
 import type { Session } from '../../session/session.ts'
 import { availableVersions } from './available.ts'
 import { explainNotFound } from './missing.ts'
@@ -27,8 +27,8 @@ export async function chooseVersion(
     const version = await versions.value.newest(matches)
     if (version === undefined) {
       const failure = refused(
-        `${groupId}:${artifactId} has no version matching ${wanted} in the repository ${repository} of ${session.server.url}`,
-        `List the versions: aether versions ${shellWord(`${groupId}:${artifactId}`)}`,
+        `${formatGa({ groupId, artifactId })} has no version matching ${wanted} in the repository ${repository} of ${session.server.url}`,
+        `List the versions: aether versions ${shellWord(formatGa({ groupId, artifactId }))}`,
       )
       return err(await explainNotFound(repository, session, failure))
     }

@@ -1,7 +1,7 @@
 import { basename } from 'node:path'
 import { shellWord } from '../../../base/shell-word.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
-import { artifactPath, type Coordinates, parsePom } from '../../../maven/index.ts'
+import { artifactPath, type Coordinates, formatGa, parsePom } from '../../../maven/index.ts'
 import type { Session } from '../../session/session.ts'
 
 /**
@@ -34,7 +34,7 @@ export async function explainMissingFile(
 ): Promise<Failure> {
   const { server } = session
   const { groupId, artifactId, version, extension, classifier } = coordinates
-  const artifact = `${groupId}:${artifactId}`
+  const artifact = formatGa(coordinates)
   const location = `the repository ${repository} of ${server.url}`
   const pomUrl = server.urlOf(
     repository,

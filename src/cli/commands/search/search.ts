@@ -6,6 +6,7 @@ import { ok } from '../../../base/result.ts'
 import { showCount } from '../../../base/text.ts'
 import { formatUtcMinute } from '../../../base/timestamp.ts'
 import { plain } from '../../../client/plain.ts'
+import { formatGav } from '../../../maven/index.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
@@ -44,7 +45,7 @@ export async function search(
     return ok({ data, text: describeAffected(affected.value) })
   }
   const rows = hits.map((hit) => [
-    `${hit.groupId}:${hit.artifactId}:${hit.version}`,
+    formatGav(hit),
     hit.repositories.join(', '),
     formatUtcMinute(hit.updatedMs),
     noteOf(hit),

@@ -4,6 +4,7 @@ import { dirname, join, posix, relative, resolve, sep } from 'node:path'
 import { build } from 'esbuild'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Failure, fileFailure, refused } from '../../../client/failure.ts'
+import { formatGav } from '../../../maven/index.ts'
 import { formatManifest, MANIFEST_PATH } from '../../../slice/index.ts'
 import type { CliEnvironment, CommandOutcome } from '../../session/session.ts'
 import { bundleOptions, describeMessages, mainModulePath, nativePackagesIn } from './bundle.ts'
@@ -38,7 +39,7 @@ export async function buildSlices(
       return err(fileFailure(file, error))
     }
     if (!json) for (const warning of warnings) stderr.write(`warning: ${warning}\n`)
-    const artifact = `${groupId}:${artifactId}:${version}`
+    const artifact = formatGav({ groupId, artifactId, version })
     jars.push({ file, artifact, sizeBytes: jar.length, warnings })
     lines.push(`${file}  ${Math.ceil(jar.length / 1_000)} KB  ${artifact}`)
   }

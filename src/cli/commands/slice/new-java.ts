@@ -4,7 +4,7 @@ import { BUILT_WITHOUT_JDK, JAVA_LIBRARY, libraryFileNames } from '../../../base
 import { errorMessage } from '../../../base/text.ts'
 import { homeOf, type Variables } from '../../../build-tools/installations.ts'
 import { SETTINGS_BYTES_MAX } from '../../../build-tools/maven-settings.ts'
-import { parseXml, textOf } from '../../../maven/index.ts'
+import { formatGa, parseXml, textOf } from '../../../maven/index.ts'
 import { BUNDLED_JAVA_LIBRARY } from '../../../node/java-library.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { GRADLE, javaProjectFiles, MAVEN } from './java-template.ts'
@@ -35,7 +35,7 @@ export function newJavaSlice(
  */
 async function installLibrary(env: Variables): Promise<string> {
   const { version, read } = BUNDLED_JAVA_LIBRARY
-  const library = `${JAVA_LIBRARY.groupId}:${JAVA_LIBRARY.artifactId}:${version}`
+  const library = `${formatGa(JAVA_LIBRARY)}:${version}`
   const repository = await findLocalRepository(env)
   const directory = join(repository, JAVA_LIBRARY.directory, version)
   try {

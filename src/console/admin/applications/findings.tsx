@@ -1,5 +1,6 @@
 import type { BlueprintStatus } from '../../../api-types/blueprints.ts'
 import type { checkApplication } from '../../../api-types/findings.ts'
+import { formatGav } from '../../../maven/model/coordinates.ts'
 import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Loaded } from '../../components/feedback.tsx'
@@ -46,6 +47,5 @@ export function useFindings({ name: blueprint, revision, state, canary }: Bluepr
 
 /** Returns the `group:artifact:version` that a slice's dismissals apply to. */
 function dismissalTarget(artifact: string): string {
-  const { groupId, artifactId, version } = parseSliceCoordinates(artifact)
-  return `${groupId}:${artifactId}:${version}`
+  return formatGav(parseSliceCoordinates(artifact))
 }

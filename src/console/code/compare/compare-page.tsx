@@ -1,6 +1,7 @@
 import { useEffect } from 'preact/hooks'
 import type { Comparison } from '../../../api-types/compare.ts'
 import { LIMITS_PAGE, verdictOf } from '../../../api-types/compare-text.ts'
+import { formatGa } from '../../../maven/model/coordinates.ts'
 import { useSession } from '../../api/session.ts'
 import { Caveats } from '../../components/caveats.tsx'
 import { Loaded, Notice } from '../../components/feedback.tsx'
@@ -20,7 +21,7 @@ import { Progress, useComparison } from './use-comparison.tsx'
 
 /** Compares two versions. The server chooses those that the URL does not name. */
 export function ComparePage({ params }: PageProps<'group' | 'artifact'>) {
-  const artifact = `${params.group}:${params.artifact}`
+  const artifact = formatGa({ groupId: params.group, artifactId: params.artifact })
   const repository = useQueryParameter('repository')[0] || undefined
   const library = { groupId: params.group, artifactId: params.artifact, repository }
   const [wantedFrom, setFrom] = useQueryParameter('from')

@@ -1,5 +1,6 @@
 import { Link, Redirect, useLocation } from 'wouter-preact'
 import type { listSources, SourceList } from '../../../api-types/sources.ts'
+import { formatGa } from '../../../maven/model/coordinates.ts'
 import { callRepository } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
@@ -21,7 +22,7 @@ const GUESSED = 'The frame names no stored version, so its lines may differ from
 export function SourcesPage({ params }: PageProps<'group' | 'artifact' | 'version' | 'rest'>) {
   const { group: groupId, artifact: artifactId, version } = params
   const path = params.rest.replace(/\/$/, '')
-  const artifact = `${groupId}:${artifactId}`
+  const artifact = formatGa({ groupId, artifactId })
   const repository = useQueryParameter('repository')[0] || undefined
   const className = useQueryParameter('class')[0] || undefined
   const guessed = useQueryParameter('guessed')[0] ? true : undefined

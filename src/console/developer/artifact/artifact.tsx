@@ -1,4 +1,5 @@
 import { Link } from 'wouter-preact'
+import { formatGa } from '../../../maven/model/coordinates.ts'
 import { queryOf } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Badge, Empty, Loaded, Notice } from '../../components/feedback.tsx'
@@ -27,7 +28,7 @@ const REFRESH_MS = 60_000
 /** Shows the page of an artifact, or of one of its versions. */
 export function Artifact({ params }: PageProps<'group' | 'artifact' | 'version'>) {
   const id = { groupId: params.group, artifactId: params.artifact }
-  const name = `${id.groupId}:${id.artifactId}`
+  const name = formatGa(id)
   const [repository] = useQueryParameter('repository')
   const loading = useLoad(
     (signal) => loadArtifact(name, params.version, repository, signal),
@@ -144,7 +145,7 @@ function NotFound({ id, version, onChange }: NotFoundProps) {
         />
       </Card>
       <WhyCard request={request} onChange={onChange}>
-        <ClaimCard name={`${id.groupId}:${id.artifactId}`} />
+        <ClaimCard name={formatGa(id)} />
       </WhyCard>
     </Page>
   )

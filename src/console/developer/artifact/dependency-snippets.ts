@@ -4,6 +4,7 @@
  */
 import type { PomDetails, VersionFile } from '../../../api-types/catalog.ts'
 import { shellWord } from '../../../base/shell-word.ts'
+import { formatGav } from '../../../maven/model/coordinates.ts'
 import { TOOL_LABELS } from '../tool-labels.ts'
 
 type Coordinates = {
@@ -75,7 +76,7 @@ function pomSnippets(dependency: Dependency): Snippet[] {
 function jarSnippets(dependency: Coordinates): Snippet[] {
   return [
     { label: TOOL_LABELS.maven, text: mavenElement('dependency', dependency) },
-    ...gradleSnippets(notationOf(dependency)),
+    ...gradleSnippets(formatGav(dependency)),
     { label: TOOL_LABELS.sbt, text: `libraryDependencies += ${sbtModule(dependency)}` },
   ]
 }
@@ -87,14 +88,14 @@ function fileSnippets(dependency: Coordinates, { extension, classifier }: File):
   const extensionSuffix = extension === 'aar' ? '' : `@${extension}`
   return [
     { label: TOOL_LABELS.maven, text: mavenElement('dependency', dependency, fields) },
-    ...gradleSnippets(notationOf(dependency) + classifierSuffix + extensionSuffix),
+    ...gradleSnippets(formatGav(dependency) + classifierSuffix + extensionSuffix),
   ]
 }
 
 function dependencyBundleSnippets(dependency: Coordinates): Snippet[] {
   return [
     { label: TOOL_LABELS.maven, text: mavenElement('dependency', dependency, { type: 'pom' }) },
-    ...gradleSnippets(notationOf(dependency)),
+    ...gradleSnippets(formatGav(dependency)),
     { label: TOOL_LABELS.sbt, text: `libraryDependencies += (${sbtModule(dependency)}).pomOnly()` },
   ]
 }
@@ -148,11 +149,7 @@ function gradleSnippets(notation: string, wrap = (text: string) => text): Snippe
 }
 
 function platformSnippets(dependency: Coordinates): Snippet[] {
-  return gradleSnippets(notationOf(dependency), (text) => `platform(${text})`)
-}
-
-function notationOf({ groupId, artifactId, version }: Coordinates): string {
-  return `${groupId}:${artifactId}:${version}`
+  return gradleSnippets(formatGav(dependency), (text) => `platform(${text})`)
 }
 
 function sbtModule({ groupId, artifactId, version }: Coordinates): string {

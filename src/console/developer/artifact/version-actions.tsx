@@ -5,6 +5,7 @@ import type { VersionDetails } from '../../../api-types/catalog.ts'
 import type { Infer } from '../../../api-types/endpoint.ts'
 import type { promote } from '../../../api-types/lifecycle.ts'
 import type { refreshArtifact } from '../../../api-types/repositories.ts'
+import { formatGav } from '../../../maven/model/coordinates.ts'
 import { callRepository } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
@@ -64,7 +65,7 @@ type DeleteProps = ActionsProps & { readonly repositories: readonly string[] }
 function DeleteVersion({ shown, repositories, onChange }: DeleteProps) {
   const [, navigate] = useLocation()
   const { name, artifact, version, isOneVersion } = shown
-  const target = coordinatesOf(version)
+  const target = formatGav(version)
   const afterDelete = (scope: DeleteScope, repository: string) => {
     const isVersionGone = version.repositories.length === 1
     const isArtifactGone = scope.target === name || (isVersionGone && artifact.total === 1)
@@ -123,7 +124,7 @@ function PromoteDialog({ version, sources, targets, onChange, onClose }: Promote
   const from = sources.find((name) => name === preferredFrom) ?? sources[0] ?? ''
   const to = targets.find((name) => name === preferredTo) ?? targets[0] ?? ''
   const [modules, setModules] = useState(version.packaging === 'pom')
-  const input = { artifact: coordinatesOf(version), from, to, modules }
+  const input = { artifact: formatGav(version), from, to, modules }
   const preview = useLoad(
     (signal) => callRepository<typeof promote>('promote', { ...input, dryRun: true }, signal),
     [input],
@@ -175,8 +176,4 @@ function Preview({ planned }: { readonly planned: Infer<typeof promote.output> }
       ))}
     </>
   )
-}
-
-function coordinatesOf({ groupId, artifactId, version }: VersionDetails): string {
-  return `${groupId}:${artifactId}:${version}`
 }

@@ -1,5 +1,6 @@
 /** Chooses the rows of a dependency tree that are visible. */
 import type { TreeEntry } from '../../../api-types/dependency-tree.ts'
+import { formatGav } from '../../../maven/model/coordinates.ts'
 
 export type TreeRow = {
   readonly index: number
@@ -19,14 +20,6 @@ export type Folding = {
 /** A tree of about a screen starts expanded. A larger one shows the paths to its marks. */
 const EXPANDED_ENTRIES_MAX = 30
 
-export function coordinatesOf({
-  groupId,
-  artifactId,
-  version,
-}: Pick<TreeEntry, 'groupId' | 'artifactId' | 'version'>): string {
-  return `${groupId}:${artifactId}:${version}`
-}
-
 /** With a filter, returns the matches and their ancestors, and what was opened below a match. */
 export function visibleRows(
   entries: readonly TreeEntry[],
@@ -34,8 +27,7 @@ export function visibleRows(
   folding: Folding,
 ): TreeRow[] {
   const text = filter.trim().toLowerCase()
-  const matches = (entry: TreeEntry) =>
-    text !== '' && coordinatesOf(entry).toLowerCase().includes(text)
+  const matches = (entry: TreeEntry) => text !== '' && formatGav(entry).toLowerCase().includes(text)
   const isNotable = ({ findings, lowerThan, blocked, gap }: TreeEntry) =>
     entries.length <= EXPANDED_ENTRIES_MAX || Boolean(findings || lowerThan || blocked || gap)
   const ancestors = ancestorsOf(entries, text === '' ? isNotable : matches)

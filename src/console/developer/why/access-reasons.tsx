@@ -3,7 +3,7 @@
 import { Link } from 'wouter-preact'
 import { describeTokenLimit } from '../../../api-types/token-limit.ts'
 import type { listOwnTokens } from '../../../api-types/tokens.ts'
-import { isSnapshot } from '../../../maven/model/index.ts'
+import { formatGa, isSnapshot } from '../../../maven/model/index.ts'
 import type { FailedRequest } from '../../../safeguards/failed-request.ts'
 import { describePermission, type Permission } from '../../../slice/principal.ts'
 import { call } from '../../api/client.ts'
@@ -23,8 +23,9 @@ export function AccessReasons({ request }: Props) {
   return request.isDeploy ? <DeployAccess request={request} /> : <ReadAccess request={request} />
 }
 
-function neededFor({ isDeploy, repository, groupId, artifactId }: FailedRequest): Permission {
-  return { action: isDeploy ? 'deploy' : 'read', repository, groupId: `${groupId}:${artifactId}` }
+function neededFor(request: FailedRequest): Permission {
+  const { isDeploy, repository } = request
+  return { action: isDeploy ? 'deploy' : 'read', repository, groupId: formatGa(request) }
 }
 
 function NotSignedIn() {

@@ -1,7 +1,7 @@
 /** Explains a deploy that failed for a reason other than permissions. */
 import { Link } from 'wouter-preact'
 import type { getVersion } from '../../../api-types/catalog.ts'
-import { isSnapshot } from '../../../maven/model/index.ts'
+import { formatGa, isSnapshot } from '../../../maven/model/index.ts'
 import type { FailedRequest } from '../../../safeguards/failed-request.ts'
 import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
@@ -49,9 +49,9 @@ export function DeployFailure({ request }: { readonly request: FailedRequest }) 
 
 /** Finds the release file that a deploy conflicted with, if it failed with 409. */
 async function loadExistingFile(request: FailedRequest, signal: AbortSignal) {
-  const { groupId, artifactId, version, repository, path, status } = request
+  const { version, repository, path, status } = request
   if (status !== 409 || version === undefined || isSnapshot(version)) return undefined
-  const input = { artifact: `${groupId}:${artifactId}`, version, repository }
+  const input = { artifact: formatGa(request), version, repository }
   const { files } = await callRepository<typeof getVersion>('version', input, signal)
   const deployed = files.filter(({ upstream }) => upstream === undefined)
   return deployed.find((file) => path === undefined || file.path === path)

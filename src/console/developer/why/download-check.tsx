@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import type { refreshArtifact } from '../../../api-types/repositories.ts'
-import { artifactPath, METADATA_FILE } from '../../../maven/model/index.ts'
+import { artifactPath, formatGa, METADATA_FILE } from '../../../maven/model/index.ts'
 import type { FailedRequest } from '../../../safeguards/failed-request.ts'
 import { callRepository, request as send } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
@@ -28,7 +28,7 @@ export function DownloadCheck({ request, reachesUpstream, onServed }: CheckProps
     setServed(false)
     if (reachesUpstream && mayRefresh) {
       // Refresh first, so that a cached "not found" does not keep the request from the upstream.
-      const artifact = `${groupId}:${artifactId}`
+      const artifact = formatGa({ groupId, artifactId })
       await callRepository<typeof refreshArtifact>('refresh', { artifact })
     }
     // Use GET, because a HEAD response has no body to explain an error.

@@ -3,6 +3,7 @@
 import type { browse, getArtifact } from '../../../api-types/catalog.ts'
 import type { listTrash } from '../../../api-types/lifecycle.ts'
 import type { explainArtifact } from '../../../api-types/repositories.ts'
+import { formatGa } from '../../../maven/model/coordinates.ts'
 import type { FailedRequest } from '../../../safeguards/failed-request.ts'
 import {
   type Deletion,
@@ -41,7 +42,7 @@ export async function loadExplanation(
   { groupId, artifactId, version, repository = 'public' }: FailedRequest,
   signal: AbortSignal,
 ): Promise<Explanation> {
-  const name = `${groupId}:${artifactId}`
+  const name = formatGa({ groupId, artifactId })
   const artifact = `${name}:${version ?? ANY_VERSION}`
   const input = { artifact, repository, withErrors: version !== undefined }
   const [source, deletions, files] = await Promise.all([

@@ -4,15 +4,9 @@ import { text, utf8 } from '../../../base/bytes.ts'
 import { showCount } from '../../../base/text.ts'
 import { decodeUserText } from '../../../base/user-text.ts'
 import { parseSbom, unlistedComponentsOf } from '../../dependencies/lists/sbom-list.ts'
-import { formatGav, type Gav } from '../../model/coordinates.ts'
+import { formatGav, type Gav, parseGav } from '../../model/coordinates.ts'
 import { decodeXml } from '../../model/xml.ts'
-import {
-  findByFileName,
-  isFileOf,
-  isIndexable,
-  organisationOf,
-  parseGav,
-} from '../contents/names.ts'
+import { findByFileName, isFileOf, isIndexable, organisationOf } from '../contents/names.ts'
 import { Unreadable } from './byte-reader.ts'
 import { classNameOf, packageOf } from './class-file.ts'
 

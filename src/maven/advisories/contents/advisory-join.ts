@@ -5,12 +5,12 @@
 import type { Dismissal, Finding, Severity } from '../../../api-types/advisories.ts'
 import { NO_ADVISORIES, stalenessWarning } from '../../../api-types/advisories-text.ts'
 import type { Affected, Contents } from '../../../api-types/contents.ts'
+import { formatGa, formatGav, parseGav } from '../../model/coordinates.ts'
 import { type Advisory, affects } from '../osv/advisory.ts'
 import { attributionOf } from '../osv/attribution.ts'
 import type { Matcher } from '../osv/matcher.ts'
 import type { WantedLibrary } from './affected.ts'
 import { referenceOf, type SbomOptions } from './cyclonedx.ts'
-import { parseGav } from './names.ts'
 
 /**
  * Returns one entry per affected library. It matches the versions that any of the advisories
@@ -30,7 +30,7 @@ export function librariesOf(advisories: readonly Advisory[]): WantedLibrary[] {
 export function upgradesFor(matcher: Matcher, { running, hosted }: Affected) {
   const current = [...running, ...hosted.filter(({ latest }) => latest !== undefined)]
   const names = current.flatMap(({ library: { groupId, artifactId, version } }) =>
-    groupId ? `${groupId}:${artifactId}:${version}` : [],
+    groupId ? formatGav({ groupId, artifactId, version }) : [],
   )
   return Array.from(new Set(names), (name) => matcher.upgradeOf(name))
 }
@@ -82,7 +82,7 @@ function vulnerabilityOf({ advisory, component, fixedIn, dismissal }: Finding): 
     references: advisory.aliases.map((id) => ({ id, source: { name: id.split('-', 1)[0] } })),
     ratings: [{ severity: RATINGS[advisory.severity] }],
     description: advisory.summary,
-    recommendation: fixedIn && `Upgrade ${gav.groupId}:${gav.artifactId} to ${fixedIn}.`,
+    recommendation: fixedIn && `Upgrade ${formatGa(gav)} to ${fixedIn}.`,
     analysis: dismissal && analysisOf(dismissal),
     affects: [{ ref: referenceOf(gav) }],
   }

@@ -11,6 +11,7 @@ import {
   formatCoordinates,
   formatGav,
   type Gav,
+  parseGav,
 } from '../../model/coordinates.ts'
 import { baseVersionOf } from '../../model/version.ts'
 import { withSbtAlias } from '../../model/version-membership.ts'
@@ -21,7 +22,7 @@ import { isRange, readInputs } from './analysis-inputs.ts'
 import { gradleDifferences } from './gradle-differences.ts'
 import { type IdentifierParts, LibraryIdentifier } from './identifier.ts'
 import type { StoredArchive } from './inventories.ts'
-import { isIndexable, parseGav } from './names.ts'
+import { isIndexable } from './names.ts'
 import { isOwnPackage } from './packages.ts'
 import { type RuntimeDependency, resolveRuntimeDependencies } from './runtime-dependencies.ts'
 

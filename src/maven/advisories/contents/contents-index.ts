@@ -7,6 +7,7 @@ import { decodeJson } from '../../../base/json.ts'
 import { ok } from '../../../base/result.ts'
 import { type ResolutionRules, resolutionRulesOf } from '../../dependencies/resolver.ts'
 import { idsOf } from '../../model/artifact-ids.ts'
+import { formatGa } from '../../model/coordinates.ts'
 import { refusal } from '../../model/refusal.ts'
 import { baseVersionOf } from '../../model/version.ts'
 import { versionsAt } from '../../model/version-membership.ts'
@@ -367,7 +368,7 @@ function recentlyUpdatedNames(artifacts: readonly SummarisedArtifact[]): string[
   const ids = artifacts
     .toSorted((a, b) => b.summary.updatedMs - a.summary.updatedMs)
     .map((it) => idsOf(it.artifactDirectory))
-  const names = new Set(ids.map((it) => `${it.groupId}:${it.artifactId}`))
+  const names = new Set(ids.map(formatGa))
   return [...names].slice(0, INCOMPLETE_NAMES_MAX)
 }
 

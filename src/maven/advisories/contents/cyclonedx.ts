@@ -8,8 +8,7 @@ import type {
 import { describeDoubts } from '../../../api-types/contents-text.ts'
 import { cycloneDxDocument, cycloneDxHashes, cycloneDxLibrary } from '../../../base/cyclonedx.ts'
 import { purlOf } from '../../../bundle-format/index.ts'
-import { formatGav, type Gav } from '../../model/coordinates.ts'
-import { parseGav } from './names.ts'
+import { formatGav, type Gav, parseGav } from '../../model/coordinates.ts'
 
 export type SbomOptions = {
   readonly timeMs: number

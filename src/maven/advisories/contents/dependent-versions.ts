@@ -3,6 +3,7 @@
  * `ReadFailure`.
  */
 import { idsOf } from '../../model/artifact-ids.ts'
+import { formatGa } from '../../model/coordinates.ts'
 import type { UpdateRequest } from '../../search/artifact-update.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { AWAITS, type ContentsStore, HOLDS, READS, summaryKey } from './contents-store.ts'
@@ -88,8 +89,7 @@ export class DependentVersions {
     changes: readonly UpdateRequest[],
   ): Promise<void> {
     const names = changes.flatMap(({ artifactDirectory, versions }) => {
-      const { groupId, artifactId } = idsOf(artifactDirectory)
-      const artifact = `${groupId}:${artifactId}`
+      const artifact = formatGa(idsOf(artifactDirectory))
       return versions?.map((version) => `${artifact}:${version}`) ?? artifact
     })
     for (const name of await this.#parts.index.namesWithPostings(kind, new Set(names))) {

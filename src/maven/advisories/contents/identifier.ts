@@ -14,7 +14,7 @@
  */
 import type { Evidence, Inventory } from '../../../api-types/contents.ts'
 import { artifactDirectoryOf } from '../../model/artifact-ids.ts'
-import { formatGav, type Gav } from '../../model/coordinates.ts'
+import { formatGav, type Gav, parseGav } from '../../model/coordinates.ts'
 import { baseVersionOf } from '../../model/version.ts'
 import { fileOfKind } from '../../read/stored-versions.ts'
 import { joinPlaces, type WithPlaces } from './analysis.ts'
@@ -27,7 +27,6 @@ import {
   isSameArtifact,
   organisationOf,
   parseFileName,
-  parseGav,
   shortPackage,
 } from './names.ts'
 import { isNamedAfter, isWithin, ownPackages } from './packages.ts'

@@ -5,14 +5,14 @@
 import type { Inventory } from '../../../api-types/contents.ts'
 import type { Principal } from '../../../slice/index.ts'
 import { artifactDirectoryOf } from '../../model/artifact-ids.ts'
-import { formatGav, type Gav } from '../../model/coordinates.ts'
+import { formatGav, type Gav, parseGav } from '../../model/coordinates.ts'
 import { readVersion, type VersionFile } from '../../read/stored-versions.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import { CONTENTS_FORMAT } from '../archive/inventory.ts'
 import type { AnalysisSubject } from './analyser.ts'
 import { mayRead } from './analysis.ts'
 import type { IdentifierParts } from './identifier.ts'
-import { findByFileName, isSameArtifact, parseGav } from './names.ts'
+import { findByFileName, isSameArtifact } from './names.ts'
 import { readVersionDescriptors } from './version-subject.ts'
 
 /** A file on the caller's machine. `as` holds the coordinates that the caller states for it. */

@@ -10,12 +10,6 @@ export function isIndexable(gav: Gav): boolean {
   return formatGav(gav).length <= GAV_LENGTH_MAX && isValidGav(gav)
 }
 
-/** Parses `g:a:v`. Missing fields become empty strings. */
-export function parseGav(name: string): Gav {
-  const [groupId = '', artifactId = '', version = ''] = name.split(':')
-  return { groupId, artifactId, version }
-}
-
 /** Parses Maven's `group:artifact[:extension[:classifier]]:version`. */
 export function parseMavenNotation(coordinates: string): Gav {
   const parts = coordinates.split(':')

@@ -1,6 +1,7 @@
 /** Heuristics that attribute Java packages to libraries by name. */
 
 import type { Ids } from '../../model/artifact-ids.ts'
+import { formatGa } from '../../model/coordinates.ts'
 import { isReverseDomain, organisationOf, SHARED_ROOT } from './names.ts'
 
 /**
@@ -31,7 +32,9 @@ export function isWithin(name: string, root: string): boolean {
 
 /** Returns the packages in which a library's classes are expected. */
 export function expectedPackages({ groupId, artifactId }: Ids): string[] {
-  const others = [groupId, `${groupId}:${artifactId}`].flatMap((it) => OTHER_PACKAGES.get(it) ?? [])
+  const others = [groupId, formatGa({ groupId, artifactId })].flatMap(
+    (it) => OTHER_PACKAGES.get(it) ?? [],
+  )
   return [groupId.replace(/^commons-/, 'org.apache.commons.'), ...others]
 }
 

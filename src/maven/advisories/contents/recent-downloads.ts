@@ -4,6 +4,7 @@ import { DAY_MS } from '../../../base/duration.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import type { Principal } from '../../../slice/index.ts'
 import { artifactDirectoryOf, type Ids } from '../../model/artifact-ids.ts'
+import { formatGav } from '../../model/coordinates.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import type { DownloadStore } from '../../policy/usage/download-store.ts'
 import { dayOf } from '../../policy/usage/downloads.ts'
@@ -36,7 +37,7 @@ export async function recentDownloads(
       .filter(({ lastMs }) => lastMs >= sinceMs)
       .map(({ name, lastMs }) => ({ name, lastUsedMs: lastMs }))
     found.push({
-      library: `${groupId}:${artifactId}:${version}`,
+      library: formatGav({ groupId, artifactId, version }),
       repository,
       downloads,
       lastUsedMs: counts.lastMs,

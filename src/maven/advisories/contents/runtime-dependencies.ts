@@ -8,10 +8,10 @@ import type { DescriptorSource } from '../../dependencies/descriptors.ts'
 import type { PomFault } from '../../dependencies/effective-poms.ts'
 import type { ModuleRequest } from '../../dependencies/gradle-module.ts'
 import { scopesOf } from '../../dependencies/scopes.ts'
-import { type Coordinates, formatGav, type Gav } from '../../model/coordinates.ts'
+import { type Coordinates, formatGav, type Gav, parseGav } from '../../model/coordinates.ts'
 import { baseVersionOf, isSnapshot } from '../../model/version.ts'
 import { joinPlaces, NOT_HERE, type OnStep, type WithPlaces } from './analysis.ts'
-import { isIndexable, isSameArtifact, parseGav } from './names.ts'
+import { isIndexable, isSameArtifact } from './names.ts'
 import type { StoredLibraries } from './stored-libraries.ts'
 
 export type RuntimeDependency = WithPlaces<{

@@ -4,6 +4,7 @@
 import type { SuspectClasses } from '../../../api-types/contents.ts'
 import { compareText } from '../../../base/text.ts'
 import type { Ids } from '../../model/artifact-ids.ts'
+import { formatGa } from '../../model/coordinates.ts'
 import { sortVersions } from '../../model/version.ts'
 import type { Scope } from '../../policy/access/scope.ts'
 import { orThrow } from '../../store/read-failure.ts'
@@ -40,7 +41,7 @@ export async function suspectClasses(
     )
   }
   const groups = orThrow(await contents.usingVersions(uses.flat()))
-  const byArtifact = Map.groupBy(groups, (it) => `${it.groupId}:${it.artifactId} ${it.repository}`)
+  const byArtifact = Map.groupBy(groups, (it) => `${formatGa(it)} ${it.repository}`)
   const hosted = [...byArtifact.values()].flatMap((it) => hostedSuspect(it) ?? [])
   return [...running, ...hosted.sort((a, b) => compareText(a.holder, b.holder))]
 }
@@ -67,7 +68,7 @@ function hostedSuspect(groups: readonly UsingVersionGroup[]): SuspectClasses | u
   const occurrence = group?.use.occurrences[0]
   if (group === undefined || occurrence === undefined) return undefined
   return {
-    holder: `${group.groupId}:${group.artifactId}`,
+    holder: formatGa(group),
     repository: group.repository,
     versions: versions.slice(0, VERSIONS_MAX),
     package: group.use.version,

@@ -17,11 +17,11 @@ import {
   defineAdminMethod,
   type Principal,
 } from '../../../slice/index.ts'
-import { formatGav } from '../../model/coordinates.ts'
+import { formatGav, parseGav } from '../../model/coordinates.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { type Scope, scopeOf } from '../../policy/access/scope.ts'
 import { orRefusal, orThrow } from '../../store/read-failure.ts'
-import { isIndexable, parseGav } from '../contents/names.ts'
+import { isIndexable } from '../contents/names.ts'
 import { describeLibrary, type LibraryParts } from '../library/library-versions.ts'
 import type { Matcher } from '../osv/matcher.ts'
 import { checkContents } from './checked.ts'

@@ -9,7 +9,7 @@ import type { Coverage } from '../../../api-types/contents.ts'
 import { describeCoverage } from '../../../api-types/contents-text.ts'
 import type { ListedFinding, ListedLibrary } from '../../../api-types/findings.ts'
 import { type Ids, idsOf } from '../../model/artifact-ids.ts'
-import type { Gav } from '../../model/coordinates.ts'
+import { formatGa, type Gav } from '../../model/coordinates.ts'
 import { refusal } from '../../model/refusal.ts'
 import type { Scope } from '../../policy/access/scope.ts'
 import { orThrow, ReadFailure } from '../../store/read-failure.ts'
@@ -83,9 +83,9 @@ export async function findAll(
   if (hosted !== undefined) {
     const isWanted = (library: Gav) => matcher.findings([library]).some(isListed)
     const scan = { scope, set: matcher.set, isWanted, signal }
-    const deployed = new Set(slices.map(({ artifact }) => nameOf(parseSliceGav(artifact))))
+    const deployed = new Set(slices.map(({ artifact }) => formatGa(parseSliceGav(artifact))))
     for await (const all of scanUsingVersions(contents, scan)) {
-      const groups = all.filter((it) => isNamed(it, application) || deployed.has(nameOf(it)))
+      const groups = all.filter((it) => isNamed(it, application) || deployed.has(formatGa(it)))
       addUsingVersions(
         { tally, byLibrary },
         matcher,
@@ -126,7 +126,9 @@ async function readIndexState(
 
 /** Reports whether an artifact passes the filter `application`. */
 function isNamed(ids: Ids, application: string | undefined): boolean {
-  return application === undefined || application === ids.artifactId || application === nameOf(ids)
+  return (
+    application === undefined || application === ids.artifactId || application === formatGa(ids)
+  )
 }
 
 const PART_NAMES = { running: 'running application', hosted: 'hosted artifact' }
@@ -141,7 +143,7 @@ function addUsingVersions(
 ): void {
   // Groups with the same versions share one array, so each array is split only once.
   const versionSetCache = new Map<UsingVersionGroup['versions'], readonly VersionSet[]>()
-  for (const [artifact, artifactGroups] of Map.groupBy(groups, nameOf)) {
+  for (const [artifact, artifactGroups] of Map.groupBy(groups, formatGa)) {
     const addToLibraries = byLibrary.ofArtifact(artifact)
     const addToFindings = tally.ofArtifact(artifact)
     for (const group of artifactGroups) {
@@ -174,10 +176,6 @@ function splitByFindings(
 
 function keyOf({ advisory, component, isProbable = false }: Finding): string {
   return `${advisory.id} ${component} ${isProbable}`
-}
-
-function nameOf({ groupId, artifactId }: Ids): string {
-  return `${groupId}:${artifactId}`
 }
 
 type Row = {

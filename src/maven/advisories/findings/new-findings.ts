@@ -5,7 +5,7 @@
 import type { AdvisorySummary, Finding } from '../../../api-types/advisories.ts'
 import { allFindings } from '../../../api-types/advisories-text.ts'
 import type { AdvisoryAlert } from '../../../slice/index.ts'
-import { formatGav, type Gav } from '../../model/coordinates.ts'
+import { formatGa, formatGav, type Gav, parseGav } from '../../model/coordinates.ts'
 import { baseVersionOf, isSnapshot } from '../../model/version.ts'
 import type { Scope } from '../../policy/access/scope.ts'
 import { orThrow } from '../../store/read-failure.ts'
@@ -15,7 +15,6 @@ import {
   type UsingVersionGroup,
   versionsOfGroup,
 } from '../contents/library-uses.ts'
-import { parseGav } from '../contents/names.ts'
 import { namesOf } from '../osv/advisory.ts'
 import { type AdvisorySet, compareAdvisories } from '../osv/advisory-set.ts'
 import type { Matcher } from '../osv/matcher.ts'
@@ -45,8 +44,8 @@ export async function findNewAlerts(
   // advisory that was extended to this version is therefore new, but a second advisory for the same
   // vulnerability is not.
   const isNewAndOpen = (finding: Finding) => {
-    const { groupId, artifactId, version } = parseGav(finding.component)
-    const baselineMatches = baseline.match(`${groupId}:${artifactId}`, baseVersionOf(version))
+    const gav = parseGav(finding.component)
+    const baselineMatches = baseline.match(formatGa(gav), baseVersionOf(gav.version))
     const baselineNames = new Set(baselineMatches.flatMap(({ advisory }) => namesOf(advisory)))
     return isOpen(finding) && !namesOf(finding.advisory).some((name) => baselineNames.has(name))
   }

@@ -9,7 +9,7 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import type { AdvisoryQuery, Principal } from '../../../slice/index.ts'
-import { formatGav } from '../../model/coordinates.ts'
+import { formatGa, formatGav, parseGav } from '../../model/coordinates.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { type Scope, scopeOf } from '../../policy/access/scope.ts'
 import type { ArtifactStore } from '../../store/store.ts'
@@ -63,8 +63,8 @@ export class FindingWarnings {
   /** Returns the warnings for versions in a repository, given as `g:a:v`. */
   ofVersions(names: readonly string[], requester: Requester): Promise<readonly string[]> {
     const subjects = names.map((name) => {
-      const [groupId, artifactId, version = ''] = name.split(':')
-      const request = { artifact: `${groupId}:${artifactId}`, version }
+      const gav = parseGav(name)
+      const request = { artifact: formatGa(gav), version: gav.version }
       const contents = (scope: Scope) => this.#options.contents.ofCheckedVersion(scope, request)
       return { artifact: name, checkTarget: name, contents }
     })

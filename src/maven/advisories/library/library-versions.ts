@@ -2,7 +2,7 @@
 import type { Library, LibraryVersion } from '../../../api-types/library.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Ids, idsOf } from '../../model/artifact-ids.ts'
-import type { Gav } from '../../model/coordinates.ts'
+import { formatGa, type Gav } from '../../model/coordinates.ts'
 import { METADATA_FILE, parseLayout } from '../../model/layout.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import type { ArtifactSelector } from '../../model/selector.ts'
@@ -156,14 +156,14 @@ async function usersByVersion(
   if (!caughtUp.ok) return caughtUp
   const uses = await contents.libraryUses(scope, library)
   if (!uses.ok) return uses
-  const artifact = nameOf(library)
+  const artifact = formatGa(library)
   const direct = await listDependents(search, scope, { artifact, limit: DEPENDENTS_MAX })
   if (!direct.ok) return direct
   const byVersion = new Map<string, Set<string>>()
   const add = (version: string, user: Ids) => {
-    if (nameOf(user) === artifact) return
+    if (formatGa(user) === artifact) return
     const users = byVersion.get(version) ?? new Set()
-    users.add(nameOf(user))
+    users.add(formatGa(user))
     byVersion.set(version, users)
   }
   for (const it of uses.value) add(it.version, idsOf(it.artifact.artifactDirectory))
@@ -173,10 +173,6 @@ async function usersByVersion(
     if (isExactVersion) add(requires, user)
   }
   return ok({ byVersion, isIndexing: caughtUp.value.isIndexing })
-}
-
-function nameOf({ groupId, artifactId }: Ids): string {
-  return `${groupId}:${artifactId}`
 }
 
 function findingsOf(matcher: Matcher, version: Gav): LibraryVersion['findings'] {

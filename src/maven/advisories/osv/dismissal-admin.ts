@@ -11,6 +11,7 @@ import {
   defineAdminMethod,
   type Principal,
 } from '../../../slice/index.ts'
+import { formatGa } from '../../model/coordinates.ts'
 import { invalidValue, type Refusal, refusal } from '../../model/refusal.ts'
 import { type ArtifactSelector, parseArtifactSelector } from '../../model/selector.ts'
 import { maySeeBlockOn } from '../../policy/access/hidden-blocks.ts'
@@ -104,10 +105,9 @@ async function dismiss(
       'To list them: aether advisories dismissals'
     return err(refusal('policy', detail))
   }
-  const { groupId, artifactId } = artifact.value
   const affected = found.value
     .flatMap(({ packages }) => packages)
-    .filter(({ name }) => name === `${groupId}:${artifactId}`)
+    .filter(({ name }) => name === formatGa(artifact.value))
   const warnings = await checkEffect(options, artifact.value, affected)
   if (!warnings.ok) return warnings
   const written = await advisories.write([{ kind: 'put', key, value: JSON.stringify(dismissal) }])
@@ -195,7 +195,7 @@ async function checkEffect(
   { groupId, artifactId, artifactDirectory, version }: ArtifactSelector,
   affected: readonly AffectedPackage[],
 ): Promise<Result<string[], Refusal>> {
-  const name = `${groupId}:${artifactId}`
+  const name = formatGa({ groupId, artifactId })
   if (affected.length > 0) {
     const isAffected = version === undefined || affected.some((each) => affects(each, version))
     return ok(isAffected ? [] : [`The advisory does not affect ${name}:${version}.`])

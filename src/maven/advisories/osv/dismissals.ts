@@ -1,6 +1,6 @@
 /** An immutable lookup of dismissed findings. `AdvisoryStore` supplies the dismissals. */
 import type { AdvisorySummary, Dismissal } from '../../../api-types/advisories.ts'
-import { formatGav, type Gav } from '../../model/coordinates.ts'
+import { formatGa, formatGav, type Gav } from '../../model/coordinates.ts'
 import { namesOf } from './advisory.ts'
 
 export class Dismissals {
@@ -28,7 +28,7 @@ export class Dismissals {
 
   #covering(artifact: Gav): readonly Dismissal[] {
     if (this.all.length === 0) return []
-    const names = [formatGav(artifact), `${artifact.groupId}:${artifact.artifactId}`]
+    const names = [formatGav(artifact), formatGa(artifact)]
     return names.flatMap((name) => this.#byArtifact.get(name) ?? [])
   }
 }

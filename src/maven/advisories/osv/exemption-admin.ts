@@ -6,9 +6,9 @@ import type * as z from 'zod/mini'
 import * as api from '../../../api-types/advisory-methods.ts'
 import { err, ok } from '../../../base/result.ts'
 import { type AdminCall, type AdminMethod, defineAdminMethod } from '../../../slice/index.ts'
-import { formatGav } from '../../model/coordinates.ts'
+import { formatGav, parseGav } from '../../model/coordinates.ts'
 import { invalidValue, refusal } from '../../model/refusal.ts'
-import { isIndexable, parseGav } from '../contents/names.ts'
+import { isIndexable } from '../contents/names.ts'
 import { blockingFindings } from './advisory-policy.ts'
 import {
   type DismissalOptions,

@@ -3,7 +3,7 @@ import type { AdvisorySetStatus, Exemption, Finding } from '../../../api-types/a
 import { NO_ADVISORIES } from '../../../api-types/advisories-text.ts'
 import type { Upgrade } from '../../../api-types/findings.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { formatGav, type Gav } from '../../model/coordinates.ts'
+import { formatGa, formatGav, type Gav } from '../../model/coordinates.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { baseVersionOf, sortVersions } from '../../model/version.ts'
 import { namesOf, summaryOf } from './advisory.ts'
@@ -91,7 +91,7 @@ export class Matcher {
     let to: string | undefined
     for (;;) {
       const candidate = to ?? baseVersionOf(currentVersion)
-      const matches = this.set.match(`${groupId}:${artifactId}`, candidate)
+      const matches = this.set.match(formatGa({ groupId, artifactId }), candidate)
       const next = sortVersions(matches.flatMap(({ fixedIn }) => fixedIn ?? [])).at(-1)
       if (next === undefined) break
       // Guava's advisories name the `-android` flavor as the fix. Users of `-jre` keep theirs.
@@ -112,7 +112,7 @@ export class Matcher {
   #findingsOf(component: Gav, product: Gav | undefined): Finding[] {
     const { groupId, artifactId } = component
     const version = baseVersionOf(component.version)
-    const matches = this.set.match(`${groupId}:${artifactId}`, version)
+    const matches = this.set.match(formatGa(component), version)
     if (matches.length === 0) return []
     const nowMs = this.#nowMs()
     const findings: Finding[] = []

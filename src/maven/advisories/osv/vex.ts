@@ -2,7 +2,7 @@
 import type { Dismissal } from '../../../api-types/advisories.ts'
 import { sha256Hex } from '../../../base/hash.ts'
 import { purlOf } from '../../../bundle-format/index.ts'
-import { parseGav } from '../contents/names.ts'
+import { parseGav } from '../../model/coordinates.ts'
 import type { AdvisorySet } from './advisory-set.ts'
 
 export function renderVex(

@@ -4,11 +4,10 @@ import { ANSWERS } from '../../../api-types/upgrade-answers.ts'
 import { isOpen } from '../../advisories/findings/checked.ts'
 import type { AdvisoryStore } from '../../advisories/osv/advisory-store.ts'
 import type { Matcher } from '../../advisories/osv/matcher.ts'
-import { formatGav } from '../../model/coordinates.ts'
+import { formatGa, formatGav } from '../../model/coordinates.ts'
 import { compareVersions } from '../../model/version.ts'
 import { orRefusal, orThrow } from '../../store/read-failure.ts'
 import type { Ignored } from '../ignored.ts'
-import { nameOf } from '../resolution/library-files.ts'
 import type { Choice, Choices } from '../resolution/resolutions.ts'
 import { type Failure, isIgnored, worstAnswer } from './observations.ts'
 import { findJar, versionOf } from './path-planner.ts'
@@ -59,13 +58,13 @@ async function findRepair(context: Context, to: Choices, start: Attempt) {
   let latest = start
   for (let round = 0; round < ROUNDS_MAX && best.failures.length > 0; round++) {
     const proposed = await propose(context, latest.outcome, latest.failures)
-    const usable = proposed.filter((it) => !to.get(nameOf(it))?.local)
+    const usable = proposed.filter((it) => !to.get(formatGa(it))?.local)
     if (usable.length === 0) break
     const changes = new Map(latest.changes)
     for (const gav of usable.sort((a, b) => compareVersions(a.version, b.version))) {
       const { groupId, artifactId, version } = gav
       const role = findJar(start.outcome.after, gav) ? 'library' : 'added'
-      changes.set(nameOf(gav), { groupId, artifactId, version, role })
+      changes.set(formatGa(gav), { groupId, artifactId, version, role })
     }
     const tried = await attempt(context, to, changes)
     if (tried === undefined) break

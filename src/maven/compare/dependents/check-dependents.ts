@@ -2,11 +2,10 @@
 import type { CheckedDependents } from '../../../api-types/compare.ts'
 import { ok } from '../../../base/result.ts'
 import type { AdminCall } from '../../../slice/index.ts'
-import { formatGav } from '../../model/coordinates.ts'
+import { formatGa, formatGav } from '../../model/coordinates.ts'
 import { compareVersions } from '../../model/version.ts'
 import { orRefusal } from '../../store/read-failure.ts'
 import { findNeededGrant } from '../needed-grant.ts'
-import { nameOf } from '../resolution/library-files.ts'
 import type { Part } from '../side.ts'
 import {
   type CheckerOptions,
@@ -42,8 +41,8 @@ export async function checkDependents(context: Context): Promise<Part<CheckedDep
   const { targets, siblings, ignored, progress, isFromUsed, isRisky, only } = context
   const files = context.files.everywhere()
   const { users, notes, isIndexing } = await findUsers(context)
-  const upgraded = new Set([...siblings.keys(), ...targets.map(nameOf)])
-  const others = users.filter(({ gav }) => !upgraded.has(nameOf(gav)))
+  const upgraded = new Set([...siblings.keys(), ...targets.map(formatGa)])
+  const others = users.filter(({ gav }) => !upgraded.has(formatGa(gav)))
   const behind = others.filter((user) => !isAhead(user, isFromUsed))
   const shown = behind.filter(({ gav }) => !ignored.hidesDependent(formatGav(gav)))
   const wanted = [...Map.groupBy(shown, identityOf).values()]

@@ -11,6 +11,7 @@ import {
   type Coordinates,
   endingOf,
   formatCoordinates,
+  formatGa,
   formatGav,
   type Gav,
 } from '../../model/coordinates.ts'
@@ -26,7 +27,7 @@ import { type Archive, readEmbeddedPom } from '../archive.ts'
 import type { Classes } from '../classes/hierarchy.ts'
 import type { Pause } from '../classes/steps.ts'
 import { findNeededGrant } from '../needed-grant.ts'
-import { type LibraryFiles, nameOf } from '../resolution/library-files.ts'
+import type { LibraryFiles } from '../resolution/library-files.ts'
 import type { Side } from '../side.ts'
 import { fail, type VisibleFiles } from '../visible-files.ts'
 import { type Dependent, indexScopeOf } from './find-dependents.ts'
@@ -170,7 +171,7 @@ export class ClassPaths {
     const gav = { groupId, artifactId, version: side.version ?? version }
     const { classes } = await side.classes()
     const open = async () => fail('invalid', 'A local jar has only declarations.')
-    return { key: nameOf(gav), name: side.label, gav, isHosted: true, classes, open }
+    return { key: formatGa(gav), name: side.label, gav, isHosted: true, classes, open }
   }
 
   async open(jar: PathJar): Promise<Archive> {

@@ -1,13 +1,14 @@
 /** Checks dependents one by one, and shares what was read among them. */
 import type { Advice } from '../../../api-types/compare.ts'
-import { organisationOf, parseGav } from '../../advisories/contents/names.ts'
+import { organisationOf } from '../../advisories/contents/names.ts'
 import type { Ids } from '../../model/artifact-ids.ts'
+import { formatGa, parseGav } from '../../model/coordinates.ts'
 import { compareVersions } from '../../model/version.ts'
 import { orRefusal } from '../../store/read-failure.ts'
 import type { Pause } from '../classes/steps.ts'
 import type { Ignored } from '../ignored.ts'
 import { PathLinker } from '../linking/path-linker.ts'
-import { LibraryFiles, nameOf } from '../resolution/library-files.ts'
+import { LibraryFiles } from '../resolution/library-files.ts'
 import { type Choice, resolutionsByOrganisation } from '../resolution/resolutions.ts'
 import type { Side } from '../side.ts'
 import { fail, type VisibleFiles } from '../visible-files.ts'
@@ -152,15 +153,15 @@ export class DependentChecker {
         isFromUsed && version
           ? today
           : withSide({ ...today, version: stored.version ?? '' }, target.from)
-      used.set(nameOf(target), today)
-      from.set(nameOf(target), old)
-      to.set(nameOf(target), withSide(old, target.to))
+      used.set(formatGa(target), today)
+      from.set(formatGa(target), old)
+      to.set(formatGa(target), withSide(old, target.to))
     }
     const named = new Map(to)
     for (const { groupId, artifactId, role, to: side } of targets) {
       const spare: Choice = { groupId, artifactId, role: 'spare', version: side.label }
-      const isAbsent = role === 'library' && !to.has(nameOf(spare)) && !findJar(libraries, spare)
-      if (isAbsent) to.set(nameOf(spare), spare)
+      const isAbsent = role === 'library' && !to.has(formatGa(spare)) && !findJar(libraries, spare)
+      if (isAbsent) to.set(formatGa(spare), spare)
     }
     for (const [name, local] of siblings) {
       const gav = parseGav(name)

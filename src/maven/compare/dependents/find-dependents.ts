@@ -8,13 +8,12 @@ import {
   isFileOf,
   isSameArtifact,
   organisationOf,
-  parseGav,
   parseSliceGav,
   shortPackage,
 } from '../../advisories/contents/names.ts'
 import { isWithin } from '../../advisories/contents/packages.ts'
 import { artifactDirectoryOf, type Ids, idsOf } from '../../model/artifact-ids.ts'
-import { formatGav, type Gav } from '../../model/coordinates.ts'
+import { formatGa, formatGav, type Gav, parseGav } from '../../model/coordinates.ts'
 import { baseVersionOf } from '../../model/version.ts'
 import { parseVersionRange } from '../../model/version-range.ts'
 import { Scope } from '../../policy/access/scope.ts'
@@ -188,7 +187,7 @@ async function findIndexed(search: Search, latest: (ids: Ids) => string | undefi
 
 /** Covers what the index of contents lacks: provided dependencies, and unresolved versions. */
 async function findDirect({ files, scope, library }: Search): Promise<HostedUse[]> {
-  const artifact = `${library.groupId}:${library.artifactId}`
+  const artifact = formatGa(library)
   const found: HostedUse[] = []
   let after: string | undefined
   do {

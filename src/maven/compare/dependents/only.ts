@@ -1,8 +1,8 @@
 /** Applies the `only` list of a request, which limits the check to some applications. */
 import { mayRead } from '../../advisories/contents/analysis.ts'
-import { parseGav, parseSliceGav } from '../../advisories/contents/names.ts'
+import { parseSliceGav } from '../../advisories/contents/names.ts'
+import { formatGa, parseGav } from '../../model/coordinates.ts'
 import { orThrow } from '../../store/read-failure.ts'
-import { nameOf } from '../resolution/library-files.ts'
 import { fail, type VisibleFiles } from '../visible-files.ts'
 import {
   type FindUses,
@@ -22,8 +22,8 @@ export async function checkOnly(files: VisibleFiles, only: readonly string[]): P
   const all = [...latest, ...running.analyses.map(({ build }) => parseSliceGav(build.jar.artifact))]
   for (const name of only) {
     if (all.some((it) => isNamedIn([name], it))) continue
-    const artifact = nameOf(parseGav(name))
-    if (all.some((it) => nameOf(it) === artifact)) {
+    const artifact = formatGa(parseGav(name))
+    if (all.some((it) => formatGa(it) === artifact)) {
       fail(
         'not-found',
         `${name} is neither the latest version nor running. Name ${artifact} alone.`,

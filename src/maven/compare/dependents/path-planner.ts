@@ -4,9 +4,8 @@
  */
 import { parseFileName } from '../../advisories/contents/names.ts'
 import type { Ids } from '../../model/artifact-ids.ts'
-import { type Coordinates, formatGav, type Gav } from '../../model/coordinates.ts'
+import { type Coordinates, formatGa, formatGav, type Gav } from '../../model/coordinates.ts'
 import { baseVersionOf, compareVersions } from '../../model/version.ts'
-import { nameOf } from '../resolution/library-files.ts'
 import {
   type Choice,
   type Choices,
@@ -112,15 +111,15 @@ export class PathPlanner {
       fault = (today?.faults[0] ?? upgraded?.faults[0])?.detail
       if (fault !== undefined || !today || !upgraded) continue
       const old = await resolutions.resolve(today, used)
-      const resolved = new Set(Array.from(old.jars.values(), nameOf))
-      const unexplained = libraries.find((it) => !resolved.has(nameOf(it)))
+      const resolved = new Set(Array.from(old.jars.values(), formatGa))
+      const unexplained = libraries.find((it) => !resolved.has(formatGa(it)))
       const isBare = old.jars.size === 0 && path.libraries.length > 0
       if (unexplained === undefined && !isBare) {
         const now = await resolutions.resolve(upgraded, choices)
         fault = faultOnlyIn(now, old) ?? faultOnlyIn(old, now)
         return { old, now, unknown: fault && `${fault}. ${STORE_POM}` }
       }
-      const what = unexplained ? nameOf(unexplained) : 'its libraries'
+      const what = unexplained ? formatGa(unexplained) : 'its libraries'
       fault = [...old.faults.values()][0]
       omission = `its POM does not lead to ${what}`
     }
@@ -141,13 +140,13 @@ export class PathPlanner {
     const after = new Map(choices)
     const names: string[] = []
     for (const [slot, file] of now.jars) {
-      if (choices.has(nameOf(file)) || old.jars.get(slot)?.version === file.version) continue
+      if (choices.has(formatGa(file)) || old.jars.get(slot)?.version === file.version) continue
       const present = findJar(path.libraries, file)
       const today = present && versionOf(present)
       // Naming a version that the dependent is past would check a downgrade.
       if (today === undefined || compareVersions(today, file.version) >= 0) return undefined
-      before.set(nameOf(file), { ...file, role: 'library', version: today })
-      after.set(nameOf(file), { ...file, role: 'library' })
+      before.set(formatGa(file), { ...file, role: 'library', version: today })
+      after.set(formatGa(file), { ...file, role: 'library' })
       names.push(formatGav(file))
     }
     const isEnough = names.length > 0 && (await resolutions.compare(before, after)) === 'same'
@@ -160,7 +159,7 @@ export class PathPlanner {
     const provided: PathJar[] = []
     for (const [slot, file] of now.jars) {
       const previous = old.jars.get(slot)
-      const role = choices.get(nameOf(file))?.role
+      const role = choices.get(formatGa(file))?.role
       if (role === 'library' || (previous?.version === file.version && role !== 'added')) continue
       const present = findJar(libraries, file)
       if (present !== undefined) {

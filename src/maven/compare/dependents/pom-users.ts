@@ -5,9 +5,10 @@
 import { abbreviateList } from '../../../api-types/advisories-text.ts'
 import type { AdminCall } from '../../../slice/index.ts'
 import { type Analysis, mayRead } from '../../advisories/contents/analysis.ts'
-import { isSameArtifact, parseGav } from '../../advisories/contents/names.ts'
+import { isSameArtifact } from '../../advisories/contents/names.ts'
+import { formatGa, parseGav } from '../../model/coordinates.ts'
 import { compareVersions } from '../../model/version.ts'
-import { LibraryFiles, nameOf } from '../resolution/library-files.ts'
+import { LibraryFiles } from '../resolution/library-files.ts'
 import { resolutionsByOrganisation } from '../resolution/resolutions.ts'
 import type { Side } from '../side.ts'
 import type { CheckerOptions, Target } from './dependent-checker.ts'
@@ -55,7 +56,7 @@ async function changedLibraryFinder({ files, targets, isFromUsed }: Context, bom
   const byArtifactId = Map.groupBy(after.keys(), (name) => parseGav(name).artifactId)
   const isChanged = (name: string, contained: string) => {
     const [old, now] = [before.get(name), after.get(name)]
-    if (old === now || targets.some((it) => nameOf(it) === name)) return false
+    if (old === now || targets.some((it) => formatGa(it) === name)) return false
     return contained === old || (now !== undefined && compareVersions(contained, now) < 0)
   }
   return (analysis: Analysis | undefined): string[] => {
@@ -64,7 +65,7 @@ async function changedLibraryFinder({ files, targets, isFromUsed }: Context, bom
     const changed = [...libraries, ...unidentified].flatMap((it) => {
       const { artifactId = '', version } = it
       if (version === undefined || !mayRead(principal, it)) return []
-      const names = 'groupId' in it ? [nameOf(it)] : (byArtifactId.get(artifactId) ?? [])
+      const names = 'groupId' in it ? [formatGa(it)] : (byArtifactId.get(artifactId) ?? [])
       return names.some((name) => isChanged(name, version)) ? `${artifactId} ${version}` : []
     })
     return [...new Set(changed)].sort()
@@ -73,5 +74,5 @@ async function changedLibraryFinder({ files, targets, isFromUsed }: Context, bom
 
 async function managedBy(side: Side): Promise<ReadonlyMap<string, string>> {
   const { managed = [] } = (await side.pom()) ?? {}
-  return new Map(managed.map((it) => [nameOf(it), it.version]))
+  return new Map(managed.map((it) => [formatGa(it), it.version]))
 }

@@ -2,11 +2,10 @@
 import { organisationOf } from '../../advisories/contents/names.ts'
 import { fileOf } from '../../dependencies/dependency.ts'
 import { isValidGav } from '../../dependencies/pom-source.ts'
-import type { Gav } from '../../model/coordinates.ts'
+import { formatGa, type Gav } from '../../model/coordinates.ts'
 import { compareVersions } from '../../model/version.ts'
 import { slashed } from '../classes/declarations.ts'
 import { hashOf } from '../linking/class-index.ts'
-import { nameOf } from '../resolution/library-files.ts'
 import type { PathJar } from './class-paths.ts'
 import type { ReadJar } from './jar-indexes.ts'
 import type { Failure } from './observations.ts'
@@ -71,7 +70,7 @@ async function builtWith({ resolutions }: Trial, library: Gav) {
   const { dependencies } = await resolutions.declaredBy(library)
   const direct = dependencies.filter(({ scope }) => scope !== 'test').map(fileOf)
   const { jars } = await resolutions.resolveAlone([library])
-  const all = new Map([...direct, ...jars.values()].map((it) => [nameOf(it), it]))
+  const all = new Map([...direct, ...jars.values()].map((it) => [formatGa(it), it]))
   return [...all.values()].filter(
     (it) => isValidGav(it) && it.extension === 'jar' && !it.classifier,
   )
@@ -109,7 +108,7 @@ function hasAny({ index }: ReadJar, classNames: readonly string[]): boolean {
 
 /** Returns the share of the words in a library's name that occur in the class names. */
 function likenessOf(library: Gav, classNames: readonly string[]): number {
-  const words = nameOf(library).split(/\W/)
+  const words = formatGa(library).split(/\W/)
   return (
     words.filter((word) => classNames.some((name) => name.includes(word))).length / words.length
   )

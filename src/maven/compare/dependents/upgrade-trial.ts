@@ -1,5 +1,5 @@
 /** Tries sets of new versions on one dependent. */
-import type { Gav } from '../../model/coordinates.ts'
+import { formatGa, type Gav } from '../../model/coordinates.ts'
 import { orRefusal } from '../../store/read-failure.ts'
 import { slashed } from '../classes/declarations.ts'
 import { findJavaRise } from '../classes/java-level.ts'
@@ -8,7 +8,6 @@ import { type ClassIndex, hashOf } from '../linking/class-index.ts'
 import { withSubtypes } from '../linking/class-loader.ts'
 import type { LinkResult } from '../linking/link-results.ts'
 import type { PathLinker } from '../linking/path-linker.ts'
-import { nameOf } from '../resolution/library-files.ts'
 import { type Choices, isRequired, type Resolutions } from '../resolution/resolutions.ts'
 import { fail } from '../visible-files.ts'
 import type { PathJar } from './class-paths.ts'
@@ -72,7 +71,7 @@ export async function tryUpgrade(trial: Trial, to: Choices): Promise<Outcome> {
 }
 
 export function isChosen(choices: Choices, jar: PathJar): boolean {
-  if (jar.gav) return choices.has(nameOf(jar.gav))
+  if (jar.gav) return choices.has(formatGa(jar.gav))
   return [...choices.values()].some((it) => isJarOf(it, jar))
 }
 
@@ -218,10 +217,10 @@ async function readExcluded(
 ) {
   const requiredBy = async (it: PathJar | undefined) =>
     it?.gav ? (await trial.resolutions.declaredBy(it.gav)).dependencies.filter(isRequired) : []
-  const earlier = new Set((await requiredBy(old)).map(nameOf))
+  const earlier = new Set((await requiredBy(old)).map(formatGa))
   const excluded: PathJar[] = []
   for (const it of await requiredBy(jar)) {
-    if (earlier.has(nameOf(it)) || after.some((other) => isJarOf(it, other))) continue
+    if (earlier.has(formatGa(it)) || after.some((other) => isJarOf(it, other))) continue
     excluded.push(await trial.planner.jarOf(it))
   }
   return (await trial.indexes.readAll(excluded)).jars

@@ -8,7 +8,7 @@ import type { EffectivePom } from '../../dependencies/effective-poms.ts'
 import type { PomSource, Withheld } from '../../dependencies/pom-source.ts'
 import { readDescriptor } from '../../dependencies/stored-poms.ts'
 import { artifactDirectoryOf, type Ids } from '../../model/artifact-ids.ts'
-import { type Coordinates, formatGav, type Gav } from '../../model/coordinates.ts'
+import { type Coordinates, formatGa, formatGav, type Gav } from '../../model/coordinates.ts'
 import { METADATA_FILE, parseLayout } from '../../model/layout.ts'
 import { blockOnFile, fileOfKind, type VersionFile } from '../../read/stored-versions.ts'
 import { withPublicUpstreams } from '../../repositories/public-proxies.ts'
@@ -17,10 +17,6 @@ import { orRefusal, orThrow } from '../../store/read-failure.ts'
 import { readEmbeddedPom } from '../archive.ts'
 import type { Pause } from '../classes/steps.ts'
 import { VisibleFiles } from '../visible-files.ts'
-
-export function nameOf({ groupId, artifactId }: Ids): string {
-  return `${groupId}:${artifactId}`
-}
 
 /** More than the subgroups that sort before the first artifact of `org.springframework`. */
 const GROUP_ENTRIES_MAX = 100
@@ -106,14 +102,14 @@ export class LibraryFiles implements PomSource {
   }
 
   #allow(names: readonly (Ids | undefined)[]): void {
-    for (const ids of names) if (ids) this.#upstreamNames.add(nameOf(ids))
+    for (const ids of names) if (ids) this.#upstreamNames.add(formatGa(ids))
   }
 
   async #proxiesFor(ids: Ids): Promise<Member[]> {
     if (this.#isInternal(organisationOf(ids.groupId))) return []
     const { scope } = this.#all
     const proxies = scope.membersFor(artifactDirectoryOf(ids)).filter((it) => it.type === 'proxy')
-    if (this.#upstreamNames.has(nameOf(ids))) return proxies
+    if (this.#upstreamNames.has(formatGa(ids))) return proxies
     const holders: Member[] = []
     for (const proxy of proxies) {
       if (await this.#holdsGroup(proxy, ids)) holders.push(proxy)

@@ -10,9 +10,9 @@ import { isValidGav } from '../../dependencies/pom-source.ts'
 import { systemPropertiesOf } from '../../dependencies/profile-activation.ts'
 import { scopesOf } from '../../dependencies/scopes.ts'
 import type { Ids } from '../../model/artifact-ids.ts'
-import { type Coordinates, formatGav, type Gav } from '../../model/coordinates.ts'
+import { type Coordinates, formatGa, formatGav, type Gav } from '../../model/coordinates.ts'
 import type { Side } from '../side.ts'
-import { type LibraryFiles, nameOf } from './library-files.ts'
+import type { LibraryFiles } from './library-files.ts'
 
 export type Choice = Ids & {
   /**
@@ -39,7 +39,7 @@ export type Resolution = {
 
 /** Names what is on a class path only once, whatever its version. */
 export function slotOf(jar: Ids & { readonly classifier?: string | undefined }): string {
-  return jar.classifier ? `${nameOf(jar)}:${jar.classifier}` : nameOf(jar)
+  return jar.classifier ? `${formatGa(jar)}:${jar.classifier}` : formatGa(jar)
 }
 
 /** The same typical server as in the index, which supplies today's class path. */
@@ -115,11 +115,11 @@ export class Resolutions {
     const others = project.dependencies.filter((it) => choices.get(slotOf(it))?.role !== 'added')
     const source: DescriptorSource = {
       candidatesFor: async (it) =>
-        choices.get(nameOf(it))?.local
+        choices.get(formatGa(it))?.local
           ? { versions: [it.version] }
           : this.#descriptors.candidatesFor(it),
       of: async (dependency) => {
-        const choice = choices.get(nameOf(dependency))
+        const choice = choices.get(formatGa(dependency))
         const found = choice?.local
           ? {
               ...NO_POM,
@@ -174,13 +174,13 @@ export function isRequired({ scope = '', isOptional }: Dependency | Requirement)
 function signatureOf({ dependencies }: Declared, choices: Choices): string {
   const lines = dependencies.filter(isRequired).map((it) => {
     const { version, exclusions } = withChoice(it, choices)
-    return [slotOf(it), version, ...exclusions.map(nameOf)].join()
+    return [slotOf(it), version, ...exclusions.map(formatGa)].join()
   })
   return lines.sort().join('\n')
 }
 
 function withChoice<T extends Gav>(wanted: T, choices: Choices): T {
-  const choice = choices.get(nameOf(wanted))
+  const choice = choices.get(formatGa(wanted))
   const version = choice?.version || choice?.local?.version
   return version ? { ...wanted, version } : wanted
 }

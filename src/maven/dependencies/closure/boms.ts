@@ -1,8 +1,7 @@
-import type { Gav } from '../../model/coordinates.ts'
+import { formatGa, type Gav } from '../../model/coordinates.ts'
 import { conflictKey, type Dependency } from '../dependency.ts'
 import type { EffectivePom } from '../effective-poms.ts'
 import { isUnknown } from '../needs.ts'
-import { artifactName } from './dependency-graph.ts'
 import type { Versions } from './gradle-graph.ts'
 
 /** Dependency management. Maven applies it by conflict key, and Gradle by name. */
@@ -17,11 +16,11 @@ export function bomOf(all: readonly Dependency[]): Bom {
   // The first rule for an artifact wins.
   const versionsBy = (keyOf: (rule: Dependency) => string) =>
     new Map(managed.toReversed().map((rule) => [keyOf(rule), rule.version]))
-  return { managed, byKey: versionsBy(conflictKey), byName: versionsBy(artifactName) }
+  return { managed, byKey: versionsBy(conflictKey), byName: versionsBy(formatGa) }
 }
 
 export function changesAny({ byName }: Bom, nodes: readonly Dependency[]): boolean {
-  return nodes.some((node) => (byName.get(artifactName(node)) ?? node.version) !== node.version)
+  return nodes.some((node) => (byName.get(formatGa(node)) ?? node.version) !== node.version)
 }
 
 /** Reports whether the name is usual for a BOM. Some BOMs are also the parents of libraries. */
@@ -37,6 +36,6 @@ const PARENT_DEPENDENCIES_MAX = 30
  * Projects import such a POM, and so get none of its dependencies.
  */
 export function isImportedStack(pom: EffectivePom, unversioned: ReadonlySet<string>): boolean {
-  const suppliesVersions = pom.managed.some((each) => unversioned.has(artifactName(each)))
+  const suppliesVersions = pom.managed.some((each) => unversioned.has(formatGa(each)))
   return suppliesVersions && pom.dependencies.length > PARENT_DEPENDENCIES_MAX
 }

@@ -1,7 +1,7 @@
 /** Fetches everything that a build may need because it declares or has requested an artifact. */
 import { concurrently } from '../../../base/concurrently.ts'
 import { compareText } from '../../../base/text.ts'
-import { formatGav, type Gav } from '../../model/coordinates.ts'
+import { formatGa, formatGav, type Gav } from '../../model/coordinates.ts'
 import { type Dependency, dependencyOn, fileOf } from '../dependency.ts'
 import { Descriptors } from '../descriptors.ts'
 import { type EffectivePom, EffectivePoms } from '../effective-poms.ts'
@@ -24,7 +24,7 @@ import {
   pluginsBoundBy,
   type SiteContents,
 } from './companions.ts'
-import { artifactName, inheritedFrom, nodeKey } from './dependency-graph.ts'
+import { inheritedFrom, nodeKey } from './dependency-graph.ts'
 import { firstUsesOfEntry } from './first-uses.ts'
 import type { GraphParts } from './gradle-graph.ts'
 import { Resolution, type ResolutionParts } from './resolution.ts'
@@ -115,7 +115,7 @@ class Closure {
     this.#parts = {
       ...parts,
       winners: new Winners(parts, this.#companions),
-      libraries: new Map(libraries.map((each) => [artifactName(each), each.version])),
+      libraries: new Map(libraries.map((each) => [formatGa(each), each.version])),
     }
     this.#otherSystems = OTHER_SYSTEMS.map(([os, arch]) => partsFor(files, java, os, arch))
     this.#boms = [...boms]
@@ -124,7 +124,7 @@ class Closure {
   async fetch({ entries, kind }: TransferList): Promise<ReadonlyMap<string, Winner>> {
     const { files, winners } = this.#parts
     const listed = entries.filter(({ version }) => version !== '').map(rootOf)
-    const unversioned = new Set(entries.filter(({ version }) => version === '').map(artifactName))
+    const unversioned = new Set(entries.filter(({ version }) => version === '').map(formatGa))
     const managers = await this.#managersAmong(listed)
     const stacks = managers.filter((pom) => isImportedStack(pom, unversioned)).map(formatGav)
     const roots = listed.filter(({ node }) => !stacks.includes(formatGav(node)))
@@ -152,7 +152,7 @@ class Closure {
   }
 
   #isUsed(gav: Gav): boolean {
-    return isValidGav(gav) && this.#parts.libraries.has(artifactName(gav))
+    return isValidGav(gav) && this.#parts.libraries.has(formatGa(gav))
   }
 
   /** Returns the parents and BOMs. */
@@ -173,7 +173,7 @@ class Closure {
    */
   async #declaredBy(pom: EffectivePom, unversioned: ReadonlySet<string>): Promise<readonly Root[]> {
     const { files } = this.#parts
-    const isListed = (gav: Gav) => unversioned.has(artifactName(gav))
+    const isListed = (gav: Gav) => unversioned.has(formatGa(gav))
     for (const each of pom.managed.filter(isRequestedWithBom)) await files.probe(fileOf(each))
     const layers = isImportedStack(pom, unversioned) ? [] : await readLayers(pom, files)
     const inherited: Dependency[] = []
@@ -184,7 +184,7 @@ class Closure {
           isListed(artifact) || this.#isUsed(artifact) || (isUsed && !hasBomName(pom)),
       )
       const names = await Promise.all(used.map((it) => pluginsBoundBy(it.artifact, this.#parts)))
-      const bound = plugins.filter(({ artifact }) => names.flat().includes(artifactName(artifact)))
+      const bound = plugins.filter(({ artifact }) => names.flat().includes(formatGa(artifact)))
       inherited.push(
         ...[...used, ...bound].flatMap((it) => [it.artifact, ...it.dependencies, ...it.configured]),
         ...dependencies.filter(({ scope }) => ['test', 'provided'].includes(scope)),
@@ -195,7 +195,7 @@ class Closure {
       .filter((each) => isValidGav(each) && !['sources', 'javadoc'].includes(each.classifier))
       .map((each) => ({
         node: { ...each, scope: 'compile', exclusions: [] },
-        line: isListed(each) ? artifactName(each) : formatGav(pom),
+        line: isListed(each) ? formatGa(each) : formatGav(pom),
       }))
   }
 
@@ -253,7 +253,7 @@ class Closure {
     const exists = await Promise.all(guesses.map(({ node }) => this.#parts.files.exists(node)))
     await this.#add(
       guesses.filter((_, index) => exists[index]),
-      (root) => this.#boms.filter(({ byName }) => byName.get(artifactName(root)) === root.version),
+      (root) => this.#boms.filter(({ byName }) => byName.get(formatGa(root)) === root.version),
     )
   }
 

@@ -1,11 +1,16 @@
 /** Predicts *companions*: the files that a tool requests while it runs, which no POM names. */
 import { parseProperties } from '../../../base/properties.ts'
-import { type Coordinates, endingOf, type FileKind, type Gav } from '../../model/coordinates.ts'
+import {
+  type Coordinates,
+  endingOf,
+  type FileKind,
+  formatGa,
+  type Gav,
+} from '../../model/coordinates.ts'
 import { decodeXml } from '../../model/xml.ts'
 import { type Dependency, dependencyOn } from '../dependency.ts'
 import { isValidGav } from '../pom-source.ts'
 import { declarationsOf, PLUGIN_GROUP, readLayers } from '../project/declarations.ts'
-import { artifactName } from './dependency-graph.ts'
 import { each, firstUsesOf, QUARKUS_EXTENSION, SUREFIRE } from './first-uses.ts'
 import type { GraphParts } from './gradle-graph.ts'
 
@@ -49,7 +54,7 @@ export async function conditionalDependenciesOf(
   node: Dependency,
   { files, descriptors }: GraphParts,
 ): Promise<readonly Gav[]> {
-  const isExtension = (gav: Gav) => QUARKUS_EXTENSION.test(artifactName(gav))
+  const isExtension = (gav: Gav) => QUARKUS_EXTENSION.test(formatGa(gav))
   if (!isExtension(node)) return []
   const { dependencies } = await descriptors.of(node)
   const [declared] = declarationsOf(await readLayers(node, files, 1))
@@ -64,7 +69,7 @@ export async function conditionalDependenciesOf(
 
 /** Returns the engines through which Surefire runs JUnit 4 and TestNG, from its version 3.6 on. */
 export async function enginesOf(node: Gav, { files }: GraphParts): Promise<readonly Gav[]> {
-  if (artifactName(node) !== 'org.apache.maven.surefire:surefire-junit-platform') return []
+  if (formatGa(node) !== 'org.apache.maven.surefire:surefire-junit-platform') return []
   const common = { ...node, artifactId: 'maven-surefire-common' }
   const properties = await files.readInJar(common, /^surefire\.junit\.version\.properties$/)
   const version = parseProperties(properties).get('junit.version')?.trim()
@@ -92,23 +97,23 @@ export class Companions {
   /** `libraries` are those in use, the newest versions first. */
   constructor(libraries: readonly Gav[], attachments: SiteContents['attachments'] = []) {
     const all = [...libraries, ...attachments]
-    this.#byName = Map.groupBy(all, artifactName)
+    this.#byName = Map.groupBy(all, formatGa)
     this.#byRelease = Map.groupBy(all, releaseOf)
-    this.#attachments = Map.groupBy(attachments, artifactName)
-    const testPlugins = libraries.filter((library) => SUREFIRE.test(artifactName(library)))
+    this.#attachments = Map.groupBy(attachments, formatGa)
+    const testPlugins = libraries.filter((library) => SUREFIRE.test(formatGa(library)))
     this.#testPlugins = testPlugins.slice(0, VERSIONS_MAX)
   }
 
   /** Returns the artifacts that the first use of this one needs. */
   atFirstUse(gav: Gav): readonly Dependency[] {
-    const tools = TEST_FRAMEWORK.test(artifactName(gav)) ? [gav, ...this.#testPlugins] : [gav]
+    const tools = TEST_FRAMEWORK.test(formatGa(gav)) ? [gav, ...this.#testPlugins] : [gav]
     return tools.flatMap(firstUsesOf)
   }
 
   /** Returns the artifacts that share the groupId and version of the other versions in use. */
   fromHistory(gav: Gav): readonly Dependency[] {
     const { groupId, version } = gav
-    const others = this.#byName.get(artifactName(gav))?.filter((it) => it.version !== version) ?? []
+    const others = this.#byName.get(formatGa(gav))?.filter((it) => it.version !== version) ?? []
     const siblings = others
       .slice(0, VERSIONS_MAX)
       .flatMap((other) => this.#byRelease.get(releaseOf(other)) ?? [])
@@ -121,7 +126,7 @@ export class Companions {
   /** Returns the further files of the version to try: the site's kinds, for all platforms. */
   attachmentsOf(file: Coordinates): readonly Coordinates[] {
     const { groupId, artifactId, version } = file
-    const used = this.#attachments.get(artifactName(file)) ?? []
+    const used = this.#attachments.get(formatGa(file)) ?? []
     const executables = PROTOC.test(artifactId)
       ? [{ classifier: 'osx-x86_64', extension: 'exe' }]
       : []

@@ -2,7 +2,7 @@
  * Walks dependency graphs before mediation. Unlike `resolveTree`, build tools also read the POMs
  * below the versions that lose a conflict, and fail if they are denied one.
  */
-import type { Gav } from '../../model/coordinates.ts'
+import { formatGa } from '../../model/coordinates.ts'
 import { conflictKey, type Dependency, type Exclusion, isExcluded } from '../dependency.ts'
 import type { Descriptor } from '../descriptors.ts'
 import type { ModuleDependency } from '../gradle-module.ts'
@@ -46,12 +46,8 @@ export function nodeKey(node: ModuleDependency): string {
 }
 
 function sharedBy(left: readonly Exclusion[], right: readonly Exclusion[]): readonly Exclusion[] {
-  const names = new Set(right.map(artifactName))
-  return left.filter((each) => names.has(artifactName(each)))
-}
-
-export function artifactName({ groupId, artifactId }: Omit<Gav, 'version'>): string {
-  return `${groupId}:${artifactId}`
+  const names = new Set(right.map(formatGa))
+  return left.filter((each) => names.has(formatGa(each)))
 }
 
 /** Reports whether a dependency is on the runtime class path of the POM that declares it. */

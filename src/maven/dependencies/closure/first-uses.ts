@@ -2,9 +2,8 @@
  * The table of what build tools request while they run, and no POM names. A wrong guess costs a
  * request, and a missing one another transfer.
  */
-import type { Gav } from '../../model/coordinates.ts'
+import { formatGa, type Gav } from '../../model/coordinates.ts'
 import { type Dependency, dependencyOn } from '../dependency.ts'
-import { artifactName } from './dependency-graph.ts'
 
 /**
  * Patterns for `group:artifact`, and their replacements that are requested in the same version.
@@ -70,7 +69,7 @@ export const firstUsesOf = (gav: Gav) => lookUp(FIRST_USES, gav)
 export const firstUsesOfEntry = (gav: Gav) => lookUp(FIRST_USES_OF_ENTRIES, gav)
 
 function lookUp(table: Table, gav: Gav): readonly Dependency[] {
-  const name = artifactName(gav)
+  const name = formatGa(gav)
   const [pattern = '', replacements = []] = table.find(([it]) => it.test(name)) ?? []
   return replacements.map((replacement) => {
     const fields = name.replace(pattern, replacement).split(':')

@@ -2,13 +2,13 @@
  * Finds a superset of the versions that Gradle selects. Gradle prefers module metadata to POMs, and
  * the highest requested version to the nearest.
  */
-import type { Gav } from '../../model/coordinates.ts'
+import { formatGa, type Gav } from '../../model/coordinates.ts'
 import { type Dependency, dependencyOn } from '../dependency.ts'
 import type { Descriptors } from '../descriptors.ts'
 import type { EffectivePoms } from '../effective-poms.ts'
 import { isUnknown } from '../needs.ts'
 import type { ClosureFiles } from './closure-files.ts'
-import { artifactName, inheritedFrom, walkGraph } from './dependency-graph.ts'
+import { inheritedFrom, walkGraph } from './dependency-graph.ts'
 import { compareGradleVersions, gradleRangeOf } from './gradle-versions.ts'
 
 export type GraphParts = {
@@ -65,7 +65,7 @@ async function selectOn(parts: ClassPath, root: Dependency, project: GradleProje
 }
 
 function raisesLibrary(constraint: Gav, { libraries }: GradleProject): boolean {
-  const used = libraries?.get(artifactName(constraint))
+  const used = libraries?.get(formatGa(constraint))
   return used !== undefined && compareGradleVersions(used, constraint.version) < 0
 }
 
@@ -82,7 +82,7 @@ async function walk(
     highest.set(name, higher(version, highest.get(name)))
   const nodes = await walkGraph(roots, {
     async versionOf(declared, isRoot) {
-      const name = artifactName(declared)
+      const name = formatGa(declared)
       const managed = isRoot ? undefined : forced?.get(name)
       const wanted = managed ?? (declared.version || previous.get(name) || lowest?.get(name))
       const version =
@@ -97,15 +97,15 @@ async function walk(
       for (const constraint of constraints) {
         const { version } = constraint
         if (isUnknown(version) || gradleRangeOf(version)) continue
-        request(artifactName(constraint), version)
+        request(formatGa(constraint), version)
         allConstraints.push(constraint)
       }
       return dependencies
     },
   })
-  const names = new Set(nodes.map(artifactName))
+  const names = new Set(nodes.map(formatGa))
   const applies = (name: string) => !forced?.has(name) && (names.has(name) || libraries?.has(name))
-  const constrained = allConstraints.filter((each) => applies(artifactName(each))).map(dependencyOn)
+  const constrained = allConstraints.filter((each) => applies(formatGa(each))).map(dependencyOn)
   return { nodes, highest, constrained }
 }
 

@@ -3,13 +3,13 @@
  * and by Gradle's rules, alone and under each BOM. Winners are fetched with their files, and losers
  * with their metadata.
  */
-import { formatGav, type Gav } from '../../model/coordinates.ts'
+import { formatGa, formatGav, type Gav } from '../../model/coordinates.ts'
 import { conflictKey, type Dependency, dependencyOn, includesDependencies } from '../dependency.ts'
 import { resolveTree } from '../dependency-tree.ts'
 import type { EffectivePom } from '../effective-poms.ts'
 import { isValidGav } from '../pom-source.ts'
 import { type Bom, bomOf, changesAny } from './boms.ts'
-import { artifactName, inheritedFrom, isAtRuntime, walkGraph } from './dependency-graph.ts'
+import { inheritedFrom, isAtRuntime, walkGraph } from './dependency-graph.ts'
 import { SCALA_TOOL } from './first-uses.ts'
 import {
   type GradleProject,
@@ -41,7 +41,7 @@ export class Resolution {
     const pom = await this.#parts.poms.of(root)
     await this.#fetchFile(root)
     if (pom === undefined) return
-    if (SCALA_TOOL.test(artifactName(root))) {
+    if (SCALA_TOOL.test(formatGa(root))) {
       // The tree of a project includes its test dependencies.
       await this.#resolveAsMaven(pom, pom.dependencies, bomOf([]))
     }
@@ -63,7 +63,7 @@ export class Resolution {
       const nodes = await this.addUnder(bom, pom, root)
       // A second BOM of the project may manage what the first has brought in.
       const added = nodes.filter(
-        (node) => !known.has(formatGav(node)) && !bom.byName.has(artifactName(node)),
+        (node) => !known.has(formatGav(node)) && !bom.byName.has(formatGa(node)),
       )
       for (const second of boms.filter((each) => changesAny(each, added))) {
         await this.addUnder(bomOf([...bom.managed, ...second.managed]), pom, root)
@@ -77,7 +77,7 @@ export class Resolution {
     const nodes = await this.#resolveAsMaven(pom, dependencies, bomOf(pom.managed))
     // Maven applies the plugin's dependency management only from a certain depth on.
     await this.#resolveAsMaven(pom, dependencies, bomOf([]))
-    if (!nodes.some((node) => artifactName(node) === artifactName(PLEXUS_UTILS))) {
+    if (!nodes.some((node) => formatGa(node) === formatGa(PLEXUS_UTILS))) {
       await this.#fetchFile(dependencyOn(PLEXUS_UTILS))
     }
     await this.#parts.files.fetchPluginPrefixes(pom)

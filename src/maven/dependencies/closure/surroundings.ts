@@ -1,5 +1,5 @@
 /** Finds what the entries of a list will be used with, without adding to the site's files. */
-import { formatGav, type Gav } from '../../model/coordinates.ts'
+import { formatGa, formatGav, type Gav } from '../../model/coordinates.ts'
 import { compareVersions } from '../../model/version.ts'
 import { dependencyOn } from '../dependency.ts'
 import { Descriptors } from '../descriptors.ts'
@@ -9,7 +9,7 @@ import { isValidGav, type PomSource } from '../pom-source.ts'
 import { type Bom, bomOf } from './boms.ts'
 import type { ClosureFiles } from './closure-files.ts'
 import type { SiteContents } from './companions.ts'
-import { artifactName, inheritedFrom, walkGraph } from './dependency-graph.ts'
+import { inheritedFrom, walkGraph } from './dependency-graph.ts'
 import { SUREFIRE } from './first-uses.ts'
 
 export type Surroundings = {
@@ -37,12 +37,12 @@ export async function surroundingsOf(
   const descriptors = new Descriptors(poms, source)
   const used = await walkGraph(list.uses.map(dependencyOn), {
     versionOf: async (declared, isRoot) => {
-      const managed = isRoot ? [] : boms.map(({ byName }) => byName.get(artifactName(declared)))
+      const managed = isRoot ? [] : boms.map(({ byName }) => byName.get(formatGa(declared)))
       const version = managed.find(Boolean) ?? declared.version
       return isValidGav({ ...declared, version }) ? version : undefined
     },
     dependenciesOf: async (node) =>
-      SUREFIRE.test(artifactName(node)) ? [] : inheritedFrom(node, await descriptors.of(node)),
+      SUREFIRE.test(formatGa(node)) ? [] : inheritedFrom(node, await descriptors.of(node)),
   })
   const libraries = list.kind === 'projects' ? used : [...used, ...site.libraries]
   return { boms, libraries: libraries.toSorted((a, b) => compareVersions(b.version, a.version)) }

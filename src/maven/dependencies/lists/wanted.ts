@@ -1,4 +1,4 @@
-import { type Coordinates, formatCoordinates, type Gav } from '../../model/coordinates.ts'
+import { type Coordinates, formatCoordinates, formatGa, type Gav } from '../../model/coordinates.ts'
 import { fileOf } from '../dependency.ts'
 
 /** An artifact in a list. If it has no extension, its POM determines the file. */
@@ -42,7 +42,7 @@ export type ListRefusal = { readonly kind: 'no-coordinates'; readonly detail: st
 
 /** Returns an entry as a line of a list. */
 export function formatEntry(entry: Wanted): string {
-  if (entry.version === '') return `${entry.groupId}:${entry.artifactId}`
+  if (entry.version === '') return formatGa(entry)
   return formatCoordinates({ extension: 'jar', ...entry })
 }
 

@@ -3,10 +3,9 @@
  * a library need, and so omits the configuration of plugins and most profiles.
  */
 import { POM_BYTES_MAX } from '../../../base/pom-limit.ts'
-import type { Gav } from '../../model/coordinates.ts'
+import { formatGa, type Gav } from '../../model/coordinates.ts'
 import { childrenOf, parseXml, textOf, type XmlElement } from '../../model/xml.ts'
 import { Budget, OverBudget } from '../budget.ts'
-import { artifactName } from '../closure/dependency-graph.ts'
 import { type Dependency, dependencyOn, managementKey } from '../dependency.ts'
 import { mergeByKey, REFERENCE_BYTES } from '../inheritance.ts'
 import { Interpolation } from '../interpolation.ts'
@@ -194,7 +193,7 @@ function pluginsIn(all: readonly XmlElement[], own: readonly XmlElement[], expan
     return { ...artifact, groupId: artifact.groupId || PLUGIN_GROUP }
   }
   const declared = new Set([...used, ...elementsAt(all, management)])
-  const byName = Map.groupBy(declared, (element) => artifactName(artifactOf(element)))
+  const byName = Map.groupBy(declared, (element) => formatGa(artifactOf(element)))
   byName.delete(PSEUDO_PLUGIN)
   return [...byName.values()].map((elements): Plugin => {
     const configurable = [...elements, ...elementsAt(elements, 'executions/execution')]

@@ -1,8 +1,8 @@
 /** Collects what a project's builds will request, as far as the POMs of its site can tell. */
-import { formatCoordinates, formatGav, type Gav } from '../../model/coordinates.ts'
+import { formatCoordinates, formatGa, formatGav, type Gav } from '../../model/coordinates.ts'
 import { hasBomName } from '../closure/boms.ts'
 import { once } from '../closure/closure-files.ts'
-import { artifactName, isAtRuntime } from '../closure/dependency-graph.ts'
+import { isAtRuntime } from '../closure/dependency-graph.ts'
 import { SUREFIRE } from '../closure/first-uses.ts'
 import { gradleRangeOf } from '../closure/gradle-versions.ts'
 import { type Dependency, dependencyOn, fileOf } from '../dependency.ts'
@@ -72,12 +72,12 @@ export class ProjectNeeds {
   async unresolved(): Promise<readonly string[]> {
     const names = new Set<string>()
     for (const gav of this.#inexact.values()) {
-      if (this.#listedNames.has(artifactName(gav))) continue
+      if (this.#listedNames.has(formatGa(gav))) continue
       const versions = hasValidName(gav)
         ? await this.#source.versions?.(gav.groupId, gav.artifactId)
         : []
       const matches = gradleRangeOf(gav.version) ?? (() => gav.version === '')
-      if (!versions?.some(matches)) names.add(artifactName(gav))
+      if (!versions?.some(matches)) names.add(formatGa(gav))
     }
     return [...names]
   }
@@ -152,21 +152,21 @@ export class ProjectNeeds {
     hasAllParents: boolean,
     mavens: readonly DefaultVersions[],
   ): Promise<void> {
-    const byName = new Map(plugins.map((plugin) => [artifactName(plugin.artifact), plugin]))
+    const byName = new Map(plugins.map((plugin) => [formatGa(plugin.artifact), plugin]))
     const used = plugins.filter(({ isUsed }) => isUsed).map(({ artifact }) => artifact)
     for (const gav of [...used, ...defaultPluginsOf(packaging)]) {
       const {
         artifact = dependencyOn(gav),
         dependencies = [],
         configured = [],
-      } = byName.get(artifactName(gav)) ?? {}
+      } = byName.get(formatGa(gav)) ?? {}
       const isDefault = artifact.version === '' && artifact.groupId === PLUGIN_GROUP
       const defaults = isDefault ? mavens.flatMap((it) => it.get(artifact.artifactId) ?? []) : []
       for (const version of [artifact.version, ...defaults]) {
         this.#list({ ...artifact, version }, !hasAllParents)
         await this.#addTool({ ...artifact, version }, dependencies)
         // A new test framework needs another provider of the same Surefire.
-        if (SUREFIRE.test(artifactName(artifact))) keep(this.#used, { ...artifact, version })
+        if (SUREFIRE.test(formatGa(artifact))) keep(this.#used, { ...artifact, version })
       }
       for (const each of dependencies) this.#list(each, !hasAllParents)
       for (const each of configured) this.#list(withManagedVersion(each, managed), !isComplete)
@@ -245,12 +245,12 @@ export class ProjectNeeds {
       const line = formatCoordinates(file)
       this.lines.add(file.extension === 'pom' || line.includes('${') ? formatGav(file) : line)
     } else if (isNamed && isUnknown(version) && mayBeManaged) {
-      this.lines.add(artifactName(artifact))
+      this.lines.add(formatGa(artifact))
     } else {
       this.#inexact.set(formatGav(artifact), artifact)
       return
     }
-    this.#listedNames.add(artifactName(artifact))
+    this.#listedNames.add(formatGa(artifact))
   }
 }
 

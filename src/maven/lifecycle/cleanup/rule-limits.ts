@@ -1,6 +1,7 @@
 import { nearest } from '../../../base/nearest.ts'
 import { idsOf } from '../../model/artifact-ids.ts'
 import { matchesArtifact } from '../../model/artifact-pattern.ts'
+import { formatGa } from '../../model/coordinates.ts'
 import type { CleanupRules, HostedRepository } from '../../repositories/repository.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
@@ -41,7 +42,7 @@ export class RuleLimits {
         this.#unmatched.delete(pattern)
         continue
       }
-      const name = pattern.includes(':') ? `${groupId}:${artifactId}` : groupId
+      const name = pattern.includes(':') ? formatGa({ groupId, artifactId }) : groupId
       const names = suggestion ? [suggestion, name] : [name]
       this.#unmatched.set(pattern, nearest(pattern, names))
     }

@@ -1,5 +1,6 @@
 /** Matches versions and files against blocks, without I/O. `BlockStore` supplies the blocks. */
 import { ok, type Result } from '../../../base/result.ts'
+import { formatGa } from '../../model/coordinates.ts'
 import type { LayoutPath } from '../../model/layout.ts'
 import { invalidValue, type Refusal } from '../../model/refusal.ts'
 import { parseArtifactSelector } from '../../model/selector.ts'
@@ -57,7 +58,7 @@ export function parseBlockTarget(
   if (artifactId === undefined || rest.length > 0 || ALGORITHM_NAME.test(groupId)) {
     return invalidValue(input, `"${input}" ${invalidClause}. ${SYNTAX_HINT}`)
   }
-  const artifact = parseArtifactSelector(`${groupId}:${artifactId}`)
+  const artifact = parseArtifactSelector(formatGa({ groupId, artifactId }))
   if (!artifact.ok) return invalidValue(input, artifact.error.detail)
   const includes = version === undefined ? () => true : parseVersions(version)
   if (includes === undefined)

@@ -1,6 +1,7 @@
 /** Defines claim targets, and finds the targets that apply to a path. */
 import { ok, type Result } from '../../../base/result.ts'
 import { idsOf } from '../../model/artifact-ids.ts'
+import { formatGa } from '../../model/coordinates.ts'
 import type { LayoutPath } from '../../model/layout.ts'
 import { invalidValue, type Refusal } from '../../model/refusal.ts'
 import { parentOf, parseSelector } from '../../model/selector.ts'
@@ -21,8 +22,7 @@ const IVY_MODULE = /^(.+\/.+)\/\d[^/]*(?:\/[^/]+)?$/
 
 export function targetAt(kind: ClaimTarget['kind'], directory: string): ClaimTarget {
   if (kind === 'group') return { kind, name: directory.replaceAll('/', '.'), directory }
-  const { groupId, artifactId } = idsOf(directory)
-  return { kind, name: `${groupId}:${artifactId}`, directory }
+  return { kind, name: formatGa(idsOf(directory)), directory }
 }
 
 /** Converts a name to its target. The name must already be validated. */

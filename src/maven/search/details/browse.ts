@@ -3,6 +3,7 @@ import type { BrowseEntry, BrowsePage } from '../../../api-types/catalog.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { compareText } from '../../../base/text.ts'
 import { idsOf } from '../../model/artifact-ids.ts'
+import { formatGa } from '../../model/coordinates.ts'
 import { parseLayout } from '../../model/layout.ts'
 import { checkPath } from '../../model/path.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
@@ -138,7 +139,7 @@ function summarizeDirectory(
   }
   const versions = ownLines.map(({ latest }) => latest)
   const version = versions.length === 1 ? versions[0] : latestOf(versions)
-  return { ...amounts, kind: 'artifact', artifact: nameOf(path), version }
+  return { ...amounts, kind: 'artifact', artifact: formatGa(idsOf(path)), version }
 }
 
 /** Reports whether a catalog line describes an artifact, not loose files outside Maven's layout. */
@@ -163,7 +164,7 @@ async function describeVersions(
       kind: 'version',
       path: `${artifactDirectory}/${name}`,
       ...summaryOf(files),
-      artifact: nameOf(artifactDirectory),
+      artifact: formatGa(idsOf(artifactDirectory)),
       blocked: blockOnVersion(policy, files),
     }
   }
@@ -214,9 +215,4 @@ function fileEntry(repository: string, path: string, record: FileRecord): Browse
     updatedMs: record.timeMs,
     repositories: [repository],
   }
-}
-
-function nameOf(artifactDirectory: string): string {
-  const { groupId, artifactId } = idsOf(artifactDirectory)
-  return `${groupId}:${artifactId}`
 }

@@ -5,7 +5,7 @@ import {
   joinLists,
   listsOf,
 } from '../../../../src/maven/advisories/contents/contents-store.ts'
-import { parseGav } from '../../../../src/maven/advisories/contents/names.ts'
+import { parseGav } from '../../../../src/maven/model/coordinates.ts'
 import { noise } from '../../protocol/client.ts'
 
 const needed = (name: string, ...chain: string[]) => {

@@ -1,10 +1,7 @@
 import { expect, test } from 'vitest'
-import {
-  isFileOf,
-  parseFileName,
-  parseGav,
-} from '../../../../src/maven/advisories/contents/names.ts'
+import { isFileOf, parseFileName } from '../../../../src/maven/advisories/contents/names.ts'
 import { isNamedAfter, ownPackages } from '../../../../src/maven/advisories/contents/packages.ts'
+import { parseGav } from '../../../../src/maven/model/coordinates.ts'
 import { spdxOf } from '../../../../src/maven/model/spdx.ts'
 
 test.each([
