@@ -1,5 +1,5 @@
 /** Display text for artifact contents, shared by the command line and the console. */
-import { showCount } from '../base/text.ts'
+import { showCount, showNumber } from '../base/text.ts'
 import { abbreviateList, GAP_WEIGHTS, GAP_WORDS } from './advisories-text.ts'
 import type {
   Affected,
@@ -52,7 +52,7 @@ export function describeCoverage(
   const { versions, notIndexed, incomplete } = coverage
   const total = showCount(versions, 'hosted version')
   const sentences = [
-    notIndexed > 0 && `Not indexed yet: ${notIndexed.toLocaleString('en')} of ${total}.`,
+    notIndexed > 0 && `Not indexed yet: ${showNumber(notIndexed)} of ${total}.`,
     isIndexing && notIndexed === 0 && 'Artifacts are being indexed, so some may be missing.',
     incomplete > 0 && describeIncomplete(coverage, total),
     runningIncomplete.length > 0 &&
@@ -66,10 +66,10 @@ export function describeCoverage(
 function describeIncomplete(coverage: Coverage, total: string): string {
   const { incomplete, incompleteArtifacts, byWorstGap } = coverage
   const examples = incompleteArtifacts.slice(0, 3).join(', ')
-  const summary = `Only partly analysed: ${incomplete.toLocaleString('en')} of ${total}, for example ${examples}.`
+  const summary = `Only partly analysed: ${showNumber(incomplete)} of ${total}, for example ${examples}.`
   const gapCounts = GAP_WEIGHTS.flatMap((weight) => {
     const count = byWorstGap?.[weight]
-    return count ? `${GAP_WORDS[weight]}: ${count.toLocaleString('en')}` : []
+    return count ? `${GAP_WORDS[weight]}: ${showNumber(count)}` : []
   })
   if (gapCounts.length === 0) return summary
   return `${summary} Counted by the most serious gap in each: ${gapCounts.join(', ')}. To list the gaps: aether advisories gaps`
@@ -80,10 +80,10 @@ export function describeAnalysed(
   { versions, notIndexed, incomplete }: Coverage,
   isIndexing: boolean,
 ): string {
-  const analysedCount = Math.max(0, versions - notIndexed - incomplete).toLocaleString('en')
+  const analysedCount = showNumber(Math.max(0, versions - notIndexed - incomplete))
   const sentences = [
     `Fully analysed: ${analysedCount} of ${showCount(versions, 'hosted version')}.`,
-    notIndexed > 0 && `Not indexed yet: ${notIndexed.toLocaleString('en')}.`,
+    notIndexed > 0 && `Not indexed yet: ${showNumber(notIndexed)}.`,
     isIndexing && 'Artifacts are being indexed, so some may be missing.',
   ]
   return sentences.filter(Boolean).join(' ')

@@ -1,6 +1,11 @@
+/** Formats a number with thousands separators and at most two decimals, such as `12,345.6`. */
+export function showNumber(value: number): string {
+  return Number(value.toFixed(2)).toLocaleString('en')
+}
+
 /** Formats a count with its noun: `1 file`, `12,345 files`. */
 export function showCount(count: number, singular: string, plural = `${singular}s`): string {
-  return `${count.toLocaleString('en')} ${count === 1 ? singular : plural}`
+  return `${showNumber(count)} ${count === 1 ? singular : plural}`
 }
 
 /** Returns the message of a thrown value. */

@@ -8,7 +8,17 @@ export function parseTimestamp(text: string): number {
   return Date.parse(text)
 }
 
+/** Formats a date in UTC, such as `2024-01-31`. */
+export function formatUtcDate(timeMs: number): string {
+  return formatUtcSecond(timeMs).slice(0, 'YYYY-MM-DD'.length)
+}
+
 /** Formats a time in UTC, such as `2024-01-31 14:05`. */
 export function formatUtcMinute(timeMs: number): string {
-  return new Date(timeMs).toISOString().slice(0, 'YYYY-MM-DDThh:mm'.length).replace('T', ' ')
+  return formatUtcSecond(timeMs).slice(0, 'YYYY-MM-DD hh:mm'.length)
+}
+
+/** Formats a time in UTC, such as `2024-01-31 14:05:09`. */
+export function formatUtcSecond(timeMs: number): string {
+  return new Date(timeMs).toISOString().slice(0, 'YYYY-MM-DDThh:mm:ss'.length).replace('T', ' ')
 }

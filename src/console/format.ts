@@ -1,13 +1,9 @@
 /** Number and time formatting for all console pages. */
+import { showNumber } from '../base/text.ts'
+import { formatUtcSecond } from '../base/timestamp.ts'
+
 export { showBytes } from '../base/quantity.ts'
-export { showCount } from '../base/text.ts'
-
-const NUMBER = new Intl.NumberFormat('en', { maximumFractionDigits: 2 })
-
-/** Formats a number with thousands separators, such as `12,345`. */
-export function showNumber(value: number): string {
-  return NUMBER.format(value)
-}
+export { showCount, showNumber } from '../base/text.ts'
 
 const UNITS = [
   { name: 'years', ms: 365 * 86_400_000 },
@@ -41,8 +37,6 @@ export function showRelativeTime(timeMs: number, nowMs: number): string {
 
 /** Formats a time in the browser's time zone, such as `2026-03-01 14:05:09`. */
 export function showDateTime(timeMs: number): string {
-  // `toISOString` prints UTC, so shift the time by the zone's offset first.
   const offsetMs = new Date(timeMs).getTimezoneOffset() * 60_000
-  const iso = new Date(timeMs - offsetMs).toISOString()
-  return iso.slice(0, 'YYYY-MM-DDThh:mm:ss'.length).replace('T', ' ')
+  return formatUtcSecond(timeMs - offsetMs)
 }

@@ -5,6 +5,7 @@ import type { BrowseEntry } from '../api-types/catalog.ts'
 import type { Infer } from '../api-types/endpoint.ts'
 import type { listTrash } from '../api-types/lifecycle.ts'
 import type { ArtifactSource } from '../api-types/repositories.ts'
+import { formatUtcMinute } from '../base/timestamp.ts'
 
 export type Deletion = Infer<typeof listTrash.output>['items'][number]
 
@@ -104,5 +105,5 @@ export function versionDirectory(artifact: string): string {
 }
 
 function showUtc(timeMs: number): string {
-  return `${new Date(timeMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`
+  return `${formatUtcMinute(timeMs)} UTC`
 }

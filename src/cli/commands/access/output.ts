@@ -1,4 +1,6 @@
 /** Output conventions that the access commands share. */
+
+import { formatUtcDate } from '../../../base/timestamp.ts'
 import { plain } from '../../../client/plain.ts'
 import type { Session } from '../../session/session.ts'
 
@@ -11,5 +13,5 @@ export function warnUnlessJson({ json, environment }: Session, warning: string |
 
 /** Formats a time as a UTC date. Returns `fallback` if the time is undefined. */
 export function showDay(timeMs: number | undefined, fallback: string): string {
-  return timeMs === undefined ? fallback : new Date(timeMs).toISOString().slice(0, 10)
+  return timeMs === undefined ? fallback : formatUtcDate(timeMs)
 }

@@ -23,6 +23,7 @@ import { utf8 } from '../../../base/bytes.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
+import { formatUtcDate } from '../../../base/timestamp.ts'
 import { callRepository } from '../../../client/api.ts'
 import { badUsage, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
@@ -230,7 +231,7 @@ function countsText(open: number, dismissed: number): string {
 
 function dismissalText({ advisory, component, dismissal }: LocatedFinding): string[] {
   if (dismissal === undefined) return []
-  const until = new Date(dismissal.untilMs).toISOString().slice(0, 10)
+  const until = formatUtcDate(dismissal.untilMs)
   return [
     plain(`Dismissed until ${until}: ${commonName(advisory)} in ${component}: ${dismissal.reason}`),
   ]

@@ -5,6 +5,7 @@ import {
   listAudit,
 } from '../../../api-types/audit.ts'
 import { ok } from '../../../base/result.ts'
+import { formatUtcSecond } from '../../../base/timestamp.ts'
 import { callApi } from '../../../client/api.ts'
 import { plain } from '../../../client/plain.ts'
 import type { Server } from '../../../client/server.ts'
@@ -71,7 +72,7 @@ async function filterHints(server: Server, filters: NameFilters): Promise<readon
 
 function formatEntries(entries: readonly AuditEntry[]): string {
   const rows = entries.map((entry) => [
-    new Date(entry.timeMs).toISOString().slice(0, 19).replace('T', ' '),
+    formatUtcSecond(entry.timeMs),
     entry.by,
     entry.from,
     `${entry.action} ${entry.subject}`,

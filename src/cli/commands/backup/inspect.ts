@@ -7,6 +7,7 @@ import { BackupVerifier, type VerifyResult } from '../../../backup/verify.driver
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
+import { formatUtcSecond } from '../../../base/timestamp.ts'
 import { describeFileError, refused } from '../../../client/failure.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
@@ -55,7 +56,7 @@ export function list(location: string, session: Session): CommandOutcome {
         unreadableBlobs,
         unreadableRecords,
       })
-      const time = new Date(createdMs).toISOString().slice(0, 19).replace('T', ' ')
+      const time = formatUtcSecond(createdMs)
       const missingCount = countUnreadable(read.value)
       const note = missingCount > 0 ? `missing files: ${missingCount}` : ''
       rows.push([id, time, showBytes(sizeBytes), aetherVersion, keyId, note])

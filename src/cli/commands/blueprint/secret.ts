@@ -5,6 +5,7 @@ import { buffer, text } from 'node:stream/consumers'
 import * as api from '../../../api-types/secrets.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
+import { formatUtcDate } from '../../../base/timestamp.ts'
 import { callApi } from '../../../client/api.ts'
 import { badUsage } from '../../../client/failure.ts'
 import { plainTable } from '../../output/table.ts'
@@ -59,7 +60,7 @@ export async function listSecrets({ server }: Session): CommandOutcome {
   if (!listed.ok) return listed
   const rows = listed.value.secrets.map((secret) => [
     secret.name,
-    new Date(secret.changedMs).toISOString().slice(0, 'YYYY-MM-DD'.length),
+    formatUtcDate(secret.changedMs),
     listStaleRevisions(secret),
   ])
   const emptyMessage = 'No secrets yet. To add one: aether secret set <name>.'

@@ -4,7 +4,7 @@ import { TRASH_DAYS } from '../../../api-types/trash-retention.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
-import { showCount } from '../../../base/text.ts'
+import { showCount, showNumber } from '../../../base/text.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
@@ -51,7 +51,7 @@ export async function cleanup(request: CleanupRequest, session: Session): Comman
   const versionSummary = `${showCount(versions, 'version')} (${showAmount({ files, bytes })})`
   const builds = surplus && `${showCount(surplus.builds, 'old build')} (${showAmount(surplus)})`
   const removed = builds === undefined ? versionSummary : `${versionSummary} and ${builds}`
-  const kept = surplus ? showCount(keptVersions, 'version') : keptVersions.toLocaleString('en')
+  const kept = surplus ? showCount(keptVersions, 'version') : showNumber(keptVersions)
   lines.push(
     dryRun
       ? `Would move ${removed} from ${repository} to the trash, and keep ${kept}. Nothing was changed.`
@@ -73,6 +73,6 @@ function truncatedTable(
   if (rows.length === 0) return []
   const shown = rows.slice(0, ROWS_MAX)
   const omittedCount = total - shown.length
-  const more = omittedCount > 0 ? [`and ${omittedCount.toLocaleString('en')} more`] : []
+  const more = omittedCount > 0 ? [`and ${showNumber(omittedCount)} more`] : []
   return [plainTable(headings, shown), ...more]
 }

@@ -8,6 +8,7 @@ import {
 } from '../../../api-types/webhooks.ts'
 import { SCAN_LIMIT_MAX } from '../../../base/port.ts'
 import { err, ok } from '../../../base/result.ts'
+import { formatUtcSecond } from '../../../base/timestamp.ts'
 import { callApi } from '../../../client/api.ts'
 import { refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
@@ -72,8 +73,7 @@ export async function remove(name: string, { server }: Session): CommandOutcome 
 
 function lastAttemptOf({ lastAttempt }: WebhookStatus): string {
   if (lastAttempt === undefined) return 'none'
-  const isoTime = new Date(lastAttempt.timeMs).toISOString()
-  const time = isoTime.slice(0, 'YYYY-MM-DDThh:mm:ss'.length).replace('T', ' ')
+  const time = formatUtcSecond(lastAttempt.timeMs)
   const result = lastAttempt.error === undefined ? 'delivered' : `failed: ${lastAttempt.error}`
   return `${time} ${result}`
 }

@@ -4,6 +4,7 @@ import { Link, useLocation } from 'wouter-preact'
 import type { AdvisorySetStatus } from '../../../api-types/advisories.ts'
 import { stalenessWarning } from '../../../api-types/advisories-text.ts'
 import { showCount } from '../../../base/text.ts'
+import { formatUtcDate } from '../../../base/timestamp.ts'
 import { Caveats } from '../../components/caveats.tsx'
 import { Empty } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
@@ -33,7 +34,7 @@ export function CheckCaveats({ status, doubts, remark }: CaveatProps) {
   const summary = describeLimits(doubts.length === 0, status)
   if (status === undefined) return <Caveats summary={summary} notes={doubts} />
   const { records, source, checkedMs, newestMs, attribution } = status
-  const newestDate = new Date(newestMs).toISOString().slice(0, 'YYYY-MM-DD'.length)
+  const newestDate = formatUtcDate(newestMs)
   const age = `The newest advisory is dated ${newestDate}. ${stalenessWarning(status, Date.now()) ?? ''}`
   return (
     <Caveats summary={summary} notes={[...doubts, age, ...attribution]}>

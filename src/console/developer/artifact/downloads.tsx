@@ -1,5 +1,6 @@
 import type { getUsage } from '../../../api-types/lifecycle.ts'
 import { DAY_MS } from '../../../base/duration.ts'
+import { formatUtcDate } from '../../../base/timestamp.ts'
 import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Loaded } from '../../components/feedback.tsx'
@@ -61,7 +62,5 @@ export function Downloads({ artifact }: { readonly artifact: string }) {
  */
 function lastDays(): string[] {
   const firstMs = Date.now() - (DAYS_SHOWN - 1) * DAY_MS
-  return Array.from({ length: DAYS_SHOWN }, (_, index) =>
-    new Date(firstMs + index * DAY_MS).toISOString().slice(0, 'YYYY-MM-DD'.length),
-  )
+  return Array.from({ length: DAYS_SHOWN }, (_, index) => formatUtcDate(firstMs + index * DAY_MS))
 }

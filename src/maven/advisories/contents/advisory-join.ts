@@ -5,6 +5,7 @@
 import type { Dismissal, Finding, Severity } from '../../../api-types/advisories.ts'
 import { NO_ADVISORIES, stalenessWarning } from '../../../api-types/advisories-text.ts'
 import type { Affected, Contents } from '../../../api-types/contents.ts'
+import { formatUtcDate } from '../../../base/timestamp.ts'
 import { formatGa, formatGav, parseGav } from '../../model/coordinates.ts'
 import { type Advisory, affects } from '../osv/advisory.ts'
 import { attributionOf } from '../osv/attribution.ts'
@@ -102,7 +103,7 @@ const JUSTIFICATIONS: Readonly<Record<NonNullable<Dismissal['justification']>, s
  * vulnerability exists and its risk is accepted.
  */
 function analysisOf({ justification, reason, untilMs }: Dismissal): object {
-  const detail = `${reason} (dismissed until ${new Date(untilMs).toISOString().slice(0, 10)})`
+  const detail = `${reason} (dismissed until ${formatUtcDate(untilMs)})`
   return justification === undefined
     ? { state: 'exploitable', detail }
     : { state: 'not_affected', justification: JUSTIFICATIONS[justification], detail }

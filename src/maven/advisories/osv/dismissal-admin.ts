@@ -5,6 +5,7 @@ import * as api from '../../../api-types/advisory-methods.ts'
 import { DAY_MS } from '../../../base/duration.ts'
 import { parseDuration } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { formatUtcDate } from '../../../base/timestamp.ts'
 import {
   type AdminCall,
   type AdminMethod,
@@ -169,7 +170,7 @@ export function parseDismissalExpiry(until: string, nowMs: number): Result<numbe
   const durationMs = parseDuration(until)
   const endMs = durationMs === undefined ? parseEndOfDay(until) : nowMs + durationMs
   if (endMs !== undefined && endMs > nowMs && endMs - nowMs <= DURATION_MS_MAX) return ok(endMs)
-  const example = new Date(nowMs + 90 * DAY_MS).toISOString().slice(0, 10)
+  const example = formatUtcDate(nowMs + 90 * DAY_MS)
   const detail =
     `"${until}" is not a valid expiry within the next five years. Use a duration such as 90d, ` +
     `or an end date such as ${example}.`

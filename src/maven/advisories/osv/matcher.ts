@@ -3,6 +3,7 @@ import type { AdvisorySetStatus, Exemption, Finding } from '../../../api-types/a
 import { NO_ADVISORIES } from '../../../api-types/advisories-text.ts'
 import type { Upgrade } from '../../../api-types/findings.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { formatUtcDate } from '../../../base/timestamp.ts'
 import { formatGa, formatGav, type Gav } from '../../model/coordinates.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { baseVersionOf, sortVersions } from '../../model/version.ts'
@@ -53,7 +54,7 @@ export class Matcher {
     const active = named.filter(({ isWithdrawn }) => !isWithdrawn)
     if (active.length > 0) return ok(active)
     if (named.length > 0) return err(refusal('not-found', `${name} was withdrawn by its authors.`))
-    const day = new Date(this.status.newestMs).toISOString().slice(0, 10)
+    const day = formatUtcDate(this.status.newestMs)
     const detail =
       `Advisory ${name} was not found among the ${this.status.records} loaded advisories. ` +
       `The newest is dated ${day}. To get newer advisories: aether advisories update. ` +

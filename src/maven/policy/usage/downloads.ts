@@ -1,4 +1,5 @@
 /** The download statistics of one version, and how they are merged. */
+import { formatUtcDate } from '../../../base/timestamp.ts'
 
 export type User = { readonly name: string; readonly lastMs: number }
 
@@ -61,5 +62,5 @@ function mergeUsers(a: readonly User[], b: readonly User[]): readonly User[] {
 }
 
 export function dayOf(timeMs: number): string {
-  return new Date(timeMs).toISOString().slice(0, 10)
+  return formatUtcDate(timeMs)
 }
