@@ -22,9 +22,8 @@ export class ApprovalSequence {
   #desired
   #isTaskApproved = false
   #version = 0
-  #taken = []
 
-  async begin(switches, isUpgraded = true) {
+  async begin({ switches = [], isUpgraded = true } = {}) {
     this.#isUpgraded = isUpgraded
     const { shop, billing, parts } = await twoTeams((it) => it !== 'approvals' || this.#isUpgraded)
     this.#billing = billing
@@ -33,19 +32,7 @@ export class ApprovalSequence {
     const jar = await jarOf(['Main-Class: Main'], [['Main.class', classFor(17)]])
     for (const artifact of ARTIFACTS) await billing.publish(artifact, jar)
     for (const secret of SECRETS) await new Secrets(parts).set(secret, Buffer.from('a'))
-    await this.take(['release', 'admin', switches, 'done'])
-  }
-
-  /** A step is the name of a method below, and its arguments. */
-  async take(step) {
-    const [method, ...args] = step
-    this.#taken.push(JSON.stringify(step))
-    try {
-      await this[method](...args)
-    } catch (error) {
-      error.message += `\nafter these steps:\n${this.#taken.join('\n')}`
-      throw error
-    }
+    await this.release({ author: 'admin', toggles: switches, end: 'done' })
   }
 
   async upgrade() {
@@ -54,18 +41,19 @@ export class ApprovalSequence {
   }
 
   /** With the end `under-way`, the next release replaces the rollout. */
-  async release(author, toggled, end) {
-    const revision = await this.#apply(author, this.#newRelease(toggled))
+  async release({ author, toggles, end }) {
+    const revision = await this.#apply(author, this.#newRelease(toggles))
     if (revision !== undefined) await this.#rollOut(author, revision, end)
   }
 
   /** Releases more often than the history keeps. */
   async releaseOften() {
-    for (let count = 0; count < 11; count++) await this.release('ci', [], 'done')
+    for (let count = 0; count < 11; count++)
+      await this.release({ author: 'ci', toggles: [], end: 'done' })
   }
 
   /** Applies the running file, which adds a revision only after a failure. */
-  async applyAgain(author) {
+  async applyAgain({ author }) {
     await this.#finish('done')
     const revision = await this.#apply(author, this.#desired.release)
     if (revision === undefined) return
@@ -74,9 +62,9 @@ export class ApprovalSequence {
   }
 
   /** `end` is `failed`, `cancel` or `promote`, and the last two are up to `finisher`. */
-  async tryCanary(author, toggled, end, finisher) {
+  async tryCanary({ author, toggles, end, finisher }) {
     await this.#finish('done')
-    const canary = await this.#apply(author, this.#newRelease(toggled), 50)
+    const canary = await this.#apply(author, this.#newRelease(toggles), 50)
     if (canary === undefined) return
     const hasStarted = await this.#start(author, canary)
     if (!hasStarted || end === 'failed') return this.#billing.finishRollout('failed')
@@ -92,14 +80,14 @@ export class ApprovalSequence {
   }
 
   /** Rolls back to a healthy revision, which `choice` counts back from the latest. */
-  async rollBack(author, choice, end) {
+  async rollBack({ author, choice, end }) {
     await this.#finish('done')
     const kept = await this.#keptRevisions()
     await this.#rollBackTo(author, kept.at(-1 - (choice % kept.length)), end)
   }
 
   /** Checks the second invariant, for the approved revision or for a `choice` of those since. */
-  async goBack(choice) {
+  async goBack({ choice = 0 } = {}) {
     await this.#finish('done')
     const { approval } = this.#desired
     const since = (await this.#keptRevisions()).filter(({ number }) => number > approval.number)
@@ -114,11 +102,11 @@ export class ApprovalSequence {
     return this.#healthy.filter(({ number }) => value.some((it) => it.revision === number))
   }
 
-  #newRelease(toggled) {
+  #newRelease(toggles) {
     const switches = new Set(this.#desired?.release.switches)
     if (this.#isTaskApproved) switches.add('task')
     else switches.delete('task')
-    return { version: ++this.#version, switches: switches.symmetricDifference(new Set(toggled)) }
+    return { version: ++this.#version, switches: switches.symmetricDifference(new Set(toggles)) }
   }
 
   async #apply(author, release, percent) {
@@ -184,18 +172,28 @@ export class ApprovalSequence {
   }
 }
 
-export function randomApprovalStep(random) {
+/** Returns a random step: `run` takes it, and `text` describes it in the report of a failure. */
+export function randomApprovalStep(sequence, random) {
+  const step = (method, options = {}) => ({
+    text: `${method.name}(${JSON.stringify(options)})`,
+    run: () => method.call(sequence, options),
+  })
   const anyone = () => random.pick(['admin', 'ci', 'ci'])
-  const toggled = Array.from({ length: random.int(1, 2) }, () => random.pick(random.pick(SWITCHES)))
+  const toggles = Array.from({ length: random.int(1, 2) }, () => random.pick(random.pick(SWITCHES)))
   const end = random.pick(['done', 'done', 'failed'])
-  if (random.chance(0.02)) return ['releaseOften']
+  if (random.chance(0.02)) return step(sequence.releaseOften)
   return random.pick([
-    ['release', 'ci', toggled, end],
-    ['release', anyone(), toggled, end],
-    ['release', anyone(), toggled, 'under-way'],
-    ['applyAgain', anyone()],
-    ['tryCanary', anyone(), toggled, random.pick(['failed', 'cancel', 'promote']), anyone()],
-    ['rollBack', anyone(), random.int(0, 9), end],
-    ['goBack', random.int(0, 9)],
+    step(sequence.release, { author: 'ci', toggles, end }),
+    step(sequence.release, { author: anyone(), toggles, end }),
+    step(sequence.release, { author: anyone(), toggles, end: 'under-way' }),
+    step(sequence.applyAgain, { author: anyone() }),
+    step(sequence.tryCanary, {
+      author: anyone(),
+      toggles,
+      end: random.pick(['failed', 'cancel', 'promote']),
+      finisher: anyone(),
+    }),
+    step(sequence.rollBack, { author: anyone(), choice: random.int(0, 9), end }),
+    step(sequence.goBack, { choice: random.int(0, 9) }),
   ])
 }

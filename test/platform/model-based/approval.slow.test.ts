@@ -28,17 +28,17 @@ test.each(['env', 'config', 'route', 'service', 'slice', 'takeover'])(
   'a token goes back after its release has dropped the %s',
   async (dropped) => {
     const sequence = new ApprovalSequence()
-    await sequence.begin([dropped])
-    await sequence.take(['release', 'ci', [dropped], 'done'])
-    await sequence.take(['goBack', 0])
+    await sequence.begin({ switches: [dropped] })
+    await sequence.release({ author: 'ci', toggles: [dropped], end: 'done' })
+    await sequence.goBack()
   },
 )
 
 test('the approved revision stays in the history', async () => {
   const sequence = new ApprovalSequence()
-  await sequence.begin([])
-  await sequence.take(['releaseOften'])
-  await sequence.take(['goBack', 0])
+  await sequence.begin()
+  await sequence.releaseOften()
+  await sequence.goBack()
 })
 
 test('approvals are deleted when they are replaced, and with their blueprint', async () => {
@@ -57,10 +57,23 @@ test.each(seeds(rounds(10, 300)))('seed %i: a token reaches what is approved', a
   const upgradeStep = random.pick([0, 0, random.int(1, STEPS - 1)])
   const sequence = new ApprovalSequence()
   const switches = SWITCHES.flat().filter(() => random.chance(0.6))
-  await sequence.begin(switches, upgradeStep === 0)
-  for (let step = 0; step < STEPS; step++) {
-    if (step === upgradeStep) await sequence.take(['upgrade'])
-    await sequence.take(randomApprovalStep(random))
+  const start = { switches, isUpgraded: upgradeStep === 0 }
+  const taken = [`begin(${JSON.stringify(start)})`]
+  try {
+    await sequence.begin(start)
+    for (let index = 0; index < STEPS; index++) {
+      if (index === upgradeStep) {
+        taken.push('upgrade()')
+        await sequence.upgrade()
+      }
+      const step = randomApprovalStep(sequence, random)
+      taken.push(step.text)
+      await step.run()
+    }
+    taken.push('goBack()')
+    await sequence.goBack()
+  } catch (error) {
+    error.message += `\nafter these steps:\n${taken.join('\n')}`
+    throw error
   }
-  await sequence.take(['goBack', 0])
 })
