@@ -1,3 +1,5 @@
+import { showNumber } from './text.ts'
+
 /**
  * Parses a positive size such as `512MB`, `1.5 GB`, `2Gi` or a number of bytes. Returns undefined
  * for anything else. A KB has 1,024 bytes, as is usual for memory.
@@ -21,6 +23,17 @@ export function showBytes(bytes: number): string {
 }
 
 const BYTE_UNITS = ['B', 'KB', 'MB', 'GB', 'TB']
+
+/**
+ * Formats a ratio with at most one decimal, such as `75%` or `99.6%`. Only exactly 0 reads `0%`, and
+ * only exactly 1 reads `100%`.
+ */
+export function showPercent(ratio: number): string {
+  const percent = Math.round(ratio * 1_000) / 10
+  if (percent === 0 && ratio > 0) return '<0.1%'
+  if (percent === 100 && ratio < 1) return '>99.9%'
+  return `${showNumber(percent)}%`
+}
 
 /**
  * Parses a positive duration such as `30s`, `500ms`, `2m`, `1h`, `7d`, `4w` or `1y`. A string needs

@@ -99,7 +99,9 @@ test.each([
   [3_000, 'just now'],
   [-90_000, '90 s ago'],
   [-3 * 3_600_000, '3 h ago'],
-  [45 * 86_400_000, 'in 45 days'],
+  [45 * 86_400_000, 'in 45 d'],
+  [-90 * 86_400_000, '3 months ago'],
+  [-1_100 * 86_400_000, '3 years ago'],
 ])('shows a time %i ms from now as %s', (offsetMs, text) => {
   expect(showRelativeTime(offsetMs, 0)).toBe(text)
 })

@@ -1,3 +1,4 @@
+import { showBytes } from '../../base/quantity.ts'
 import type { Session } from '../session/session.ts'
 
 /** Minimum time between updates. Ten updates a second are enough for a terminal. */
@@ -24,16 +25,12 @@ export class Progress {
     if (stderr.isTTY !== true || this.#session.json) return
     if (nowMs - this.#shownMs < INTERVAL_MS) return
     this.#shownMs = nowMs
-    const total = this.#sizeBytes ? ` of ${megabytes(this.#sizeBytes)}` : ''
-    stderr.write(`${CLEAR_LINE}${name}  ${megabytes(doneBytes)}${total} MB`)
+    const total = this.#sizeBytes ? ` of ${showBytes(this.#sizeBytes)}` : ''
+    stderr.write(`${CLEAR_LINE}${name}  ${showBytes(doneBytes)}${total}`)
   }
 
   /** Clears the progress line. */
   end(): void {
     if (this.#shownMs > 0) this.#session.environment.stderr.write(CLEAR_LINE)
   }
-}
-
-export function megabytes(sizeBytes: number): string {
-  return (sizeBytes / 1_000_000).toFixed(1)
 }

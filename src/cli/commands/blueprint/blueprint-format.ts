@@ -1,4 +1,5 @@
 import type { BlueprintStatus } from '../../../api-types/blueprints.ts'
+import { showBytes } from '../../../base/quantity.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { formatUtcMinute } from '../../../base/timestamp.ts'
 import { plain } from '../../../client/plain.ts'
@@ -48,8 +49,6 @@ export function formatStatus(status: BlueprintStatus): string {
   return lines.join('\n')
 }
 
-const BYTES_PER_MB = 1_024 * 1_024
-
 function instanceTable({ instances, revision, canary }: BlueprintStatus): string {
   const revisionOf = ({ isCanary }: BlueprintStatus['instances'][number]) =>
     canary && isCanary ? canary.revision : revision
@@ -59,7 +58,7 @@ function instanceTable({ instances, revision, canary }: BlueprintStatus): string
     instance.node,
     shownStateOf(instance),
     String(instance.restarts),
-    `${Math.round(instance.memoryBytes / BYTES_PER_MB)} MB`,
+    showBytes(instance.memoryBytes),
     shownReasonOf(instance) ?? '',
   ])
   const canaryColumns = canary ? ['revision', 'requests', 'failed'] : []

@@ -1,7 +1,7 @@
 import { type CacheSummary, clearCache, getCache, listCaches } from '../../../api-types/caches.ts'
 import type { Infer } from '../../../api-types/endpoint.ts'
 import { RESOURCE_NAME } from '../../../base/names.ts'
-import { showBytes } from '../../../base/quantity.ts'
+import { showBytes, showPercent } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
@@ -72,5 +72,5 @@ export async function cacheClear(name: string, session: Session): CommandOutcome
 }
 
 function hitRatio({ hits, misses }: Infer<typeof CacheSummary>): string {
-  return hits + misses === 0 ? '-' : `${((100 * hits) / (hits + misses)).toFixed(1)} %`
+  return hits + misses === 0 ? '-' : showPercent(hits / (hits + misses))
 }

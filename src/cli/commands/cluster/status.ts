@@ -8,6 +8,7 @@ import {
 } from '../../../api-types/member-causes.ts'
 import { describeStalls, STALL_ADVICE } from '../../../api-types/stalls.ts'
 import { roughDuration } from '../../../base/duration.ts'
+import { showBytes } from '../../../base/quantity.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { SLOW_SYNC_MS } from '../../../base/slow-sync.ts'
 import { describeClocks } from '../../../safeguards/doctor/clocks.ts'
@@ -154,12 +155,7 @@ function describeSlowDisk({ id, state, isDiskStalled, vitals }: Member): string[
 function formatDiskSpace({ vitals }: Member): string {
   if (vitals === undefined || vitals.diskTotalBytes === 0) return '?'
   const { diskFreeBytes, diskTotalBytes } = vitals
-  return `${gigabytes(diskFreeBytes)} of ${gigabytes(diskTotalBytes)} GB`
-}
-
-function gigabytes(sizeBytes: number): string {
-  const size = sizeBytes / 1e9
-  return size < 10 ? size.toFixed(1) : size.toFixed(0)
+  return `${showBytes(diskFreeBytes)} of ${showBytes(diskTotalBytes)}`
 }
 
 /**

@@ -1,6 +1,6 @@
 import { roughDuration } from '../../../base/duration.ts'
+import { showBytes } from '../../../base/quantity.ts'
 import type { Progress } from '../../../migration/import/observers.ts'
-import { megabytes } from '../../output/progress.ts'
 import { TaskProgress } from '../../output/task-progress.ts'
 import type { Session } from '../../session/session.ts'
 
@@ -70,7 +70,7 @@ export class ImportProgress implements Progress {
     const leftMs = total === undefined ? undefined : this.#timeLeft.estimateMs(nowMs, done, total)
     const parts = [
       total === undefined ? `${done} files` : `${done} of ${Math.max(done, total)} files`,
-      ...(sizeBytes === undefined ? [] : [`${megabytes(sizeBytes)} MB`]),
+      ...(sizeBytes === undefined ? [] : [showBytes(sizeBytes)]),
       ...(leftMs === undefined ? [] : [`about ${roughDuration(leftMs)} left`]),
     ]
     this.#line.show({ message: `${this.#step}: ${parts.join(', ')}` })

@@ -1,3 +1,4 @@
+import { showBytes } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
@@ -10,7 +11,6 @@ import { type IsAccepted, leftoverLine } from '../../../migration/import/leftove
 import type { Results } from '../../../migration/import/observers.ts'
 import type { Skipped, Source } from '../../../migration/import/source.ts'
 import { type ImportOutcome, LOCAL_CHANGES } from '../../../migration/import/upload.ts'
-import { megabytes } from '../../output/progress.ts'
 import { table } from '../../output/table.ts'
 import type { Report, Session } from '../../session/session.ts'
 import type { ImportProgress } from './progress.ts'
@@ -168,7 +168,7 @@ export class ImportReport implements Results {
       name,
       showCount(files, 'file'),
       `${newFiles} ${newFilesLabel}`,
-      `${megabytes(bytes)} MB`,
+      showBytes(bytes),
     ])
     const overwriteHint = `  To import all of them anyway: ${this.#command()} --overwrite`
     const missingLines = [...this.#missingByReason].flatMap(([why, { files, next }]) => [

@@ -8,6 +8,7 @@ import {
   type Site,
 } from '../../../api-types/mirror.ts'
 import { utf8 } from '../../../base/bytes.ts'
+import { showBytes } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
@@ -224,7 +225,7 @@ function formatReport(
     const contents = part.advisories
       ? showCount(part.advisories, 'advisory', 'advisories')
       : showCount(part.files, 'file')
-    return `${path}  ${contents}, ${(sizeBytes / 1e6).toFixed(1)} MB${withdrawn}`
+    return `${path}  ${contents}, ${showBytes(sizeBytes)}${withdrawn}`
   })
   const signer = parts.at(-1)?.signer
   const trustAdvice =

@@ -4,7 +4,8 @@ import {
   type UpstreamSummary,
 } from '../../../api-types/repositories.ts'
 import { shownState } from '../../../api-types/upstream-state.ts'
-import { showBytes } from '../../../base/quantity.ts'
+import { showDuration } from '../../../base/duration.ts'
+import { showBytes, showPercent } from '../../../base/quantity.ts'
 import { ok } from '../../../base/result.ts'
 import { callRepository } from '../../../client/api.ts'
 import { plain } from '../../../client/plain.ts'
@@ -47,7 +48,7 @@ function rowOf(remote: UpstreamSummary): readonly string[] {
   return [
     name,
     stateOf(remote),
-    hitRatio === undefined ? '-' : `${Math.floor(hitRatio * 100)} %`,
+    hitRatio === undefined ? '-' : showPercent(hitRatio),
     `${stored.files}`,
     showBytes(stored.bytes),
     `${Object.values(requests).reduce((sum, each) => sum + each, 0)}`,
@@ -58,7 +59,7 @@ function rowOf(remote: UpstreamSummary): readonly string[] {
 function stateOf(upstream: UpstreamSummary): string {
   const { state, waitMs, on: nodes } = upstream
   const label = state === 'blocked' ? 'BLOCKED' : shownState(upstream)
-  const pause = waitMs === undefined ? '' : ` for ${Math.ceil(waitMs / 1_000)} s`
+  const pause = waitMs === undefined ? '' : ` for ${showDuration(waitMs)}`
   const where = nodes === undefined || state === 'ok' ? '' : ` on ${nodes.join(', ')}`
   return `${label}${pause}${where}`
 }

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process'
 import { existsSync, globSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix, relative, resolve, sep } from 'node:path'
 import { build } from 'esbuild'
+import { showBytes } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import { formatGav } from '../../../maven/index.ts'
@@ -41,7 +42,7 @@ export async function buildSlices(
     if (!json) for (const warning of warnings) stderr.write(`warning: ${warning}\n`)
     const artifact = formatGav({ groupId, artifactId, version })
     jars.push({ file, artifact, sizeBytes: jar.length, warnings })
-    lines.push(`${file}  ${Math.ceil(jar.length / 1_000)} KB  ${artifact}`)
+    lines.push(`${file}  ${showBytes(jar.length)}  ${artifact}`)
   }
   return ok({ data: { jars }, text: lines.join('\n') })
 }

@@ -1,6 +1,7 @@
 import type { ClusterStatus } from '../../../api-types/cluster.ts'
+import { roughDuration } from '../../../base/duration.ts'
 import { Card } from '../../components/page.tsx'
-import { showBytes, showCount, showDuration, showNumber } from '../../format.ts'
+import { showBytes, showCount, showNumber } from '../../format.ts'
 import { Figures } from '../components/figures.tsx'
 
 /** Shows the partition moves and node drains in progress. Renders nothing if there are none. */
@@ -44,10 +45,6 @@ export function MovesCard({ status: { partitions, members } }: { readonly status
   )
 }
 
-/** The shortest duration that `showDuration` formats in seconds instead of milliseconds. */
-const SHOWN_SECONDS_MIN = 2
-
 function showTimeLeft(seconds: number | undefined): string {
-  if (seconds === undefined) return 'unknown'
-  return showDuration(Math.max(SHOWN_SECONDS_MIN, seconds) * 1_000)
+  return seconds === undefined ? 'unknown' : roughDuration(seconds * 1_000)
 }

@@ -5,13 +5,14 @@ import type {
   drainMember,
   removeMember,
 } from '../../../api-types/cluster.ts'
+import { roughDuration } from '../../../base/duration.ts'
 import { call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { DialogButton } from '../../components/dialog.tsx'
 import { Badge, Notice } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { showDuration, showNumber } from '../../format.ts'
+import { showNumber } from '../../format.ts'
 import { ConfirmButton } from '../components/confirm-button.tsx'
 import { StateBadge } from '../components/state-badge.tsx'
 import { UsageBar } from '../components/usage-bar.tsx'
@@ -160,7 +161,7 @@ function stateOf({ state, vitals, isDraining, isDiskStalled }: Member): string {
 }
 
 function showUptime({ isConnected, vitals }: Member): string {
-  return vitals === undefined || !isConnected ? '–' : showDuration(Date.now() - vitals.startedMs)
+  return vitals === undefined || !isConnected ? '–' : roughDuration(Date.now() - vitals.startedMs)
 }
 
 function renderDiskUsage({ vitals }: Member) {

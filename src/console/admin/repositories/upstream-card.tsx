@@ -4,7 +4,7 @@ import { Notice } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
-import { showBytes, showCount, showDuration, showNumber } from '../../format.ts'
+import { showBytes, showCount, showDuration, showNumber, showPercent } from '../../format.ts'
 import { Figures } from '../components/figures.tsx'
 
 /** Shows the state of a proxy's upstream, and its request statistics since the nodes started. */
@@ -94,5 +94,5 @@ const ERROR_COLUMNS: readonly Column<UpstreamSummary['errors'][number]>[] = [
 ]
 
 export function showHitRatio({ hitRatio }: UpstreamSummary): string {
-  return hitRatio === undefined ? '–' : `${Math.round(hitRatio * 100)}%`
+  return hitRatio === undefined ? '–' : showPercent(hitRatio)
 }

@@ -5,7 +5,7 @@ import { CodeBlock } from '../../components/code.tsx'
 import { Empty, Notice } from '../../components/feedback.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
-import { showBytes, showDuration, showNumber } from '../../format.ts'
+import { showBytes, showDuration, showNumber, showPercent } from '../../format.ts'
 import { Figures } from '../components/figures.tsx'
 import { SilentNodes } from '../components/silent-nodes.tsx'
 import { belongsTo, inputAt, rowsAt, textOf, valueAt } from './panel-values.ts'
@@ -134,5 +134,5 @@ function renderValue(source: unknown, { field, format }: PanelField): ComponentC
   if (typeof value !== 'number' || format === 'text') return textOf(value)
   if (format === 'bytes') return showBytes(value)
   if (format === 'duration') return showDuration(value)
-  return format === 'percent' ? `${showNumber(value * 100)}%` : showNumber(value)
+  return format === 'percent' ? showPercent(value) : showNumber(value)
 }

@@ -15,7 +15,7 @@ import {
 import { Badge } from '../../components/feedback.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { browseHref, coordinatesHref } from '../../developer/links.ts'
-import { showBytes, showNumber } from '../../format.ts'
+import { showBytes, showNumber, showPercent } from '../../format.ts'
 import { href } from '../../location.ts'
 import { UsageBar } from '../components/usage-bar.tsx'
 
@@ -51,7 +51,7 @@ function ShareBar({ share }: { readonly share: number }) {
       <span class="usage-bar info">
         <span style={{ width: `${share * 100}%` }} />
       </span>
-      {Math.round(share * 100)}%
+      {showPercent(share)}
     </span>
   )
 }

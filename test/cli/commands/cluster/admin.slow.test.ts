@@ -8,8 +8,8 @@ const vitals = (more: object) => ({
   boot: 'b1',
   startedMs: NOW_MS - 1_000,
   isReady: true,
-  diskTotalBytes: 100e9,
-  diskFreeBytes: 40e9,
+  diskTotalBytes: 100 * 2 ** 30,
+  diskFreeBytes: 40 * 2 ** 30,
   missingChunks: 0,
   hasAllChunks: true,
   ...more,
@@ -42,7 +42,7 @@ const STATUS = {
       behindSlots: 12,
       replicas: 1_024,
       replicasBehind: 7,
-      vitals: vitals({ isReady: false, diskFreeBytes: 8_120_000_000, version: '0.4.0' }),
+      vitals: vitals({ isReady: false, diskFreeBytes: 8.12 * 2 ** 30, version: '0.4.0' }),
     },
     {
       id: 'node-3',
@@ -101,10 +101,10 @@ quorum: 2 of 2 voters
 partitions: 1024, none under-replicated, table version 7
 strength: NOT FULL, node-3 is down
 
-node    role     state      address        connected  slots behind  leads  holds  lacks  disk free      up for  version
-n1      voter    up         10.0.0.1:8090  yes        0             500    1024   0      40 of 100 GB   3 h     ?
-n2      voter    not ready  10.0.0.2:8090  yes        12            524    1024   7      8.1 of 100 GB  1 s     0.4.0
-node-3  learner  down       -              no         ?             0      0      0      ?              -       ?
+node    role     state      address        connected  slots behind  leads  holds  lacks  disk free         up for  version
+n1      voter    up         10.0.0.1:8090  yes        0             500    1024   0      40 GB of 100 GB   3 h     ?
+n2      voter    not ready  10.0.0.2:8090  yes        12            524    1024   7      8.1 GB of 100 GB  1 s     0.4.0
+node-3  learner  down       -              no         ?             0      0      0      ?                 -       ?
 
 Start node-3 again. In Kubernetes, scale the StatefulSet back up.
 A node must be running to hand over its data. To shrink the cluster, start node-3 first, then drain it: aether cluster drain node-3

@@ -436,7 +436,7 @@ test('shows progress on a terminal and takes it away', async () => {
   const jar = await writeJar(temporaryDirectory(), 'app-1.0.jar', files)
   const { stderr } = await aether(['deploy', jar, '--server', server.url], { isTTY: true })
   const [, ...pictures] = stderr.split('\r\x1b[K')
-  expect(pictures.at(0)).toMatch(/^app-1\.0\.(jar|pom) {2}[\d.]+ of [\d.]+ MB$/)
+  expect(pictures.at(0)).toMatch(/^app-1\.0\.(jar|pom) {2}[\d.]+ [KM]?B of [\d.]+ [KM]?B$/)
   expect(pictures.at(-1)).toBe('')
 })
 
