@@ -1,5 +1,5 @@
 /** The settings of `aether setup` in real builds, on a node that wants a token for everything. */
-import { chmodSync, globSync, readFileSync, writeFileSync } from 'node:fs'
+import { chmodSync, existsSync, globSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
@@ -182,18 +182,34 @@ describe.skipIf(lacks('sbt'))('sbt', () => {
         ${user.files['build.sbt']}`,
     })
     const hold = `${join(import.meta.dirname, '../../../bin/aether.mjs')} stage run --hold --`
-    const steps = [
-      'set -e; exec </dev/null',
-      ...user.shell,
-      "trap 'sbt --jvm-client shutdown || true' EXIT",
-      `${hold} sh -c 'sbt --jvm-client publish'`,
-      'sbt --jvm-client compile',
-      `if ${hold} sh -c 'sbt --jvm-client publish'; then exit 1; fi`,
-      `${hold} sbt --jvm-client 'set ThisBuild / version := "2"' publish`,
-      `sbt --jvm-client 'set ThisBuild / version := "3"; publish'`,
-    ]
-    await user.succeed(cwd, steps.join('\n'))
-    expect(await versionsOf('served', 'releases')).toBe('3')
+    const script = (command: string) => [...user.shell, command].join('\n')
+    onTestFinished(
+      async () => void (await user.bash(cwd, script('sbt --jvm-client shutdown'))),
+      60_000,
+    )
+
+    // A script hides sbt from `stage run`, so its client starts a server, which must not stay.
+    const stagedScript = script(`${hold} sh -c 'sbt --jvm-client publish'`)
+    await user.succeed(cwd, stagedScript)
+    expect(existsSync(join(cwd, 'project/target/active.json')), 'a server is left').toBe(false)
+
+    // The developer's own server would ignore the stage, so the same script is now refused.
+    await user.succeed(cwd, script('sbt --jvm-client compile'))
+    const refusal = await user.bash(cwd, stagedScript)
+    expect(refusal.output).toContain(`an sbt server is running in ${realpathSync(cwd)}`)
+    expect(refusal.output).toContain('The build was not started.')
+    expect(refusal.code).toBe(1)
+
+    // A direct call of sbt runs beside that server.
+    await user.succeed(
+      cwd,
+      script(`${hold} sbt --jvm-client 'set ThisBuild / version := "2"' publish`),
+    )
+
+    // The server has kept the developer's settings, and publishes without a stage.
+    await user.succeed(cwd, script(`sbt --jvm-client 'set ThisBuild / version := "3"; publish'`))
+    const released = await admin.ok('versions com.acme:served --repository releases')
+    expect(released.match(/^\d\S*/gm), 'the staged versions are still held').toEqual(['3'])
   }, 400_000)
 
   test('is recorded with its own jars, also by a node that asks for no token', async () => {
