@@ -4,9 +4,10 @@ import { DAY_MS } from '../../base/duration.ts'
 import type { Jobs } from '../../base/jobs.ts'
 import type { Pace } from '../../base/pace.ts'
 import { ok, type Result } from '../../base/result.ts'
+import { formatUtcDate } from '../../base/timestamp.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { DownloadStore } from '../policy/usage/download-store.ts'
-import { type Downloads, dayOf } from '../policy/usage/downloads.ts'
+import type { Downloads } from '../policy/usage/downloads.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 
@@ -95,7 +96,7 @@ export class Popularity {
 
   async #scanIfChanged(signal: AbortSignal): Promise<Result<void, Refusal>> {
     const { store, downloads } = this.#parts
-    let state = dayOf(store.nowMs())
+    let state = formatUtcDate(store.nowMs())
     for await (const total of downloads.ofArtifact('')) {
       if (!total.ok) return total
       state += ` ${total.value.counts.downloads}`
@@ -116,9 +117,9 @@ export class Popularity {
   async #readAll(signal: AbortSignal | undefined): Promise<Result<void, Refusal>> {
     const { store, downloads, pace } = this.#parts
     const timeMs = store.nowMs()
-    const firstDay = dayOf(timeMs - RECENT_DAYS * DAY_MS)
+    const firstDay = formatUtcDate(timeMs - RECENT_DAYS * DAY_MS)
     const days = Array.from({ length: CHART_DAYS }, (_, age) =>
-      dayOf(timeMs - age * DAY_MS),
+      formatUtcDate(timeMs - age * DAY_MS),
     ).reverse()
     const artifacts = new Map<string, ArtifactUse>()
     let recordCount = 0

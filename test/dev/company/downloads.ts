@@ -1,7 +1,8 @@
 /** A month of downloads. No request can be dated back, so they are written to the store. */
 import { DAY_MS } from '../../../src/base/duration.ts'
+import { formatUtcDate } from '../../../src/base/timestamp.ts'
 import { DownloadStore } from '../../../src/maven/policy/usage/download-store.ts'
-import { dayOf, mergeDownloads } from '../../../src/maven/policy/usage/downloads.ts'
+import { mergeDownloads } from '../../../src/maven/policy/usage/downloads.ts'
 import { orThrow } from '../../../src/maven/store/read-failure.ts'
 
 export const PROXY = 'third-party'
@@ -57,7 +58,7 @@ function monthAt(rate: number) {
       downloads: count,
       pomDownloads: count,
       lastMs,
-      days: { [dayOf(lastMs)]: [count, count] },
+      days: { [formatUtcDate(lastMs)]: [count, count] },
       users,
     }
   })

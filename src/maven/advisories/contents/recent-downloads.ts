@@ -2,12 +2,12 @@ import type { RecentDownload } from '../../../api-types/contents.ts'
 import { RECENT_DAYS } from '../../../api-types/contents-text.ts'
 import { DAY_MS } from '../../../base/duration.ts'
 import { ok, type Result } from '../../../base/result.ts'
+import { formatUtcDate } from '../../../base/timestamp.ts'
 import type { Principal } from '../../../slice/index.ts'
 import { artifactDirectoryOf, type Ids } from '../../model/artifact-ids.ts'
 import { formatGav } from '../../model/coordinates.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import type { DownloadStore } from '../../policy/usage/download-store.ts'
-import { dayOf } from '../../policy/usage/downloads.ts'
 
 export type DownloadParts = { readonly downloads: DownloadStore; readonly nowMs: number }
 
@@ -29,7 +29,7 @@ export async function recentDownloads(
     const { repository, version, counts } = each.value
     const target = { repository, groupId, artifactId }
     if (!principal.may('read', target) || !includes(version)) continue
-    const days = Object.entries(counts.days).filter(([day]) => day >= dayOf(sinceMs))
+    const days = Object.entries(counts.days).filter(([day]) => day >= formatUtcDate(sinceMs))
     let downloads = 0
     for (const [_day, [jarDownloads, _pomDownloads]] of days) downloads += jarDownloads
     if (downloads === 0) continue

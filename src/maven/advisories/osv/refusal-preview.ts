@@ -4,11 +4,11 @@ import { NO_ADVISORIES } from '../../../api-types/advisories-text.ts'
 import type { RefusedVersion } from '../../../api-types/advisory-methods.ts'
 import { DAY_MS } from '../../../base/duration.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { formatUtcDate } from '../../../base/timestamp.ts'
 import { formatGav } from '../../model/coordinates.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { parseArtifactSelector } from '../../model/selector.ts'
 import type { DownloadStore } from '../../policy/usage/download-store.ts'
-import { dayOf } from '../../policy/usage/downloads.ts'
 import { forEachConcurrently, type Stream } from '../../store/walk.ts'
 import { blockingFindings, nextAllowedVersion } from './advisory-policy.ts'
 import type { Matcher } from './matcher.ts'
@@ -75,7 +75,7 @@ async function findDeniedVersions(
     const { version, counts } = counted.value
     let jarDownloads = 0
     for (const [day, [jarCount]] of Object.entries(counts.days)) {
-      if (day >= dayOf(sinceMs)) jarDownloads += jarCount
+      if (day >= formatUtcDate(sinceMs)) jarDownloads += jarCount
     }
     if (counted.value.repository !== repository || jarDownloads === 0) continue
     const library = { groupId, artifactId, version }

@@ -1,6 +1,7 @@
 import { boundedMap } from '../../../base/bounded-map.ts'
 import { parseDuration } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { formatUtcDate } from '../../../base/timestamp.ts'
 import type { FileFact } from '../../model/file-fact.ts'
 import { parseLayout } from '../../model/layout.ts'
 import { isComplete, isNamed, newestTimeMs } from '../../model/metadata/metadata.ts'
@@ -9,7 +10,6 @@ import { versionName } from '../../model/selector.ts'
 import type { DownloadPolicy } from '../../policy/download-policy.ts'
 import type { CountGaps } from '../../policy/usage/count-gaps.ts'
 import type { DownloadStore } from '../../policy/usage/download-store.ts'
-import { dayOf } from '../../policy/usage/downloads.ts'
 import {
   importedDownloadMs,
   lastImportMs,
@@ -133,9 +133,9 @@ export class RuleCheck {
     const keepUsedMs = parseDuration(this.#options.repository.keepUsed ?? '') ?? 0
     const isGapRecent = this.#lastCountGapMs + keepUsedMs > this.#parts.store.nowMs()
     if (!isGapRecent) return []
-    const cause = `On ${dayOf(this.#lastCountGapMs)}, a node could not save its download counts.`
+    const cause = `On ${formatUtcDate(this.#lastCountGapMs)}, a node could not save its download counts.`
     return [
-      `${cause} Until those counts are saved, the keep-used rule assumes that every version was downloaded on ${dayOf(this.#lastCountGapMs)}.`,
+      `${cause} Until those counts are saved, the keep-used rule assumes that every version was downloaded on ${formatUtcDate(this.#lastCountGapMs)}.`,
     ]
   }
 

@@ -1,12 +1,13 @@
 import type { Clock } from '../../../base/clock.ts'
 import { Mutex } from '../../../base/mutex.ts'
 import { INFRA_REPOSITORY } from '../../../base/names.ts'
+import { formatUtcDate } from '../../../base/timestamp.ts'
 import type { ArtifactPath, LayoutPath } from '../../model/layout.ts'
 import { versionOfFile, withCoordinates } from '../../model/version-membership.ts'
 import { type PartitionKey, parsePartitionKey, partitionKeyOf } from '../../store/partition-key.ts'
 import type { CountGaps } from './count-gaps.ts'
 import { type DownloadStore, sortKeyOf, type VersionCounts } from './download-store.ts'
-import { type Downloads, dayOf, mergeDownloads, NO_DOWNLOADS, USERS_MAX } from './downloads.ts'
+import { type Downloads, mergeDownloads, NO_DOWNLOADS, USERS_MAX } from './downloads.ts'
 
 /** The requests for one version since the last flush. */
 type Tally = {
@@ -150,7 +151,8 @@ function countsIn({ downloads, pomDownloads, lastMs, users }: Tally): Downloads 
     downloads,
     pomDownloads,
     lastMs,
-    days: downloads + pomDownloads === 0 ? {} : { [dayOf(lastMs)]: [downloads, pomDownloads] },
+    days:
+      downloads + pomDownloads === 0 ? {} : { [formatUtcDate(lastMs)]: [downloads, pomDownloads] },
     users: Array.from(users, ([name, lastMs]) => ({ name, lastMs })),
   }
 }

@@ -1,5 +1,4 @@
 /** The download statistics of one version, and how they are merged. */
-import { formatUtcDate } from '../../../base/timestamp.ts'
 
 export type User = { readonly name: string; readonly lastMs: number }
 
@@ -59,8 +58,4 @@ function mergeUsers(a: readonly User[], b: readonly User[]): readonly User[] {
   return [...latestByName.values()]
     .sort((x, y) => y.lastMs - x.lastMs || (x.name < y.name ? -1 : 1))
     .slice(0, USERS_MAX)
-}
-
-export function dayOf(timeMs: number): string {
-  return formatUtcDate(timeMs)
 }

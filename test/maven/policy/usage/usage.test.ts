@@ -1,11 +1,8 @@
 import { expect, test } from 'vitest'
+import { formatUtcDate } from '../../../../src/base/timestamp.ts'
 import { parseLayout } from '../../../../src/maven/model/layout.ts'
 import { DownloadCounter } from '../../../../src/maven/policy/usage/download-counter.ts'
-import {
-  dayOf,
-  mergeDownloads,
-  NO_DOWNLOADS,
-} from '../../../../src/maven/policy/usage/downloads.ts'
+import { mergeDownloads, NO_DOWNLOADS } from '../../../../src/maven/policy/usage/downloads.ts'
 import { DAY_MINUTES, openLifecycle } from '../../lifecycle-fixture.ts'
 
 test('counts files and POMs by version and by day, with the most recent user first', async () => {
@@ -56,7 +53,7 @@ test('a record stays bounded over years and many users', () => {
   for (let day = 0; day < 410; day++) {
     const lastMs = day * 86_400_000
     const users = [{ name: `user${day}`, lastMs }]
-    const days = { [dayOf(lastMs)]: [1, 0] }
+    const days = { [formatUtcDate(lastMs)]: [1, 0] }
     record = mergeDownloads(record, { downloads: 1, pomDownloads: 0, lastMs, users, days })
   }
   expect([record.downloads, record.users.length, record.users[0].name]).toEqual([
