@@ -34,6 +34,15 @@ const QUIET_MS = 1_000
 const POSTPONED_MS_MAX = 30_000
 
 /**
+ * While changes continue, each batch is followed by a rest of this many times its duration. `Pace`
+ * does not suffice: a node looks idle between a build's uploads, though the build may need its core.
+ */
+const REST_FACTOR = 9
+
+/** Below `QUIET_MS`, so that an indexer that follows this one sees the changes continue. */
+const REST_MS_MAX = 700
+
+/**
  * Number of concurrent updates on a node under load. It is enough to share disk syncs, and low
  * because deploys queue behind the updates.
  */
@@ -162,7 +171,7 @@ export class Indexer {
   }
 
   async #drainPending(): Promise<void> {
-    const { sleep, pace } = this.#parts
+    const { sleep, pace, store } = this.#parts
     this.#isDraining = true
     for (let waitedMs = 0; waitedMs < POSTPONED_MS_MAX; waitedMs += QUIET_MS) {
       await sleep(QUIET_MS)
@@ -170,8 +179,11 @@ export class Indexer {
     }
     while (this.pending.size > 0 && !this.#isClosed) {
       const requests = this.pending.take(this.concurrency, 'oldest')
+      const startMs = store.nowMs()
       const done = await Promise.all(this.#startUpdates(requests))
+      const restMs = Math.min(REST_FACTOR * (store.nowMs() - startMs), REST_MS_MAX)
       if (done.includes(false)) await sleep(RETRY_MS)
+      else if (!this.#isQuiet() && restMs > 0) await sleep(restMs)
       else await pace.pause()
     }
     this.#isDraining = false

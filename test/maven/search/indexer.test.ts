@@ -1,0 +1,55 @@
+import { expect, test } from 'vitest'
+import { Pace } from '../../../src/base/pace.ts'
+import { ok } from '../../../src/base/result.ts'
+import { Indexer } from '../../../src/maven/search/indexer.ts'
+
+const MODULE_MS = 50
+const UPDATE_MS = 8
+
+/**
+ * Deploys modules in virtual time, on a node that looks idle between the uploads. Returns the time
+ * at which each module was indexed.
+ */
+async function indexingTimesOf(deployMs: number): Promise<number[]> {
+  const moduleCount = deployMs / MODULE_MS
+  const finished = Promise.withResolvers<number[]>()
+  const times = []
+  let nowMs = 0
+  let deployed = 0
+  const advance = (ms: number) => {
+    nowMs += ms
+    while (deployed < moduleCount && deployed * MODULE_MS <= nowMs) {
+      indexer.add({ repository: 'releases', artifactDirectory: `com/acme/m${deployed++}` })
+    }
+  }
+  const sleep = async (ms: number) => advance(ms)
+  const pace = new Pace({
+    nowMs: () => nowMs,
+    nextTurn: async () => {},
+    utilizationDuring: (ms) => sleep(ms).then(() => 0),
+  })
+  const update = async () => {
+    advance(UPDATE_MS)
+    if (times.push(nowMs) === moduleCount) finished.resolve(times)
+    return ok(true)
+  }
+  const indexer = new Indexer(
+    { store: { nowMs: () => nowMs }, sleep, pace },
+    { update, forget: () => {} },
+  )
+  advance(0)
+  return finished.promise
+}
+
+test('a short deploy is indexed after its end', async () => {
+  expect((await indexingTimesOf(20_000))[0]).toBeGreaterThan(20_000)
+})
+
+test('indexing takes a tenth of each part of a long deploy, and then catches up', async () => {
+  const times = await indexingTimesOf(60_000)
+  for (let fromMs = 30_000; fromMs < 60_000; fromMs += 5_000) {
+    const count = times.filter((ms) => ms >= fromMs && ms < fromMs + 5_000).length
+    expect((count * UPDATE_MS) / 5_000).toBeCloseTo(0.1, 1)
+  }
+  expect(times.at(-1)).toBeLessThan(62_000 + times.length * UPDATE_MS)
+})
