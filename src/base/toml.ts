@@ -88,6 +88,11 @@ export class TomlFile {
   }
 }
 
+/** Returns the reason without the parser's excerpt of nearby lines, which may contain a secret. */
+export function withoutExcerpt({ detail }: TomlRefusal): string {
+  return detail.split('\n')[0] ?? ''
+}
+
 /** Formats a table as TOML. Keys whose value is undefined are left out. */
 export function formatToml(table: Readonly<Record<string, unknown>>): string {
   return stringify(table).trim()

@@ -15,7 +15,7 @@ import { PARTIAL } from '../backup/storage.disk.ts'
 import { writeDurablySync } from '../base/durable-file.disk.ts'
 import { AetherError } from '../base/fault.ts'
 import { shellWord } from '../base/shell-word.ts'
-import { formatToml, TomlFile } from '../base/toml.ts'
+import { formatToml, TomlFile, withoutExcerpt } from '../base/toml.ts'
 import { isSameName } from '../slice/index.ts'
 import { isS3Url } from '../storage/s3-client/index.ts'
 import { type BackupSchedule, readBackupSection } from './config/backup-section.ts'
@@ -145,7 +145,7 @@ function readSettingsFile(config: string): TomlFile | undefined {
   if (!existsSync(config)) return undefined
   const parsed = TomlFile.read(readFileSync(config))
   if (parsed.ok) return parsed.value
-  throw new AetherError('settings-refused', parsed.error.detail, '')
+  throw new AetherError('settings-refused', withoutExcerpt(parsed.error), '')
 }
 
 /** Throws if the backups are in the data directory, or the key is in either directory. */

@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 import { releasedIssueKind } from '../../base/released-wording.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { errorMessage } from '../../base/text.ts'
-import { TomlFile } from '../../base/toml.ts'
+import { TomlFile, withoutExcerpt } from '../../base/toml.ts'
 import { isSameName, type SchemaIssue, SETTINGS_VENDOR, suggestion } from '../../slice/index.ts'
 import {
   containsData,
@@ -147,7 +147,7 @@ function readSettingsFile(
   const name = path ?? CONFIG_FILE
   try {
     const file = TomlFile.read(readFileSync(name))
-    if (!file.ok) return refuse(`${name}:${file.error.line}: ${file.error.detail}`)
+    if (!file.ok) return refuse(`${name}:${file.error.line}: ${withoutExcerpt(file.error)}`)
     const placeOf = (place: readonly PropertyKey[]) => `${name}:${file.value.lineOf(place)}`
     return ok(Object.entries(file.value.table).map(([key, value]) => ({ key, value, placeOf })))
   } catch (cause) {

@@ -45,6 +45,13 @@ test('without any setting it is a loopback repository with the four usual reposi
   })
 })
 
+test('a syntax error names its line, and quotes no secret from it or from those nearby', () => {
+  const config = fileWith('admin_token = "hunter2"\npassword = hunter3\nsecret = "hunter4"')
+  const { error } = readConfig({ config }, {})
+  expect(error.detail).toMatch(/test\.toml:2: .*put text in quotes$/)
+  expect(error.detail).not.toContain('hunter')
+})
+
 test('a variable overrides the file, and a flag overrides the variable', () => {
   const config = fileWith('port = 1\nhost = "127.0.0.2"\nlog_level = "warn"')
   const env = { AETHER_PORT: '2', AETHER_HOST: '127.0.0.3' }

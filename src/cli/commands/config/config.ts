@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
-import { TomlFile } from '../../../base/toml.ts'
+import { TomlFile, withoutExcerpt } from '../../../base/toml.ts'
 import { type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { applyChanges, signingSecretLines } from '../../../configuration/apply.ts'
@@ -114,9 +114,7 @@ export async function planFile(
   if (!bytes.ok) return err(fileFailure(path, bytes.error))
   const toml = TomlFile.read(bytes.value)
   if (!toml.ok) {
-    // The rest of the parser's message quotes nearby lines, which may contain a secret.
-    const [detail] = toml.error.detail.split('\n')
-    return err(refused(`${path}:${toml.error.line}: ${detail}`, UNCHANGED))
+    return err(refused(`${path}:${toml.error.line}: ${withoutExcerpt(toml.error)}`, UNCHANGED))
   }
   const file = new ConfigurationFile(toml.value.table)
   const state = await readServerState(server)
