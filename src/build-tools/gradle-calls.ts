@@ -39,7 +39,7 @@ export function callsIn(script: string, language: Language): readonly Call[] {
       const args = [{ key: undefined, value: tokens.valueAt(at).value }]
       calls.push({ ...place, path: receiver, name: '', isAssignment: true, args })
     }
-    const found = kind === 'symbol' ? undefined : tokens.callAt(at)
+    const found = kind === 'symbol' ? tokens.mapAt(at) : tokens.callAt(at)
     if (found === undefined) continue
     calls.push({ ...place, ...found, path: text, name: text.slice(text.lastIndexOf('.') + 1) })
     if (kind === 'word' && (found.isAssignment || receiver === '')) receiver = text
@@ -81,6 +81,12 @@ class Tokens {
     return this.#is(at + 1, '(')
       ? { isAssignment: false, args: this.#argumentsAt(at + 2) }
       : undefined
+  }
+
+  /** Reads a map such as `[group: 'g', name: 'a']` as a call with named arguments. */
+  mapAt(at: number): Pick<Call, 'isAssignment' | 'args'> | undefined {
+    const isMap = this.#is(at, '[') && this.#is(at + 2, ':')
+    return isMap ? { isAssignment: false, args: this.#argumentsAt(at + 1) } : undefined
   }
 
   #assignedAt(at: number): number | undefined {
