@@ -154,7 +154,9 @@ function inSpecialCall(
 ): readonly Dependency[] {
   const { name, path, block, isArgument, isAssignment } = call
   const argument = ({ args }: Call, at: number) => expand(args[at]?.value ?? '', scope)
-  const hasVersion = next?.isAssignment === false && /^version(?:Ref)?$/.test(next.name)
+  // A `version` after the end of the block is the project's.
+  const isChained = next?.isAssignment === false && next.block === block
+  const hasVersion = isChained && /^version(?:Ref)?$/.test(next.name)
   const given = hasVersion ? argument(next, 0) : ''
   const version = next?.name === 'versionRef' ? expand(`\${${given}}`, scope) : given
   if (isAssignment && !path.endsWith('Version')) return []

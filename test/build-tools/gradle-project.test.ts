@@ -50,6 +50,7 @@ test.each([
   ['if (a) { w = v.take(1) } else { w = v }\napi "g:a:$w"', 'g:a:${?}'],
   ["token = v ? '' : 'a.b:c:1'\nsecret = findProperty('a') ?: 'a.b:c:1'", ''],
   ["api([group: 'g', name: 'a', version: v],\n [group: 'g', name: 'b'])", 'g:a:2 g:b:'],
+  ["plugins {\n id 'p' version v\n id 'ours'\n}\nversion '1.0'", 'p:p.gradle.plugin:2'],
   ["api 'g:a:1.0!!', 'g:b:[1,2)!!1.5'", 'g:a:1.0 g:b:1.5'],
   ["jacoco { toolVersion = '0.8' }", 'org.jacoco:org.jacoco.agent:0.8'],
   ['checkstyle.toolVersion = v', 'com.puppycrawl.tools:checkstyle:2'],
