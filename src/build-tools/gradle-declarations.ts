@@ -46,7 +46,8 @@ export function constantsIn(calls: readonly Call[]): ReadonlyMap<string, string>
     const isCoordinate = /^(?:group|name|module|version|classifier|ext)$/.test(name) && isArgument
     const isSetter = /^(?:set|setProperty|version)$/.test(name) && second !== undefined
     const [key, value] = isSetter ? [first, second] : [name, first]
-    const isSet = isSetter || (args.length === 1 && (isAssignment || name === 'group'))
+    const isSingle = args.length === 1 && args[0]?.key === undefined
+    const isSet = isSetter || (isSingle && (isAssignment || name === 'group'))
     // `val v = property("v")` and `version: v` define nothing.
     const isAlias = value === `\${${key}}` || value.endsWith(`.${key}}`) || value === UNKNOWN
     if (!key || !isSet || isAlias || isCoordinate) continue
