@@ -7,7 +7,7 @@ type Argument = { readonly key: string | undefined; readonly value: string }
 export type Call = Pick<Token, 'block' | 'outermost' | 'isArgument'> & {
   /** The function or variable with its receivers, such as `jacoco.toolVersion`. */
   readonly path: string
-  /** The last part of the path. */
+  /** The last part of the path, or all of a quoted key such as `'netty.version'`. */
   readonly name: string
   readonly isAssignment: boolean
   readonly args: readonly Argument[]
@@ -41,7 +41,8 @@ export function callsIn(script: string, language: Language): readonly Call[] {
     }
     const found = kind === 'symbol' ? tokens.mapAt(at) : tokens.callAt(at)
     if (found === undefined) continue
-    calls.push({ ...place, ...found, path: text, name: text.slice(text.lastIndexOf('.') + 1) })
+    const name = kind === 'word' ? text.slice(text.lastIndexOf('.') + 1) : text
+    calls.push({ ...place, ...found, path: text, name })
     if (kind === 'word' && (found.isAssignment || receiver === '')) receiver = text
   }
   return calls

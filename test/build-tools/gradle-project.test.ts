@@ -52,6 +52,7 @@ test.each([
   ["api([group: 'g', name: 'a', version: v],\n [group: 'g', name: 'b'])", 'g:a:2 g:b:'],
   ["plugins {\n id 'p' version v\n id 'ours'\n}\nversion '1.0'", 'p:p.gradle.plugin:2'],
   ['versions = [a: "1.9"]\napi "g:a:$versions.a"', 'g:a:1.9'],
+  ['ext["a.version"] = "3"; ext["b.version"] = "4"; api "g:a:${property("a.version")}"', 'g:a:3'],
   ["api 'g:a:1.0!!', 'g:b:[1,2)!!1.5'", 'g:a:1.0 g:b:1.5'],
   ["jacoco { toolVersion = '0.8' }", 'org.jacoco:org.jacoco.agent:0.8'],
   ['checkstyle.toolVersion = v', 'com.puppycrawl.tools:checkstyle:2'],
