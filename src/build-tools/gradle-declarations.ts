@@ -83,7 +83,8 @@ function expand(template: string, scope: Scope, depth = 0): string {
 export function groupsInScript(calls: readonly Call[], scope: Scope): readonly string[] {
   return calls.flatMap(({ name, isArgument, block, args }) => {
     if (!/^group(?:Id)?$/.test(name) || isArgument || args.length !== 1) return []
-    const group = expand(args[0]?.value ?? '', scope)
+    // The start of `com.acme.${name}` is enough to know the organization.
+    const group = expand(args[0]?.value ?? '', scope).replace(/\.\$.*/, '')
     const isOfProject = block === '' || block.endsWith('projects')
     return /^[\w.-]+$/.test(group) && (isOfProject || group.includes('.')) ? group : []
   })

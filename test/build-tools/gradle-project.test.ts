@@ -65,6 +65,7 @@ test.each([
   ["group = 'initech'", 'initech'],
   ["allprojects {\n  group 'initech'\n}", 'initech'],
   ['group = "$base.pay"', 'com.acme.pay'],
+  ["group = 'com.acme.' + project.name", 'com.acme'],
   ['group = base', 'com.acme'],
 ])('finds the group in %j', async (script, group) => {
   expect((await read(script)).modules).toContain(`${group}:app`)
