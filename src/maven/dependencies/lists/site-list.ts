@@ -5,7 +5,7 @@
  */
 import type { ListKind, ProjectContext } from './wanted.ts'
 
-const KIND = /^[\s"]*#list=(projects|requests)[\s",;]*$/
+const KIND = /^[\s"]*#list=(projects|requests)[\s",;]*(?:#|$)/
 
 const CONTEXT = /^([\s"]*)(#(under|uses)=)/
 

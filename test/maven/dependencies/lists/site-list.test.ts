@@ -18,6 +18,7 @@ function read(lines: readonly string[]) {
 
 test.each([
   ['as it was written', (line) => line],
+  ['with a remark on each line', (line) => `${line} # approved`],
   ['from a spreadsheet', (line) => `"${line}";;`],
   [
     'with wrapped remarks',
