@@ -31,6 +31,14 @@ export function mayStayOpen(request: IncomingMessage): boolean {
 }
 
 /**
+ * Reports whether the request is a build's upload. The API is excluded, because the router and the
+ * instances PUT their metrics every few seconds, also on an idle node.
+ */
+export function isUpload(method: string | undefined, path: string): boolean {
+  return method === 'PUT' && !path.startsWith('/api/')
+}
+
+/**
  * Reports whether the console serves the request. Clients that do not accept HTML get the start
  * page as text.
  */

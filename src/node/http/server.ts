@@ -24,6 +24,7 @@ import {
   isForConsole,
   isFrameUpgrade,
   isProbeRequest,
+  isUpload,
   mayStayOpen,
   PROBE_METHODS,
 } from './request-class.ts'
@@ -220,7 +221,6 @@ export class HttpServer {
   }
 
   #receive(exchange: HttpExchange, guard: Guard): void {
-    if (exchange.request.method === 'PUT') noteUpload()
     const { request, response } = exchange
     this.#connections.onRequestStart(exchange)
     response.on('close', () => this.#onResponseClosed(exchange))
@@ -231,6 +231,7 @@ export class HttpServer {
     // Rewrite the URL in place, so that all handlers see the routed target.
     request.url = routedTarget(request.url ?? '', this.#parts.pathPrefix, this.#parts.publicPath)
     const { path, authority } = splitTarget(request.url)
+    if (isUpload(method, path)) noteUpload()
     const violation = findViolation(request)
     if (violation !== undefined) {
       exchange.refuse(GUARD_PROBLEMS['bad-request'](violation))
