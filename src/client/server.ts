@@ -42,7 +42,7 @@ const BACK_OFF = { firstMs: 250, maxMs: 60_000 }
 const RETRY_AFTER_MAX_MS = 60_000
 
 /** Size limit for metadata, listings and checksums. A listing of 20,000 versions is 1 MB. */
-const TEXT_BYTES_MAX = 16 * 1_024 * 1_024
+export const TEXT_BYTES_MAX = 16 * 1_024 * 1_024
 
 /**
  * Time without traffic after which a connection is closed. It is long because the server may be

@@ -2,7 +2,7 @@ import { err, ok, type Result } from '../base/result.ts'
 import { Semaphore } from '../base/semaphore.ts'
 import { readFromJar } from '../build-tools/jar.ts'
 import { type Failure, refused } from '../client/failure.ts'
-import type { Server } from '../client/server.ts'
+import { type Server, TEXT_BYTES_MAX } from '../client/server.ts'
 import type { ClosureRepository } from '../maven/index.ts'
 
 /**
@@ -64,6 +64,9 @@ export class RecordedFiles {
       read: (path) => readFrom(server, path),
       peek: (path) => readFrom(unrecorded, path),
       readInJar: async (path, entry) => {
+        const stat = await this.#request(() => unrecorded.stat(unrecorded.urlOf(repository, path)))
+        // The entry only serves a prediction, so a jar that is too large to read must not stop the run.
+        if (!stat || 'reason' in stat || stat.sizeBytes > TEXT_BYTES_MAX) return undefined
         const jar = await readFrom(unrecorded, path)
         return jar instanceof Uint8Array ? readFromJar(jar, entry) : undefined
       },

@@ -220,6 +220,14 @@ test('a list for projects is also resolved under the newest hosted BOM', async (
   expect(additions.largest.map(({ name }) => name)).toEqual(['org.h:client:1', 'org.h:driver:3'])
 })
 
+test("a parent's plugin comes even if its jar is too large to look into", async () => {
+  central.file(central.artifact('org.p:tool:1').jar, Buffer.alloc(17 * 1_024 * 1_024))
+  const build = `<build><plugins><plugin>${gav('org.p:tool:1')}</plugin></plugins></build>`
+  central.artifact('org.p:parent:1', `<packaging>pom</packaging>${build}`)
+  const { additions } = await fetchClosure('p', 'org.p:parent:1')
+  expect(additions.largest.map(({ name }) => name)).toEqual(['org.p:tool:1', 'org.p:parent:1'])
+})
+
 test('fetch names what is new and why, and verify lists what a part has', async () => {
   const had = central.artifact('org.l:had:1')
   central.file(central.artifact('org.l:big:1').jar, Buffer.alloc(2_048))
