@@ -70,6 +70,8 @@ function expand(template: string, scope: Scope, depth = 0): string {
     if (base !== undefined && !base.includes('$')) return [base, ...rest].join('.')
     const [, key, name = '?'] = REFERENCE.exec(braced ?? bare) ?? []
     const path: string = key ?? name
+    // A number without quotes is a word, like a variable.
+    if (/^\d+(?:\.\d+)*$/.test(name)) return name
     const value =
       scope.constant(path) ??
       scope.accessors.get(`versions.${accessorOf(path.replace(/^\w+\.versions\./, ''))}`) ??

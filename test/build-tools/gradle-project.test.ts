@@ -55,6 +55,7 @@ test.each([
   ['ext["a.version"] = "3"; ext["b.version"] = "4"; api "g:a:${property("a.version")}"', 'g:a:3'],
   ["api 'g:a:1.0!!', 'g:b:[1,2)!!1.5'", 'g:a:1.0 g:b:1.5'],
   ["jacoco { toolVersion = '0.8' }", 'org.jacoco:org.jacoco.agent:0.8'],
+  ['codenarc { toolVersion = 1.10 }', 'org.codenarc:CodeNarc:1.10'],
   ['checkstyle.toolVersion = v', 'com.puppycrawl.tools:checkstyle:2'],
   ['configure<PmdExtension> {\n  toolVersion.set("7")\n}', 'net.sourceforge.pmd:pmd-java:7'],
 ])('finds in %j: %s', async (script, names) => {
