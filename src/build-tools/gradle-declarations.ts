@@ -12,6 +12,9 @@ export type Scope = {
 
 const PLACEHOLDER = /\$\{([^{}]*)\}|\$(\w+(?:\.[a-z]\w*)*)/g
 
+/** A template that is one placeholder, and nothing else. */
+const VARIABLE = /^\$\{[^{}]*\}$/
+
 /** The name in a placeholder such as `property("name")`, `extra["name"]` or `name.get()`. */
 const REFERENCE = /^[\w.]*[([]["']([\w.-]+)["'][)\]]|^([\w.-]+?)(?:\.get\(\))?$/
 
@@ -76,7 +79,10 @@ function expand(template: string, scope: Scope, depth = 0): string {
       scope.constant(path) ??
       scope.accessors.get(`versions.${accessorOf(path.replace(/^\w+\.versions\./, ''))}`) ??
       scope.constant(path.replace(/.*\./, ''))
-    return value ?? `\${${path}}`
+    // The user knows the variable by its own name, not by the start of its expression.
+    const isComputed =
+      VARIABLE.test(value ?? '') && VARIABLE.test(expand(`${value}`, scope, depth + 1))
+    return value === undefined || isComputed ? `\${${path}}` : value
   })
   return expanded === template ? template : expand(expanded, scope, depth + 1)
 }
