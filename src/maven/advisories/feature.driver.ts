@@ -48,6 +48,7 @@ export function advisoriesFeature(parts: Parts, catalog: ArtifactCatalog) {
     space: search.space,
     catalog: search.catalog,
     refresh: search.refresh,
+    onNewInputs: (key, versions) => catalog.index.updateDependencies(key, versions),
     inventories: new Inventories(store, {
       ...UNPACKERS,
       pause: (bytes) => (bytes < SHORT_SCAN_BYTES ? setImmediate() : parts.pace.pause()),

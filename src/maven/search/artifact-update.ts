@@ -3,11 +3,11 @@
  * postings (see `index-store.ts`). A *long* SNAPSHOT, which has many files, also has a *file entry*
  * for each file (see `file-entries.ts`).
  */
-import { decodeJson, encodeJson } from '../../base/json.ts'
+import { encodeJson } from '../../base/json.ts'
 import type { MapOperation } from '../../base/port.ts'
-import { err, ok, type Result } from '../../base/result.ts'
+import { ok, type Result } from '../../base/result.ts'
 import type { PlacedPom, StoredPoms } from '../dependencies/stored-poms.ts'
-import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import type { Refusal } from '../model/refusal.ts'
 import type { JarReader } from '../read/jar/stored-jar.ts'
 import { filesOf, latestOf, readVersion, type VersionFile } from '../read/stored-versions.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
@@ -28,6 +28,7 @@ import { IndexWriter, type WriterParts } from './index-writer.ts'
 import { readRecords } from './newest-files.ts'
 import {
   decodeSummary,
+  readVersionEntry,
   type VersionEntry,
   type VersionSummary,
   type VersionTotals,
@@ -49,6 +50,8 @@ export type UpdateRequest = ArtifactKey & {
   readonly paths?: readonly string[] | undefined
   /** Whether to rebuild the artifact's entries instead of trusting the existing index. */
   readonly isRebuilt?: boolean
+  /** Whether the parents or BOMs of `versions` may have changed. */
+  readonly hasNewInputs?: boolean
   /** Set for `onIndexed`: whether files without Maven coordinates have changed in the directory. */
   readonly hasOtherFiles?: boolean
 }
@@ -101,6 +104,7 @@ class ArtifactUpdate {
   readonly #key: ArtifactKey
   readonly #writer: IndexWriter
   readonly #isRebuilt: boolean
+  readonly #hasNewInputs: boolean
   readonly #changedVersions: readonly string[] | undefined
   readonly #changedPaths: readonly string[] | undefined
   readonly #summaries = new Map<string, VersionSummary>()
@@ -121,6 +125,7 @@ class ArtifactUpdate {
     this.#key = { repository: request.repository, artifactDirectory: request.artifactDirectory }
     this.#writer = writer
     this.#isRebuilt = request.isRebuilt === true || writer.wasInterrupted
+    this.#hasNewInputs = request.hasNewInputs === true
     const comparesAllVersions = this.#isRebuilt || writer.isNew
     this.#changedVersions = comparesAllVersions ? undefined : request.versions
     this.#changedPaths = request.paths
@@ -219,7 +224,7 @@ class ArtifactUpdate {
     const fileEntries = new FileEntries(this.#parts, this.#key, version)
     const fingerprint = wasLong ? fileEntries.fingerprintOf(entries) : fingerprintOf(records)
     const isSame = !this.#isRebuilt && !hasLeftovers && indexed?.fingerprint === fingerprint
-    if (isSame && !indexed.isPartial) return ok(undefined)
+    if (isSame && !this.#mayHaveNewTerms(version)) return ok(undefined)
     const longSnapshot = fileEntries.describe(entries)
     const isLong = longSnapshot !== undefined
     const affectsFileEntries = isLong || wasLong || hasLeftovers
@@ -239,7 +244,7 @@ class ArtifactUpdate {
 
   async #index(version: string, found: FoundVersion): Promise<Result<void, Refusal>> {
     const { totals, files, checksums, changes, isSame } = found
-    if (isSame && !this.#summaries.get(version)?.isPartial) return ok(undefined)
+    if (isSame && !this.#mayHaveNewTerms(version)) return ok(undefined)
     const pom = await this.#readEffectivePom(version, files)
     if (!pom.ok) return pom
     this.#lastRead = { version, files, pom: pom.value }
@@ -255,7 +260,16 @@ class ArtifactUpdate {
       ...(isPartial && { isPartial }),
       terms: version === LOOSE ? [] : terms,
     }
+    const stored = isSame
+      ? await readVersionEntry(this.#parts.space, this.#key, version)
+      : ok(undefined)
+    if (!stored.ok) return stored
+    if (JSON.stringify(stored.value) === JSON.stringify(entry)) return ok(undefined)
     return this.#replace(version, entry, files, changes)
+  }
+
+  #mayHaveNewTerms(version: string): boolean {
+    return this.#hasNewInputs || this.#summaries.get(version)?.isPartial === true
   }
 
   async #readArchetypeTerms(files: readonly VersionFile[]): Promise<Result<Term[], Refusal>> {
@@ -288,13 +302,12 @@ class ArtifactUpdate {
     const sortKey = versionKey(this.#key, version)
     const indexed = this.#summaries.get(version)
     const stored = indexed
-      ? await this.#parts.space.get(bucketOf(this.#key.artifactDirectory), sortKey)
+      ? await readVersionEntry(this.#parts.space, this.#key, version)
       : ok(undefined)
-    if (!stored.ok) return err(storeRefusal(stored.error))
+    if (!stored.ok) return stored
     const classes = await this.#changeClasses(version, files)
     if (!classes.ok) return classes
-    const storedTerms = stored.value ? decodeJson<VersionEntry>(stored.value.value).terms : []
-    const before = [...changes.before, ...storedTerms]
+    const before = [...changes.before, ...(stored.value?.terms ?? [])]
     const after = [...changes.after, ...(entry?.terms ?? [])]
     // File entries that an earlier update left behind may have no postings, so write all postings.
     const hasLeftovers = indexed?.newest === undefined && changes.before.length > 0

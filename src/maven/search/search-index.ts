@@ -5,6 +5,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import type { IndexerReport, InlineContext } from '../../slice/index.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { JsonEntry } from '../store/json-entry.ts'
+import type { ArtifactKey } from '../store/partition-key.ts'
 import type { Tree } from '../store/tree.ts'
 import { walkDirectories } from '../store/walk.ts'
 import type { UpdateRequest } from './artifact-update.ts'
@@ -134,6 +135,13 @@ export class SearchIndex {
     await this.#waitBriefly(this.#indexer.catchUp())
     const isIndexing = this.#indexer.isBehind || this.#runningSweeps > 0
     return { serverId: this.#parts.serverId, isIndexing }
+  }
+
+  /** Updates the dependencies of versions whose parents or BOMs have arrived or changed. */
+  async updateDependencies(key: ArtifactKey, versions: readonly string[]): Promise<void> {
+    const request = { ...key, versions, paths: [], hasNewInputs: true }
+    const updated = await this.#indexer.update(request)
+    if (!updated.ok) this.#indexer.retryLater(request, updated.error)
   }
 
   /** Compares the index with the records of all repositories. Resolves with the artifact count. */

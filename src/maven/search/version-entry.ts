@@ -1,6 +1,10 @@
 /** The index entry that records the indexed state of one version. */
 import { decodeJson } from '../../base/json.ts'
-import type { Term } from './index-store.ts'
+import type { MapSpace } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import type { ArtifactKey } from '../store/partition-key.ts'
+import { bucketOf, type Term, versionKey } from './index-store.ts'
 
 /**
  * Number of files above which a SNAPSHOT is *long*, and is indexed file by file. Up to this number,
@@ -33,4 +37,14 @@ export function decodeSummary(value: Uint8Array): VersionSummary {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.length)
   const end = bytes.indexOf(',"terms":')
   return end < 0 ? decodeJson(value) : JSON.parse(`${bytes.toString('utf8', 0, end)}}`)
+}
+
+export async function readVersionEntry(
+  space: MapSpace,
+  key: ArtifactKey,
+  version: string,
+): Promise<Result<VersionEntry | undefined, Refusal>> {
+  const stored = await space.get(bucketOf(key.artifactDirectory), versionKey(key, version))
+  if (!stored.ok) return err(storeRefusal(stored.error))
+  return ok(stored.value && decodeJson<VersionEntry>(stored.value.value))
 }

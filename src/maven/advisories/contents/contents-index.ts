@@ -32,7 +32,8 @@ import { type LibraryParts, StoredLibraries } from './stored-libraries.ts'
 
 export type ContentsIndexParts = WriterParts &
   IndexerParts &
-  LibraryParts & {
+  LibraryParts &
+  Pick<ContentsUpdateParts, 'onNewInputs'> & {
     readonly blocks: Blocks
     readonly locations: LocationIndex
     readonly catalog: Catalog
@@ -114,6 +115,7 @@ export class ContentsIndex {
       tree: parts.tree,
       libraries: (repository) => this.#sharedLibraries(repository),
       pause: () => this.#pause(),
+      onNewInputs: async (key, versions) => parts.onNewInputs?.(key, versions),
       onMissing: (poms, holder) =>
         this.#fetcher.enqueue(poms, idsOf(holder.artifactDirectory).groupId),
     }

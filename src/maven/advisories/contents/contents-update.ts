@@ -15,7 +15,7 @@ import {
 import type { UpdateRequest } from '../../search/artifact-update.ts'
 import { IndexWriter, type WriterParts } from '../../search/index-writer.ts'
 import { readLongSnapshot } from '../../search/newest-files.ts'
-import { SHORT_FILES_MAX } from '../../search/version-entry.ts'
+import { readVersionEntry, SHORT_FILES_MAX } from '../../search/version-entry.ts'
 import { fingerprintOf } from '../../search/version-terms.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { orThrow } from '../../store/read-failure.ts'
@@ -52,6 +52,8 @@ export type ContentsUpdateParts = WriterParts & {
   readonly pause: () => Promise<void>
   /** Receives the missing POMs, after the index has recorded which versions wait for them. */
   readonly onMissing: (poms: readonly Gav[], holder: ArtifactKey) => void
+  /** Receives the versions whose dependencies the search index may have derived from other POMs. */
+  readonly onNewInputs?: (key: ArtifactKey, versions: readonly string[]) => Promise<void>
 }
 
 /**
@@ -94,6 +96,7 @@ class ContentsUpdate {
    */
   readonly #inputValidity = new Map<string, boolean>()
   readonly #missing = new Map<string, Gav>()
+  readonly #withNewInputs: string[] = []
   #hasChanged: boolean
   #workingSinceMs: number
   #steps = 0
@@ -133,6 +136,8 @@ class ContentsUpdate {
     for (const version of versionsNotFound) await this.#remove(version)
     if (this.#hasChanged || (await this.#hasOlderSummary())) await this.#finish()
     this.#parts.onMissing([...this.#missing.values()], this.#key)
+    if (this.#withNewInputs.length > 0)
+      await this.#parts.onNewInputs?.(this.#key, this.#withNewInputs)
     return this.#entries.size > 0
   }
 
@@ -183,6 +188,9 @@ class ContentsUpdate {
     } else {
       const entry = entryOf(content, totals, analysis, lists, packedInventories)
       await this.#put(version, entry, lists, packedInventories)
+      // A POM that the search index lacked may also have arrived before the first analysis.
+      const searched = orThrow(await readVersionEntry(this.#parts.space, this.#key, version))
+      if (hasSameFiles || searched?.isPartial) this.#withNewInputs.push(version)
     }
     return true
   }

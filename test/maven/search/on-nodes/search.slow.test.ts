@@ -243,6 +243,26 @@ describe('details', () => {
     expect(dependents).toMatchObject([{ artifactId: 'cart', version: '1.9', requires: '1' }])
   })
 
+  test('follow a parent that arrives late or is replaced', async () => {
+    const users = async (query) =>
+      (await read(admin, 'artifacts/org.late:lib/dependents', query)).dependents
+    const publishParent = (version) =>
+      publish(admin, 'org.late:base:1', { more: `<properties><v>${version}</v></properties>` })
+    await publish(admin, 'org.late:app:1', {
+      parent: 'org.late:base:1',
+      needs: ['org.late:lib:${v}'],
+    })
+    expect(await users({})).toMatchObject([{ artifactId: 'app' }])
+
+    await publishParent('1')
+    await expect.poll(() => users({ version: '1' }), { timeout: 20_000 }).toHaveLength(1)
+    await admin.ok('delete org.late:base')
+    await publishParent('2')
+    await expect.poll(() => users({}), { timeout: 20_000 }).toMatchObject([{ requires: '2' }])
+    expect(await users({ version: '1' })).toEqual([])
+    await admin.ok('delete org.late:app')
+  })
+
   test('say where an artifact runs', async () => {
     const [service] = (await read(admin, 'services')).services
     const path = `artifacts/${SERVICE_GROUP}:${service.name}`
