@@ -92,7 +92,7 @@ export class CacheImport {
     const keepsExisting =
       existing && !isImmutable(layout) && !wasCheckedLater(origin, existing.record)
     const isUpToDate = keepsExisting || hasSameSums(existing, file.sums)
-    if (isUpToDate && !request.value.isRestricted) return ok({ outcome: 'unchanged', path })
+    if (isUpToDate && !request.value.isRestricted) return this.#keep(request.value, file)
     const { store, uploadBytesMax } = this.#parts
     const isMetadata = layout.kind === 'metadata'
     const maxBytes = isMetadata ? METADATA_BYTES_MAX : uploadBytesMax
@@ -112,7 +112,17 @@ export class CacheImport {
     if (needsStoring.ok && needsStoring.value)
       return this.#store(request.value, content.value, file)
     await store.release(content.value)
-    return needsStoring.ok ? ok({ outcome: 'unchanged', path }) : needsStoring
+    return needsStoring.ok ? this.#keep(request.value, file) : needsStoring
+  }
+
+  /** Accepts a file that needs no write, unless the checksum of the existing copy is blocked. */
+  #keep(
+    { proxy, layout, existing }: CacheImportRequest,
+    { actor, path }: ImportedCopy,
+  ): Result<Stored, Refusal> {
+    const { admission } = this.#parts
+    const allowed = admission.check({ actor, repository: proxy }, layout, existing?.record.sums)
+    return allowed.ok ? ok({ outcome: 'unchanged', path }) : allowed
   }
 
   async #prepare({

@@ -77,6 +77,7 @@ export const COMBINATIONS: Record<string, Step[]> = {
       ...deploy(),
       restrict,
       ...reads('admin'),
+      { kind: 'put', ...JAR },
       { ...PURGE, via: 'command' },
       ...writes('admin'),
       { kind: 'callDeploy', ...JAR },

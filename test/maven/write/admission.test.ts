@@ -48,6 +48,17 @@ describe.each([0, 27])('a form with %i more files', (count) => {
   })
 })
 
+test('a repeated upload is refused once its checksum is blocked', async () => {
+  const opened = await openLifecycle()
+  const { put, block } = opened
+  expect(await sendForm(opened, { jar: 'malware' })).toBe('stored')
+  expect(await put('g/b/1/b-1.jar', 'malware')).toBe('created')
+  block(hash('sha256', 'malware'))
+  expect(await sendForm(opened, { jar: 'malware' })).toBe('blocked')
+  expect(await put('g/a/1/a-1.jar', 'malware')).toBe('blocked')
+  expect(await put('g/b/1/b-1.jar', 'malware')).toBe('blocked')
+})
+
 test('a restore obeys blocks, the version policy and the type of the repository', async () => {
   const { deploy, admin, block, jar, repositories } = await openLifecycle()
   const takeOnly = (versions) =>
@@ -80,6 +91,12 @@ test('an import into a proxy obeys blocks, and is audited without a webhook', as
   blocks.use([])
   await cacheImport.take(file, () => once('text'))
   expect(events).toMatchObject([{ action: 'import', from: '::1', artifact: undefined }])
+  blocks.use([{ target: hash('sha1', 'text'), reason: 'CVE-1' }])
+  for (const sums of [{}, { sha1: hash('sha1', 'text') }]) {
+    expect((await cacheImport.take({ ...file, sums }, () => once('text'))).error.kind).toBe(
+      'blocked',
+    )
+  }
   await close()
 })
 

@@ -97,7 +97,9 @@ export class FileUpload implements Upload {
     }
     if (this.#replaceRefusal !== undefined) {
       await file.releaseUnlessRecorded()
-      return this.#acceptIfIdentical(digest, this.#replaceRefusal)
+      const accepted = await this.#acceptIfIdentical(digest, this.#replaceRefusal)
+      const allowed = accepted.ok ? file.checkUnchanged() : accepted
+      return allowed.ok ? accepted : allowed
     }
     const stored = await commitFiles(this.#parts, [file])
     if (!stored.ok) return stored

@@ -118,7 +118,10 @@ export class PendingFile {
     const checks = await this.#replacementConditions(existing, content.sums.sha256)
     if (!checks.ok) return checks
     if (checks.value === 'unchanged') {
-      return ok({ kind: 'unchanged', stored: { outcome: 'unchanged', path } })
+      const allowed = this.checkUnchanged()
+      return allowed.ok
+        ? ok({ kind: 'unchanged', stored: { outcome: 'unchanged', path } })
+        : allowed
     }
     const mustBeLeftover = existing !== undefined && needsQuiet(request, existing.record)
     const leftovers = mustBeLeftover ? await wait.findLeftovers(existing.record) : ok(undefined)
@@ -138,6 +141,12 @@ export class PendingFile {
       timeMs,
       leftoversUntilMs: leftovers.value,
     })
+  }
+
+  /** Checks a file that needs no write, and so is not admitted. Its checksum may be blocked. */
+  checkUnchanged(): Result<void, Refusal> {
+    const { request, content } = this.#received
+    return this.#parts.admission.check(request, request.layout, content.sums)
   }
 
   /**
