@@ -25,7 +25,7 @@ const CONVERSION = /(?:\.(?:get|toString|asProvider|requiredVersion))+$/
 /** What follows the name in `a = v`, `["a"] = v`, `a: v`, `a: String = v` and `a by extra(v)`. */
 const ASSIGNMENT = {
   groovy: /^(?:\] =|[=:])(?! [=:~])/,
-  kotlin: /^(?:\] =|=|: \w+ (?:\? )?=|by extra \()(?! =)/,
+  kotlin: /^(?:\] =|(?:: \w+ (?:\? )?)?(?:=|by (?:\w+\.)?extra [({]))(?! =)/,
 }
 
 /** A string that no call takes directly, as in `a ? "b" : "c"`, becomes a nameless assignment. */
@@ -79,7 +79,8 @@ class Tokens {
     if (this.all[at]?.kind === 'word' && next?.kind !== 'symbol' && next?.startsLine === false) {
       return { isAssignment: false, args: this.#argumentsAt(at + 1) }
     }
-    return this.#is(at + 1, '(')
+    // The value in `a by extra(v)` belongs to the assignment.
+    return this.#is(at + 1, '(') && !this.taken.has(at + 2)
       ? { isAssignment: false, args: this.#argumentsAt(at + 2) }
       : undefined
   }
@@ -91,7 +92,7 @@ class Tokens {
   }
 
   #assignedAt(at: number): number | undefined {
-    const following = this.all.slice(at + 1, at + 5)
+    const following = this.all.slice(at + 1, at + 7)
     const texts = following.map(({ kind, text }) => (kind === 'string' ? '"' : text))
     const form = ASSIGNMENT[this.#language].exec(texts.join(' '))?.[0]
     // A type of Kotlin is no name, and neither is the `b` in `a ? b : c`.

@@ -93,6 +93,8 @@ test.each([
     'g:a:2',
   ],
   ['val password: String = "a.b:c:1"', ''],
+  ['val password by extra("a.b:c:1")\nval token: String? by rootProject.extra { "a.b:c:2" }', ''],
+  ['val w: String by extra { "3" }\nval lib by extra("x.g:a:$w")', 'x.g:a:3'],
   ['plugins {\n  `java-library`\n  id("p") version "1"\n  id("q")\n}', 'p:p.gradle.plugin:1'],
 ])('finds in the Kotlin script %j: %s', async (script, names) => {
   expect(await read('', { 'app/build.gradle.kts': script })).toMatchObject({ names })
