@@ -1,5 +1,7 @@
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { detailOf } from '../../../maven/protocol/client.ts'
+import { publish, read } from '../../../maven/search/on-nodes/fixture.ts'
+import { startCompany } from '../../../node/access/fixture.ts'
 import { Side } from '../mirror/sides.ts'
 
 let node: Side
@@ -43,4 +45,31 @@ test('the commands that a 507 names free a repository that is full of old builds
   await output('repo set snapshots --quota 1MB')
   await output(restore)
   expect(await node.get(pathOf(2, 'jar'))).toMatch(/^2 /)
+})
+
+test('a deploy keeps the build that a release takes from a parent that arrived late', async () => {
+  const { admin, server } = await startCompany('', { controlsJobs: true })
+  onTestFinished(() => server.stop())
+  await admin.ok('repo set snapshots --snapshot-builds-max 2')
+  await publish(admin, 'com.acme:shop:1', {
+    parent: 'com.acme:base:1',
+    needs: ['com.acme:app:${v}'],
+  })
+  await server.settle()
+  const version = '1.0-20230101.000001-1'
+  await publish(admin, 'com.acme:base:1', { more: `<properties><v>${version}</v></properties>` })
+  const users = async () => (await read(admin, 'artifacts/com.acme:app/dependents')).dependents
+  await expect.poll(users, { timeout: 20_000 }).toMatchObject([{ requires: version }])
+
+  for (const build of [1, 2, 3, 4]) {
+    await admin.send('PUT', `snapshots/${pathOf(build, 'jar')}`, `${build}`)
+    await admin.send('PUT', `snapshots/${pathOf(build, 'pom')}`, '<project/>')
+    const snapshot = `<timestamp>20230101.00000${build}</timestamp><buildNumber>${build}</buildNumber>`
+    const metadata = `<metadata><versioning><snapshot>${snapshot}</snapshot></versioning></metadata>`
+    await admin.send('PUT', 'snapshots/com/acme/app/1.0-SNAPSHOT/maven-metadata.xml', metadata)
+  }
+  const statusOf = (build) => admin.status(`snapshots/${pathOf(build, 'jar')}`)
+  await expect.poll(() => statusOf(2), { timeout: 20_000 }).toBe(404)
+  await server.runJob('build-pruning')
+  expect(await statusOf(1)).toBe(200)
 })
