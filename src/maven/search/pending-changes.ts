@@ -21,7 +21,10 @@ const VERSIONS_MAX = 20
 const PATHS_MAX = 20_000
 
 /** The changed versions of an artifact, and the changed files of SNAPSHOTs. Undefined means all. */
-type Changes = { versions: Set<string> | undefined; paths: Set<string> | undefined }
+type Changes = Reasons & { versions: Set<string> | undefined; paths: Set<string> | undefined }
+
+/** The reasons to update versions whose files have not changed. */
+type Reasons = Pick<UpdateRequest, 'isRebuilt' | 'hasNewInputs'>
 
 export class PendingChanges {
   /** Changes by partition key, most recent change last. */
@@ -63,21 +66,23 @@ export class PendingChanges {
     const all = [...this.#changed.keys()]
     const keys = end === 'oldest' ? all.slice(0, count) : all.slice(-count)
     return keys.map((key) => {
-      const { versions, paths } = this.#changed.get(key) ?? {}
+      const { versions, paths, ...reasons } = this.#changed.get(key) ?? {}
       this.#pathCount -= paths?.size ?? 0
       this.#changed.delete(key)
       const { repository, artifactDirectory } = parsePartitionKey(key)
       return {
         repository,
         artifactDirectory,
+        ...reasons,
         versions: versions && [...versions],
         paths: paths && [...paths],
       }
     })
   }
 
-  #add(key: PartitionKey, added: Pick<UpdateRequest, 'versions' | 'paths'>): void {
-    const { versions, paths } = this.#changed.get(key) ?? { versions: new Set(), paths: new Set() }
+  #add(key: PartitionKey, added: Reasons & Pick<UpdateRequest, 'versions' | 'paths'>): void {
+    const earlier = this.#changed.get(key) ?? { versions: new Set(), paths: new Set() }
+    const { versions, paths } = earlier
     // Deleting and setting the key moves it to the end of the map.
     const wasPending = this.#changed.delete(key)
     if (!wasPending && this.size >= ARTIFACTS_MAX) {
@@ -86,6 +91,9 @@ export class PendingChanges {
     }
     this.#pathCount -= paths?.size ?? 0
     const changes = {
+      ...earlier,
+      ...(added.isRebuilt && { isRebuilt: true }),
+      ...(added.hasNewInputs && { hasNewInputs: true }),
       versions: addWithinLimit(versions, added.versions, VERSIONS_MAX),
       paths: addWithinLimit(paths, added.paths, PATHS_MAX - this.#pathCount),
     }

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { Pace } from '../../../src/base/pace.ts'
 import { ok } from '../../../src/base/result.ts'
+import { refusal } from '../../../src/maven/model/refusal.ts'
 import { Indexer } from '../../../src/maven/search/indexer.ts'
 
 const MODULE_MS = 50
@@ -52,4 +53,22 @@ test('indexing takes a tenth of each part of a long deploy, and then catches up'
     expect((count * UPDATE_MS) / 5_000).toBeCloseTo(0.1, 1)
   }
   expect(times.at(-1)).toBeLessThan(62_000 + times.length * UPDATE_MS)
+})
+
+test.each(['hasNewInputs', 'isRebuilt'])('a retry keeps %s, also after a deploy', async (flag) => {
+  const key = { repository: 'releases', artifactDirectory: 'com/acme/app' }
+  const retried = Promise.withResolvers()
+  const update = async (request) => {
+    retried.resolve(request)
+    return ok(true)
+  }
+  const sleep = async () => {}
+  const pace = new Pace({ nowMs: () => 0, nextTurn: sleep, utilizationDuring: async () => 0 })
+  const indexer = new Indexer(
+    { store: { nowMs: () => 0 }, sleep, pace },
+    { update, forget: () => {} },
+  )
+  indexer.retryLater({ ...key, versions: ['1'], [flag]: true }, refusal('unavailable', 'No quorum'))
+  indexer.add({ ...key, versions: ['2'] })
+  expect(await retried.promise).toMatchObject({ versions: ['1', '2'], [flag]: true })
 })

@@ -197,8 +197,9 @@ export class ContentsIndex {
     if (!all.ok) return all
     for (const { repository, artifactDirectory } of all.value) {
       if (isCancelled()) break
-      const updated = await this.#indexer.update({ repository, artifactDirectory, isRebuilt: true })
-      if (!updated.ok) this.#indexer.retryLater({ repository, artifactDirectory }, updated.error)
+      const request = { repository, artifactDirectory, isRebuilt: true }
+      const updated = await this.#indexer.update(request)
+      if (!updated.ok) this.#indexer.retryLater(request, updated.error)
     }
     return ok(undefined)
   }
