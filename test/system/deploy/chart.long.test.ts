@@ -78,6 +78,13 @@ describe.skipIf(lacks('helm'))('the chart', () => {
     expect(render({ service: { type: 'LoadBalancer' } }).stdout).not.toContain('sessionAffinity')
   })
 
+  test('omits an empty hash annotation, which a strict controller refuses by its name', () => {
+    const annotations = { 'nginx.ingress.kubernetes.io/upstream-hash-by': '' }
+    const { stdout } = render({ ingress: { enabled: true, host: 'repo.example.com', annotations } })
+    expect(stdout).toContain('proxy-body-size: "0"')
+    expect(stdout).not.toContain('upstream-hash-by')
+  })
+
   test('renders an HTTPRoute, whose host names the nodes accept', () => {
     const route = {
       enabled: true,
