@@ -19,7 +19,8 @@
  * R3   A sender counts once per round, with its first ballot. A second, different ballot is
  *      reported.
  * R4   A member repeats all its ballots until the slot is decided, and after a reconnect.
- * R5   A member that has decided a slot responds to messages about it with the decision.
+ * R5   A member that has decided a slot responds to messages about it with the decision. A member
+ *      also requests it from a non-voter that is ahead, since the slot may have promoted that node.
  * R6   A member that receives a ballot for its current slot joins the slot, with an empty proposal
  *      if necessary.
  * R7   Slots are applied in order, each before the next begins.

@@ -348,7 +348,9 @@ export class Rabia {
   }
 
   #notePeerSlot(from: NodeId, slot: SlotNumber): void {
-    if (this.#retransmission.notePeerSlot(slot, this.#ledger.slot)) this.#fetchDecisions([from])
+    const getsRepeats = this.#out.peers.includes(from)
+    const isDue = this.#retransmission.notePeerSlot(slot, this.#ledger.slot, getsRepeats)
+    if (isDue) this.#fetchDecisions([from])
   }
 
   #applied(batch: Batch | undefined, settled: readonly Settled[]): void {

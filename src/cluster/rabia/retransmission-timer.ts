@@ -45,13 +45,15 @@ export class RetransmissionTimer {
 
   /**
    * Records that a peer has reached `slot`, and reports whether a replica at `ownSlot` should
-   * immediately request decisions from it. Returns true at most once per tick.
+   * immediately request decisions from it. Returns true at most once per tick. `getsRepeats` is
+   * whether the replica's repeats and polls go to that peer.
    */
-  notePeerSlot(slot: SlotNumber, ownSlot: SlotNumber): boolean {
+  notePeerSlot(slot: SlotNumber, ownSlot: SlotNumber, getsRepeats: boolean): boolean {
     this.reached(slot)
     // A peer in the next slot does not indicate a gap, because that slot's first ballots can
-    // overtake the current slot's last ballots.
-    if (slot <= ownSlot + 1 || this.#hasFetchedInTick) return false
+    // overtake the current slot's last ballots. Only repeats would close such a gap.
+    const toleratedSlot = getsRepeats ? ownSlot + 1 : ownSlot
+    if (slot <= toleratedSlot || this.#hasFetchedInTick) return false
     this.#hasFetchedInTick = true
     return true
   }

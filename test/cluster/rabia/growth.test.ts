@@ -36,6 +36,27 @@ test('the voter set of a slot is that of the slots before it, also after a resta
   expect(cluster.applied(a)).toContain('still two of three')
 })
 
+test.each([
+  ['is idle', []],
+  ['has a request', ['hello']],
+])('a voter that missed a promotion learns it from the new voter, which %s', (_, commands) => {
+  const cluster = new Cluster([a, b], { nodes: [a, b, c] })
+  cluster.heal()
+  cluster.link = ({ to }) => to !== a
+  cluster.request(a, 'admin', 'members a,b,c')
+  for (let i = 0; i < 40; i++) {
+    cluster.tick([c])
+    cluster.settle()
+  }
+  expect([a, c].map((node) => cluster.applied(node))).toEqual([[], ['members a,b,c']])
+
+  cluster.crash(b)
+  cluster.link = () => true
+  for (const command of commands) cluster.request(c, 'client', command)
+  cluster.heal()
+  expect(cluster.applied(a)).toEqual(['members a,b,c', ...commands])
+})
+
 test('a removed node has no vote', () => {
   const cluster = new Cluster([a, b, c])
   cluster.settle()

@@ -36,9 +36,9 @@ test('an idle replica asks the others in turn, and one that has fallen behind do
 
 test('a gap is asked about at once, but once per tick; the next slot is no gap', () => {
   const timer = new RetransmissionTimer()
-  expect(timer.notePeerSlot(2, 1)).toBe(false)
-  expect(timer.notePeerSlot(3, 1)).toBe(true)
-  expect(timer.notePeerSlot(4, 1)).toBe(false)
+  expect(timer.notePeerSlot(2, 1, true)).toBe(false)
+  expect(timer.notePeerSlot(3, 1, true)).toBe(true)
+  expect(timer.notePeerSlot(4, 1, true)).toBe(false)
   timer.tick(1, false)
-  expect(timer.notePeerSlot(4, 1)).toBe(true)
+  expect(timer.notePeerSlot(4, 1, true)).toBe(true)
 })
