@@ -151,7 +151,8 @@ export function describeMemberUnreadiness(
   }
   if (!isConnected) return `${self} cannot reach ${id}`
   if (vitals?.isReady !== true) return `${id} is not ready`
-  if (behindSlots === undefined || behindSlots > BEHIND_SLOTS_MAX) {
+  // A member that has not applied a promotion still needs a quorum of the earlier voters.
+  if (behindSlots === undefined || behindSlots > BEHIND_SLOTS_MAX || member.mayLackMembership) {
     return `${id} has not caught up with the control state yet`
   }
   if (replicasBehind > 0)

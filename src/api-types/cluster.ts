@@ -49,6 +49,7 @@ const Member = z.object({
   /** Why this node exchanges no data with the member. */
   conflict: z.optional(z.enum(['rolled-back', 'diverged'])),
   behindSlots: z.optional(z.number()),
+  mayLackMembership: z.optional(z.boolean()),
   replicas: z.number(),
   replicasBehind: z.number(),
   heldBytes: z.optional(z.number()),

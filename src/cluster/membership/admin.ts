@@ -110,6 +110,8 @@ export type MemberStatus = {
   readonly conflict?: HistoryConflict
   /** Number of slots that the member is behind the latest known slot; undefined if unknown. */
   readonly behindSlots: number | undefined
+  /** Present until the member is known to have applied the latest membership change. */
+  readonly mayLackMembership?: true
   /** Number of replicas on the member; 0 until partitions are assigned. */
   readonly replicas: number
   /**

@@ -78,6 +78,8 @@ export class ClusterMember implements ClusterAdmin {
   readonly #fail: (error: unknown) => void
   /** The membership epoch that was last handled; -1 before the start. */
   #epoch = -1
+  /** The slot that this node had applied when it handled that epoch. */
+  #epochSlot = 0
   #tick = 0
 
   /**
@@ -210,6 +212,7 @@ export class ClusterMember implements ClusterAdmin {
     return clusterStatus({
       cluster,
       committed: { epoch, members: listedMembers },
+      epochSlot: this.#epochSlot,
       observed: this.#observe(),
       applicants: this.#gate.applicants(this.#tick),
       health: this.roles.liveness.health(),
@@ -367,6 +370,7 @@ export class ClusterMember implements ClusterAdmin {
     const { epoch, members } = this.#members
     if (epoch === this.#epoch) return
     this.#epoch = epoch
+    this.#epochSlot = this.appliedSlot
     const { report, founding } = this.#options
     const configured =
       founding.kind === 'form' ? founding.founders : this.#consensusDirectory.contacts

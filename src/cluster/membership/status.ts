@@ -61,6 +61,8 @@ export function clusterStatus(sources: StatusSources): ClusterStatus {
 export type StatusSources = {
   readonly cluster: string
   readonly committed: MembershipSnapshot
+  /** A slot by which `committed` was in effect. */
+  readonly epochSlot: number
   readonly observed: Observations
   readonly applicants: readonly Applicant[]
   readonly health: readonly MemberHealth[]
@@ -105,6 +107,7 @@ function memberStatuses(sources: StatusSources): readonly MemberStatus[] {
       ...(cause !== undefined && { cause }),
       ...(conflict !== undefined && { conflict }),
       behindSlots: slot === undefined ? undefined : latestSlot - slot,
+      ...(slot !== undefined && slot < sources.epochSlot && { mayLackMembership: true as const }),
       replicas: partitions.length,
       replicasBehind: Math.max(reportedBehindCount, countLaggingReplicas(id, health)),
       ...(heldBytes !== undefined && { heldBytes }),

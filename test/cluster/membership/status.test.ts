@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { describeMemberUnreadiness } from '../../../src/api-types/cluster-strength.ts'
 import type { NodeId, PartitionId } from '../../../src/base/ids.ts'
 import type { MemberHealth } from '../../../src/cluster/membership/member-health.ts'
 import { clusterStatus } from '../../../src/cluster/membership/status.ts'
@@ -125,6 +126,19 @@ test('the slot in the vitals of a member counts where consensus messages have to
   const { members } = clusterStatus(known)
   expect(members.map(({ behindSlots }) => behindSlots)).toEqual([0, 0, 200, undefined])
   expect(members[1].vitals).not.toHaveProperty('slot')
+})
+
+test('the cluster is not at full strength until each member has applied a promotion', () => {
+  const known = { ...knownWhen({ tableVersion: 7, behind: '' }), epochSlot: 50 }
+  const vitals = { isReady: true, hasAllChunks: true, lagging: [], slot: 50 }
+  for (const member of known.health) member.vitals = { ...vitals }
+  const tolerance = { allowsMissingChunks: () => false }
+  const weakness = () => describeMemberUnreadiness(clusterStatus(known), n2, tolerance)
+  known.health[0].vitals.slot = 55
+  known.health[1].vitals.slot = 49
+  expect(weakness()).toBe('n2 has not caught up with the control state yet')
+  known.health[1].vitals.slot = 50
+  expect(weakness()).toBeUndefined()
 })
 
 test("says which zone's loss the cluster survives, given the members that are down", () => {
