@@ -126,6 +126,7 @@ test('copies only what has changed, and keeps the newest backups', async () => {
   const jars = await deployJars(node, 3)
   for (let at = 0; at < 20; at++) await node.deploy(jarPath('many', `${at}`), bytesOf(`${at}`, 9e3))
   const objects = join(node.home, 'out/objects')
+  await node.untilServicesAreStored()
   const first = await node.json('backup', 'create', 'out')
   await node.deploy(jarPath('many', '20'), bytesOf('20', 9e3))
   await node.json('delete', 'com.acme:jar0', '--purge')

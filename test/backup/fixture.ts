@@ -61,6 +61,14 @@ export class Admin {
     return answer.status === 200 ? sha256(bytes) : answer.status
   }
 
+  /** Waits until a new node has stored its own services, which a later backup would otherwise add. */
+  async untilServicesAreStored() {
+    const directories = ['artifact-repo', 'http-routing'].map(
+      (name) => `/repository/infra/dev/aether/infra/${name}/`,
+    )
+    for (const path of directories) await expect.poll(() => this.digest(path)).not.toBe(404)
+  }
+
   /** Waits until all nodes have announced that they know backups. */
   async untilBackupsWork() {
     const status = async () => {

@@ -42,6 +42,7 @@ async function expectVersions(node: Admin, id: string, last: number, has: (at: n
 
 test('a backup adds about what was deployed, after few writes or many', async () => {
   const node = await startNode()
+  await node.untilServicesAreStored()
   await deployAndSettle(node, 1, 100)
   await node.json('backup', 'create', 'out')
 
