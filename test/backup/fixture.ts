@@ -36,7 +36,7 @@ export class Admin {
   /** The JSON of a command that has to succeed. */
   async json(...args: string[]) {
     const { exitCode, stdout, stderr } = await this.run(...args, '--json')
-    expect(exitCode, stderr).toBe(0)
+    expect(exitCode, `${stdout}${stderr}`).toBe(0)
     return JSON.parse(stdout)
   }
 

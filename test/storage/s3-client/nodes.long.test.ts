@@ -63,13 +63,13 @@ describe.each(SERVERS)('with %s as the store', (server) => {
     await expect.poll(chunksOnDisks, SLOW).toEqual([])
     await expectAll(admins[2])
     await expect.poll(async () => (await admin.run('storage')).exitCode, SLOW).toBe(0)
-    expect((await admin.run('verify')).exitCode).toBe(0)
+    await admin.json('verify')
 
     await configure(`${storage}\nmove_back = true`)
     await expect
       .poll(storages, SLOW)
       .toMatchObject(onAll({ isMovingBack: true, offloadedBytes: 0 }))
-    expect((await admin.run('verify')).exitCode).toBe(0)
+    await admin.json('verify')
     expect(chunksOnDisks().length).toBeGreaterThanOrEqual(3 * 10)
     store.link.cut()
     onTestFinished(() => store.link.heal())
