@@ -5,7 +5,6 @@ import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { ok } from '../../../base/result.ts'
 import { showCount } from '../../../base/text.ts'
 import { formatUtcMinute } from '../../../base/timestamp.ts'
-import { plain } from '../../../client/plain.ts'
 import { formatGav } from '../../../maven/index.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
@@ -40,9 +39,13 @@ export async function search(
   const advisory = hits.length === 0 ? advisoryIdIn(input.q) : undefined
   if (advisory !== undefined) {
     const affected = await callAdmin(session, ARTIFACT_REPO, getAffected, { target: advisory })
-    if (!affected.ok) return ok({ data: found.value, text: plain(affected.error.message) })
-    const data = { ...found.value, affected: affected.value }
-    return ok({ data, text: describeAffected(affected.value) })
+    if (affected.ok) {
+      const data = { ...found.value, affected: affected.value }
+      return ok({ data, text: describeAffected(affected.value) })
+    }
+    const { problem, message } = affected.error
+    warn(session, `${advisory} was not checked: ${problem?.detail ?? message}`)
+    return ok({ data: found.value, text: '' })
   }
   const rows = hits.map((hit) => [
     formatGav(hit),
