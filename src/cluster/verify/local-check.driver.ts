@@ -54,7 +54,10 @@ export class LocalCheck {
     const { repair, offload } = this.#options.maintenance
     const localBytes = repair.inventories.reduce((sum, { tally }) => sum + tally.bytes, 0)
     const chunkBytes = localBytes + (offload?.status.offloadedBytes ?? 0)
-    return { ...this.#progress, chunkBytes, missingChunks: repair.totals.missing }
+    // After the check, the live count includes new chunks that the node has not tried to fetch yet.
+    const isDone = this.#progress.state === 'done'
+    const missingChunks = isDone ? this.#progress.missingChunks : repair.totals.missing
+    return { ...this.#progress, chunkBytes, missingChunks }
   }
 
   /**
@@ -72,6 +75,7 @@ export class LocalCheck {
     this.#running = this.#run(signal)
       .catch((cause) => this.#addProblem(cause))
       .finally(() => {
+        this.#progress.missingChunks = this.progress.missingChunks
         this.#progress.state = 'done'
         this.#running = undefined
         if (!signal.aborted) this.#log()
@@ -101,8 +105,9 @@ export class LocalCheck {
     await this.#checkObjects(ledPartitions, signal)
     await this.#checkChunks(signal)
     progress.state = 'repair'
+    const isStillExpecting = maintenance.repair.watchExpected()
     const hasRepairFinished = await this.#waitUntil(
-      () => !maintenance.repair.totals.isCatchingUp,
+      () => !isStillExpecting() && !maintenance.repair.totals.isCatchingUp,
       signal,
     )
     if (!hasRepairFinished) this.#addProblem('chunk repair is not making progress')

@@ -25,6 +25,8 @@ export type BlobWorldOptions = NetworkTwinOptions & {
   readonly isUpgraded?: boolean
   /** How old a reference without a manifest is when it is collected. */
   readonly graceMs?: number
+  /** How long a node waits for the chunk of a new reference. */
+  readonly arrivalMs?: number
   /** The object store of a node that starts, if it has one. */
   readonly outside?: (disk: DiskTwin, storage: Storage) => Promise<object | undefined>
 }
@@ -76,7 +78,7 @@ export class BlobWorld {
 
   /** Starts a node, on what its disk holds if it had one. */
   async start(id: string, disk = new DiskTwin()) {
-    const { waitMs = 0, graceMs } = this.#options
+    const { waitMs = 0, arrivalMs = 100, graceMs } = this.#options
     const storage = await openOn(disk)
     const { chunks } = storage
     this.members.add(id)
@@ -101,7 +103,7 @@ export class BlobWorld {
       members: () => this.#conditions(),
       report: (level, message) => this.logged.push(`${id} ${level} ${message}`),
       jobs: systemJobs((_, message) => this.logged.push(`${id} warn ${message}`)),
-      timing: { tickMs: 10, pauseMs: 1, arrivalMs: 100, graceMs },
+      timing: { tickMs: 10, pauseMs: 1, arrivalMs, graceMs },
     })
     const store = createBlobStore({
       manifests: map.space(MANIFEST_SPACE),
@@ -112,7 +114,7 @@ export class BlobWorld {
       offloaded: maintenance.offload?.reads,
       suspect: (entry) => maintenance.repair.suspect(entry),
     })
-    const node = { id, disk, storage, replication, maintenance, store }
+    const node = { id, disk, storage, placement, replication, maintenance, store }
     this.nodes.set(id, node)
     if (this.#options.maintenance) maintenance.start()
     return node

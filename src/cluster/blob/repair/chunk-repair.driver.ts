@@ -95,6 +95,18 @@ export class ChunkRepair {
     return { bytes, missingBytes, isComplete: isChecked && missing <= lost }
   }
 
+  /**
+   * Returns a function that is true until each chunk that is expected now has arrived or is
+   * overdue. It ignores later chunks, of which a busy node always has some.
+   */
+  watchExpected(): () => boolean {
+    const watched = this.#inventories.map(({ expected }) => ({
+      expected,
+      digests: [...expected.keys()],
+    }))
+    return () => watched.some(({ expected, digests }) => digests.some((it) => expected.has(it)))
+  }
+
   /** Verifies and repairs, in the background, a chunk that a read found damaged or missing. */
   suspect(entry: ChunkEntry): void {
     const { digest } = entry
