@@ -116,8 +116,10 @@ test('damage is repaired or named, and space comes back while a member is down',
   for (const { data } of ofRotten) {
     expect(readFileSync(chunkFile(data, rotten.digest)).equals(rotten.bytes)).toBe(true)
   }
-  await expect.poll(() => status(arena, 'n3'), PATIENT).toContain('chunks: 1 chunk with NO copy')
-  expect(await status(arena, 'n3')).toContain(lost.path)
+  // The count and the list of files can be a heartbeat apart.
+  await expect
+    .poll(() => status(arena, 'n3'), PATIENT)
+    .toSatisfy((text) => text.includes('chunks: 1 chunk with NO copy') && text.includes(lost.path))
   expect(await send(arena, 'n4', 'PUT', lost.path, lost.bytes)).toBeLessThan(300)
   await untilFull(arena, 'n3')
 
