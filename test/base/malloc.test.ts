@@ -4,11 +4,11 @@ import { expect, test } from 'vitest'
 
 const MODULE = new URL('../../src/base/malloc.process.ts', import.meta.url).href
 
-/** Frees 64 MB below a buffer that stays, and prints how many bytes the trim gives back. */
+/** Frees 64 MB between buffers that stay, and prints how many bytes the trim gives back. */
 const PROGRAM = `
   import { trimMalloc } from '${MODULE}'
-  const buffers = Array.from({ length: 1_000 }, () => Buffer.alloc(65_536, 1))
-  buffers.splice(0, 999)
+  let buffers = Array.from({ length: 1_000 }, () => Buffer.alloc(65_536, 1))
+  buffers = buffers.filter((_, at) => at % 50 === 49)
   gc()
   gc()
   const before = process.memoryUsage.rss()
