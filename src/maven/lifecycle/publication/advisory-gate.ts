@@ -1,27 +1,23 @@
-/** The `--fail-on` check of a stage. A module passes, fails, or could not be checked. */
-import { isAtLeast, NO_ADVISORIES } from '../../api-types/advisories-text.ts'
-import type { AdvisoryCheck } from '../../api-types/findings.ts'
-import type { StageChecks } from '../../api-types/stages.ts'
-import { ok, type Result } from '../../base/result.ts'
-import { showCount } from '../../base/text.ts'
-import type { Principal } from '../../slice/index.ts'
-import type { ContentsService, StagedFiles } from '../advisories/contents/contents-service.ts'
-import { checkContents, describeFindings, isOpen } from '../advisories/findings/checked.ts'
-import { WARNING_WAIT_MS_MAX } from '../advisories/findings/warnings.ts'
-import { compareAdvisories } from '../advisories/osv/advisory-set.ts'
-import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
-import type { ResolverParts } from '../dependencies/resolver.ts'
-import {
-  type CopyRequest,
-  moduleName,
-  type SourceModule,
-} from '../lifecycle/publication/module-plan.ts'
-import type { OnProgress } from '../lifecycle/publication/progress.ts'
-import { idsOf } from '../model/artifact-ids.ts'
-import type { Refusal } from '../model/refusal.ts'
-import { contentOf } from '../read/stored-versions.ts'
-import type { ArtifactStore } from '../store/store.ts'
-import { joinParts } from '../store/whole-versions.ts'
+/** The `--fail-on` check of a publication. A module passes, fails, or could not be checked. */
+import { isAtLeast, NO_ADVISORIES } from '../../../api-types/advisories-text.ts'
+import type { AdvisoryCheck } from '../../../api-types/findings.ts'
+import type { StageChecks } from '../../../api-types/stages.ts'
+import { ok, type Result } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
+import type { Principal } from '../../../slice/index.ts'
+import type { ContentsService, StagedFiles } from '../../advisories/contents/contents-service.ts'
+import { checkContents, describeFindings, isOpen } from '../../advisories/findings/checked.ts'
+import { WARNING_WAIT_MS_MAX } from '../../advisories/findings/warnings.ts'
+import { compareAdvisories } from '../../advisories/osv/advisory-set.ts'
+import type { AdvisoryStore } from '../../advisories/osv/advisory-store.ts'
+import type { ResolverParts } from '../../dependencies/resolver.ts'
+import { idsOf } from '../../model/artifact-ids.ts'
+import type { Refusal } from '../../model/refusal.ts'
+import { contentOf } from '../../read/stored-versions.ts'
+import type { ArtifactStore } from '../../store/store.ts'
+import { joinParts } from '../../store/whole-versions.ts'
+import { type CopyRequest, moduleName, type SourceModule } from './module-plan.ts'
+import type { OnProgress } from './progress.ts'
 
 export type AdvisoryGateParts = ResolverParts & {
   readonly advisories: AdvisoryStore
@@ -113,7 +109,7 @@ function reportOn(name: string, checked: AdvisoryCheck, { failOn }: StageChecks)
   }
 }
 
-/** Groups all files of the stage by version. Files outside any version are grouped by directory. */
+/** Groups the modules' files by version. Files outside any version are grouped by directory. */
 function groupByVersion(
   store: ArtifactStore,
   stage: string,
