@@ -1,6 +1,6 @@
 import { ok, type Result } from '../../../base/result.ts'
 import type { StoredVersion } from '../../dependencies/stored-needs.ts'
-import { isComplete } from '../../model/metadata/metadata.ts'
+import { isComplete } from '../../model/completeness.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import type { DownloadPolicy } from '../../policy/download-policy.ts'
 import { hostedOf, type Repositories } from '../../repositories/repository.ts'
@@ -34,7 +34,7 @@ export async function isReleasedSnapshot(
       release,
     )
     if (!found.ok) return found
-    const files = decodeFileFacts(found.value).filter(({ quarantined }) => !quarantined)
+    const files = decodeFileFacts(found.value)
     const block = policy.blockOnVersion(artifactDirectory, release, files)
     if (isComplete(files) && block === undefined) return ok(true)
   }

@@ -2,9 +2,10 @@ import { boundedMap } from '../../../base/bounded-map.ts'
 import { parseDuration } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { formatUtcDate } from '../../../base/timestamp.ts'
+import { isComplete, isNamed } from '../../model/completeness.ts'
 import type { FileFact } from '../../model/file-fact.ts'
 import { parseLayout } from '../../model/layout.ts'
-import { isComplete, isNamed, newestTimeMs } from '../../model/metadata/metadata.ts'
+import { newestTimeMs } from '../../model/metadata/metadata.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
 import type { DownloadPolicy } from '../../policy/download-policy.ts'
@@ -22,6 +23,7 @@ import { factOf } from '../../store/fact-entry.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import { decodeRecord, type FileRecord } from '../../store/record.ts'
 import type { ArtifactStore, Entry } from '../../store/store.ts'
+import { readIsComplete } from '../../store/stored-completeness.ts'
 import type { Tree } from '../../store/tree.ts'
 import { isRecent } from '../../write/deploy/replacement.ts'
 import type { Journal } from '../../write/journal.ts'
@@ -152,10 +154,8 @@ export class RuleCheck {
       records.push(record)
       if (fact !== undefined) facts.push(fact)
     }
-    const readable = facts.filter(({ quarantined }) => !quarantined)
-    const isListed = isComplete(readable)
-      ? ok(true)
-      : await this.#isMarkedComplete(artifactDirectory, version, readable)
+    const key = { repository: this.#options.repository.name, artifactDirectory }
+    const isListed = await readIsComplete(this.#parts.store, key, version, facts)
     if (!isListed.ok) return isListed
     const deploy = await this.#readDeployState(artifactDirectory, version, facts, records)
     if (!deploy.ok) return deploy

@@ -2,8 +2,9 @@ import type { Pace } from '../../../base/pace.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { Needed } from '../../dependencies/stored-needs.ts'
 import { idsOf } from '../../model/artifact-ids.ts'
+import { isComplete, isNamed } from '../../model/completeness.ts'
 import type { ArtifactFacts, FileFact } from '../../model/file-fact.ts'
-import { isComplete, isNamed, newestTimeMs } from '../../model/metadata/metadata.ts'
+import { newestTimeMs } from '../../model/metadata/metadata.ts'
 import { SnapshotBuilds } from '../../model/metadata/snapshot-builds.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
@@ -188,7 +189,7 @@ export class SurplusBuilds {
     const { store } = this.#parts
     const remaining = files.filter(({ path, quarantined }) => !removed.has(path) && !quarantined)
     const mark = marks.find((each) => each.version === version)
-    const staysListed = isComplete(remaining) || isNamed(remaining, mark)
+    const staysListed = isComplete(remaining, mark)
     if (staysListed || !isNamed(files, mark)) return ok(undefined)
     const sortKey = completeKey(artifactDirectory, version)
     const value = encodeMark({ timeMs: newestTimeMs(remaining) })

@@ -3,7 +3,6 @@ import { concurrently } from '../../../base/concurrently.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { PluginPrefix } from '../../model/file-fact.ts'
 import { parseLayout } from '../../model/layout.ts'
-import { listedVersions } from '../../model/metadata/metadata.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
 import type { HostedRepository } from '../../repositories/repository.ts'
@@ -12,6 +11,7 @@ import { decodeFileFacts } from '../../store/fact-entry.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import { isQuarantined } from '../../store/record.ts'
 import type { ArtifactStore, Entry } from '../../store/store.ts'
+import { readIsComplete } from '../../store/stored-completeness.ts'
 import type { Tree } from '../../store/tree.ts'
 import { firstOf, streamVersions, type VersionFiles } from '../../store/walk.ts'
 import type { Admission } from '../../write/admission.ts'
@@ -167,14 +167,9 @@ async function isListed(
   { name }: HostedRepository,
   { artifactDirectory, version, files }: SourceModule,
 ): Promise<Result<boolean, Refusal>> {
-  if (version === undefined || files.length === 0) return ok(false)
-  const facts = decodeFileFacts(files)
-  if (listedVersions(facts, []).length > 0) return ok(true)
-  const partitionKey = partitionKeyOf(name, artifactDirectory)
-  const marked = await store.mark({ partitionKey, path: artifactDirectory }, version)
-  if (!marked.ok) return marked
-  const { mark } = marked.value
-  return ok(mark !== undefined && listedVersions(facts, [mark]).length > 0)
+  if (version === undefined) return ok(false)
+  const key = { repository: name, artifactDirectory }
+  return readIsComplete(store, key, version, decodeFileFacts(files))
 }
 
 function presenceOf(isVersionListed: boolean, files: readonly Entry[]): ModulePlan['presence'] {

@@ -7,14 +7,9 @@
  * associative and, for metadata derived here, idempotent.
  */
 import { compareText } from '../../../base/text.ts'
+import { isComplete, isDamaged, isNamed } from '../completeness.ts'
 import type { FileKind } from '../coordinates.ts'
-import {
-  type ArtifactFacts,
-  type FileFact,
-  isMainFile,
-  type PluginPrefix,
-  type VersionMark,
-} from '../file-fact.ts'
+import type { ArtifactFacts, FileFact, PluginPrefix, VersionMark } from '../file-fact.ts'
 import { isSnapshot, sortVersions } from '../version.ts'
 import { filesDeclaringKinds } from './file-kind.ts'
 
@@ -48,14 +43,10 @@ export function summarizeVersion(version: string, { files, marks }: ArtifactFact
     isReadable: files.some(({ quarantined }) => !quarantined),
     isStored: listableFiles(files, ownMarks).length > 0,
     isNamed: isNamed(files, mark),
-    isDamaged: files.some(isDamagedReleaseFile),
+    isDamaged: isDamaged(files),
     updatedMs: newestTimeMs([...files.filter(({ quarantined }) => !quarantined), ...ownMarks]),
     statedKinds: declaringFiles.length > 0 ? declaringFiles : undefined,
   }
-}
-
-function isDamagedReleaseFile({ quarantined, snapshot }: FileFact): boolean {
-  return quarantined && !snapshot
 }
 
 /** Returns the metadata of an artifact directory, or undefined if no version is listed. */
@@ -87,23 +78,16 @@ export function metadataOfVersions(versions: readonly string[]): Metadata {
   return { versions: sortVersions(versions), snapshotVersions: [], plugins: [] }
 }
 
-/**
- * Returns the versions to list, in ascending order. A version is listed if its readable files are
- * complete (see `isComplete`), or if it has a readable file and a client's metadata has named it. A
- * reserved version is never listed. A release with a quarantined file does not count as complete:
- * the next deploy would copy it into its own metadata upload, which would then be rejected.
- */
+/** Returns the versions to list, in ascending order: those that are complete and not reserved. */
 export function listedVersions(
   facts: readonly FileFact[],
   marks: readonly VersionMark[],
 ): readonly string[] {
   const markOf = marksByVersion(marks)
-  const byVersion = Map.groupBy(listableFiles(facts, marks), ({ baseVersion }) => baseVersion)
-  const damaged = new Set(facts.filter(isDamagedReleaseFile).map((fact) => fact.baseVersion))
-  const listed = [...byVersion].filter(([version, files]) => {
-    if (isNamed(files, markOf.get(version))) return true
-    return isComplete(files) && !damaged.has(version)
-  })
+  const listed = [...Map.groupBy(facts, ({ baseVersion }) => baseVersion)].filter(
+    ([version, files]) =>
+      listableFiles(files, marks).length > 0 && isComplete(files, markOf.get(version)),
+  )
   return sortVersions(listed.map(([version]) => version))
 }
 
@@ -184,26 +168,8 @@ export type SnapshotVersion = FileKind & {
   readonly updated: string
 }
 
-/** Reports whether the files include a POM and, unless its packaging is `pom`, a main file. */
-export function isComplete(files: readonly FileFact[]): boolean {
-  const poms = files.filter((file) => file.classifier === undefined && file.extension === 'pom')
-  if (poms.length === 0) return false
-  return poms.some(({ packaging }) => packaging === 'pom') || files.some(isMainFile)
-}
-
 export function marksByVersion(marks: readonly VersionMark[]): ReadonlyMap<string, VersionMark> {
   return new Map(marks.map((mark) => [mark.version, mark]))
-}
-
-/**
- * Reports whether a client's metadata named the version after the oldest of these files arrived,
- * which means that the deploy finished.
- */
-export function isNamed(
-  files: readonly Pick<FileFact, 'timeMs'>[],
-  mark: VersionMark | undefined,
-): boolean {
-  return mark !== undefined && files.some(({ timeMs }) => timeMs <= mark.timeMs)
 }
 
 function highestOf(ascending: readonly string[]): { latest?: string; release?: string } {

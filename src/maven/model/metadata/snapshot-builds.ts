@@ -13,14 +13,13 @@
  */
 
 import { compareText } from '../../../base/text.ts'
+import { isComplete } from '../completeness.ts'
 import { endingOf, type FileKind } from '../coordinates.ts'
-import type { ArtifactFacts, FileFact, VersionMark } from '../file-fact.ts'
+import type { ArtifactFacts, FileFact } from '../file-fact.ts'
 import type { ArtifactPath, SnapshotName } from '../layout.ts'
 import { FileKinds } from './file-kind.ts'
 import {
   formatTime,
-  isComplete,
-  isNamed,
   type Metadata,
   marksByVersion,
   newestTimeMs,
@@ -61,7 +60,7 @@ export class SnapshotBuilds {
     this.#quarantinedFiles = files.filter(({ quarantined }) => quarantined)
     this.#builds = buildsOf(readable)
     this.#finished = this.#builds.filter(
-      (build) => build.isServerAssigned || isFinished(build.files, markOf.get(build.version)),
+      (build) => build.isServerAssigned || isComplete(build.files, markOf.get(build.version)),
     )
     const finishedFiles = new Map<string, CurrentFile>()
     let newest: Build | undefined
@@ -212,14 +211,6 @@ export function timestampedVersion(
   { timestamp, buildNumber }: SnapshotBuild,
 ): string {
   return `${baseVersion.slice(0, -'SNAPSHOT'.length)}${timestamp}-${buildNumber}`
-}
-
-/**
- * Reports whether a build is finished: its readable files are complete, or a client's metadata has
- * named it.
- */
-export function isFinished(files: readonly FileFact[], mark: VersionMark | undefined): boolean {
-  return isComplete(files) || isNamed(files, mark)
 }
 
 export type SnapshotDirectory = {

@@ -1,13 +1,14 @@
 import { utf8 } from '../../../base/bytes.ts'
 import { type MapOperation, OPERATIONS_MAX } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { isComplete } from '../../model/completeness.ts'
 import { endingOf } from '../../model/coordinates.ts'
 import type { FileFact, PluginPrefix } from '../../model/file-fact.ts'
 import type { MetadataPath } from '../../model/layout.ts'
 import { FileKinds } from '../../model/metadata/file-kind.ts'
 import { newestTimeMs, type VersionSummary } from '../../model/metadata/metadata.ts'
 import { type MetadataHint, parseMetadataHint } from '../../model/metadata/metadata-hint.ts'
-import { isFinished, timestampedVersion } from '../../model/metadata/snapshot-builds.ts'
+import { timestampedVersion } from '../../model/metadata/snapshot-builds.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import { isSnapshot, sortVersions } from '../../model/version.ts'
 import type { XmlRefusal } from '../../model/xml.ts'
@@ -105,7 +106,7 @@ export class MetadataUpload implements Upload {
     if (version === undefined) return ok(undefined)
     const buildFiles = files.filter(({ fileVersion }) => fileVersion === version)
     const mark = marks.find((candidate) => candidate.version === version)
-    if (buildFiles.length === 0 || isFinished(buildFiles, mark)) return ok(undefined)
+    if (buildFiles.length === 0 || isComplete(buildFiles, mark)) return ok(undefined)
     return this.#writeMarks([version], newestTimeMs(buildFiles))
   }
 

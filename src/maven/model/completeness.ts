@@ -1,0 +1,45 @@
+/**
+ * Answers "Is this version complete?" for version lists, SNAPSHOT metadata, promotion, stages and
+ * cleanup. `resolvable-versions.ts` stays apart, because a bundle is partial on purpose.
+ */
+import { type FileFact, isMainFile, type VersionMark } from './file-fact.ts'
+
+/** What decides about a file's part in its version. */
+export type VersionPart = Pick<
+  FileFact,
+  'classifier' | 'extension' | 'packaging' | 'quarantined' | 'snapshot' | 'timeMs'
+>
+
+/**
+ * Reports whether builds can use a version or a SNAPSHOT build. Pass all of its files, including
+ * the quarantined ones. It is complete if a client's metadata has named it, or if it has its POM
+ * and main file. The latter does not hold for a release with a quarantined file: the next deploy
+ * would copy a listed release into its own metadata upload, which would then be rejected.
+ */
+export function isComplete(files: readonly VersionPart[], mark?: VersionMark): boolean {
+  const readable = files.filter(({ quarantined }) => !quarantined)
+  return isNamed(readable, mark) || (hasPomAndMainFile(readable) && !isDamaged(files))
+}
+
+/** Reports whether the files are those of a release with a quarantined file. */
+export function isDamaged(files: readonly VersionPart[]): boolean {
+  return files.some(({ quarantined, snapshot }) => quarantined && !snapshot)
+}
+
+/**
+ * Reports whether a client's metadata named the version after the oldest of these files arrived,
+ * which means that the deploy finished.
+ */
+export function isNamed(
+  files: readonly Pick<FileFact, 'timeMs'>[],
+  mark: VersionMark | undefined,
+): boolean {
+  return mark !== undefined && files.some(({ timeMs }) => timeMs <= mark.timeMs)
+}
+
+/** Reports whether the files include a POM and, unless its packaging is `pom`, a main file. */
+function hasPomAndMainFile(files: readonly VersionPart[]): boolean {
+  const poms = files.filter((file) => file.classifier === undefined && file.extension === 'pom')
+  if (poms.length === 0) return false
+  return poms.some(({ packaging }) => packaging === 'pom') || files.some(isMainFile)
+}
