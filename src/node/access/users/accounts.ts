@@ -66,7 +66,7 @@ export class Accounts {
     return this.method !== 'none' || this.#options.local.isInUse
   }
 
-  /** Warning about unsafe sign-in settings, as a sentence fragment. */
+  /** Why the settings rule out every sign-in at the provider, as a sentence fragment. */
   get warning(): string | undefined {
     const { oidc } = this.#options.settings
     return oidc && whyOpenToAnyone(oidc)
@@ -113,7 +113,9 @@ export class Accounts {
     const provider = await this.#oidcProvider()
     if (provider === undefined) return err(this.#wrongMethod())
     const url = await provider.authorizationUrl(request)
-    return url.ok ? url : err(this.#providerFailure(url.error.reason))
+    if (url.ok) return url
+    const { kind, reason } = url.error
+    return err(kind === 'rejected' ? { kind, reason } : this.#providerFailure(reason))
   }
 
   async signInWithCode(

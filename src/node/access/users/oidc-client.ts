@@ -5,12 +5,6 @@ import type { OidcSettings } from './settings.ts'
 
 export type Tokens = oidc.TokenEndpointResponse & oidc.TokenEndpointResponseHelpers
 
-/**
- * Token endpoint response. `usedFallback` is true if the provider rejected the client secret in the
- * header, but accepted it in the body.
- */
-export type GrantResult = { readonly tokens: Tokens; readonly usedFallback: boolean }
-
 /** OIDC client for one provider, configured from the provider's discovery metadata. */
 export class OidcClient {
   readonly config: oidc.Configuration
@@ -49,19 +43,19 @@ export class OidcClient {
    * Basic header, which Google and GitLab do not decode. If the client is rejected, the request is
    * therefore retried with the secret in the body.
    */
-  async grant(send: (config: oidc.Configuration) => Promise<Tokens>): Promise<GrantResult> {
+  async grant(send: (config: oidc.Configuration) => Promise<Tokens>): Promise<Tokens> {
     const fallback = this.#fallback
-    if (fallback === undefined) return { tokens: await send(this.config), usedFallback: false }
+    if (fallback === undefined) return send(this.config)
     if (!this.#prefersFallback) {
       try {
-        return { tokens: await send(this.config), usedFallback: false }
+        return await send(this.config)
       } catch (cause) {
         if (!isClientRejected(cause)) throw cause
       }
     }
     const tokens = await send(fallback)
     this.#prefersFallback = true
-    return { tokens, usedFallback: true }
+    return tokens
   }
 }
 

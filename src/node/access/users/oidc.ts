@@ -46,15 +46,20 @@ export class OidcProvider implements IdentityProvider {
   readonly method = 'oidc'
   readonly #settings: OidcSettings
   readonly #cipher: TokenCipher
+  /** Set if the settings would admit anyone. Rechecks continue, so that builds keep working. */
+  readonly #refusal: SignInFailure | undefined
   #discovery: { readonly client: Promise<OidcClient>; readonly atMs: number } | undefined
 
   constructor(settings: OidcSettings, cipher: TokenCipher) {
     this.#settings = settings
     this.#cipher = cipher
+    const reason = whyOpenToAnyone(settings)
+    this.#refusal = reason === undefined ? undefined : { kind: 'rejected', reason }
   }
 
   /** Returns the provider URL at which the browser signs in. */
   async authorizationUrl(request: AuthorizationRequest): Promise<Result<string, SignInFailure>> {
+    if (this.#refusal !== undefined) return err(this.#refusal)
     try {
       const { config } = await this.#discover()
       const url = oidc.buildAuthorizationUrl(config, {
@@ -73,6 +78,7 @@ export class OidcProvider implements IdentityProvider {
   }
 
   async signIn({ callbackUrl, state, codeVerifier }: AuthorizationResponse): Promise<SignInResult> {
+    if (this.#refusal !== undefined) return err(this.#refusal)
     const settings = this.#settings
     try {
       const client = await this.#discover()
@@ -81,14 +87,9 @@ export class OidcProvider implements IdentityProvider {
         expectedNonce: await oidc.calculatePKCECodeChallenge(codeVerifier),
         pkceCodeVerifier: codeVerifier,
       }
-      const { tokens, usedFallback } = await client.grant((config) =>
+      const tokens = await client.grant((config) =>
         oidc.authorizationCodeGrant(config, new URL(callbackUrl), checks),
       )
-      // For compatibility, settings that are open to anyone usually cause only a warning. But they
-      // have never worked with a sign-in that needs the client secret in the body, so rejecting
-      // them in that case breaks no installation.
-      const whyOpen = usedFallback ? whyOpenToAnyone(settings) : undefined
-      if (whyOpen !== undefined) return err({ kind: 'unavailable', reason: whyOpen })
       const sub = tokens.claims()?.sub ?? ''
       const claims = await this.#loadClaims(client, tokens, sub)
       const membership = admit(claims, settings)
@@ -123,7 +124,7 @@ export class OidcProvider implements IdentityProvider {
       const client = await this.#discover()
       const previous = await this.#cipher.decrypt(account.refreshToken ?? '')
       if (previous === undefined) return { kind: 'refused', reason: OTHER_KEY }
-      const { tokens } = await client.grant((config) => oidc.refreshTokenGrant(config, previous))
+      const tokens = await client.grant((config) => oidc.refreshTokenGrant(config, previous))
       refreshToken = await this.#encryptRefreshToken(tokens)
       const returnedSub = tokens.claims()?.sub
       if (returnedSub !== undefined && returnedSub !== sub) {

@@ -39,7 +39,7 @@ async function connect(name: keyof typeof SETTINGS, given: object = SETTINGS[nam
     const { headers } = await standIn.fetch(url, { redirect: 'manual' })
     return provider.signIn({ callbackUrl: headers.get('location'), state, codeVerifier })
   }
-  return { standIn, provider, settings, signIn }
+  return { standIn, provider, signIn }
 }
 
 test.each(Object.keys(SETTINGS))('%s confirms a person until they have left', async (name) => {
@@ -117,16 +117,27 @@ test.each([
   ['google', {}, 'required_claims = ["hd='],
   ['google', { requiredClaims: ['email_verified=true', 'hd=*'] }, 'required_claims = ["hd='],
   ['gitlab', {}, 'required_groups = ['],
-])('%s with %j lets nobody in by the fallback', async (name, given, remedy) => {
-  const { signIn } = await connect(name, given)
-  expect((await signIn()).error.reason).toContain(remedy)
+  ['gitlab', { clientSecretFile: undefined }, 'required_groups = ['],
+])('%s with %j lets nobody in', async (name, given, remedy) => {
+  const { provider } = await connect(name, given)
+  const refusal = { kind: 'rejected', reason: expect.stringContaining(remedy) }
+  const state = 's'.repeat(43)
+  const request = { redirectUri: 'https://repo.test/callback', state, codeChallenge: state }
+  expect((await provider.authorizationUrl(request)).error).toEqual(refusal)
+  const callbackUrl = `${request.redirectUri}?state=${state}&code=1`
+  expect((await provider.signIn({ callbackUrl, state, codeVerifier: state })).error).toEqual(
+    refusal,
+  )
 })
 
-test('a public client of gitlab.com goes on working, with a warning', async () => {
-  const { settings, signIn } = await connect('gitlab', { clientSecretFile: undefined })
-  expect((await signIn()).ok).toBe(true)
-  expect(whyOpenToAnyone(settings)).toContain('anyone with an account at')
-  expect(whyOpenToAnyone({ ...settings, issuer: 'https://gitlab.acme.test' })).toBeUndefined()
+test.each([
+  ['https://gitlab.acme.test', false],
+  ['https://login.microsoftonline.com/tenant/v2.0', false],
+  ['https://login.microsoftonline.com/common/v2.0', true],
+  ['https://login.microsoftonline.com/9188040d-6c67-4c5b-b112-36a304b66dad/v2.0', true],
+])('without requirements, %s admits anyone: %s', (issuer, isOpen) => {
+  const { oidc } = SignInSection.parse({ oidc: { issuer, clientId: 'aether' } })
+  expect(whyOpenToAnyone(oidc) !== undefined).toBe(isOpen)
 })
 
 test('Entra ID is asked for consent only if the settings say so', async () => {
