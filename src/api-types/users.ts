@@ -155,10 +155,14 @@ export const listUsers = endpoint({
 export const removeUser = endpoint({
   method: 'DELETE',
   path: '/users/{name}',
-  summary: 'Remove a user with their tokens and grants',
+  summary: 'Remove a user with their personal tokens and grants',
   right: 'administer',
   audit: { action: 'remove', subject: 'user:{name}' },
-  response: User,
+  query: z.object({
+    /** What happens to the cluster tokens that the user created. Required if there are any. */
+    tokens: z.optional(z.enum(['revoke', 'keep'])),
+  }),
+  response: z.extend(User, { revokedTokens: z.optional(z.array(Word)) }),
 })
 
 export const disableUser = endpoint({

@@ -4,7 +4,12 @@ import type { Token } from '../api-types/tokens.ts'
 import type { User } from '../api-types/users.ts'
 
 export type AccessChange =
-  | { readonly kind: 'remove-user' | 'reset-user' | 'revoke-token'; readonly name: string }
+  | { readonly kind: 'reset-user' | 'revoke-token'; readonly name: string }
+  | {
+      readonly kind: 'remove-user'
+      readonly name: string
+      readonly tokens?: 'revoke' | 'keep' | undefined
+    }
   | { readonly kind: 'set-groups'; readonly name: string; readonly groups: readonly string[] }
   | { readonly kind: 'revoke-grants'; readonly grants: readonly AnyGrant[] }
 
@@ -29,10 +34,15 @@ export async function lockoutWarning(
       return change.name === caller
         ? `you are signed in with this token, so revoking it locks you out. ${RECOVERY_NOTE}`
         : undefined
-    case 'remove-user':
-      return userSubject(change.name) === caller
-        ? `this is your own account. ${RECOVERY_NOTE}`
+    case 'remove-user': {
+      const subject = userSubject(change.name)
+      if (subject === caller) return `this is your own account. ${RECOVERY_NOTE}`
+      if (change.tokens !== 'revoke') return undefined
+      const user = (await readLists()).users.find(({ name }) => userSubject(name) === subject)
+      return user?.clusterTokens?.some(({ name }) => name === caller)
+        ? `this revokes the token that you are signed in with. ${RECOVERY_NOTE}`
         : undefined
+    }
     case 'reset-user':
       return userSubject(change.name) === caller ? OWN_RESET_WARNING : undefined
     case 'set-groups': {

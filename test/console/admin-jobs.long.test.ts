@@ -112,7 +112,7 @@ test('invites a user, resets her, and removes her with her cluster token', async
   expect(await shownSecret(page)).toContain(`${company.url}/console/set-password#`)
   await press(page, 'Done')
   await press(page, 'Remove user olga')
-  await page.getByLabel('Revoke ci too').check()
+  await page.getByLabel('Cluster tokens').selectOption('revoke')
   await checkPage(page, 'remove-user')
   await press(page, 'Remove')
   await rows(page, 'Users', 'olga').waitFor({ state: 'detached' })

@@ -22,7 +22,9 @@ test.each(['remove', 'reset'])('user %s lists the cluster tokens that stay', asy
   await laptop.createToken(`${verb}-child`)
   expect(await admin.ok('token list')).toMatch(new RegExp(`${verb}-laptop .* user:${verb}-1`))
 
-  const { stderr } = await admin.run(`user ${verb} ${verb}-1`)
+  const { stderr } = await admin.run(
+    `user ${verb} ${verb}-1${verb === 'remove' ? ' --keep-tokens' : ''}`,
+  )
   expect(stderr).toContain(`${verb}-laptop (admin), ${verb}-child (read)`)
   expect(await laptop.status('/api/v1/me')).toBe(200)
 })
@@ -36,13 +38,35 @@ test.each(['remove', 'reset'])('user %s --revoke-tokens revokes only theirs', as
   expect([await own.status('/api/v1/me'), await other.status('/api/v1/me')]).toEqual([401, 200])
 })
 
+test('a user with cluster tokens is removed only with a choice about them', async () => {
+  const user = await addLocalUser(admin, 'uma --member-of admins')
+  const laptop = await user.createToken('uma-laptop --role admin')
+  const child = await laptop.createToken('uma-child')
+  await admin.ok('grant token:uma-child deploy')
+  const refused = await admin.send('DELETE', '/api/v1/users/uma')
+  expect(JSON.parse(refused.text)).toMatchObject({ status: 409, kind: 'tokens-remain' })
+  const { exitCode, stderr } = await admin.run('user remove uma')
+  expect(exitCode).toBe(1)
+  expect(stderr).toMatch(/uma-laptop \(admin\), uma-child.*--revoke-tokens.*--keep-tokens/s)
+  expect((await admin.run('user remove uma --revoke-tokens --keep-tokens')).exitCode).toBe(2)
+  expect(await user.ok('whoami')).toContain('user:uma')
+
+  const removed = await laptop.run('user remove uma --revoke-tokens')
+  expect(removed).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('signed in with') })
+  for (const each of [laptop, child]) expect(await each.status('/api/v1/me')).toBe(401)
+  expect(await admin.ok('access list')).not.toContain('uma-child')
+  expect(await admin.audit()).toEqual(
+    expect.arrayContaining(['uma-laptop revoke token uma-child', 'uma-laptop remove user:uma']),
+  )
+})
+
 test('a reused name inherits no stage, token, grant or lockout', async () => {
   const first = await addLocalUser(admin, 'sam --member-of admins')
   await admin.ok('grant user:sam delete')
   await first.createToken('of-first-sam')
   const stages = [await first.json('stage open'), await admin.json('stage open --with user:sam')]
   for (let count = 0; count < 5; count++) await signIn('sam', 'wrong')
-  await admin.ok('user remove sam')
+  await admin.ok('user remove sam --keep-tokens')
 
   const second = await addLocalUser(admin, 'sam --member-of developers')
   for (const { id } of stages) expect((await second.run(`stage drop ${id}`)).exitCode).toBe(1)

@@ -207,6 +207,12 @@ function defineUser(program: Command, run: Run): void {
     .command('remove <name>')
     .description("immediately revoke a user's personal tokens and grants")
     .option(...revokeTokens)
+    .addOption(
+      new Option(
+        '--keep-tokens',
+        'keep those tokens; if there are any, one of the two options is required',
+      ).conflicts('revokeTokens'),
+    )
     .action((name: string, flags: OffboardingFlags) =>
       run(async (session) => (await users()).userRemove(name, flags, session)),
     )

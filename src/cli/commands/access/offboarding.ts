@@ -8,7 +8,7 @@ import { warn } from '../../output/warn.ts'
 import type { Session } from '../../session/session.ts'
 import { confirmAccessChange } from './lockout.ts'
 
-export type OffboardingFlags = { readonly revokeTokens?: true }
+export type OffboardingFlags = { readonly revokeTokens?: true; readonly keepTokens?: true }
 
 /** Lists the cluster tokens that a user created, and revokes them on request. */
 export async function offerToRevoke(user: User, flags: OffboardingFlags, session: Session) {
@@ -18,7 +18,9 @@ export async function offerToRevoke(user: User, flags: OffboardingFlags, session
   const warning = remainingTokensWarning(user)
   if (warning !== undefined && !flags.revokeTokens) warn(session, warning)
   for (const { name } of user.clusterTokens ?? []) {
-    const shouldRevoke = flags.revokeTokens || (await promptYesNo(`Revoke ${name}?`, environment))
+    const shouldRevoke =
+      flags.revokeTokens ||
+      (!flags.keepTokens && (await promptYesNo(`Revoke ${name}?`, environment)))
     if (!shouldRevoke) {
       environment.stderr.write(`  aether token revoke ${shellWord(name)}\n`)
       continue
@@ -26,13 +28,17 @@ export async function offerToRevoke(user: User, flags: OffboardingFlags, session
     const revoked = await confirmAndRevoke(name, session)
     if (revoked.ok) {
       revokedTokens.push(name)
-      environment.stderr.write(`Revoked the cluster token ${name}.\n`)
+      reportRevoked(name, session)
     } else {
       exitCode = 1
       warn(session, `the cluster token ${name} is still valid: ${revoked.error.message}`)
     }
   }
   return { revokedTokens, exitCode }
+}
+
+export function reportRevoked(name: string, { environment }: Session): void {
+  environment.stderr.write(`Revoked the cluster token ${name}.\n`)
 }
 
 async function confirmAndRevoke(name: string, session: Session) {

@@ -17,7 +17,7 @@ import { describePermission, type Permission } from '../../../slice/index.ts'
 import { plainTable } from '../../output/table.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { confirmAccessChange } from './lockout.ts'
-import { type OffboardingFlags, offerToRevoke } from './offboarding.ts'
+import { type OffboardingFlags, offerToRevoke, reportRevoked } from './offboarding.ts'
 import { showDay, warnUnlessJson } from './output.ts'
 
 export async function userList(session: Session): CommandOutcome {
@@ -76,16 +76,25 @@ export async function userRemove(
   session: Session,
 ): CommandOutcome {
   const name = userNameOf(nameArgument)
-  const confirmed = await confirmAccessChange({ kind: 'remove-user', name }, session)
+  const tokens = flags.revokeTokens ? 'revoke' : flags.keepTokens && 'keep'
+  const confirmed = await confirmAccessChange({ kind: 'remove-user', name, tokens }, session)
   if (!confirmed.ok) return confirmed
-  const removed = await callApi(session.server, removeUser, { params: { name } })
+  const removed = await callApi(session.server, removeUser, { params: { name }, query: { tokens } })
   if (!removed.ok) return removed
   const summary = `Removed ${name}, including their personal tokens and grants.`
   const signInNote =
     'The user can still sign in again, unless you also remove their access in the identity provider.'
   const text = removed.value.isLocal ? summary : `${summary}\n${signInNote}`
-  const { revokedTokens, exitCode } = await offerToRevoke(removed.value, flags, session)
-  return ok({ data: { ...removed.value, revokedTokens }, text, exitCode })
+  const { revokedTokens: revoked = [], clusterTokens } = removed.value
+  for (const token of revoked) reportRevoked(token, session)
+  const remaining = clusterTokens?.filter((token) => !revoked.includes(token.name))
+  const offered = await offerToRevoke(
+    { ...removed.value, clusterTokens: remaining },
+    flags,
+    session,
+  )
+  const revokedTokens = [...revoked, ...offered.revokedTokens]
+  return ok({ data: { ...removed.value, revokedTokens }, text, exitCode: offered.exitCode })
 }
 
 const STATE_CHANGES = {

@@ -17,7 +17,7 @@ import { useAction } from '../../api/use-action.ts'
 import { Button } from '../../components/button.tsx'
 import { DialogButton } from '../../components/dialog.tsx'
 import { ProblemNotice } from '../../components/feedback.tsx'
-import { Checkbox, type FormValues } from '../../components/form.tsx'
+import { Checkbox, type FormValues, Select } from '../../components/form.tsx'
 import { announceWarnings, WarningList } from '../../components/warning-list.tsx'
 import { useLockoutReview } from './lockout.ts'
 
@@ -78,8 +78,48 @@ export function RevokeAccessButton({ verb, user, change, perform, children }: Re
   )
 }
 
+const TOKEN_CHOICES = [
+  { value: '', label: 'Choose…' },
+  { value: 'revoke', label: 'Revoke them' },
+  { value: 'keep', label: 'Keep them valid' },
+]
+
+function RemoveButton({ user, onChange }: UserProps) {
+  const { name, isLocal } = user
+  const reviewLockout = useLockoutReview()
+  const tokensOf = (values: FormValues) =>
+    values.optional('tokens') as 'revoke' | 'keep' | undefined
+  const remove = (values: FormValues) => {
+    const options = { params: { name }, query: { tokens: tokensOf(values) } }
+    return call<typeof removeUser>('DELETE', '/users/{name}', options).then(onChange)
+  }
+  const warning = remainingTokensWarning(user)
+  return (
+    <DialogButton
+      text="Remove"
+      kind="quiet"
+      label={`Remove user ${name}`}
+      title={`Remove user ${name}?`}
+      submit="Remove"
+      isDangerous
+      review={(values) => reviewLockout({ kind: 'remove-user', name, tokens: tokensOf(values) })}
+      onSubmit={remove}
+    >
+      <p>
+        The user's personal tokens are revoked and their grants are removed.{' '}
+        {!isLocal &&
+          'The user can still sign in again, unless the identity provider denies access.'}
+      </p>
+      <WarningList warnings={[warning]} />
+      {warning !== undefined && (
+        <Select name="tokens" label="Cluster tokens" options={TOKEN_CHOICES} required />
+      )}
+    </DialogButton>
+  )
+}
+
 export function UserActions({ user, onChange }: UserProps) {
-  const { name, isLocal, disabledMs, lockedUntilMs } = user
+  const { name, disabledMs, lockedUntilMs } = user
   const isSelf = useSession().name === `user:${name}`
   const options = { params: { name } }
   const unlock = useAction(() =>
@@ -90,7 +130,6 @@ export function UserActions({ user, onChange }: UserProps) {
   )
   const disable = () =>
     call<typeof disableUser>('POST', '/users/{name}/disable', options).then(onChange)
-  const remove = () => call<typeof removeUser>('DELETE', '/users/{name}', options).then(onChange)
   return (
     <>
       {lockedUntilMs !== undefined && (
@@ -108,16 +147,7 @@ export function UserActions({ user, onChange }: UserProps) {
           The user cannot sign in or use their personal tokens until you enable them again.
         </RevokeAccessButton>
       )}
-      <RevokeAccessButton
-        verb="Remove"
-        user={user}
-        change={{ kind: 'remove-user', name }}
-        perform={remove}
-      >
-        The user's personal tokens are revoked and their grants are removed.{' '}
-        {!isLocal &&
-          'The user can still sign in again, unless the identity provider denies access.'}
-      </RevokeAccessButton>
+      <RemoveButton user={user} onChange={onChange} />
       <ProblemNotice problem={unlock.problem ?? enable.problem} />
     </>
   )

@@ -7,9 +7,10 @@ import {
   rotateToken,
   type Token,
 } from '../../../../api-types/tokens.ts'
-import { err, ok } from '../../../../base/result.ts'
+import { err, ok, type Result } from '../../../../base/result.ts'
 import { shellWord } from '../../../../base/shell-word.ts'
 import type { Principal } from '../../../../slice/index.ts'
+import type { AccessControl } from '../../../access/access-control.ts'
 import type { Unconfirmed } from '../../../access/control-table.ts'
 import { hashPassword } from '../../../access/password-hash.ts'
 import { isRestricted, showToken } from '../../../access/token.ts'
@@ -21,7 +22,7 @@ import { type AccessRouteParts, checkRepositories, checkRole, requireUpgrade } f
 /** Returns the routes for cluster tokens. They respond once a change is in effect on this node. */
 export function tokenRoutes(parts: AccessRouteParts): Route[] {
   const { access } = parts
-  const { tokens, grants, lastUse } = access
+  const { tokens, lastUse } = access
   // Older nodes reject a restricted token that has an unknown field, such as `createdBy`.
   const withCreator = <T extends Token>(token: T, { name }: Principal): T => {
     if (isRestricted(token) && !access.isKnownByAll('offboarding')) return token
@@ -87,16 +88,24 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
       return ok(rotated.value.after)
     }),
 
-    route(revokeToken, async ({ params: { name }, audit }) => {
-      const revoked = await tokens.revoke(name)
-      if (!revoked.ok) return err(revocationRefusal(name, revoked.error))
-      lastUse.forget(revoked.value.sha256)
-      await audit(`token ${name}`)
-      const removed = await grants.removeAllOf(`token:${name}`)
-      if (!removed.ok) return err(clusterFailure(removed.error, SEE_GRANTS))
-      return ok(showToken(revoked.value))
-    }),
+    route(revokeToken, ({ params: { name }, audit }) =>
+      revokeWithGrants(access, name, () => audit(`token ${name}`)),
+    ),
   ]
+}
+
+export async function revokeWithGrants(
+  { tokens, grants, lastUse }: AccessControl,
+  name: string,
+  audit: () => Promise<unknown>,
+): Promise<Result<Token, ApiRefusal>> {
+  const revoked = await tokens.revoke(name)
+  if (!revoked.ok) return err(revocationRefusal(name, revoked.error))
+  lastUse.forget(revoked.value.sha256)
+  await audit()
+  const removed = await grants.removeAllOf(`token:${name}`)
+  if (!removed.ok) return err(clusterFailure(removed.error, SEE_GRANTS))
+  return ok(showToken(revoked.value))
 }
 
 function revocationRefusal(

@@ -1,3 +1,4 @@
+import type { Token } from '../../../../api-types/tokens.ts'
 import {
   disableUser,
   enableUser,
@@ -9,6 +10,7 @@ import {
 } from '../../../../api-types/users.ts'
 import { suggestNear } from '../../../../base/nearest.ts'
 import { err, ok, type Result } from '../../../../base/result.ts'
+import { shellWord } from '../../../../base/shell-word.ts'
 import { normalizeUserName } from '../../../../base/user-name.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
 import { afterUnlock, clusterTokensOf, showUser } from '../../../access/users/user.ts'
@@ -17,6 +19,7 @@ import { type ApiRefusal, clusterFailure, conflict, notFound } from '../../api-r
 import { type Route, route } from '../../route.ts'
 import { accountRefusal, SEE_USERS } from './account-refusal.ts'
 import { requireUpgrade } from './checks.ts'
+import { revokeWithGrants } from './tokens.ts'
 
 /** Returns the administration routes that apply to both local and identity provider users. */
 export function userRoutes(access: AccessControl): Route[] {
@@ -30,16 +33,31 @@ export function userRoutes(access: AccessControl): Route[] {
       return ok({ users: described, warning: accounts.warning })
     }),
 
-    route(removeUser, async ({ params }) => {
+    route(removeUser, async ({ params, query, audit }) => {
       const user = await findUser(users, params.name)
       if (!user.ok) return user
       const { name } = user.value
+      // Reread the tokens, since another node may have just created one.
+      const tokens = await access.tokens.list()
+      if (!tokens.ok) return err(clusterFailure(tokens.error, 'Try again.'))
+      const clusterTokens = clusterTokensOf(user.value, tokens.value, Date.now())
+      if (clusterTokens.length > 0 && query.tokens === undefined) {
+        return err(choiceRequired(name, clusterTokens))
+      }
+      const revokedTokens = query.tokens === 'revoke' ? clusterTokens.map((it) => it.name) : []
+      // A token is found through its creator, so creators go last, in case this has to be repeated.
+      for (const token of revokedTokens.toReversed()) {
+        const revoked = await revokeWithGrants(access, token, () =>
+          audit(`token ${token}`, { action: 'revoke' }),
+        )
+        if (!revoked.ok) return revoked
+      }
       // Remove the grants first, so that a new user with this name cannot inherit them.
       const grantsRemoved = await grants.removeAllOf(`user:${name}`)
       if (!grantsRemoved.ok) return err(clusterFailure(grantsRemoved.error, SEE_USERS))
       const removed = await users.change<never>(name, () => ok(undefined))
       if (!removed.ok) return err(clusterFailure(removed.error, SEE_USERS))
-      return ok(describeUser(access, user.value))
+      return ok({ ...describeUser(access, user.value), clusterTokens, revokedTokens })
     }),
 
     route(disableUser, ({ params: { name }, principal }) => {
@@ -69,6 +87,16 @@ export function userRoutes(access: AccessControl): Route[] {
       return err(notFound(`${name} has no such token. Their tokens: ${names}.`))
     }),
   ]
+}
+
+function choiceRequired(name: string, tokens: readonly Token[]): ApiRefusal {
+  const list = tokens.map((token) => `${token.name} (${token.role})`).join(', ')
+  const command = `aether user remove ${shellWord(name)}`
+  return conflict(
+    'tokens-remain',
+    `${name} was not removed, because they created cluster tokens that are still valid: ${list}.`,
+    `If no CI job needs them: ${command} --revoke-tokens. Otherwise: ${command} --keep-tokens. In the API, add ?tokens=revoke or ?tokens=keep.`,
+  )
 }
 
 const OWN_ACCOUNT = conflict(
