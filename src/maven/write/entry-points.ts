@@ -48,16 +48,17 @@ export const ADMISSION_RULES = {
   server: { needsDeployPermission: false, obeysBlocks: true, audit: undefined },
 } as const satisfies Record<string, AdmissionRules>
 
-type RemovalRules = {
+export type RemovalRules = {
   /** Cause shown in the trash. Undefined deletes the files permanently. */
   readonly trashAs: 'delete' | 'clean-up' | undefined
+  readonly expiresEarly?: true
   /**
    * Whether the files were selected explicitly, and not by a rule such as a cleanup's. Bundles pass
    * only such removals on to air-gapped sites, and only such removals also take a file that was
    * redeployed concurrently.
    */
   readonly isDeliberate: boolean
-  readonly audit: AuditRule
+  readonly audit: readonly [action: string, each: 'version'] | undefined
 }
 
 export const REMOVAL_RULES = {
@@ -67,11 +68,15 @@ export const REMOVAL_RULES = {
   /** A delete or a block that arrives in a bundle. */
   withdrawal: { trashAs: 'delete', isDeliberate: true, audit: ['delete', 'version'] },
   cleanup: { trashAs: 'clean-up', isDeliberate: false, audit: ['clean-up', 'version'] },
-  /**
-   * SNAPSHOT builds beyond `snapshot_builds_max`, and the completeness marks of an artifact without
-   * files.
-   */
-  surplus: { trashAs: undefined, isDeliberate: false, audit: ['clean-up', 'file'] },
+  /** The automatic removal of SNAPSHOT builds beyond `snapshot_builds_max`. */
+  buildLimit: {
+    trashAs: 'clean-up',
+    expiresEarly: true,
+    isDeliberate: false,
+    audit: ['clean-up', 'version'],
+  },
+  /** The completeness marks of an artifact without files. */
+  marks: { trashAs: undefined, isDeliberate: false, audit: undefined },
   /** The files of a published or dropped stage. */
   stage: { trashAs: undefined, isDeliberate: true, audit: undefined },
   /** The modules of a release that a restored backup contains only in part. */

@@ -29,8 +29,14 @@ import { checkNotRestoring } from '../store/restore-state.ts'
 import type { ArtifactStore, Entry } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import type { Accounting } from './accounting.ts'
-import { type Actor, REMOVAL_RULES, type RemovalEntryPoint, SERVER } from './entry-points.ts'
-import { type ChangedFiles, fileEvent, versionEvent } from './events.ts'
+import {
+  type Actor,
+  REMOVAL_RULES,
+  type RemovalEntryPoint,
+  type RemovalRules,
+  SERVER,
+} from './entry-points.ts'
+import { type ChangedFiles, versionEvent } from './events.ts'
 import type { Outbox } from './outbox.ts'
 import { putRemovalNote, type RemovalNote } from './removal-note.ts'
 import { type ModuleKey, notDeletableNow, type Reservations } from './reservations.ts'
@@ -93,8 +99,9 @@ export function newRemovalCause(
   store: ArtifactStore,
   actor: Actor<RemovalEntryPoint>,
 ): RemovalCause {
-  const { trashAs } = REMOVAL_RULES[actor.entryPoint]
-  return { actor, deletion: trashAs && newDeletion(store, actor.name, trashAs) }
+  const { trashAs, expiresEarly }: RemovalRules = REMOVAL_RULES[actor.entryPoint]
+  const deletion = trashAs && { ...newDeletion(store, actor.name, trashAs), expiresEarly }
+  return { actor, deletion }
 }
 
 /** The entries of one write. */
@@ -158,10 +165,8 @@ export class Removal {
         detail: 'the disk is full',
       })
     }
-    // Wait for the audit log, so that every node shows a delete once its response is sent. Pruning
-    // after a deploy does not wait.
-    const [, granularity] = REMOVAL_RULES[request.cause.actor.entryPoint].audit ?? []
-    if (granularity === 'version') await this.#parts.outbox.confirm()
+    // Wait for the audit log, so that every node shows a delete once its response is sent.
+    if (REMOVAL_RULES[request.cause.actor.entryPoint].audit) await this.#parts.outbox.confirm()
     return failure === undefined ? ok(removed) : err(failure)
   }
 
@@ -327,20 +332,12 @@ function changedFilesOf(
 function eventsOf(request: RemovalRequest, { entries, rest }: Batch): readonly AuditEvent[] {
   const { actor, deletion } = request.cause
   const { audit } = REMOVAL_RULES[actor.entryPoint]
-  const paths = entries.map(({ sortKey }) => sortKey).filter(isFileKey)
-  if (audit === undefined || paths.length === 0) return []
-  const [action, granularity] = audit
-  const change = 'deleted'
-  if (granularity === 'file') {
-    const repository = request.repository.name
-    return paths.map((path) =>
-      fileEvent(actor, action, { change, repository, path }, 'surplus build'),
-    )
-  }
-  if (rest === undefined) return []
+  const hasFiles = entries.some(({ sortKey }) => isFileKey(sortKey))
+  if (audit === undefined || !hasFiles || rest === undefined) return []
+  const [action] = audit
   const changed = changedFilesOf(request, addAmounts(amountIn(entries), rest))
   const note = deletion === undefined ? 'purged' : `deletion ${deletion.id}`
-  return [versionEvent(actor, action, { ...changed, change }, note)]
+  return [versionEvent(actor, action, { ...changed, change: 'deleted' }, note)]
 }
 
 /**

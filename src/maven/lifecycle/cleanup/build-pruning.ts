@@ -32,7 +32,7 @@ export async function hasIndexedUser(
 }
 
 /**
- * Permanently deletes the surplus builds of newly deployed SNAPSHOT versions. It has the exemptions
+ * Removes the surplus builds of newly deployed SNAPSHOT versions. It has the exemptions
  * of a cleanup, but takes the dependents of a build from the search index instead of from all POMs.
  */
 export class BuildPruning {
@@ -87,7 +87,7 @@ export class BuildPruning {
       if (!isUsed.value) unused.add(build)
       await pace.pause()
     }
-    const cause = newRemovalCause(store, serverActor('surplus'))
+    const cause = newRemovalCause(store, serverActor('buildLimit'))
     return this.#trim(snapshot, cause, (build) => (unused.has(build) ? undefined : 'may be used'))
   }
 

@@ -288,7 +288,7 @@ export class Remover {
     if (!remaining.ok) return remaining
     if (remaining.value !== undefined) return ok(undefined)
     const removed = await this.#parts.removal.remove({
-      cause: newRemovalCause(store, serverActor('surplus')),
+      cause: newRemovalCause(store, serverActor('marks')),
       repository,
       artifactDirectory,
       version: undefined,

@@ -26,8 +26,7 @@ import { previewDelete } from './delete-preview.ts'
 import { type DeleteParts, type DeleteTarget, findTarget } from './delete-target.ts'
 import type { Remover } from './remover.ts'
 import { type ItemFilter, isSelected, type Trash } from './trash.ts'
-import { RETENTION_MS } from './trash-expiry.ts'
-import { itemName, type TrashItem } from './trash-index.ts'
+import { expiryMsOf, itemName, type TrashItem } from './trash-index.ts'
 
 type TrashAdminParts = DeleteParts & {
   readonly remover: Remover
@@ -121,7 +120,7 @@ async function list(
   const items = listed.value.latest.map((item) => {
     const { repository, files, bytes } = item
     const { id, cause, by, timeMs } = item.deletion
-    const times = { deletedMs: timeMs, expiresMs: timeMs + RETENTION_MS }
+    const times = { deletedMs: timeMs, expiresMs: expiryMsOf(item.deletion) }
     return { name: itemName(item), repository, files, bytes, deletion: id, cause, by, ...times }
   })
   return ok({ items, total: listed.value.total })

@@ -1,4 +1,3 @@
-import { TRASH_DAYS } from '../../../api-types/trash-retention.ts'
 import { bytesToFree, type DiskSpace, uploadFloorBytes } from '../../../base/disk-shortage.ts'
 import type { JobResult } from '../../../base/jobs.ts'
 import type { Hosting, Log, Reclaim, WriteAudit } from '../../../slice/index.ts'
@@ -28,8 +27,6 @@ export type TrashExpiryParts = {
   readonly log: Log
 }
 
-export const RETENTION_MS = TRASH_DAYS * 24 * 60 * 60_000
-
 /** Interval between purges by age. An item is normally purged within an hour after it expires. */
 const EXPIRY_INTERVAL_MS = 60 * 60_000
 
@@ -55,7 +52,7 @@ const USEFUL_SHARE = 0.01
 const FIRST_EXPIRY_MS = 60_000
 
 /** The reasons for a purge, with their clauses for the audit log. */
-const REASON_CLAUSES = { age: `after ${TRASH_DAYS} days`, space: 'because disk space is low' }
+const REASON_CLAUSES = { age: 'expired', space: 'because disk space is low' }
 
 type PurgeReason = keyof typeof REASON_CLAUSES
 
@@ -96,9 +93,9 @@ export class TrashExpiry {
     const intervalMs = this.#failures.has('age') ? RETRY_MS : EXPIRY_INTERVAL_MS
     if (this.#elapsedMs(this.#lastExpiryMs) >= intervalMs) {
       this.#lastExpiryMs = clock.nowMs()
-      const isDue = ({ deletion }: TrashItem) =>
-        !isStopping() && clock.reachedMs() - deletion.timeMs >= RETENTION_MS
-      await this.#purgeAndAudit('age', (onPurged) => trash.purgeOldest(isDue, onPurged))
+      await this.#purgeAndAudit('age', (onPurged) =>
+        trash.purgeExpired(clock.reachedMs(), isStopping, onPurged),
+      )
     }
     this.#failures.delete('space')
     // Purge for space only if the node provides `reclaim`. Older nodes do not, and report only

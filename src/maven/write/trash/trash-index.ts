@@ -3,6 +3,7 @@
  * under sort keys that begin with `trashPrefix`, so a record moves in or out of the trash
  * atomically.
  */
+import { BUILD_TRASH_HOURS, TRASH_DAYS } from '../../../api-types/trash-retention.ts'
 import { text, utf8 } from '../../../base/bytes.ts'
 import { sha256Hex } from '../../../base/hash.ts'
 import type { Version } from '../../../base/port.ts'
@@ -21,6 +22,16 @@ export type Deletion = {
   readonly timeMs: number
   readonly by: string
   readonly cause: 'delete' | 'clean-up'
+  /** Set if the items stay only for `BUILD_TRASH_HOURS`. */
+  readonly expiresEarly?: true | undefined
+}
+
+const HOUR_MS = 60 * 60_000
+
+export const SHORTEST_RETENTION_MS = BUILD_TRASH_HOURS * HOUR_MS
+
+export function expiryMsOf({ timeMs, expiresEarly }: Deletion): number {
+  return timeMs + (expiresEarly ? SHORTEST_RETENTION_MS : TRASH_DAYS * 24 * HOUR_MS)
 }
 
 /**

@@ -28,8 +28,10 @@ import type { Admission, AdmittedWrite } from '../admission.ts'
 import type { Actor } from '../entry-points.ts'
 import {
   dropItem,
+  expiryMsOf,
   type IndexedItem,
   itemName,
+  SHORTEST_RETENTION_MS,
   streamTrashItems,
   type TrashItem,
   trashPrefix,
@@ -155,19 +157,22 @@ export class Trash {
     return this.#purgeAll(this.#matchingItems(matches), onPurged)
   }
 
-  /** Permanently deletes items, oldest first, and stops at the first item that is not due. */
-  purgeOldest(
-    isDue: ItemFilter,
+  /** Permanently deletes the items that have expired at `nowMs`. */
+  purgeExpired(
+    nowMs: number,
+    isCancelled: () => boolean,
     onPurged: (item: TrashItem) => void,
   ): Promise<Result<TrashTotal, Refusal>> {
     const { store } = this.#parts
-    async function* due(): Stream<IndexedItem> {
+    async function* expired(): Stream<IndexedItem> {
       for await (const found of streamTrashItems(store)) {
-        if (found.ok && !isDue(found.value.item)) return
-        yield found
+        if (!found.ok) return yield found
+        const { deletion } = found.value.item
+        if (isCancelled() || nowMs - deletion.timeMs < SHORTEST_RETENTION_MS) return
+        if (nowMs >= expiryMsOf(deletion)) yield found
       }
     }
-    return this.#purgeAll(due(), onPurged)
+    return this.#purgeAll(expired(), onPurged)
   }
 
   /**

@@ -60,18 +60,16 @@ describe('a repository that keeps two builds of a SNAPSHOT', () => {
     ])
   })
 
-  test('records each removed file in the audit log', async () => {
+  test('records the removed builds of a version in the audit log', async () => {
     for (let number = 1; number <= 3; number++) await deployBuild(number)
-    const events = opened.events
-      .filter(({ action }) => action !== 'deploy')
-      .toSorted((a, b) => a.subject.localeCompare(b.subject))
-    expect(events).toMatchObject(
-      ['jar', 'pom'].map((extension) => ({
+    expect(opened.events.filter(({ action }) => action !== 'deploy')).toMatchObject([
+      {
         action: 'clean-up',
-        subject: `r/${DIRECTORY}/app-1.0-20240101.000000-1.${extension}`,
-        artifact: { change: 'deleted', extension },
-      })),
-    )
+        subject: `r/${DIRECTORY}/app-1.0-20240101.000000-1.jar`,
+        detail: expect.stringMatching(/^2 files, .* deletion /),
+        artifact: { change: 'deleted' },
+      },
+    ])
   })
 
   test('keeps a file that no later build has, since the metadata names it', async () => {

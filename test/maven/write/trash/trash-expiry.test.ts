@@ -48,7 +48,20 @@ describe('by age', () => {
     pass(DAY_MINUTES)
     expect(await left()).toEqual(['g:a:3', 'g:a:2'])
     expect(await hasBlob(large('1'))).toBe(false)
-    expect(audited).toEqual(['trash: 2 files, 68 KB, after 14 days: g:a:1'])
+    expect(audited).toEqual(['trash: 2 files, 68 KB, expired: g:a:1'])
+  })
+
+  test('what the build limit has removed leaves after 24 hours, before older items', async () => {
+    const { left, pass, deploy, admin, store, remover, repository } = await open()
+    await deploy('g:b:1')
+    const cause = newRemovalCause(store, { entryPoint: 'buildLimit', name: 'aether' })
+    await remover.remove(repository, 'g/b/1', { cause })
+    const [{ deletedMs, expiresMs }] = (await admin('trash', {})).items
+    expect(expiresMs - deletedMs).toBe(DAY_MINUTES * 60_000)
+    pass(DAY_MINUTES - 60)
+    expect(await left()).toEqual(['g:b:1', ...ALL])
+    pass(60)
+    expect(await left()).toEqual(ALL)
   })
 
   test('a refused purge counts as a failure until it is repeated, a minute later', async () => {
