@@ -1,9 +1,15 @@
 import { isInternalHost } from '../../base/internal-host.ts'
-import { parseTarget, type Route, RouteFinder, type Target } from '../../slice/route-table/index.ts'
+import {
+  parseTarget,
+  type Route,
+  RouteFinder,
+  reachesMetrics,
+  type Target,
+} from '../../slice/route-table/index.ts'
 import { isLeavingTarget, type PlacedRoute } from './routes.ts'
 
 /** A route as shown to administrators. */
-export type ListedRoute = Omit<Route, 'targets' | 'canary'> & {
+export type ListedRoute = Omit<Route, 'targets' | 'canary' | 'metricsPaths'> & {
   /** Healthy instances that receive the route's requests. */
   readonly instances: readonly string[]
   /** The canary's instances, and its share of the requests. */
@@ -59,7 +65,8 @@ export function testRoute(placed: readonly PlacedRoute[], request: RouteQuery): 
     const finder = new RouteFinder(routes)
     return isInternalHost(host) ? finder.restrictedTo(host) : finder
   }
-  const matched = finderOf(used).find(method, path, host)?.route
+  const match = finderOf(used).find(method, path, host)
+  const matched = match?.route
   const others = placed.flatMap(({ route, isUsed }) => {
     const finder = finderOf([route])
     if (route === matched || finder.methodsOf(path, host).length === 0) return []
@@ -68,7 +75,8 @@ export function testRoute(placed: readonly PlacedRoute[], request: RouteQuery): 
     return [{ ...toListedRoute({ route, isUsed }), why }]
   })
   const chosen = matched && toListedRoute({ route: matched, isUsed: true })
-  return { ...request, route: chosen, refusal: errorStatus(chosen, others), others }
+  const refusal = match && reachesMetrics(match, path) ? 404 : errorStatus(chosen, others)
+  return { ...request, route: chosen, refusal, others }
 }
 
 function whyNotChosen(matchesMethod: boolean, isUsed: boolean): WhyNot {
@@ -84,7 +92,8 @@ function errorStatus(
   return others.some(({ why }) => why === 'other-method') ? 405 : 404
 }
 
-function toListedRoute({ route: { targets, canary, ...route }, isUsed }: PlacedRoute): ListedRoute {
+function toListedRoute({ route: placed, isUsed }: PlacedRoute): ListedRoute {
+  const { targets, canary, metricsPaths, ...route } = placed
   const canaryShare = canary && {
     percent: canary.percent,
     instances: activeInstances(canary.targets),

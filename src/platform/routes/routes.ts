@@ -1,8 +1,9 @@
 import type { NodeId } from '../../base/ids.ts'
+import { isInternalHost } from '../../base/internal-host.ts'
 import type { Route, Target } from '../../slice/route-table/index.ts'
 import { routeKey } from '../blueprint/index.ts'
 import { canarySlices } from '../deployments/canary.ts'
-import type { BlueprintRecord } from '../state/records.ts'
+import { type BlueprintRecord, versionsIn } from '../state/records.ts'
 import type { InstanceReport } from '../state/report.ts'
 import { isPaused } from '../state/revisions.ts'
 import { type OwnedRoute, ownedRoutes, type RouteRecords } from './owned-routes.ts'
@@ -78,9 +79,33 @@ function toRankedRoute(
   if (isProvisional && !candidate.isServed) return undefined
   const key = routeKey(route)
   const record = blueprints.get(route.blueprint)?.record
-  const shares = sharesOf(pooledTargets(candidate, byKey.get(key) ?? [], record), record)
+  const targets = pooledTargets(candidate, byKey.get(key) ?? [], record)
+  const shares = sharesOf(targets, record)
   const isSticky = record?.desired.slices.find(({ name }) => name === route.slice)?.isSticky
-  return { route: { ...route, ...shares, isSticky }, key, precedence: precedenceOf(candidate) }
+  const metricsPaths = metricsPathsOf(candidate.owned, targets, record)
+  const precedence = precedenceOf(candidate)
+  return { route: { ...route, ...shares, isSticky, metricsPaths }, key, precedence }
+}
+
+/**
+ * Returns the metrics paths that a route must not publish, from every version that may serve it. A
+ * `[routing]` line for an exact path publishes that path on purpose.
+ */
+function metricsPathsOf(
+  { host, path, source, call, slice }: OwnedRoute,
+  targets: readonly BuildTarget[],
+  record: BlueprintRecord | undefined,
+): readonly string[] | undefined {
+  const isExactLine = source === 'blueprint' && !/[*{]/.test(path)
+  if (record === undefined || call !== undefined || isInternalHost(host) || isExactLine) {
+    return undefined
+  }
+  const paths = versionsIn(record)
+    .flatMap(({ slices }) => slices)
+    .filter(({ name, build }) => name === slice || targets.some((it) => it.build === build))
+    // Routes lead only to the main port.
+    .flatMap(({ metrics }) => (metrics && metrics.port === undefined ? metrics.path : []))
+  return paths.length === 0 ? undefined : [...new Set(paths)]
 }
 
 /** Reports whether a target is a local instance that is about to be stopped. */

@@ -11,6 +11,7 @@ import {
   type RequestTarget,
   RouteFinder,
   type RouteTable,
+  reachesMetrics,
 } from '../../slice/route-table/index.ts'
 import { DEFAULT_EDGE, type Edge } from '../control/edge.ts'
 import { Http2Gateway } from '../http2/gateway.http.ts'
@@ -264,6 +265,8 @@ export class HttpRouter {
       refuse(response, 308, `Redirecting to ${httpsUrl}.`, { Location: httpsUrl })
     } else if (match === undefined) {
       this.#refuseUnrouted(response, target.path, headers.host, internalHost)
+    } else if (reachesMetrics(match, target.path)) {
+      refuse(response, 404, 'The router does not publish metrics. Scrape them through the node.')
     } else if (
       expects !== 'upgrade' &&
       needsTrailingSlash(method, target.path, match.prefix, headers.accept)

@@ -1,3 +1,4 @@
+export { reachesMetrics } from './metrics-path.ts'
 export { encodePath } from './path-finder.ts'
 export * from './request-target.ts'
 export * from './route-finder.ts'

@@ -49,7 +49,7 @@ const DOTS_WITH_PARAMETER = /\/(?:\.|%2e){1,2};/i
 /** A literal or percent-encoded dot at the start of a segment. */
 const LEADING_DOT = /\/(?:\.|%2e)/i
 
-function resolveDots(path: string): string {
+export function resolveDots(path: string): string {
   const segments: string[] = []
   const parts = path.split('/').slice(1)
   for (const [index, part] of parts.entries()) {

@@ -42,6 +42,11 @@ export type Route = {
   readonly skipsRewrite?: true | undefined
   /** A cookie pins each client to one instance. Older routers ignore this field. */
   readonly isSticky?: true | undefined
+  /**
+   * The program's `metrics` paths, which this route does not publish. Older routers ignore this
+   * field.
+   */
+  readonly metricsPaths?: readonly string[] | undefined
   /** Time limit from the end of the request to the start of the program's response. */
   readonly timeoutMs?: number | undefined
   /** Size limit of the request body. */

@@ -7,7 +7,8 @@ import {
   takenRoutes,
   urlsOf,
 } from '../../../src/platform/routes/owned-routes.ts'
-import { type RoutingView, routesOf } from '../../../src/platform/routes/routes.ts'
+import { testRoute } from '../../../src/platform/routes/route-list.ts'
+import { placedRoutes, type RoutingView, routesOf } from '../../../src/platform/routes/routes.ts'
 import type {
   BlueprintRecord,
   DeployedSlice,
@@ -44,7 +45,7 @@ function view(
     instances: placed.map((it) => ({ ...it, ...rest, ...idle })),
     records: {
       blueprints: new Map(
-        Object.entries(blueprints).map(([name, it]) => [name, read({ ...it, state: 'healthy' })]),
+        Object.entries(blueprints).map(([name, it]) => [name, read({ state: 'healthy', ...it })]),
       ),
       assignments: new Map([['shop', read({ next: 1, instances: placed })]]),
       routes: new Map(Object.entries(registered).map(([name, routes]) => [name, read({ routes })])),
@@ -216,4 +217,39 @@ test.each([
   const given = view({ shop: { desired: version([web], { ...v1, instances }) } }, {}, ['web/v1'])
   given.records.assignments.get('shop').record.instances[0].isLeaving = true
   expect(answers(given)).toEqual({ '/web': answer })
+})
+
+const withMetrics = (it: DeployedSlice, path: string, port?: string) => ({
+  ...it,
+  metrics: { path, port },
+})
+
+test('only public routes that forward paths they do not name hide the metrics', () => {
+  const routes = [
+    { path: '/shop/*', slice: 'web' },
+    { path: '/metrics', slice: 'web' },
+    { path: '/inside/*', host: 'internal:default', slice: 'web' },
+    { path: '/{id}', slice: 'web', call: { method: 'find', parameters: ['id'] } },
+    { path: '/other/*', slice: 'other' },
+  ]
+  const other = withMetrics({ ...v2, name: 'other' }, '/metrics', 'admin')
+  const desired = version(routes, withMetrics(v1, '/metrics'), other)
+  const registered = { 'shop/web/v1': [{ method: 'GET', path: '/metrics' }] }
+  const given = view({ shop: { desired } }, registered, ['web/v1'])
+  const hiding = routesOf(given).filter(({ metricsPaths }) => metricsPaths)
+  expect(hiding).toMatchObject([
+    { path: '/shop/*', metricsPaths: ['/metrics'] },
+    { path: '/metrics', source: 'registered', metricsPaths: ['/metrics'] },
+  ])
+  const refusalOf = (path: string) =>
+    testRoute(placedRoutes(given), { method: 'GET', path }).refusal
+  expect(['/shop/metrics', '/shop/cart'].map(refusalOf)).toEqual([404, undefined])
+})
+
+test('a route hides the metrics of each version that serves it, even of a renamed slice', () => {
+  const versionOf = (it: DeployedSlice) => version([{ path: '/shop/*', slice: it.name }], it)
+  const good = versionOf(withMetrics(v1, '/old'))
+  const desired = versionOf(withMetrics({ ...v2, name: 'site' }, '/new'))
+  const given = view({ shop: { desired, good, state: 'changing' } }, {}, ['web/v1', 'site/v2'])
+  expect(routesOf(given)).toMatchObject([{ metricsPaths: ['/new', '/old'] }])
 })

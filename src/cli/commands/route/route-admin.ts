@@ -82,6 +82,9 @@ function describeRouteTest({
     return [`${request} returns 404: no route matches`]
   }
   const via = `via ${routeText(route)}, ${originOf(route)}`
+  if (refusal === 404) {
+    return [`${request} returns 404: the router does not publish the metrics of ${targetOf(route)}`]
+  }
   if (refusal !== undefined) {
     return [
       `${request} returns 503: ${targetOf(route)} has no healthy instance. The request is routed ${via}`,
