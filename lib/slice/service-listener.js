@@ -26,6 +26,12 @@ const FIRST_BYTE_TIMEOUT_MS = 60_000
 /** The first byte of a TLS handshake. */
 const TLS_HANDSHAKE = 0x16
 
+/** Time until a refused connection is destroyed. A client that still sends could miss the reply. */
+const REFUSAL_LINGER_MS = 1_000
+
+/** An address in 127.0.0.0/8, which may be mapped to IPv6, or `::1`. */
+const LOOPBACK_ADDRESS = /^(::ffff:)?127\.|^::1$/
+
 /**
  * Accepts TLS clients, plain clients and the service's own processes on one port. Clients must send
  * first, within a minute. A handshake may take ten seconds.
@@ -44,6 +50,12 @@ export class ServiceListener {
    * @type {Set<Socket>}
    */
   #sockets = new Set()
+  /**
+   * The plain clients on other machines that `plainRefusal` will apply to once there is a
+   * certificate. A service keeps running while its node restarts with one.
+   * @type {WeakSet<Socket>}
+   */
+  #tolerated = new WeakSet()
   /** @type {NodeTls} */
   #tls = {}
   /**
@@ -71,6 +83,8 @@ export class ServiceListener {
     if (JSON.stringify(tls) === JSON.stringify(this.#tls)) return
     this.#tlsServer = this.#createTlsServer(tls)
     this.#tls = tls
+    if (tls.http === undefined) return
+    for (const socket of this.#sockets) if (this.#tolerated.has(socket)) socket.destroy()
   }
 
   /**
@@ -159,13 +173,13 @@ export class ServiceListener {
    * @param {MaybeTlsSocket} socket
    */
   async #dispatch(socket) {
-    const { accept, allowsSilence } = this.#options
+    const { allowsSilence } = this.#options
     // Errors need no handling, because the socket closes after an error.
     socket.on('error', () => {})
     const mayBeTls = this.#tlsServer !== undefined && !socket.encrypted
     const { hellos } = this.#peers
     const needsFirstBytes = mayBeTls || hellos.length > 0
-    if (allowsSilence && !needsFirstBytes) return accept(socket, Buffer.alloc(0))
+    if (allowsSilence && !needsFirstBytes) return this.#acceptClient(socket, Buffer.alloc(0))
     const reading = readHello(socket, hellos)
     const start = allowsSilence
       ? reading
@@ -173,8 +187,26 @@ export class ServiceListener {
     const { first, hello } = await start
     if (first === undefined) return
     if (hello !== undefined) this.#peers.accept(socket, hello)
-    else if (first[0] !== TLS_HANDSHAKE || socket.encrypted) accept(socket, first)
+    else if (first[0] !== TLS_HANDSHAKE || socket.encrypted) this.#acceptClient(socket, first)
     else if (this.#tlsServer === undefined) socket.destroy()
     else this.#tlsServer.emit('connection', socket)
+  }
+
+  /**
+   * Passes a client to the service, unless it must use TLS. The cluster's certificate does not
+   * require that, since clients have no reason to trust its authority.
+   * @param {MaybeTlsSocket} socket
+   * @param {Uint8Array} first
+   */
+  #acceptClient(socket, first) {
+    const { accept, plainRefusal } = this.#options
+    const isPrivate = socket.encrypted || LOOPBACK_ADDRESS.test(socket.remoteAddress ?? '')
+    if (isPrivate || plainRefusal === undefined) return accept(socket, first)
+    if (this.#tls.http === undefined) {
+      this.#tolerated.add(socket)
+      return accept(socket, first)
+    }
+    socket.resume().end(plainRefusal(socket, first))
+    setTimeout(() => socket.destroy(), REFUSAL_LINGER_MS).unref()
   }
 }

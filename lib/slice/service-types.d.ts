@@ -19,6 +19,12 @@ export type ListenerOptions = {
    * server, call `server.emit('connection', socket)`.
    */
   readonly accept: (socket: Socket, first: Uint8Array) => void
+  /**
+   * If set, and the node has `tls_certificate`, a client that uses neither TLS nor loopback gets the
+   * reply that this function returns, and is disconnected. Needs `subscribe = ["tls"]`, and a call
+   * of `use` before `listen`.
+   */
+  readonly plainRefusal?: ((socket: Socket, first: Uint8Array) => string) | undefined
   /** Receives each connection from a peer that has authenticated with the service's secret. */
   readonly acceptPeer?: ((socket: Socket) => void) | undefined
   /** The connection limit per address, 10,000 by default. Further connections are closed. */

@@ -17,6 +17,7 @@ import { reportOf } from './control/administration.ts'
 import { type ClusterView, configOf, statusOf } from './control/service-config.ts'
 import { CacheFiles } from './persistent/cache-files.disk.ts'
 import { type ProcessUsage, Service } from './redis/index.ts'
+import type { ConnectionParts } from './redis/server/client-connection.tcp.ts'
 import { RedisServer } from './redis/server/server.tcp.ts'
 import { Group, type GroupOptions } from './replication/group.driver.ts'
 import { copyCommands } from './replication/index.ts'
@@ -27,6 +28,7 @@ import { DEFAULT_SPACE, Users } from './users.ts'
 type Settings = {
   /** Memory limit for all caches together, in bytes. */
   readonly memory: number
+  readonly allowPlain: boolean
 }
 
 let jobs: Jobs | undefined
@@ -48,13 +50,14 @@ export const slice: Slice = {
   async start(context) {
     countBuffersAsHeap()
     const { configuration, environment, feed, log } = context
+    const { memory, allowPlain } = configuration as Settings
     const { bind = [], port = 0 } = environment.listeners['redis'] ?? {}
     files = new CacheFiles(process.cwd(), (reason) =>
       log.warn({ reason }, 'cannot write a persistent cache to disk; continuing in memory only'),
     )
     const caches = new Caches({
       journals: files,
-      bytesMax: (configuration as Settings).memory,
+      bytesMax: memory,
       nowMs: nowMs(),
       seed: [randomBytes(4).readInt32LE(), randomBytes(4).readInt32LE()],
     })
@@ -70,13 +73,14 @@ export const slice: Slice = {
       process: { id: process.pid, port, usage: processUsage },
       scriptGuard: scriptGuards(),
     })
-    server = new RedisServer({
+    const parts: ConnectionParts = {
       service,
       caches,
       limits: { argumentBytesMax: VALUE_BYTES_MAX, requestBytesMax: 2 * VALUE_BYTES_MAX },
       anonymous: (from) => users.anonymous(from),
       nowMs,
-    })
+    }
+    server = new RedisServer(parts, { allowPlain })
     const { listener } = server
     const links = new PeerLinks({ feed, log })
     peerLinks = links

@@ -24,7 +24,8 @@ export const slice: Slice = {
     const domains = ['localhost', environment.host.toLowerCase()]
     if (publicHost !== undefined) domains.push(publicHost)
     const service = new FileService(hostOf(context), domains)
-    server = new S3Server(service, log, metrics)
+    const allowPlain = configuration['allowPlain'] === true
+    server = new S3Server(service, log, metrics, { allowPlain })
     let isCleaner = false
     let hasCertificate = false
     await feed.watch(({ blueprints, members, self, tls }) => {

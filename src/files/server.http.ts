@@ -2,9 +2,13 @@ import * as http from 'node:http'
 import type { Log, Metrics } from 'aether/slice'
 import { ServiceListener } from 'aether/slice/service'
 import { errorStack } from '../base/text.ts'
+import { describePlainRefusal, forbiddenResponse } from '../slice/service/index.ts'
 import { Exchange } from './exchange.http.ts'
 import type { FileService } from './file-service.ts'
 import { withForm } from './form.http.ts'
+import { formatXml } from './protocol/xml.ts'
+
+const SECTION = 'services.files'
 
 /** Connection limit per listening address. An idle connection uses a few kilobytes. */
 const CONNECTIONS_MAX = 4_096
@@ -22,11 +26,7 @@ const UNKNOWN_HEADERS_MAX = 100
 
 /** Serves S3 over HTTP, and on the same port over TLS if the node has a certificate. */
 export class S3Server {
-  readonly listener = new ServiceListener({
-    section: 'services.files',
-    connectionsMax: CONNECTIONS_MAX,
-    accept: (socket) => this.#http.emit('connection', socket),
-  })
+  readonly listener: ServiceListener
   readonly #service: FileService
   readonly #log: Log
   readonly #countRequest: (labels: { operation: string; result: string }) => void
@@ -38,7 +38,13 @@ export class S3Server {
   readonly #inFlight = new Set<Promise<void>>()
   readonly #unknownHeaders = new Set<string>()
 
-  constructor(service: FileService, log: Log, metrics: Metrics) {
+  constructor(service: FileService, log: Log, metrics: Metrics, { allowPlain = false } = {}) {
+    this.listener = new ServiceListener({
+      section: SECTION,
+      connectionsMax: CONNECTIONS_MAX,
+      plainRefusal: allowPlain ? undefined : plainRefusal,
+      accept: (socket) => this.#http.emit('connection', socket),
+    })
     this.#service = service
     this.#log = log
     const help = 'S3 requests, by operation and result (ok or an error code)'
@@ -92,4 +98,9 @@ export class S3Server {
       this.#countRequest({ operation: '', result: 'InternalError' })
     }
   }
+}
+
+function plainRefusal(): string {
+  const error = { Code: 'AccessDenied', Message: describePlainRefusal(SECTION) }
+  return forbiddenResponse('application/xml', Buffer.from(formatXml('Error', error)).toString())
 }

@@ -1,6 +1,7 @@
 /** Entry point of the `messaging` service process. */
 
 import { randomBytes } from 'node:crypto'
+import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { BlueprintCall, ServiceStatus, ServiceView, Slice, SliceContext } from 'aether/slice'
 import { PeerLinks, ServiceListener } from 'aether/slice/service'
@@ -9,7 +10,7 @@ import type { Timer } from '../base/clock.ts'
 import { deletionClockOf } from '../base/deletion-clock.ts'
 import type { Jobs } from '../base/jobs.ts'
 import { systemClock } from '../base/system-clock.driver.ts'
-import { TokenCheck } from '../slice/service/index.ts'
+import { describePlainRefusal, forbiddenResponse, TokenCheck } from '../slice/service/index.ts'
 import { serviceJobs } from '../slice/service/service-jobs.driver.ts'
 import { adminMethods } from './api/admin-methods.ts'
 import { blueprintMethods } from './api/blueprint-methods.ts'
@@ -28,10 +29,12 @@ import { Logins } from './logins.ts'
 import { HANDSHAKE_FEATURE, TLS_FEATURE } from './older-peers.tcp.ts'
 import { Ownership } from './ownership.ts'
 import { Peers } from './peers.http.ts'
-import { byProtocol } from './protocol-detection.tcp.ts'
+import { byProtocol, isHttp } from './protocol-detection.tcp.ts'
 import { NOT_OWNER } from './refusal.ts'
 import { Router } from './router.driver.ts'
 import { Warnings } from './warnings.ts'
+
+const SECTION = 'services.messaging'
 
 const MAINTENANCE_INTERVAL_MS = 1_000
 const NODE_CHECK_INTERVAL_MS = 100
@@ -75,8 +78,18 @@ class Messaging {
       unsupported: (protocol) =>
         this.#warnOnce({ protocol }, 'a client used a protocol other than Kafka or HTTP'),
     })
+    const plainRefusal = (socket: Socket, first: Uint8Array) => {
+      const detail = describePlainRefusal(SECTION)
+      if (isHttp(first)) {
+        return forbiddenResponse('application/json', JSON.stringify({ kind: 'forbidden', detail }))
+      }
+      // Kafka has a place for a message only after the client has sent its token.
+      kafka.logRefusal(socket, detail)
+      return ''
+    }
     this.#listener = new ServiceListener({
-      section: 'services.messaging',
+      section: SECTION,
+      plainRefusal: configuration['allowPlain'] ? undefined : plainRefusal,
       accept,
       acceptPeer: (socket) => api.acceptPeer(socket),
     })
@@ -97,6 +110,8 @@ class Messaging {
 
   async start(): Promise<void> {
     const { feed, environment } = this.#context
+    // The listener must know the node's certificate before its first client arrives.
+    await feed.watch((view) => this.#listener.use(view))
     await this.#listener.listen(environment.listeners['api']?.bind ?? [])
     await feed.watch((view) => this.#applyView(view))
     const failure = 'background work failed'
@@ -140,7 +155,6 @@ class Messaging {
     this.blueprints = Object.keys(view.blueprints).sort()
     this.#logins.use(view)
     this.#peers.use(view)
-    this.#listener.use(view)
     this.router.use(ownership)
     this.#brokers.maintain()
     for (const share of ownership.malformedShares) {

@@ -23,11 +23,15 @@ export function byProtocol(protocols: Protocols) {
       protocols.unsupported(unsupportedName)
       const message = `${unsupportedName} is not supported: this port speaks Kafka and HTTP.\r\n`
       socket.resume().end(message)
-    } else if (/^[A-Z]/.test(start)) {
-      // An HTTP request begins with a capital letter, and a Kafka request with its size.
+    } else if (isHttp(firstBytes)) {
       protocols.http(socket)
     } else {
       protocols.kafka(socket.pause())
     }
   }
+}
+
+/** Tells HTTP, which begins with a capital letter, from Kafka, which begins with a size. */
+export function isHttp([first = 0]: Uint8Array): boolean {
+  return /[A-Z]/.test(String.fromCharCode(first))
 }

@@ -1,8 +1,10 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
+import { text } from 'node:stream/consumers'
 import { connect as connectTls, createServer as createTlsServer } from 'node:tls'
 import { holdersOf, peerOf } from 'aether/slice/placement'
 import { connectToPeer, ServiceListener } from 'aether/slice/service'
@@ -51,6 +53,56 @@ test('clients with and without TLS, and peers, share a port', async () => {
   expect(await say(secure, 'hi')).toBe('client true hi')
   const peer = await connectToPeer(SECURE, { address, boot })
   expect([peer.boot, await say(peer.socket, 'hi')]).toEqual([boot, 'peer true hi'])
+})
+
+/** Makes the connections that this process accepts appear to come from `value`. */
+function comeFrom(value: string): void {
+  const disguise = ({ socket }) => Object.defineProperty(socket, 'remoteAddress', { value })
+  subscribe('net.server.socket', disguise)
+  onTestFinished(() => void unsubscribe('net.server.socket', disguise))
+}
+
+const REFUSING = { plainRefusal: (_socket, first) => `no ${first}` }
+
+test.each(['192.0.2.1', '::ffff:192.0.2.1', '2001:db8::1'])(
+  'with a certificate, %s is served only with TLS or as a peer',
+  async (from) => {
+    comeFrom(from)
+    const view = { ...PLAIN, tls: { http: pairOf('localhost') } }
+    const { port, address, boot } = await start(view, REFUSING)
+    const plain = connect(port, host)
+    plain.write('hi')
+    expect(await text(plain)).toBe('no hi')
+    const secure = connectTls({ host, port, servername: 'localhost', ca: pem('localhost.pem') })
+    expect(await say(secure, 'hi')).toBe('client true hi')
+    const peer = await connectToPeer(view, { address, boot })
+    expect(await say(peer.socket, 'hi')).toBe('peer false hi')
+  },
+)
+
+test.each([
+  ['over loopback', '127.0.0.6', SECURE, REFUSING],
+  ['over mapped loopback', '::ffff:127.0.0.1', SECURE, REFUSING],
+  ['over IPv6 loopback', '::1', SECURE, REFUSING],
+  ['without a certificate', '192.0.2.1', PLAIN, REFUSING],
+  ["with only the cluster's certificate", '192.0.2.1', { ...PLAIN, tls: { cluster } }, REFUSING],
+  ['by a service that refuses nobody', '192.0.2.1', SECURE, {}],
+])('a plain client is served %s', async (_title, from, view, options) => {
+  comeFrom(from)
+  const { port } = await start(view, options)
+  expect(await say(connect(port, host), 'hi')).toBe('client false hi')
+})
+
+test('a first certificate disconnects plain clients on other machines', async () => {
+  const { port, listener } = await start({}, { ...REFUSING, accept: (it) => it.pipe(it) })
+  const local = connect(port, host)
+  await say(local, 'hi')
+  comeFrom('192.0.2.1')
+  const remote = connect(port, host)
+  await say(remote, 'hi')
+  listener.use(SECURE)
+  await once(remote, 'close')
+  expect(await say(local, 'again')).toBe('again')
 })
 
 test('a client that begins like a peer loses no byte, and a split hello is one', async () => {

@@ -65,6 +65,11 @@ export class KafkaServer implements KafkaProtocol {
     this.#serve(socket, broker, JSON.parse(note))
   }
 
+  /** Logs why a client was disconnected before its login. */
+  logRefusal(socket: Socket, reason: string): void {
+    this.#warn(this.#originOf(socket), reason)
+  }
+
   async #admit(socket: Socket): Promise<void> {
     const origin = this.#originOf(socket)
     const timeout = setTimeout(() => socket.destroy(), LOGIN_TIMEOUT_MS).unref()

@@ -20,6 +20,7 @@ export { INTERNAL_LISTENER, isRouter, servesInternalRoutes } from './internal-li
 export { JsonValue, methodInput } from './method-input.ts'
 export { Panel, type PanelAction, type PanelField, type PanelView } from './panel.ts'
 export { HOLDERS_MAX, type PlacedProcess, type Placement } from './placement.ts'
+export { describePlainRefusal, forbiddenResponse } from './plain-refusal.ts'
 export { JobReport, readServiceReport } from './report.ts'
 export {
   isGiven,

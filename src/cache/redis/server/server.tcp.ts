@@ -2,25 +2,30 @@ import type { Socket } from 'node:net'
 import { ServiceListener } from 'aether/slice/service'
 import type { Timer } from '../../../base/clock.ts'
 import { systemClock } from '../../../base/system-clock.driver.ts'
+import { describePlainRefusal } from '../../../slice/service/index.ts'
 import { CONNECTIONS_MAX } from '../commands/info.ts'
 import { ClientConnection, type ConnectionParts } from './client-connection.tcp.ts'
 
+const SECTION = 'caching'
+
 /** The TCP server for Redis clients and for the cache processes of other nodes. */
 export class RedisServer {
-  readonly listener = new ServiceListener({
-    section: 'caching',
-    connectionsMax: CONNECTIONS_MAX,
-    allowsSilence: true,
-    allowsPeersWithoutTls: () => this.#parts.service.places?.requiresTls === false,
-    accept: (socket) => this.#accept(socket, { isPeer: false }),
-    acceptPeer: (socket) => this.#accept(socket, { isPeer: true }),
-  })
+  readonly listener: ServiceListener
   readonly #parts: ConnectionParts
   readonly #connections = new Set<ClientConnection>()
   #timer: Timer | undefined
 
-  constructor(parts: ConnectionParts) {
+  constructor(parts: ConnectionParts, { allowPlain = false } = {}) {
     this.#parts = parts
+    this.listener = new ServiceListener({
+      section: SECTION,
+      connectionsMax: CONNECTIONS_MAX,
+      allowsSilence: true,
+      allowsPeersWithoutTls: () => parts.service.places?.requiresTls === false,
+      plainRefusal: allowPlain ? undefined : () => `-ERR ${describePlainRefusal(SECTION)}\r\n`,
+      accept: (socket) => this.#accept(socket, { isPeer: false }),
+      acceptPeer: (socket) => this.#accept(socket, { isPeer: true }),
+    })
   }
 
   close(): Promise<void> {
