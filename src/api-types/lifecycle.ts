@@ -1,6 +1,8 @@
 /** The admin methods of `artifact-repo` for the trash, clean-ups, blocks, promotion and usage. */
 import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
+import type { Infer } from './endpoint.ts'
+import { ReleaseChecks } from './stages.ts'
 
 /** Coordinates or a path. A path has at most 1,024 bytes. */
 const Name = z.string().check(z.minLength(1), z.maxLength(1_024))
@@ -187,6 +189,15 @@ export const listBlocks = adminSpec({
   output: z.object({ blocks: z.array(Block) }),
 })
 
+const PromotionChecks = {
+  ...ReleaseChecks,
+  /** Treats a dependency that the destination lacks as a warning instead of an error. */
+  allowMissingDependencies: z.optional(z.boolean()),
+  /** Does the same for a module that a promoted parent or BOM manages. */
+  allowMissingModules: z.optional(z.boolean()),
+}
+export type PromotionChecks = Infer<z.ZodMiniObject<typeof PromotionChecks>>
+
 export const promote = adminSpec({
   name: 'promote',
   description: 'Copy a release between hosted repositories',
@@ -200,6 +211,7 @@ export const promote = adminSpec({
     /** Also promotes the release's modules, and all artifacts that inherit from it. */
     modules: z.optional(z.boolean()),
     dryRun: z.optional(z.boolean()),
+    ...PromotionChecks,
   }),
   output: z.object({
     from: z.string(),

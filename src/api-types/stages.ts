@@ -43,7 +43,7 @@ const Contents = {
   warnings: z.array(z.string()),
 }
 
-const Checks = {
+export const ReleaseChecks = {
   /** Treats a SNAPSHOT dependency as a warning instead of an error. */
   allowSnapshots: z.optional(z.boolean()),
   /** Treats an advisory of this severity or higher as an error. */
@@ -51,7 +51,7 @@ const Checks = {
   /** With `failOn`, treats a module that could not be fully checked as a warning. */
   allowUnchecked: z.optional(z.boolean()),
 }
-export type StageChecks = Infer<z.ZodMiniObject<typeof Checks>>
+export type StageChecks = Infer<z.ZodMiniObject<typeof ReleaseChecks>>
 
 export const DEFAULT_DESTINATION = 'releases'
 
@@ -126,7 +126,7 @@ export const showStage = adminSpec({
   description: "Show a stage's contents and any problems that prevent publishing",
   right: 'deploy:somewhere',
   readOnly: true,
-  input: z.strictObject({ id: Id, ...Checks }),
+  input: z.strictObject({ id: Id, ...ReleaseChecks }),
   output: z.extend(Stage, { ...Contents, faults: z.array(StageFault) }),
   aliases: [{ method: 'GET', path: '/stages/{id}' }],
 })
@@ -137,7 +137,7 @@ export const publishStage = adminSpec({
   description: 'Validate a stage and publish all its files to its repository; safe to retry',
   right: 'deploy:somewhere',
   audit: { action: 'publish-stage' },
-  input: z.strictObject({ id: Id, ...Checks }),
+  input: z.strictObject({ id: Id, ...ReleaseChecks }),
   output: z.extend(Stage, Contents),
   aliases: [{ method: 'POST', path: '/stages/{id}/publish' }],
 })

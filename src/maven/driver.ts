@@ -79,7 +79,10 @@ export const slice = defineSlice({
     cleanupMethod(() => active().cleanup.parts, registry),
     ...blockMethods(core),
     ...claimMethods(core, () => active().claimDerivation),
-    promotionMethod(core, (versions, reader) => advisories().warnings.ofVersions(versions, reader)),
+    promotionMethod(
+      () => ({ ...core(), contents: advisories().contents }),
+      (versions, reader) => advisories().warnings.ofVersions(versions, reader),
+    ),
     ...stageMethods(() => active().stages),
     usageMethod(core),
     spaceMethod(() => active().space),

@@ -212,17 +212,31 @@ test("a stage uses its repository's quota, and brings a plugin's prefix", async 
   expect(await node.get('org/q/maven-metadata.xml', 'small')).toContain('<prefix>x</prefix>')
 })
 
-test('promote only warns of what a stage is refused for', async () => {
+test('promote refuses what a stage is refused for, unless its options allow it', async () => {
   await node.json('repo', 'add', 'candidates', '--type', 'hosted', '--no-public')
   await deploy('mac', '/repository/candidates', {
-    'org.p:parent:1': { packaging: 'pom' },
+    'org.p:parent:1': { packaging: 'pom', managed: ['org.p:c:1'] },
     'org.p:a:1': { parent: 'org.p:parent:1', dependencies: ['org.p:b:1', 'org.x:y:2-SNAPSHOT'] },
   })
-  const flags = ['--modules', '--from', 'candidates', '--to', 'releases']
-  expect((await node.json('promote', 'org.p:parent:1', ...flags)).warnings).toEqual([
+  const faults = [
     "org.p:b:1, dependency of org.p:a:1, is neither in 'candidates' nor in 'releases'.",
     'org.x:y:2-SNAPSHOT, dependency of org.p:a:1, is a SNAPSHOT.',
-  ])
+    "org.p:c:1, managed dependency of org.p:parent:1, would be missing from 'releases'.",
+  ]
+  const promote = [
+    'promote',
+    'org.p:parent:1',
+    '--modules',
+    '--from',
+    'candidates',
+    '--to',
+    'releases',
+  ]
+  const { exitCode, stderr } = await node.run(promote)
+  expect(exitCode).toBe(1)
+  for (const fault of faults) expect(stderr).toContain(fault)
+  const advised = stderr.match(/--allow-[a-z-]+/g)
+  expect((await node.json(...promote, ...advised)).warnings).toEqual(faults)
   expect(await node.versions('org/p/a')).toEqual(['1'])
 })
 

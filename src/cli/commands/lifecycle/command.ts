@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import { TRASH_DAYS } from '../../../api-types/trash-retention.ts'
+import { withCheckOptions } from '../../input/check-options.ts'
 import { repositoryOption } from '../../input/global-options.ts'
 import { numberFlag } from '../../input/number-flag.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
@@ -38,7 +39,7 @@ export function defineLifecycle(program: Command, run: Run): void {
       .description('remove a block')
       .action((target: string) => run(async (session) => (await blocks()).unblock(target, session)))
   }
-  program
+  const promote = program
     .command('promote <group:artifact:version>')
     .description('copy a release between hosted repositories; the artifact name may end in *')
     .requiredOption('--from <repository>', 'source repository')
@@ -48,9 +49,14 @@ export function defineLifecycle(program: Command, run: Run): void {
       'also promote the modules of the artifact, and all artifacts that inherit from its POM',
     )
     .option('--dry-run', 'only run the checks, and show what would be promoted')
-    .action((artifact: string, flags: PromoteFlags) =>
-      run(async (session) => (await import('./promote.ts')).promoteBuild(artifact, flags, session)),
+    .option('--allow-missing-dependencies', 'accept dependencies that the target repository lacks')
+    .option(
+      '--allow-missing-modules',
+      'accept a parent POM or BOM that manages modules that the target repository lacks',
     )
+  withCheckOptions(promote).action((artifact: string, flags: PromoteFlags) =>
+    run(async (session) => (await import('./promote.ts')).promoteBuild(artifact, flags, session)),
+  )
   program
     .command('usage [group:artifact[:version]]')
     .addOption(repositoryOption())

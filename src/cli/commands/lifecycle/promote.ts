@@ -1,4 +1,4 @@
-import { promote } from '../../../api-types/lifecycle.ts'
+import { type PromotionChecks, promote } from '../../../api-types/lifecycle.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { ok } from '../../../base/result.ts'
@@ -9,7 +9,7 @@ import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 
-export type PromoteFlags = {
+export type PromoteFlags = PromotionChecks & {
   readonly from: string
   readonly to: string
   readonly modules?: true

@@ -1,6 +1,6 @@
-import { type Command, Option } from 'commander'
-import { REFUSABLE } from '../../../api-types/repository-settings.ts'
+import type { Command } from 'commander'
 import type { StageChecks } from '../../../api-types/stages.ts'
+import { withCheckOptions } from '../../input/check-options.ts'
 import { repositoryOption } from '../../input/global-options.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { RunFlags } from './run.ts'
@@ -66,20 +66,5 @@ function withOpenOptions(command: Command, defaultDestination: string): Command 
       '--with <name>',
       'share the stage with a token, user:<name> or trust:<rule>, which can then deploy, publish and drop; repeatable',
       (name: string, previous: readonly string[] = []) => [...previous, name],
-    )
-}
-
-function withCheckOptions(command: Command): Command {
-  return command
-    .option('--allow-snapshots', 'accept dependencies on SNAPSHOTs')
-    .addOption(
-      new Option(
-        '--fail-on <severity>',
-        'reject the stage if it has an advisory finding of this severity or higher; dismissed findings are ignored',
-      ).choices(REFUSABLE),
-    )
-    .option(
-      '--allow-unchecked',
-      'with --fail-on, accept dependencies and files that could not be checked',
     )
 }

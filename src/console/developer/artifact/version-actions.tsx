@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import { useLocation } from 'wouter-preact'
 import type { VersionDetails } from '../../../api-types/catalog.ts'
 import type { Infer } from '../../../api-types/endpoint.ts'
-import type { promote } from '../../../api-types/lifecycle.ts'
+import type { PromotionChecks, promote } from '../../../api-types/lifecycle.ts'
 import type { refreshArtifact } from '../../../api-types/repositories.ts'
 import { formatGav } from '../../../maven/model/coordinates.ts'
 import { callRepository } from '../../api/client.ts'
@@ -16,6 +16,7 @@ import { Checkbox, Form, Select } from '../../components/form.tsx'
 import { toast } from '../../components/toast.tsx'
 import { showBytes, showCount } from '../../format.ts'
 import { useQueryParameter } from '../../location.ts'
+import { CheckFields } from '../check-fields.tsx'
 import { DeleteButton, type DeleteScope } from '../delete-button.tsx'
 import { artifactHref, browseHref } from '../links.ts'
 import { useRepositories } from '../repositories.tsx'
@@ -115,6 +116,11 @@ type PromoteProps = {
   readonly onClose: () => void
 }
 
+const OVERRIDES = [
+  ['allowMissingDependencies', 'Allow missing dependencies'],
+  ['allowMissingModules', 'Allow missing modules'],
+] as const
+
 /** Renders the promotion form, with a dry-run preview of the selected options. */
 function PromoteDialog({ version, sources, targets, onChange, onClose }: PromoteProps) {
   const [browsedRepository] = useQueryParameter('repository')
@@ -124,7 +130,8 @@ function PromoteDialog({ version, sources, targets, onChange, onClose }: Promote
   const from = sources.find((name) => name === preferredFrom) ?? sources[0] ?? ''
   const to = targets.find((name) => name === preferredTo) ?? targets[0] ?? ''
   const [modules, setModules] = useState(version.packaging === 'pom')
-  const input = { artifact: formatGav(version), from, to, modules }
+  const [checks, setChecks] = useState<PromotionChecks>({})
+  const input = { artifact: formatGav(version), from, to, modules, ...checks }
   const preview = useLoad(
     (signal) => callRepository<typeof promote>('promote', { ...input, dryRun: true }, signal),
     [input],
@@ -137,7 +144,12 @@ function PromoteDialog({ version, sources, targets, onChange, onClose }: Promote
   }
   return (
     <Dialog title={`Promote ${version.artifactId} ${version.version}`} onClose={onClose}>
-      <Form submit="Promote" onSubmit={submit} onCancel={onClose}>
+      <Form
+        submit="Promote"
+        isDisabled={preview.problem?.faults !== undefined}
+        onSubmit={submit}
+        onCancel={onClose}
+      >
         <Select name="from" label="From" options={sources} value={from} onChange={setFrom} />
         <Select name="to" label="To" options={targets} value={to} onChange={setTo} />
         <Checkbox
@@ -146,6 +158,16 @@ function PromoteDialog({ version, sources, targets, onChange, onClose }: Promote
           checked={modules}
           onChange={(event) => setModules(event.currentTarget.checked)}
         />
+        <CheckFields checks={checks} onChange={setChecks} />
+        {OVERRIDES.map(([name, label]) => (
+          <Checkbox
+            key={name}
+            name={name}
+            label={label}
+            checked={checks[name] ?? false}
+            onChange={(event) => setChecks({ ...checks, [name]: event.currentTarget.checked })}
+          />
+        ))}
         <Loaded from={preview}>{(planned) => <Preview planned={planned} />}</Loaded>
       </Form>
     </Dialog>

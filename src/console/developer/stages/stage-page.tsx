@@ -1,5 +1,4 @@
 import { useState } from 'preact/hooks'
-import { SEVERITIES } from '../../../api-types/advisories-text.ts'
 import type { dropStage, publishStage, ShownStage, StageChecks } from '../../../api-types/stages.ts'
 import { ConfirmButton } from '../../admin/components/confirm-button.tsx'
 import { callRepository } from '../../api/client.ts'
@@ -8,7 +7,6 @@ import { Button } from '../../components/button.tsx'
 import { CodeBlock } from '../../components/code.tsx'
 import { DialogButton } from '../../components/dialog.tsx'
 import { Empty, Loaded, Notice, Spinner } from '../../components/feedback.tsx'
-import { Checkbox, Select } from '../../components/form.tsx'
 import { Card, Facts, Page } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
@@ -16,9 +14,8 @@ import { toast } from '../../components/toast.tsx'
 import { announceWarnings, WarningList } from '../../components/warning-list.tsx'
 import { showBytes, showCount } from '../../format.ts'
 import type { PageProps } from '../../page-route.ts'
+import { CheckFields } from '../check-fields.tsx'
 import { StageState, useStage } from './shown-stage.tsx'
-
-const THRESHOLDS = SEVERITIES.filter((severity) => severity !== 'unrated')
 
 export function StagePage({ params: { id } }: PageProps<'id'>) {
   const [checks, setChecks] = useState<StageChecks>({})
@@ -120,41 +117,6 @@ function Overview({ stage }: StageProps) {
         </>
       )}
     </Card>
-  )
-}
-
-type FieldsProps = { readonly checks: StageChecks; readonly onChange: (to: StageChecks) => void }
-
-const FAIL_ON_OPTIONS = [{ value: '', label: 'never' }, ...THRESHOLDS]
-
-function CheckFields({ checks, onChange }: FieldsProps) {
-  return (
-    <>
-      <Select
-        name="failOn"
-        label="Fail on advisories"
-        hint="Applies to advisories of this severity or higher."
-        options={FAIL_ON_OPTIONS}
-        value={checks.failOn ?? ''}
-        onChange={(text) =>
-          onChange({ ...checks, failOn: THRESHOLDS.find((severity) => severity === text) })
-        }
-      />
-      {checks.failOn && (
-        <Checkbox
-          name="allowUnchecked"
-          label="Allow contents that could not be checked for advisories"
-          checked={checks.allowUnchecked ?? false}
-          onChange={(event) => onChange({ ...checks, allowUnchecked: event.currentTarget.checked })}
-        />
-      )}
-      <Checkbox
-        name="allowSnapshots"
-        label="Allow dependencies on SNAPSHOTs"
-        checked={checks.allowSnapshots ?? false}
-        onChange={(event) => onChange({ ...checks, allowSnapshots: event.currentTarget.checked })}
-      />
-    </>
   )
 }
 

@@ -10,21 +10,18 @@ import {
   type Permission,
   type Principal,
 } from '../../../slice/index.ts'
-import type { ResolverParts } from '../../dependencies/resolver.ts'
-import { StoredNeeds } from '../../dependencies/stored-needs.ts'
 import { forbidden, type Refusal, refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
-import { artifactAt } from '../../policy/access/group-id.ts'
 import type { HostedRepository, Repositories } from '../../repositories/repository.ts'
 import { clientActor } from '../../write/entry-points.ts'
 import type { Outbox } from '../../write/outbox.ts'
-import { analyzeReleaseNeeds } from '../publication/module-needs.ts'
-import { findLeftBehind } from './left-behind.ts'
+import type { AdvisoryGateParts } from '../publication/advisory-gate.ts'
 import { type Build, findBuild } from './modules.ts'
 import { Promotion, type PromotionParts } from './promotion.ts'
+import { checkPromotion } from './promotion-checks.ts'
 
 type Parts = PromotionParts &
-  ResolverParts & {
+  AdvisoryGateParts & {
     readonly outbox: Outbox
   }
 
@@ -45,7 +42,7 @@ export function promotionMethod(parts: () => Parts, warnOfFindings: WarnOfFindin
       return ok({ ...promoted.value, warnings: [...warnings, ...findings] })
     }
     // Callers get the kind `policy` for blocks and quotas, as for the destination's other rules.
-    const isPolicyError = ['blocked', 'quota'].includes(promoted.error.kind)
+    const isPolicyError = promoted.error.kind === 'blocked' || promoted.error.kind === 'quota'
     return isPolicyError ? err(refusal('policy', promoted.error.detail)) : promoted
   })
 }
@@ -76,49 +73,31 @@ async function runPromotion(
   if (input.from === input.to) return err(refusal('invalid', '--from and --to are the same.'))
   const build = await findBuild(parts, input.from, artifact, { withModules: modules })
   if (!build.ok) return build
-  const { version, artifactDirectories } = build.value
-  if (artifactDirectories.length === 0)
+  if (build.value.artifactDirectories.length === 0)
     return err(refusal('not-found', `'${input.from}' has no ${artifact}.`))
-  const stored = new StoredNeeds(parts)
-  const isVisible = (repository: string, artifactDirectory: string) =>
-    principal.may('read', { repository, ...artifactAt(artifactDirectory) })
-  const leftBehindReport = await findLeftBehind(stored, {
-    ...build.value,
-    from: input.from,
-    to: input.to,
-    isVisible: (artifactDirectory) => isVisible(input.from, artifactDirectory),
-  })
-  if (!leftBehindReport.ok) return leftBehindReport
-  const versions = artifactDirectories.map((artifactDirectory) => ({ artifactDirectory, version }))
-  const needs = await analyzeReleaseNeeds(
-    { stored, repositories: parts.repositories },
-    { from: input.from, to: input.to, versions, isVisible },
-  )
-  if (!needs.ok) return needs
-  const { levels, missing, snapshots } = needs.value
-  const promoted = await new Promotion(parts).promote({
+  const request = {
+    ...input,
     ...build.value,
     from: from.value,
     to: to.value,
     isDryRun: dryRun,
+    principal,
     actor: clientActor('promotion', principal, address),
-    levels,
     onProgress: progress,
-  })
+  }
+  const promoted = await new Promotion(parts).promote(request, (plans) =>
+    checkPromotion(parts, request, plans),
+  )
   await parts.outbox.confirm()
   if (!promoted.ok) return promoted
+  const { artifacts, leftBehind, warnings } = promoted.value
   return ok({
     from: input.from,
     to: input.to,
     dryRun,
-    artifacts: promoted.value,
-    leftBehind: leftBehindReport.value.needed,
-    warnings: [
-      ...unknownModuleWarnings(build.value, input.from),
-      ...missing,
-      ...snapshots,
-      ...leftBehindReport.value.warnings,
-    ],
+    artifacts,
+    leftBehind,
+    warnings: [...unknownModuleWarnings(build.value, input.from), ...warnings],
   })
 }
 

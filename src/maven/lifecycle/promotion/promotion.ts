@@ -28,8 +28,6 @@ export type PromotionRequest = Build & {
   readonly from: HostedRepository
   readonly to: HostedRepository
   readonly actor: Actor<'promotion'>
-  /** Dependency level of each version. See `ReleaseNeeds.levels`. */
-  readonly levels: ReadonlyMap<string, number>
   readonly isDryRun: boolean
   readonly onProgress: OnProgress
 }
@@ -37,14 +35,20 @@ export type PromotionRequest = Build & {
 /** A promoted version. `isNew` is false if the destination already had all its files. */
 export type Promoted = Amount & { readonly artifact: string; readonly isNew: boolean }
 
-/** The copy plan for a version that has passed all checks. */
-type Plan = {
+/** The copy plan for a version that is complete, and that the destination accepts. */
+export type Plan = {
+  readonly artifactDirectory: string
   readonly promoted: Promoted
-  readonly level: number
+  readonly sources: readonly SourceModule[]
   readonly own: ModulePlan
   /** Plans for files outside Maven's layout, in the version directory and its subdirectories. */
   readonly others: readonly ModulePlan[]
 }
+
+type OrderedPlan = Plan & { readonly level: number }
+
+/** Dependency level of each version. See `ReleaseNeeds.levels`. */
+type Ordering = { readonly levels: ReadonlyMap<string, number> }
 
 /** Files outside Maven's layout are published before the versions, whose levels start at 1. */
 const OTHER_FILES_LEVEL = 0
@@ -59,8 +63,11 @@ export class Promotion {
     this.#parts = parts
   }
 
-  /** Promotes all artifacts or none. It is safe to repeat. */
-  async promote(request: PromotionRequest): Promise<Result<readonly Promoted[], Refusal>> {
+  /** Promotes all artifacts or none, if their plans pass `check`. It is safe to repeat. */
+  async promote<Checked extends Ordering, Failure>(
+    request: PromotionRequest,
+    check: (plans: readonly Plan[]) => Promise<Result<Checked, Failure>>,
+  ): Promise<Result<Checked & { readonly artifacts: readonly Promoted[] }, Refusal | Failure>> {
     const { version, artifactDirectories, to, isDryRun } = request
     if (isSnapshot(version)) {
       return err(refusal('policy', `Only releases can be promoted, and ${version} is a SNAPSHOT.`))
@@ -68,7 +75,11 @@ export class Promotion {
     return retryOnConflict(CONTENDED, async () => {
       const planned = await mapModules(artifactDirectories, (each) => this.#plan(request, each))
       if (!planned.ok) return planned
-      const plans = planned.value.toSorted((a, b) => a.level - b.level)
+      const checked = await check(planned.value)
+      if (!checked.ok) return checked
+      const plans = planned.value
+        .map((plan) => ({ ...plan, level: checked.value.levels.get(plan.promoted.artifact) ?? 1 }))
+        .sort((a, b) => a.level - b.level)
       const modules = plans.flatMap(({ own, others }) => [own, ...others])
       const files = modules.flatMap((module) => module.files)
       const { bytes } = amountOf(files.filter(isNew))
@@ -76,7 +87,8 @@ export class Promotion {
       if (!fits.ok) return fits
       const written = isDryRun ? ok('checked') : await this.#write(request, plans, bytes)
       if (!written.ok) return written
-      return written.value === 'conflict' ? 'conflict' : ok(plans.map((plan) => plan.promoted))
+      if (written.value === 'conflict') return 'conflict'
+      return ok({ ...checked.value, artifacts: plans.map((plan) => plan.promoted) })
     })
   }
 
@@ -84,7 +96,7 @@ export class Promotion {
     request: PromotionRequest,
     artifactDirectory: string,
   ): Promise<Result<Plan, Refusal>> {
-    const { from, version, levels } = request
+    const { from, version } = request
     const artifact = versionName(artifactDirectory, version)
     const found = await readWholeVersion(
       this.#parts,
@@ -92,7 +104,8 @@ export class Promotion {
       version,
     )
     if (!found.ok) return found
-    const [first, ...rest] = partsOfVersion(artifactDirectory, { version, files: found.value })
+    const sources = partsOfVersion(artifactDirectory, { version, files: found.value })
+    const [first, ...rest] = sources
     if (first === undefined) {
       const groupAndArtifact = artifact.slice(0, -`:${version}`.length)
       const command = `aether versions ${shellWord(groupAndArtifact)} --repository ${shellWord(from.name)}`
@@ -113,7 +126,7 @@ export class Promotion {
     }
     const files = [own.value, ...others].flatMap((module) => module.files)
     const promoted = { artifact, ...amountOf(files), isNew: files.some(isNew) }
-    return ok({ promoted, level: levels.get(artifact) ?? 1, own: own.value, others })
+    return ok({ artifactDirectory, promoted, sources, own: own.value, others })
   }
 
   /**
@@ -127,7 +140,7 @@ export class Promotion {
     return problem === undefined ? plan : err(problem)
   }
 
-  #write(request: PromotionRequest, plans: readonly Plan[], newBytes: number) {
+  #write(request: PromotionRequest, plans: readonly OrderedPlan[], newBytes: number) {
     const onlyPlan = plans.length === 1 ? plans[0] : undefined
     // A version without Maven file names gets no completion mark, so it needs a publication even if
     // it is the only version.
@@ -137,7 +150,7 @@ export class Promotion {
 
   async #publish(
     { actor, from, to, onProgress }: PromotionRequest,
-    plans: readonly Plan[],
+    plans: readonly OrderedPlan[],
     newBytes: number,
   ): Promise<Published> {
     const { quotas } = this.#parts

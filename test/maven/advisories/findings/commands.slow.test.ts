@@ -106,6 +106,22 @@ test('apply and promote warn, and go on', async () => {
   }
 })
 
+test('promote --fail-on stops a release, but not the repetition of a promotion', async () => {
+  await node.json('repo', 'add', 'gated', '--type', 'hosted', '--no-public')
+  const promote = (...flags) =>
+    node.run('promote', SHOP, '--from', 'releases', '--to', 'gated', ...flags)
+  expect(await promote('--fail-on', 'high')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringMatching(/Nothing was promoted.*CVE-2021-44228/s),
+  })
+  onTestFinished(() => node.json('delete', SHOP, '--repository', 'gated', '--purge'))
+  expect((await promote()).stdout).not.toContain('already')
+  expect(await promote('--fail-on', 'high')).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringContaining('is in gated already'),
+  })
+})
+
 test("a slice in Gradle's notation is analysed as its version", async () => {
   await dismiss('CVE-2021-44228', SHOP)
   const file = node.write('other.toml', blueprintOf('other', `${SHOP}@jar`, 0))

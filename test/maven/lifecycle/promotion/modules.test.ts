@@ -11,7 +11,13 @@ async function promoted(staged, released = {}, permissions?) {
   const { deployProjects, admin } = await openLifecycle()
   await deployProjects(staged, 'staging')
   await deployProjects(released)
-  const input = { artifact: 'g:crm-parent:2', modules: true, from: 'staging', to: 'r' }
+  const input = {
+    artifact: 'g:crm-parent:2',
+    modules: true,
+    from: 'staging',
+    to: 'r',
+    allowMissingDependencies: true,
+  }
   const done = await admin('promote', input, permissions)
   return { ...done, names: done.artifacts.map(({ artifact }) => artifact).sort() }
 }

@@ -60,6 +60,8 @@ test('two promotions at the same time both succeed, and leak no reference', asyn
   expect(await hasBlob(large('a'))).toBe(false)
 })
 
+const WITHOUT_OLD_PARENT = { allowMissingDependencies: true }
+
 async function openBuild(settings) {
   const opened = await openLifecycle(settings)
   const childOf = (artifactId, version = '1.0') =>
@@ -80,7 +82,7 @@ test('the modules of a build are found by their parents, or by a pattern', async
   const planned = async (...given) => namesIn(await admin('promote', promote(...given)))
   const shop = ['com.acme:shop-parent:1.0', 'com.acme:shop-api:1.0']
   expect(await planned('com.acme:shop-*:1.0', { dryRun: true })).toEqual(shop)
-  expect(await planned('com.acme:*:1.0', { dryRun: true })).toHaveLength(4)
+  expect(await planned('com.acme:*:1.0', { dryRun: true, ...WITHOUT_OLD_PARENT })).toHaveLength(4)
   expect(await versions('com.acme:shop-api')).toEqual([])
   expect(await planned(shop[0], { modules: true })).toEqual([...shop, 'com.acme.web:front:1.0'])
   expect(await versions('com.acme:shop-api')).toEqual(['1.0'])
@@ -102,7 +104,9 @@ test.each([
 ])('one module that is refused stops all of them (%s, %#)', async (kind, spoil, settings) => {
   const opened = await openBuild(settings)
   await spoil(opened)
-  expect(await opened.admin('promote', promote('com.acme:*:1.0'))).toMatchObject({ kind })
+  expect(
+    await opened.admin('promote', promote('com.acme:*:1.0', WITHOUT_OLD_PARENT)),
+  ).toMatchObject({ kind })
   expect(await opened.versions('com.acme:shop-parent')).toEqual([])
 })
 

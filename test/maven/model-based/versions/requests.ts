@@ -107,7 +107,12 @@ export const REQUESTS = {
     responseOf(await server.call('admin', 'restore', { repository, target })),
   promote: async (server: Server, { name: artifact }) =>
     responseOf(
-      await server.call('admin', 'promote', { artifact, from: 'staging', to: 'releases' }),
+      await server.call('admin', 'promote', {
+        artifact,
+        from: 'staging',
+        to: 'releases',
+        allowMissingDependencies: true,
+      }),
     ),
   block: (server: Server, { name }) => ADMINISTRATION.block(server, { artifact: name }),
   unblockAll: ADMINISTRATION.unblockAll,
