@@ -8,7 +8,10 @@ import { invalidValue, type Refusal } from './refusal.ts'
 import { baseVersionOf } from './version.ts'
 
 /** A parsed target. `path` is its directory or file in the repository, without a trailing slash. */
-export type Selector = ArtifactSelector | { readonly kind: 'path'; readonly path: string }
+export type Selector = ArtifactSelector | PathSelector
+
+/** A `group` is narrower than its directory: see `isInGroup`. */
+export type PathSelector = { readonly kind: 'path' | 'group'; readonly path: string }
 
 export type ArtifactSelector = {
   readonly kind: 'artifact'
@@ -26,7 +29,9 @@ export function parseSelector(text: string): Result<Selector, Refusal> {
   if (parts.length === 1) {
     const path = text.includes('/') ? text.replace(/(?<=.)\/$/, '') : text.replaceAll('.', '/')
     const isValid = !path.split('/').includes('') && checkPath(path).ok
-    return isValid ? ok({ kind: 'path', path }) : notASelector(text)
+    // A single name may also be a file at the top, and is no artifact's directory.
+    const kind = text.includes('/') || !text.includes('.') ? 'path' : 'group'
+    return isValid ? ok({ kind, path }) : notASelector(text)
   }
   if (parts.length <= 3 && !text.includes('@')) return parseArtifactSelector(text)
   const file = parseCoordinates(text)

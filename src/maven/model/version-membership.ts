@@ -43,11 +43,14 @@ export function versionsContaining(layout: LayoutPath): readonly VersionRef[] {
  * version. Unlike `versionsContaining`, it chooses one candidate for an ambiguous path.
  */
 export function versionOfFile(layout: LayoutPath): VersionRef | undefined {
-  const candidates = versionsContaining(layout)
-  if (layout.kind !== 'other') return candidates[0]
+  if (layout.kind !== 'other') return versionsContaining(layout)[0]
   if (layout.version !== undefined)
     return { artifactDirectory: parentOf(layout.artifactDirectory), version: layout.version }
-  const numbered = candidates.filter(({ version }) => isVersionNumber(version))
+  return likeliestVersionAt(layout.artifactDirectory)
+}
+
+function likeliestVersionAt(directory: string): VersionRef | undefined {
+  const numbered = versionsAt(directory).filter(({ version }) => isVersionNumber(version))
   // Prefer a name with a dot, because a group directory never has one.
   return numbered.find(({ version }) => version.includes('.')) ?? numbered[0]
 }
@@ -78,6 +81,24 @@ export function isDirectoryOf(
     if (artifactDirectory !== owner.artifactDirectory) return false
     return owner.version === undefined || version === owner.version
   })
+}
+
+/**
+ * Reports whether a version, or a directory's files outside Maven's layout, belong to the group in
+ * `groupDirectory` or to a subgroup. The artifact `com.acme:shop` shares its directory with the
+ * group `com.acme.shop`, but is not in that group.
+ */
+export function isInGroup(
+  groupDirectory: string,
+  {
+    artifactDirectory,
+    version,
+  }: { readonly artifactDirectory: string; readonly version?: string | undefined },
+): boolean {
+  const owner =
+    version === undefined ? likeliestVersionAt(artifactDirectory) : { artifactDirectory }
+  const group = owner === undefined ? artifactDirectory : parentOf(owner.artifactDirectory)
+  return `${group}/`.startsWith(`${groupDirectory}/`)
 }
 
 /** Converts Ivy's `com.acme/lib` to Maven's `com/acme/lib`. */

@@ -1,25 +1,21 @@
 /** Resolves a delete request to a repository and selectors, and checks the sender's permissions. */
 
 import { err, ok, type Result } from '../../../base/result.ts'
-import { maySomewhere, type Principal } from '../../../slice/index.ts'
+import { maySomewhere, type Principal, type Target } from '../../../slice/index.ts'
+import { idsOf } from '../../model/artifact-ids.ts'
+import { formatGa } from '../../model/coordinates.ts'
 import { parseLayout } from '../../model/layout.ts'
 import { forbidden, type Refusal, refusal } from '../../model/refusal.ts'
 import { parseSelector, type Selector } from '../../model/selector.ts'
 import { checkDelete, findWritable } from '../../policy/access/writable.ts'
 import { isDirectory } from '../../repositories/directories.ts'
 import type { Member, Repositories } from '../../repositories/repository.ts'
-import { type ArtifactKey, recordKeyOf } from '../../store/partition-key.ts'
+import { recordKeyOf } from '../../store/partition-key.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
-import {
-  firstOf,
-  looseFilesOf,
-  type Stream,
-  streamVersions,
-  type VersionFiles,
-} from '../../store/walk.ts'
-import { streamWholeVersions, type VersionSources } from '../../store/whole-versions.ts'
+import { firstOf } from '../../store/walk.ts'
 import type { Reservations } from '../reservations.ts'
+import { streamSelection } from './selection.ts'
 
 export type DeleteParts = {
   readonly repositories: Repositories
@@ -74,9 +70,15 @@ async function findRepository(
     const allowed = await checkDelete(parts.store, principal, found.value, selector.path)
     return allowed.ok ? found : allowed
   }
-  const target = { repository: found.value.name, groupId: selector.groupId }
-  const isAllowed = principal.may('delete', { ...target, artifactId: selector.artifactId })
+  const { groupId, artifactId } = permissionTargetOf(selector)
+  const target = { repository: found.value.name, groupId }
+  const isAllowed = principal.may('delete', { ...target, artifactId })
   return isAllowed ? found : err(forbidden({ action: 'delete', ...target }))
+}
+
+function permissionTargetOf(selector: Selector): Target {
+  if (selector.kind !== 'artifact') return { groupId: selector.path.replaceAll('/', '.') }
+  return { groupId: selector.groupId, artifactId: selector.artifactId }
 }
 
 /**
@@ -111,7 +113,9 @@ async function findOnlyRepositoryWith(
   const [only] = names
   if (only === undefined) {
     const next = 'To delete a cached upstream file, specify its proxy repository with --repository.'
-    return err(refusal('not-found', `No hosted repository has ${selector.path}. ${next}`))
+    return err(
+      refusal('not-found', `No hosted repository has ${describeSelector(selector)}. ${next}`),
+    )
   }
   if (names.length === 1) return ok(only)
   const detail = `${selector.path} is in ${names.join(' and ')}: choose one with --repository.`
@@ -128,10 +132,8 @@ async function maySee(
   member: Member,
   selector: Selector,
 ): Promise<Result<boolean, Refusal>> {
-  const repository = member.name
-  if (selector.kind === 'artifact') {
-    const { groupId, artifactId } = selector
-    return ok(principal.may('read', { repository, groupId, artifactId }))
+  if (selector.kind !== 'path') {
+    return ok(principal.may('read', { repository: member.name, ...permissionTargetOf(selector) }))
   }
   const allowed = await checkDelete(store, principal, member, selector.path)
   if (allowed.ok) return ok(true)
@@ -144,27 +146,22 @@ async function containsSelection(
   selector: Selector,
 ): Promise<Result<boolean, Refusal>> {
   const { path } = selector
-  const found = await (selector.kind === 'artifact'
-    ? firstOf(
-        streamSelectedFiles(parts, { ...selector, repository: member.name }, selector.version),
-      )
-    : parts.store.file(recordKeyOf(member.name, parseLayout(path))))
+  const found = await (selector.kind === 'path'
+    ? parts.store.file(recordKeyOf(member.name, parseLayout(path)))
+    : firstOf(streamSelection(parts, member.name, selector)))
   if (!found.ok) return found
   if (found.value !== undefined) return ok(true)
   return selector.kind === 'path' ? isDirectory(parts, member, path) : ok(false)
 }
 
-/**
- * Yields the files that coordinates select: one version or, without `version`, all versions and the
- * files outside them.
- */
-export async function* streamSelectedFiles(
-  parts: VersionSources,
-  key: ArtifactKey,
-  version: string | undefined,
-): Stream<VersionFiles> {
-  yield* streamWholeVersions(parts, key, version)
-  if (version === undefined) {
-    yield* looseFilesOf(streamVersions(parts.store, key.repository, key.artifactDirectory))
-  }
+/** Names a selection that was not found. A group's name may be a mistake for an artifact's. */
+function describeSelector({ kind, path }: Selector): string {
+  if (kind !== 'group') return path
+  const artifact = formatGa(idsOf(path))
+  return `the group ${path.replaceAll('/', '.')}, which does not include the artifact ${artifact}`
+}
+
+export function nothingSelected({ name }: Member, selector: Selector): Refusal {
+  const preposition = selector.kind === 'group' ? 'in' : 'at'
+  return refusal('not-found', `'${name}' has nothing ${preposition} ${describeSelector(selector)}.`)
 }

@@ -2,7 +2,12 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { type ArtifactFacts, type FileFact, isMainFile } from '../../model/file-fact.ts'
 import { type ArtifactPath, isStoredAsNamed, parseLayout } from '../../model/layout.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
-import { type ArtifactSelector, parentOf } from '../../model/selector.ts'
+import {
+  type ArtifactSelector,
+  type PathSelector,
+  parentOf,
+  type Selector,
+} from '../../model/selector.ts'
 import type { Member } from '../../repositories/repository.ts'
 import { readEntries } from '../../store/entry-move.ts'
 import type { FactSource } from '../../store/facts.ts'
@@ -21,7 +26,6 @@ import {
   type Stream,
   streamVersions,
   type VersionFiles,
-  walkDirectories,
 } from '../../store/walk.ts'
 import { partsOfVersion } from '../../store/whole-versions.ts'
 import { serverActor } from '../entry-points.ts'
@@ -34,7 +38,8 @@ import {
   type Removed,
 } from '../removal.ts'
 import { directoryOfModule, type Reservations } from '../reservations.ts'
-import { streamSelectedFiles } from './delete-target.ts'
+import { nothingSelected } from './delete-target.ts'
+import { streamSelectedDirectories, streamSelectedFiles } from './selection.ts'
 
 export type RemoverParts = {
   readonly store: ArtifactStore
@@ -61,6 +66,16 @@ export class Remover {
 
   constructor(parts: RemoverParts) {
     this.#parts = parts
+  }
+
+  removeSelected(
+    repository: Member,
+    selector: Selector,
+    options: RemoveOptions,
+  ): Promise<Result<Removed, Refusal>> {
+    if (selector.kind === 'artifact') return this.removeArtifact(repository, selector, options)
+    if (selector.kind === 'group') return this.#removeDirectory(repository, selector, options)
+    return this.remove(repository, selector.path, options)
   }
 
   /** Removes a file, or a directory with everything below it, version by version. */
@@ -101,7 +116,7 @@ export class Remover {
       const detail = `${path} is an alias for the newest build. Delete that build by its timestamped name, or delete the directory to remove all builds.`
       return err(refusal('read-only', detail))
     }
-    return orNotFound(await this.#removeDirectory(repository, path, options), repository, path)
+    return this.#removeDirectory(repository, { kind: 'path', path }, options)
   }
 
   /**
@@ -125,7 +140,7 @@ export class Remover {
       version,
     )
     const removed = await this.removeVersions(repository, artifactDirectory, versions, options)
-    return orNotFound(removed, repository, path)
+    return orNotFound(removed, repository, { kind: 'path', path })
   }
 
   /** Removes the release or the single SNAPSHOT build that a file belongs to. */
@@ -153,34 +168,23 @@ export class Remover {
     )
   }
 
+  /** Removes a group, or everything below a path. */
   async #removeDirectory(
     repository: Member,
-    path: string,
+    selector: PathSelector,
     options: RemoveOptions,
   ): Promise<Result<Removed, Refusal>> {
-    const notPublishing = await this.#checkNotPublishing(repository, path)
+    const notPublishing = await this.#checkNotPublishing(repository, selector.path)
     if (!notPublishing.ok) return notPublishing
-    const { store, tree } = this.#parts
-    // The path may be a version directory, whose files are stored under the parent artifact's key.
-    const parent = parentOf(path)
-    const version = path.slice(path.lastIndexOf('/') + 1)
-    const versionFiles = streamVersions(store, repository.name, parent, version)
-    const removedVersion = await this.removeVersions(repository, parent, versionFiles, options)
-    if (!removedVersion.ok) return removedVersion
-    let total = removedVersion.value
-    for await (const artifactDirectory of walkDirectories(tree, repository.name, path)) {
-      if (!artifactDirectory.ok) return artifactDirectory
-      const versions = streamVersions(store, repository.name, artifactDirectory.value)
-      const removed = await this.removeVersions(
-        repository,
-        artifactDirectory.value,
-        versions,
-        options,
-      )
+    let total = NOTHING_REMOVED
+    for await (const found of streamSelectedDirectories(this.#parts, repository.name, selector)) {
+      if (!found.ok) return found
+      const { artifactDirectory, versions } = found.value
+      const removed = await this.removeVersions(repository, artifactDirectory, versions, options)
       if (!removed.ok) return removed
       total = addRemoved(total, removed.value)
     }
-    return ok(total)
+    return orNotFound(ok(total), repository, selector)
   }
 
   /** Removes whole versions, including their completeness marks. */
@@ -314,11 +318,11 @@ function markableVersionsOf({ version, files }: VersionFiles): readonly string[]
 
 function orNotFound(
   removed: Result<Removed, Refusal>,
-  { name }: Member,
-  path: string,
+  repository: Member,
+  selector: PathSelector,
 ): Result<Removed, Refusal> {
   if (!removed.ok || removed.value.files > 0) return removed
-  return err(refusal('not-found', `'${name}' has nothing at ${path}.`))
+  return err(nothingSelected(repository, selector))
 }
 
 /**

@@ -89,9 +89,7 @@ async function remove(
   const onRemoved = progressCounter(progress, 'deleting versions')
   let total = NOTHING_REMOVED
   for (const selector of selectors) {
-    const removed = await (selector.kind === 'artifact'
-      ? parts.remover.removeArtifact(repository, selector, { cause, onRemoved })
-      : parts.remover.remove(repository, selector.path, { cause, onRemoved }))
+    const removed = await parts.remover.removeSelected(repository, selector, { cause, onRemoved })
     if (!removed.ok) return removed
     total = addRemoved(total, removed.value)
   }

@@ -5,7 +5,7 @@ import type { Hosting } from '../../../slice/index.ts'
 import { parseLayout } from '../../model/layout.ts'
 import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import { parentOf, type Selector } from '../../model/selector.ts'
-import { isDirectoryOf } from '../../model/version-membership.ts'
+import { isDirectoryOf, isInGroup } from '../../model/version-membership.ts'
 import type { Member, Repositories } from '../../repositories/repository.ts'
 import {
   type Amount,
@@ -347,7 +347,9 @@ export class Trash {
 /** Reports whether the selector covers the item. */
 export function isSelected(item: TrashItem, selector: Selector): boolean {
   if (!`${item.path}/`.startsWith(`${selector.path}/`)) return false
-  if (selector.kind === 'path' || item.artifactDirectory === selector.artifactDirectory) return true
+  if (selector.kind !== 'artifact')
+    return selector.kind === 'path' || isInGroup(selector.path, item)
+  if (item.artifactDirectory === selector.artifactDirectory) return true
   // Non-Maven files in a version directory belong to the artifact, but nested groups do not.
   return item.version === undefined && isDirectoryOf(selector, item.artifactDirectory)
 }

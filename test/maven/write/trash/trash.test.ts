@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { large, openLifecycle } from '../../lifecycle-fixture.ts'
 
 const APP = 'com.acme:app:1.0'
@@ -142,7 +142,7 @@ test("nobody sees, restores, purges or deletes another team's artifacts", async 
   for (const name of [APP, 'com.acme:app:2.0', 'com.acme.app:lib:1.0']) await deploy(name)
   await admin('delete', { target: APP })
   const team = [{ action: 'delete', groupId: 'com.acme.app' }]
-  for (const target of ['com.acme:app:2.0', 'com/acme/app/2.0', 'com.acme.app', 'com.acme']) {
+  for (const target of ['com.acme:app:2.0', 'com/acme/app/2.0', 'com/acme/app', 'com.acme']) {
     const refused = await admin('delete', { target, repository: 'r' }, team)
     expect(refused, target).toMatchObject({ kind: 'forbidden' })
   }
@@ -163,4 +163,49 @@ test('a delete without a repository fails if its permission check cannot read th
   expect(await remove()).toMatchObject({ kind: 'unavailable' })
   store.artifacts.scan = scan
   expect(await remove()).toMatchObject({ repository: 'r', files: 1 })
+})
+
+describe('the group com.acme.shop and the artifact com.acme:shop', () => {
+  const target = 'com.acme.shop'
+  const NOTICE = 'com/acme/shop/1.0/docs/NOTICE.txt'
+  const IN_GROUP = ['com.acme.shop.v2:web:1.0', 'com.acme.shop:api:1.0', 'com/acme/shop/site']
+
+  async function openBoth() {
+    const opened = await openLifecycle()
+    for (const name of ['com.acme:shop:1.0', ...IN_GROUP.slice(0, 2)]) await opened.deploy(name)
+    for (const path of [NOTICE, 'com/acme/shop/site/index.html']) await opened.put(path, 'text')
+    const inTrash = async (filter = {}) =>
+      (await opened.admin('trash', filter)).items.map(({ name }) => name).sort()
+    return { ...opened, inTrash }
+  }
+
+  test('a delete of the group leaves the artifact, and needs no permission on it', async () => {
+    const { admin, inTrash, get } = await openBoth()
+    expect((await admin('delete', { target, dryRun: true })).preview.total).toBe(3)
+    await admin('delete', { target }, [{ action: 'delete', groupId: target }])
+    expect(await inTrash()).toEqual(IN_GROUP)
+    expect(await get(NOTICE)).toBe('text')
+    for (const input of [{ target }, { target, repository: 'r' }]) {
+      expect(await admin('delete', input)).toMatchObject({ kind: 'not-found' })
+    }
+    expect((await admin('delete', { target })).detail).toContain('the artifact com.acme:shop')
+  })
+
+  test('a version without a number is not taken for a subgroup', async () => {
+    const { admin, deploy, put } = await openLifecycle()
+    await deploy('com.acme:shop:Final')
+    await put('com/acme/shop/Final/NOTICE.txt', 'text')
+    for (const group of [target, `${target}.Final`]) {
+      const input = { target: group, repository: 'r' }
+      expect(await admin('delete', input)).toMatchObject({ kind: 'not-found' })
+    }
+  })
+
+  test.each(['restore', 'purge'])('%s of the group leaves the artifact', async (method) => {
+    const { admin, inTrash } = await openBoth()
+    await admin('delete', { target: 'com/acme/shop/' })
+    expect(await inTrash({ target })).toEqual(IN_GROUP)
+    await admin(method, { target })
+    expect(await inTrash()).toEqual(['com.acme:shop:1.0', 'com/acme/shop/1.0/docs'])
+  })
 })
