@@ -129,8 +129,8 @@ export class Removal {
   }
 
   /**
-   * Removes entries of one version. If the disks are full, the entries bypass the trash, so that
-   * the removal frees space.
+   * Removes entries of one version. If the disks are full, what a rule removes bypasses the trash,
+   * so that the removal frees space.
    */
   async remove(request: RemovalRequest): Promise<Result<Removed, Refusal>> {
     const allowed = await checkNotRestoring(this.#parts.hosting)
@@ -182,7 +182,7 @@ export class Removal {
 
   /** Adds the removal to the trash index. Returns undefined if the files bypass the trash. */
   async #listInTrash(request: RemovalRequest): Promise<Result<IndexedItem | undefined, Refusal>> {
-    const { store, tree, isShortOfSpace } = this.#parts
+    const { store, tree } = this.#parts
     const { deletion } = request.cause
     if (deletion === undefined) return ok(undefined)
     const plugin = await tree.plugin(request.repository.name, request.artifactDirectory)
@@ -194,8 +194,19 @@ export class Removal {
     }
     const listed = await putItem(store, item)
     if (listed.ok) return ok({ item, indexVersion: listed.value.version })
-    const isFull = listed.error.kind === 'no-space' && (await isShortOfSpace())
-    return isFull ? ok(undefined) : err(storeRefusal(listed.error))
+    const bypass = await this.#checkBypass(request, storeRefusal(listed.error))
+    return bypass.ok ? ok(undefined) : bypass
+  }
+
+  /** Fails unless `error`, from a write to the trash, lets the removal go on without the trash. */
+  async #checkBypass(
+    { cause, path }: RemovalRequest,
+    error: Refusal,
+  ): Promise<Result<void, Refusal>> {
+    if (error.kind !== 'no-space' || !(await this.#parts.isShortOfSpace())) return err(error)
+    if (!REMOVAL_RULES[cause.actor.entryPoint].isDeliberate) return ok(undefined)
+    const detail = `The server's disk is too full to move ${path} to the trash. Free some space and try again, or delete permanently with aether delete --purge.`
+    return err(refusal('no-space', detail))
   }
 
   async #updateTrashItem(listed: IndexedItem, trashed: Amount, failure: Refusal | undefined) {
@@ -217,7 +228,7 @@ export class Removal {
       if (written.ok && written.value !== 'conflict') return ok(written.value)
       const next = written.ok
         ? await this.#readAgain(request, batch)
-        : await this.#adaptToFullDisk(batch, written.error)
+        : await this.#adaptToFullDisk(request, batch, written.error)
       if (!next.ok) return next
       batch = next.value
       return 'conflict'
@@ -270,10 +281,15 @@ export class Removal {
   }
 
   /** Returns the batch in a form that a full disk accepts, if a full disk caused `error`. */
-  async #adaptToFullDisk(batch: Batch, error: Refusal): Promise<Result<Batch, Refusal>> {
+  async #adaptToFullDisk(
+    request: RemovalRequest,
+    batch: Batch,
+    error: Refusal,
+  ): Promise<Result<Batch, Refusal>> {
     if (error.kind !== 'no-space' || batch.isDiskFull) return err(error)
-    if (batch.prefix !== undefined && !(await this.#parts.isShortOfSpace())) return err(error)
-    return ok({ ...batch, prefix: undefined, isDiskFull: true })
+    const bypass =
+      batch.prefix === undefined ? ok(undefined) : await this.#checkBypass(request, error)
+    return bypass.ok ? ok({ ...batch, prefix: undefined, isDiskFull: true }) : bypass
   }
 
   /**

@@ -32,7 +32,7 @@ export async function remove(target: string, flags: DeleteFlags, session: Sessio
   const input = { target, repository: session.repository, ...flags }
   const deleted = await callAdmin(session, ARTIFACT_REPO, deleteArtifacts, input)
   if (!deleted.ok) return deleted
-  const { repository, artifacts, remainingParent, purgedFiles, deletion, preview } = deleted.value
+  const { repository, artifacts, remainingParent, deletion, preview } = deleted.value
   const subject = artifacts === undefined ? target : showCount(artifacts.length, 'artifact')
   const lines = [
     `${flags.dryRun ? 'Would delete' : 'Deleted'} ${subject} from ${repository}: ${showAmount(deleted.value)}.`,
@@ -47,12 +47,6 @@ export async function remove(target: string, flags: DeleteFlags, session: Sessio
     )
   }
   lines.push(...(deleted.value.warnings ?? []))
-  if (!flags.purge && purgedFiles > 0) {
-    lines.push(
-      `The disk is full, so ${showCount(purgedFiles, 'file was', 'files were')} deleted without going to the trash. ` +
-        'The deletion is permanent.',
-    )
-  }
   if (deletion !== undefined) {
     const quotedItems = artifacts ? `--deletion ${shellWord(deletion)}` : shellWord(target)
     lines.push(

@@ -176,17 +176,19 @@ export class Trash {
   }
 
   /**
-   * Returns the oldest items that together free `wantedBytes` of disk space, and the bytes that
-   * they free. If the trash is too small, returns all items that are worth purging.
+   * Returns the oldest matching items that together free `wantedBytes` of disk space, and the bytes
+   * that they free. If there are too few, returns all that are worth purging.
    */
   async oldestToFree(
+    matches: ItemFilter,
     wantedBytes: number,
     freesDisk: (digest: Digest) => Promise<boolean>,
     isCancelled: () => boolean,
   ): Promise<Result<{ items: readonly IndexedItem[]; bytes: number }, Refusal>> {
     const items: IndexedItem[] = []
     let bytes = 0
-    for await (const found of this.#matchingItems((item) => item.bytes >= FREED_BYTES_MIN)) {
+    const isCandidate = (item: TrashItem) => item.bytes >= FREED_BYTES_MIN && matches(item)
+    for await (const found of this.#matchingItems(isCandidate)) {
       if (!found.ok) return found
       if (bytes >= wantedBytes || isCancelled()) break
       const entries = await this.#readEntries(found.value.item)

@@ -7,8 +7,8 @@ import { DAY_MINUTES, large, openLifecycle } from '../../lifecycle-fixture.ts'
 const GiB = 2 ** 30
 const ALL = ['g:a:3', 'g:a:2', 'g:a:1']
 
-/** A trash with three versions of 68 KB, which were deleted on three days. */
-async function open() {
+/** A trash with three versions of 68 KB, which were removed on three days. */
+async function open(entryPoints = ['cleanup', 'cleanup', 'cleanup']) {
   const opened = await openLifecycle()
   const { store } = opened
   const space = { freeBytes: 50 * GiB, totalBytes: 100 * GiB }
@@ -28,9 +28,11 @@ async function open() {
     audit: async (subject, { detail }) => audited.push(`${subject}: ${detail}`),
     log: { warn: (_, message) => warnings.push(message) },
   })
-  for (const version of ['1', '2', '3']) {
+  for (const [at, entryPoint] of entryPoints.entries()) {
+    const version = `${at + 1}`
     await opened.deploy(`g:a:${version}`, { jar: large(version) })
-    await opened.admin('delete', { target: `g:a:${version}` })
+    const cause = newRemovalCause(store, { entryPoint, name: 'alice' })
+    await opened.remover.remove(opened.repository, `g/a/${version}`, { cause })
     opened.pass(DAY_MINUTES)
   }
   const left = async () => {
@@ -95,6 +97,41 @@ describe('when disk space is short', () => {
     pass(1)
     space.freeBytes -= 10_000
     expect(await left()).toEqual(['g:a:3'])
+  })
+
+  test("a person's deletion stays while uploads still have room", async () => {
+    const { left, space } = await open(['delete', 'cleanup', 'delete'])
+    space.freeBytes = 5 * GiB - 50_000
+    expect(await left()).toEqual(['g:a:3', 'g:a:1'])
+    space.freeBytes -= 50_000
+    expect(await left()).toEqual(['g:a:3', 'g:a:1'])
+  })
+
+  test.each([
+    [50_000, ['g:a:2', 'g:a:1']],
+    [100_000, ['g:a:2']],
+  ])(
+    'what a job removed goes before older deletions, with %d bytes missing',
+    async (bytes, kept) => {
+      const { left, space } = await open(['delete', 'delete', 'cleanup'])
+      Object.assign(space, { totalBytes: 8_000_000, freeBytes: 3_000_000 - bytes })
+      expect(await left()).toEqual(kept)
+    },
+  )
+
+  test.each([
+    ['delete', 'no-space', 'jar of g:a:1'],
+    ['withdrawal', 'no-space', 'jar of g:a:1'],
+    ['purge', undefined, 'not-found'],
+    ['cleanup', undefined, 'not-found'],
+  ])('on a full disk, a removal by %s has the error %s', async (entryPoint, kind, served) => {
+    const { deploy, store, disk, repository, jar, remover } = await openLifecycle()
+    // A full disk still takes small values.
+    await deploy('g:a:1', { pom: `<description>${'x'.repeat(2_000)}</description>` })
+    const cause = newRemovalCause(store, { entryPoint, name: 'alice' })
+    disk.freeSpace = async () => ({ freeBytes: 230 * 2 ** 20, totalBytes: 100 * GiB })
+    const removed = await remover.remove(repository, 'g/a/1', { cause })
+    expect([removed.error?.kind, await jar('g:a:1')]).toEqual([kind, served])
   })
 
   test.each([0, 4 * GiB])('a trash that cannot help stays, with %d bytes free', async (free) => {
