@@ -61,7 +61,7 @@ export const Token = z.extend(ScopedRole, {
   lastUsedMs: z.optional(z.number()),
   /** Air-gapped site for which this token's downloads are recorded. */
   records: z.optional(z.string()),
-  /** Whether the token was issued by a sign-in, and so may manage its user's other tokens. */
+  /** Whether a sign-in has issued the token. A personal one may manage its user's other tokens. */
   isLogin: z.optional(z.boolean()),
   /** Set if the token is an imported password, which is valid only with this user name. */
   userName: z.optional(z.string()),
@@ -179,6 +179,26 @@ export const rotateToken = endpoint({
   summary: "Replace a token's secret and restart its lifetime; its role and grants are kept",
   right: 'administer',
   audit: { action: 'rotate', subject: 'token {name}' },
+  response: NewToken,
+})
+
+export const createSignInLink = endpoint({
+  method: 'POST',
+  path: '/sign-in/links',
+  summary: 'Create a single-use code that signs a browser in as an administrator',
+  right: 'administer',
+  audit: { action: 'create', subject: 'sign-in link' },
+  status: 201,
+  response: z.object({ code: Word, expiresMs: z.number() }),
+})
+
+export const signInWithLink = endpoint({
+  method: 'POST',
+  path: '/sign-in/link',
+  summary: "Exchange a sign-in link's code for an administrator's token that expires",
+  right: 'anyone',
+  audit: { action: 'sign in' },
+  body: z.strictObject({ code: z.string().check(z.maxLength(256)) }),
   response: NewToken,
 })
 

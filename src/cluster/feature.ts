@@ -212,6 +212,8 @@ export const FEATURES = {
   'repository-certificate': 12,
   /** The field `isRenewalRequested` of a certificate, which an older leader would ignore. */
   'requested-renewals': 12,
+  /** Control keys below `access/sign-in-link/`. Ungated: older nodes never read them. */
+  'sign-in-links': 13,
 } as const
 
 export type Feature = keyof typeof FEATURES

@@ -28,6 +28,25 @@ test('asks for a token, refuses a wrong one, and asks again when it is revoked',
   expect(await page.evaluate(() => localStorage.length)).toBe(0)
 })
 
+test('a link signs one browser in as an administrator, until it signs out', async () => {
+  const { admin } = await startCompany()
+  const path = (await admin.ok('console')).replace(`${admin.url}/console`, '')
+  const page = await openConsole(admin.url, path)
+  await see(page, 'First steps')
+  expect(page.url()).toBe(`${admin.url}/console/`)
+
+  const late = await openConsole(admin.url, path, { refusals: [403] })
+  await see(late, 'A link works once')
+  await checkPage(late, 'sign-in-link-used')
+  await late.goto(await admin.ok('console'))
+  await see(late, 'First steps')
+
+  await page.getByRole('button', { name: 'Sign out' }).click()
+  await page.getByRole('heading', { name: 'Sign in' }).waitFor()
+  const { tokens } = await admin.json('token list')
+  expect(tokens.filter(({ isLogin }) => isLogin)).toHaveLength(1)
+})
+
 test.skipIf(isSlapdMissing)('a person of the directory makes and revokes a token', async () => {
   const directory = await Directory.create()
   await directory.addUser('alice', 'shop')

@@ -4,6 +4,7 @@ export const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> 
     start: 'run a server',
     stop: 'stop a server and everything it runs',
     setup: 'print or write Maven, Gradle or sbt settings',
+    console: 'print a link that signs a browser in',
     login: 'sign in to a server',
     logout: 'sign out on this machine',
     status: 'show the server, your identity and what needs attention',

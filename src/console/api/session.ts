@@ -1,7 +1,8 @@
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
-import type { revokeOwnToken } from '../../api-types/tokens.ts'
+import type { revokeOwnToken, revokeToken } from '../../api-types/tokens.ts'
 import type { whoAmI } from '../../api-types/users.ts'
+import { isBrowserToken } from '../../base/sign-in-link.ts'
 import { createPrincipal, maySomewhere, type Principal } from '../../slice/principal.ts'
 import { NODE_URL } from '../location.ts'
 import { type ApiResponse, call } from './client.ts'
@@ -34,10 +35,14 @@ export async function loadSession(token?: string | null): Promise<Session> {
 }
 
 /** Removes the stored token, and revokes it if it was created by signing in. */
-export async function signOut({ me: { loginToken: name } }: Session): Promise<void> {
+export async function signOut({ name, me: { loginToken } }: Session): Promise<void> {
   try {
-    if (name === undefined) return
-    await call<typeof revokeOwnToken>('DELETE', '/me/tokens/{name}', { params: { name } })
+    if (loginToken !== undefined) {
+      const params = { name: loginToken }
+      await call<typeof revokeOwnToken>('DELETE', '/me/tokens/{name}', { params })
+    } else if (isBrowserToken(name)) {
+      await call<typeof revokeToken>('DELETE', '/tokens/{name}', { params: { name } })
+    }
   } finally {
     storeToken(undefined)
   }

@@ -1,6 +1,7 @@
 import { useErrorBoundary } from 'preact/hooks'
 import { Link, matchRoute, useLocation, useRouter } from 'wouter-preact'
 import { PASSWORD_PAGE } from '../../base/password-link.ts'
+import { SIGN_IN_LINK_PAGE } from '../../base/sign-in-link.ts'
 import { useSession } from '../api/session.ts'
 import { useLoad } from '../api/use-load.ts'
 import { Button } from '../components/button.tsx'
@@ -19,7 +20,7 @@ export function CurrentPage({ routes }: { readonly routes: readonly PageRoute[] 
   // must be decoded exactly once.
   useLocation()
   const path = location.pathname.slice(CONSOLE_PATH.length)
-  if (path === '/sign-in') return <SignIn />
+  if (path === '/sign-in' || path === SIGN_IN_LINK_PAGE) return <SignIn />
   if (path === PASSWORD_PAGE) return <SetPassword />
   for (const route of routes) {
     const [isMatch, params] = matchRoute(parser, route.path, path)

@@ -1,6 +1,8 @@
 import { useEffect, useState } from 'preact/hooks'
 import { useLocation } from 'wouter-preact'
+import type { signInWithLink } from '../../api-types/tokens.ts'
 import type { signInMethod, signInWithPassword } from '../../api-types/users.ts'
+import { SIGN_IN_LINK_PAGE } from '../../base/sign-in-link.ts'
 import { clearTextWarning } from '../../safeguards/credentials.ts'
 import { problemOf } from '../api/api-error.ts'
 import { type ApiResponse, call } from '../api/client.ts'
@@ -46,14 +48,22 @@ export function SignIn() {
     navigate(`~${target}`, { replace: true })
     storeToken(token)
   }
-  const providerCallback = useAction(async () => {
-    const finished = await finishWithProvider()
+  const finishWithLink = async () => {
+    const body = { code: location.hash.slice(1) }
+    navigate('/sign-in', { replace: true })
+    const options = { body, token: null }
+    const { token } = await call<typeof signInWithLink>('POST', '/sign-in/link', options)
+    return { token, returnTo: previousPage }
+  }
+  const isLink = path === SIGN_IN_LINK_PAGE
+  const fromUrl = useAction(async () => {
+    const finished = await (isLink ? finishWithLink() : finishWithProvider())
     completeSignIn(finished.token, finished.returnTo)
   })
   useEffect(() => {
-    if (isBackFromProvider()) void providerCallback.run()
+    if (isLink || isBackFromProvider()) void fromUrl.run()
   }, [])
-  if (providerCallback.isBusy) return <Spinner />
+  if (fromUrl.isBusy) return <Spinner />
 
   return (
     <div class="sign-in">
@@ -65,7 +75,7 @@ export function SignIn() {
             return (
               <Card>
                 {hasSessionExpired() && <Notice>Your session has expired or was revoked.</Notice>}
-                <ProblemNotice problem={providerCallback.problem} />
+                <ProblemNotice problem={fromUrl.problem} />
                 {selected === 'token' && <TokenForm onToken={completeSignIn} />}
                 {selected === 'password' && <PasswordForm onToken={completeSignIn} />}
                 {selected === 'provider' && (
@@ -119,9 +129,9 @@ function TokenForm({ onToken }: FormProps) {
         />
       </Form>
       <p class="faint small">
-        An administrator creates tokens under Access. The admin token was printed when the server
-        first started, or is in <code>/etc/aether/admin.token</code> if you installed the package.{' '}
-        <code>aether start --new-admin-token</code> replaces it.
+        An administrator creates tokens under Access. On the server's machine,{' '}
+        <code>aether console</code> prints a link that signs you in as an administrator. With the
+        Linux package, run it with <code>sudo</code>.
       </p>
     </>
   )

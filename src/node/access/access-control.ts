@@ -10,6 +10,7 @@ import type { TokenVerifier } from './credential.ts'
 import { GrantStore } from './grant-store.ts'
 import { LastUse } from './last-use.ts'
 import { AccessPolicy, type AnonymousAccess } from './policy.ts'
+import { SignInLinks } from './sign-in-links.ts'
 import type { TokenRecord } from './token.ts'
 import { TokenCipher } from './token-cipher.ts'
 import { TokenRequirement } from './token-requirement.ts'
@@ -51,6 +52,7 @@ export type AccessControlOptions = {
 /** Wires up the cluster's tokens, grants, trust rules and users on this node. */
 export class AccessControl {
   readonly tokens: TokenStore
+  readonly signInLinks: SignInLinks
   readonly grants: GrantStore
   readonly trust: TrustStore
   readonly users: UserStore
@@ -80,6 +82,7 @@ export class AccessControl {
       this.#tokens = tokens
       this.#publish()
     })
+    this.signInLinks = new SignInLinks(control, this.tokens)
     this.grants = new GrantStore(control, (grants) => {
       this.#policy = new AccessPolicy(grants, anonymousRead)
       this.#publish()

@@ -22,6 +22,7 @@ import {
   taskKeysOf,
   versionKey,
 } from '../../platform/index.ts'
+import { SIGN_IN_LINK_PREFIX } from '../access/sign-in-links.ts'
 import { TOKENS_REQUIRED } from '../access/token-requirement.ts'
 
 /** Prefix of the keys that describe this cluster's backups and its restore. */
@@ -53,6 +54,7 @@ const SERVICE_NODES = /^service\/[^/]+\/nodes\//
 
 export function isBackedUp(key: string): boolean {
   if (BOUND_TO_NODES.test(key) || SERVICE_NODES.test(key)) return false
+  if (key.startsWith(SIGN_IN_LINK_PREFIX)) return false
   return key !== TICKET_KEY && key !== LAST_BACKUP && key !== RESTORE
 }
 

@@ -26,6 +26,7 @@ const ANYONE = [...READ_PART, 'user without grants', 'viewer', 'instance', 'anon
 export const ROUTES = {
   'GET /access': ADMIN,
   'PUT /access/tokens-required': ADMIN,
+  'POST /sign-in/links': ADMIN,
   'PUT /advisories': ADMIN,
   'GET /affected': READ_PART,
   'GET /artifacts/{artifact}': READ_PART,
@@ -160,6 +161,7 @@ export const ROUTES = {
   'GET /sign-in/authorization': ANYONE,
   'GET /sign-in/callback': ANYONE,
   'POST /sign-in/code': ANYONE,
+  'POST /sign-in/link': ANYONE,
   'POST /sign-in/new-password': ANYONE,
   'POST /sign-in/password': ANYONE,
   'GET /status': READ_PART,

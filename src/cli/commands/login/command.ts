@@ -2,7 +2,7 @@ import { type Command, Option } from 'commander'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { LoginFlags } from './login.ts'
 
-/** Adds `aether login` and `aether logout`. `run` executes a command and prints its result. */
+/** Adds the commands that sign in and out. `run` executes a command and prints its result. */
 export function defineLogin(
   program: Command,
   run: (work: (session: Session) => CommandOutcome) => Promise<void>,
@@ -48,4 +48,8 @@ export function defineLogin(
     .command('logout')
     .description('sign out on this machine; tokens that you created stay valid')
     .action(() => run(async (session) => (await import('./login.ts')).logout(session)))
+  program
+    .command('console')
+    .description('print a single-use link that signs a browser in as an administrator')
+    .action(() => run(async (session) => (await import('./console-link.ts')).consoleLink(session)))
 }

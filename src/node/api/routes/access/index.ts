@@ -4,6 +4,7 @@ import { grantRoutes } from './grants.ts'
 import { localUserRoutes } from './local-users.ts'
 import { ownAccountRoutes } from './own-account.ts'
 import { signInRoutes } from './sign-in.ts'
+import { signInLinkRoutes } from './sign-in-links.ts'
 import { tokenRoutes } from './tokens.ts'
 import { trustRoutes } from './trust.ts'
 import { userRoutes } from './users.ts'
@@ -17,6 +18,7 @@ export function accessRoutes(parts: AccessRouteParts): Route[] {
     ...grantRoutes(parts),
     ...trustRoutes(parts),
     ...signInRoutes(parts.access),
+    ...signInLinkRoutes(parts.access),
     ...ownAccountRoutes(parts),
     ...userRoutes(parts.access),
     ...localUserRoutes(parts),
