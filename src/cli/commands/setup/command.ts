@@ -18,7 +18,10 @@ export function defineSetup(
     .command('setup')
     .description('print build tool settings for libraries, plugins, snapshots and the wrapper')
     .addArgument(new Argument('<tool>', 'the build tool').choices(BUILD_TOOLS))
-    .option('--write', "add this server and your token to the build tool's user settings files")
+    .option(
+      '--write',
+      "add this server and a token for builds to the build tool's user settings files",
+    )
     .addOption(
       new Option('--undo', 'remove what --write added, and restore what it replaced').conflicts([
         'write',

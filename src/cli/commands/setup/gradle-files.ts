@@ -14,8 +14,14 @@ import { type Failure, refused } from '../../../client/failure.ts'
 import { warn } from '../../output/warn.ts'
 import { propertiesIn, withProperties } from './gradle-properties.ts'
 import { mavenPassword } from './maven-files.ts'
-import { ID_IS_TAKEN, mayStoreToken, type StoredPassword } from './stored-password.ts'
-import { type Changes, readUserFile, type UserFile, type WriteRequest } from './user-files.ts'
+import { ID_IS_TAKEN, mayStoreToken } from './stored-password.ts'
+import {
+  type Changes,
+  readUserFile,
+  type StoredPassword,
+  type UserFile,
+  type WriteRequest,
+} from './user-files.ts'
 
 export function gradlePropertiesPath(env: Variables): string {
   return join(GRADLE.userHome(env), 'gradle.properties')
@@ -39,7 +45,8 @@ export async function gradleChanges(request: WriteRequest): Promise<Result<Chang
       refused(`the server ID ${id} in ${dirname(path)} belongs to another server`, ID_IS_TAKEN),
     )
   }
-  const storesToken = await mayStoreToken({ path, password, server: owner }, request)
+  const login = { path, password, server: owner }
+  const storesToken = await mayStoreToken(login, request)
   if (!storesToken.ok) return storesToken
   const script = initScript(oldScript.value, request)
   const isOldScriptForeign = owner === 'other' && scriptUrl !== undefined
@@ -58,7 +65,7 @@ export async function gradleChanges(request: WriteRequest): Promise<Result<Chang
     return [{ ...properties.value, text: changed }, ...scripts]
   }
   const notes = script ? ['Gradle uses this server instead of mavenCentral().'] : []
-  return ok({ files, storesToken: storesToken.value, notes })
+  return ok({ files, storesToken: storesToken.value, stored: login, notes })
 }
 
 function parseServerUrl({ text }: UserFile): string | undefined {

@@ -72,7 +72,7 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
     const { text } = needsNoLogin ? settings : withToken(settings, id, token)
     return [{ ...file.value, text }]
   }
-  return ok({ files, storesToken: storesToken.value, notes })
+  return ok({ files, storesToken: storesToken.value, stored, notes })
 }
 
 /** Returns Maven's password for this server. `aether login` gives Gradle the same token. */

@@ -9,7 +9,7 @@ import { STAGE_PREFIX } from '../../../base/stage-marker.ts'
 import { isSameServer } from '../../../build-tools/same-server.ts'
 import { escapeXml } from '../../../maven/index.ts'
 import { type SettingsFile, textIn } from './settings-file.ts'
-import type { StoredPassword } from './stored-password.ts'
+import type { StoredPassword } from './user-files.ts'
 import { childOf, setChild, type XmlElement } from './xml-edit.ts'
 
 /**

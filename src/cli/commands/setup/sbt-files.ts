@@ -33,14 +33,12 @@ export async function sbtChanges(request: WriteRequest): Promise<Result<Changes,
   const isThisServer = url
     ? isSameServer(url, access.baseUrl)
     : login.get('host') === new URL(access.baseUrl).hostname
-  const storesToken = await mayStoreToken(
-    {
-      path: credentials.value.path,
-      password: login.get('password'),
-      server: isThisServer ? 'this' : 'other',
-    },
-    request,
-  )
+  const stored = {
+    path: credentials.value.path,
+    password: login.get('password'),
+    server: isThisServer ? 'this' : 'other',
+  } as const
+  const storesToken = await mayStoreToken(stored, request)
   if (!storesToken.ok) return storesToken
   const configuredPath = environment.env['SBT_CREDENTIALS']
   if (configuredPath && configuredPath !== credentials.value.path && !access.mayDeploy) {
@@ -58,7 +56,7 @@ export async function sbtChanges(request: WriteRequest): Promise<Result<Changes,
     const text = withProperties(credentials.value.text, sbtLogin(access, token))
     return [repositoriesFile, { ...credentials.value, text }]
   }
-  return ok({ files, storesToken: storesToken.value, notes: [] })
+  return ok({ files, storesToken: storesToken.value, stored, notes: [] })
 }
 
 const SECTION_HEADER = '[repositories]'

@@ -11,13 +11,12 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { withoutStageMarker } from '../../../base/stage-marker.ts'
 import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure, refused } from '../../../client/failure.ts'
-import { ADMIN_TOKEN_IN_BUILDS } from '../../../safeguards/credentials.ts'
 import { warn } from '../../output/warn.ts'
 import { savedToken } from '../../session/kept-tokens.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { checkMavenVersion, parallelOffer } from './maven-parallel.ts'
 import { undoSetup } from './undo/undo.ts'
-import { NEW_TOKEN, type WriteRequest } from './user-files.ts'
+import { NEW_CLUSTER_TOKEN, NEW_TOKEN, type WriteRequest } from './user-files.ts'
 import { withSettingsOptions } from './write-command.ts'
 import { type BuildFlags, checkId, fetchBuildAccess, writeSettings } from './write-settings.ts'
 
@@ -92,8 +91,8 @@ function checkFlags(tool: BuildTool, flags: SetupFlags): Failure | undefined {
 }
 
 /**
- * Chooses the token for builds: a new token if the user is signed in, and otherwise the token that
- * the user passed explicitly. Without either, returns undefined if anonymous users may read or
+ * Chooses the token for builds. They run third-party code, so they get a new one instead of a
+ * sign-in's or an administrator's. Without a token, returns undefined if anonymous users may read or
  * deploy, and fails if they may not.
  */
 async function chooseBuildToken(
@@ -103,24 +102,21 @@ async function chooseBuildToken(
   const { server, environment } = session
   const identity = await callApi(server, whoAmI)
   if (!identity.ok) return identity
-  if (identity.value.loginToken !== undefined) return ok(NEW_TOKEN)
+  const { name, loginToken, permissions } = identity.value
+  if (loginToken !== undefined) return ok(NEW_TOKEN)
   const { token } = server
-  const isAdministrator = identity.value.permissions.some(({ action }) => action === 'administer')
-  // A node saves its admin token for the local user's commands. Builds must not get that token.
-  const isExplicitToken = token !== undefined && token !== savedToken(server.url, environment.env)
-  if (isExplicitToken && isAdministrator) {
-    warn(session, `${ADMIN_TOKEN_IN_BUILDS}. ${BUILD_TOKEN_HINT}`)
+  if (mayDeploy && token === savedToken(server.url, environment.env)) return ok(undefined)
+  if (token !== undefined) {
+    const isAdministrator = permissions.some(({ action }) => action === 'administer')
+    // A CI job's token ends with the job, and must not leave a lasting one behind.
+    const isJob = name.startsWith('trust:')
+    return ok(isAdministrator && !isJob ? NEW_CLUSTER_TOKEN : withoutStageMarker(token))
   }
-  if (isExplicitToken) return ok(withoutStageMarker(token))
   if (mayDeploy) return ok(undefined)
   if (!mayRead) {
-    const next = `Nothing was changed. ${isAdministrator ? BUILD_TOKEN_HINT : 'Run aether login.'}`
-    return err(
-      refused('no token is available for builds: set AETHER_TOKEN to a separate build token', next),
-    )
+    const next = 'Nothing was changed. Run aether login, or set AETHER_TOKEN.'
+    return err(refused('no token is available for builds', next))
   }
   warn(session, 'no token was stored. To deploy, builds need a token in AETHER_TOKEN.')
   return ok(undefined)
 }
-
-const BUILD_TOKEN_HINT = 'Create a token for builds: aether token create <name> --role deploy'

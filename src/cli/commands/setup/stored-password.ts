@@ -3,14 +3,7 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { promptYesNo } from '../../input/prompt.ts'
 import { warn } from '../../output/warn.ts'
-import type { WriteRequest } from './user-files.ts'
-
-export type StoredPassword = {
-  readonly path: string
-  readonly password: string | undefined
-  /** The server that the password belongs to, according to the user's settings. */
-  readonly server: 'this' | 'other' | 'unknown'
-}
+import type { StoredPassword, WriteRequest } from './user-files.ts'
 
 export const ID_IS_TAKEN =
   'Nothing was changed. Add --replace-mirror, or choose another ID with --id.'

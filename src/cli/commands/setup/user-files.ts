@@ -11,11 +11,21 @@ import type { CliEnvironment } from '../../session/session.ts'
 /** Placeholder for a new personal token, which is created only if a file will store it. */
 export const NEW_TOKEN = Symbol('new token')
 
+/** The same for a cluster token that reads and deploys. One from an earlier run is kept. */
+export const NEW_CLUSTER_TOKEN = Symbol('new cluster token')
+
+export type StoredPassword = {
+  readonly path: string
+  readonly password: string | undefined
+  /** The server that the password belongs to, according to the user's settings. */
+  readonly server: 'this' | 'other' | 'unknown'
+}
+
 export type WriteRequest = {
   readonly access: BuildAccess
   readonly replaceMirror?: true | undefined
   readonly replacePassword?: true | undefined
-  readonly token: string | typeof NEW_TOKEN | undefined
+  readonly token: string | typeof NEW_TOKEN | typeof NEW_CLUSTER_TOKEN | undefined
   /** The command to quote in advice, without the options that `withSettingsOptions` adds. */
   readonly command: string
   readonly environment: CliEnvironment
@@ -28,6 +38,7 @@ export type WriteRequest = {
 export type Changes = {
   readonly files: (token: string | undefined) => readonly UserFile[]
   readonly storesToken: boolean
+  readonly stored: StoredPassword
   readonly notes: readonly string[]
 }
 

@@ -1,7 +1,5 @@
 /** Writes build tool settings for `aether setup --write` and `aether login`. */
-import { randomBytes } from 'node:crypto'
 import { listPublicProxies } from '../../../api-types/repositories.ts'
-import { createOwnToken } from '../../../api-types/tokens.ts'
 import { signInMethod, whoAmI } from '../../../api-types/users.ts'
 import {
   type BuildAccess,
@@ -19,6 +17,7 @@ import { Server } from '../../../client/server.ts'
 import { NO_CENTRAL } from '../../../safeguards/bypass.ts'
 import { PermissionIndex } from '../../../slice/index.ts'
 import type { CliEnvironment } from '../../session/session.ts'
+import { obtainBuildToken } from './build-token.ts'
 import { gradleChanges, gradlePropertiesPath } from './gradle-files.ts'
 import { mavenChanges, mavenSettingsPath } from './maven-files.ts'
 import { sbtChanges } from './sbt-files.ts'
@@ -32,9 +31,6 @@ export type BuildFlags = {
   readonly replaceMirror?: true
   readonly replacePassword?: true
 }
-
-/** The token to store in the settings files. `name` is set if the token was just created. */
-type BuildToken = { readonly token?: string | undefined; readonly name?: string }
 
 type Written = { readonly files: readonly string[]; readonly text: string }
 
@@ -99,10 +95,7 @@ export async function writeSettings(
     changes.push(planned.value)
   }
   const requestedToken = changes.some(({ storesToken }) => storesToken) ? request.token : undefined
-  const buildToken =
-    requestedToken === NEW_TOKEN
-      ? await createBuildToken(server)
-      : ok<BuildToken>({ token: requestedToken })
+  const buildToken = await obtainBuildToken(requestedToken, changes, server)
   if (!buildToken.ok) return buildToken
   const { token, name } = buildToken.value
   const files = changes.flatMap((each) => each.files(each.storesToken ? token : undefined))
@@ -130,16 +123,6 @@ export async function writeSettings(
 function undoCommand(tool: BuildTool, id: string): string {
   const command = `aether setup ${shellWord(tool)} --undo`
   return id === DEFAULT_ID ? command : `${command} --id ${shellWord(id)}`
-}
-
-/**
- * Creates a personal token with the role `deploy`. The sign-in token is not reused, because builds
- * run third-party code.
- */
-async function createBuildToken(server: Server): Promise<Result<BuildToken, Failure>> {
-  const name = `builds-${randomBytes(4).toString('hex')}`
-  const created = await callApi(server, createOwnToken, { body: { name, role: 'deploy' } })
-  return created.ok ? ok({ name, token: created.value.token }) : created
 }
 
 /**

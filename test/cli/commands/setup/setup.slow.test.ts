@@ -188,9 +188,28 @@ test("the administrator's token that a node has kept does not get into builds", 
   saveToken(open.url, open.token, user.env)
   await user.ok('setup maven --write')
   expect(read(SETTINGS)).not.toContain('<server>')
-  const closed = new Actor(company.admin.url)
-  saveToken(closed.url, company.admin.token, closed.env)
-  expect((await closed.run('setup maven --write')).stderr).toContain('aether token create')
+})
+
+test.each([
+  ['maven', SETTINGS],
+  ['gradle', '.gradle/gradle.properties'],
+  ['sbt', '.sbt/aether.credentials'],
+])("an administrator's %s builds get a token that only reads and deploys", async (tool, file) => {
+  const { url, token: adminToken } = company.admin
+  const { user, read } = userWith({}, new Actor(url))
+  saveToken(url, adminToken, user.env)
+  const storedToken = () => /aether_[\w-]{43}/.exec(read(file))[0]
+  await user.ok(`setup ${tool} --write`)
+  const first = storedToken()
+  const { name, permissions } = await new Actor(url, first).json('whoami')
+  expect(new Set(permissions.map(({ action }) => action))).toEqual(new Set(['deploy']))
+
+  const explicit = new Actor(url, adminToken, user.home)
+  await explicit.ok(`setup ${tool} --write`)
+  expect(storedToken()).toBe(first)
+  await company.admin.ok(`token revoke ${name}`)
+  await explicit.ok(`setup ${tool} --write`)
+  expect([first, adminToken]).not.toContain(storedToken())
 })
 
 const PROPERTIES = '.gradle/gradle.properties'
@@ -202,12 +221,13 @@ test("Gradle keeps another server's token, with and without an init script", asy
     [company.admin, second.admin],
     [second.admin, company.admin],
   ]) {
-    const { user, read } = userWith({}, new Actor(first.url, first.token))
+    const { token: own } = await first.createToken('own --role deploy')
+    const { user, read } = userWith({}, new Actor(first.url, own))
     await user.ok('setup gradle --write')
     const other = new Actor(next.url, next.token, user.home)
     expect((await other.run('setup gradle --write')).stderr).toMatch(/another server.*--id/s)
     await other.ok('setup gradle --write --id other')
-    expect(read(PROPERTIES)).toContain(`aetherPassword=${first.token}`)
+    expect(read(PROPERTIES)).toContain(`aetherPassword=${own}`)
     const rotated = await first.createToken('rotated --role deploy')
     await new Actor(first.url, rotated.token, user.home).ok('setup gradle --write')
     expect(read(PROPERTIES)).toContain(`aetherPassword=${rotated.token}`)
