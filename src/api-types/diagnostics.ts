@@ -54,6 +54,8 @@ export const getDiagnostics = endpoint({
     silent: z.array(z.string()),
     /** The blueprints whose old S3 key still works. */
     oldS3Keys: z.array(z.string()),
+    /** Whether passwords, private keys, or the secrets of webhooks or applications are stored. */
+    hasSecrets: z.optional(z.boolean()),
     /** Nodes that still use the runner of an older version, with the features that they lack. */
     outdatedRunners: z.optional(
       z.array(z.object({ node: z.string(), missing: z.array(z.string()) })),

@@ -61,6 +61,9 @@ export const TOKEN_PREFIX = 'tokens/'
  */
 export const REPOSITORY_PREFIX = 'repository/'
 
+/** Prefix of each webhook's key. The value includes its secret. */
+export const WEBHOOK_PREFIX = 'webhook/'
+
 /** Key prefix of the accounts, orders and certificates from ACME authorities. */
 export const ACME_PREFIX = 'acme/'
 export const ACME_HOST_PREFIX = `${ACME_PREFIX}host/`

@@ -34,6 +34,7 @@ export {
   decodeRecord,
   INSTANCE_KEY,
   OLD_SECRETS,
+  SECRETS,
   SERVICES,
   type ServiceRecord,
   sliceOf,

@@ -6,6 +6,7 @@ import type { RequestId } from '../../base/ids.ts'
 import type { Job, Jobs } from '../../base/jobs.ts'
 import type { ControlStore, DistributedMap, OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { WEBHOOK_PREFIX } from '../../base/stored-names.ts'
 import { sleep } from '../../base/system-clock.driver.ts'
 import type { Log } from '../../slice/index.ts'
 import type { AuditEntry } from './audit-entry.ts'
@@ -42,7 +43,6 @@ type ActiveWebhook = {
 }
 
 /** Prefix of the control keys `webhook/<name>`. */
-const PREFIX = 'webhook/'
 const FORMAT = 1
 
 /** Webhook limit. Each webhook is polled twice a second, and adds a write to each event batch. */
@@ -66,7 +66,7 @@ export class Webhooks {
 
   /** Watches the definitions until `close`, and starts and stops senders to match them. */
   follow(): Promise<void> {
-    return this.#follower.follow(PREFIX, async () => {
+    return this.#follower.follow(WEBHOOK_PREFIX, async () => {
       const webhooks = await this.#follower.requestWithRetry(() => this.#read())
       if (!webhooks?.ok) return
       this.#reconcile(webhooks.value)
@@ -104,7 +104,7 @@ export class Webhooks {
     const { control, newRequestId } = this.#options
     if (this.#running.size >= WEBHOOKS_MAX) return err({ kind: 'too-many' })
     const webhook = { ...fields, secret: newSecret(), createdMs: Date.now() }
-    const key = PREFIX + webhook.name
+    const key = WEBHOOK_PREFIX + webhook.name
     const written = await control.write(
       [{ kind: 'put', key, value: JSON.stringify({ format: FORMAT, ...webhook }) }],
       { preconditions: [{ key, revision: 'absent' }], requestId: newRequestId() },
@@ -118,7 +118,7 @@ export class Webhooks {
     const { control, newRequestId } = this.#options
     const found = await this.#find(name)
     if (!found.ok) return found
-    const operation = { kind: 'delete', key: PREFIX + name } as const
+    const operation = { kind: 'delete', key: WEBHOOK_PREFIX + name } as const
     const written = await control.write([operation], { requestId: newRequestId() })
     if (written.ok) return ok(undefined)
     assert(
@@ -188,7 +188,7 @@ export class Webhooks {
   }
 
   async #read(): Promise<Result<Webhook[], Unavailable>> {
-    const listed = await this.#options.control.list(PREFIX)
+    const listed = await this.#options.control.list(WEBHOOK_PREFIX)
     if (!listed.ok) return listed
     const records = listed.value.map(({ value }) => JSON.parse(value))
     return ok(records.flatMap(({ format, ...webhook }) => (format === FORMAT ? [webhook] : [])))

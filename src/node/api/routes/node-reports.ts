@@ -15,6 +15,7 @@ import { outdatedRunners } from '../../../platform/index.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
 import { LAST_BACKUP } from '../../backup/control-keys.ts'
 import { HISTORY_STEP_MS, HISTORY_WINDOW_MS } from '../../metrics/request-history.ts'
+import { hasSecrets } from '../../stored-secrets.ts'
 import { clusterFailure, conflict } from '../api-refusal.ts'
 import { type Route, route } from '../route.ts'
 import { FILES } from './s3-keys.ts'
@@ -54,6 +55,7 @@ export function nodeReportRoutes(platform: Platform, control: ControlStore): Rou
         nodes,
         silent,
         oldS3Keys: platform.clientKeys.withPrevious(FILES),
+        hasSecrets: await hasSecrets(control),
         outdatedRunners: outdatedRunners({ services, reports: platform.statusReports.reports }),
       })
     }),
