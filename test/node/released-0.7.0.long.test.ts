@@ -8,7 +8,7 @@ import { findRelease, releasedFile, releasedToken } from '../support/fixture/rel
 import { Actor, pomPath } from './access/fixture.ts'
 import { digestOf, openReleasedData, restoreReleasedBackup } from './released-samples.ts'
 
-const VERSIONS = ['0.7.0', '0.8.0', '0.9.0', '0.10.0']
+const VERSIONS = ['0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0']
 
 test.each(VERSIONS)('the data directory of %s opens whole with its settings', async (version) => {
   const { admin, router } = await openReleasedData(version)
@@ -32,23 +32,26 @@ test('the wanted list of 0.9.0 is kept, also by the upgraded repository', async 
   expect(await wanted()).toContain('org.other:lib:2.1')
 })
 
-test('the site of 0.10.0 is served with its certificate', async () => {
-  const { httpsPort: port } = await openReleasedData('0.10.0')
-  const headers = { host: 'site.corp.example' }
-  const visit = async () => {
-    const request = get({
-      host: '127.0.0.1',
-      port,
-      headers,
-      rejectUnauthorized: false,
-      agent: false,
-    })
-    const [response] = await once(request, 'response')
-    return [response.socket.getPeerCertificate().fingerprint256, await text(response)]
-  }
-  const fingerprint = readFileSync(releasedFile('0.10.0', 'site.fingerprint'), 'utf8')
-  await expect.poll(visit, { timeout: 120_000 }).toEqual([/=(\S+)/.exec(fingerprint)[1], 'site'])
-})
+test.each(['0.10.0', '0.11.0'])(
+  'the site of %s is served with its certificate',
+  async (version) => {
+    const { httpsPort: port } = await openReleasedData(version)
+    const headers = { host: 'site.corp.example' }
+    const visit = async () => {
+      const request = get({
+        host: '127.0.0.1',
+        port,
+        headers,
+        rejectUnauthorized: false,
+        agent: false,
+      })
+      const [response] = await once(request, 'response')
+      return [response.socket.getPeerCertificate().fingerprint256, await text(response)]
+    }
+    const fingerprint = readFileSync(releasedFile(version, 'site.fingerprint'), 'utf8')
+    await expect.poll(visit, { timeout: 120_000 }).toEqual([/=(\S+)/.exec(fingerprint)[1], 'site'])
+  },
+)
 
 async function expectWhole(admin: Actor, version: string) {
   await expect.poll(() => admin.status(`public/${pomPath('com.partner:sdk:1.0')}`)).toBe(200)
