@@ -1,8 +1,9 @@
 # One Aether node on port 8080, built from this clone:
 #
-#   docker compose up
+#   docker compose up --wait
+#   docker compose exec aether aether console
 #
-# The first start prints the administrator's token. Settings and backups are configured in
+# The second command prints a sign-in link. Settings and backups are configured in
 # deploy/settings/aether.toml. For an encryption key or a cluster, use deploy/compose.yaml.
 services:
   aether:

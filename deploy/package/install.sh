@@ -85,6 +85,9 @@ upgrade_node() {
     echo 'Upgrade the package on all members, then run these commands on one member:'
     echo '    sudo aether cluster rolling-restart'
     echo '    sudo aether infra upgrade'
+  elif echo "$identity" | grep -q '"steps":\["'; then
+    echo 'Aether still runs the previous version, because the new version requires the action above.'
+    echo 'When you are ready, run: sudo systemctl restart aether'
   elif ! may_run restart; then
     echo 'Aether still runs the previous version. To switch, run: sudo systemctl restart aether'
   elif run_unit try-restart; then
@@ -93,8 +96,8 @@ upgrade_node() {
 }
 
 explain_sign_in() {
-  [ ! -e $SETTINGS/admin.token ] ||
-    echo "To sign in to the console, use the administrator's token: sudo cat $SETTINGS/admin.token"
+  echo 'For a link that signs you in to the console, run: sudo aether console'
+  [ ! -e $SETTINGS/admin.token ] || echo "The administrator's token is in $SETTINGS/admin.token."
   echo 'Commands need no token with sudo, for example: sudo aether repo add central'
   [ ! -e $SETTINGS/encryption.key ] || echo "Keep a copy of $SETTINGS/encryption.key elsewhere."
 }

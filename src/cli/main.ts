@@ -57,7 +57,7 @@ const mustRestart = isNode && process.exitCode === EXIT_RESTART
 // the IPC channel to a parent command, or if the system has no `execve`.
 if (mustRestart && !process.connected && process.execve !== undefined) {
   const { node, launcher } = successor()
-  // The new admin token was already printed, so the restarted process must not replace it again.
+  // The new admin token was already created, so the restarted process must not replace it again.
   const args = process.argv.slice(2).filter((arg) => arg !== '--new-admin-token')
   try {
     process.execve(node, [node, ...process.execArgv, launcher, ...args], env)

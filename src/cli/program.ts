@@ -176,7 +176,7 @@ function defineStartAndStop(
     .option('--host <address>', 'address to listen on')
     .option('--port <number>', 'port to listen on', numberFlag(0, 65_535))
     .option('--config <file>', 'settings file (default: aether.toml)')
-    .option('--new-admin-token', 'replace a lost admin token and print the new token')
+    .option('--new-admin-token', 'replace a lost admin token')
     .option(
       '--check',
       'only validate the settings and the files they refer to; safe while a node is running',

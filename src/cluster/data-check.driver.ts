@@ -4,10 +4,14 @@ import { AetherError } from '../base/fault.ts'
 import { localDisk } from '../storage/disk.ts'
 import { openLevelStore } from '../storage/level.disk.ts'
 import { openStorage } from '../storage/storage.disk.ts'
+import type { ReplicatedControlStore } from './control/index.ts'
 import { type EncryptionKeys, Keyring } from './control/keyring.driver.ts'
 import { openConsensusDirectory } from './membership/consensus-directory.driver.ts'
 import { foundingOf, namesOf, type Peering } from './peering.driver.ts'
 import { NO_METER } from './recovery.driver.ts'
+
+/** The control state as a node has stored it. */
+export type StoredControl = Pick<ReplicatedControlStore, 'applied' | 'isKnownByAll'>
 
 type DataCheck = {
   readonly data: string
@@ -20,10 +24,11 @@ type DataCheck = {
 /**
  * Opens a copy of the control state as a start would, and rejects with the same errors: for a wrong
  * key, another node's data or a newer format. The copy of a running node's state may seem damaged.
+ * Returns undefined if there is no state yet.
  */
-export async function checkControlState(check: DataCheck): Promise<void> {
+export async function checkControlState(check: DataCheck): Promise<StoredControl | undefined> {
   const { data, scratch, peering, encryptionKeys } = check
-  if (!(await localDisk.exists(`${data}/consensus/identity`))) return
+  if (!(await localDisk.exists(`${data}/consensus/identity`))) return undefined
   const location = { disk: localDisk, directory: scratch }
   const storage = await openStorage({ ...location, openStore: openLevelStore })
   try {
@@ -38,7 +43,7 @@ export async function checkControlState(check: DataCheck): Promise<void> {
       keyring: new Keyring(encryptionKeys),
     })
     await consensus.close()
-    if (consensus.stalled === undefined) return
+    if (consensus.stalled === undefined) return consensus.control
     const next = 'Use the Aether version that this node last ran.'
     throw new AetherError('data-format-newer', consensus.stalled, next)
   } finally {

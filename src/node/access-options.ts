@@ -9,9 +9,9 @@ export function accessSettingsOf(config: Config): AccessSettings {
 }
 
 /**
- * Returns the access level of direct requests without a token. Access is open only if the node is
- * local to this machine and does not require tokens. A loopback node with extra host names is not
- * local, since others can reach it, for example through a reverse proxy.
+ * Returns the access level of direct requests without a token. Only a node that is local to this
+ * machine can be opened. A loopback node with extra host names is not local, since others can reach
+ * it, for example through a reverse proxy.
  */
 export function anonymousAccess(config: Config): AnonymousAccess {
   return trustsLoopback(config) && !config.requireTokens ? 'all' : remoteAnonymousAccess(config)

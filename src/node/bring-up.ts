@@ -6,7 +6,9 @@ import type { Cluster } from '../cluster/cluster.driver.ts'
 import type { Platform } from '../platform/platform.driver.ts'
 import type { AuditRecorder } from '../slice/index.ts'
 import type { AccessControl } from './access/access-control.ts'
+import { makeTokenText } from './access/token.ts'
 import type { RouteCertificates } from './acme/route-certificates.ts'
+import type { AdminTokenKeeper } from './admin-token.ts'
 import { RestartRequests, restartingNode } from './api/restart-requests.ts'
 import type { NodeBackups } from './backup/node-backups.ts'
 import type { ClusterWait } from './cluster-wait.ts'
@@ -25,6 +27,9 @@ export type BringUpParts = {
   readonly access: AccessControl
   /** The setting `admin_token_file`. */
   readonly adminTokenFile: AdminTokenFile | undefined
+  readonly adminTokenKeeper: AdminTokenKeeper | undefined
+  /** Returns the URLs with which commands on this machine address the node. */
+  readonly ownUrls: () => readonly string[]
   readonly loaded: LoadedSlices
   /** Whether this is the only node. */
   readonly isAlone: boolean
@@ -87,6 +92,8 @@ export class BringUp {
     await this.#openAccess()
     const { cluster, wait, readiness, loaded, slicePlatform, platform, backups } = this.#parts
     const { slices } = loaded
+    this.#offerSavedToken()
+    readiness.awaitsAdminToken = renewsAdminToken || !this.#hasAdministrator
     if (!wait.isStopped) {
       this.#slicesStart = slices.start(slicePlatform, (slice) =>
         this.#versions.start(slice, slicePlatform),
@@ -103,6 +110,8 @@ export class BringUp {
     await this.restarts.markReady()
     // Create the token last: it is shown only once, and would be lost if a later step failed.
     const freshToken = await (renewsAdminToken ? this.#renewAdminToken() : this.#claimAdminToken())
+    if (freshToken !== undefined) this.#offerSavedToken()
+    readiness.awaitsAdminToken = false
     if (wait.isStopped) return new Promise(() => {})
     this.#servicesStored = this.#versions.storeBundledServices(loaded.repository)
     backups.start()
@@ -169,7 +178,10 @@ export class BringUp {
   async #claimAdminToken(): Promise<string | undefined> {
     const { adminTokenFile: file, access, wait, log } = this.#parts
     const { tokens } = access
-    if (file === undefined) return tokens.claim()
+    if (file === undefined) {
+      const text = this.#hasAdministrator ? undefined : this.#makeSavedToken()
+      return text && tokens.claim(text)
+    }
     await tokens.claim(file.token())
     const isValid = await tokens.has(file.token())
     if (!isValid && !wait.isStopped) log.warn({ file: file.path }, TOKEN_FILE_UNUSED)
@@ -178,11 +190,27 @@ export class BringUp {
 
   async #renewAdminToken(): Promise<string | undefined> {
     const { access, audit } = this.#parts
-    const text = await access.tokens.renew()
+    const saved = this.#makeSavedToken()
+    const text = saved && (await access.tokens.renew(saved))
     if (text !== undefined) {
       await audit.record({ by: 'aether', action: 'replace', subject: 'token admin' })
     }
     return text
+  }
+
+  get #hasAdministrator(): boolean {
+    return this.#parts.access.tokens.administratorDigests.length > 0
+  }
+
+  /** Generates a token, and saves it before it is registered. Returns undefined if that fails. */
+  #makeSavedToken(): string | undefined {
+    const text = makeTokenText()
+    return this.#parts.adminTokenKeeper?.save(text) === false ? undefined : text
+  }
+
+  #offerSavedToken(): void {
+    const { access, adminTokenKeeper, ownUrls } = this.#parts
+    adminTokenKeeper?.use(access.tokens.administratorDigests, ownUrls())
   }
 }
 

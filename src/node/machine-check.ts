@@ -5,7 +5,7 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { AetherError, type FaultCode, isDamage } from '../base/fault.ts'
 import { errorMessage } from '../base/text.ts'
-import { checkControlState } from '../cluster/data-check.driver.ts'
+import { checkControlState, type StoredControl } from '../cluster/data-check.driver.ts'
 import { isRunning, readNode } from '../platform/agent/shutdown.process.ts'
 import { httpsAddressOf } from './config/automatic-https.ts'
 import type { Config } from './config/config.ts'
@@ -23,18 +23,23 @@ const MISMATCHES: readonly FaultCode[] = [
 const COPY_ATTEMPTS = 3
 
 /** Rejects if the settings cannot open the data. Returns a warning if that remains unknown. */
-export async function checkData(config: Config, temporary: string): Promise<string[]> {
+export async function checkData(
+  config: Config,
+  temporary: string,
+): Promise<{ readonly control?: StoredControl | undefined; readonly warnings: string[] }> {
   const { data, cluster: peering, encryptionKeys } = config
   for (let attempt = 1; ; attempt++) {
     try {
       const scratch = await mkdtemp(join(temporary, 'control-'))
-      await checkControlState({ data, scratch, peering, encryptionKeys })
-      return []
+      const control = await checkControlState({ data, scratch, peering, encryptionKeys })
+      return { control, warnings: [] }
     } catch (cause) {
       if (cause instanceof AetherError && MISMATCHES.includes(cause.code)) throw cause
       if (attempt < COPY_ATTEMPTS) continue
       if (isDamage(cause)) throw cause
-      return [`the settings could not be compared with the data: ${errorMessage(cause)}`]
+      return {
+        warnings: [`the settings could not be compared with the data: ${errorMessage(cause)}`],
+      }
     }
   }
 }

@@ -1,5 +1,6 @@
 import type { Logger } from 'pino'
 import type { Cluster } from '../cluster/cluster.driver.ts'
+import type { AdminTokenKeeper } from './admin-token.ts'
 import type { Auditor } from './audit/auditor.ts'
 import type { Config } from './config/config.ts'
 import type { Certificates } from './http/certificates.ts'
@@ -20,6 +21,8 @@ export type NodeOptions = {
   readonly slices?: string
   /** Whether to replace the admin token with a new token. */
   readonly newAdminToken?: boolean | undefined
+  /** Absent if the caller takes a new admin token only from `ready`. */
+  readonly adminTokenKeeper?: AdminTokenKeeper | undefined
   /**
    * Called when the administrator `by` requests a stop. The caller is responsible for closing the
    * node.

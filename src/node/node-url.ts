@@ -2,6 +2,7 @@ import { hostname } from 'node:os'
 import { isWildcard } from './access/guard.ts'
 import type { Config } from './config/config.ts'
 import { publicHostOf } from './config/public-url.ts'
+import { localUrl } from './local-url.ts'
 
 /**
  * Returns this node's own URL. A wildcard `host` is replaced with a name, because users copy the
@@ -15,8 +16,14 @@ export function urlOf(config: Config, port: number, machine = hostname()): strin
   return `${scheme}://${host}:${port}`
 }
 
+/** Returns the URLs with which commands on this machine address the node. */
+export function ownUrlsOf(config: Config, port: number): string[] {
+  const url = urlOf(config, port)
+  return [url, localUrl(config.host, url)]
+}
+
 /** Matches a container id prefix, which Docker and Podman use as the host name. */
-const CONTAINER_ID = /^[0-9a-f]{12}$/
+export const CONTAINER_ID = /^[0-9a-f]{12}$/
 
 /**
  * Returns the host name to show to users. Only other containers can resolve a container id, whereas

@@ -7,13 +7,12 @@ import type { Report } from '../cluster/index.ts'
 import { VitalSigns } from '../cluster/vital-signs.driver.ts'
 import type { Principal } from '../slice/index.ts'
 import { localDisk } from '../storage/disk.ts'
+import type { AccessControl } from './access/access-control.ts'
 import { Authenticator } from './access/authenticator.ts'
+import type { SignInLinks } from './access/sign-in-links.ts'
 import { anonymousAccess, remoteAnonymousAccess } from './access-options.ts'
 import { type Applications, createApplications } from './applications.ts'
-import { recentAuditPartitions } from './audit/audit-log.ts'
 import { createAuditor } from './audit/auditor.ts'
-import type { BackupParts } from './backup/cluster-access.ts'
-import { NodeBackups } from './backup/node-backups.ts'
 import { BringUp } from './bring-up.ts'
 import { cacheBudgetOf } from './cache-budget.ts'
 import { ClusterWait } from './cluster-wait.ts'
@@ -28,6 +27,7 @@ import { consensusMeter, syncMeter } from './metrics/cluster-metrics.ts'
 import { NodeMetrics } from './metrics/metrics.ts'
 import { readMeter } from './metrics/read-metrics.ts'
 import { createAccess } from './node-access.ts'
+import { backupPartsOf, createBackups } from './node-backups.ts'
 import {
   createHttpServer,
   listenOnPublicUrl,
@@ -36,7 +36,7 @@ import {
   publicAddressOf,
 } from './node-http.ts'
 import type { NodeOptions, NodeParts } from './node-parts.ts'
-import { publicUrlOf, urlOf } from './node-url.ts'
+import { ownUrlsOf, publicUrlOf, urlOf } from './node-url.ts'
 import { openObjectStorage } from './object-storage.ts'
 import { offerLocalAccess } from './offer-local-access.ts'
 import { VERSION } from './program-version.ts'
@@ -51,6 +51,7 @@ import { slicePlatform } from './slice-platform.ts'
 import { LoadedSlices } from './slices.ts'
 import { stopDelaySeconds } from './stop-delay.ts'
 import { Survivor } from './survivor.ts'
+import { upgradeSteps } from './upgrade-steps.ts'
 
 const STOP_DELAY_MESSAGE =
   'waiting for load balancers to notice that this node is not ready; ' +
@@ -68,6 +69,7 @@ export type AetherNode = {
   /** The principal of direct requests without a token. */
   readonly anonymous: Principal
   readonly publicProxies: () => Promise<PublicProxies>
+  readonly signInLinks: Pick<SignInLinks, 'create'>
   /**
    * Resolves when the node is serving, and rejects if the startup fails. Stays pending while the
    * node waits for other nodes, and never settles if the node is closed first.
@@ -104,6 +106,7 @@ export type Readiness = {
 type WiredParts = {
   readonly readiness: NodeReadiness
   readonly authenticator: Authenticator
+  readonly access: AccessControl
   readonly http: HttpServer
   readonly applications: Applications
   readonly vitals: VitalSigns
@@ -143,6 +146,8 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
     report,
   })
   try {
+    const stored = { applied: cluster.control.applied, isKnownByAll: cluster.isKnownByAll }
+    for (const step of upgradeSteps(config, stored)) logger.warn(`action required: ${step}`)
     const auditor = createAuditor(cluster, newRequestId, logger)
     const tls = await openNodeCertificates(config, report)
     const parts: NodeParts = { cluster, metrics, loaded, services, auditor, invitations, tls }
@@ -206,6 +211,8 @@ function wireNode(parts: NodeParts, options: NodeOptions): WiredParts {
     slicePlatform: slicePlatform(parts, http, options, host),
     isAlone: config.cluster === undefined,
     adminTokenFile: config.adminTokenFile,
+    adminTokenKeeper: options.adminTokenKeeper,
+    ownUrls: () => ownUrlsOf(config, http.port),
     boot: vitals.boot,
     audit: auditor,
     log: logger,
@@ -223,7 +230,7 @@ function wireNode(parts: NodeParts, options: NodeOptions): WiredParts {
     reportedMetrics,
   })
   mountConsole(http, config)
-  return { readiness, authenticator, http, applications, vitals, bringUp }
+  return { readiness, authenticator, access, http, applications, vitals, bringUp }
 }
 
 /** Listens, and begins the startup. Resolves without waiting for the node to become ready. */
@@ -247,6 +254,7 @@ async function startNode(
       return authenticator.anonymous({})
     },
     publicProxies: () => readPublicProxies(parts.loaded.repository),
+    signInLinks: wired.access.signInLinks,
     ready,
     failed: Promise.race([applications.clusterFailed, watchStartup(ready, url, options)]),
     notReadyReason: () => readiness.notReadyReason(),
@@ -334,40 +342,6 @@ async function drain(
   if (delaySeconds === 0) return
   logger.info({ delaySeconds }, STOP_DELAY_MESSAGE)
   await sleep(delaySeconds * 1_000)
-}
-
-function backupPartsOf(
-  { control, map, transfer, deletionClock, isKnownByAll }: Cluster,
-  localData: BackupParts['localData'],
-): BackupParts {
-  return {
-    control,
-    transfer,
-    deletionClock,
-    isKnownByAll,
-    map,
-    version: VERSION,
-    newRequestId,
-    localData,
-    auditPartitions: recentAuditPartitions,
-  }
-}
-
-function createBackups(
-  { cluster, metrics, auditor }: NodeParts,
-  { config, logger }: NodeOptions,
-  backupParts: BackupParts,
-): NodeBackups {
-  return new NodeBackups({
-    parts: backupParts,
-    schedule: config.backup,
-    settingsPath: config.given.path,
-    dataDirectory: config.data,
-    jobs: cluster.jobs,
-    registry: metrics.registry,
-    audit: auditor,
-    log: logger,
-  })
 }
 
 function createVitalSigns(

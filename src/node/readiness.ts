@@ -12,6 +12,8 @@ export class NodeReadiness {
    * start of a new version.
    */
   areVersionsStored = false
+  /** Whether the node is about to create the admin token, without which nobody can use it. */
+  awaitsAdminToken = false
   readonly #cluster: Cluster
   readonly #slices: HostedSlices
 
@@ -36,6 +38,7 @@ export class NodeReadiness {
     if (reason !== undefined) return reason
     if (this.isOutdated) return 'catching up with the other nodes'
     if (!this.areVersionsStored) return 'the node is starting its services'
+    if (this.awaitsAdminToken) return 'the node is creating the admin token'
     return cluster.readiness.newcomerReason()
   }
 

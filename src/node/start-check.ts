@@ -27,10 +27,14 @@ import { VERSION } from './program-version.ts'
 import { NodeServices } from './services/node-services.ts'
 import { findPortConflict } from './services/port-conflict.ts'
 import { LoadedSlices, linkLastVersions } from './slices.ts'
+import { upgradeSteps } from './upgrade-steps.ts'
 
 const NEEDS_BUNDLED =
   'only the bundled version of the repository accepts these settings. If another version is pinned, ' +
   'the node will not start: see aether infra list'
+
+const STAYS_CLOSED =
+  'require_tokens = false has no effect, because host, hosts, public_url or the router lets other machines reach this node'
 
 /**
  * The settings that tie a node to its data and its cluster. Secrets and keys appear as
@@ -62,10 +66,14 @@ export function identityOf({ data, cluster, encryptionKeys }: Config): NodeIdent
 
 /**
  * Rejects if the settings, or the files that they name, would stop a real start or make the node
- * fail later, and returns warnings. It does not modify the data directory, and the node may be
- * running. `slices` is a directory of jars to use instead of the bundled jars.
+ * fail later. Returns warnings, and the upgrade steps that apply. It does not modify the data
+ * directory, and the node may be running. `slices` is a directory of jars to use instead of the
+ * bundled jars.
  */
-export async function checkStart(config: Config, slices: string | undefined): Promise<string[]> {
+export async function checkStart(
+  config: Config,
+  slices: string | undefined,
+): Promise<{ readonly warnings: string[]; readonly steps: string[] }> {
   const report = () => {}
   const accessError = dataAccessError(config.data)
   if (accessError !== undefined) throw accessError
@@ -84,12 +92,14 @@ export async function checkStart(config: Config, slices: string | undefined): Pr
     const isLocal = trustsLoopback(config)
     const services = await NodeServices.open({ config, isLocal, bundled, report })
     await services.close()
-    return [
+    const stored = await checkData(config, data)
+    const warnings = [
       ...(loaded.needsBundled ? [NEEDS_BUNDLED] : []),
-      ...(await checkData(config, data)),
+      ...stored.warnings,
       ...(await checkAddress(config)),
       ...(await checkHttpsAddress(config)),
     ]
+    return { warnings, steps: upgradeSteps(config, stored.control) }
   } finally {
     rmSync(data, { recursive: true, force: true })
   }
@@ -104,6 +114,7 @@ export function settingsWarnings(config: Config): string[] {
   return [
     ...unexpanded.map(({ path, sentence }) => given.locate(sentence, path)),
     ...[given.dataWarning, conflict, findUnusedAuthority(config)].flatMap((it) => it ?? []),
+    ...(config.requireTokens || trustsLoopback(config) ? [] : [STAYS_CLOSED]),
   ]
 }
 

@@ -1,14 +1,12 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Logger } from 'pino'
 import { EXIT_RESTART } from '../base/exit-code.ts'
 import { AetherError } from '../base/fault.ts'
 import { countBuffersAsHeap, releaseMemoryWhenIdle } from '../base/garbage-collector.process.ts'
 import { limitMallocReserve } from '../base/malloc.process.ts'
 import { keepNextTickFast } from '../base/next-tick.driver.ts'
 import { retainModules } from '../base/retained-modules.disk.ts'
-import { errorMessage } from '../base/text.ts'
 import { notEnrolled } from '../cluster/membership/enrollment.disk.ts'
 import {
   ownIdentity,
@@ -17,13 +15,14 @@ import {
   stopRunner,
 } from '../platform/agent/shutdown.process.ts'
 import { RUNTIME_DIRECTORY } from './access/local-access.ts'
+import { type AdminTokenFiles, AdminTokenKeeper } from './admin-token.ts'
 import { httpsAddressOf } from './config/automatic-https.ts'
 import { type Config, readConfig } from './config/config.ts'
 import type { Flags } from './config/given.ts'
 import { prepareFirstStart } from './config/package-defaults.ts'
+import { greet, printsToken } from './greet.ts'
 import { withReachableListener } from './joining/addresses.ts'
 import { awaitsEnrollment, waitUntilEnrolled } from './joining/await-enrollment.ts'
-import { localUrl } from './local-url.ts'
 import { type NodeLog, openLog } from './log.ts'
 import { type AetherNode, openNode } from './node.ts'
 import type { NodeOptions } from './node-parts.ts'
@@ -38,18 +37,17 @@ import {
 } from './start-failure.ts'
 import { chooseStopSignals, stopSignal } from './stop-signals.ts'
 import { SystemdNotifier } from './systemd-notifier.ts'
-import { greeting } from './ui/greeting.ts'
 
 export type StartOptions = {
   readonly flags: Flags
-  /** Whether to replace the admin token with a new token, and print it. */
+  /** Whether to replace the admin token with a new token. */
   readonly newAdminToken?: boolean | undefined
   /** Whether to only check that the node would start. */
   readonly check?: boolean | undefined
   /** The program that replaces this process on a restart. */
   readonly successor?: Restart['program']
   readonly env: Readonly<Record<string, string | undefined>>
-  readonly stdout: NodeJS.WritableStream
+  readonly stdout: NodeJS.WritableStream & { readonly isTTY?: boolean }
   readonly stderr: NodeJS.WritableStream
   /**
    * Whether to print one JSON line, with `url` and any newly created `token`, instead of the
@@ -63,8 +61,7 @@ export type StartOptions = {
   readonly terminalLine?: ((line: string, showsAll: boolean) => string) | undefined
   /** The command with which users invoke this program. */
   readonly command?: string | undefined
-  /** Saves the admin token where the command line finds it, for the user who started the node. */
-  readonly keepToken?: (url: string, token: string) => void
+  readonly adminTokenFiles: AdminTokenFiles
   readonly findCentral?: NodeOptions['findCentral']
 }
 
@@ -132,6 +129,12 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
       requestLog: log.requests,
       recentLog: log.recentLines,
       newAdminToken: options.newAdminToken,
+      adminTokenKeeper: new AdminTokenKeeper({
+        files: options.adminTokenFiles,
+        printsToken: printsToken(options),
+        isService: env['RUNTIME_DIRECTORY'] === RUNTIME_DIRECTORY,
+        log: log.logger,
+      }),
       findCentral: options.findCentral,
       onStopRequest: (by) => request.resolve({ by }),
       runtimeDirectory:
@@ -196,61 +199,21 @@ async function check(
 ): Promise<number> {
   const { json, stdout, stderr } = options
   try {
-    const warnings = await checkStart(config, slices)
+    const { warnings, steps } = await checkStart(config, slices)
     warnings.push(...settingsWarnings(config), ...backupWarnings(config))
     for (const text of warnings) warn(text, options)
+    for (const step of steps) stderr.write(`aether: action required: ${step}\n`)
     const path = resolve(config.given.path)
     const message = existsSync(path)
       ? `the settings in ${path}, and the files that they refer to, are valid`
       : 'the settings and the files that they refer to are valid. The settings come from defaults, options and environment variables ' +
         `(no configuration file was found at ${path})`
-    stdout.write(`${json ? JSON.stringify(identityOf(config)) : message}\n`)
+    stdout.write(`${json ? JSON.stringify({ ...identityOf(config), steps }) : message}\n`)
     return 0
   } catch (cause) {
     stderr.write(`aether: ${explain(cause)}\n`)
     return exitCodeOfStart(cause, {})
   }
-}
-
-/**
- * Saves the admin token for the current user. A failure is only logged, since the token is also
- * printed.
- */
-function saveToken(
-  { node, config, log }: Running,
-  token: string,
-  { keepToken, env }: StartOptions,
-): void {
-  try {
-    // Also save it for the loopback URL, which commands use without --server.
-    for (const url of new Set([node.url, localUrl(config.host, node.url)])) keepToken?.(url, token)
-  } catch (cause) {
-    // A service user often has no home directory, so under systemd the failure is expected.
-    const level = env['STATE_DIRECTORY'] ? 'debug' : 'warn'
-    log.logger[level](
-      { reason: errorMessage(cause) },
-      'the token could not be saved for the current operating system user',
-    )
-  }
-}
-
-/** Prints the startup message. A write failure does not stop the node. */
-async function greet(
-  { url, publicUrl, anonymous, publicProxies }: AetherNode,
-  freshToken: string | undefined,
-  { stdout, json, command }: StartOptions,
-  logger: Logger,
-): Promise<void> {
-  const { hasCentral } = await publicProxies()
-  const message = json
-    ? `${JSON.stringify({ url, token: freshToken })}\n`
-    : greeting({ baseUrl: publicUrl, homeUrl: url, anonymous, hasCentral, freshToken, command })
-  stdout.write(message, (error) => {
-    if (!error) return
-    const next =
-      freshToken === undefined ? '' : '; start with --new-admin-token to print a new token'
-    logger.warn({ reason: error.message }, `the startup message could not be written${next}`)
-  })
 }
 
 /** Records the process in the data directory, where `aether stop` looks for it. */
@@ -340,7 +303,6 @@ async function run(running: Running, options: StartOptions): Promise<number> {
   const greeted = node.ready.then(
     ({ freshToken }) => {
       isReady = true
-      if (freshToken !== undefined) saveToken(running, freshToken, options)
       return greet(node, freshToken, options, logger)
     },
     // A failed startup is reported through `node.failed`.

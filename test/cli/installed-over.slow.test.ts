@@ -33,9 +33,9 @@ test('a node uses an upstream and its API for the first time after its modules w
 
   rmSync(join(home, 'dist'), { recursive: true })
 
-  const proxied = await fetch(`${url}/repository/upstream/${FILE}`)
-  expect([proxied.status, await proxied.text()]).toEqual([200, 'content'])
   const headers = { authorization: `Bearer ${token}` }
+  const proxied = await fetch(`${url}/repository/upstream/${FILE}`, { headers })
+  expect([proxied.status, await proxied.text()]).toEqual([200, 'content'])
   expect((await fetch(`${url}/api/v1/diagnostics`, { headers })).status).toBe(200)
 })
 

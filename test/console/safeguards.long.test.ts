@@ -284,12 +284,12 @@ test('Home has the findings of doctor, and closes an open server with one button
   await checkPage(page, 'home-first-steps')
   await page.getByText(/not checked, \d+ passed/).click()
   const { findings } = JSON.parse((await new Actor(url, token).run('doctor --json')).stdout)
-  // The open first steps stand for the findings on sign-in and backups.
-  const skipped = ['disks', 'anonymous-access', 'backup']
+  // An open first step stands for the finding on backups.
+  const skipped = ['disks', 'backup']
   for (const { check, summary } of findings) if (!skipped.includes(check)) await see(page, summary)
   await checkPage(page, 'home-checks')
 
-  await press(page.getByRole('list', { name: 'First steps' }), 'Require sign-in')
+  await press(page, 'Require sign-in')
   await press(page.getByRole('dialog'), 'Require sign-in')
   await see(page, 'every request needs a token')
   await see(page, 'These settings read your token from the environment variable')

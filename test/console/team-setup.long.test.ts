@@ -82,11 +82,15 @@ test.skipIf(isSkipped)(
   async () => {
     const central = await startCentral()
     const cwd = homeWithMirror(central.url)
-    const { url, token } = await startServer({ cwd, data: join(cwd, 'data'), env: { HOME: cwd } })
+    const { url, token } = await startServer({
+      cwd,
+      data: join(cwd, 'data'),
+      env: { HOME: cwd },
+      hasDefaultAccess: true,
+    })
     const lead = await openConsole(url, '/', { token })
     await see(lead, 'First steps')
-    await see(lead, 'secrets are stored unencrypted')
-    expect(await lead.getByRole('button', { name: 'Require sign-in' }).count()).toBe(1)
+    await see(lead, 'No problems found besides the open first steps')
     expect(await lead.getByText('no backup has been created').count()).toBe(0)
     await checkPage(lead, 'team-first-steps')
 
@@ -111,7 +115,6 @@ test.skipIf(isSkipped)(
     await see(lead, 'group:developers may now deploy')
 
     await follow(lead, 'Home')
-    await submit(lead, 'Require sign-in')
     await press(lead, 'Preview rules')
     await see(lead, 'These rules would move 0 versions')
     await checkPage(lead, 'team-snapshot-rules')

@@ -11,7 +11,7 @@ import { parseJsonObject } from '../../src/base/json.ts'
 import { terminalLine } from '../../src/cli/output/log-line.ts'
 import { taskDirectory, usedRunnerHomes } from '../../src/platform/runner/paths.disk.ts'
 import { killRunner } from '../../src/platform/runner/start.process.ts'
-import { withoutSettings } from '../support/fixture/environment.ts'
+import { WITHOUT_TOKENS, withoutSettings } from '../support/fixture/environment.ts'
 
 export class DevNode {
   readonly directory: string
@@ -31,6 +31,7 @@ export class DevNode {
     this.#launcher = launcher
     this.#env = {
       ...withoutSettings(),
+      ...WITHOUT_TOKENS,
       AETHER_DEBUG: '1',
       AETHER_ENCRYPTION_KEY: randomUUID(),
       // The node saves its token there, instead of among the developer's tokens.

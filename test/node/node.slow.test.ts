@@ -17,7 +17,7 @@ const directory = mkdtempSync(join(tmpdir(), 'aether-node-'))
 afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
 function open(name: string, port: number, host = '127.0.0.1'): Promise<AetherNode> {
-  const env = { AETHER_STOP_DELAY_SECONDS: '0' }
+  const env = { AETHER_STOP_DELAY_SECONDS: '0', AETHER_REQUIRE_TOKENS: 'false' }
   const config = readConfig({ data: join(directory, name), port, host }, env)
   if (!config.ok) throw new Error(config.error.detail)
   return openNode({ config: config.value, logger: pino({ level: 'silent' }) })

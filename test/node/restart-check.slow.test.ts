@@ -72,8 +72,8 @@ test('a rolling restart rejects a version that is too old for the data', async (
   writeFileSync(join(directory, 'bin/aether.mjs'), older)
   unlinkSync(launcher)
   symlinkSync(join(directory, 'bin/aether.mjs'), launcher)
-  const token = await vi.waitUntil(() => /aether_[\w-]{20,}/.exec(node.logTail(Infinity)), 30_000)
-  const env = { AETHER_TOKEN: token[0] }
+  const token = await vi.waitUntil(() => node.newToken(), 30_000)
+  const env = { AETHER_TOKEN: token }
   const ran = await aether(['cluster', 'rolling-restart', '--server', node.origin], { env })
   expect(ran.stderr).toContain('the node would run 0.4.0. That version is too old')
   expect(ran.stdout).not.toContain('node-1 is restarting')

@@ -20,9 +20,10 @@ describe('the check of an encrypted node', { shuffle: false }, () => {
     server = await startServer({ env: KEY, port: await freePort() })
   })
 
-  function check(env, flags = {}) {
+  async function check(env, flags = {}) {
     const { data, port } = server
-    return checkStart(readConfig({ config: devNull, data, port, ...flags }, env).value, undefined)
+    const config = readConfig({ config: devNull, data, port, ...flags }, env).value
+    return (await checkStart(config, undefined)).warnings
   }
 
   const faultOf = (env, flags = {}) => check(env, flags).catch(({ code }) => code)

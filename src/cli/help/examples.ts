@@ -12,6 +12,7 @@ export const EXAMPLES: readonly string[] = [
   'aether login --server https://repo.example.com',
   'aether login --user ann',
   'aether logout',
+  'aether console',
   'aether status',
   'aether whoami',
 
@@ -125,6 +126,7 @@ export const EXAMPLES: readonly string[] = [
   'aether token list',
   'aether token rotate ci',
   'aether token revoke ci',
+  'aether token show-admin',
   'aether token exchange',
   'aether grant group:developers deploy --repository releases --group com.acme',
   'aether grant anonymous read --repository central',

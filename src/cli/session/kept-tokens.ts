@@ -1,7 +1,9 @@
-import { mkdirSync, readFileSync } from 'node:fs'
+import { hash } from 'node:crypto'
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { writeDurablySync } from '../../base/durable-file.disk.ts'
 import { readLocalAccess } from '../../node/access/local-access.ts'
+import type { AdminTokenFiles } from '../../node/admin-token.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 
@@ -12,7 +14,37 @@ const TOKENS_FILE = 'tokens.json'
  * local node. Returns undefined if there is neither.
  */
 export function savedToken(server: string, env: Environment): string | undefined {
-  return savedLogin(server, env) ?? localToken(server) ?? findToken(normalizeAddress(server), env)
+  return savedLogin(server, env) ?? localToken(server) ?? savedAdminToken(server, env)
+}
+
+export function savedAdminToken(server: string, env: Environment): string | undefined {
+  return findToken(normalizeAddress(server), env)
+}
+
+/**
+ * Returns the files in which a node keeps its admin token. Each token also has a file of its own,
+ * because the entry for an address is replaced when another node uses that address.
+ */
+export function adminTokenFiles(env: Environment): AdminTokenFiles {
+  const fileOf = (digest: string) => userConfigPath(join('admin-tokens', digest), env)
+  const save = (token: string) => {
+    const file = fileOf(hash('sha256', token))
+    if (file === undefined) throw new Error('HOME is not set')
+    if (existsSync(file)) return
+    mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
+    writeDurablySync(file, token, { mode: 0o600 })
+  }
+  const use = (digests: readonly string[], urls: readonly string[]) => {
+    const files = digests.flatMap((digest) => fileOf(digest) ?? []).filter(existsSync)
+    const token = [
+      ...urls.flatMap((url) => savedAdminToken(url, env) ?? []),
+      ...files.map((file) => readFileSync(file, 'utf8')),
+    ].find((text) => digests.includes(hash('sha256', text)))
+    if (token === undefined) return
+    for (const url of urls) saveToken(url, token, env)
+    save(token)
+  }
+  return { save, use }
 }
 
 /** Returns root's admin token for the systemd unit's node, if that node is `server`. */
@@ -45,10 +77,34 @@ function findToken(key: string, env: Environment): string | undefined {
 
 function storeToken(key: string, token: string | undefined, env: Environment): void {
   const file = userConfigPath(TOKENS_FILE, env)
-  if (file === undefined) return
-  const tokens = { ...readTokens(file), [key]: token }
+  if (file === undefined || readTokens(file)[key] === token) return
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
-  writeDurablySync(file, `${JSON.stringify(tokens, null, 2)}\n`, { mode: 0o600 })
+  withLock(`${file}.lock`, () => {
+    const tokens = { ...readTokens(file), [key]: token }
+    writeDurablySync(file, `${JSON.stringify(tokens, null, 2)}\n`, { mode: 0o600 })
+  })
+}
+
+/** A lock is held for two syncs. One that lasts longer was left by a process that has died. */
+const LOCK_WAIT_MS = 3_000
+
+/** Keeps nodes that start together from overwriting each other's entries. */
+function withLock(path: string, work: () => void): void {
+  const deadlineMs = performance.now() + LOCK_WAIT_MS
+  while (performance.now() < deadlineMs) {
+    try {
+      mkdirSync(path)
+      break
+    } catch (cause) {
+      if ((cause as NodeJS.ErrnoException).code !== 'EEXIST') throw cause
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5)
+    }
+  }
+  try {
+    work()
+  } finally {
+    rmSync(path, { recursive: true, force: true })
+  }
 }
 
 /**

@@ -22,7 +22,7 @@ export type Session = {
  */
 export type CliEnvironment = Environment & {
   readonly stdin: Readable & { readonly isTTY?: boolean }
-  readonly stdout: Writable
+  readonly stdout: Writable & { readonly isTTY?: boolean }
   readonly stderr: Writable & { readonly isTTY?: boolean }
   readonly startNode: typeof startNode
 }

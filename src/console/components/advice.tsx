@@ -62,7 +62,7 @@ function GrantButton({ grant }: { readonly grant: Grant }) {
   )
 }
 
-export function RequireSignInButton({ onDone }: Pick<AdviceProps, 'onDone'>) {
+function RequireSignInButton({ onDone }: Pick<AdviceProps, 'onDone'>) {
   const [isDone, setDone] = useState(false)
   const submit = async () => {
     await call<typeof requireTokens>('PUT', '/access/tokens-required', {

@@ -18,7 +18,7 @@ const CACHED_HOSTS_MAX = 64
 /**
  * Rejects requests that a third-party web page makes a browser send: an unknown `Host` (DNS
  * rebinding), or a foreign `Origin` on an unsafe method (cross-site request forgery). This also
- * matters on loopback, where requests need no token.
+ * matters on a loopback node that requires no tokens.
  */
 export class Guard {
   readonly #names: ReadonlySet<string>

@@ -68,6 +68,11 @@ export class TokenStore {
     return this.#createAdministrator(text, [{ key: TOKEN_PREFIX + ADMIN, revision: 'absent' }])
   }
 
+  /** Digests of the administrator tokens without expiry, as most recently read. */
+  get administratorDigests(): string[] {
+    return this.#table.rows.filter(isPermanentAdministrator).map(({ value }) => value.sha256)
+  }
+
   /** Reports whether `text` is a cluster token. */
   async has(text: string): Promise<boolean> {
     const sha256 = digestOf(text)
@@ -75,8 +80,8 @@ export class TokenStore {
   }
 
   /** Replaces the `admin` token with a new token, and returns its text. */
-  renew(): Promise<string | undefined> {
-    return this.#createAdministrator(makeTokenText(), [])
+  renew(text = makeTokenText()): Promise<string | undefined> {
+    return this.#createAdministrator(text, [])
   }
 
   /** Returns all tokens, sorted by name. */

@@ -80,13 +80,11 @@ export const Settings = z.strictObject({
     .min(1)
     .default(DEFAULT_DATA)
     .transform((path) => resolve(path)),
-  /** The address to listen on. On a non-loopback address, every request needs a token. */
+  /** The address to listen on. */
   host: z.string().min(1).default('127.0.0.1'),
   /** The HTTP port; 0 picks a free port and logs it. */
   port: z._default(integer(0, 65_535), 8080),
-  /**
-   * DNS names under which clients reach the node. If set, requests on loopback need a token too.
-   */
+  /** DNS names under which clients reach the node. */
   hosts: HostNames.default([]),
   /**
    * The URL at which users reach the server, through a load balancer, a proxy or `auto_https`. It
@@ -119,8 +117,11 @@ export const Settings = z.strictObject({
   trustedProxies: StringList.pipe(z.array(Network)).default([]),
   /** The node's URL path prefix, if the reverse proxy does not strip it. */
   pathPrefix: PathPrefix,
-  /** Requires a token for requests on loopback too. The Linux package's default is `true`. */
-  requireTokens: z._default(boolean(), false),
+  /**
+   * With `false`, anyone who reaches a loopback node, even through a reverse proxy, may read, deploy
+   * and delete without a token. It has no effect with `hosts`, `public_url` or a public router.
+   */
+  requireTokens: z._default(boolean(), true),
   /** Allows anonymous reads on a node that otherwise requires tokens. */
   anonymousRead: z._default(boolean(), false),
   /**
@@ -129,7 +130,7 @@ export const Settings = z.strictObject({
    */
   realm: Realm.default('aether'),
   /**
-   * A file with the initial admin token, which is otherwise generated and printed. It applies only
+   * A file with the initial admin token, which is otherwise generated and saved. It applies only
    * while the cluster has no administrator. The Linux package's default is
    * `/etc/aether/admin.token`.
    */

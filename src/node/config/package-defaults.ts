@@ -1,7 +1,7 @@
 /**
- * The safe defaults of the Linux package's node: required tokens, an encryption key, and an admin
- * token that stays out of the log. They belong to the data directory that was created with them, so
- * no settings file can drop them by omission, and older directories never get them.
+ * The defaults of the Linux package's node: an encryption key, and a file with the admin token. They
+ * belong to the data directory that was created with them, so no settings file can lose the key by
+ * omission, and older directories never get them.
  */
 import { randomBytes } from 'node:crypto'
 import { existsSync, lstatSync, rmSync } from 'node:fs'
@@ -26,8 +26,7 @@ export type PackageDefaults = {
 /** The file that marks a data directory as created with the defaults. */
 const MARKER = 'package-defaults'
 
-const MARKER_TEXT =
-  'While this file exists, the node requires tokens and uses the key in /etc/aether by default.\n'
+const MARKER_TEXT = 'While this file exists, the node uses the key in /etc/aether by default.\n'
 
 /** 256 bits, the size of the AES key that is derived from an encryption key. */
 const SECRET_BYTES = 32
@@ -58,9 +57,7 @@ export function findPackageDefaults(
   const missing = Object.entries(files).filter(
     ([name, path]) => isNew && resolve(`${explicit(name) ?? path}`) === path && isAbsent(path),
   )
-  const values = Object.entries({ require_tokens: true, ...files }).filter(
-    ([name]) => explicit(name) === undefined,
-  )
+  const values = Object.entries(files).filter(([name]) => explicit(name) === undefined)
   return { values: Object.fromEntries(values), missingFiles: Object.fromEntries(missing) }
 }
 

@@ -236,12 +236,11 @@ export class SettingsFile {
     // The cluster already has an administrator, so the token that the package generated is unused.
     if (replacesKey && this.config.cluster === undefined) replaced.push('admin_token_file')
     // A member with an empty data directory gets no defaults, so they become explicit.
-    const defaults = Object.entries(this.config.packageDefaults?.values ?? {}).filter(
-      ([name]) => enrollment.kind === 'found' || name === 'require_tokens',
-    )
+    const defaults = enrollment.kind === 'found' ? this.config.packageDefaults?.values : undefined
     // Top-level keys go first: in TOML, a key after a section header belongs to that section.
     const topLevel = formatLines({
-      ...Object.fromEntries([...flags, ...defaults]),
+      ...Object.fromEntries(flags),
+      ...defaults,
       host: this.#opensToNetwork(membership) ? listen.host : undefined,
       hosts: this.has('hosts') || hosts.length === 0 ? undefined : hosts,
       ...Object.fromEntries(copied.filter(([, value]) => !isTable(value))),

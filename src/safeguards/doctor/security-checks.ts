@@ -22,8 +22,6 @@ import { describeEncryption, describeSecretChange } from './keys.ts'
  */
 const CERTIFICATE_WARNING_MS = 14 * 86_400_000
 
-export const REQUIRE_TOKENS = 'aether access require-tokens'
-
 export function checkTls(facts: Facts): Finding[] {
   const next = `set public_url and auto_https = true, or tls_certificate and tls_key, ${THEN_RESTART}`
   return onEachNode(facts, ({ certificateEndsMs, isLocalOnly, autoHttps }) => {
@@ -64,7 +62,7 @@ function certificateFinding(remainingMs: number, next: string): Finding {
   return remainingMs < CERTIFICATE_WARNING_MS ? warning(summary, next) : good(summary)
 }
 
-export function checkEncryption({ cluster }: Facts): Finding[] {
+export function checkEncryption({ cluster, diagnostics }: Facts): Finding[] {
   return withResponse(cluster, ({ keys, hasQuorum }) => {
     if (keys === undefined) return [OLD_SERVER]
     if (!hasQuorum) return [notChecked('the cluster has no quorum', 'aether cluster status')]
@@ -77,6 +75,9 @@ export function checkEncryption({ cluster }: Facts): Finding[] {
     if (keyId === undefined) {
       const createKeyCommand = '(umask 077; openssl rand -hex 32 > encryption.key)'
       const next = `create a key with ${createKeyCommand}. Copy encryption.key to every node. Set encryption_key_file to the path of that file, ${THEN_RESTART}`
+      if (diagnostics.ok && diagnostics.value.hasSecrets === false) {
+        return [warning('passwords and application secrets would be stored unencrypted', next)]
+      }
       return [problem('secrets are stored unencrypted', next)]
     }
     if (waitingFor.length > 0) return [notChecked(summary, 'aether cluster status')]
@@ -118,8 +119,8 @@ export function checkAnonymousAccess(facts: Facts): Finding[] {
     return anonymous === 'read'
       ? warning('anyone may read without a token', `set anonymous_read = false, ${THEN_RESTART}`)
       : problem(
-          'anyone can deploy and delete without a token if they connect from localhost, or through a proxy that adds no forwarding headers',
-          REQUIRE_TOKENS,
+          'require_tokens is false, so anyone can deploy and delete without a token if they connect from localhost, or through a proxy that adds no forwarding headers',
+          'aether access require-tokens',
         )
   })
   const byGrants = withResponse(facts.grants, ({ grants, artifactGrants = [] }) => {
@@ -141,17 +142,12 @@ export function checkTokens({ tokens }: Facts): Finding[] {
     const permanent = listed.tokens.filter(({ expiresMs }) => expiresMs === undefined)
     if (permanent.length === 0) return [good('every token has an expiry date')]
     const names = permanent.map(({ name, role }) => `${name} (${role})`).join(', ')
-    // The server requires one permanent admin token. It should not be the initial token, named
-    // `admin`, which may have been logged.
-    const isInitialTokenReplaced = permanent.every(
-      ({ name, role }) => role === 'admin' && name !== 'admin',
-    )
-    if (permanent.length === 1 && isInitialTokenReplaced)
+    if (permanent.length === 1 && permanent[0]?.role === 'admin')
       return [
         good(`every token expires except ${names}; Aether requires one permanent admin token`),
       ]
     const next =
-      'keep one permanent admin token, not named admin. For every other token, create a replacement that expires: aether token create <new> --role <role> --expires 90d. Then revoke the old token: aether token revoke <old>'
+      'keep one permanent admin token. For every other token, create a replacement that expires: aether token create <new> --role <role> --expires 90d. Then revoke the old token: aether token revoke <old>'
     return [warning(`these tokens never expire: ${names}`, next)]
   })
 }

@@ -15,7 +15,7 @@ import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 const CHECKOUT = resolve(import.meta.dirname, '../../..')
 const KEY = 'k'.repeat(32)
-const OPEN = { requireTokens: false, key: undefined, token: undefined }
+const NO_FILES = { requireTokens: true, key: undefined, token: undefined }
 
 /** A machine on which the package has installed its program in `program`. */
 function machine(program = CHECKOUT) {
@@ -113,16 +113,16 @@ test('existing data gets no defaults', () => {
   const { start, store, path } = machine()
   store()
   writeFileSync(path('encryption.key'), KEY)
-  expect(start()).toEqual(OPEN)
+  expect(start()).toEqual(NO_FILES)
 })
 
 test('a new cluster member gets no defaults, even after a failed start as a standalone node', () => {
   const { start, prepare, addCluster } = machine()
   prepare()
   addCluster()
-  expect(start()).toEqual(OPEN)
+  expect(start()).toEqual(NO_FILES)
 })
 
 test('a program that the package has not installed gets no defaults', () => {
-  expect(machine('/usr/lib/aether').start()).toEqual(OPEN)
+  expect(machine('/usr/lib/aether').start()).toEqual(NO_FILES)
 })

@@ -17,7 +17,7 @@ test('more connections than the process may have files keep nobody from the node
   const command = `ulimit -n ${OPEN_FILES}; exec '${process.execPath}' '${LAUNCHER}' ${flags}`
   const node = spawn('sh', ['-c', command], {
     cwd: directory,
-    env: { PATH: process.env['PATH'], AETHER_LOG_LEVEL: 'error' },
+    env: { PATH: process.env['PATH'], AETHER_LOG_LEVEL: 'error', AETHER_REQUIRE_TOKENS: 'false' },
     stdio: ['ignore', 'pipe', 'inherit'],
   })
   const exited = once(node, 'exit')

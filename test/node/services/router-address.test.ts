@@ -12,9 +12,9 @@ test.each([
   ['[routing]\nhost = "0.0.0.0"', 'none'],
   ['[services.http-routing]\nhost = "192.0.2.1"', 'none'],
   ['anonymous_read = true\n[routing]\nhost = "::"', 'read'],
-])('with %j, a request without a token may do %s', (settings, access) => {
+])('opened with %j, a request without a token may do %s', (settings, access) => {
   const config = join(temporaryDirectory(), 'aether.toml')
-  writeFileSync(config, settings)
+  writeFileSync(config, `require_tokens = false\n${settings}`)
   expect(anonymousAccess(readConfig({ config }, {}).value)).toBe(access)
 })
 

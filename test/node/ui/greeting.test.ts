@@ -9,18 +9,27 @@ const FIRST = {
   anonymous: new Authenticator('all').anonymous({}),
   hasCentral: false,
   freshToken: 'secret',
+  printsToken: true,
+  link: 'the-link',
 }
 
 test('the first start prints the token and the next commands on a part of one screen', () => {
   const text = greeting(FIRST)
-  expect(text.split('\n').length).toBeLessThan(16)
-  expect(text).toMatch(/shown only once.*\n +secret\n/)
+  expect(text.split('\n').length).toBeLessThan(20)
+  expect(text).toMatch(/token:\n +secret\n.*once.*\n +the-link\n/)
   expect(text).toContain('may deploy and delete without a token')
   expect(text.match(/(?<=^ +)aether .*/gm)).toEqual([
+    'aether console',
     'aether repo add central',
     'aether setup maven --write',
     'aether deploy my-app.jar',
   ])
+})
+
+test('a log gets the command that shows the token', () => {
+  const text = greeting({ ...FIRST, printsToken: false, runAsNode: 'sudo -Hu aether ' })
+  expect(text).toContain('    sudo -Hu aether aether token show-admin\n')
+  expect(text).not.toContain('secret')
 })
 
 test('a closed node with a proxy of Central says neither', () => {

@@ -2,6 +2,8 @@ import { closeSync, openSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
+import { newTokenIn } from '../../support/fixture/admin-token.ts'
+import { withoutTokensFor } from '../../support/fixture/environment.ts'
 import { PinnedProcess, SERVER_CORE } from './process.ts'
 import { emptyFiles, type Server, untilReady } from './server.ts'
 
@@ -26,7 +28,7 @@ export type AetherServer = Server & {
 
 export const LAUNCHER = fileURLToPath(new URL('../../../bin/aether.mjs', import.meta.url))
 
-/** Starts a node of this working tree with default settings on a free port. Resolves when it is ready. */
+/** Starts a node of this working tree with default settings, but open, on a free port. Resolves when it is ready. */
 export async function startAether(options: AetherOptions): Promise<AetherServer> {
   const { directory, cacheBytesMax, core, flags = [], nodeFlags = [] } = options
   const logPath = join(directory, 'aether.log')
@@ -41,7 +43,10 @@ export async function startAether(options: AetherOptions): Promise<AetherServer>
       ...(core === 'any' ? {} : { core: SERVER_CORE }),
       stdout: 'pipe',
       stderr: log,
-      env: cacheBytesMax === undefined ? {} : { AETHER_CACHE_BYTES_MAX: String(cacheBytesMax) },
+      env: {
+        ...withoutTokensFor(options.program?.at(-1) ?? LAUNCHER),
+        ...(cacheBytesMax !== undefined && { AETHER_CACHE_BYTES_MAX: String(cacheBytesMax) }),
+      },
     },
   )
   closeSync(log)
@@ -57,7 +62,7 @@ export async function startAether(options: AetherOptions): Promise<AetherServer>
     name: 'aether',
     origin,
     process: program,
-    adminToken: () => /\baether_[\w-]{20,}/.exec(printed)?.[0],
+    adminToken: () => newTokenIn(printed, process.env),
     // The chunks have their digests for names, not their paths.
     discard: () => emptyFiles(join(directory, 'data', 'chunks')),
     stop: () => program.stop(),

@@ -68,6 +68,10 @@ function defineToken(program: Command, run: Run): void {
       run(async (session) => (await tokens()).tokenRevoke(name, flags, session)),
     )
   token
+    .command('show-admin')
+    .description('print the admin token that the server has saved for the user who started it')
+    .action(() => run(async (session) => (await import('./saved-token.ts')).showAdmin(session)))
+  token
     .command('exchange')
     .description(
       "read a CI job's OIDC token from AETHER_TOKEN, and print an Aether token that is valid for one hour",
@@ -98,10 +102,8 @@ function defineGrants(program: Command, run: Run): void {
     )
   access
     .command('require-tokens')
-    .description(
-      'require a token even for requests from localhost; applies immediately on all nodes',
-    )
-    .option('--off', 'stop requiring tokens on nodes that listen only on localhost')
+    .description('override require_tokens = false on all nodes, without a restart')
+    .option('--off', 'follow the setting again')
     .action(({ off }: { off?: true }) =>
       run(async (session) => (await grants()).setTokensRequired(!off, session)),
     )

@@ -76,11 +76,16 @@ const ANONYMOUS_ACCESS = {
   none: 'Every request needs a token, unless a grant to anonymous allows it.',
 }
 
+const STILL_REQUIRED =
+  'To open a server that listens only on localhost, set require_tokens = false in aether.toml, and restart it.'
+
 /** Runs `aether access require-tokens`. */
 export async function setTokensRequired(isRequired: boolean, { server }: Session): CommandOutcome {
   const changed = await callApi(server, requireTokens, { body: { isRequired } })
   if (!changed.ok) return changed
-  return ok({ data: changed.value, text: ANONYMOUS_ACCESS[changed.value.anonymous] })
+  const { anonymous } = changed.value
+  const hints = isRequired || anonymous === 'all' ? [] : [STILL_REQUIRED]
+  return ok({ data: changed.value, text: [ANONYMOUS_ACCESS[anonymous], ...hints].join('\n') })
 }
 
 export async function list(who: string | undefined, { server }: Session): CommandOutcome {

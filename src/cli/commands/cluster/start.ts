@@ -88,19 +88,22 @@ class TrialRun {
     const nodes = serving.map(({ id, url }) => ({ id, url }))
     const token = serving.find((node) => node.token !== undefined)?.token
     if (token !== undefined) this.#saveToken(token, nodes)
+    const { stdout } = this.#environment
     const text = this.#json
       ? JSON.stringify({ nodes, token }, null, 2)
-      : welcomeMessage(nodes, token, this.#processes.length)
-    this.#environment.stdout.write(`${text}\n`)
+      : welcomeMessage(nodes, token, this.#processes.length, stdout.isTTY === true)
+    stdout.write(`${text}\n`)
   }
 
-  /** Saves the token for later commands. If that fails, the user must copy it from the terminal. */
+  /** Saves the token for later commands at every node. */
   #saveToken(token: string, nodes: readonly { readonly url: string }[]): void {
     const { env, stderr } = this.#environment
     try {
       for (const { url } of nodes) saveToken(url, token, env)
     } catch (cause) {
-      stderr.write(`aether: the token could not be saved: ${errorMessage(cause)}\n`)
+      stderr.write(
+        `aether: the token could not be saved: ${errorMessage(cause)}. To get a new one, start a node in a terminal with --new-admin-token.\n`,
+      )
     }
   }
 }
@@ -129,13 +132,18 @@ function welcomeMessage(
   nodes: readonly { readonly id: string; readonly url: string }[],
   token: string | undefined,
   nodeCount: number,
+  isTerminal: boolean,
 ): string {
   const quotedUrl = nodes[0] ? shellWord(nodes[0].url) : '<url>'
   const aether = ownCommand()
   const tokenLines = (secret: string) => [
     '',
-    'Administrator token (shown only once, and stored only as a hash):',
-    `    export AETHER_TOKEN=${shellWord(secret)}`,
+    ...(isTerminal
+      ? ["The administrator's token:", `    export AETHER_TOKEN=${shellWord(secret)}`]
+      : [
+          "The administrator's token was saved. To show it:",
+          `    ${aether} token show-admin --server ${quotedUrl}`,
+        ]),
   ]
   return [
     `${nodes.length} of ${nodeCount} nodes are up:`,
@@ -145,7 +153,8 @@ function welcomeMessage(
     'From another terminal:',
     `    ${aether} cluster status --server ${quotedUrl}`,
     `    ${aether} deploy my-app.jar --server ${quotedUrl}`,
-    `    curl ${quotedUrl}/        shows what to paste into pom.xml, settings.xml and build.gradle`,
+    `    ${aether} setup maven --write --server ${quotedUrl}`,
+    `    ${aether} console --server ${quotedUrl}`,
     '',
     'Every node has all artifacts: you can deploy to and download from any node.',
     'Ctrl-C stops all nodes; the same command starts them again with their data.',

@@ -4,7 +4,7 @@ import type { LocalNode } from '../../../node/config/systemd-unit.ts'
 import { enterUnit } from '../../../node/config/unit-user.ts'
 import { terminalLine } from '../../output/log-line.ts'
 import { ownCommand } from '../../output/own-command.ts'
-import { saveToken } from '../../session/kept-tokens.ts'
+import { adminTokenFiles } from '../../session/kept-tokens.ts'
 import type { CliEnvironment, StartFlags } from '../../session/session.ts'
 import { successor } from '../../successor.ts'
 import { localFailure } from '../cluster/local-failure.ts'
@@ -37,7 +37,7 @@ export async function start(
     json,
     terminalLine: stderr.isTTY ? terminalLine : undefined,
     command: ownCommand(),
-    keepToken: (url, token) => saveToken(url, token, env),
+    adminTokenFiles: adminTokenFiles(env),
     findCentral: async (ownUrl) => {
       const { findCentral } = await import('../../../build-tools/maven-central.ts')
       const found = await findCentral(env, ownUrl)

@@ -264,7 +264,6 @@ function describeAddedCache(name: string, url: string): string {
     `${CACHE_WRITERS_NOTE}:`,
     `  aether token create cache-ci --role deploy --repository ${shellWord(name)}`,
     `  ${grantReadCommand(name)}`,
-    'A server that listens on loopback also accepts writes without a token, until you run: aether access require-tokens',
   ]
   return [`Added the build cache ${name}.`, ...snippets, permissions.join('\n')].join('\n\n')
 }

@@ -1,7 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { Link } from 'wouter-preact'
-import { RequireSignInButton } from '../../components/advice.tsx'
 import { Button, PageButton } from '../../components/button.tsx'
 import { Dialog } from '../../components/dialog.tsx'
 import { Card } from '../../components/page.tsx'
@@ -35,12 +34,6 @@ const VIEWS: readonly StepView[] = [
     title: 'Grant permissions',
     purpose: "No grant lets your users read or deploy the team's artifacts yet.",
     action: () => <PageButton href="/access/grants" text="Open Grants" />,
-  },
-  {
-    step: 'sign-in',
-    title: 'Require sign-in',
-    purpose: 'Until sign-in is required, anyone who reaches this server can deploy and delete.',
-    action: (onChange) => <RequireSignInButton onDone={onChange} />,
   },
   {
     step: 'build',

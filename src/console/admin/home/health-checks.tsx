@@ -1,7 +1,6 @@
 import { showCount } from '../../../base/text.ts'
 import { NO_BACKUP } from '../../../safeguards/doctor/backup-checks.ts'
 import { type NamedFinding, runChecklist } from '../../../safeguards/doctor/checklist.ts'
-import { REQUIRE_TOKENS } from '../../../safeguards/doctor/security-checks.ts'
 import { supportBundle } from '../../../safeguards/doctor/support-bundle.ts'
 import { Advice } from '../../components/advice.tsx'
 import { Button } from '../../components/button.tsx'
@@ -56,9 +55,8 @@ export function HealthChecks({ facts, steps, onChange }: ChangeProps & Overview)
   )
 }
 
-function duplicatesOpenStep({ summary, next }: NamedFinding, steps: Steps): boolean {
-  if (summary === NO_BACKUP.summary) return steps.backups === 'open'
-  return next === REQUIRE_TOKENS && steps['sign-in'] === 'open'
+function duplicatesOpenStep({ summary }: NamedFinding, steps: Steps): boolean {
+  return summary === NO_BACKUP.summary && steps.backups === 'open'
 }
 
 const TONES = { problem: 'bad', warning: 'warning', 'not-checked': 'neutral', ok: 'good' } as const

@@ -9,7 +9,7 @@ import { CONSOLE_PATH } from '../../location.ts'
 import { CLEANUP_RULES, textOf } from '../repositories/settings.ts'
 import { loadFacts } from './facts.ts'
 
-export type Step = 'proxy' | 'users' | 'grants' | 'sign-in' | 'build' | 'cleanup' | 'backups'
+export type Step = 'proxy' | 'users' | 'grants' | 'build' | 'cleanup' | 'backups'
 
 /** The state of each setup step. Steps that do not apply to this server are omitted. */
 export type Steps = Partial<Readonly<Record<Step, 'open' | 'done'>>>
@@ -56,8 +56,8 @@ async function loadActivity(signal: AbortSignal): Promise<Activity> {
 const USER_SUBJECT = /^(?:group:|user:|authenticated$)/
 
 function stepsOf(facts: Facts, { hasUsers, hasDownloads }: Activity): Steps {
-  const { upstreams, diagnostics, backup, grants, repositories } = facts
-  if (!upstreams.ok || !diagnostics.ok || !backup.ok || !grants.ok || !repositories.ok) return {}
+  const { upstreams, backup, grants, repositories } = facts
+  if (!upstreams.ok || !backup.ok || !grants.ok || !repositories.ok) return {}
   const stateOf = (isDone: boolean) => (isDone ? 'done' : 'open')
   const { remotes } = upstreams.value
   const allGrants = [...grants.value.grants, ...(grants.value.artifactGrants ?? [])]
@@ -76,12 +76,10 @@ function stepsOf(facts: Facts, { hasUsers, hasDownloads }: Activity): Steps {
     CLEANUP_RULES.some((rule) => textOf(rule, snapshots) !== '')
   const needsGrants = hasUsers && !hasTeamGrant
   const accessStep: Steps = needsGrants ? { grants: 'open' } : { users: stateOf(hasUsers) }
-  const requiresSignIn = diagnostics.value.nodes.every(({ anonymous }) => anonymous !== 'all')
   const hasCachedFiles = remotes.some(({ stored }) => stored.files > 0)
   return {
     proxy: stateOf(remotes.length > 0),
     ...accessStep,
-    'sign-in': stateOf(requiresSignIn),
     build: stateOf(hasDownloads || hasCachedFiles),
     ...(snapshots && { cleanup: stateOf(hasCleanupRules) }),
     backups: stateOf(backup.value.lastMs !== undefined),

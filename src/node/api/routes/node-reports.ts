@@ -15,9 +15,9 @@ import { outdatedRunners } from '../../../platform/index.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
 import { LAST_BACKUP } from '../../backup/control-keys.ts'
 import { HISTORY_STEP_MS, HISTORY_WINDOW_MS } from '../../metrics/request-history.ts'
-import { hasSecrets } from '../../stored-secrets.ts'
 import { clusterFailure, conflict } from '../api-refusal.ts'
 import { type Route, route } from '../route.ts'
+import { hasSecrets } from '../stored-secrets.ts'
 import { FILES } from './s3-keys.ts'
 
 /** Timeout for starting a backup. The target node responds without waiting for the backup. */

@@ -28,7 +28,7 @@ test('a single node with data grows to three, and is replaced', async () => {
   const [a, b, c] = [await machine('a'), await machine('b'), await machine('c')]
   a.node.runAlone()
   await a.start()
-  const token = () => /aether_[\w-]{20,}/.exec(a.node.logTail(Infinity))?.[0]
+  const token = () => a.node.newToken()
   env['AETHER_TOKEN'] = await vi.waitUntil(token, 30_000)
   expect((await sendRequest(a.node.origin + FILE, { method: 'PUT', body: 'hi' })).status).toBe(201)
   expect((await a.ask('invite')).stderr).toContain('aether cluster init')

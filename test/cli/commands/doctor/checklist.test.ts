@@ -82,7 +82,7 @@ test.each([
 
 test.each([
   [[{ name: 'reserve', role: 'admin' }], 'ok'],
-  [[{ name: 'admin', role: 'admin' }], 'warning'],
+  [[{ name: 'admin', role: 'admin' }], 'ok'],
   [
     [
       { name: 'reserve', role: 'admin' },

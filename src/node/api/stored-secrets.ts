@@ -1,12 +1,12 @@
-import { parseJsonObject } from '../base/json.ts'
-import type { ControlStore } from '../base/port.ts'
+import { parseJsonObject } from '../../base/json.ts'
+import type { ControlStore } from '../../base/port.ts'
 import {
   ACME_PREFIX,
   BUNDLE_SIGNING_KEY,
   REPOSITORY_PREFIX,
   WEBHOOK_PREFIX,
-} from '../base/stored-names.ts'
-import { SECRETS } from '../platform/index.ts'
+} from '../../base/stored-names.ts'
+import { SECRETS } from '../../platform/index.ts'
 
 /**
  * Reports whether the control state has secrets that are of use outside this server: upstream

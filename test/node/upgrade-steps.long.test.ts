@@ -1,0 +1,64 @@
+/** What a server of 0.11.0 is told when this version checks or starts it. */
+import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { expect, test } from 'vitest'
+import { withoutSettings } from '../support/fixture/environment.ts'
+import { freePort } from '../support/fixture/port.ts'
+import { unpackReleasedProgram } from '../support/fixture/released.ts'
+import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
+import { Actor } from './access/fixture.ts'
+
+const LAUNCHER = join(import.meta.dirname, '../../bin/aether.mjs')
+
+/** Starts 0.11.0 with its defaults. `owner` is the user who has started it. */
+async function startOld(settings = {}) {
+  const home = temporaryDirectory()
+  const launcher = join(unpackReleasedProgram('0.11.0', home), 'bin/aether.mjs')
+  const env = { XDG_CONFIG_HOME: join(home, '.config'), ...settings }
+  const options = {
+    cwd: home,
+    data: join(home, 'data'),
+    port: await freePort(),
+    env,
+    hasDefaultAccess: true,
+  }
+  const old = await startServer({ ...options, launcher })
+  const steps = async (more = {}) => {
+    const args = [LAUNCHER, 'start', '--check', '--json', '--port', `${old.port}`]
+    const run = { cwd: home, env: { ...withoutSettings(), ...env, ...more } }
+    return JSON.parse((await promisify(execFile)(process.execPath, args, run)).stdout).steps
+  }
+  return { old, options, steps, owner: new Actor(old.url, undefined, home) }
+}
+
+test('an open server is told its step once, and the step makes builds work again', async () => {
+  const { old, options, steps, owner } = await startOld()
+  await owner.ok('setup maven --write')
+  const builds = new Actor(old.url)
+  expect(await builds.deploy('com.acme:app:1')).toBe(201)
+  expect(await steps()).toEqual([
+    expect.stringMatching(/setup maven --write.*require_tokens = false/),
+  ])
+  expect(await steps({ AETHER_REQUIRE_TOKENS: 'false' })).toEqual([])
+  await old.stop()
+
+  const upgraded = await startServer(options)
+  expect(upgraded.output.stderr).toContain('action required')
+  expect(await builds.deploy('com.acme:app:2')).toBe(401)
+  await owner.ok('setup maven --write')
+  const settings = readFileSync(join(owner.home, '.m2/settings.xml'), 'utf8')
+  const [, token] = /<password>(.*)<\/password>/.exec(settings)
+  expect(await new Actor(old.url, token).deploy('com.acme:app:2')).toBe(201)
+  await expect.poll(steps, { timeout: 30_000 }).toEqual([])
+  await upgraded.stop()
+})
+
+test('a server that required tokens has no step', async () => {
+  const { old, steps, owner } = await startOld()
+  expect(await steps({ AETHER_HOSTS: 'repo.test' })).toEqual([])
+  await owner.ok('access require-tokens')
+  expect(await steps()).toEqual([])
+  await old.stop()
+})
