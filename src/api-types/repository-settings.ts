@@ -281,7 +281,7 @@ export const REPOSITORY_SETTINGS = {
   snapshotBuildsMax: {
     type: 'integer',
     of: ['hosted'],
-    help: 'the number of builds to keep per SNAPSHOT version, applied after each deploy and by aether repo cleanup; all by default',
+    help: 'the number of builds to keep per SNAPSHOT version, applied hourly to newly deployed versions and by aether repo cleanup; all by default',
     field: { label: 'Builds to keep per SNAPSHOT', form: 'edit' },
   },
   keepVersions: {

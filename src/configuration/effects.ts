@@ -3,6 +3,7 @@
 import { isRepositoryGrant } from '../api-types/any-grant.ts'
 import type { Grant } from '../api-types/grants.ts'
 import { leafRepositories } from '../api-types/group-members.ts'
+import { BUILD_TRASH_HOURS } from '../api-types/trash-retention.ts'
 import { showBytes } from '../base/quantity.ts'
 import { unreadableMemberWarnings } from '../safeguards/unread-members.ts'
 import type { RepositoryEntry } from './configuration.ts'
@@ -117,7 +118,7 @@ export class RepositoryEffects {
     const buildsMax = Number(settings['snapshotBuildsMax'])
     if (isLowerLimit(buildsMax, before?.snapshotBuildsMax)) {
       notes.push(
-        `The next deploy of a SNAPSHOT permanently deletes all but its newest ${buildsMax} builds, unless they are in use.`,
+        `After the next deploy of a SNAPSHOT, all but its newest ${buildsMax} builds go to the trash for ${BUILD_TRASH_HOURS} hours, unless they are needed.`,
       )
     }
     const bytesMax = Number(settings['storageBytesMax'])

@@ -40,7 +40,6 @@ import { Accounting } from './write/accounting.ts'
 import { Admission } from './write/admission.ts'
 import { BundledLibrary } from './write/deploy/bundled-library.ts'
 import { Deployer } from './write/deploy/deployer.ts'
-import { PruneQueue } from './write/deploy/prune-queue.ts'
 import { Journal } from './write/journal.ts'
 import { Outbox } from './write/outbox.ts'
 import { Removal } from './write/removal.ts'
@@ -194,7 +193,6 @@ function createWrites(stores: Stores, { claims, policy, counter }: Rules) {
     isShortOfSpace,
   })
   const remover = new Remover({ store, tree, facts, removal, reservations })
-  const pruneQueue = new PruneQueue()
   const storage: ProxyStorage = new ProxyStorage({
     store,
     tree,
@@ -211,10 +209,9 @@ function createWrites(stores: Stores, { claims, policy, counter }: Rules) {
     admission,
     removal,
     remover,
-    pruneQueue,
     storage,
     trash: new Trash({ store, tree, repositories, hosting, admission }),
-    deployer: new Deployer({ store, tree, facts, uploadBytesMax, admission, pruneQueue, sleep }),
+    deployer: new Deployer({ store, tree, facts, uploadBytesMax, admission, sleep }),
     cacheImport: new CacheImport({ store, repositories, policy, uploadBytesMax, admission }),
   }
 }

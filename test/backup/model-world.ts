@@ -138,10 +138,10 @@ export async function openWorld() {
     },
     async deployBuilds() {
       const [unused] = [await deployBuild(), await deployBuild(), await deployBuild()]
-      await expect.poll(() => live.digest(unused), PATIENCE).toBe(404)
-      const preview = await live.json('repo', 'cleanup', 'snapshots', '--dry-run')
+      const report = await live.json('repo', 'cleanup', 'snapshots')
+      expect(await live.digest(unused)).toBe(404)
       const named = [...needed].flatMap((jar) => /nightly-(.*)\.jar/.exec(jar)?.[1] ?? [])
-      expect(preview.needed.map(({ artifact }) => artifact.split(':')[2])).toEqual(named)
+      expect(report.needed.map(({ artifact }) => artifact.split(':')[2])).toEqual(named)
     },
     async cleanUp() {
       for (const name of ['releases', 'snapshots']) await live.json('repo', 'cleanup', name)

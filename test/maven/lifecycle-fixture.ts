@@ -15,7 +15,6 @@ import { createPrincipal } from '../../src/slice/index.ts'
 import { pomOf } from './dependencies/poms.ts'
 import { deployerNamed, openRepository } from './fixture.ts'
 import { pace } from './idle-pace.ts'
-import { indexOf } from './pruning-fixture.ts'
 
 export const DAY_MINUTES = 24 * 60
 
@@ -89,7 +88,7 @@ export async function openLifecycle(settings = {}) {
   ) {
     const artifactsInUse = async () => ({ ok: true, value: inUse })
     const cleanup = new Cleanup(
-      { ...opened, pace, artifactsInUse, index: indexOf(opened) },
+      { ...opened, pace, artifactsInUse },
       {
         repository: { ...repositoryOf(of), ...rules },
         cause: isDryRun

@@ -123,7 +123,16 @@ export function need(
   role: Role,
   isTransitive: boolean,
 ): Need {
-  const base = baseVersionOf(version)
-  const found = { groupId, artifactId, version: base, role, isTransitive }
-  return base === version ? found : { ...found, build: version }
+  // No version list has builds, but Maven resolves a range that consists of one.
+  const named = /^\[([^,]+)\]$/.exec(version)?.[1]?.trim() ?? version
+  const base = baseVersionOf(named)
+  const found = { groupId, artifactId, version, role, isTransitive }
+  return base === named ? found : { ...found, version: base, build: named }
+}
+
+/** Returns the SNAPSHOT builds that a need names, as its version or in a range. */
+export function buildsNamedBy({ version, build }: Need): readonly string[] {
+  if (build !== undefined) return [build]
+  if (!version.includes(',')) return []
+  return version.split(/[[\](),\s]+/).filter((bound) => baseVersionOf(bound) !== bound)
 }

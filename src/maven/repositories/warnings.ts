@@ -40,7 +40,7 @@ const NO_SNAPSHOTS =
   'which this repository does not accept.'
 
 const ONE_BUILD =
-  'With snapshot-builds-max 1, a deploy deletes the build that running jobs have just resolved, ' +
+  'With snapshot-builds-max 1, cleanup can remove the build that running jobs have just resolved, ' +
   'and they fail. Keep at least 2 builds.'
 
 const NO_MIN_AGE = 'min-age-exempt has no effect without min-age.'

@@ -14,7 +14,7 @@ import type { ArtifactKey } from '../store/partition-key.ts'
 import { orRefusal } from '../store/read-failure.ts'
 import { isQuarantined } from '../store/record.ts'
 import type { Entry } from '../store/store.ts'
-import { streamPages, streamVersions } from '../store/walk.ts'
+import { streamVersions } from '../store/walk.ts'
 import type { CatalogEntry } from './catalog.ts'
 import { ClassUpdate } from './class-update.ts'
 import {
@@ -23,12 +23,12 @@ import {
   NO_FILE_CHANGES,
   versionsWithFileEntries,
 } from './file-entries.ts'
-import { ARCHETYPE_TERM, bucketOf, cleanupNeedsKey, type Term, versionKey } from './index-store.ts'
+import { ARCHETYPE_TERM, cleanupNeedsKey, type Term, versionKey } from './index-store.ts'
 import { IndexWriter, type WriterParts } from './index-writer.ts'
 import { readRecords } from './newest-files.ts'
 import {
-  decodeSummary,
   readVersionEntry,
+  readVersionSummaries,
   type VersionEntry,
   type VersionSummary,
   type VersionTotals,
@@ -150,14 +150,9 @@ class ArtifactUpdate {
   }
 
   async #readSummaries(): Promise<Result<void, Refusal>> {
-    const prefix = versionKey(this.#key, '')
-    const bucket = bucketOf(this.#key.artifactDirectory)
-    for await (const page of streamPages(this.#parts.space, bucket, prefix)) {
-      if (!page.ok) return page
-      for (const { sortKey, value } of page.value) {
-        this.#summaries.set(sortKey.slice(prefix.length), decodeSummary(value))
-      }
-    }
+    const read = await readVersionSummaries(this.#parts.space, this.#key)
+    if (!read.ok) return read
+    for (const [version, summary] of read.value) this.#summaries.set(version, summary)
     return ok(undefined)
   }
 

@@ -4,6 +4,7 @@ import type { MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
+import { streamPages } from '../store/walk.ts'
 import { bucketOf, type Term, versionKey } from './index-store.ts'
 
 /**
@@ -47,4 +48,20 @@ export async function readVersionEntry(
   const stored = await space.get(bucketOf(key.artifactDirectory), versionKey(key, version))
   if (!stored.ok) return err(storeRefusal(stored.error))
   return ok(stored.value && decodeJson<VersionEntry>(stored.value.value))
+}
+
+/** Reads the summaries of an artifact's indexed versions, by version. */
+export async function readVersionSummaries(
+  space: MapSpace,
+  key: ArtifactKey,
+): Promise<Result<ReadonlyMap<string, VersionSummary>, Refusal>> {
+  const summaries = new Map<string, VersionSummary>()
+  const prefix = versionKey(key, '')
+  for await (const page of streamPages(space, bucketOf(key.artifactDirectory), prefix)) {
+    if (!page.ok) return page
+    for (const { sortKey, value } of page.value) {
+      summaries.set(sortKey.slice(prefix.length), decodeSummary(value))
+    }
+  }
+  return ok(summaries)
 }

@@ -1,10 +1,11 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { text, utf8 } from '../../../src/base/bytes.ts'
 import { parseLayout } from '../../../src/maven/model/layout.ts'
+import { computeSums } from '../../../src/maven/store/content.ts'
 import { partitionKeyOf } from '../../../src/maven/store/partition-key.ts'
 import { encodeRecord } from '../../../src/maven/store/record.ts'
+import { buildLimitOf } from '../build-limit-fixture.ts'
 import { openRepository } from '../fixture.ts'
-import { indexOf, pruningOf } from '../pruning-fixture.ts'
 
 const HOME = 'com/acme/app'
 const OLD_BUILDS = 1_500
@@ -25,7 +26,8 @@ const stemOf = (version: string, build: number) =>
 beforeAll(async () => {
   opened = await openRepository('snapshot')
   const { store } = opened
-  const value = encodeRecord({ sizeBytes: 1, timeMs: Date.UTC(2024, 0), sums: {}, mismatched: [] })
+  const sums = computeSums(utf8('x'))
+  const value = encodeRecord({ sizeBytes: 1, timeMs: Date.UTC(2024, 0), sums, mismatched: [] })
   for (; builds < OLD_BUILDS; builds += 30) {
     const stems = Array.from({ length: 30 }, (_, at) => stemOf('1.0', builds + at))
     const paths = stems.flatMap((stem) => [`${stem}.pom`, `${stem}.jar`])
@@ -87,13 +89,18 @@ describe('an artifact with 1,500 builds of one SNAPSHOT', { shuffle: false }, ()
   })
 
   test('applies a limit of builds to another version without reading them', async () => {
-    const limited = { ...opened.repository, snapshotBuildsMax: 1 }
-    const node = opened.startCore({ configuration: { repositories: { r: limited } } })
-    const index = indexOf(node)
-    await expect.poll(() => index.isComplete(), { timeout: 60_000 }).toBe(true)
-    opened.pruneQueue.recordDeploy(limited, HOME, '2.0-SNAPSHOT')
-    const prune = pruningOf({ ...opened, repositories: node.repositories }, { index }).finish
-    expect(await entriesScannedBy(prune)).toBeLessThan(FEW_ENTRIES)
+    const { index, run } = buildLimitOf(opened)
+    async function applyToNewBuild() {
+      opened.pass(60)
+      const sinceMs = opened.store.nowMs()
+      await deploy('2.0')
+      await expect.poll(() => index.isComplete(), { timeout: 60_000 }).toBe(true)
+      return entriesScannedBy(() => run({ snapshotBuildsMax: 1 }, sinceMs))
+    }
+    // The first run of a day reads all versions, and the next those of the changed artifacts.
+    await applyToNewBuild()
+    await applyToNewBuild()
+    expect(await applyToNewBuild()).toBeLessThan(FEW_ENTRIES)
     expect((await opened.facts.ofVersion('r', HOME, '2.0-SNAPSHOT')).value.files).toHaveLength(2)
   })
 

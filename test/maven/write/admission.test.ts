@@ -3,10 +3,10 @@ import { describe, expect, test } from 'vitest'
 import { parseLayout } from '../../../src/maven/model/layout.ts'
 import { ComponentUpload } from '../../../src/maven/write/deploy/component-upload.ts'
 import { clientActor } from '../../../src/maven/write/entry-points.ts'
+import { buildLimitOf } from '../build-limit-fixture.ts'
 import { DEPLOYER } from '../fixture.ts'
 import { large, openLifecycle, unwrap } from '../lifecycle-fixture.ts'
 import { openProxy } from '../proxy/proxy-fixture.ts'
-import { pruningOf } from '../pruning-fixture.ts'
 
 async function* once(body: string) {
   yield Buffer.from(body)
@@ -138,7 +138,7 @@ describe('without metadata', () => {
       )
       for (const body of publications.flat())
         await put(`g/a/1-SNAPSHOT/a-1-SNAPSHOT${body.slice(1)}`, body)
-      await pruningOf(core).finish()
+      await buildLimitOf(core).run()
       const { files } = unwrap(await facts.of('r', 'g/a'))
       const kept = await Promise.all(files.map(({ path }) => get(path)))
       expect(kept.sort()).toEqual(publications.slice(-snapshotBuildsMax).flat().sort())

@@ -65,7 +65,7 @@ function PresetDialog(props: PresetProps & { readonly onClose: () => void }) {
         <ul>
           <li>Remove a SNAPSHOT that nobody has deployed or downloaded for {UNUSED_DAYS} days.</li>
           <li>Remove a SNAPSHOT once its release exists.</li>
-          <li>Keep the newest {BUILDS_MAX} builds of a SNAPSHOT when it is deployed.</li>
+          <li>Keep the newest {BUILDS_MAX} builds of a SNAPSHOT after it is deployed.</li>
         </ul>
         <Loaded from={preview}>{(report) => <CleanupPreview report={report} />}</Loaded>
         <p class="faint small">

@@ -137,7 +137,7 @@ function SurplusBuilds({ report: { surplus } }: { readonly report: Report }) {
   if (!surplus?.builds) return null
   return (
     <>
-      <p>Only a cleanup that you start removes the builds beyond the repository's limit.</p>
+      <p>The limit applies by itself only to newly deployed versions.</p>
       <Table
         label="Old builds to remove"
         columns={SURPLUS_COLUMNS}

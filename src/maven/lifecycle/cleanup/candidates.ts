@@ -1,7 +1,7 @@
 import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import type { Pace } from '../../../base/pace.ts'
 import { ok, type Result } from '../../../base/result.ts'
-import { isUnknown, type Need, rangeOf } from '../../dependencies/needs.ts'
+import { buildsNamedBy, isUnknown, type Need, rangeOf } from '../../dependencies/needs.ts'
 import type { ResolverParts } from '../../dependencies/resolver.ts'
 import {
   type Needed,
@@ -13,25 +13,20 @@ import {
 import { artifactDirectoryOf } from '../../model/artifact-ids.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
+import { baseVersionOf } from '../../model/version.ts'
 import { listActiveStages, type StageStore } from '../../repositories/stage-store.ts'
 import type { Amount } from '../../store/entry-move.ts'
-import {
-  flatMapAhead,
-  type ListedDirectory,
-  mapAhead,
-  walkAllDirectories,
-} from '../../store/read-ahead.ts'
+import { mapAhead } from '../../store/read-ahead.ts'
 import type { Entry } from '../../store/store.ts'
 import type { Stream } from '../../store/walk.ts'
-import { readWholeVersion, streamWholeVersions } from '../../store/whole-versions.ts'
+import { readWholeVersion } from '../../store/whole-versions.ts'
+import { type ReadVersion, type SelectChanged, streamHostedVersions } from './kept-versions.ts'
 import { isFollowed, readOrganisations } from './need-filter.ts'
+import { NeededBuilds } from './needed-builds.ts'
 import { NeedsCache, type NeedsCacheParts } from './needs-cache.ts'
 
 export type CandidatesParts = ResolverParts &
   NeedsCacheParts & { readonly stageStore: StageStore; readonly pace: Pace }
-
-/** A version that is kept, with its freshly read records. */
-type KeptVersion = StoredVersion & { readonly entries: readonly Entry[] }
 
 /**
  * A version whose needs are checked. `build` selects a specific SNAPSHOT build instead of the
@@ -65,8 +60,7 @@ export class Candidates {
   readonly #byArtifact = new Map<string, Map<string, Amount>>()
   /** The SNAPSHOT versions that may have surplus builds, by `g:a:v`. */
   readonly #withSurplus = new Map<string, StoredVersion>()
-  /** The reason to keep each needed build, by its timestamped `g:a:v`. */
-  readonly #neededBuilds = new Map<string, string>()
+  readonly #neededBuilds: NeededBuilds
   /**
    * Needs that have already been applied. The candidates only shrink, so applying a need again
    * would keep nothing more.
@@ -86,7 +80,13 @@ export class Candidates {
   /** The error for the first POM that could not be read completely. */
   #firstPomError: string | undefined
 
-  constructor(parts: CandidatesParts, repository: string, onNeeded: (needed: Needed) => void) {
+  constructor(
+    parts: CandidatesParts,
+    repository: string,
+    onNeeded: (needed: Needed) => void,
+    neededBuilds = new NeededBuilds(),
+  ) {
+    this.#neededBuilds = neededBuilds
     this.#parts = parts
     this.#repository = repository
     this.#onNeeded = onNeeded
@@ -130,10 +130,11 @@ export class Candidates {
     )
   }
 
-  /** Returns why the build with this timestamped `g:a:v` is needed. Call it after `keepNeeded`. */
-  reasonToKeepBuild(artifact: string): string | undefined {
-    const site = this.#siteByVersion.get(artifact)
-    return site === undefined ? this.#neededBuilds.get(artifact) : `recorded for the site ${site}`
+  /** Returns why the build with this timestamped version is needed. Call it after `keepNeeded`. */
+  reasonToKeepBuild(artifactDirectory: string, build: string): string | undefined {
+    const site = this.#siteByVersion.get(versionName(artifactDirectory, build))
+    if (site !== undefined) return `recorded for the site ${site}`
+    return this.#neededBuilds.of(artifactDirectory, baseVersionOf(build))?.get(build)
   }
 
   get #isEmpty(): boolean {
@@ -164,40 +165,39 @@ export class Candidates {
    * Keeps the candidates and surplus builds that a kept version in any hosted repository or stage
    * needs. Yields after each kept version, and stops early when nothing is left to remove.
    */
-  async *keepNeeded(): Stream<void> {
+  async *keepNeeded(selectChanged?: SelectChanged): Stream<void> {
     if (this.#isEmpty) return
     const organisations = await readOrganisations(this.#parts)
     if (!organisations.ok) return yield organisations
     const cache = new NeedsCache(this.#parts, this.#storedNeeds, organisations.value)
     this.#cache = cache
     try {
-      yield* this.#scanKeptVersions()
+      yield* this.#scanKeptVersions(selectChanged)
     } finally {
       this.#cache = undefined
       await cache.flush()
     }
   }
 
-  async *#scanKeptVersions(): Stream<void> {
-    const read = async (dependent: KeptVersion) => {
-      const needs = await this.#readNeeds(dependent, dependent.entries)
+  async *#scanKeptVersions(selectChanged: SelectChanged | undefined): Stream<void> {
+    const read = async (dependent: ReadVersion) => {
+      const { repository, artifactDirectory, version, entries } = dependent
+      const isCandidate = repository === this.#repository && this.has(artifactDirectory, version)
+      const needs = isCandidate ? ok(undefined) : await this.#readNeeds(dependent, entries)
       return needs.ok ? ok({ dependent, needs: needs.value }) : needs
     }
     const stages = await listActiveStages(this.#parts)
     if (!stages.ok) return yield stages
     this.#storedNeeds.addStages(stages.value)
-    // Scan stages first, so that a stage published during the scan is found in its destination.
-    for (const { name } of [...stages.value, ...this.#parts.repositories.hosted()]) {
+    const versions = streamHostedVersions(this.#parts, stages.value, selectChanged)
+    for await (const found of mapAhead(versions, read)) {
       if (this.#isEmpty) return
-      const directories = walkAllDirectories(this.#parts.tree, name)
-      const keptVersions = flatMapAhead(directories, (each) => this.#readKeptVersions(each))
-      for await (const found of mapAhead(keptVersions, read)) {
-        if (this.#isEmpty) return
-        if (!found.ok) return yield found
-        const kept = await this.#keepTransitively(found.value.dependent, found.value.needs)
-        if (!kept.ok) return yield kept
-        yield kept
-      }
+      if (!found.ok) return yield found
+      const { dependent, needs } = found.value
+      if (needs === undefined) continue
+      const kept = await this.#keepTransitively(dependent, needs)
+      if (!kept.ok) return yield kept
+      yield kept
     }
   }
 
@@ -227,23 +227,18 @@ export class Candidates {
     return records.ok ? this.#cache.of(dependent, records.value) : records
   }
 
-  async *#readKeptVersions(directory: ListedDirectory): Stream<KeptVersion> {
-    const { repository, artifactDirectory } = directory
-    for await (const found of streamWholeVersions(this.#parts, directory)) {
-      if (!found.ok) return yield found
-      const { version, files: entries } = found.value
-      const isCandidate = repository === this.#repository && this.has(artifactDirectory, version)
-      if (!isCandidate) yield ok({ repository, artifactDirectory, version, entries })
-    }
-  }
-
   /** Keeps the candidates that `first` needs, directly or through other versions. */
   async #keepTransitively(first: StoredVersion, firstNeeds: Needs): Promise<Result<void, Refusal>> {
     for (const visited of [this.#appliedNeeds, this.#followedNeeds, this.#followedBuilds]) {
       if (visited.size > VISITED_NEEDS_MAX) visited.clear()
     }
     const proxies = this.#parts.repositories.proxies().map(({ name }) => name)
-    const pending: Dependent[] = [first]
+    // An earlier run may have found builds of this version needed before they were stored.
+    const builds = this.#neededBuilds.of(first.artifactDirectory, first.version)?.keys() ?? []
+    const pending = [...builds].flatMap((build) =>
+      this.#followBuild(first.artifactDirectory, build),
+    )
+    pending.push(first)
     for (let dependent = pending.pop(); dependent !== undefined; dependent = pending.pop()) {
       const found = dependent === first ? ok(firstNeeds) : await this.#readNeeds(dependent)
       if (!found.ok) return found
@@ -263,7 +258,8 @@ export class Candidates {
         const copy = isFollowed(need) ? await this.#findCachedCopy(need, proxies) : NO_VERSIONS
         if (!copy.ok) return copy
         for (const each of kept.value) pending.push(each)
-        pending.push(...copy.value, ...this.#keepBuild(need, dependent))
+        pending.push(...copy.value, ...this.#keepBuilds(need, dependent))
+        if (need.role === 'parent') this.#neededBuilds.addParent(need, dependent, Boolean(fault))
       }
     }
     return ok(undefined)
@@ -278,21 +274,21 @@ export class Candidates {
     return unapplied.flat()
   }
 
+  /** Keeps the SNAPSHOT builds that a need names, and returns those whose needs are still unread. */
+  #keepBuilds(need: Need, dependent: StoredVersion): readonly Dependent[] {
+    this.#neededBuilds.add(need, dependent, (name) => this.#withSurplus.has(name))
+    return buildsNamedBy(need).flatMap((it) => this.#followBuild(artifactDirectoryOf(need), it))
+  }
+
   /**
-   * Keeps the SNAPSHOT build that a need refers to. An old build can have other needs than the
-   * newest, so the first call also returns its location in each hosted repository.
+   * Returns a build's location in each hosted repository, but only at the first call. An old build
+   * can have other needs than the newest.
    */
-  #keepBuild(need: Need, dependent: StoredVersion): readonly Dependent[] {
-    const { version, build } = need
-    if (build === undefined) return []
-    const artifactDirectory = artifactDirectoryOf(need)
+  #followBuild(artifactDirectory: string, build: string): Dependent[] {
     const artifact = versionName(artifactDirectory, build)
-    const mayBeSurplus = this.#withSurplus.has(versionName(artifactDirectory, version))
-    if (mayBeSurplus && !this.#neededBuilds.has(artifact)) {
-      this.#neededBuilds.set(artifact, `${reasonOf(need, dependent)} in ${dependent.repository}`)
-    }
     if (this.#followedBuilds.has(artifact)) return []
     this.#followedBuilds.add(artifact)
+    const version = baseVersionOf(build)
     const hosted = this.#parts.repositories.hosted()
     return hosted.map(({ name }) => ({ repository: name, artifactDirectory, version, build }))
   }

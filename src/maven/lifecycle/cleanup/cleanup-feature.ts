@@ -2,18 +2,19 @@ import type { Jobs } from '../../../base/jobs.ts'
 import { err, type Result } from '../../../base/result.ts'
 import type { Hosting } from '../../../slice/index.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
+import type { Blocks } from '../../policy/blocks/blocks.ts'
 import type { HostedRepository } from '../../repositories/repository.ts'
 import { OLD_NODE } from '../../repositories/version-guard.ts'
 import type { SearchIndex } from '../../search/search-index.ts'
-import type { PruneQueue } from '../../write/deploy/prune-queue.ts'
 import { serverActor } from '../../write/entry-points.ts'
 import { newRemovalCause } from '../../write/removal.ts'
-import { BuildPruning } from './build-pruning.ts'
+import { BuildLimit } from './build-limit.ts'
 import { Cleanup, type CleanupParts } from './cleanup.ts'
-import { CleanupSchedule } from './cleanup-schedule.ts'
+import { CleanupSchedule, HOURLY_LIMIT } from './cleanup-schedule.ts'
 
-type Parts = Omit<CleanupParts, 'artifactsInUse' | 'index'> & {
-  readonly pruneQueue: PruneQueue
+type Parts = Omit<CleanupParts, 'artifactsInUse'> & {
+  readonly blocks: Blocks
+  readonly sleep: (ms: number) => Promise<void>
   readonly hosting: Hosting | undefined
   readonly jobs: Jobs
 }
@@ -24,17 +25,13 @@ type Parts = Omit<CleanupParts, 'artifactsInUse' | 'index'> & {
  */
 const INTERVAL_MS = 10 * 60_000
 
-/** Delay before pruning, and between checks of the index. A build's modules share one check. */
-const PRUNING_DELAY_MS = 1_000
-
-/** Creates the jobs that apply the cleanup rules on their schedule, and prune after deploys. */
+/** Creates the jobs that apply the cleanup rules and the build limit on their schedules. */
 export function cleanupFeature(core: Parts, index: SearchIndex) {
-  const { store, repositories, hosting, jobs, pruneQueue } = core
+  const { store, repositories, hosting, jobs, blocks, sleep } = core
   const parts: CleanupParts = {
     store,
     repositories,
     hosting,
-    index,
     context: core.context,
     map: core.map,
     tree: core.tree,
@@ -63,20 +60,21 @@ export function cleanupFeature(core: Parts, index: SearchIndex) {
     failure: 'cleanup failed and will be retried within an hour',
     backOff: 'none',
   })
-  const pruning = new BuildPruning({ ...parts, index, pruneQueue })
-  const pruningJob = jobs.add({
-    name: 'build-pruning',
-    async run(signal) {
-      const pruned = await pruning.run(signal)
-      if (pruned.ok && pruned.value === 'unfinished') pruningJob.wake(PRUNING_DELAY_MS)
-      return pruned
-    },
-    failure: 'old SNAPSHOT builds could not be deleted',
+  const limit = new BuildLimit({ ...parts, index, blocks, sleep })
+  const limitSchedule = new CleanupSchedule(
+    { store, repositories, run: (...run) => limit.run(...run) },
+    HOURLY_LIMIT,
+  )
+  const limitJob = jobs.add({
+    name: 'build-limit',
+    intervalMs: INTERVAL_MS,
+    run: (signal) => limitSchedule.poll(() => signal.aborted),
+    failure: 'old SNAPSHOT builds could not be removed; this will be retried within an hour',
+    backOff: 'none',
   })
   const open = () => {
     job.start()
-    pruningJob.start()
-    pruneQueue.onDeployed = () => pruningJob.wake(PRUNING_DELAY_MS)
+    limitJob.start()
   }
   return { parts, open }
 }

@@ -9,17 +9,41 @@ import type { ArtifactStore } from '../../store/store.ts'
 type CleanupScheduleParts = {
   readonly store: ArtifactStore
   readonly repositories: Repositories
-  /** Applies the repository's rules. Stops early if `isCancelled` returns true. */
+  /**
+   * Applies the repository's rules. Stops early if `isCancelled` returns true. `sinceMs` is the
+   * start of the last run that has finished.
+   */
   readonly run: (
     repository: HostedRepository,
     isCancelled: () => boolean,
+    sinceMs: number,
   ) => Promise<Result<unknown, Refusal>>
 }
 
-/** The last scheduled run. */
-type LastRun = { readonly startedMs: number; readonly isFinished: boolean }
+/** The last scheduled run. An unfinished run passes its `sinceMs` on to the next. */
+type LastRun = {
+  readonly startedMs: number
+  readonly isFinished: boolean
+  readonly sinceMs?: number | undefined
+}
 
-const INTERVAL_MS = 24 * 60 * 60_000
+type Plan = {
+  readonly sortKey: string
+  readonly intervalMs: number
+  readonly appliesTo: (repository: HostedRepository) => boolean
+}
+
+const DAILY_RULES: Plan = {
+  sortKey: 'clean-up:',
+  intervalMs: 24 * 60 * 60_000,
+  appliesTo: hasRules,
+}
+
+export const HOURLY_LIMIT: Plan = {
+  sortKey: 'build-limit:',
+  intervalMs: 60 * 60_000,
+  appliesTo: ({ snapshotBuildsMax }) => snapshotBuildsMax !== undefined,
+}
 
 /**
  * Time after which a run that has failed or not finished is started again. If it is still running,
@@ -27,16 +51,18 @@ const INTERVAL_MS = 24 * 60 * 60_000
  */
 const RETRY_MS = 60 * 60_000
 
-/** Runs each repository's cleanup once a day, on the first node that finds it due. */
+/** Runs each repository's cleanup at an interval, on the first node that finds it due. */
 export class CleanupSchedule {
   readonly #parts: CleanupScheduleParts
+  readonly #plan: Plan
   /** This node's last failed run, by repository. */
   readonly #lastFailures = new Map<
     string,
     { readonly startedMs: number; readonly detail: string }
   >()
 
-  constructor(parts: CleanupScheduleParts) {
+  constructor(parts: CleanupScheduleParts, plan = DAILY_RULES) {
+    this.#plan = plan
     this.#parts = parts
   }
 
@@ -46,20 +72,24 @@ export class CleanupSchedule {
    */
   async poll(isStopping: () => boolean): Promise<Result<void, { readonly reason: string }>> {
     const { store, repositories } = this.#parts
+    const { sortKey, intervalMs, appliesTo } = this.#plan
     const failures: string[] = []
-    for (const repository of repositories.hosted().filter(hasRules)) {
+    for (const repository of repositories.hosted().filter(appliesTo)) {
       const { name } = repository
       const lastRunEntry = new JsonEntry<LastRun>(
         store,
         store.tree,
         partitionKeyOf(name, ''),
-        'clean-up:',
+        sortKey,
       )
-      const newRun = { startedMs: store.nowMs(), isFinished: false }
+      const startedMs = store.nowMs()
+      const newRun = { startedMs, isFinished: false, sinceMs: 0 }
       if (isStopping()) break
-      const latestRun = await lastRunEntry.update((last) =>
-        isDue(last, newRun.startedMs) ? newRun : undefined,
-      )
+      const latestRun = await lastRunEntry.update((last) => {
+        const sinceMs = last?.isFinished ? last.startedMs : last?.sinceMs
+        newRun.sinceMs = Math.min(sinceMs ?? startedMs, startedMs - intervalMs)
+        return isDue(last, startedMs, intervalMs) ? newRun : undefined
+      })
       if (!latestRun.ok) {
         failures.push(`${name}: ${latestRun.error.detail}`)
         continue
@@ -76,20 +106,20 @@ export class CleanupSchedule {
   async #run(
     repository: HostedRepository,
     lastRunEntry: JsonEntry<LastRun>,
-    { startedMs }: LastRun,
+    { startedMs, sinceMs = 0 }: LastRun,
     isStopping: () => boolean,
   ): Promise<void> {
     const { repositories, run } = this.#parts
     const { name } = repository
     const settings = JSON.stringify(repositories.settings[name])
     const hasChanged = () => JSON.stringify(repositories.settings[name]) !== settings
-    const done = await run(repository, () => isStopping() || hasChanged())
+    const done = await run(repository, () => isStopping() || hasChanged(), sinceMs)
     if (done.ok) await lastRunEntry.update(() => ({ startedMs, isFinished: true }))
     else this.#lastFailures.set(name, { startedMs, detail: done.error.detail })
   }
 }
 
-function isDue(last: LastRun | undefined, nowMs: number): boolean {
+function isDue(last: LastRun | undefined, nowMs: number, intervalMs: number): boolean {
   if (last === undefined) return true
-  return Math.abs(nowMs - last.startedMs) >= (last.isFinished ? INTERVAL_MS : RETRY_MS)
+  return Math.abs(nowMs - last.startedMs) >= (last.isFinished ? intervalMs : RETRY_MS)
 }

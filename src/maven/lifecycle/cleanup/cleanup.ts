@@ -9,13 +9,14 @@ import { withCoordinates } from '../../model/version-membership.ts'
 import { warningsOn } from '../../repositories/warnings.ts'
 import { type Amount, addAmounts, NOTHING } from '../../store/entry-move.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
-import { type ListedDirectory, mapAhead, walkAllDirectories } from '../../store/read-ahead.ts'
+import { mapAhead, walkAllDirectories } from '../../store/read-ahead.ts'
 import { checkNotRestoring } from '../../store/restore-state.ts'
 import type { Stream, VersionFiles } from '../../store/walk.ts'
 import { streamWholeVersions, type WholeVersion } from '../../store/whole-versions.ts'
 import type { RemovalCause } from '../../write/removal.ts'
 import { Candidates, type CandidatesParts } from './candidates.ts'
-import { type PruningWarningParts, pruningWarnings } from './pruning-warnings.ts'
+import type { SelectChanged, Selection } from './kept-versions.ts'
+import type { NeededBuilds } from './needed-builds.ts'
 import type { Ranking } from './ranking.ts'
 import {
   RuleCheck,
@@ -31,16 +32,18 @@ import {
   type SurplusBuildsParts,
 } from './surplus-builds.ts'
 
-export type CleanupParts = SiteStoreParts &
-  RuleCheckParts &
-  CandidatesParts &
-  SurplusBuildsParts &
-  PruningWarningParts
+export type CleanupParts = SiteStoreParts & RuleCheckParts & CandidatesParts & SurplusBuildsParts
 
 export type CleanupOptions = RuleCheckOptions & {
   /** The cause recorded for the versions moved to the trash. Undefined for a dry run. */
   readonly cause: RemovalCause | undefined
   readonly isCancelled: () => boolean
+  /** Set to apply only the build limit, to `versions`. See `BuildLimit`. */
+  readonly limitOnly?: {
+    readonly versions: readonly Selection[]
+    readonly builds: NeededBuilds
+    readonly selectChanged: SelectChanged
+  }
   /** Reports progress. `done` counts versions, and restarts with each step. */
   readonly onProgress?: ((progress: { message: string; done: number }) => void) | undefined
 }
@@ -93,7 +96,6 @@ export class Cleanup {
   readonly #candidates: Candidates
   readonly #listed: { artifact: string; bytes: number }[] = []
   readonly #needed: Needed[] = []
-  readonly #neededBuilds: Needed[] = []
   #removedAmount = NOTHING
   #removedVersions = 0
   #examinedVersions = 0
@@ -104,29 +106,26 @@ export class Cleanup {
     this.#options = options
     this.#limits = new RuleLimits(options.repository)
     this.#rules = new RuleCheck(parts, options)
-    this.#candidates = new Candidates(parts, options.repository.name, (needed) =>
-      this.#noteNeeded(needed),
-    )
+    const { repository, limitOnly } = options
+    const onNeeded = (needed: Needed) => this.#noteNeeded(needed)
+    this.#candidates = new Candidates(parts, repository.name, onNeeded, limitOnly?.builds)
   }
 
-  /**
-   * The build limit for this run. Scheduled runs have none, because each deploy applies the limit
-   * to its own version.
-   */
+  /** The build limit for this run. The daily run leaves it to `BuildLimit`. */
   get #buildsMax(): number | undefined {
-    const { repository, isScheduled } = this.#options
-    return isScheduled ? undefined : repository.snapshotBuildsMax
+    const { repository, isScheduled, limitOnly } = this.#options
+    return isScheduled && !limitOnly ? undefined : repository.snapshotBuildsMax
   }
 
   async run(): Promise<Result<CleanupReport, Refusal>> {
-    const { repository, cause } = this.#options
+    const { repository, cause, limitOnly } = this.#options
     // `Removal` checks this too, but the restore may finish after the candidates are chosen.
     const allowed = await checkNotRestoring(this.#parts.hosting)
     if (!allowed.ok) return allowed
     const sites = await neededBySites(this.#parts, repository.name)
     if (!sites.ok) return sites
     this.#candidates.protect(sites.value)
-    const counted = await this.#rules.readCountedPeriods()
+    const counted = limitOnly ? ok(undefined) : await this.#rules.readCountedPeriods()
     if (!counted.ok) return counted
     const found = await this.#findCandidates()
     if (!found.ok) return found
@@ -150,14 +149,14 @@ export class Cleanup {
         ...this.#limits.warnings,
         ...this.#rules.warnings,
         ...this.#candidates.warnings,
-        ...(await pruningWarnings(this.#parts, surplus.value, this.#neededBuilds)),
       ],
     })
   }
 
   async #findCandidates(): Promise<Result<void, Refusal>> {
-    const { repository, onProgress } = this.#options
-    const directories = walkAllDirectories(this.#parts.tree, repository.name)
+    const { repository, onProgress, limitOnly } = this.#options
+    const directories =
+      limitOnly?.versions.map(ok) ?? walkAllDirectories(this.#parts.tree, repository.name)
     for await (const examined of mapAhead(directories, (each) => this.#examine(each))) {
       if (!examined.ok) return examined
       const { artifactDirectory, versions, removable, withSurplus } = examined.value
@@ -173,14 +172,14 @@ export class Cleanup {
     return ok(undefined)
   }
 
-  async #examine(directory: ListedDirectory): Promise<Result<ExaminedArtifact, Refusal>> {
+  async #examine(directory: Selection): Promise<Result<ExaminedArtifact, Refusal>> {
     const { artifactDirectory } = directory
     const summaries = await this.#summarizeAll(directory)
     if (!summaries.ok) return summaries
     const ranking = this.#rules.rank(summaries.value)
     const removable: VersionSummary[] = []
     const covered = this.#limits.covers(artifactDirectory) ? summaries.value : []
-    for (const [at, summary] of covered.entries()) {
+    for (const [at, summary] of this.#options.limitOnly ? [] : covered.entries()) {
       if ((at + 1) % VERSIONS_PER_STEP === 0) await this.#parts.pace.pause()
       if (this.#options.isCancelled()) return err(INTERRUPTED)
       const shouldRemove = await this.#rules.isRemovable(artifactDirectory, summary, ranking)
@@ -188,15 +187,14 @@ export class Cleanup {
       if (shouldRemove.value) removable.push(summary)
     }
     const buildsMax = this.#buildsMax ?? Infinity
-    // A version at the limit has a surplus after its next deploy, of which the report warns.
-    const withSurplus = covered.filter(({ builds }) => builds >= buildsMax)
+    const withSurplus = covered.filter(({ builds }) => builds > buildsMax)
     return ok({ artifactDirectory, versions: summaries.value.length, removable, withSurplus })
   }
 
   async #keepNeeded(): Promise<Result<void, Refusal>> {
-    const { isCancelled, onProgress } = this.#options
+    const { isCancelled, onProgress, limitOnly } = this.#options
     let done = 0
-    for await (const kept of this.#candidates.keepNeeded()) {
+    for await (const kept of this.#candidates.keepNeeded(limitOnly?.selectChanged)) {
       if (isCancelled()) return err(INTERRUPTED)
       if (!kept.ok) return kept
       done += 1
@@ -240,11 +238,8 @@ export class Cleanup {
       buildsMax,
       cause,
       isInUse: (artifact) => this.#rules.inUse.has(artifact),
-      reasonToKeep: (artifact) => this.#candidates.reasonToKeepBuild(artifact),
+      reasonToKeep: (...build) => this.#candidates.reasonToKeepBuild(...build),
       onNeeded: (needed) => this.#noteNeeded(needed),
-      onNamed: (needed) => {
-        if (this.#neededBuilds.length < LISTED_MAX) this.#neededBuilds.push(needed)
-      },
     })
     for (const [done, { artifactDirectory, version }] of this.#candidates.withSurplus.entries()) {
       if (isCancelled()) return err(INTERRUPTED)
@@ -324,9 +319,7 @@ export class Cleanup {
     return { repository: this.#options.repository.name, artifactDirectory }
   }
 
-  async #summarizeAll(
-    key: ArtifactKey | ListedDirectory,
-  ): Promise<Result<VersionSummary[], Refusal>> {
+  async #summarizeAll(key: Selection): Promise<Result<VersionSummary[], Refusal>> {
     const summaries: VersionSummary[] = []
     for await (const found of this.#readVersions(key)) {
       if (!found.ok) return found
@@ -343,9 +336,9 @@ export class Cleanup {
    * Yields an artifact's versions. Skips versions stored only in Ivy's layout, because there is no
    * way to tell which are needed.
    */
-  async *#readVersions(key: ArtifactKey | ListedDirectory): Stream<WholeVersion> {
+  async *#readVersions(key: Selection): Stream<WholeVersion> {
     const { isCancelled } = this.#options
-    for await (const found of streamWholeVersions(this.#parts, key)) {
+    for await (const found of streamWholeVersions(this.#parts, key, key.version)) {
       if (!found.ok) return yield found
       if (isCancelled()) return yield err(INTERRUPTED)
       const { files } = found.value

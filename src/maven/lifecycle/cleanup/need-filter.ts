@@ -1,6 +1,6 @@
 /** Selects the needs that can keep a hosted version. A large BOM manages thousands that cannot. */
 import { ok, type Result } from '../../../base/result.ts'
-import type { Need } from '../../dependencies/needs.ts'
+import { buildsNamedBy, type Need } from '../../dependencies/needs.ts'
 import { artifactDirectoryOf } from '../../model/artifact-ids.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import type { Repositories } from '../../repositories/repository.ts'
@@ -39,13 +39,13 @@ export async function readOrganisations(parts: {
 }
 
 /**
- * Selects the followed needs (see `isFollowed`), and those that point into a hosted organisation.
- * `omitted` has the organisations of the other needs.
+ * Selects the followed needs (see `isFollowed`), those that name builds, and those that point into
+ * a hosted organisation. `omitted` has the organisations of the other needs.
  */
 export function selectNeeds(all: readonly Need[], hosted: Organisations) {
   const omitted = new Set<string>()
   const needs = all.filter((need) => {
-    if (isFollowed(need)) return true
+    if (isFollowed(need) || buildsNamedBy(need).length > 0) return true
     const organisation = organisationOf(need)
     if (!hosted.has(organisation)) omitted.add(organisation)
     return hosted.has(organisation)

@@ -38,11 +38,9 @@ type SurplusBuildsOptions = {
    * the running build is unknown.
    */
   readonly isInUse: (artifact: string) => Promise<Result<boolean, Refusal>>
-  /** Returns the reason why the build with this timestamped `g:a:v` is needed, if it is. */
-  readonly reasonToKeep: (artifact: string) => string | undefined
+  /** Returns the reason why the build with this timestamped version is needed, if it is. */
+  readonly reasonToKeep: (artifactDirectory: string, build: string) => string | undefined
   readonly onNeeded: (needed: Needed) => void
-  /** Called for each build that has a `reasonToKeep`, even if it is still within the limit. */
-  readonly onNamed?: (needed: Needed) => void
 }
 
 type TrimmedVersion = { readonly artifact: string; readonly builds: number; readonly bytes: number }
@@ -121,14 +119,9 @@ export class SurplusBuilds {
     facts: ArtifactFacts,
   ): Promise<Result<readonly FileFact[], Refusal>> {
     const { store } = this.#parts
-    const { buildsMax, isInUse, reasonToKeep, onNeeded, onNamed } = this.#options
+    const { buildsMax, isInUse, reasonToKeep, onNeeded } = this.#options
     const directory = { ...idsOf(artifactDirectory), baseVersion }
     const allBuilds = new SnapshotBuilds(facts, directory)
-    for (const { version } of allBuilds.order.builds) {
-      const artifact = versionName(artifactDirectory, version)
-      const reason = reasonToKeep(artifact)
-      if (reason !== undefined) onNamed?.({ artifact, reason })
-    }
     const surplus = allBuilds.surplus(buildsMax)
     if (surplus.length === 0) return ok(surplus)
     const fallbackFiles = this.#findFallbackFiles(artifactDirectory, baseVersion, facts)
@@ -147,7 +140,7 @@ export class SurplusBuilds {
       const artifact = versionName(artifactDirectory, build)
       const isRunning = await isInUse(artifact)
       if (!isRunning.ok) return isRunning
-      const reason = isRunning.value ? IN_USE : reasonToKeep(artifact)
+      const reason = isRunning.value ? IN_USE : reasonToKeep(artifactDirectory, build)
       const isDeploying =
         !finishedBuilds.has(build) &&
         isRecent({ timeMs: newestTimeMs(files) }, [], store.reachedMs())

@@ -50,10 +50,6 @@ export async function commitFiles(
     const hasLost = admitted.error.kind === 'exists' || admitted.error.kind === 'precondition'
     return undecided === undefined || hasLost ? admitted : err(undecided)
   }
-  if (layout.kind === 'artifact' && layout.snapshot?.kind === 'literal') {
-    const { artifactDirectory, baseVersion } = layout
-    parts.pruneQueue.recordDeploy(repository, artifactDirectory, baseVersion)
-  }
   return ok(files.flatMap((file) => results.get(file) ?? []))
 }
 

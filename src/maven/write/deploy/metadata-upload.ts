@@ -44,8 +44,8 @@ export class MetadataUpload implements Upload {
   }
 
   async receive(body: AsyncIterable<Uint8Array>): Promise<Result<Stored, Refusal>> {
-    const { repository, layout, path } = this.#request
-    const { level, artifactDirectory } = layout
+    const { layout, path } = this.#request
+    const { level } = layout
     const readUnmarked = async () =>
       level.kind === 'version' ? ok(undefined) : this.#readUnmarkedVersions()
     const received = await readMetadataBody(body, readUnmarked, this.#parts.uploadBytesMax)
@@ -60,10 +60,6 @@ export class MetadataUpload implements Upload {
     if (!coordinateCheck.ok) return coordinateCheck
     const done = await this.#applyHint(hint.value, unmarked)
     if (!done.ok) return done
-    // Metadata is the last file that a client sends for a build, so old builds can be pruned.
-    if (level.kind === 'version') {
-      this.#parts.pruneQueue.recordDeploy(repository, artifactDirectory, level.baseVersion)
-    }
     return ok({ outcome: 'replaced', path })
   }
 

@@ -12,14 +12,12 @@ import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
 import type { Admission, AdmissionRequest } from '../admission.ts'
 import type { Actor, AdmissionEntryPoint } from '../entry-points.ts'
-import type { PruneQueue } from './prune-queue.ts'
 
 export type DeployerParts = {
   readonly store: ArtifactStore
   readonly facts: FactSource
   readonly tree: Tree
   readonly admission: Admission
-  readonly pruneQueue: PruneQueue
   readonly sleep: (ms: number) => Promise<void>
   /** The largest artifact accepted, in bytes. */
   readonly uploadBytesMax: number

@@ -184,7 +184,7 @@ test('shows the rights that a name brings along, limits that delete, and idle se
   const { stdout } = await config('plan', text)
   expect(stdout).toContain('The grant of deploy to group:old still applies')
   expect(stdout).toContain('have no effect without a rule')
-  expect(stdout).toContain('permanently deletes all but its newest 3 builds')
+  expect(stdout).toContain('all but its newest 3 builds go to the trash')
 })
 
 test('warns of a variable where none is replaced, with its line', async () => {

@@ -47,10 +47,9 @@ test('the commands that a 507 names free a repository that is full of old builds
   expect(await node.get(pathOf(2, 'jar'))).toMatch(/^2 /)
 })
 
-test('a deploy keeps the build that a release takes from a parent that arrived late', async () => {
+test('the hourly job keeps the build that a release takes from a parent that arrived late', async () => {
   const { admin, server } = await startCompany('', { controlsJobs: true })
   onTestFinished(() => server.stop())
-  await admin.ok('repo set snapshots --snapshot-builds-max 2')
   await publish(admin, 'com.acme:shop:1', {
     parent: 'com.acme:base:1',
     needs: ['com.acme:app:${v}'],
@@ -69,7 +68,9 @@ test('a deploy keeps the build that a release takes from a parent that arrived l
     await admin.send('PUT', 'snapshots/com/acme/app/1.0-SNAPSHOT/maven-metadata.xml', metadata)
   }
   const statusOf = (build) => admin.status(`snapshots/${pathOf(build, 'jar')}`)
-  await expect.poll(() => statusOf(2), { timeout: 20_000 }).toBe(404)
-  await server.runJob('build-pruning')
-  expect(await statusOf(1)).toBe(200)
+  await admin.ok('repo set snapshots --snapshot-builds-max 2')
+  await server.runJob('build-limit')
+  expect([await statusOf(1), await statusOf(2)]).toEqual([200, 404])
+  await admin.ok('trash restore com.acme:app:1.0-SNAPSHOT')
+  expect(await statusOf(2)).toBe(200)
 })

@@ -1,20 +1,21 @@
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { handleDelete } from '../../../../src/maven/http/delete.http.ts'
 import { parseLayout } from '../../../../src/maven/model/layout.ts'
 import { newRemovalCause } from '../../../../src/maven/write/removal.ts'
 import { createPrincipal } from '../../../../src/slice/index.ts'
+import { buildLimitOf } from '../../build-limit-fixture.ts'
 import { openRepository } from '../../fixture.ts'
-import { pruningOf } from '../../pruning-fixture.ts'
 
 describe('a repository that keeps two builds of a SNAPSHOT', () => {
   const DIRECTORY = 'com/acme/app/1.0-SNAPSHOT'
   let opened: Awaited<ReturnType<typeof openRepository>>
+  let limit: ReturnType<typeof buildLimitOf>
 
   beforeEach(async () => {
     opened = await openRepository('snapshot', undefined, { snapshotBuildsMax: 2 })
+    onTestFinished(() => opened.close())
+    limit = buildLimitOf(opened)
   })
-
-  afterEach(() => opened.close())
 
   /** As Maven does it: the metadata comes last. */
   async function deployBuild(number: number, names: readonly string[] = ['.jar', '.pom']) {
@@ -24,7 +25,7 @@ describe('a repository that keeps two builds of a SNAPSHOT', () => {
     const metadata = `<metadata><groupId>com.acme</groupId><artifactId>app</artifactId><version>1.0-SNAPSHOT</version>
       <versioning><snapshot>${snapshot}</snapshot></versioning></metadata>`
     expect(await opened.put(`${DIRECTORY}/maven-metadata.xml`, metadata)).toBe('replaced')
-    await pruningOf(opened).finish()
+    await limit.run()
   }
 
   async function files(): Promise<readonly string[]> {
@@ -87,7 +88,7 @@ describe('a repository that keeps two builds of a SNAPSHOT', () => {
       await opened.put(`${DIRECTORY}/app-1.0-SNAPSHOT.pom`, POM)
       await opened.put(`${DIRECTORY}/app-1.0-SNAPSHOT.jar`, `jar ${round}`)
     }
-    await pruningOf(opened).finish()
+    await limit.run()
     const left = await files()
     expect(left.map((name) => name.replace(/-\d{8}\.\d{6}/, ''))).toEqual([
       'app-1.0-5.pom',

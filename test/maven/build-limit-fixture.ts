@@ -1,0 +1,23 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { expect, onTestFinished } from 'vitest'
+import { ok } from '../../src/base/result.ts'
+import { BuildLimit } from '../../src/maven/lifecycle/cleanup/build-limit.ts'
+import { ArtifactCatalog } from '../../src/maven/search/feature.driver.ts'
+import { pace } from './idle-pace.ts'
+
+/** The hourly job of a node, with a search index that follows its deploys. */
+export function buildLimitOf(core, { indexPace = pace, inUse = [] } = {}) {
+  const { index } = new ArtifactCatalog({ ...core, pace: indexPace })
+  index.open()
+  onTestFinished(() => index.close())
+  const artifactsInUse = async () => ok([...inUse])
+  const limit = new BuildLimit({ ...core, pace, index, artifactsInUse, sleep: () => sleep(10) })
+  /** Applies the limit of `r`, with further `rules`, and returns the report. */
+  async function run(rules = {}, sinceMs = 0) {
+    const repository = { ...core.repositories.find('r').value, ...rules }
+    const done = await limit.run(repository, () => false, sinceMs)
+    expect(done.error).toBeUndefined()
+    return done.value
+  }
+  return { limit, index, run }
+}
