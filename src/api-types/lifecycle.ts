@@ -146,6 +146,8 @@ export const cleanUp = adminSpec({
      */
     neededVersions: z.optional(z.int()),
     needed: z.optional(z.array(RequiredVersion)),
+    /** The first 1,000 kept versions whose POM is unreadable. What they may need is kept. */
+    unreadable: z.optional(z.array(RequiredVersion)),
     warnings: z.optional(z.array(z.string())),
     deletion: z.optional(z.string()),
   }),

@@ -14,17 +14,25 @@ const LIMITS = {
 type Unit = keyof typeof LIMITS
 
 export class Budget {
-  readonly #remaining = { ...LIMITS }
+  readonly #factor: number
+  readonly #spent = new Map<Unit, number>()
   readonly #poms = new Set<string>()
+
+  /** `factor` multiplies all limits. */
+  constructor(factor = 1) {
+    this.#factor = factor
+  }
 
   /** Subtracts from the budget. Throws `OverBudget` if the limit is exceeded. */
   spend(unit: Unit, amount: number): void {
-    this.#remaining[unit] -= amount
-    if (this.#remaining[unit] < 0) throw new OverBudget(`more than ${LIMITS[unit]} ${unit}`)
+    this.#spent.set(unit, (this.#spent.get(unit) ?? 0) + amount)
+    if (this.remaining(unit) < 0) {
+      throw new OverBudget(`more than ${this.#factor * LIMITS[unit]} ${unit}`)
+    }
   }
 
   remaining(unit: Unit): number {
-    return this.#remaining[unit]
+    return this.#factor * LIMITS[unit] - (this.#spent.get(unit) ?? 0)
   }
 
   /** Charges a POM to the budget, once however often it is used. Throws like `spend`. */

@@ -28,6 +28,8 @@ export type DeclaredPom = Sections & {
   /** The relocation target. Coordinates that do not change are empty strings. */
   readonly relocation: Gav | undefined
   readonly profiles: readonly Profile[]
+  /** Set if the plugins are missing because they could not be parsed. */
+  readonly pluginError?: XmlRefusal
 }
 
 /** The sections that both a project and a profile can have. */
@@ -35,7 +37,7 @@ export type Sections = {
   readonly properties: ReadonlyMap<string, string>
   readonly dependencies: readonly DeclaredDependency[]
   readonly managed: readonly DeclaredDependency[]
-  /** Plugins (including managed plugins), their dependencies, and build extensions. */
+  /** Plugins (including managed and reporting plugins), their dependencies, and build extensions. */
   readonly plugins: readonly Gav[]
   /** Module directories, relative to the POM's directory. */
   readonly modules: readonly string[]
@@ -61,19 +63,23 @@ export function isEmptyPom(found: Uint8Array | Withheld | undefined): boolean {
   return parent === undefined && dependencies.length + profiles.length === 0
 }
 
-export function parseDeclaredPom(bytes: Uint8Array): Result<DeclaredPom, XmlRefusal> {
+/** Without `needsPlugins`, only a POM that can be a parent gets its plugins outside profiles. */
+export function parseDeclaredPom(
+  bytes: Uint8Array,
+  needsPlugins = false,
+): Result<DeclaredPom, XmlRefusal> {
   const limits = { bytesMax: POM_BYTES_MAX, elementsMax: ELEMENTS_MAX }
   const document = parseXml(bytes, { root: 'project', children: PARSED_ELEMENTS, ...limits })
   if (!document.ok) return document
   const project = document.value
   const parent = childAt(project, 'parent')
   const relocation = childAt(project, 'distributionManagement', 'relocation')
-  // Parse `<build>` only for a POM that can be a parent. Parse it separately, so that a
-  // malformed plugin configuration does not invalidate the rest of the POM.
+  // Parse the plugins separately, so that a malformed configuration does not invalidate the rest.
   const canBeParent = textOf(project, 'packaging') === 'pom'
-  const build = canBeParent
-    ? parseXml(bytes, { root: 'project', children: ['build'], ...limits })
-    : undefined
+  const build =
+    needsPlugins || canBeParent
+      ? parseXml(bytes, { root: 'project', children: ['build', 'reporting'], ...limits })
+      : undefined
   return ok({
     coordinates: parseGavElement(project),
     parent: parent && parseGavElement(parent),
@@ -94,7 +100,8 @@ export function parseDeclaredPom(bytes: Uint8Array): Result<DeclaredPom, XmlRefu
       ...parseSections(profile),
     })),
     ...parseSections(project),
-    plugins: build?.ok ? parsePlugins(childAt(build.value, 'build')) : [],
+    plugins: build?.ok ? parsePlugins(build.value) : [],
+    ...(build?.ok === false && { pluginError: build.error }),
   })
 }
 
@@ -127,7 +134,7 @@ function parseSections(element: XmlElement): Sections {
     properties: new Map(properties.map(({ name, text }) => [name, text.trim()])),
     dependencies: parseDependencies(element),
     managed: parseDependencies(childAt(element, 'dependencyManagement')),
-    plugins: parsePlugins(childAt(element, 'build')),
+    plugins: parsePlugins(element),
     modules: [
       ...childrenOf(childAt(element, 'modules'), 'module'),
       ...childrenOf(childAt(element, 'subprojects'), 'subproject'),
@@ -135,13 +142,16 @@ function parseSections(element: XmlElement): Sections {
   }
 }
 
-function parsePlugins(build: XmlElement | undefined): readonly Gav[] {
-  const plugins = [build, childAt(build, 'pluginManagement')].flatMap((section) =>
-    childrenOf(childAt(section, 'plugins'), 'plugin'),
-  )
+/** The groupId of a plugin that declares none. */
+export const PLUGIN_GROUP = 'org.apache.maven.plugins'
+
+function parsePlugins(element: XmlElement): readonly Gav[] {
+  const build = childAt(element, 'build')
+  const sections = [build, childAt(build, 'pluginManagement'), childAt(element, 'reporting')]
+  const plugins = sections.flatMap((section) => childrenOf(childAt(section, 'plugins'), 'plugin'))
   const extensions = childrenOf(childAt(build, 'extensions'), 'extension')
   return [...plugins, ...extensions].flatMap((each) => [
-    parseGavElement(each),
+    { ...parseGavElement(each), groupId: textOf(each, 'groupId') ?? PLUGIN_GROUP },
     ...parseDependencies(each),
   ])
 }
@@ -192,4 +202,25 @@ function parseGavElement(element: XmlElement): Gav {
 
 function childAt(element: XmlElement | undefined, ...path: string[]): XmlElement | undefined {
   return path.reduce((found, name) => childrenOf(found, name)[0], element)
+}
+
+/** Placeholder for a POM that cannot be read. */
+export const EMPTY_POM: DeclaredPom = {
+  coordinates: { groupId: '', artifactId: '', version: '' },
+  parent: undefined,
+  packaging: undefined,
+  name: undefined,
+  description: undefined,
+  url: undefined,
+  scmUrl: undefined,
+  appendsToUrl: undefined,
+  appendsToScmUrl: undefined,
+  licences: [],
+  relocation: undefined,
+  profiles: [],
+  properties: new Map(),
+  dependencies: [],
+  managed: [],
+  plugins: [],
+  modules: [],
 }

@@ -3,7 +3,13 @@ import { formatGav, type Gav } from '../model/coordinates.ts'
 import { sortVersions } from '../model/version.ts'
 import { parseVersionRange } from '../model/version-range.ts'
 import { Budget, OverBudget } from './budget.ts'
-import { type DeclaredPom, type Licence, type Profile, parseDeclaredPom } from './declared-pom.ts'
+import {
+  type DeclaredPom,
+  EMPTY_POM,
+  type Licence,
+  type Profile,
+  parseDeclaredPom,
+} from './declared-pom.ts'
 import type { Dependency } from './dependency.ts'
 import {
   countEntries,
@@ -42,7 +48,7 @@ export type EffectivePom = Gav & {
   /** Direct dependencies of all scopes, with `managed` applied. */
   readonly dependencies: readonly Dependency[]
   readonly managed: readonly Dependency[]
-  /** Plugins, their dependencies, and build extensions. Empty unless the packaging is `pom`. */
+  /** Plugins, their dependencies, and build extensions. Only `variantsOf` finds all of them. */
   readonly plugins: readonly Gav[]
   /**
    * Coordinates of all POMs that contributed: this POM, its parents, and BOMs at any depth. A
@@ -58,6 +64,8 @@ export type PomFault = {
   readonly detail: string
   /** The parent or BOM that no repository has. Absent if a POM exists but is unusable. */
   readonly missing?: Gav
+  /** Set if the POM's own declarations were not all evaluated, whatever its parents are. */
+  readonly isOwn?: true
 }
 
 /** Depth limit for parent chains and nested BOM imports. Real projects stay below it. */
@@ -68,6 +76,9 @@ const DEPTH_MAX = 20
  * imports.
  */
 const IMPORTS_MAX = 1_000
+
+/** All variants of a POM share this many budgets: enough for 400 profiles over a BOM of 10,000. */
+const VARIANT_BUDGETS = 5
 
 /** Number of imported BOMs that are read concurrently. */
 const READ_CONCURRENCY = 16
@@ -128,11 +139,14 @@ export class EffectivePoms {
    * Returns an empty list if there is no such POM.
    */
   async variantsOf(gav: Gav, bytes?: Uint8Array): Promise<readonly EffectivePom[]> {
-    const read = await this.#readRoot(gav, bytes)
+    const read = await this.#readRoot(gav, bytes, true)
     const base = await this.#resolveRoot(gav, read)
     if (base === undefined) return []
     const variants = [base]
-    const budget = new Budget()
+    const withFault = (detail: string) =>
+      variants.with(0, { ...base, faults: [...base.faults, { detail, isOwn: true }] })
+    if (base.faults.some(({ isOwn }) => isOwn)) return variants
+    const budget = new Budget(VARIANT_BUDGETS)
     try {
       const own = chargeBudget(budget, gav, read)
       if (typeof own !== 'object') return variants
@@ -142,11 +156,13 @@ export class EffectivePoms {
         budget.spend('dependencies and properties', countEntries(variant) + profile.managed.length)
         variants.push(await this.#complete(gav, variant, newBuild(gav, budget), profile))
       }
-      return variants
+      const error = own.pluginError
+      return error ? withFault(cannotRead(`the plugins of ${formatGav(gav)}`, error)) : variants
     } catch (cause) {
       if (!(cause instanceof OverBudget)) throw cause
-      const detail = `the POM of ${formatGav(gav)} and its profiles are too large: ${cause.message} in total`
-      return variants.with(0, { ...base, faults: [...base.faults, { detail }] })
+      return withFault(
+        `the POM of ${formatGav(gav)} and its profiles are too large: ${cause.message} in total`,
+      )
     }
   }
 
@@ -168,7 +184,7 @@ export class EffectivePoms {
 
   async #resolve(gav: Gav, own: DeclaredPom | string, budget: Budget): Promise<EffectivePom> {
     const build = newBuild(gav, budget)
-    if (typeof own === 'string') build.faults.push({ detail: own })
+    if (typeof own === 'string') build.faults.push({ detail: own, isOwn: true })
     const pom = typeof own === 'string' ? EMPTY_POM : await this.#inherit(own, build)
     return this.#complete(gav, pom, build)
   }
@@ -186,10 +202,9 @@ export class EffectivePoms {
     const { imports } = declared
     const management = withImports(declared, await this.#import(imports, [formatGav(gav)], build))
     const relocated = pom.relocation && interpolation.gav(pom.relocation)
-    const packaging = interpolate(pom.packaging) ?? 'jar'
     return {
       ...gav,
-      packaging,
+      packaging: interpolate(pom.packaging) ?? 'jar',
       name: interpolate(pom.name),
       description: interpolate(pom.description),
       url: interpolate(pom.url),
@@ -211,7 +226,7 @@ export class EffectivePoms {
         management,
       ),
       managed: management.managed,
-      plugins: packaging === 'pom' ? pom.plugins.map((each) => interpolation.gav(each)) : [],
+      plugins: pom.plugins.map((each) => interpolation.gav(each)),
       sources: build.sources,
       faults: distinct(build.faults),
     }
@@ -304,10 +319,11 @@ export class EffectivePoms {
   #readRoot(
     { groupId, artifactId, version }: Gav,
     bytes: Uint8Array | undefined,
+    needsPlugins = false,
   ): Promise<ReadPom> {
     // Callers pass dependencies, whose classifier must not become part of the POM's path.
     const gav = { groupId, artifactId, version }
-    return bytes === undefined ? this.#readCached(gav) : this.#fetch(gav, bytes)
+    return bytes === undefined ? this.#readCached(gav) : this.#fetch(gav, bytes, needsPlugins)
   }
 
   #readCached(gav: Gav): Promise<ReadPom> {
@@ -317,7 +333,7 @@ export class EffectivePoms {
     return reading
   }
 
-  async #fetch(gav: Gav, bytes?: Uint8Array): Promise<ReadPom> {
+  async #fetch(gav: Gav, bytes?: Uint8Array, needsPlugins = false): Promise<ReadPom> {
     const name = formatGav(gav)
     if (!isValidGav(gav)) return { pom: describeInvalid(name), sizeBytes: 0 }
     const found = bytes ?? (await this.#source.pom(gav))
@@ -325,14 +341,18 @@ export class EffectivePoms {
     if ('reason' in found) {
       return { pom: `${name} cannot be downloaded: ${found.reason}`, sizeBytes: 0 }
     }
-    const parse = () => parseDeclaredPom(found)
+    const parse = () => parseDeclaredPom(found, needsPlugins)
     // A POM that the caller supplies is one of thousands of versions, and is rarely needed again.
     const parsed = bytes === undefined ? sharedResults.parsed('pom', found, parse) : parse()
     const pom = parsed.ok
       ? withProfiles(bytes ? withSharedManaged(parsed.value) : parsed.value, this.#system)
-      : `the POM of ${name} cannot be read: ${parsed.error.detail.replace(/\.$/, '')}`
+      : cannotRead(`the POM of ${name}`, parsed.error)
     return { pom, sizeBytes: found.length }
   }
+}
+
+function cannotRead(subject: string, { detail }: { readonly detail: string }): string {
+  return `${subject} cannot be read: ${detail.replace(/\.$/, '')}`
 }
 
 function chargeBudget(budget: Budget, gav: Gav, { pom, sizeBytes }: ReadPom): Parsed {
@@ -361,25 +381,4 @@ function mayChangeReferences({ properties, dependencies, managed, plugins }: Pro
 
 function missingPom(role: 'parent' | 'BOM', gav: Gav): PomFault {
   return { detail: `no repository has the ${role} ${formatGav(gav)}`, missing: gav }
-}
-
-/** Placeholder for a POM that cannot be read. */
-const EMPTY_POM: DeclaredPom = {
-  coordinates: { groupId: '', artifactId: '', version: '' },
-  parent: undefined,
-  packaging: undefined,
-  name: undefined,
-  description: undefined,
-  url: undefined,
-  scmUrl: undefined,
-  appendsToUrl: undefined,
-  appendsToScmUrl: undefined,
-  licences: [],
-  relocation: undefined,
-  profiles: [],
-  properties: new Map(),
-  dependencies: [],
-  managed: [],
-  plugins: [],
-  modules: [],
 }

@@ -6,7 +6,7 @@ import { checkPath } from '../model/path.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { versionName } from '../model/selector.ts'
 import { sbtSuffixOf } from '../model/version-membership.ts'
-import { contentOf, fileOfKind, readNamedFiles } from '../read/stored-versions.ts'
+import { contentOf, fileOfKind, readNamedFiles, type VersionFile } from '../read/stored-versions.ts'
 import type { HostedRepository } from '../repositories/repository.ts'
 import { type ArtifactKey, partitionKeyOf } from '../store/partition-key.ts'
 import type { Entry } from '../store/store.ts'
@@ -29,12 +29,16 @@ export type Needs = {
   /** The first list is the version's own. Other versions may have the same further lists. */
   readonly lists: readonly (readonly Need[])[]
   readonly fault: PomFault | undefined
+  /** The version's own POM and `.module` files that could not be evaluated, and why. */
+  readonly unreadable?: Unreadable | undefined
   /**
    * The parents and BOMs that were used. Set only if the needs depend on nothing but these POMs and
    * the records that the caller passed.
    */
   readonly inputs?: PomInputs | undefined
 }
+
+export type Unreadable = { readonly files: readonly VersionFile[]; readonly detail: string }
 
 /** A version that another version needs, with a `reason` such as `parent of g:a:1.0`. */
 export type Needed = { readonly artifact: string; readonly reason: string }
@@ -134,7 +138,9 @@ export class StoredNeeds {
     const later = await this.#needsFromFiles(stored, blocked)
     if (!later.ok) return later
     const lists = [...now.value.lists, ...later.value.lists]
-    return ok({ lists, fault: now.value.fault ?? later.value.fault })
+    const both = [now, later].flatMap(({ value }) => value.unreadable ?? [])
+    const unreadable = both[0] && { ...both[0], files: both.flatMap(({ files }) => files) }
+    return ok({ lists, fault: now.value.fault ?? later.value.fault, unreadable })
   }
 
   async #needsFromFiles(
@@ -154,14 +160,16 @@ export class StoredNeeds {
     const { own, managed } = needsOf(poms)
     const lists = [own.concat(moduleNeeds ?? []), ...managed]
     const [pom] = poms
-    const isPomUnreadable = fileOfKind(files, 'pom') !== undefined && pom === undefined
-    const isModuleUnreadable = module !== undefined && moduleNeeds === undefined
-    const isUnreadable = isPomUnreadable || isModuleUnreadable
-    const fault = isUnreadable ? UNREADABLE : pom?.faults[0]
+    const pomFault = pom === undefined ? UNREADABLE : pom.faults.find(({ isOwn }) => isOwn)
+    const unreadPom = pomFault && fileOfKind(files, 'pom')
+    const unreadModule = moduleNeeds === undefined ? module : undefined
+    const unread = [unreadPom, unreadModule].filter((file) => file !== undefined)
+    const ownFault = unreadPom ? pomFault : unreadModule && UNREADABLE
     return ok({
       lists: lists.map((needs) => withSbtPlugins(artifactDirectory, needs)),
-      fault,
-      inputs: isUnreadable ? undefined : inputs,
+      fault: ownFault ?? pom?.faults[0],
+      unreadable: ownFault && { files: unread, detail: ownFault.detail },
+      inputs: ownFault ? undefined : inputs,
     })
   }
 

@@ -124,6 +124,8 @@ export class StoredPoms {
   ): Promise<Result<Variants, Refusal>> {
     const bytes = await this.#readPom(files)
     if (!bytes.ok) return bytes
+    const isDamaged = bytes.value === undefined && fileOfKind(files, 'pom') !== undefined
+    if (isDamaged) return ok({ poms: [], inputs: undefined })
     const gav = { ...idsOf(artifactDirectory), version }
     const found = await orRefusal(this.#effective.variantsOf(gav, bytes.value))
     if (!found.ok) return found
@@ -193,8 +195,9 @@ export class StoredPoms {
 export async function readDescriptor(
   store: ArtifactStore,
   { place, stored }: Pick<VersionFile, 'place' | 'stored'>,
+  bytesMax = POM_BYTES_MAX,
 ): Promise<Result<Uint8Array | undefined, Refusal>> {
-  if (stored.record.sizeBytes > POM_BYTES_MAX) return ok(undefined)
+  if (stored.record.sizeBytes > bytesMax) return ok(undefined)
   const source = await store.readSource(place, stored)
   const bytes = source.ok ? await readContent(store.blobs, source.value) : source
   if (!bytes.ok && bytes.error.kind === 'corrupt') return ok(undefined)

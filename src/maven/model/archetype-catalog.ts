@@ -4,7 +4,7 @@
 import sax from 'sax'
 import type { LayoutPath } from './layout.ts'
 import { escapeXml } from './pom.ts'
-import { ILLEGAL_CHARACTER, xmlDecoder } from './xml.ts'
+import { ILLEGAL_CHARACTERS, xmlDecoder } from './xml.ts'
 
 export const ARCHETYPE_CATALOG = 'archetype-catalog.xml'
 
@@ -25,8 +25,6 @@ export const CATALOG_START =
   '<?xml version="1.0" encoding="UTF-8"?>\n<archetype-catalog>\n  <archetypes>\n'
 
 export const CATALOG_END = '  </archetypes>\n</archetype-catalog>\n'
-
-const ILLEGAL_CHARACTERS = new RegExp(ILLEGAL_CHARACTER, 'gu')
 
 export function renderArchetype(archetype: Archetype): string {
   const lines = FIELDS.flatMap((name) => {

@@ -16,6 +16,8 @@ declare module 'sax' {
     onerror: (error: Error) => void
     /** Parses the next piece of the document. */
     write(text: string): Parser
+    /** Continues after an error. */
+    resume(): Parser
     /** Ends the document. */
     close(): Parser
   }

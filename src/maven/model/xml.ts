@@ -6,7 +6,10 @@
 import sax from 'sax'
 import { err, ok, type Result } from '../../base/result.ts'
 
-/** Parses a document, and returns its root element, which must have the name `root`. */
+/**
+ * Parses a document, and returns its root element, which must have the name `root`. A POM may
+ * break the rules of XML wherever Maven's parser allows that.
+ */
 export function parseXml(
   bytes: Uint8Array,
   { root, bytesMax, children, elementsMax = ELEMENTS_MAX }: XmlOptions,
@@ -19,10 +22,14 @@ export function parseXml(
   }
   const source = decodeXml(bytes)
   if (source === undefined) return malformed('declares UTF-16 but uses another encoding')
-  const pruned = prune(source, elementsMax, children)
+  const isPom = root === 'project'
+  const repaired = isPom ? source.replace(ILLEGAL_CHARACTERS, '\ufffd') : source
+  const pruned = prune(repaired, elementsMax, children, isPom)
   if (!pruned.ok) return pruned
-  const element = parse(pruned.value)
+  const element = parse(pruned.value, isPom)
   if (!element.ok || element.value.name === root) return element
+  // Maven ignores the name of the root element. Some old POMs have `<model>`.
+  if (isPom && source.includes('<modelVersion>')) return element
   return malformed(`does not have the root element <${root}>`)
 }
 
@@ -65,8 +72,9 @@ export type XmlRefusal = {
   readonly detail: string
 }
 
-/** Nesting limit. No real POM is half as deep. */
+/** Nesting limit. Only a plugin's configuration in a POM can be deeper. */
 const DEPTH_MAX = 100
+const POM_DEPTH_MAX = 1_000
 
 /**
  * Element limit. Parsing this many blocks the event loop for 200 ms. It allows metadata with 10,000
@@ -77,7 +85,9 @@ const ELEMENTS_MAX = 20_000
 /** A character that XML 1.0 forbids. The parser itself checks only character references. */
 export const ILLEGAL_CHARACTER = /[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/u
 
-function parse(source: string): Result<XmlElement, XmlRefusal> {
+export const ILLEGAL_CHARACTERS = new RegExp(ILLEGAL_CHARACTER, 'gu')
+
+function parse(source: string, isPom: boolean): Result<XmlElement, XmlRefusal> {
   const document: OpenElement = { name: '', text: '', children: [] }
   const open = [document]
   const parser = sax.parser(true)
@@ -95,18 +105,23 @@ function parse(source: string): Result<XmlElement, XmlRefusal> {
   parser.ontext = addText
   parser.oncdata = addText
   parser.onerror = (error) => {
-    throw error
+    if (!isPom || reasonOf(error) !== 'No whitespace between attributes') throw error
+    parser.resume()
   }
   try {
     parser.write(source).close()
   } catch (error) {
-    const [reason] = error instanceof Error ? error.message.split('\n') : []
-    // The errors of `sax` have no codes.
+    const reason = reasonOf(error)
     if (reason === 'Invalid character entity') return malformed(UNKNOWN_ENTITY)
     return malformed(`is not well-formed XML: ${reason?.replace(/\.$/, '')}`)
   }
   const [root] = document.children
   return root === undefined ? malformed('has no root element') : ok(root)
+}
+
+/** The errors of `sax` have no codes. */
+function reasonOf(error: unknown): string | undefined {
+  return error instanceof Error ? error.message.split('\n')[0] : undefined
 }
 
 const UNKNOWN_ENTITY =
@@ -126,10 +141,12 @@ type OpenElement = {
 function prune(
   source: string,
   elementsMax: number,
-  children?: readonly string[],
+  children: readonly string[] | undefined,
+  isPom: boolean,
 ): Result<string, XmlRefusal> {
-  if (ILLEGAL_CHARACTER.test(source))
+  if (!isPom && ILLEGAL_CHARACTER.test(source))
     return malformed('contains a character that XML does not allow')
+  const depthMax = isPom ? POM_DEPTH_MAX : DEPTH_MAX
   let depth = 0
   let elementCount = 0
   let textStart = 0
@@ -168,10 +185,10 @@ function prune(
         isSkipping = false
       }
     }
-    if (depth > DEPTH_MAX || elementCount > elementsMax) {
+    if (depth > depthMax || elementCount > elementsMax) {
       return xmlError(
         'too-complex',
-        `The document has more than ${elementsMax} elements, or nests them more than ${DEPTH_MAX} deep.`,
+        `The document has more than ${elementsMax} elements, or nests them more than ${depthMax} deep.`,
       )
     }
   }
@@ -301,6 +318,7 @@ export function xmlDecoder(bytes: Uint8Array): TextDecoder | undefined {
   const [first, second] = bytes
   const utf16 = UTF_16_STARTS.find(({ start }) => start[0] === first && start[1] === second)
   if (utf16 !== undefined) return new TextDecoder(utf16.encoding)
+  if (first === 0xef && second === 0xbb) return new TextDecoder('utf-8')
   const start = UTF_8.decode(bytes.subarray(0, DECLARATION_BYTES_MAX))
   const declared = /^<\?xml[^>]*?\sencoding\s*=\s*["']([\w.-]+)["']/.exec(start)?.[1]
   const decoder = decoderOf(declared ?? 'utf-8')

@@ -97,7 +97,7 @@ test('a POM is too large whether or not its parts are shared', async () => {
     },
   })
   const { faults } = await new EffectivePoms(source).of(gavOf('g:app:1'))
-  expect(faults).toEqual([{ detail: expect.stringContaining('characters of text') }])
+  expect(faults).toEqual([{ detail: expect.stringContaining('characters of text'), isOwn: true }])
 })
 
 test("the modules and profiles of a project share their parent's declarations", async () => {

@@ -25,7 +25,10 @@ const OLDER_SERVER_WARNING =
   'This preview omits the builds that the limit would delete, because the server runs an older ' +
   'version of artifact-repo. Run aether infra upgrade.'
 
-/** Implements `aether repo cleanup`, and the cleanup preview of `aether repo set --dry-run`. */
+/**
+ * Implements `aether repo cleanup`, and the cleanup preview of `aether repo set --dry-run`. Exits
+ * with 1 if a kept POM is unreadable.
+ */
 export async function cleanup(request: CleanupRequest, session: Session): CommandOutcome {
   const response = await callAdmin(session, ARTIFACT_REPO, cleanUp, request)
   if (!response.ok) return response
@@ -62,7 +65,8 @@ export async function cleanup(request: CleanupRequest, session: Session): Comman
       `To undo it within ${TRASH_DAYS} days: aether trash restore --deletion ${shellWord(deletion)}`,
     )
   }
-  return ok({ data: response.value, text: lines.join('\n') })
+  const exitCode = response.value.unreadable?.length ? 1 : 0
+  return ok({ data: response.value, text: lines.join('\n'), exitCode })
 }
 
 function truncatedTable(

@@ -8,9 +8,10 @@ import {
   type Gav,
 } from '../../model/coordinates.ts'
 import { decodeXml } from '../../model/xml.ts'
+import { PLUGIN_GROUP } from '../declared-pom.ts'
 import { type Dependency, dependencyOn } from '../dependency.ts'
 import { isValidGav } from '../pom-source.ts'
-import { declarationsOf, PLUGIN_GROUP, readLayers } from '../project/declarations.ts'
+import { declarationsOf, readLayers } from '../project/declarations.ts'
 import { each, firstUsesOf, QUARKUS_EXTENSION, SUREFIRE } from './first-uses.ts'
 import type { GraphParts } from './gradle-graph.ts'
 

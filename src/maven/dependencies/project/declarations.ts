@@ -2,10 +2,12 @@
  * Reads what a POM and its parents declare for a build. An effective POM has only what the users of
  * a library need, and so omits the configuration of plugins and most profiles.
  */
+
 import { POM_BYTES_MAX } from '../../../base/pom-limit.ts'
 import { formatGa, type Gav } from '../../model/coordinates.ts'
 import { childrenOf, parseXml, textOf, type XmlElement } from '../../model/xml.ts'
 import { Budget, OverBudget } from '../budget.ts'
+import { PLUGIN_GROUP } from '../declared-pom.ts'
 import { type Dependency, dependencyOn, managementKey } from '../dependency.ts'
 import { mergeByKey, REFERENCE_BYTES } from '../inheritance.ts'
 import { Interpolation } from '../interpolation.ts'
@@ -36,8 +38,6 @@ export type Declarations = {
   readonly pinned: readonly Dependency[]
   readonly plugins: readonly Plugin[]
 }
-
-export const PLUGIN_GROUP = 'org.apache.maven.plugins'
 
 /** What os-maven-plugin defines on Linux. The closure adds the files of other systems. */
 export const DETECTED_PROPERTIES: ReadonlyMap<string, string> = new Map([

@@ -1,10 +1,12 @@
 /** Collects what a project's builds will request, as far as the POMs of its site can tell. */
+
 import { formatCoordinates, formatGa, formatGav, type Gav } from '../../model/coordinates.ts'
 import { hasBomName } from '../closure/boms.ts'
 import { once } from '../closure/closure-files.ts'
 import { isAtRuntime } from '../closure/dependency-graph.ts'
 import { SUREFIRE } from '../closure/first-uses.ts'
 import { gradleRangeOf } from '../closure/gradle-versions.ts'
+import { PLUGIN_GROUP } from '../declared-pom.ts'
 import { type Dependency, dependencyOn, fileOf } from '../dependency.ts'
 import { resolveTree, type TreeRoot } from '../dependency-tree.ts'
 import { type DescriptorSource, Descriptors, NO_POM } from '../descriptors.ts'
@@ -14,12 +16,7 @@ import type { ProjectContext } from '../lists/wanted.ts'
 import { isUnknown } from '../needs.ts'
 import { isValidGav, type PomSource } from '../pom-source.ts'
 import { systemPropertiesOf } from '../profile-activation.ts'
-import {
-  DETECTED_PROPERTIES,
-  type Declarations,
-  PLUGIN_GROUP,
-  withManagedVersion,
-} from './declarations.ts'
+import { DETECTED_PROPERTIES, type Declarations, withManagedVersion } from './declarations.ts'
 import { contextOf, type Mentionable } from './project-context.ts'
 
 export type MavenModule = {

@@ -20,6 +20,7 @@ import { mapAhead } from '../../store/read-ahead.ts'
 import type { Entry } from '../../store/store.ts'
 import type { Stream } from '../../store/walk.ts'
 import { readWholeVersion } from '../../store/whole-versions.ts'
+import { type Dependent, IndirectPoms, VISITED_NEEDS_MAX } from './indirect-poms.ts'
 import { type ReadVersion, type SelectChanged, streamHostedVersions } from './kept-versions.ts'
 import { isFollowed, readOrganisations } from './need-filter.ts'
 import { NeededBuilds } from './needed-builds.ts'
@@ -29,22 +30,10 @@ export type CandidatesParts = ResolverParts &
   NeedsCacheParts & { readonly stageStore: StageStore; readonly pace: Pace }
 
 /**
- * A version whose needs are checked. `build` selects a specific SNAPSHOT build instead of the
- * newest.
- */
-type Dependent = StoredVersion & { readonly build?: string }
-
-/**
  * Limit on the versions that one run removes, and separately on the versions whose builds it trims.
  * This many names take about 60 MB of memory. The next run handles the rest.
  */
 const VERSIONS_MAX = 500_000
-
-/**
- * Size limit of the sets of visited needs. A set that exceeds it is cleared, so some needs are
- * visited again.
- */
-const VISITED_NEEDS_MAX = 100_000
 
 const NO_VERSIONS: Result<readonly StoredVersion[], never> = ok([])
 
@@ -68,10 +57,7 @@ export class Candidates {
   readonly #appliedNeeds = new Set<string>()
   /** The same for whole lists, by the repository of the dependent and by whether it has a fault. */
   readonly #appliedLists = new Map<string, WeakSet<readonly Need[]>>()
-  /** Needs that have already been looked up in the proxy caches. */
-  readonly #followedNeeds = new Set<string>()
-  /** Builds whose own needs have already been read, by their timestamped `g:a:v`. */
-  readonly #followedBuilds = new Set<string>()
+  readonly #indirect: IndirectPoms
   #siteByVersion: ReadonlyMap<string, string> = new Map()
   /** The cache of parsed needs. It is set only while `keepNeeded` runs. */
   #cache: NeedsCache | undefined
@@ -91,6 +77,7 @@ export class Candidates {
     this.#repository = repository
     this.#onNeeded = onNeeded
     this.#storedNeeds = new StoredNeeds(parts)
+    this.#indirect = new IndirectPoms(parts.repositories, this.#storedNeeds)
   }
 
   /** Protects the versions that air-gapped sites need. Must be called before `add`. */
@@ -134,7 +121,8 @@ export class Candidates {
   reasonToKeepBuild(artifactDirectory: string, build: string): string | undefined {
     const site = this.#siteByVersion.get(versionName(artifactDirectory, build))
     if (site !== undefined) return `recorded for the site ${site}`
-    return this.#neededBuilds.of(artifactDirectory, baseVersionOf(build))?.get(build)
+    const named = this.#neededBuilds.of(artifactDirectory, baseVersionOf(build))?.get(build)
+    return named ?? this.#neededBuilds.unreadable.reasonToKeep(artifactDirectory)
   }
 
   get #isEmpty(): boolean {
@@ -148,6 +136,10 @@ export class Candidates {
   /** The candidates by artifact directory, and then by version. */
   get byArtifact(): ReadonlyMap<string, ReadonlyMap<string, Amount>> {
     return this.#byArtifact
+  }
+
+  get unreadable(): readonly Needed[] {
+    return this.#neededBuilds.unreadable.listed
   }
 
   get warnings(): readonly string[] {
@@ -229,33 +221,35 @@ export class Candidates {
 
   /** Keeps the candidates that `first` needs, directly or through other versions. */
   async #keepTransitively(first: StoredVersion, firstNeeds: Needs): Promise<Result<void, Refusal>> {
-    for (const visited of [this.#appliedNeeds, this.#followedNeeds, this.#followedBuilds]) {
-      if (visited.size > VISITED_NEEDS_MAX) visited.clear()
-    }
+    if (this.#appliedNeeds.size > VISITED_NEEDS_MAX) this.#appliedNeeds.clear()
+    this.#indirect.trim()
     const proxies = this.#parts.repositories.proxies().map(({ name }) => name)
     // An earlier run may have found builds of this version needed before they were stored.
     const builds = this.#neededBuilds.of(first.artifactDirectory, first.version)?.keys() ?? []
     const pending = [...builds].flatMap((build) =>
-      this.#followBuild(first.artifactDirectory, build),
+      this.#indirect.build(first.artifactDirectory, build),
     )
     pending.push(first)
     for (let dependent = pending.pop(); dependent !== undefined; dependent = pending.pop()) {
       const found = dependent === first ? ok(firstNeeds) : await this.#readNeeds(dependent)
       if (!found.ok) return found
-      const { lists, fault } = found.value
+      const { lists, fault, unreadable } = found.value
       const isHosted = !proxies.includes(dependent.repository)
-      if (fault && isHosted) {
+      if (fault && isHosted && unreadable === undefined) {
         this.#firstPomError ??= `For ${versionName(dependent.artifactDirectory, dependent.version)}, ${fault.detail}`
       }
       const needs = this.#takeUnapplied(lists, `${dependent.repository}:${fault !== undefined}`)
       const relevantNeeds = isHosted ? needs : needs.filter(({ isTransitive }) => isTransitive)
+      const guessed = await this.#keepPossibleNeeds(dependent, found.value, relevantNeeds)
+      if (!guessed.ok) return guessed
+      for (const each of guessed.value) pending.push(each)
       for (const need of relevantNeeds) {
         // Skip the `await` if the artifact has no candidates, as for most needs from a large BOM.
         const kept = this.#byArtifact.get(artifactDirectoryOf(need))?.size
           ? await this.#keepMatching(need, dependent, fault)
           : NO_VERSIONS
         if (!kept.ok) return kept
-        const copy = isFollowed(need) ? await this.#findCachedCopy(need, proxies) : NO_VERSIONS
+        const copy = isFollowed(need) ? await this.#indirect.cachedCopy(need) : NO_VERSIONS
         if (!copy.ok) return copy
         for (const each of kept.value) pending.push(each)
         pending.push(...copy.value, ...this.#keepBuilds(need, dependent))
@@ -263,6 +257,38 @@ export class Candidates {
       }
     }
     return ok(undefined)
+  }
+
+  /** Keeps and returns the candidates that a version with a fault may need, by their artifactId. */
+  async #keepPossibleNeeds(
+    dependent: StoredVersion,
+    { fault, unreadable }: Needs,
+    needs: readonly Need[],
+  ): Promise<Result<readonly StoredVersion[], Refusal>> {
+    if (fault === undefined) return NO_VERSIONS
+    const poms = this.#neededBuilds.unreadable
+    const added = unreadable && (await poms.add(this.#parts.store, dependent, unreadable))
+    if (added?.ok === false) return added
+    let hasNewNames = added !== undefined
+    for (const need of needs.filter(({ groupId }) => isUnknown(groupId))) {
+      const reason = `${reasonOf(need, dependent)} in ${dependent.repository}, in an unknown group`
+      if (poms.addArtifactId(need.artifactId, reason)) hasNewNames = true
+    }
+    const kept: StoredVersion[] = []
+    for (const [artifactDirectory, versions] of hasNewNames ? this.#byArtifact : []) {
+      const reason = versions.size > 0 ? poms.reasonToKeep(artifactDirectory) : undefined
+      if (reason === undefined) continue
+      for (const version of versions.keys())
+        kept.push(this.#keepFor(reason, artifactDirectory, version))
+    }
+    return ok(kept)
+  }
+
+  #keepFor(reason: string, artifactDirectory: string, version: string): StoredVersion {
+    this.#byArtifact.get(artifactDirectory)?.delete(version)
+    this.#candidateCount -= 1
+    this.#onNeeded({ artifact: versionName(artifactDirectory, version), reason })
+    return { repository: this.#repository, artifactDirectory, version }
   }
 
   /** Skips the lists that another module of the same parent has had. */
@@ -277,20 +303,7 @@ export class Candidates {
   /** Keeps the SNAPSHOT builds that a need names, and returns those whose needs are still unread. */
   #keepBuilds(need: Need, dependent: StoredVersion): readonly Dependent[] {
     this.#neededBuilds.add(need, dependent, (name) => this.#withSurplus.has(name))
-    return buildsNamedBy(need).flatMap((it) => this.#followBuild(artifactDirectoryOf(need), it))
-  }
-
-  /**
-   * Returns a build's location in each hosted repository, but only at the first call. An old build
-   * can have other needs than the newest.
-   */
-  #followBuild(artifactDirectory: string, build: string): Dependent[] {
-    const artifact = versionName(artifactDirectory, build)
-    if (this.#followedBuilds.has(artifact)) return []
-    this.#followedBuilds.add(artifact)
-    const version = baseVersionOf(build)
-    const hosted = this.#parts.repositories.hosted()
-    return hosted.map(({ name }) => ({ repository: name, artifactDirectory, version, build }))
+    return buildsNamedBy(need).flatMap((it) => this.#indirect.build(artifactDirectoryOf(need), it))
   }
 
   /** Keeps the candidates that satisfy a need, and returns them. */
@@ -320,14 +333,10 @@ export class Candidates {
         ? await this.#storedNeeds.has({ ...dependent, artifactDirectory, version })
         : ok(false)
       if (!hasOwnCopy.ok) return hasOwnCopy
-      if (hasOwnCopy.value) continue
-      const wasCandidate = versions.delete(version)
-      if (!wasCandidate) continue
-      this.#candidateCount -= 1
+      if (hasOwnCopy.value || !versions.has(version)) continue
       const neededAs = `${reasonOf(need, dependent)} in ${dependent.repository}`
       const reason = isAnyVersion ? `${neededAs}, in an unknown version` : neededAs
-      this.#onNeeded({ artifact: versionName(artifactDirectory, version), reason })
-      kept.push({ repository: this.#repository, artifactDirectory, version })
+      kept.push(this.#keepFor(reason, artifactDirectory, version))
     }
     return ok(kept)
   }
@@ -342,26 +351,5 @@ export class Candidates {
       artifactDirectory,
     })
     return usable.ok ? ok(usable.value.chosenFor(version)) : usable
-  }
-
-  /**
-   * Returns the cached upstream copy of a need, which may in turn need hosted versions. Returns
-   * nothing for a need that is in `#followedNeeds` already.
-   */
-  async #findCachedCopy(
-    need: Need,
-    proxies: readonly string[],
-  ): Promise<Result<readonly StoredVersion[], Refusal>> {
-    const artifactDirectory = artifactDirectoryOf(need)
-    const needKey = `${artifactDirectory}:${need.version}`
-    if (this.#followedNeeds.has(needKey)) return NO_VERSIONS
-    this.#followedNeeds.add(needKey)
-    for (const repository of proxies) {
-      const copy = { repository, artifactDirectory, version: need.version }
-      const isCached = await this.#storedNeeds.has(copy)
-      if (!isCached.ok) return isCached
-      if (isCached.value) return ok([copy])
-    }
-    return NO_VERSIONS
   }
 }

@@ -1,6 +1,6 @@
 import type { Jobs } from '../../../base/jobs.ts'
 import { err, type Result } from '../../../base/result.ts'
-import type { Hosting } from '../../../slice/index.ts'
+import type { Hosting, Log } from '../../../slice/index.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
 import type { Blocks } from '../../policy/blocks/blocks.ts'
 import type { HostedRepository } from '../../repositories/repository.ts'
@@ -9,14 +9,16 @@ import type { SearchIndex } from '../../search/search-index.ts'
 import { serverActor } from '../../write/entry-points.ts'
 import { newRemovalCause } from '../../write/removal.ts'
 import { BuildLimit } from './build-limit.ts'
-import { Cleanup, type CleanupParts } from './cleanup.ts'
+import { Cleanup, type CleanupParts, type CleanupReport } from './cleanup.ts'
 import { CleanupSchedule, HOURLY_LIMIT } from './cleanup-schedule.ts'
+import { warnOfUnreadable } from './unreadable-poms.ts'
 
 type Parts = Omit<CleanupParts, 'artifactsInUse'> & {
   readonly blocks: Blocks
   readonly sleep: (ms: number) => Promise<void>
   readonly hosting: Hosting | undefined
   readonly jobs: Jobs
+  readonly log: Log
 }
 
 /**
@@ -48,9 +50,17 @@ export function cleanupFeature(core: Parts, index: SearchIndex) {
     newRequestId: core.newRequestId,
     artifactsInUse: () => artifactsInUse(hosting),
   }
+  const logUnreadable = (report: Result<CleanupReport, Refusal>) => {
+    for (const warning of warnOfUnreadable(report.ok ? report.value.unreadable : [])) {
+      core.log.warn({ warning }, 'cleanup could not read a POM')
+    }
+    return report
+  }
   const run = (repository: HostedRepository, isCancelled: () => boolean) => {
     const cause = newRemovalCause(store, serverActor('cleanup'))
-    return new Cleanup(parts, { repository, cause, isScheduled: true, isCancelled }).run()
+    return new Cleanup(parts, { repository, cause, isScheduled: true, isCancelled })
+      .run()
+      .then(logUnreadable)
   }
   const schedule = new CleanupSchedule({ store, repositories, run })
   const job = jobs.add({
@@ -62,7 +72,7 @@ export function cleanupFeature(core: Parts, index: SearchIndex) {
   })
   const limit = new BuildLimit({ ...parts, index, blocks, sleep })
   const limitSchedule = new CleanupSchedule(
-    { store, repositories, run: (...run) => limit.run(...run) },
+    { store, repositories, run: (...run) => limit.run(...run).then(logUnreadable) },
     HOURLY_LIMIT,
   )
   const limitJob = jobs.add({

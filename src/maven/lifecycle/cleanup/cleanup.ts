@@ -31,6 +31,7 @@ import {
   SurplusBuilds,
   type SurplusBuildsParts,
 } from './surplus-builds.ts'
+import { warnOfUnreadable } from './unreadable-poms.ts'
 
 export type CleanupParts = SiteStoreParts & RuleCheckParts & CandidatesParts & SurplusBuildsParts
 
@@ -60,6 +61,8 @@ export type CleanupReport = Amount & {
   readonly neededVersions: number
   /** The first `LISTED_MAX` needed versions and builds. */
   readonly needed: readonly Needed[]
+  /** The first `LISTED_MAX` kept versions whose needs had to be guessed. */
+  readonly unreadable: readonly Needed[]
   readonly warnings: readonly string[]
 }
 
@@ -144,11 +147,13 @@ export class Cleanup {
       surplus: surplus.value,
       neededVersions: this.#neededVersions,
       needed: this.#needed,
+      unreadable: this.#candidates.unreadable,
       warnings: [
         ...warningsOn(repository),
         ...this.#limits.warnings,
         ...this.#rules.warnings,
         ...this.#candidates.warnings,
+        ...warnOfUnreadable(this.#candidates.unreadable),
       ],
     })
   }

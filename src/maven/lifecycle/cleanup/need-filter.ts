@@ -46,13 +46,13 @@ export function selectNeeds(all: readonly Need[], hosted: Organisations) {
   const omitted = new Set<string>()
   const needs = all.filter((need) => {
     if (isFollowed(need) || buildsNamedBy(need).length > 0) return true
-    const organisation = organisationOf(need)
+    const organisation = organisationOf(artifactDirectoryOf(need))
     if (!hosted.has(organisation)) omitted.add(organisation)
     return hosted.has(organisation)
   })
   return { needs, omitted: [...omitted] }
 }
 
-function organisationOf(need: Need): string {
-  return artifactDirectoryOf(need).split('/', 2).join('/')
+export function organisationOf(artifactDirectory: string): string {
+  return artifactDirectory.split('/', 2).join('/')
 }

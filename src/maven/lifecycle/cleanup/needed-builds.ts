@@ -4,6 +4,7 @@ import { artifactDirectoryOf } from '../../model/artifact-ids.ts'
 import { versionName } from '../../model/selector.ts'
 import { baseVersionOf, isSnapshot } from '../../model/version.ts'
 import type { Selection } from './kept-versions.ts'
+import { UnreadablePoms } from './unreadable-poms.ts'
 
 /** Limit on the entries that are only of use to a later run, about 30 MB. */
 const ENTRIES_MAX = 100_000
@@ -15,6 +16,8 @@ type Child = { readonly parentVersion: string; readonly child: Selection }
  * only the versions that have changed, and their children.
  */
 export class NeededBuilds {
+  /** All builds of the artifacts that these may need are kept too. */
+  readonly unreadable = new UnreadablePoms()
   /** The reason to keep each build, by its SNAPSHOT's `g:a:v` and its timestamped version. */
   readonly #reasons = new Map<string, Map<string, string>>()
   /** The children of the parents that may still change, by the parent's directory. */

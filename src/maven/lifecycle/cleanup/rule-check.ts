@@ -2,7 +2,7 @@ import { boundedMap } from '../../../base/bounded-map.ts'
 import { parseDuration } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { formatUtcDate } from '../../../base/timestamp.ts'
-import { isComplete, isNamed } from '../../model/completeness.ts'
+import { isComplete, isDamaged, isNamed } from '../../model/completeness.ts'
 import type { FileFact } from '../../model/file-fact.ts'
 import { parseLayout } from '../../model/layout.ts'
 import { newestTimeMs } from '../../model/metadata/metadata.ts'
@@ -64,8 +64,8 @@ export type VersionSummary = {
    */
   readonly builds: number
   /**
-   * True if builds can resolve the version: it is complete or marked as complete, and is not
-   * blocked.
+   * True if builds can resolve the version: it is complete or marked as complete, and is neither
+   * quarantined nor blocked.
    */
   readonly isUsable: boolean
   readonly deploy: DeployState
@@ -167,7 +167,7 @@ export class RuleCheck {
       version,
       amount: { files: records.length, bytes },
       builds: new Set(facts.map(({ fileVersion }) => fileVersion)).size,
-      isUsable: isListed.value && block === undefined,
+      isUsable: isListed.value && !isDamaged(facts) && block === undefined,
       deploy: deploy.value,
       deployedMs: newestTimeMs(records),
       importedDownloadMs: importedDownloadMs(records),

@@ -74,3 +74,18 @@ test('the hourly job keeps the build that a release takes from a parent that arr
   await admin.ok('trash restore com.acme:app:1.0-SNAPSHOT')
   expect(await statusOf(2)).toBe(200)
 })
+
+test('a cleanup names an unreadable POM and exits with 1, but not for a missing parent', async () => {
+  const { admin, server } = await startCompany('', { controlsJobs: true })
+  onTestFinished(() => server.stop())
+  for (const version of [1, 2]) await publish(admin, `com.acme:lib:${version}`)
+  await publish(admin, 'com.acme:orphan:1', { parent: 'org.other:parent:1' })
+  await admin.ok('repo set releases --keep-versions 1')
+  await admin.ok('repo cleanup releases --dry-run')
+  await publish(admin, 'com.acme:shop:1', { needs: ['com.acme:lib:1'], more: '<name>R & D</name>' })
+  expect(await admin.run('repo cleanup releases')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('com.acme:shop:1'),
+  })
+  expect(await admin.status('releases/com/acme/lib/1/lib-1.jar')).toBe(200)
+})

@@ -8,6 +8,8 @@ const POM = { packaging: 'pom' }
 
 const namesOf = (listed) => listed.map(({ artifact }) => artifact).sort()
 
+const LIB = '<groupId>g</groupId><artifactId>lib</artifactId><version>2</version>'
+
 const PLUGIN = `<build><pluginManagement><plugins><plugin><groupId>x</groupId><artifactId>y</artifactId>
   <dependencies><dependency><groupId>g</groupId><artifactId>lib</artifactId><version>2</version></dependency></dependencies>
 </plugin></plugins></pluginManagement></build>`
@@ -23,6 +25,10 @@ test.each([
   ['dependency', { xml: profilesOf(['<jdk>8</jdk>', { dependencies: ['g:lib:2'] }]) }],
   ['managed dependency', { ...POM, managed: ['g:lib:2'] }],
   ['plugin', { ...POM, xml: PLUGIN }],
+  ['plugin', { xml: PLUGIN }],
+  ['plugin', { xml: `<reporting><plugins><plugin>${LIB}</plugin></plugins></reporting>` }],
+  ['plugin', { xml: `<build><extensions><extension>${LIB}</extension></extensions></build>` }],
+  ['plugin', { xml: `<profiles><profile>${PLUGIN}</profile></profiles>` }],
   ['relocation', { xml: relocationTo('g:lib:2') }],
 ])('keeps the %s of a version that stays, and says why: %j', async (role, project) => {
   const { deployProjects, runCleanup, versions } = await openLifecycle()
@@ -131,4 +137,16 @@ test.each([
   const settings = proxySettings({ url: 'https://partner.example' })
   repositories.use([{ name: 'staging', settings, since: 1, revision: 1 }])
   expect(namesOf(unwrap(await runCleanup(RULES)).listed)).toEqual(['g:root:2'])
+})
+
+test("keeps the plugin version that a module chooses for its parent's plugin", async () => {
+  const { deployProjects, cleanUp } = await openLifecycle()
+  const plugin = `<artifactId>lib</artifactId><version>\${v}</version>`
+  const xml = `<build><plugins><plugin>${plugin}</plugin></plugins></build>`
+  for (const v of [1, 2, 3]) await deployProjects({ [`org.apache.maven.plugins:lib:${v}`]: {} })
+  await deployProjects({
+    'g:parent:1': { ...POM, properties: { v: '3' }, xml },
+    'g:app:1': { parent: 'g:parent:1', properties: { v: '2' } },
+  })
+  expect(await cleanUp(RULES)).toEqual(['1'])
 })
