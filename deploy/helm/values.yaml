@@ -106,7 +106,7 @@ s3:
 monitoring:
   # A PodMonitor for the Prometheus Operator.
   podMonitor: false
-  # A Secret whose key token has a token that may read. Not needed with anonymous_read.
+  # A Secret whose key token has a token that may read. podMonitor requires it.
   existingSecret: ""
   # A PrometheusRule with monitoring/alerts.yaml. One serves all releases that a Prometheus scrapes.
   alerts: false

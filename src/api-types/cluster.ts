@@ -146,7 +146,7 @@ export const getCluster = endpoint({
   method: 'GET',
   path: '/cluster',
   summary: "Get this node's view of members and partitions, even without a quorum",
-  right: 'read',
+  right: 'monitor',
   response: ClusterStatus,
 })
 

@@ -12,6 +12,8 @@ export type Schema = z.core.$ZodType
 /** The permission that a route requires. */
 export type Right =
   | AdminMethodInfo['right']
+  /** As `read`, but anonymous downloads do not give it. */
+  | 'monitor'
   /** An administrator, or the token that is bound to the blueprint `{name}`. */
   | 'release'
   /** As `release`, or a grant to view `{name}`. Without `{name}`: an administrator or any viewer. */

@@ -27,7 +27,7 @@ export const getRequestHistory = endpoint({
   method: 'GET',
   path: '/cluster/requests',
   summary: 'Get the requests, errors and latency of each node in the last hour',
-  right: 'read',
+  right: 'monitor',
   response: z.object({
     nowMs: z.number(),
     stepMs: z.number(),

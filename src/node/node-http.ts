@@ -57,6 +57,7 @@ export function createHttpServer(
     fallback: operationListener({
       address: publicAddressOf(config),
       metrics,
+      realm: config.realm,
       authenticator,
       publicProxies: (reader) => readPublicProxies(loaded.repository, reader),
       notReady: () => readiness.probeFailureReason(),

@@ -69,6 +69,7 @@ export {
   describePermission,
   intersect,
   isForArtifact,
+  mayMonitor,
   maySomewhere,
   type Permission,
   PermissionIndex,

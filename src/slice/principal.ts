@@ -93,6 +93,14 @@ export function maySomewhere(principal: Principal, action: Action, target: Targe
   return principal.may(action, target) || principal.permissions?.some(overlaps) === true
 }
 
+/**
+ * Reports whether the principal may see metrics and the cluster's state. Anonymous downloads do not
+ * allow that. Only a server that is wholly open, so that anyone may delete, needs no token for it.
+ */
+export function mayMonitor(principal: Pick<Principal, 'isAnonymous' | 'may'>): boolean {
+  return principal.may(principal.isAnonymous ? 'delete' : 'read')
+}
+
 /** Returns the intersection of two permissions, or undefined if they do not overlap. */
 export function intersect(a: Permission, b: Permission): Permission | undefined {
   const repository = a.repository ?? b.repository

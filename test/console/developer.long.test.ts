@@ -125,6 +125,18 @@ test('offers a badge only if a README could load it', { tags: ['ci'] }, async ()
   await page.getByRole('img', { name: 'Latest version: 2.1.0' }).evaluate((it) => it.decode())
 })
 
+test('an anonymous reader browses, and must sign in to see the cluster', async () => {
+  await admin.ok('grant anonymous read')
+  onTestFinished(() => admin.ok('access revoke anonymous read'))
+  const page = await openConsole(admin.url, '/')
+  await see(page, 'checkout')
+  expect(await page.getByRole('link', { name: 'Cluster' }).count()).toBe(0)
+  await page.goto(`${admin.url}/console${LEDGER_PAGE}`)
+  await see(page, 'Books payments')
+  await page.goto(`${admin.url}/console/cluster`)
+  await page.getByRole('heading', { name: 'Sign in' }).waitFor()
+})
+
 test('opens Javadoc where it cannot reach the token, and sources in the viewer', {
   tags: ['ci'],
 }, async () => {

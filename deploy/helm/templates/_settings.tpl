@@ -100,7 +100,7 @@
 {{- if and .Values.signIn.existingSecret (not (or .Values.signIn.oidc .Values.signIn.ldap)) -}}
   {{- fail "signIn.existingSecret has no effect without signIn.oidc or signIn.ldap" -}}
 {{- end -}}
-{{- if and .Values.monitoring.podMonitor (not (or .Values.monitoring.existingSecret .Values.settings.anonymous_read)) -}}
+{{- if and .Values.monitoring.podMonitor (not .Values.monitoring.existingSecret) -}}
   {{- fail "monitoring.podMonitor needs monitoring.existingSecret, with a token from: aether token create prometheus --role read" -}}
 {{- end -}}
 {{- range $key := list "data" "host" "port" "hosts" "tls_certificate" "tls_key" "admin_token_file" "encryption_key" "encryption_key_file" "sign_in" "storage" "backup" -}}

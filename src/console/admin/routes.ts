@@ -1,3 +1,4 @@
+import { mayMonitor } from '../../slice/principal.ts'
 import type { Session } from '../api/session.ts'
 import type { PageRoute } from '../page-route.ts'
 
@@ -12,7 +13,7 @@ export const ADMIN_ROUTES: readonly PageRoute[] = [
   {
     path: '/cluster',
     load: async () => (await import('./pages.ts')).ClusterPage,
-    isAllowed: (session) => session.may('read'),
+    isAllowed: mayMonitor,
   },
   {
     path: '/applications',

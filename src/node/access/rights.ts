@@ -1,6 +1,6 @@
 import type { Right } from '../../api-types/endpoint.ts'
 import { serviceOwner } from '../../platform/index.ts'
-import { type Action, maySomewhere, type Principal } from '../../slice/index.ts'
+import { type Action, mayMonitor, maySomewhere, type Principal } from '../../slice/index.ts'
 
 const SERVICE = 'service:'
 
@@ -18,6 +18,8 @@ export function isAllowed(
       return !principal.isAnonymous
     case 'user':
       return principal.login !== undefined
+    case 'monitor':
+      return mayMonitor(principal)
     case 'read:somewhere':
       return maySomewhere(principal, 'read')
     case 'deploy:somewhere':

@@ -83,7 +83,7 @@ function permissionDenied(principal: Principal, endpoint: Endpoint): ApiRefusal 
 }
 
 function tokenLimitOn(principal: Principal, endpoint: Endpoint): string | undefined {
-  const rights: readonly string[] = rightsOf(endpoint)
+  const rights: readonly string[] = rightsOf(endpoint).map((it) => (it === 'monitor' ? 'read' : it))
   const action = ACTIONS.find(
     (name) => rights.includes(name) || rights.includes(`${name}:somewhere`),
   )
@@ -93,6 +93,7 @@ function tokenLimitOn(principal: Principal, endpoint: Endpoint): string | undefi
 const GRANTABLE: Partial<Record<Right, string>> = {
   administer: 'administer',
   read: 'read everything',
+  monitor: 'read everything',
   'read:somewhere': 'read',
   deploy: 'deploy everything',
   'deploy:somewhere': 'deploy',

@@ -2,7 +2,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { getRequestListener, type HttpBindings } from '@hono/node-server'
 import { type Context, Hono } from 'hono'
 import type { PublicProxies } from '../../base/build-setup.ts'
-import type { Principal } from '../../slice/index.ts'
+import { challengeFor } from '../../slice/challenge.http.ts'
+import { mayMonitor, type Principal } from '../../slice/index.ts'
 import type { Authenticator } from '../access/authenticator.ts'
 import { RETRY_SOON } from '../http/refusal.ts'
 import type { NodeMetrics } from '../metrics/metrics.ts'
@@ -12,6 +13,7 @@ import { welcome } from './welcome.ts'
 type OperationParts = {
   readonly address: PublicAddress
   readonly metrics: NodeMetrics
+  readonly realm: string
   /** Returns why the node should get no requests, or undefined if it is ready. */
   readonly notReady: () => string | undefined
   readonly authenticator: Authenticator
@@ -44,17 +46,21 @@ export function operationListener(parts: OperationParts) {
   // HAProxy's default health check is `OPTIONS /`.
   app.options('/', readiness)
   app.get('/metrics', async (context) => {
+    const sender = senders.get(context.env.incoming)
+    if (sender === undefined || !mayMonitor(sender)) {
+      const headers = { ...PROBLEM_TYPE, ...challengeFor(parts.realm) }
+      return context.body(formatProblem(TOKEN_NEEDED), 401, headers)
+    }
     const { contentType, body } = await parts.metrics.text()
     return context.body(body, 200, { 'Content-Type': contentType })
   })
   app.notFound((context) => {
     const reason = parts.notReady()
-    const headers = { 'Content-Type': 'application/problem+json' }
-    if (reason === undefined) return context.body(formatProblem(NOT_FOUND), 404, headers)
+    if (reason === undefined) return context.body(formatProblem(NOT_FOUND), 404, PROBLEM_TYPE)
     // The path may belong to a service that is not running yet. Respond with 503, because Maven
     // would take a 404 to mean that the artifact does not exist.
     const problem = { status: 503, title: 'Not ready', detail: `${reason}.` }
-    return context.body(formatProblem(problem), 503, { ...headers, ...RETRY_SOON })
+    return context.body(formatProblem(problem), 503, { ...PROBLEM_TYPE, ...RETRY_SOON })
   })
   // A health probe may send no `Host` header. The adapter rejects such a request unless it has a
   // fallback host name.
@@ -67,6 +73,14 @@ export function operationListener(parts: OperationParts) {
 
 function formatProblem(problem: { status: number; title: string; detail: string }): string {
   return JSON.stringify({ type: 'about:blank', ...problem })
+}
+
+const PROBLEM_TYPE = { 'Content-Type': 'application/problem+json' }
+
+const TOKEN_NEEDED = {
+  status: 401,
+  title: 'Token needed',
+  detail: 'The metrics require a token. To create one: aether token create prometheus --role read',
 }
 
 const NOT_FOUND = {

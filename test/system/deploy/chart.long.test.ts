@@ -31,6 +31,10 @@ describe.skipIf(lacks('helm'))('the chart', () => {
     [{ backup: { directory: 's3://bucket' } }, 'need backup.existingSecret'],
     [{ backup: { directory: '/tmp', existingSecret: 'key' } }, '/backup/directory'],
     [{ monitoring: { podMonitor: true } }, 'aether token create'],
+    [
+      { monitoring: { podMonitor: true }, settings: { anonymous_read: true } },
+      'aether token create',
+    ],
     [{ settings: { port: 80 } }, 'settings.port is set by the chart'],
     [{ settings: { cluster: { peers: {} } } }, 'settings.cluster.peers is set by the chart'],
   ])('refuses %j', (values, reason) => {
