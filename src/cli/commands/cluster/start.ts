@@ -6,7 +6,7 @@ import { errorMessage } from '../../../base/text.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { readableLine } from '../../output/log-line.ts'
 import { ownCommand } from '../../output/own-command.ts'
-import { saveToken } from '../../session/kept-tokens.ts'
+import { adminTokenFiles, saveToken } from '../../session/kept-tokens.ts'
 import type { CliEnvironment } from '../../session/session.ts'
 import { openTrial, type Trial } from './trial.ts'
 import { type ProcessExit, TrialProcess } from './trial-node.ts'
@@ -87,23 +87,32 @@ class TrialRun {
     if (this.#isStopping || serving.length === 0) return
     const nodes = serving.map(({ id, url }) => ({ id, url }))
     const token = serving.find((node) => node.token !== undefined)?.token
-    if (token !== undefined) this.#saveToken(token, nodes)
+    const isSaved = token !== undefined && this.#saveToken(token, nodes)
     const { stdout } = this.#environment
+    const isTerminal = stdout.isTTY === true
     const text = this.#json
       ? JSON.stringify({ nodes, token }, null, 2)
-      : welcomeMessage(nodes, token, this.#processes.length, stdout.isTTY === true)
+      : welcomeMessage(
+          nodes,
+          isSaved || isTerminal ? token : undefined,
+          this.#processes.length,
+          isTerminal,
+        )
     stdout.write(`${text}\n`)
   }
 
-  /** Saves the token for later commands at every node. */
-  #saveToken(token: string, nodes: readonly { readonly url: string }[]): void {
+  /** Saves the token for later commands at every node. Returns false if that fails. */
+  #saveToken(token: string, nodes: readonly { readonly url: string }[]): boolean {
     const { env, stderr } = this.#environment
     try {
+      adminTokenFiles(env).save(token)
       for (const { url } of nodes) saveToken(url, token, env)
+      return true
     } catch (cause) {
       stderr.write(
         `aether: the token could not be saved: ${errorMessage(cause)}. To get a new one, start a node in a terminal with --new-admin-token.\n`,
       )
+      return false
     }
   }
 }

@@ -17,6 +17,8 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { ClusterStatus } from '../../../../src/cluster/membership/index.ts'
 import { Client } from '../../../maven/protocol/client.ts'
+import { newTokenIn } from '../../../support/fixture/admin-token.ts'
+import { cleanEnvironment, WITHOUT_TOKENS } from '../../../support/fixture/environment.ts'
 import { freePort } from '../../../support/fixture/port.ts'
 import { temporaryDirectory as directoryOfFile } from '../../../support/fixture/server.ts'
 import { aether, temporaryDirectory } from '../../fixture.ts'
@@ -31,7 +33,7 @@ describe('a trial of three nodes', () => {
     data = join(directoryOfFile(), 'trial')
     port = await freePort(HTTP_TO_CLUSTER + 3)
     trial = await startTrial(['--nodes', '3', '--port', `${port}`, '--data', data])
-    token = /\baether_[\w-]+/.exec(trial.stdout())?.[0] ?? ''
+    token = newTokenIn(trial.stdout())
   }, START_MS)
 
   afterEach(() => stop())
@@ -41,11 +43,12 @@ describe('a trial of three nodes', () => {
     return trial.ended
   }
 
-  test('is up when all nodes are, and shows where they are and one token', () => {
+  test('is up when all nodes are, and shows where they are but not the token', () => {
     const out = trial.stdout()
     expect(out).toMatch(/^3 of 3 nodes are up:\n/)
     for (const at of [0, 1, 2]) expect(out).toContain(`n${at + 1}  http://127.0.0.1:${port + at}\n`)
-    expect(out.match(/aether_[\w-]{43}/g)).toHaveLength(1)
+    expect(token).toMatch(/^aether_/)
+    expect(out).not.toContain(token)
   })
 
   test('has lines of all nodes, each with its name and without colour', async () => {
@@ -96,7 +99,7 @@ describe('a trial of three nodes', () => {
       expect(await statusOf(port + at)).toMatchObject({ error: { kind: 'no-connection' } })
     }
     trial = await startTrial(['--data', data])
-    expect(trial.stdout()).not.toMatch(/aether_[\w-]{43}/)
+    expect(trial.stdout()).not.toContain('token')
     expect(await control('GET', port + 1)).toBe('told to n1')
     trial.child.kill('SIGINT')
     expect(await trial.ended).toBe(0)
@@ -112,7 +115,7 @@ describe('a trial of three nodes', () => {
     ] as const) {
       renameSync(from, to)
       trial = await startTrial(['--data', to])
-      expect(trial.stdout()).not.toMatch(/aether_[\w-]{43}/)
+      expect(trial.stdout()).not.toContain('token')
       expect(await control('GET', port + 1)).toBe('told to n1')
       expect(await stop()).toBe(0)
       expect(existsSync(from)).toBe(false)
@@ -285,7 +288,7 @@ afterAll(async () => {
 
 /** Resolves when the trial has said on stdout that it is up. */
 async function startTrial(flags: readonly string[]): Promise<Trial> {
-  const env = { PATH: process.env['PATH'] ?? '' }
+  const env = { ...cleanEnvironment(), ...WITHOUT_TOKENS }
   const child = spawn(process.execPath, [CALLED, 'cluster', 'start', ...flags], {
     cwd: tmpdir(),
     env,
