@@ -240,13 +240,16 @@ async function startNode(
   wired: WiredParts,
 ): Promise<AetherNode> {
   const { config, logger, runtimeDirectory, newAdminToken = false } = options
-  const { readiness, authenticator, http, applications, bringUp } = wired
+  const { readiness, authenticator, http, applications, vitals, bringUp } = wired
   await listen(parts, options, wired)
   const url = urlOf(config, http.port)
   if (runtimeDirectory !== undefined) {
     await offerLocalAccess(runtimeDirectory, { url, host: config.host, authenticator, logger })
   }
-  const ready = bringUp.run(newAdminToken)
+  const ready = bringUp.run(newAdminToken).then((result) => {
+    vitals.publish()
+    return result
+  })
   return {
     url,
     publicUrl: publicUrlOf(config, url),
