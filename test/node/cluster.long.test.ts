@@ -68,9 +68,10 @@ describe('three nodes', () => {
     expect((await put(cluster, 'n1', 'first', 'kept')).status).toBe(204)
   })
 
-  test('form a cluster, and one of them prints the only token', async () => {
+  test('form a cluster, and one of them creates the only token', async () => {
     const said = ['n1', 'n2', 'n3'].map((id) => cluster.node(id).logTail(Number.POSITIVE_INFINITY))
-    expect(said.join('').match(/aether_[\w-]{20,}/g)).toHaveLength(1)
+    expect(said.join('').match(/token show-admin/g)).toHaveLength(1)
+    expect(said.join('')).not.toMatch(/aether_[\w-]{43}/)
     expect(await statusOf(cluster, 'n2')).toMatchObject({
       hasQuorum: true,
       members: [{ id: 'n1' }, { id: 'n2' }, { id: 'n3' }],

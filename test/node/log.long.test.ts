@@ -72,7 +72,7 @@ test.skipIf(process.platform !== 'linux')(
     // More lines than the log gathers before it writes.
     for (let count = 0; count < 200; count++) {
       expect((await fetch(`${url}/health/ready`)).status).toBe(200)
-      expect((await fetch(`${url}/repository/public/a/b/1/b-1.jar`)).status).toBe(404)
+      expect((await fetch(`${url}/repository/public/a/b/1/b-1.jar`)).status).toBe(401)
     }
     child.kill('SIGTERM')
     expect(await exited).toEqual([0, null])

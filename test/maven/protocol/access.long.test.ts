@@ -279,9 +279,9 @@ describe('a node on loopback with further names', () => {
 describe('a node that others can reach', () => {
   const { server, client: anonymous } = useServer({ host: '0.0.0.0' })
 
-  it('makes one administrator token and prints it', () => {
+  it('makes one administrator token and does not log it', () => {
     expect(server.token).toMatch(/^aether_[\w-]{43}$/)
-    expect(server.output.stdout.split(`${server.token}`)).toHaveLength(2)
+    expect(server.output.stdout).not.toContain(server.token)
   })
 
   it('asks for a token before anything else', async () => {

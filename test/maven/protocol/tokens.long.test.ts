@@ -144,7 +144,7 @@ describe('the token of the administrator', () => {
     client.close()
     const starts = () => server.output.stdout.match(/aether(?:\.mjs)? deploy/g)?.length
     await expect.poll(starts, { timeout: 30_000 }).toBe(2)
-    expect(server.output.stdout.match(/aether_[\w-]+/g)).toEqual([server.token])
+    expect(server.output.stdout.match(/token show-admin/g)).toHaveLength(1)
     expect(await statusOf(server.token)).toBe(0)
     await server.stop()
   })

@@ -55,9 +55,11 @@ test("the manual's docker run line serves deploys, stops immediately and keeps t
   }
 
   const first = await start()
-  await expect.poll(() => docker(`logs ${name}`), PATIENCE).toMatch(TOKEN)
+  await expect.poll(() => docker(`logs ${name}`), PATIENCE).toContain('show-admin')
+  expect(await docker(`logs ${name}`)).not.toMatch(TOKEN)
+  const [, showToken] = /docker (exec .*)/.exec(await docker(`logs ${name}`))
   expect(await docker(`logs ${name}`)).toContain('is up at http://127.0.0.1:8080')
-  const headers = { Authorization: `Bearer ${TOKEN.exec(await docker(`logs ${name}`))}` }
+  const headers = { Authorization: `Bearer ${await docker(showToken)}` }
   expect(await statusOf(first + FILE, { method: 'PUT', body: 'jar', headers })).toBe(201)
   expect(await docker(`exec ${name} aether repo list`)).toContain('releases')
   const library = `${first}/repository/public/dev/aether/aether-slice/maven-metadata.xml`
@@ -76,7 +78,8 @@ test('docker compose up needs no preparation, and a backup restores a lost volum
   const url = async () => `http://${await compose('port aether 8080')}${FILE}`
 
   await compose('up --wait')
-  const headers = { Authorization: `Bearer ${TOKEN.exec(await compose('logs'))}` }
+  const token = await compose('exec --no-TTY aether aether token show-admin')
+  const headers = { Authorization: `Bearer ${token}` }
   expect(await statusOf(await url(), { method: 'PUT', body: 'jar', headers })).toBe(201)
   const container = await compose('ps --quiet')
   expect(await docker(`inspect --format {{.HostConfig.LogConfig}} ${container}`)).toMatch(

@@ -74,18 +74,15 @@ export class ContainerCluster {
     this.nodes.sort((a, b) => a.id.localeCompare(b.id))
   }
 
-  /** One of the nodes has made the administrator's token and shown it once. */
+  /** Waits until one of the nodes has registered the administrator's token, and all know it. */
   async #authorize(): Promise<void> {
     const deadlineMs = performance.now() + READY_MS
+    const headers = { Authorization: `Bearer ${ADMIN_TOKEN}` }
     while (performance.now() < deadlineMs) {
-      const logs = (await Promise.all(this.nodes.map((node) => node.log()))).join('\n')
-      for (const [token] of logs.matchAll(/aether_[\w-]{20,}/g)) {
-        const headers = { Authorization: `Bearer ${token}` }
-        const asked = this.nodes.map((node) =>
-          sendRequest(`${node.origin}/api/v1/control/user/absent`, { headers }),
-        )
-        const answers = await Promise.all(asked)
-        if (!answers.every(({ status }) => status === 404)) continue
+      const asked = this.nodes.map((node) =>
+        sendRequest(`${node.origin}/api/v1/control/user/absent`, { headers }),
+      )
+      if ((await Promise.all(asked)).every(({ status }) => status === 404)) {
         this.credentials = headers
         return
       }
@@ -194,7 +191,9 @@ class NodeContainer extends GenericContainer {
       .withCopyContentToContainer([
         { target: '/etc/aether/aether.toml', content: configurationOf(id, ids) },
         { target: '/etc/aether/cluster.secret', content: SECRET },
+        { target: '/etc/aether/admin.token', content: ADMIN_TOKEN },
       ])
+      .withEnvironment({ AETHER_ADMIN_TOKEN_FILE: '/etc/aether/admin.token' })
       .withResourcesQuota({ memory: MEMORY_GIB, cpu: 1 })
       .withWaitStrategy(Wait.forHttp('/health/live', HTTP_PORT))
       .withStartupTimeout(READY_MS)
@@ -242,6 +241,7 @@ const CLUSTER_PORT = 8090
 
 /** No secret: it guards containers in a network of a test. */
 const SECRET = 'a secret that all nodes of the test share\n'
+const ADMIN_TOKEN = 'a'.repeat(32)
 
 /** Several times what a node of this test needs; no run may take the machine's memory. */
 const MEMORY_GIB = 0.5

@@ -42,7 +42,8 @@ describe('the .deb on a bare system', SUITE, () => {
     const script = commands.slice(0, -1).join('\n').replace('.deb maven', '.deb')
     const output = await machine().run(script, USER)
     expect(output).toContain('Aether is running.')
-    expect(output).toContain('sudo cat /etc/aether/admin.token')
+    expect(output).toContain('sudo aether console')
+    expect(await machine().run('sudo aether console', USER)).toContain('/console/sign-in/link#')
 
     const directory = temporaryDirectory()
     const settings = machine().path(`/home/${USER}/.m2/settings.xml`)

@@ -57,6 +57,15 @@ describe('the .deb on a machine with a history', SUITE, () => {
     expect(await repository()).toMatchObject({ version: '0.7.0' })
   })
 
+  test('nor one that was open on loopback, whose step it prints', async () => {
+    const [settings, pid] = [readSettings(machine()), await machine().nodePid()]
+    machine().write(SETTINGS, settings.replace('require_tokens = true', ''))
+    const output = await machine().run('dpkg-reconfigure aether 2>&1')
+    machine().write(SETTINGS, settings)
+    expect(output).toMatch(/action required.*require_tokens = false.*systemctl restart aether/s)
+    expect(await machine().nodePid()).toBe(pid)
+  })
+
   test('the repository follows that upgrade, and a downgrade', async () => {
     await machine().run('dpkg-reconfigure aether')
     expect(await repository()).toMatchObject({ version: NEXT_VERSION })
