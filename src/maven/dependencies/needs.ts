@@ -1,5 +1,7 @@
 /**
- * The needs of a version: the other versions that a build may request because it uses this version.
+ * Answers "What does it need?". The needs of a version are the other versions that a build may
+ * request because it uses this version. Cleanup keeps all of them. Other callers count those that
+ * are `isTransitive`, or that one of the predicates here selects.
  */
 
 import type { Gav } from '../model/coordinates.ts'
@@ -68,7 +70,7 @@ function managedNeedsOf(slice: readonly Dependency[]): readonly Need[] {
   const derive = () =>
     slice
       .filter(({ version }) => version !== '')
-      .map((each) => nonTransitiveNeed(each, 'managed dependency'))
+      .map((each) => need(each, 'managed dependency', false))
   // Comparing the entries is cheaper than a key that names them all.
   const shared = sharedResults.of(
     [`needs ${slice.length}`, ...slice.slice(0, 1), ...slice.slice(-1)],
@@ -78,26 +80,61 @@ function managedNeedsOf(slice: readonly Dependency[]): readonly Need[] {
   return shared.slice.every((each, at) => each === slice[at]) ? shared.needs : derive()
 }
 
+/** A version that a POM requires directly. `scope` is `parent`, `import` or a dependency's. */
+type Requirement = Gav & {
+  readonly role: Role
+  readonly scope: string
+  readonly isTransitive: boolean
+}
+
+/** Returns the parent, the dependencies and the imported BOMs. "Used by" shows these. */
+export function requirementsOf({ parent, dependencies, imports }: EffectivePom): Requirement[] {
+  const always = (gav: Gav, role: Role, scope: string) => ({
+    ...gav,
+    role,
+    scope,
+    isTransitive: true,
+  })
+  return [
+    ...(parent === undefined ? [] : [always(parent, 'parent', 'parent')]),
+    ...imports.map((bom) => always(bom, 'BOM', 'import')),
+    ...dependencies.map(({ groupId, artifactId, version, scope, isOptional }): Requirement => {
+      const isTransitive = !isOptional && ['compile', 'runtime'].includes(scope)
+      return { groupId, artifactId, version, scope, role: 'dependency', isTransitive }
+    }),
+  ]
+}
+
 function* ownNeedsOf(pom: EffectivePom): Generator<Need> {
-  const { parent, imports, relocation, dependencies, plugins } = pom
-  if (parent !== undefined) yield transitiveNeed(parent, 'parent')
-  for (const bom of imports) yield transitiveNeed(bom, 'BOM')
-  if (relocation !== undefined) yield transitiveNeed(relocation, 'relocation')
-  for (const each of dependencies) {
-    const isTransitive = !each.isOptional && ['compile', 'runtime'].includes(each.scope)
-    if (each.scope !== 'system') yield need(each, 'dependency', isTransitive)
+  for (const each of requirementsOf(pom)) {
+    if (each.scope !== 'system') yield need(each, each.role, each.isTransitive)
   }
-  for (const each of plugins) {
-    if (each.version !== '') yield nonTransitiveNeed(each, 'plugin')
+  if (pom.relocation !== undefined) yield need(pom.relocation, 'relocation', true)
+  for (const each of pom.plugins) {
+    if (each.version !== '') yield need(each, 'plugin', false)
   }
 }
 
-function transitiveNeed(gav: Gav, role: Role): Need {
-  return need(gav, role, true)
+/** Reports whether building the version resolves the need as a library, in any scope. */
+export function isResolved({ role }: Need): boolean {
+  return role !== 'managed dependency' && role !== 'plugin'
 }
 
-function nonTransitiveNeed(gav: Gav, role: Role): Need {
-  return need(gav, role, false)
+/**
+ * Reports whether a need matters to the consumers of a release in `groupId`. Plugins do not, and
+ * neither do managed versions of other organisations: a BOM manages hundreds that nobody uses.
+ */
+export function affectsConsumers(need: Need, groupId: string): boolean {
+  return isResolved(need) || (need.role !== 'plugin' && isSameOrganisation(need, groupId))
+}
+
+/**
+ * Reports whether two groupIds share their first two segments, as `com.acme.shop` and
+ * `com.acme.web` do. If a groupId has only one segment, only that segment is compared.
+ */
+export function isSameOrganisation(need: Need, groupId: string): boolean {
+  const needed = need.groupId.split('.', 2)
+  return groupId.split('.', 2).every((segment, at) => at >= needed.length || segment === needed[at])
 }
 
 /**

@@ -3,6 +3,7 @@ import { hash } from 'node:crypto'
 import { utf8 } from '../../base/bytes.ts'
 import type { MapOperation } from '../../base/port.ts'
 import type { EffectivePom } from '../dependencies/effective-poms.ts'
+import { requirementsOf } from '../dependencies/needs.ts'
 import type { PlacedPom } from '../dependencies/stored-poms.ts'
 import { ARCHETYPE_PACKAGING } from '../model/archetype-catalog.ts'
 import { idsOf } from '../model/artifact-ids.ts'
@@ -79,7 +80,7 @@ export function checksumTerms(records: readonly FileRecord[]): Term[] {
 export function dependencyTerms(key: ArtifactKey, pom: PlacedPom | undefined): Term[] {
   if (pom === undefined) return []
   const places = formatPlaces(key, pom)
-  const terms = requirementsOf(pom)
+  const terms = indexedRequirements(pom)
     .filter(({ version }) => version !== '')
     .map(({ groupId, artifactId, version, scope }): Term => {
       return [dependencyTerm(groupId, artifactId, version), `${places}:${scope}`]
@@ -94,7 +95,7 @@ export function dependencyTerms(key: ArtifactKey, pom: PlacedPom | undefined): T
 export function latestDependencyTerms(key: ArtifactKey, pom: PlacedPom | undefined): Term[] {
   if (pom === undefined) return []
   const places = formatPlaces(key, pom)
-  const terms = requirementsOf(pom).map(({ groupId, artifactId, version, scope }): Term => {
+  const terms = indexedRequirements(pom).map(({ groupId, artifactId, version, scope }): Term => {
     return [dependencyTerm(groupId, artifactId), `${places}:${scope}:${pom.version}:${version}`]
   })
   return truncateTerms(terms)
@@ -151,14 +152,9 @@ function truncateTerms(terms: readonly Term[]): Term[] {
 }
 
 /** Returns the POM's parent, dependencies and imported BOMs, if they can be indexed. */
-function requirementsOf(pom: EffectivePom): readonly (Gav & { readonly scope: string })[] {
-  const indexableScope = (scope: string) => (/^\w{1,16}$/.test(scope) ? scope : '')
-  const all = [
-    ...(pom.parent === undefined ? [] : [{ ...pom.parent, scope: 'parent' }]),
-    ...pom.dependencies.map((each) => ({ ...each, scope: indexableScope(each.scope) })),
-    ...pom.imports.map((bom) => ({ ...bom, scope: 'import' })),
-  ]
-  return all
+function indexedRequirements(pom: EffectivePom): readonly (Gav & { readonly scope: string })[] {
+  return requirementsOf(pom)
+    .map((each) => (/^\w{1,16}$/.test(each.scope) ? each : { ...each, scope: '' }))
     .map((gav) => (gav.version.includes('${') ? { ...gav, version: '' } : gav))
     .filter((gav) => INDEXABLE.test(formatGav(gav)))
     .slice(0, DEPENDENCIES_MAX)

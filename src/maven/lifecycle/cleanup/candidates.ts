@@ -1,7 +1,13 @@
 import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import type { Pace } from '../../../base/pace.ts'
 import { ok, type Result } from '../../../base/result.ts'
-import { buildsNamedBy, isUnknown, type Need, rangeOf } from '../../dependencies/needs.ts'
+import {
+  buildsNamedBy,
+  isResolved,
+  isUnknown,
+  type Need,
+  rangeOf,
+} from '../../dependencies/needs.ts'
 import type { ResolverParts } from '../../dependencies/resolver.ts'
 import {
   type Needed,
@@ -22,7 +28,7 @@ import type { Stream } from '../../store/walk.ts'
 import { readWholeVersion } from '../../store/whole-versions.ts'
 import { type Dependent, IndirectPoms, VISITED_NEEDS_MAX } from './indirect-poms.ts'
 import { type ReadVersion, type SelectChanged, streamHostedVersions } from './kept-versions.ts'
-import { isFollowed, readOrganisations } from './need-filter.ts'
+import { readOrganisations } from './need-filter.ts'
 import { NeededBuilds } from './needed-builds.ts'
 import { NeedsCache, type NeedsCacheParts } from './needs-cache.ts'
 
@@ -249,7 +255,7 @@ export class Candidates {
           ? await this.#keepMatching(need, dependent, fault)
           : NO_VERSIONS
         if (!kept.ok) return kept
-        const copy = isFollowed(need) ? await this.#indirect.cachedCopy(need) : NO_VERSIONS
+        const copy = isResolved(need) ? await this.#indirect.cachedCopy(need) : NO_VERSIONS
         if (!copy.ok) return copy
         for (const each of kept.value) pending.push(each)
         pending.push(...copy.value, ...this.#keepBuilds(need, dependent))

@@ -1,6 +1,6 @@
 /** Selects the needs that can keep a hosted version. A large BOM manages thousands that cannot. */
 import { ok, type Result } from '../../../base/result.ts'
-import { buildsNamedBy, type Need } from '../../dependencies/needs.ts'
+import { buildsNamedBy, isResolved, type Need } from '../../dependencies/needs.ts'
 import { artifactDirectoryOf } from '../../model/artifact-ids.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import type { Repositories } from '../../repositories/repository.ts'
@@ -11,14 +11,6 @@ import type { Tree } from '../../store/tree.ts'
  * as `com/acme`.
  */
 export type Organisations = ReadonlySet<string>
-
-/**
- * Reports whether a cleanup also reads the cached upstream POM of this need, which may in turn need
- * hosted versions.
- */
-export function isFollowed({ role }: Need): boolean {
-  return role !== 'managed dependency' && role !== 'plugin'
-}
 
 /** Reads the organisations. They include those of all versions stored before this call. */
 export async function readOrganisations(parts: {
@@ -39,13 +31,13 @@ export async function readOrganisations(parts: {
 }
 
 /**
- * Selects the followed needs (see `isFollowed`), those that name builds, and those that point into
- * a hosted organisation. `omitted` has the organisations of the other needs.
+ * Selects the needs whose cached upstream POMs a cleanup reads, those that name builds, and those
+ * that point into a hosted organisation. `omitted` has the organisations of the other needs.
  */
 export function selectNeeds(all: readonly Need[], hosted: Organisations) {
   const omitted = new Set<string>()
   const needs = all.filter((need) => {
-    if (isFollowed(need) || buildsNamedBy(need).length > 0) return true
+    if (isResolved(need) || buildsNamedBy(need).length > 0) return true
     const organisation = organisationOf(artifactDirectoryOf(need))
     if (!hosted.has(organisation)) omitted.add(organisation)
     return hosted.has(organisation)

@@ -3,7 +3,13 @@
  * builds could not resolve.
  */
 import { ok, type Result } from '../../../base/result.ts'
-import { isUnknown, type Need, rangeOf } from '../../dependencies/needs.ts'
+import {
+  affectsConsumers,
+  isSameOrganisation,
+  isUnknown,
+  type Need,
+  rangeOf,
+} from '../../dependencies/needs.ts'
 import { reasonOf, type StoredNeeds } from '../../dependencies/stored-needs.ts'
 import { artifactDirectoryOf, idsOf } from '../../model/artifact-ids.ts'
 import type { Refusal } from '../../model/refusal.ts'
@@ -94,7 +100,7 @@ async function readModules(
     const { lists, fault } = found.value
     const dependencies = lists
       .flat()
-      .filter((need) => need.isTransitive || affectsConsumers({ need, dependent }))
+      .filter((need) => affectsConsumers(need, groupIdOf(dependent)))
       .map((need) => ({ need, dependent, sibling: findSibling(need) }))
     modules.push({ name: nameOf(dependent), dependencies, fault })
   }
@@ -116,7 +122,7 @@ function siblingsOf({ dependencies }: Module): ReadonlySet<string> {
 function externalDependencies(modules: readonly Module[]): readonly Dependency[] {
   const byName = new Map<string, Dependency>()
   for (const dependency of modules.flatMap(({ dependencies }) => dependencies)) {
-    if (dependency.sibling !== undefined || !affectsConsumers(dependency)) continue
+    if (dependency.sibling !== undefined) continue
     const name = neededName(dependency.need)
     if (!byName.get(name)?.need.isTransitive) byName.set(name, dependency)
   }
@@ -172,15 +178,6 @@ function matcherOf({ version: needed }: Need): (version: string) => boolean {
 }
 
 /**
- * Reports whether a dependency matters to consumers of the release. Plugins do not, and neither do
- * managed versions of other organisations: a BOM manages hundreds that nobody uses.
- */
-function affectsConsumers({ need, dependent }: Omit<Dependency, 'sibling'>): boolean {
-  if (need.role === 'plugin') return false
-  return need.role !== 'managed dependency' || isSameOrganisation(need, dependent)
-}
-
-/**
  * Reports whether a dependency is certainly missing: it is a module of the same build, one of our
  * own parents or a deleted release, and no group that includes the destination has it. Any other
  * dependency may still come from an upstream.
@@ -193,7 +190,8 @@ async function isMissing(
   const { version, role, isTransitive } = need
   const artifactDirectory = artifactDirectoryOf(need)
   if (!isTransitive || isUnknown(version) || rangeOf(version) !== undefined) return ok(false)
-  const isSameBuild = version === dependent.version && isSameOrganisation(need, dependent)
+  const isSameBuild =
+    version === dependent.version && isSameOrganisation(need, groupIdOf(dependent))
   if (!isVisible(to, artifactDirectory)) return ok(false)
   const groupsWithDestination = repositories
     .all()
@@ -215,21 +213,9 @@ async function isMissing(
   if (isSameBuild) return ok(true)
   if (role !== 'parent') return ok(false)
   // A parent is our own if it is in the module's group, or has other versions in the destination.
-  if (need.groupId === idsOf(dependent.artifactDirectory).groupId) return ok(true)
+  if (need.groupId === groupIdOf(dependent)) return ok(true)
   const otherVersions = await stored.usable({ repository: to, artifactDirectory })
   return otherVersions.ok ? ok(otherVersions.value.size > 0) : otherVersions
-}
-
-/**
- * Reports whether two groupIds share their first two segments, as `com.acme.shop` and
- * `com.acme.web` do. If a groupId has only one segment, only that segment is compared.
- */
-function isSameOrganisation({ groupId }: Need, { artifactDirectory }: Version): boolean {
-  const organisation = idsOf(artifactDirectory).groupId.split('.', 2)
-  const neededOrganisation = groupId.split('.', 2)
-  return organisation.every(
-    (segment, at) => at >= neededOrganisation.length || segment === neededOrganisation[at],
-  )
 }
 
 /**
@@ -248,6 +234,10 @@ function levelsOf(edges: ReadonlyMap<string, ReadonlySet<string>>): ReadonlyMap<
     remaining = remaining.filter(([name]) => !levels.has(name))
   }
   return levels
+}
+
+function groupIdOf({ artifactDirectory }: Version): string {
+  return idsOf(artifactDirectory).groupId
 }
 
 function nameOf({ artifactDirectory, version }: Version): string {
