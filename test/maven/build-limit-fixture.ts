@@ -11,7 +11,8 @@ export function buildLimitOf(core, { indexPace = pace, inUse = [] } = {}) {
   index.open()
   onTestFinished(() => index.close())
   const artifactsInUse = async () => ok([...inUse])
-  const limit = new BuildLimit({ ...core, pace, index, artifactsInUse, sleep: () => sleep(10) })
+  const parts = { ...core, pace, index, artifactsInUse, sleep: () => sleep(10) }
+  let limit = new BuildLimit(parts)
   /** Applies the limit of `r`, with further `rules`, and returns the report. */
   async function run(rules = {}, sinceMs = 0) {
     const repository = { ...core.repositories.find('r').value, ...rules }
@@ -19,5 +20,8 @@ export function buildLimitOf(core, { indexPace = pace, inUse = [] } = {}) {
     expect(done.error).toBeUndefined()
     return done.value
   }
-  return { limit, index, run }
+  function restart() {
+    limit = new BuildLimit(parts)
+  }
+  return { limit, index, run, restart }
 }
