@@ -207,7 +207,8 @@ describe('when disk space is short', () => {
     const opened = await open()
     const { store, hosting, caches, ...core } = opened
     await opened.deploy('g:a:1', { jar: large('1') })
-    await opened.admin('delete', { target: 'g:a:1' })
+    await opened.deploy('g:a:2')
+    await opened.cleanUp({ keepVersions: 1 })
     await opened.fill(range(1, 5))
     const expiry = new TrashExpiry({
       trash: core.trash,
