@@ -25,6 +25,8 @@ export const deleteArtifacts = adminSpec({
     purge: z.optional(z.boolean()),
     /** Also deletes the version's modules, and all artifacts that inherit from it. */
     modules: z.optional(z.boolean()),
+    /** Deletes even what releases or applications need. */
+    force: z.optional(z.boolean()),
     /** Only reports what would be deleted. */
     dryRun: z.optional(z.boolean()),
   }),
@@ -36,7 +38,10 @@ export const deleteArtifacts = adminSpec({
     artifacts: z.optional(z.array(z.string())),
     /** The topmost parent with the same version, as `g:a:v`, if it is not deleted too. */
     remainingParent: z.optional(z.string()),
-    /** Warnings, for example about open stages that require the deleted files. */
+    /** The deleted versions that releases, stages or applications need: about 1,000 at most. */
+    needed: z.optional(z.array(RequiredVersion)),
+    /** Why `needed` may be incomplete. If either is set, the delete requires `force`. */
+    unchecked: z.optional(z.string()),
     warnings: z.optional(z.array(z.string())),
     ...FileTotals,
     /** Number of files that were deleted permanently instead of moved to the trash. */

@@ -27,8 +27,8 @@ import { advisoryMethods } from './advisories/osv/advisory-admin.ts'
 import { compareMethods } from './compare/compare-admin.ts'
 import { createFeatures, type Features } from './features.driver.ts'
 import { cleanupMethod } from './lifecycle/cleanup/cleanup-admin.ts'
+import { findDependents } from './lifecycle/deletion/dependents.ts'
 import { findModulesToDelete } from './lifecycle/modules-to-delete.ts'
-import { warnOfStagedNeeds } from './lifecycle/needed-by-stages.ts'
 import { promotionMethod } from './lifecycle/promotion/promotion-admin.ts'
 import { blockMethods } from './policy/blocks/block-admin.ts'
 import { claimMethods } from './policy/claims/claim-admin.ts'
@@ -74,7 +74,10 @@ export const slice = defineSlice({
     ...admin.methods,
     ...trashMethods(core, {
       findModules: findModulesToDelete,
-      warn: (principal, target) => warnOfStagedNeeds(core(), principal, target),
+      findDependents: (target, call) => {
+        const { search, index } = catalog()
+        return findDependents({ ...core(), search, index }, target, call)
+      },
     }),
     cleanupMethod(() => active().cleanup.parts, registry),
     ...blockMethods(core),

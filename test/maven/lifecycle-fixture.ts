@@ -2,12 +2,13 @@ import { hash } from 'node:crypto'
 import { onTestFinished } from 'vitest'
 import { FindingWarnings } from '../../src/maven/advisories/findings/warnings.ts'
 import { Cleanup } from '../../src/maven/lifecycle/cleanup/cleanup.ts'
+import { findDependents } from '../../src/maven/lifecycle/deletion/dependents.ts'
 import { findModulesToDelete } from '../../src/maven/lifecycle/modules-to-delete.ts'
-import { warnOfStagedNeeds } from '../../src/maven/lifecycle/needed-by-stages.ts'
 import { promotionMethod } from '../../src/maven/lifecycle/promotion/promotion-admin.ts'
 import { parseLayout } from '../../src/maven/model/layout.ts'
 import { blockMethods } from '../../src/maven/policy/blocks/block-admin.ts'
 import { usageMethod } from '../../src/maven/policy/usage/usage-admin.ts'
+import { ArtifactCatalog } from '../../src/maven/search/feature.driver.ts'
 import { readContent } from '../../src/maven/store/content.ts'
 import { newRemovalCause } from '../../src/maven/write/removal.ts'
 import { trashMethods } from '../../src/maven/write/trash/trash-admin.ts'
@@ -30,10 +31,12 @@ export async function openLifecycle(settings = {}) {
   const repositoryOf = (name) => unwrap(opened.repositories.find(name))
   const warnings = new FindingWarnings({ advisories: opened.advisories })
   const core = () => opened
+  const { search, index } = new ArtifactCatalog({ ...opened, pace })
   const methods = [
     ...trashMethods(core, {
       findModules: findModulesToDelete,
-      warn: (principal, target) => warnOfStagedNeeds(core(), principal, target),
+      findDependents: (target, call) =>
+        findDependents({ ...opened, pace, search, index }, target, call),
     }),
     ...blockMethods(core),
     promotionMethod(core, (...query) => warnings.ofVersions(...query)),

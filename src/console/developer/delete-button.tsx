@@ -1,24 +1,23 @@
-import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { Link } from 'wouter-preact'
+import { describeDependents } from '../../api-types/deletion-text.ts'
 import type { Infer } from '../../api-types/endpoint.ts'
 import type { deleteArtifacts } from '../../api-types/lifecycle.ts'
 import { TRASH_DAYS } from '../../api-types/trash-retention.ts'
 import { showBytes } from '../../base/quantity.ts'
 import { isReleasedDryRunRejection } from '../../base/released-wording.ts'
 import { showCount } from '../../base/text.ts'
+import { problemOf } from '../api/api-error.ts'
 import { callRepository } from '../api/client.ts'
 import { useLoad } from '../api/use-load.ts'
 import { Button } from '../components/button.tsx'
 import { Dialog } from '../components/dialog.tsx'
 import { Loaded, Notice } from '../components/feedback.tsx'
-import { Form, Select } from '../components/form.tsx'
+import { Checkbox, Form, type FormValues, Select } from '../components/form.tsx'
 import { toast } from '../components/toast.tsx'
 import { WarningList } from '../components/warning-list.tsx'
 import { showNumber } from '../format.ts'
 import { useQueryParameter } from '../location.ts'
-import { DeletionDependents } from './deletion-dependents.tsx'
-import { describeDeletion } from './deletion-outcome.ts'
 import { coordinatesHref } from './links.ts'
 import { useRepositories } from './repositories.tsx'
 
@@ -35,7 +34,6 @@ type DeleteProps = {
   /** The repositories that contain the item and in which the user may delete it. */
   readonly repositories: readonly string[]
   readonly onDeleted: (scope: DeleteScope, repository: string) => void
-  readonly children?: ComponentChildren
 }
 
 export function DeleteButton(props: DeleteProps) {
@@ -56,7 +54,7 @@ export function DeleteButton(props: DeleteProps) {
  * deletion.
  */
 function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
-  const { title, scopes, repositories, onDeleted, onClose, children } = props
+  const { title, scopes, repositories, onDeleted, onClose } = props
   const [browsedRepository] = useQueryParameter('repository')
   const [repository, setRepository] = useState(initialRepository(repositories, browsedRepository))
   const [label, setLabel] = useState(scopes[0].label)
@@ -69,9 +67,19 @@ function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
     },
     [input],
   )
-  const remove = async () => {
-    const deleted = await callRepository<typeof deleteArtifacts>('delete', input)
-    toast(describeDeletion(`${scope.target} of ${repository}`, deleted))
+  const [isDiskFull, setDiskFull] = useState(false)
+  const remove = async (values: FormValues) => {
+    const force = values.isChecked('force') || undefined
+    const purge = values.isChecked('purge') || undefined
+    try {
+      await callRepository<typeof deleteArtifacts>('delete', { ...input, force, purge })
+    } catch (cause) {
+      const { kind } = problemOf(cause)
+      if (kind === 'no-space') setDiskFull(true)
+      if (kind === 'needed') preview.reload()
+      throw cause
+    }
+    toast(`${scope.target} of ${repository} is ${purge ? 'deleted permanently' : 'in the trash'}.`)
     onClose()
     onDeleted(scope, repository)
   }
@@ -87,7 +95,6 @@ function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
         onSubmit={remove}
         onCancel={onClose}
       >
-        {children}
         <Select
           name="repository"
           label="From the repository"
@@ -108,6 +115,7 @@ function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
         {repository !== '' && !isDryRunUnsupported && (
           <Loaded from={preview}>{(planned) => planned && <Preview planned={planned} />}</Loaded>
         )}
+        {isDiskFull && <Checkbox name="purge" label="Delete permanently, without the trash" />}
       </Form>
     </Dialog>
   )
@@ -126,12 +134,21 @@ function initialRepository(candidates: readonly string[], browsedRepository: str
 function Preview({ planned }: { readonly planned: Infer<typeof deleteArtifacts.output> }) {
   const { repository, files, bytes, remainingParent } = planned
   const { listed, total } = planned.preview ?? { listed: [], total: 0 }
+  const dependents = describeDependents(planned)
   const isProxy = useRepositories().value?.some(
     ({ name, type }) => name === repository && type === 'proxy',
   )
   return (
     <>
-      {isProxy === false && <DeletionDependents deleted={listed} hasMore={total > listed.length} />}
+      {dependents.length > 0 && (
+        <div class="notice warning anywhere stack tight">
+          <strong>Builds or applications may need it:</strong>
+          {dependents.map((line) => (
+            <p key={line}>{line}</p>
+          ))}
+          <Checkbox name="force" label="Delete it anyway" required />
+        </div>
+      )}
       <p role="status">
         This moves{' '}
         <strong>

@@ -84,7 +84,7 @@ async function openWorld() {
     async setPom(name, repository, version) {
       // A SNAPSHOT is replaced by its next build.
       if (name !== ROOT || version === undefined)
-        await admin('delete', { target: name, repository })
+        await admin('delete', { target: name, repository, force: true })
       if (name === APP && model.module) await steps.setModule(model.module)
       const pom = version && pomOf(name, PROJECTS[name](version))
       if (pom) expect(await put(`${pathsOf(name).stem}.pom`, pom, repository)).not.toBe('exists')

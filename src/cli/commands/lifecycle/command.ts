@@ -75,6 +75,7 @@ function defineTrash(program: Command, run: Run): void {
       `move g:a:v, g:a, a group or a path to the trash, where it stays for ${TRASH_DAYS} days`,
     )
     .option('--purge', 'delete permanently')
+    .option('--force', 'delete even what releases or applications need, without asking')
     .option('--dry-run', 'only show what would be deleted')
     .option(
       '--modules',

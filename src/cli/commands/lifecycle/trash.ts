@@ -1,3 +1,4 @@
+import { describeDependents } from '../../../api-types/deletion-text.ts'
 import {
   deleteArtifacts,
   listTrash,
@@ -11,8 +12,9 @@ import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { formatUtcMinute } from '../../../base/timestamp.ts'
-import { badUsage } from '../../../client/failure.ts'
+import { badUsage, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
+import { promptYesNo } from '../../input/prompt.ts'
 import { plainTable } from '../../output/table.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import { warnUnlessHosted } from '../../session/hosted-repository.ts'
@@ -25,13 +27,28 @@ export type TrashFlags = {
   readonly all?: true
 }
 
-export type DeleteFlags = { readonly purge?: true; readonly modules?: true; readonly dryRun?: true }
+export type DeleteFlags = {
+  readonly purge?: true
+  readonly force?: true
+  readonly modules?: true
+  readonly dryRun?: true
+}
+
+const STILL_NEEDED = 'Builds or applications may need it:'
 
 /** Implements `aether delete`. */
 export async function remove(target: string, flags: DeleteFlags, session: Session): CommandOutcome {
   const input = { target, repository: session.repository, ...flags }
   const deleted = await callAdmin(session, ARTIFACT_REPO, deleteArtifacts, input)
-  if (!deleted.ok) return deleted
+  if (!deleted.ok) {
+    const { cause, lines = [] } = deleted.error
+    const { environment } = session
+    if (cause !== 'needed' || environment.stdin.isTTY !== true) return deleted
+    environment.stderr.write(`${[STILL_NEEDED, ...lines].join('\n')}\n`)
+    if (!(await promptYesNo('Delete it anyway?', environment)))
+      return err(refused('nothing was deleted'))
+    return remove(target, { ...flags, force: true }, session)
+  }
   const { repository, artifacts, remainingParent, deletion, preview } = deleted.value
   const subject = artifacts === undefined ? target : showCount(artifacts.length, 'artifact')
   const lines = [
@@ -46,6 +63,8 @@ export async function remove(target: string, flags: DeleteFlags, session: Sessio
       `The parent POM was not part of this deletion. To delete the parent and its other modules: aether delete ${shellWord(remainingParent)} --modules --repository ${shellWord(repository)}`,
     )
   }
+  const dependents = describeDependents(deleted.value)
+  if (dependents.length > 0) lines.push(STILL_NEEDED, ...dependents.map((line) => `  ${line}`))
   lines.push(...(deleted.value.warnings ?? []))
   if (deletion !== undefined) {
     const quotedItems = artifacts ? `--deletion ${shellWord(deletion)}` : shellWord(target)

@@ -74,9 +74,6 @@ function DeleteVersion({ shown, repositories, onChange }: DeleteProps) {
     else if (isVersionGone && isOneVersion) navigate(artifactHref(artifact))
     else onChange()
   }
-  const running = artifact.deployments.map(
-    (deployment) => `${deployment.name} (${deployment.version})`,
-  )
   return (
     <DeleteButton
       title={version.artifactId}
@@ -87,9 +84,7 @@ function DeleteVersion({ shown, repositories, onChange }: DeleteProps) {
         { label: `Release ${version.version} with its modules`, target, modules: true },
         { label: 'All versions', target: name },
       ]}
-    >
-      {running.length > 0 && <Notice tone="bad">It runs in {running.join(', ')}.</Notice>}
-    </DeleteButton>
+    />
   )
 }
 

@@ -1,17 +1,20 @@
 /** The admin methods behind `aether delete` and `aether trash`. */
 import type * as z from 'zod/mini'
+import { describeDependents } from '../../../api-types/deletion-text.ts'
 import {
   deleteArtifacts,
   listTrash,
   purgeTrash,
   restoreFromTrash,
 } from '../../../api-types/lifecycle.ts'
+import { bytesToFree } from '../../../base/disk-shortage.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import {
   type Action,
   type AdminCall,
   type AdminMethod,
   defineAdminMethod,
+  type Hosting,
   type Principal,
   type Target,
 } from '../../../slice/index.ts'
@@ -32,20 +35,29 @@ type TrashAdminParts = DeleteParts & {
   readonly remover: Remover
   readonly trash: Trash
   readonly outbox: Outbox
+  readonly hosting: Hosting | undefined
 }
 
 type Filter = z.output<typeof restoreFromTrash.input>
+
+/** What needs the files of a delete. `unchecked` says why the list may lack something. */
+export type Dependents = {
+  readonly needed: readonly { readonly artifact: string; readonly reason: string }[]
+  readonly unchecked?: string | undefined
+  readonly warnings: readonly string[]
+}
 
 /** Functions that read POMs. They are injected because they belong to a higher layer. */
 type PomReaders = {
   /** Resolves a request with a pattern or `--modules`. */
   readonly findModules: typeof findTarget
-  /** Returns warnings about open stages that the delete affects. */
-  readonly warn: (
-    principal: Principal,
+  readonly findDependents: (
     target: DeleteTarget,
-  ) => Promise<Result<readonly string[], Refusal>>
+    call: AdminCall,
+  ) => Promise<Result<Dependents, Refusal>>
 }
+
+const LOW_SPACE = 'Disk space is low, so the trash may be purged early.'
 
 export function trashMethods(
   parts: () => TrashAdminParts,
@@ -61,22 +73,34 @@ export function trashMethods(
 
 async function remove(
   parts: TrashAdminParts,
-  { findModules, warn }: PomReaders,
+  { findModules, findDependents }: PomReaders,
   input: z.output<typeof deleteArtifacts.input>,
-  { principal, progress, from }: AdminCall,
+  call: AdminCall,
 ) {
+  const { principal, progress, from } = call
   const isMultiModule = input.modules === true || isPattern(input.target)
   const found = await (isMultiModule
     ? findModules(parts, principal, input)
     : findTarget(parts, principal, input))
   if (!found.ok) return found
   const { repository, selectors, artifacts, remainingParent } = found.value
-  const stageCheck = await warn(principal, found.value)
-  const messages = stageCheck.ok
-    ? stageCheck.value
-    : [`The open stages were not checked. ${stageCheck.error.detail}`]
-  const warnings = messages.length > 0 ? [...messages] : undefined
-  const target = { repository: repository.name, artifacts, remainingParent, warnings }
+  const checked = await findDependents(found.value, call)
+  const { needed, unchecked, warnings }: Dependents = checked.ok
+    ? checked.value
+    : { needed: [], unchecked: checked.error.detail, warnings: [] }
+  const objections = describeDependents({ needed, unchecked })
+  if (objections.length > 0 && !input.force && !input.dryRun) return err(stillNeeded(objections))
+  const space = input.purge ? undefined : await parts.hosting?.freeSpace()
+  const isTrashAtRisk = space !== undefined && bytesToFree(space) > 0
+  const allWarnings = isTrashAtRisk ? [...warnings, LOW_SPACE] : warnings
+  const target = {
+    repository: repository.name,
+    artifacts,
+    remainingParent,
+    needed: needed.length > 0 ? needed : undefined,
+    unchecked,
+    warnings: allWarnings.length > 0 ? allWarnings : undefined,
+  }
   if (input.dryRun) {
     const counted = await previewDelete(parts, found.value)
     if (!counted.ok) return counted
@@ -95,6 +119,17 @@ async function remove(
   }
   const hasTrashedFiles = total.purgedFiles < total.files
   return ok({ ...target, ...total, deletion: hasTrashedFiles ? cause.deletion?.id : undefined })
+}
+
+function stillNeeded(objections: readonly string[]) {
+  return {
+    status: 409,
+    title: 'Still needed',
+    kind: 'needed',
+    detail: 'Nothing was deleted, since builds or applications may need it:',
+    faults: objections.map((detail) => ({ detail })),
+    next: 'To delete it anyway, add --force.',
+  }
 }
 
 /** Returns a function that reports one more finished step on each call. */

@@ -1,5 +1,6 @@
 /** The commands as the manual shows them, against one real node. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { pomOf } from '../../../maven/dependencies/poms.ts'
 import { detailOf, metadataNaming } from '../../../maven/protocol/client.ts'
 import { Publisher, Side } from '../mirror/sides.ts'
 
@@ -155,4 +156,24 @@ test('promote, and who uses the version', async () => {
   expect(text).toMatch(/\n1\.0 +releases +2 +0 /)
   expect(text).toMatch(/\nadmin +releases/)
   expect(text).toMatch(/\nanonymous \(127\.0\.0\.1\) +releases/)
+})
+
+test('a delete of what a release needs asks, or takes --force', async () => {
+  const jar = await deploy('releases', 'com.needed:ledger:1.0')
+  const pom = pomOf('com.needed:checkout:1.0', { dependencies: ['com.needed:ledger:1.0'] })
+  await node.client.put('releases/com/needed/checkout/1.0/checkout-1.0.pom', pom)
+  const command = ['delete', 'com.needed:ledger:1.0']
+  const line = '\n  com.needed:ledger:1.0: dependency of com.needed:checkout:1.0 in releases\n'
+  const restore = () => output('trash', 'restore', 'com.needed:ledger:1.0')
+  expect(await output(...command, '--dry-run')).toContain(line)
+  for (const options of [{ stdin: 'y\n' }, { stdin: 'n\n', isTyped: true }]) {
+    const refused = await node.run(command, options)
+    expect(refused).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(line) })
+  }
+  expect((await node.run(command, { stdin: 'y\n', isTyped: true })).exitCode).toBe(0)
+  await restore()
+  expect(await output(...command, '--force')).toContain(line)
+  await restore()
+  expect((await node.client.delete(`releases/${jar}`)).status).toBe(204)
+  await restore()
 })

@@ -88,7 +88,7 @@ test('a version is judged again when its parent is replaced', async () => {
   await deploy('com.acme:parent:3', { packaging: 'pom' })
   await deploy('com.acme:child:1', { parent: 'com.acme:parent:3' })
   expect(await isAffected('child')).toBe(false)
-  await node.json('delete', 'com.acme:parent:3')
+  await node.json('delete', 'com.acme:parent:3', '--force')
   await deploy('com.acme:parent:3', { packaging: 'pom', dependencies: [FLAW] })
   expect((await check('com.acme:child:1')).exitCode).toBe(1)
   expect(await isAffected('child')).toBe(true)
@@ -106,8 +106,8 @@ test('a delete names the open stage that needs the version', async () => {
   await deploy('com.acme:base:2')
   const { id } = await node.json('stage', 'open')
   await deploy('com.acme:held:1', { dependencies: ['com.acme:base:2'] }, `stage-${id}`)
-  const { stdout } = await node.run('delete', 'com.acme:base')
-  expect(stdout).toContain(`stage ${id} needs com.acme:base:2, dependency of com.acme:held:1`)
+  const { stderr } = await node.run('delete', 'com.acme:base')
+  expect(stderr).toContain(`com.acme:base:2: dependency of com.acme:held:1 in stage ${id}`)
 })
 
 test('no listing reveals the reason for a block on a hidden artifact', async () => {

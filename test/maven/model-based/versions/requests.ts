@@ -97,7 +97,7 @@ export const REQUESTS = {
 
   async delete(server: Server, { repository, name: target }) {
     try {
-      return responseOf(await server.call('admin', 'delete', { repository, target }))
+      return responseOf(await server.call('admin', 'delete', { repository, target, force: true }))
     } catch (error) {
       if (error.message.includes('is being published')) return 'try again'
       throw error

@@ -263,7 +263,7 @@ describe('details', () => {
 
     await publishParent('1')
     await expect.poll(() => users({ version: '1' }), { timeout: 20_000 }).toHaveLength(1)
-    await admin.ok('delete org.late:base')
+    await admin.ok('delete org.late:base --force')
     await publishParent('2')
     await expect.poll(() => users({}), { timeout: 20_000 }).toMatchObject([{ requires: '2' }])
     expect(await users({ version: '1' })).toEqual([])
