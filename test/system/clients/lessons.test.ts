@@ -152,7 +152,8 @@ describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
     for (const path of ['bin', 'lib', 'tsconfig.json', 'node_modules/zod']) {
       symlinkSync(join(ROOT, path), join(work, path))
     }
-    const MAVEN_OPTS = `${GRADLE_OPTS} -Dmaven.repo.local=${localRepository('lesson')}`
+    const repository = `-Dmaven.repo.local=${localRepository('lesson')}`
+    const MAVEN_OPTS = `${GRADLE_OPTS} -Duser.home=${home} ${repository}`
     const output = await follow('order-system.md', { MAVEN_OPTS, npm_config_offline: 'true' })
     expect(output.match(/"orderId":"[\w-]+","cents":1250/g)).toHaveLength(2)
     expect(output).toMatch(/order-system\/prices +1 /)
