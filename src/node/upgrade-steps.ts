@@ -1,15 +1,15 @@
 /** The changelog's required actions that apply to a server which an older release has run. */
+import { parseJsonObject } from '../base/json.ts'
 import { TOKEN_PREFIX } from '../base/stored-names.ts'
 import type { StoredControl } from '../cluster/data-check.driver.ts'
+import { GRANT_PREFIX } from './access/grant-store.ts'
+import { isLoopback } from './access/guard.ts'
 import { TOKENS_REQUIRED } from './access/token-requirement.ts'
+import { whyOpenToAnyone } from './access/users/open-issuers.ts'
 import type { Config } from './config/config.ts'
 import { containsData } from './config/data-directory.ts'
 import { trustsLoopback } from './local-only.ts'
-
-const CLOSED_ON_LOOPBACK =
-  'this version requires tokens on localhost too, so builds without one get 401. To give them one, run: ' +
-  'aether setup maven --write (or gradle, sbt). To keep the server open to anyone who reaches its port, ' +
-  'set require_tokens = false in aether.toml'
+import { findServiceTable, selectKeys } from './services/service-settings.ts'
 
 /**
  * Returns the steps, until all members have started with this release. Without `control`, which
@@ -20,11 +20,48 @@ export function upgradeSteps(config: Config, control: StoredControl | undefined)
     ? control.applied.list(TOKEN_PREFIX).length === 0
     : !containsData(config.data)
   if (isNew || control?.isKnownByAll('sign-in-links')) return []
-  return wasOpen(config, control) ? [CLOSED_ON_LOOPBACK] : []
+  const oidc = config.signIn?.oidc
+  return [
+    loopbackStep(config, control),
+    metricsStep(config, control),
+    oidc && whyOpenToAnyone(oidc),
+    ...['caching', 'messaging', 'files'].map((service) => plainPortStep(config, service)),
+  ].flatMap((step) => step ?? [])
 }
 
-function wasOpen(config: Config, control: StoredControl | undefined): boolean {
+function loopbackStep(config: Config, control: StoredControl | undefined): string | undefined {
   const hasSetting = Object.keys(config.given.pick(['require_tokens'])).length > 0
   const wasClosed = config.packageDefaults ?? control?.applied.get(TOKENS_REQUIRED)
-  return trustsLoopback(config) && !hasSetting && wasClosed === undefined
+  if (!trustsLoopback(config) || hasSetting || wasClosed !== undefined) return undefined
+  return (
+    'this version requires tokens on localhost too, so builds without one get 401. After the upgrade, give them one: ' +
+    'aether setup maven --write (or gradle, sbt). Or, to let anyone who reaches the port deploy and delete, ' +
+    'set require_tokens = false in aether.toml'
+  )
+}
+
+function metricsStep(config: Config, control: StoredControl | undefined): string | undefined {
+  const grants = (control?.applied.list(GRANT_PREFIX) ?? []).map(({ value }) =>
+    parseJsonObject(value),
+  )
+  const readsAll = grants.some(
+    (grant) => grant?.['subject'] === 'anonymous' && !grant['repository'] && !grant['groupId'],
+  )
+  if (!config.anonymousRead && !readsAll) return undefined
+  return (
+    'anonymous downloads do not open /metrics or the cluster status in this version. If your monitoring sends no token, ' +
+    'give it one: aether token create prometheus --role read'
+  )
+}
+
+function plainPortStep(config: Config, service: string): string | undefined {
+  if (config.tlsCertificate === undefined || isLoopback(config.host)) return undefined
+  const found = findServiceTable(config, service, service)
+  if (!found.ok) return undefined
+  const has = (name: string) => Object.keys(selectKeys(found.value, [name]).table ?? {}).length > 0
+  if (!has('port') || has('allowPlain')) return undefined
+  return (
+    `after aether infra upgrade, the port of ${service} refuses other machines that do not use TLS. ` +
+    `Switch those clients to TLS, or set allow_plain = true in [${found.value.path.join('.')}]`
+  )
 }

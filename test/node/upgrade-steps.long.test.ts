@@ -45,7 +45,6 @@ test('an open server is told its step once, and the step makes builds work again
   await old.stop()
 
   const upgraded = await startServer(options)
-  expect(upgraded.output.stderr).toContain('action required')
   expect(await builds.deploy('com.acme:app:2')).toBe(401)
   await owner.ok('setup maven --write')
   const settings = readFileSync(join(owner.home, '.m2/settings.xml'), 'utf8')
@@ -53,12 +52,16 @@ test('an open server is told its step once, and the step makes builds work again
   expect(await new Actor(old.url, token).deploy('com.acme:app:2')).toBe(201)
   await expect.poll(steps, { timeout: 30_000 }).toEqual([])
   await upgraded.stop()
+  expect(upgraded.output.stderr).toContain('action required')
 })
 
-test('a server that required tokens has no step', async () => {
+test('a server that required tokens has no step, unless anyone may read', async () => {
   const { old, steps, owner } = await startOld()
   expect(await steps({ AETHER_HOSTS: 'repo.test' })).toEqual([])
   await owner.ok('access require-tokens')
+  await owner.ok('grant anonymous read --repository releases')
   expect(await steps()).toEqual([])
+  await owner.ok('grant anonymous read')
+  expect(await steps()).toEqual([expect.stringContaining('/metrics')])
   await old.stop()
 })

@@ -4,7 +4,7 @@ import { OPERATIONS_MAX, type Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type ControlAccess, ControlTable, type Row, type Unconfirmed } from './control-table.ts'
 
-const PREFIX = 'access/grant/'
+export const GRANT_PREFIX = 'access/grant/'
 
 /** Grant limit: 50 for each of 200 teams. Every node rereads all grants after each change. */
 export const GRANTS_MAX = 10_000
@@ -16,7 +16,7 @@ export class GrantStore {
   constructor(access: ControlAccess, onChange: (grants: readonly AnyGrant[]) => void) {
     this.#table = new ControlTable({
       access,
-      prefix: PREFIX,
+      prefix: GRANT_PREFIX,
       parse: (_name, json) => AnyGrant.safeParse(json).data,
       onChange: (rows) => onChange(rows.map(({ value }) => value)),
     })
@@ -85,7 +85,7 @@ export class GrantStore {
 }
 
 function keyOf(grant: AnyGrant): string {
-  return PREFIX + hash('sha256', identityOf(grant)).slice(0, 32)
+  return GRANT_PREFIX + hash('sha256', identityOf(grant)).slice(0, 32)
 }
 
 /** Returns a unique key for the grant. The separator is safe: no field contains a line break. */
