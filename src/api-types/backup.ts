@@ -44,6 +44,7 @@ export const beginBackup = endpoint({
     nowMs: z.optional(z.number()),
     excluded: z.optional(z.array(z.string())),
     lastPartitions: z.optional(z.array(z.number())),
+    encryptsUsers: z.optional(z.boolean()),
   }),
 })
 

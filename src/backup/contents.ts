@@ -10,7 +10,7 @@ import { err, ok, type Result } from '../base/result.ts'
  * Backup format versions. Add a version for any change that older releases would restore
  * incorrectly.
  */
-export const FORMATS = { withoutDeletions: 1, withDeletions: 2 } as const
+export const FORMATS = { withoutDeletions: 1, withDeletions: 2, withEncryptedUsers: 3 } as const
 
 /**
  * Section groups, in the order in which a backup reads them. The server writes a record's directory
@@ -105,7 +105,7 @@ export function decodeContents(id: string, text: string): Result<Backup, 'damage
   const json = parseJson(text)
   const parsed = Contents.safeParse(json)
   if (parsed.success) return ok({ ...parsed.data, id })
-  const NewerFormat = z.object({ format: z.int().gt(FORMATS.withDeletions) })
+  const NewerFormat = z.object({ format: z.int().gt(FORMATS.withEncryptedUsers) })
   return err(NewerFormat.safeParse(json).success ? 'newer' : 'damaged')
 }
 

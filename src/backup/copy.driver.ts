@@ -4,11 +4,14 @@ import { CHUNK_BYTES_MAX, type Chunk } from './blob-list.ts'
 import { type Contents, FORMATS, type Group, type Section, type Unreadable } from './contents.ts'
 import { type BackupDirectory, hashObject, type ListedObjects } from './directory.driver.ts'
 import { backupFailure } from './failure.ts'
-import type { BackupSource, OnProgress, SourcePage } from './port.ts'
+import type { BackupSource, OnProgress, PageQuery, SourcePage } from './port.ts'
+import { encryptSecrets, type ValueCipher } from './secret-entries.ts'
 import { SectionWriter } from './section-writer.driver.ts'
 
 export type CopyOptions = {
   readonly source: BackupSource
+  /** Encrypts the secret entries. Undefined for a backup of format 1 or 2. */
+  readonly cipher: ValueCipher | undefined
   readonly concurrency: number
   readonly onProgress?: OnProgress
   readonly signal?: AbortSignal
@@ -102,9 +105,8 @@ export class BackupCopy {
       if (!this.#used.has(digest)) this.unused.add(digest)
     }
     for (const section of [...records, ...directories, ...blobs]) sizeBytes += section.sizeBytes
-    const previousFormat = previous?.format ?? FORMATS.withoutDeletions
     return {
-      format: this.#hasDeletions ? FORMATS.withDeletions : previousFormat,
+      format: this.#formatAfter(previous),
       sizeBytes,
       sections: { records, directories, blobs },
       unreadableBlobs: [...this.#unreadableBlobs].sort(),
@@ -112,16 +114,26 @@ export class BackupCopy {
     }
   }
 
+  #formatAfter(previous: Contents | undefined): Contents['format'] {
+    if (this.#options.cipher !== undefined) return FORMATS.withEncryptedUsers
+    if (this.#hasDeletions) return FORMATS.withDeletions
+    return previous?.format ?? FORMATS.withoutDeletions
+  }
+
   async #copyGroup(
     group: Group,
     previous: Contents | undefined,
     { skips, accept = async () => true }: GroupOptions = {},
   ): Promise<Section[]> {
-    const { source, concurrency, signal } = this.#options
+    const { source, cipher, concurrency, signal } = this.#options
     const intact = (previous?.sections[group] ?? []).filter(({ pages }) =>
       pages.every((page) => this.#isPresent(page)),
     )
-    const previousByPartition = new Map(intact.map((section) => [section.partition, section]))
+    // The first backup that encrypts reads all records in full, which drops unencrypted secrets.
+    const rereads = group === 'records' && cipher && previous?.format !== FORMATS.withEncryptedUsers
+    const previousByPartition = new Map(
+      intact.map((it) => [it.partition, rereads ? { ...it, updates: UPDATES_MAX } : it]),
+    )
     const sections: Section[] = []
     const cursors = await source.cursors()
     await concurrently(cursors.entries(), concurrency, async ([partition, cursor]) => {
@@ -146,14 +158,14 @@ export class BackupCopy {
     old: Section | undefined,
     { overwrites } = { overwrites: false },
   ): Promise<Section> {
-    const { source, signal } = this.#options
+    const { signal } = this.#options
     const since = old !== undefined && old.updates < UPDATES_MAX ? old.cursor : undefined
-    const first = await source.page({ group, partition, since, deletions: 'list' })
+    const first = await this.#readPage({ group, partition, since, deletions: 'list' })
     if (first?.isUpdate && old !== undefined) return this.#appendUpdate(old, first)
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       const writer = new SectionWriter(this.#directory, this.#storePage.bind(this), overwrites)
       if (old !== undefined) await writer.compareWith(old)
-      let page = attempt === 0 ? first : await source.page({ group, partition })
+      let page = attempt === 0 ? first : await this.#readPage({ group, partition })
       let isComplete = true
       while (page !== undefined) {
         const hasDamage = this.#recordDamage(page)
@@ -164,13 +176,19 @@ export class BackupCopy {
           return { partition, cursor, updates: 0, ...(await writer.finish()) }
         }
         signal?.throwIfAborted()
-        page = await source.page({ group, partition, after: page.next })
+        page = await this.#readPage({ group, partition, after: page.next })
       }
     }
     throw backupFailure(
       `partition ${partition} kept moving between nodes, or changed too fast, while the backup was reading it`,
       'See aether cluster status, and run the backup again. Data that was already copied is kept.',
     )
+  }
+
+  async #readPage(query: PageQuery): Promise<SourcePage | undefined> {
+    const { source, cipher } = this.#options
+    const page = await source.page(query)
+    return page && cipher ? { ...page, bytes: encryptSecrets(page.bytes, cipher) } : page
   }
 
   /** Appends an update to a section. An update is always a single page. */

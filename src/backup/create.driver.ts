@@ -5,7 +5,13 @@
  */
 import { shellWord } from '../base/shell-word.ts'
 import type { ObjectStore } from '../storage/s3-client/index.ts'
-import { type Backup, type Contents, type ControlRecord, countUnreadable } from './contents.ts'
+import {
+  type Backup,
+  type Contents,
+  type ControlRecord,
+  countUnreadable,
+  FORMATS,
+} from './contents.ts'
 import { BackupCopy } from './copy.driver.ts'
 import { removeMark } from './destination-mark.ts'
 import type { BackupDirectory } from './directory.driver.ts'
@@ -126,11 +132,13 @@ async function pruneAndWrite(
   const key = existingKey ?? (await BackupKey.create(keyFile))
   const isOwn = (backup: Backup) => belongsTo(server, backup, key)
   const pruner = new Pruner({ directory, lock, keep, isOwn, onRemoved })
+  const encrypts = state.encryptsUsers || previous?.format === FORMATS.withEncryptedUsers
+  const cipher = encrypts ? key : undefined
   await directory.storage.removePartial()
   await pruner.beforeBackup()
   for (let isRetry = false; ; isRetry = true) {
     const present = await directory.listObjects()
-    const copy = new BackupCopy(directory, present, options)
+    const copy = new BackupCopy(directory, present, { ...options, cipher })
     let backup: Backup
     try {
       backup = await writeBackup({ copy, previous, key, lock }, state, options)

@@ -5,6 +5,7 @@ export {
   type Backup,
   ControlRecord,
   countUnreadable,
+  FORMATS,
   GROUPS,
   type Group,
   Sha256,

@@ -1,4 +1,4 @@
-/** The key that encrypts the control state in backups: 32 random bytes, stored in a file as hex. */
+/** The key that encrypts the secrets in backups: 32 random bytes, stored in a file as hex. */
 
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
@@ -7,7 +7,7 @@ import * as z from 'zod'
 import { hex, utf8 } from '../base/bytes.ts'
 import { makeDirectory } from '../base/directory.disk.ts'
 import { syncDirectory } from '../base/durable-file.disk.ts'
-import { hmacSha256 } from '../base/hash.ts'
+import { hmacSha256, sha256 } from '../base/hash.ts'
 import { parseJson } from '../base/json.ts'
 import { authenticatedText, type Contents, ControlRecord } from './contents.ts'
 import { backupFailure } from './failure.ts'
@@ -57,11 +57,8 @@ export class BackupKey {
    * sections. Returns the value for `Contents.control`.
    */
   encrypt(control: readonly ControlRecord[], contents: Pick<Contents, 'sections'>): string {
-    const nonce = randomBytes(NONCE_BYTES)
-    const cipher = createCipheriv('aes-256-gcm', this.#bytes, nonce)
-    cipher.setAAD(utf8(authenticatedText(contents)))
-    const body = [cipher.update(JSON.stringify(control), 'utf8'), cipher.final()]
-    return Buffer.concat([nonce, ...body, cipher.getAuthTag()]).toString('base64')
+    const [value, name] = [utf8(JSON.stringify(control)), utf8(authenticatedText(contents))]
+    return this.#seal(value, name, randomBytes(NONCE_BYTES)).toString('base64')
   }
 
   /**
@@ -70,17 +67,36 @@ export class BackupKey {
    */
   decrypt(contents: Contents): ControlRecord[] | undefined {
     const sealed = Buffer.from(contents.control, 'base64')
+    const json = this.decryptValue(sealed, utf8(authenticatedText(contents)))
+    return json && z.array(ControlRecord).safeParse(parseJson(json.toString())).data
+  }
+
+  /**
+   * Encrypts the value of an entry. The nonce is derived from the input, so that an unchanged page
+   * keeps its digest, and a later backup can replace a damaged copy of it.
+   */
+  encryptValue(value: Uint8Array, name: Uint8Array): Uint8Array {
+    const mac = hmacSha256(this.#bytes, utf8('aether backup nonce'), sha256(name), value)
+    return this.#seal(value, name, mac.subarray(0, NONCE_BYTES))
+  }
+
+  /** Returns undefined if the key or `name` differs, or if `sealed` was altered. */
+  decryptValue(sealed: Uint8Array, name: Uint8Array): Buffer | undefined {
     try {
       const nonce = sealed.subarray(0, NONCE_BYTES)
       const cipher = createDecipheriv('aes-256-gcm', this.#bytes, nonce, {
         authTagLength: TAG_BYTES,
       })
-      cipher.setAAD(utf8(authenticatedText(contents))).setAuthTag(sealed.subarray(-TAG_BYTES))
+      cipher.setAAD(name).setAuthTag(sealed.subarray(-TAG_BYTES))
       const body = [cipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES)), cipher.final()]
-      const json = parseJson(Buffer.concat(body).toString())
-      return z.array(ControlRecord).safeParse(json).data
+      return Buffer.concat(body)
     } catch {
       return undefined
     }
+  }
+
+  #seal(value: Uint8Array, name: Uint8Array, nonce: Uint8Array): Buffer {
+    const cipher = createCipheriv('aes-256-gcm', this.#bytes, nonce).setAAD(name)
+    return Buffer.concat([nonce, cipher.update(value), cipher.final(), cipher.getAuthTag()])
   }
 }

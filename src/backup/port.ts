@@ -46,6 +46,8 @@ export type BackupStart = {
    * partitions. Absent from servers up to 0.5.0.
    */
   readonly lastPartitions?: readonly number[] | undefined
+  /** Whether every node can read format 3. Absent from servers up to 0.11.0. */
+  readonly encryptsUsers?: boolean | undefined
 }
 
 export type PageQuery = {

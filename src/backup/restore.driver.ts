@@ -11,14 +11,17 @@ import { createHash } from 'node:crypto'
 import { concurrently } from '../base/concurrently.ts'
 import type { BlobReference, Digest } from '../base/ids.ts'
 import { type ListedBlob, listBlobs } from './blob-list.ts'
-import type { Backup, Section } from './contents.ts'
+import { type Backup, FORMATS, type Section } from './contents.ts'
 import type { BackupDirectory, Damage } from './directory.driver.ts'
 import { batches, byPartitionKey, type Entry, encodePage } from './page.ts'
 import type { OnProgress, ReferencedBlob, RestoreTarget } from './port.ts'
+import { decryptSecrets, type ValueCipher } from './secret-entries.ts'
 
 export type RestoreOptions = {
   readonly directory: BackupDirectory
   readonly backup: Backup
+  /** Without the key, the entries that the backup has encrypted are not restored. */
+  readonly key: ValueCipher | undefined
   readonly target: RestoreTarget
   /** Whether to restore the intact pages of damaged sections. */
   readonly skipsDamaged: boolean
@@ -160,7 +163,10 @@ export class BackupRestore {
   }
 
   async #restoreEntries(section: Section): Promise<void> {
-    await this.putEntries(await this.#readEntries(section))
+    const { backup, key } = this.#options
+    const entries = await this.#readEntries(section)
+    const isEncrypted = backup.format >= FORMATS.withEncryptedUsers
+    await this.putEntries(isEncrypted ? decryptSecrets(entries, key) : entries)
     this.#advance(section.sizeBytes)
   }
 

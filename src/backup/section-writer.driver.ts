@@ -4,6 +4,7 @@ import type { BackupDirectory } from './directory.driver.ts'
 import { backupFailure } from './failure.ts'
 import { decodePage, type Entry, encodedBytes, encodePage } from './page.ts'
 import { PageReuse, type StoredPage } from './page-reuse.ts'
+import { isSecret } from './secret-entries.ts'
 
 /** Stores a page. With `overwrites`, writes it even if the directory already has that object. */
 export type StorePage = (bytes: Uint8Array, overwrites: boolean) => Promise<Digest>
@@ -43,6 +44,8 @@ export class SectionWriter {
     for (const digest of pages) {
       const page = await this.#directory.readPage(digest)
       if (page.ok) {
+        // A reused page keeps its replaced values, which may be secrets that were not encrypted.
+        if (page.value.entries.some(isSecret)) continue
         reuse.addOld({ digest, sizeBytes: page.value.sizeBytes }, page.value.entries)
       } else {
         // If the same page is written again, it must replace the damaged file.

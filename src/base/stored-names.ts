@@ -31,6 +31,12 @@ export const BUILD_CACHE_SPACE = 'build-cache'
 /** Key space of the claims on groupIds. */
 export const CLAIM_SPACE = 'claims'
 
+/** Key space of the users, with their password hashes and personal tokens. */
+export const USER_SPACE = 'users'
+
+/** Key space of the records of `aether migrate`, which have hashes of upstream passwords. */
+export const MIGRATION_SPACE = 'migrations'
+
 /** Key space of the download counts. */
 export const DOWNLOAD_SPACE = 'downloads'
 

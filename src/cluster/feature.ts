@@ -214,6 +214,8 @@ export const FEATURES = {
   'requested-renewals': 12,
   /** Control keys below `access/sign-in-link/`. Ungated: older nodes never read them. */
   'sign-in-links': 13,
+  /** Backups of format 3, which would make an older node's backup schedule fail. */
+  'encrypted-users': 13,
 } as const
 
 export type Feature = keyof typeof FEATURES

@@ -384,7 +384,7 @@ test('refuses wrong keys, directories and servers before it changes anything', a
   expect(await refusal(next, 'restore', 'out', altered, '--key', 'right.key')).toMatch(
     new RegExp(`${altered}.*modified`),
   )
-  expect(await refusal(next, 'restore', 'out', forge({ format: 3 }))).toContain('a later version')
+  expect(await refusal(next, 'restore', 'out', forge({ format: 4 }))).toContain('a later version')
 
   // As it comes back from an editor on Windows.
   const key = readFileSync(at('right.key'), 'utf8').trim().toUpperCase()

@@ -101,7 +101,7 @@ test('backups of 0.6.0 and of this version share a directory', async () => {
   await node.json('delete', 'com.acme:lib:1.3', '--purge')
   const last = await node.json('backup', 'create', 'out')
   const backups = [first, ofOldNode, ofOldCommand, last]
-  expect(backups.map(({ id }) => formatOf(node, id))).toEqual([1, 1, 1, 2])
+  expect(backups.map(({ id }) => formatOf(node, id))).toEqual([1, 1, 1, 3])
   await expect(createWith060(node)).rejects.toThrow('has a format that this version')
 
   await node.json('backup', 'verify', 'out')

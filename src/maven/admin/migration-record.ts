@@ -5,13 +5,14 @@ import { sha256Hex } from '../../base/hash.ts'
 import type { MapOperation } from '../../base/port.ts'
 import { err, ok } from '../../base/result.ts'
 import { scanAll } from '../../base/scan.ts'
+import { MIGRATION_SPACE } from '../../base/stored-names.ts'
 import { type AdminMethod, defineAdminMethod } from '../../slice/index.ts'
 import { storeRefusal } from '../model/refusal.ts'
 import type { AdminParts } from './parts.ts'
 
 export function migrationRecordMethods(parts: () => AdminParts): readonly AdminMethod[] {
   // Each source server has its own partition key: the SHA-256 of its address.
-  const space = () => parts().context.map.space('migrations')
+  const space = () => parts().context.map.space(MIGRATION_SPACE)
   return [
     defineAdminMethod(getMigrationRecord, async ({ source }) => {
       const found = await scanAll(space(), sha256Hex(source))

@@ -51,7 +51,8 @@ export class ClusterSource implements BackupSource {
     // Audit events are first stored with their artifact, and then moved to the audit log. Read the
     // log last, so that an event that moves during the backup is not missed.
     const lastPartitions = this.#parts.auditPartitions(nowMs)
-    return { lease, origin, aetherVersion: version, nowMs, excluded, lastPartitions }
+    const encryptsUsers = this.#parts.isKnownByAll('encrypted-users')
+    return { lease, origin, aetherVersion: version, nowMs, excluded, lastPartitions, encryptsUsers }
   }
 
   async renew(lease: string): Promise<boolean> {

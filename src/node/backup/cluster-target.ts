@@ -16,8 +16,8 @@ import type { Digest } from '../../base/ids.ts'
 import { OPERATIONS_MAX, WRITE_BYTES_MAX } from '../../base/port.ts'
 import { err } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import { DIRECTORY_SPACE } from '../../base/stored-names.ts'
-import { restoredUser, USER_SPACE } from '../access/users/user-store.ts'
+import { DIRECTORY_SPACE, USER_SPACE } from '../../base/stored-names.ts'
+import { restoredUser } from '../access/users/user-store.ts'
 import {
   type BackupParts,
   BackupRefusal,

@@ -7,6 +7,7 @@ import {
   backupFailure,
   type ControlRecord,
   countUnreadable,
+  FORMATS,
 } from '../../../backup/index.ts'
 import { BackupKey } from '../../../backup/key.disk.ts'
 import { BackupRestore } from '../../../backup/restore.driver.ts'
@@ -51,13 +52,13 @@ export async function restore(
   return runBackupCommand(location, session, async (directory, onProgress) => {
     const backup = await chooseBackup(directory, requestedId, session)
     const { id, createdMs, sizeBytes, unreadableBlobs, unreadableRecords, excluded } = backup
-    const control = flags.withoutKey
-      ? []
+    const { key, control } = flags.withoutKey
+      ? { key: undefined, control: [] }
       : await decrypt(backup, findKeyFile(flags.key, directory, session))
     announce(backup, session)
     const target = targetOf(session.server)
     const skipsDamaged = flags.skipDamaged === true
-    const run = new BackupRestore({ directory, backup, target, skipsDamaged, onProgress })
+    const run = new BackupRestore({ directory, backup, key, target, skipsDamaged, onProgress })
     const damage = await run.restoreData()
     const isDamaged = damage.length > 0
     const losses =
@@ -91,7 +92,7 @@ export async function restore(
     const access = await restoredAccess(control, session.server)
     lines.push(...access.lines)
     lines.push(...excludedLines(backup))
-    if (flags.withoutKey) lines.push(WITHOUT_KEY_NOTE)
+    if (flags.withoutKey) lines.push(withoutKeyNote(backup))
     if (losses !== undefined) lines.push(...lossLines(damage, losses))
     if (countUnreadable(backup) > 0) {
       lines.push(
@@ -135,7 +136,7 @@ function lossLines(damage: readonly Damage[], { missing, outdated }: Losses): st
   ]
 }
 
-async function decrypt(backup: Backup, keyFile: string | undefined): Promise<ControlRecord[]> {
+async function decrypt(backup: Backup, keyFile: string | undefined) {
   const key = keyFile === undefined ? undefined : await BackupKey.read(keyFile)
   if (key === undefined || key.id !== backup.keyId) {
     const keyState = key === undefined ? 'does not exist' : `has the key ${key.id}`
@@ -146,7 +147,7 @@ async function decrypt(backup: Backup, keyFile: string | undefined): Promise<Con
     )
   }
   const control = key.decrypt(backup)
-  if (control !== undefined) return control
+  if (control !== undefined) return { key, control }
   throw backupFailure(
     `the backup ${backup.id} was modified after it was created`,
     'Restore another backup, or another copy of this one.',
@@ -157,5 +158,7 @@ const NEW_DIRECTORY_ADVICE = 'otherwise run on the server: aether backup setup <
 
 const ORDERS_PAUSED_NOTE = `Certificates are neither ordered nor renewed. Leave it so in a drill, but if this is the production server, run: ${ORDER_COMMAND}`
 
-const WITHOUT_KEY_NOTE =
-  "Repositories, tokens, blueprints and secrets were not restored. To get a repository's artifacts back, add the repository again under its old name."
+function withoutKeyNote({ format }: Backup): string {
+  const users = format >= FORMATS.withEncryptedUsers ? 'users, ' : ''
+  return `Repositories, ${users}tokens, grants, blueprints and secrets were not restored. To get a repository's artifacts back, add the repository again under its old name.`
+}

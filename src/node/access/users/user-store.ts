@@ -15,6 +15,7 @@ import {
 import { err, ok, type Result } from '../../../base/result.ts'
 import { CONTENDED, retryOnConflict } from '../../../base/retry-on-conflict.ts'
 import { scanAll } from '../../../base/scan.ts'
+import { USER_SPACE } from '../../../base/stored-names.ts'
 
 const Tokens = z.array(z.strictObject({ ...Token.shape, sha256: z.string() }))
 
@@ -73,8 +74,6 @@ export type UserStoreOptions = {
   /** Called after each change that this node has made. */
   readonly onChange: (change: UserChange) => void
 }
-
-export const USER_SPACE = 'users'
 
 const PARTITION_KEY = 'users'
 
