@@ -2,9 +2,11 @@
 #
 #   docker compose up --wait
 #   docker compose exec aether aether console
+#   docker compose cp aether:/var/lib/aether-backup-key/encryption.key .
 #
-# The second command prints a sign-in link. Settings and backups are configured in
-# deploy/settings/aether.toml. For an encryption key or a cluster, use deploy/compose.yaml.
+# The second command prints a sign-in link. The third copies the key that encrypts stored secrets:
+# keep it on another machine. Settings and backups are configured in deploy/settings/aether.toml.
+# For a cluster, use deploy/compose.yaml.
 services:
   aether:
     build: .
@@ -15,6 +17,8 @@ services:
     logging: { driver: json-file, options: { max-size: 20m, max-file: "5" } }
     cap_drop: [ALL]
     security_opt: [no-new-privileges:true]
+    environment:
+      AETHER_DEFAULT_ENCRYPTION_KEY_FILE: /var/lib/aether-backup-key/encryption.key
     ports: ["8080:8080"]
     volumes:
       - data:/var/lib/aether

@@ -4,6 +4,8 @@
 #     echo "$name=$(openssl rand -hex 32)"; done > .env)
 #   docker compose up --wait
 #
+# Keep a copy of .env on another machine: the data does not open without ENCRYPTION_KEY.
+#
 # That is one node, on port 8080. For three, on ports 8080 to 8082, add COMPOSE_PROFILES=cluster to
 # .env, at the beginning or later. HOSTS names the DNS names under which clients reach the nodes.
 # BACKUPS names a folder for backups. Turn them on in settings/aether.toml, which has all other

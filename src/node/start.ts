@@ -18,6 +18,7 @@ import { RUNTIME_DIRECTORY } from './access/local-access.ts'
 import { type AdminTokenFiles, AdminTokenKeeper } from './admin-token.ts'
 import { httpsAddressOf } from './config/automatic-https.ts'
 import { type Config, readConfig } from './config/config.ts'
+import { createDefaultKey } from './config/default-key.ts'
 import type { Flags } from './config/given.ts'
 import { prepareFirstStart } from './config/package-defaults.ts'
 import { greet, printsToken } from './greet.ts'
@@ -92,6 +93,10 @@ const CLOSE_MS = 90_000
 /** Time allowed for writing the final message, since standard error may have no reader. */
 const FINAL_MESSAGE_TIMEOUT_MS = 1_000
 
+const NEW_KEY_MESSAGE =
+  'an encryption key was created: keep a copy on another machine, ' +
+  'since the data directory does not open without it'
+
 /**
  * Runs a node in this process until it receives a signal, a stop or restart is requested, or it
  * fails. `stopped` resolves with the exit code when everything is closed. If the opened node fails,
@@ -121,6 +126,7 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
   const log = openLogFor(config.value, options)
   for (const warning of settingsWarnings(config.value)) log.logger.warn(warning)
   try {
+    const keyFile = createDefaultKey(config.value.given)
     const prepared = withGeneratedFiles(config.value, options)
     const request = Promise.withResolvers<StopCause>()
     const node = await openNode({
@@ -142,6 +148,9 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
       restart: successor && { program: successor, flags, env },
       ...(slices === undefined ? {} : { slices }),
     })
+    // Only a key that has opened the data may replace a copy that the operator already has.
+    const reportKey = () => keyFile && log.logger.warn({ keyFile }, NEW_KEY_MESSAGE)
+    node.ready.then(reportKey, () => {})
     const stop = Promise.race([stopSignal(signals), request.promise])
     const running = { node, log, stop, systemd, data: prepared.data, config: prepared }
     void recordProcess(running)
@@ -157,7 +166,7 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
 /** Creates the package's key and token at the first start, and returns the settings with them. */
 function withGeneratedFiles(config: Config, { flags, env }: StartOptions): Config {
   prepareFirstStart(config.data, config.packageDefaults)
-  if (config.packageDefaults === undefined) return config
+  if ((config.packageDefaults ?? config.defaultEncryptionKeyFile) === undefined) return config
   const reread = readConfig(flags, env)
   if (!reread.ok) throw new AetherError('settings-refused', reread.error.detail, '')
   return reread.value

@@ -12,6 +12,7 @@ import { AcmeDirectory, EMAIL, findHttpsFault } from './automatic-https.ts'
 import { BackupSection } from './backup-section.ts'
 import { type ClusterConfig, ClusterSection, readClusterConfig } from './cluster-section.ts'
 import { DEFAULT_DATA } from './data-directory.ts'
+import { withDefaultKey } from './default-key.ts'
 import { readEncryptionKeys } from './encryption-keys.ts'
 import { type ConfigRefusal, type Flags, GivenSettings, refuse, type Variables } from './given.ts'
 import { findPackageDefaults, PACKAGE_LAYOUT, type PackageDefaults } from './package-defaults.ts'
@@ -172,6 +173,11 @@ export const Settings = z.strictObject({
   encryptionKeyFile: z.string().min(1).optional(),
   /** The encryption key itself instead of a file, intended for `AETHER_ENCRYPTION_KEY`. */
   encryptionKey: z.unknown().optional(),
+  /**
+   * The key file to use if no other key is set. A single node creates it if it is missing. Compose
+   * names a file in its `backup-key` volume.
+   */
+  defaultEncryptionKeyFile: z.string().min(1).optional(),
   /** A file with the previous key, during key rotation. */
   previousEncryptionKeyFile: z.string().min(1).optional(),
   /** The previous key itself instead of a file, intended for `AETHER_PREVIOUS_ENCRYPTION_KEY`. */
@@ -221,7 +227,7 @@ export function validateConfig(
 ): Result<Config, ConfigRefusal> {
   const packageDefaults = findPackageDefaults(sources, env, layout)
   const { values = {}, missingFiles = {} } = packageDefaults ?? {}
-  const given = sources.withDefaults(values, "the package's default")
+  const given = withDefaultKey(sources.withDefaults(values, "the package's default"))
   const names = SETTING_NAMES.filter((name) => !(name in missingFiles))
   const read = readSettings(Settings, given.pick(names))
   if (read.issues !== undefined) {

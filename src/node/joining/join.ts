@@ -65,7 +65,7 @@ const CONNECT_TIMEOUT_MS = 10_000
 
 /** Settings that differ between nodes, or that `SettingsFile` writes. */
 const OWN_SETTINGS =
-  /^(data|hosts?|port|public_url|trusted_proxies|cluster|require_tokens|admin_token_file|(previous_)?encryption_key.*)$/
+  /^(data|hosts?|port|public_url|trusted_proxies|cluster|require_tokens|admin_token_file|(previous_|default_)?encryption_key.*)$/
 
 /**
  * Joins the cluster. Rejects with an AetherError or a system error. If a check fails, the

@@ -81,6 +81,7 @@ test('docker compose up needs no preparation, and a backup restores a lost volum
   const token = await compose('exec --no-TTY aether aether token show-admin')
   const headers = { Authorization: `Bearer ${token}` }
   expect(await statusOf(await url(), { method: 'PUT', body: 'jar', headers })).toBe(201)
+  await expect.poll(() => compose('logs'), PATIENCE).toContain('an encryption key was created')
   const container = await compose('ps --quiet')
   expect(await docker(`inspect --format {{.HostConfig.LogConfig}} ${container}`)).toMatch(
     /json-file.*max-size:20m/,
