@@ -119,6 +119,16 @@ function namingTheOldest(way, kind) {
   return [base, other, other, ['limit'], base, user, base, base, ['limit'], ['rules'], ['expiry']]
 }
 
+/** The needs of an old build count, although only a guess keeps that build. */
+const OLD_BUILD_OF_A_GUESS = [
+  ['deploy', 'base', 'release', 'dependency', 0],
+  ['deploy', 'core', '1', 'dependency', 0],
+  ['deploy', 'shop', 'release', 'malformed POM', 1],
+  ['deploy', 'base', 'release', 'dependency', 0],
+  ['deploy', 'core', '1', 'dependency', 1],
+  ['rules'],
+]
+
 test('each kept version still resolves after any automatic job', async () => {
   let removed = 0
   const property = fc.asyncProperty(fc.array(anyStep, { minLength: 30 }), async (sequence) => {
@@ -131,6 +141,7 @@ test('each kept version still resolves after any automatic job', async () => {
   const examples = Object.keys(WAYS_TO_NAME).flatMap((way) =>
     ['1', 'release'].map((kind) => [namingTheOldest(way, kind)]),
   )
+  examples.push([OLD_BUILD_OF_A_GUESS])
   const numRuns = examples.length + rounds(5, 100)
   await fc.assert(property, { numRuns, examples, endOnFailure: true })
   expect(removed).toBeGreaterThan(examples.length)

@@ -19,7 +19,7 @@ import {
 import { artifactDirectoryOf } from '../../model/artifact-ids.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
-import { baseVersionOf } from '../../model/version.ts'
+import { baseVersionOf, isSnapshot } from '../../model/version.ts'
 import { listActiveStages, type StageStore } from '../../repositories/stage-store.ts'
 import type { Amount } from '../../store/entry-move.ts'
 import { mapAhead } from '../../store/read-ahead.ts'
@@ -197,6 +197,14 @@ export class Candidates {
       if (!kept.ok) return yield kept
       yield kept
     }
+    for await (const build of this.#neededBuilds.unreadable.keptBuilds(this.#parts)) {
+      if (this.#isEmpty) return
+      if (!build.ok) return yield build
+      const needs = await this.#readNeeds(build.value)
+      const kept = needs.ok ? await this.#keepTransitively(build.value, needs.value) : needs
+      if (!kept.ok) return yield kept
+      yield kept
+    }
   }
 
   /** Keeps a version, and the candidates that it needs directly or transitively. */
@@ -241,6 +249,9 @@ export class Candidates {
       if (!found.ok) return found
       const { lists, fault, unreadable } = found.value
       const isHosted = !proxies.includes(dependent.repository)
+      if (isHosted && isSnapshot(dependent.version)) {
+        this.#neededBuilds.unreadable.noteSnapshot(dependent)
+      }
       if (fault && isHosted && unreadable === undefined) {
         this.#firstPomError ??= `For ${versionName(dependent.artifactDirectory, dependent.version)}, ${fault.detail}`
       }

@@ -3,10 +3,16 @@ import { ok, type Result } from '../../../base/result.ts'
 import type { Needed, StoredVersion, Unreadable } from '../../dependencies/stored-needs.ts'
 import { readDescriptor } from '../../dependencies/stored-poms.ts'
 import { idsOf } from '../../model/artifact-ids.ts'
+import { buildsOf } from '../../model/metadata/snapshot-builds.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
 import { decodeXml } from '../../model/xml.ts'
+import { decodeFileFacts } from '../../store/fact-entry.ts'
+import { type ArtifactKey, partitionKeyOf } from '../../store/partition-key.ts'
 import type { ArtifactStore } from '../../store/store.ts'
+import type { Stream } from '../../store/walk.ts'
+import { streamWholeVersions, type VersionSources } from '../../store/whole-versions.ts'
+import type { Dependent } from './indirect-poms.ts'
 import { organisationOf } from './need-filter.ts'
 import { LISTED_MAX } from './surplus-builds.ts'
 
@@ -22,6 +28,8 @@ export class UnreadablePoms {
   readonly #listed = new Map<string, string>()
   readonly #reasonByWord = new Map<string, string>()
   readonly #reasonByOrganisation = new Map<string, string>()
+  /** The artifacts with SNAPSHOT versions, whose old builds have not been read. */
+  readonly #withUnreadBuilds = new Map<string, ArtifactKey>()
 
   get listed(): readonly Needed[] {
     return Array.from(this.#listed, ([artifact, reason]) => ({ artifact, reason }))
@@ -59,6 +67,31 @@ export class UnreadablePoms {
     const isNew = !this.#reasonByWord.has(artifactId) && this.#reasonByWord.size < WORDS_MAX
     if (isNew) this.#reasonByWord.set(artifactId, reason)
     return isNew
+  }
+
+  noteSnapshot({ repository, artifactDirectory }: ArtifactKey): void {
+    const key = { repository, artifactDirectory }
+    this.#withUnreadBuilds.set(partitionKeyOf(repository, artifactDirectory), key)
+  }
+
+  /** Yields the builds that are kept for an unreadable POM, until reading them keeps no more. */
+  async *keptBuilds(parts: VersionSources): Stream<Dependent> {
+    const seen = new Set<string>()
+    for (let sizeBefore = -1; seen.size > sizeBefore; ) {
+      sizeBefore = seen.size
+      for (const [name, key] of this.#withUnreadBuilds) {
+        if (seen.has(name) || this.reasonToKeep(key.artifactDirectory) === undefined) continue
+        seen.add(name)
+        for await (const found of streamWholeVersions(parts, key)) {
+          if (!found.ok) return yield found
+          const { version, files } = found.value
+          for (const build of buildsOf(decodeFileFacts(files))) {
+            yield ok({ ...key, version, build: build.version })
+          }
+        }
+        this.#withUnreadBuilds.delete(name)
+      }
+    }
   }
 
   reasonToKeep(artifactDirectory: string): string | undefined {
