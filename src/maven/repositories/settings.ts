@@ -9,6 +9,7 @@ import {
   settingsOfType,
 } from '../../api-types/repository-settings.ts'
 import { RESOURCE_NAME } from '../../base/names.ts'
+import { ownValue } from '../../base/own-value.ts'
 import { parseBytes } from '../../base/quantity.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import {
@@ -22,6 +23,7 @@ import {
 import { invalid, type Refusal } from '../model/refusal.ts'
 import { BUILT_IN, memberNamesOf, proxySettings, type RepositorySettings } from './repository.ts'
 import { listSchema, valueSchema } from './setting-schemas.ts'
+import { warnOfMinutes } from './warnings.ts'
 
 const GiB = 1_024 * 1_024 * 1_024
 
@@ -129,8 +131,22 @@ export function checkAdded(
       read.issues.map(({ path = [], message }) => ({ name: path.join('.'), text: message })),
     )
   }
+  const ambiguous = findAmbiguousRules(input, ownValue(others, name))
+  if (ambiguous.length > 0) return invalidSettings(ambiguous)
   const problem = validate(name, { ...others, [name]: withDefaultSettings(read.value) })
   return problem === undefined ? ok(read.value) : invalid(`${problem}.`)
+}
+
+/** Finds new `keep` rules such as `6m`, which would remove nearly everything if months were meant. */
+function findAmbiguousRules(
+  input: Readonly<Record<string, unknown>>,
+  current: Readonly<Record<string, unknown>> = {},
+): readonly InvalidInput[] {
+  return (['keepAge', 'keepUsed'] as const).flatMap((name) => {
+    const isNew = input[name] !== undefined && input[name] !== current[name]
+    const problem = isNew ? warnOfMinutes(flagOf(name), String(input[name])) : undefined
+    return problem === undefined ? [] : { name, text: problem.replace(/\.$/, '') }
+  })
 }
 
 function invalidSettings(inputs: readonly InvalidInput[]): Result<never, Refusal> {

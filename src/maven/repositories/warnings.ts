@@ -73,7 +73,7 @@ function warnOfUnreachable({
 const DAYS_PER_MONTH = 30
 
 /** Warns about a duration in `m`, which means minutes but is often intended as months. */
-function warnOfMinutes(setting: string, text: string | undefined): string | undefined {
+export function warnOfMinutes(setting: string, text: string | undefined): string | undefined {
   const [, digits] = /^(\d+(?:\.\d+)?)\s*m$/i.exec(text?.trim() ?? '') ?? []
   if (digits === undefined) return undefined
   const days = Math.round(Number(digits) * DAYS_PER_MONTH)

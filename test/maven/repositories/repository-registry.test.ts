@@ -58,6 +58,23 @@ test('keeps plain remotes as older nodes read them, and reads theirs', async () 
   await vi.waitFor(() => expect(repositories.find('old')).toMatchObject({ ok: true }))
 })
 
+test.each(['keepAge', 'keepUsed'])(
+  'refuses a new %s of 6m, but keeps a stored one',
+  async (rule) => {
+    const value = JSON.stringify({ type: 'hosted', versions: 'any', [rule]: '6m' })
+    const operation = { kind: 'put', key: 'repository/old', value } as const
+    await host.tenant.write([operation], { requestId: newRequestId() })
+    const { registry } = await open()
+    const refused = { error: { kind: 'invalid', inputs: [{ name: rule }] } }
+    expect(await registry.add('new', { type: 'hosted', [rule]: '6m' })).toMatchObject(refused)
+    expect(await registry.preview('releases', { [rule]: '6 M' })).toMatchObject(refused)
+    expect(await registry.change('old', { [rule]: '3m' })).toMatchObject(refused)
+    for (const change of [{ keepVersions: 3 }, { [rule]: '6min' }, { [rule]: '6 months' }]) {
+      expect(await registry.change('old', change)).toMatchObject({ ok: true })
+    }
+  },
+)
+
 test('tells all nodes what to have, and what to look for anew', async () => {
   const [one, other] = [await open(), await open()]
   await one.registry.add('libs', { type: 'hosted' })

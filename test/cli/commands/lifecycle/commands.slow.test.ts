@@ -96,7 +96,10 @@ test('settings that probably miss their purpose get a warning', async () => {
   await node.client.put('limited/com/limit/bom/1/bom-1.pom', '<project/>')
   const set = async (...flags) => (await node.run(['repo', 'set', 'limited', ...flags])).stderr
   expect(await set('--cleanup-exclude', 'com.limit:bom')).toContain('no effect without a rule')
-  expect(await set('--keep-age', '6m')).toContain('keep-age 6m is read as minutes')
+  expect(await node.run('repo set limited --keep-age 6m'.split(' '))).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('For months write 180d; for minutes write 6min'),
+  })
   expect(await set('--keep-age', '1y')).toBe('')
   expect(await set('--cleanup-exclude', 'com.limit:bon')).toContain('Did you mean com.limit:bom?')
 })
