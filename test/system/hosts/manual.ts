@@ -53,11 +53,7 @@ export class Operator {
     if (/^systemctl (re)?start/.test(line)) {
       await this.#untilReady(`https://${name}.${DOMAIN}:${PORTS.node}`)
     }
-    if (line.startsWith('journalctl')) {
-      const token = async () => (await this.journalOf(name)).match(/aether_[\w-]{40,}/g)?.at(-1)
-      await until(async () => ((await token()) ? undefined : 'no new token'))
-      bed.token = (await token())!
-    }
+    if (line.startsWith('aether token create')) bed.token = /aether_\S+/.exec(output)![0]
     return output
   }
 
