@@ -273,7 +273,7 @@ ${lines.join('\n')}
 }
 
 function open(flags: Parameters<typeof readConfig>[0]): Promise<AetherNode> {
-  const config = readConfig(flags, {})
+  const config = readConfig(flags, { AETHER_REQUIRE_TOKENS: 'false' })
   if (!config.ok) throw new Error(config.error.detail)
   return openNode({ config: config.value, logger: pino({ level: 'silent' }) })
 }
