@@ -22,6 +22,7 @@ import { forbidden, type Refusal, refusal } from '../../model/refusal.ts'
 import { isPattern, parseSelector } from '../../model/selector.ts'
 import { artifactAt, groupIdOfDirectory } from '../../policy/access/group-id.ts'
 import { describeAmount } from '../../store/entry-move.ts'
+import { checkNotRestoring } from '../../store/restore-state.ts'
 import { clientActor } from '../entry-points.ts'
 import type { Outbox } from '../outbox.ts'
 import { addRemoved, NOTHING_REMOVED, newRemovalCause } from '../removal.ts'
@@ -84,6 +85,9 @@ async function remove(
     : findTarget(parts, principal, input))
   if (!found.ok) return found
   const { repository, selectors, artifacts, remainingParent } = found.value
+  // Nobody should be asked to confirm a delete that cannot run.
+  const allowed = input.dryRun ? ok(undefined) : await checkNotRestoring(parts.hosting)
+  if (!allowed.ok) return allowed
   const checked = await findDependents(found.value, call)
   const { needed, unchecked, warnings }: Dependents = checked.ok
     ? checked.value

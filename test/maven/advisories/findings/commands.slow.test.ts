@@ -106,6 +106,13 @@ test('apply and promote warn, and go on', async () => {
   }
 })
 
+test('a delete names the application that runs the version', async () => {
+  expect(await node.run('delete', SHOP, '--repository', 'releases')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining(`${SHOP}: used by the application shop`),
+  })
+})
+
 test('promote --fail-on stops a release, but not the repetition of a promotion', async () => {
   await node.json('repo', 'add', 'gated', '--type', 'hosted', '--no-public')
   const promote = (...flags) =>
