@@ -252,6 +252,8 @@ export const applyBlueprint = endpoint({
   audit: { action: 'apply' },
   query: z.object({
     'dry-run': BooleanParameter,
+    /** Lets a new blueprint take over the data and permissions of a deleted one of its name. */
+    inherit: BooleanParameter,
     canary: z.optional(z.coerce.number().check(z.multipleOf(1), z.gte(1), z.lte(100))),
   }),
   body: { mediaType: 'application/toml' },

@@ -97,7 +97,12 @@ export const addRepository = adminSpec({
   right: 'administer',
   audit: { action: 'add', subject: 'repository {name}' },
   input: z
-    .looseObject({ name: z.string(), joinsPublic: z.optional(z.boolean()) })
+    .looseObject({
+      name: z.string(),
+      joinsPublic: z.optional(z.boolean()),
+      /** Accepts the files and permissions that a removed repository of this name has left. */
+      inherit: z.optional(z.boolean()),
+    })
     .check(fitsControlState),
   usage:
     'The request body must specify the repository and its settings: {"name":"central","url":"https://…"}.',
@@ -130,6 +135,8 @@ export const previewRepository = adminSpec({
   }),
   output: z.object({
     warnings: Strings,
+    /** The warnings about what a new repository would inherit. Adding it then needs `inherit`. */
+    inherited: z.optional(Strings),
     /** The warnings that are about a permission, each with the command that revokes it. */
     permissions: z.optional(z.array(z.object({ warning: z.string(), revokeCommand: z.string() }))),
   }),

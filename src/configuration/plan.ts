@@ -47,7 +47,12 @@ export type Plan = {
   readonly warnings?: readonly string[]
 }
 
-export type PlanOptions = { readonly prune: boolean; readonly variables: Variables }
+export type PlanOptions = {
+  readonly prune: boolean
+  /** Whether a new repository may take over what a removed one of its name has left. */
+  readonly inherit?: boolean
+  readonly variables: Variables
+}
 
 /**
  * Returns the changes in the order to apply them. New blocks, revoked grants and removed trust
@@ -58,7 +63,7 @@ export type PlanOptions = { readonly prune: boolean; readonly variables: Variabl
 export function planChanges(
   desired: Configuration,
   state: ServerState,
-  { prune, variables }: PlanOptions,
+  { prune, inherit = false, variables }: PlanOptions,
 ): readonly Change[] {
   const prunable = (section: Section) => (prune ? prunableNames(section, desired, state) : [])
   const removals = (section: Section, kind: 'unblock' | 'distrust' | 'remove-webhook') =>
@@ -67,7 +72,7 @@ export function planChanges(
     removal('grants', name, { kind: 'revoke', grant: state.grants.get(name) as AnyGrant }),
   )
   const repositories = membersFirst(desired.repositories).flatMap((name) =>
-    repositoryChanges(name, desired, state),
+    repositoryChanges(name, desired, state, inherit),
   )
   const trust = trustChanges(desired, state, { prune })
   const removed = new Set(prunable('repositories'))
@@ -141,7 +146,12 @@ export const CLEANUP_SETTINGS = new Set<string>(
 const STORED_SECRET = 'stored'
 
 /** Plans one repository. Cleanup settings are a separate change, since they are applied later. */
-function repositoryChanges(name: string, desired: Configuration, state: ServerState): Change[] {
+function repositoryChanges(
+  name: string,
+  desired: Configuration,
+  state: ServerState,
+  inherit: boolean,
+): Change[] {
   const wanted = desired.repositories.get(name) as RepositoryEntry
   const stored = state.repositories.get(name)
   const baseline = { ...stored, password: passwordToCompare(stored, wanted) }
@@ -149,8 +159,9 @@ function repositoryChanges(name: string, desired: Configuration, state: ServerSt
   const cleanup = Object.fromEntries(fields.filter(([key]) => CLEANUP_SETTINGS.has(key)))
   const settings = Object.fromEntries(fields.filter(([key]) => !CLEANUP_SETTINGS.has(key)))
   const isNew = stored === undefined
+  const options = { ...publicMembership(name, desired), ...(inherit && { inherit }) }
   const call: Call = isNew
-    ? { kind: 'add-repository', settings: { ...settings, ...publicMembership(name, desired) } }
+    ? { kind: 'add-repository', settings: { ...settings, ...options } }
     : { kind: 'set-repository', settings }
   const settingsChange: Change = {
     action: isNew ? 'add' : 'change',

@@ -249,6 +249,7 @@ export class Platform {
       services: services.registry,
       artifacts: sources.artifacts,
       directories: this.directories,
+      maps: this.maps,
       deleteData: (blueprint) => services.dataDeletion.start(blueprint),
       isKnownByAll,
       newRequestId,

@@ -63,7 +63,8 @@ test('both keys work until the old one is retired, which waits for the instances
   expect(await outcomesWith(fresh)).toEqual(['ok', 'ok', 'ok'])
 
   await site.succeed('blueprint delete shop')
-  await apply()
+  expect(await refusalOf('blueprint apply shop.toml')).toContain('the data in files')
+  await site.succeed('blueprint apply shop.toml --inherit')
   await site.served()
   expect(site.credentials).toEqual(fresh)
   await site.succeed('files rotate-key shop')

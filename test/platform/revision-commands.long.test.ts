@@ -62,6 +62,10 @@ test('data outlasts a plain delete, and delete --data removes it afterwards', as
   await node.apply('ledger', '[slices]')
   await node.ok('blueprint delete ledger')
   expect(await listed('ledger')).toEqual(['ledger.store.1 detached'])
+  expect(await errorOf('blueprint apply ledger.toml')).toMatch(/data directories.*--inherit/s)
+  expect((await node.apply('ledger', text, '--dry-run', '--inherit')).stderr).toContain(
+    'reattaches',
+  )
 
   expect((await node.ok('blueprint delete ledger --data')).stdout).toContain('The data of ledger')
   await expect.poll(() => listed('ledger')).toEqual([])
@@ -84,6 +88,7 @@ test('delete --data empties caches that keep running for another blueprint', asy
     (await node.json('cache list')).caches.flatMap(({ name, entries }) => (entries ? name : []))
   await node.ok('blueprint delete gone')
   expect(await filled()).toEqual(['gone/0', 'kept/0'])
+  expect(await errorOf('blueprint apply gone.toml')).toContain('the data in caching')
   await node.ok('blueprint delete gone --data')
   await expect.poll(filled).toEqual(['kept/0'])
 })

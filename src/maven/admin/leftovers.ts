@@ -1,7 +1,7 @@
 /**
  * Checks for leftovers: files, trash and permissions are tied to a repository's name, so they
  * survive its removal or a change of its URL. The files may be the last copies, so they are
- * reported and never deleted automatically.
+ * reported and never deleted automatically. A new repository inherits them only on request.
  */
 
 import { err, ok, type Result } from '../../base/result.ts'
@@ -24,7 +24,12 @@ export type LeftoverParts = {
 }
 
 /** A warning about a leftover. `revokeCommand` is set if the leftover is a permission. */
-export type LeftoverWarning = { readonly text: string; readonly revokeCommand?: string }
+export type LeftoverWarning = {
+  readonly text: string
+  readonly revokeCommand?: string
+  /** Set if a new repository would take over the leftover. */
+  readonly isInherited?: boolean
+}
 
 type Warnings = Result<readonly LeftoverWarning[], Refusal>
 
@@ -43,6 +48,24 @@ export async function checkLeftovers(
   parts: LeftoverParts,
   change: RepositoryChange,
 ): Promise<Warnings> {
+  const warnings = await findLeftovers(parts, change)
+  if (!warnings.ok || change.before !== undefined || change.after === undefined) return warnings
+  return ok(warnings.value.map((warning) => ({ ...warning, isInherited: true })))
+}
+
+export function inheritanceRefusal(
+  name: string,
+  warnings: readonly string[],
+): Refusal & { readonly next: string } {
+  const heading = `An earlier repository named '${name}' was removed, and the new one would inherit what it left.`
+  return {
+    kind: 'exists',
+    detail: [heading, ...warnings.map((text) => `(${text})`)].join(' '),
+    next: 'If that is intended, add --inherit. Otherwise choose another name, or remove what is left.',
+  }
+}
+
+async function findLeftovers(parts: LeftoverParts, change: RepositoryChange): Promise<Warnings> {
   const { name, before, after } = change
   const hasNewUrl = before?.type === 'proxy' && after?.type === 'proxy' && before.url !== after.url
   const type = (after ?? before)?.type
@@ -110,7 +133,7 @@ function conflictOf(
       'A proxy with the same name would treat them as cached files.'
     const next =
       'Choose another name for the proxy. To access the deployed files, recreate the repository: ' +
-      `aether repo add ${shellWord(name)} --type hosted --no-public`
+      `aether repo add ${shellWord(name)} --type hosted --no-public --inherit`
     return { kind: 'exists', detail, next }
   }
   return undefined
@@ -127,7 +150,7 @@ function fileWarnings({ name, before, after }: RepositoryChange, file: SampleFil
   const evictHint = `To delete them permanently: aether repo evict ${shellWord(name)}`
   if (after?.type !== 'proxy') {
     return [
-      `Its cached files are kept, and a new proxy with this name would serve them again. ${evictHint}`,
+      `Its cached files are kept, and a new proxy with this name can inherit them. ${evictHint}`,
     ]
   }
   const urls =
@@ -159,14 +182,12 @@ async function permissionWarnings(
   { context }: LeftoverParts,
   { name, after }: RepositoryChange,
 ): Promise<Warnings> {
-  if (context.rightsOn === undefined) {
-    const text = 'Any earlier grants on this name still apply. List them: aether access list'
-    return ok([{ text }])
-  }
-  const permissions = await context.rightsOn(name)
+  const permissions = (await context.rightsOn?.(name)) ?? ok([])
   if (!permissions.ok) return err(refusal('unavailable', permissions.error.detail))
   const effect =
-    after === undefined ? 'would apply to a new repository with this name' : 'still applies'
+    after === undefined
+      ? 'remains, and a new repository with this name can inherit it'
+      : 'still applies'
   const shown = permissions.value
     .slice(0, PERMISSIONS_SHOWN_MAX)
     .map(({ description, revokeCommand }) => ({

@@ -1,4 +1,4 @@
-import { ok, type Result } from '../../base/result.ts'
+import { err, ok, type Result } from '../../base/result.ts'
 import type { Log } from '../../slice/index.ts'
 import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
 import { warnOfUnmatchedPatterns } from '../lifecycle/cleanup/rule-limits.ts'
@@ -17,7 +17,7 @@ import {
 } from '../repositories/repository-registry.ts'
 import { minVersionOf, type VersionGuard } from '../repositories/version-guard.ts'
 import { warningsOn } from '../repositories/warnings.ts'
-import { checkLeftovers, type LeftoverParts } from './leftovers.ts'
+import { checkLeftovers, inheritanceRefusal, type LeftoverParts } from './leftovers.ts'
 
 type Parts = Pick<RepositoryRegistryParts, 'control' | 'repositories' | 'newRequestId' | 'sleep'> &
   LeftoverParts & {
@@ -48,9 +48,12 @@ export function registryFeature(parts: Parts, caches: Caches) {
     hooks,
     refresh: (artifactDirectory) => proxies.forget(artifactDirectory),
     resetUpstream: (name) => proxies.reset(name),
-    async checkLeftovers(change) {
+    async checkLeftovers(change, inherits) {
       const warnings = await checkLeftovers(parts, change)
-      return warnings.ok ? ok(warnings.value.map(({ text }) => text)) : warnings
+      if (!warnings.ok) return warnings
+      const texts = warnings.value.map(({ text }) => text)
+      const isRefused = !inherits && warnings.value.some(({ isInherited }) => isInherited)
+      return isRefused ? err(inheritanceRefusal(change.name, texts)) : ok(texts)
     },
   })
   return {

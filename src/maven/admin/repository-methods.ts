@@ -20,11 +20,16 @@ export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
       return listed.ok ? ok({ repositories: listed.value }) : withNextStep(listed)
     }),
 
-    defineAdminMethod(api.addRepository, async ({ name, ...settings }) => {
+    defineAdminMethod(api.addRepository, async ({ name, inherit, ...settings }) => {
       const hasOnlyUrl = Object.keys(settings).every((key) => key === 'url')
       const feature = hasOnlyUrl ? 'repositories' : requiredFeature(settings)
       if (!(await supports(feature))) return MIXED_CLUSTER
-      return withNextStep(await parts().backend.addRepository({ name, settings }))
+      return withNextStep(
+        await parts().backend.addRepository({
+          name,
+          settings: { ...settings, ...(inherit && { inherit }) },
+        }),
+      )
     }),
 
     defineAdminMethod(api.changeRepository, async (change) => {
@@ -39,7 +44,14 @@ export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
       const permissions = previewed.value.flatMap(({ text, revokeCommand }) =>
         revokeCommand === undefined ? [] : { warning: text, revokeCommand },
       )
-      return ok(permissions.length === 0 ? { warnings } : { warnings, permissions })
+      const inherited = previewed.value.flatMap(({ text, isInherited }) =>
+        isInherited ? text : [],
+      )
+      return ok({
+        warnings,
+        ...(permissions.length > 0 && { permissions }),
+        ...(inherited.length > 0 && { inherited }),
+      })
     }),
 
     defineAdminMethod(api.removeRepository, async (input) => {

@@ -33,8 +33,12 @@ export type RepositoryRegistryParts = BroadcastHandlers & {
   readonly sleep: (ms: number) => Promise<void>
   /**
    * Returns warnings about data that a change leaves behind or takes over, or rejects the change.
+   * A new repository takes nothing over unless it `inherits`.
    */
-  readonly checkLeftovers: (change: RepositoryChange) => Promise<Result<readonly string[], Refusal>>
+  readonly checkLeftovers: (
+    change: RepositoryChange,
+    inherits: boolean,
+  ) => Promise<Result<readonly string[], Refusal>>
   readonly hooks: SettingsHooks
 }
 
@@ -111,7 +115,7 @@ export class RepositoryRegistry {
    */
   async add(
     name: string,
-    { joinsPublic, ...input }: RawSettings,
+    { joinsPublic, inherit, ...input }: RawSettings,
   ): Promise<Result<Listed, Refusal>> {
     const { repositories } = this.#parts
     const read = await this.#reload()
@@ -123,7 +127,7 @@ export class RepositoryRegistry {
     if (!checked.ok) return checked
     const typeOf = (each: string) =>
       each === name ? checked.value.type : repositories.settings[each]?.type
-    const written = await this.#apply(name, withDefaultSettings(checked.value), () =>
+    const write = () =>
       this.#writeWithPublic((stored) => {
         if (stored.has(name)) return err(nameTaken(name))
         const others = publicMembers(stored, repositories).filter((each) => each !== name)
@@ -131,7 +135,12 @@ export class RepositoryRegistry {
         const members = staysOut ? others : withJoined(others, [name], typeOf)
         const since = staysOut ? DECIDED : undefined
         return ok([putRepository(name, checked.value, since), putPublic(members, stored)])
-      }),
+      })
+    const written = await this.#apply(
+      name,
+      withDefaultSettings(checked.value),
+      write,
+      inherit === true,
     )
     return written.ok ? this.#describeWithWarnings(name, written.value) : written
   }
@@ -248,11 +257,12 @@ export class RepositoryRegistry {
     name: string,
     after: RepositoryChange['after'],
     write: () => Promise<Result<void, Refusal>>,
+    inherits = false,
   ): Promise<Result<readonly string[], Refusal>> {
     const { repositories, checkLeftovers, hooks } = this.#parts
     const { settings } = repositories
     const before = Object.hasOwn(settings, name) ? settings[name] : undefined
-    const warnings = await checkLeftovers({ name, before, after })
+    const warnings = await checkLeftovers({ name, before, after }, inherits)
     if (!warnings.ok) return warnings
     const written = await hooks.apply(name, after, write)
     return written.ok ? warnings : written

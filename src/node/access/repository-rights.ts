@@ -38,24 +38,14 @@ export async function listRepositoryRights(
   ])
 }
 
-export function rightOfGrant({
-  subject,
-  action,
-  repository = '',
-  groupId,
-}: AnyGrant): RepositoryRight {
-  const scopeFlag = groupId?.includes(':') ? '--artifact' : '--group'
-  const scope = groupId === undefined ? [] : [scopeFlag, groupId]
-  const words = [
-    'aether',
-    'access',
-    'revoke',
-    subject,
-    action,
-    '--repository',
-    repository,
-    ...scope,
-  ]
+export function rightOfGrant(grant: AnyGrant): RepositoryRight {
+  const { subject, action, repository, groupId, blueprint } = grant
+  const scope = [
+    ['--repository', repository],
+    [groupId?.includes(':') ? '--artifact' : '--group', groupId],
+    ['--blueprint', blueprint],
+  ].flatMap(([flag = '', value]) => (value === undefined ? [] : [flag, value]))
+  const words = ['aether', 'access', 'revoke', subject, action, ...scope]
   return {
     description: `grant of ${action} to ${subject}`,
     revokeCommand: words.map(shellWord).join(' '),

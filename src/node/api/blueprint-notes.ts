@@ -1,7 +1,13 @@
 /** Tells the user what else is tied to a blueprint's name. */
+import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
+import type { PlatformRefusal } from '../../platform/index.ts'
 import type { Platform } from '../../platform/platform.driver.ts'
+import type { RepositoryRight } from '../../slice/index.ts'
 import type { AccessControl } from '../access/access-control.ts'
+import { rightOfGrant } from '../access/repository-rights.ts'
+
+type Rights = Result<readonly RepositoryRight[], PlatformRefusal>
 
 /** Returns a warning if a service has this name, even one that is not installed yet. */
 export async function serviceNameWarnings(name: string, { services }: Platform): Promise<string[]> {
@@ -14,40 +20,39 @@ export async function serviceNameWarnings(name: string, { services }: Platform):
   ]
 }
 
-/** Lists what outlives a blueprint and its data, and would pass to a new blueprint of that name. */
-export async function leftoverNotes(name: string, access: AccessControl): Promise<string[]> {
+/** Lists the tokens, trust rules and grants that name a blueprint, and outlive it. */
+export async function listBlueprintRights(name: string, access: AccessControl): Promise<Rights> {
   const [tokens, rules, grants] = await Promise.all([
     access.tokens.list(),
     access.trust.list(),
     access.grants.list(),
   ])
-  const notes = [
-    `the logs of ${name} remain until newer logs replace them, and a new blueprint of this name would show them: aether logs ${shellWord(name)}`,
-  ]
   if (!tokens.ok || !rules.ok || !grants.ok) {
-    return [
-      ...notes,
-      `any tokens, trust rules and grants for ${name} remain, but could not be listed`,
-    ]
+    return err({ kind: 'unavailable', detail: `the permissions on ${name} cannot be read now` })
   }
-  const effect = `remains, and would apply to a new blueprint named ${name}`
-  for (const token of tokens.value.filter(({ blueprint }) => blueprint === name)) {
-    notes.push(
-      `the token ${token.name} ${effect}. To revoke it: aether token revoke ${shellWord(token.name)}`,
-    )
+  const isOnBlueprint = ({ blueprint }: { blueprint?: string | undefined }) => blueprint === name
+  return ok([
+    ...tokens.value.filter(isOnBlueprint).map((token) => ({
+      description: `token ${token.name}`,
+      revokeCommand: `aether token revoke ${shellWord(token.name)}`,
+    })),
+    ...rules.value.filter(isOnBlueprint).map((rule) => ({
+      description: `trust rule ${rule.name}`,
+      revokeCommand: `aether trust remove ${shellWord(rule.name)}`,
+    })),
+    ...grants.value
+      .filter((grant) => isOnBlueprint(grant) || grant.subject === `blueprint:${name}`)
+      .map(rightOfGrant),
+  ])
+}
+
+/** Describes what outlives a blueprint and its data. */
+export function leftoverNotes(name: string, rights: Rights): string[] {
+  const logs = `the logs of ${name} remain until newer logs replace them, and a new blueprint of this name would show them: aether logs ${shellWord(name)}`
+  if (!rights.ok) {
+    return [logs, `any tokens, trust rules and grants for ${name} remain, but could not be listed`]
   }
-  for (const rule of rules.value.filter(({ blueprint }) => blueprint === name)) {
-    notes.push(
-      `the trust rule ${rule.name} ${effect}. To remove it: aether trust remove ${shellWord(rule.name)}`,
-    )
-  }
-  for (const grant of grants.value) {
-    const { subject, action } = grant
-    const isOnBlueprint = grant.action === 'view' && grant.blueprint === name
-    if (!isOnBlueprint && subject !== `blueprint:${name}`) continue
-    notes.push(
-      `a ${action} grant to ${subject} ${effect}. To see it: aether access list ${shellWord(subject)}`,
-    )
-  }
-  return [...new Set(notes)]
+  const describe = ({ description, revokeCommand }: RepositoryRight) =>
+    `the ${description} remains. To revoke it: ${revokeCommand}`
+  return [logs, ...rights.value.map(describe)]
 }

@@ -1,22 +1,14 @@
-import type { BlobStore, ControlOperation, ControlStore } from '../../base/port.ts'
+import type { BlobStore, ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { Report } from '../../cluster/index.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
 import { examineBlueprint } from '../blueprint/index.ts'
+import type { SliceMaps } from '../calls/slice-maps.driver.ts'
 import type { DataDirectories } from '../data/data-directories.driver.ts'
-import { type ControlChange, directoriesOf } from '../data/directories.ts'
 import { directoryNotes } from '../data/directory-list.ts'
 import { mixedCluster, type PlatformRefusal, unavailable } from '../refusal.ts'
-import {
-  type BlueprintRecord,
-  CLEANUPS,
-  type DeployedSlice,
-  type Deployment,
-  encodeRecord,
-  RETAINED,
-  type Records,
-} from '../state/records.ts'
+import type { BlueprintRecord, DeployedSlice, Deployment } from '../state/records.ts'
 import type { TaskRecord } from '../state/task-record.ts'
 import { waitForFeature } from '../state/wait-for-feature.driver.ts'
 import { auditEventOf, putTask } from '../tasks/new-task.ts'
@@ -27,6 +19,13 @@ import type { PastVersion, PlatformHistory } from './history.driver.ts'
 import { entryWithAlias, expiredVersions, missingHistoryEntry } from './history-rules.ts'
 import { javaContextOf, withAvailableJava } from './java-versions.ts'
 import { KeptJars } from './kept-jars.driver.ts'
+import {
+  checkInheritance,
+  type Deletion,
+  dataChange,
+  type Inheritance,
+  leftoverData,
+} from './leftovers.ts'
 import { type DeploymentPlan, planDeployment } from './plan.driver.ts'
 import { CANNOT_BE_APPLIED, Preflight, type PreflightOptions } from './preflight.driver.ts'
 import { releaseTokenViolation } from './release-token.ts'
@@ -39,6 +38,7 @@ export type DeploymentsOptions = PreflightOptions & {
   readonly blobs: BlobStore
   readonly history: PlatformHistory
   readonly directories: DataDirectories
+  readonly maps: SliceMaps
   readonly audit: AuditRecorder
   /**
    * Schedules the deletion of a blueprint's maps and files, for when its instances have stopped.
@@ -47,7 +47,10 @@ export type DeploymentsOptions = PreflightOptions & {
   readonly report: Report
 }
 
-type ApplyOptions = { readonly isDryRun?: boolean; readonly percent?: number | undefined }
+type ApplyOptions = {
+  readonly isDryRun?: boolean
+  readonly percent?: number | undefined
+} & Inheritance
 
 export type Applied = Deployment &
   DeploymentPlan & {
@@ -88,9 +91,9 @@ export class Deployments {
   async apply(
     file: Uint8Array,
     author: Author,
-    { isDryRun = false, percent }: ApplyOptions = {},
+    { isDryRun = false, percent, ...inheritance }: ApplyOptions = {},
   ): Promise<Result<Applied, PlatformRefusal>> {
-    const { isKnownByAll, jars, blobs, artifacts } = this.#options
+    const { isKnownByAll, jars, blobs, artifacts, state, maps } = this.#options
     const feature = percent === undefined ? 'instances' : 'canaries'
     const isSupported = await waitForFeature(() => isKnownByAll(feature))
     if (!isSupported) return err(mixedCluster(feature))
@@ -100,12 +103,17 @@ export class Deployments {
     const { text, blueprint } = parsed
     const admitted = await this.#preflight.admit(blueprint, author)
     if (!admitted.ok) return faults.length > 0 ? invalid : admitted
+    const isNew = admitted.value === undefined && faults.length === 0
+    const inherited = isNew
+      ? await checkInheritance(blueprint.name, state.records, maps, inheritance)
+      : ok([])
+    if (!inherited.ok) return inherited
     const checked = await this.#preflight.check(parsed, faults, author, { isDryRun, percent })
     if (!checked.ok) return checked
     const { deployment, resolved, records, task } = checked.value
     const { slices } = deployment
     const release = () => this.#keptJars.release(slices)
-    const plan = await planDeployment(admitted.value, deployment, {
+    const planned = await planDeployment(admitted.value, deployment, {
       records,
       resolved,
       task,
@@ -115,6 +123,7 @@ export class Deployments {
       hosts: this.#options.statusReports.hosts(),
       reader: author.reader,
     })
+    const plan = { ...planned, notes: [...inherited.value, ...planned.notes] }
     if (isDryRun) {
       await release()
       return ok({ ...deployment, ...plan })
@@ -231,16 +240,20 @@ export class Deployments {
   async delete(
     name: string,
     author: Author,
-    withData: boolean,
+    deletion: Deletion,
   ): Promise<Result<Deployment, PlatformRefusal>> {
-    const { history, state, deleteData, report } = this.#options
+    const { history, state, maps, services, directories, deleteData, report } = this.#options
+    const { withData } = deletion
+    const data = await leftoverData(name, state.records, maps)
     // Read the history before the deletion, so that the versions of a blueprint that is applied
     // again immediately afterwards are not removed.
     const versionHistory = await history.versions(name)
     const remove = (found: BlueprintRecord | undefined): Result<undefined, PlatformRefusal> => {
       if (found === undefined) {
-        const deletesOnlyData = withData && hasDataLeft(name, state.records)
-        return deletesOnlyData ? ok(undefined) : err(this.unknown(name))
+        const retained = state.records.retained.get(name)?.record
+        const mayHaveData =
+          (retained && !retained.isDataDeleted) || (data.ok && data.value.length > 0)
+        return withData && mayHaveData ? ok(undefined) : err(this.unknown(name))
       }
       const stateful = found.desired.slices.find(({ hasData }) => hasData)
       if (stateful === undefined || withData) return ok(undefined)
@@ -250,7 +263,7 @@ export class Deployments {
     }
     const pastVersions = versionHistory.ok ? versionHistory.value : []
     const written = await this.#store.change(name, remove, (records) =>
-      this.#dataChange(name, records, pastVersions, withData),
+      dataChange(name, records, services.cleanupFor(name, pastVersions), directories, deletion),
     )
     if (!written.ok) return written
     const { before } = written.value
@@ -265,27 +278,6 @@ export class Deployments {
     }
     if (withData) deleteData(name)
     return ok(desired)
-  }
-
-  /**
-   * Returns the write that deletes a blueprint's data or, without `withData`, records which
-   * services still hold it.
-   */
-  #dataChange(
-    name: string,
-    records: Records,
-    past: readonly PastVersion[],
-    withData: boolean,
-  ): ControlChange {
-    const { services, directories } = this.#options
-    const cleanup = services.cleanupFor(name, past)
-    const value = encodeRecord(cleanup ?? { services: [] })
-    const key = RETAINED + name
-    if (!withData) return { operations: [{ kind: 'put', key, value }], preconditions: [] }
-    const deletion = directories.deletion(name, records)
-    const operations: ControlOperation[] = [...deletion.operations, { kind: 'delete', key }]
-    if (cleanup !== undefined) operations.push({ kind: 'put', key: CLEANUPS + name, value })
-    return { ...deletion, operations }
   }
 
   /** Returns the not-found error for an unknown blueprint name. */
@@ -376,10 +368,6 @@ export class Deployments {
       detail: auditDetail,
     })
   }
-}
-
-function hasDataLeft(name: string, records: Records): boolean {
-  return records.retained.has(name) || directoriesOf(name, records).some((it) => !it.isDeleted)
 }
 
 const NO_REVISION = { revision: 0, appliedMs: 0, by: '', slices: [], requires: [], routes: [] }

@@ -6,7 +6,7 @@
  *     approval/<name>/<revision>         an approved revision that a `release` token has changed
  *     assignment/<name>                  a blueprint's instances and their nodes
  *     directories/<name>                 a blueprint's data directories, attached or not
- *     retained/<name>                    services with data of a blueprint deleted without --data
+ *     retained/<name>                    a deleted blueprint that left data or permissions
  *     task/<id>                          a task that is unfinished or recent, with its result
  *     service/<name>                     a service's current and next version
  *     secret/<name>                      a secret for the variables or files of instances
@@ -320,7 +320,11 @@ export type ClientKeyRecord = {
 }
 
 /** The services that hold a deleted blueprint's data. Written together with the deletion. */
-export type CleanupRecord = { readonly services: readonly string[] }
+export type CleanupRecord = {
+  readonly services: readonly string[]
+  /** Set below `RETAINED` if the data was deleted, and only permissions were left. */
+  readonly isDataDeleted?: true
+}
 
 /** A record read from the control state, with its key's revision. */
 export type Read<T> = { readonly record: T; readonly revision: Revision }

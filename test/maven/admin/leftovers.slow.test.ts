@@ -53,14 +53,15 @@ test.each([
   ['a plugin of sbt', 'com/acme/tool_2.12_1.0/1.3/tool-1.3.jar'],
   ['a file in its root', 'notes.txt'],
 ])(
-  'a repository with %s is not removed, and the next one is told of its trash',
+  'a repository with %s is not removed, and the next one does not get its trash',
   async (_, path) => {
     expect(await warningsOf('repo add tools --type hosted')).toBe('')
     expect((await admin.send('PUT', `tools/${path}`, '<project/>')).status).toBe(201)
     expect(await warningsOf('repo remove tools', 1)).toContain(path)
     await admin.send('DELETE', `tools/${path}`)
     expect(await warningsOf('repo remove tools')).toContain('The trash has 1 file')
-    await followAdvice(await warningsOf('repo add tools --type hosted'))
+    expect(await warningsOf('repo add tools --type hosted', 1)).toContain('The trash has 1 file')
+    await followAdvice(await warningsOf('repo add tools --type hosted --inherit'))
     expect(await warningsOf('repo remove tools')).toBe('')
   },
 )
@@ -79,8 +80,12 @@ test.each(['set', 'add'])(
   async (verb) => {
     const name = `moved-by-${verb}`
     await addFilledProxy(name)
-    if (verb === 'add') await admin.ok(`repo remove ${name}`)
-    const warnings = await warningsOf(`repo ${verb} ${name} --url ${upstream.url}/new`)
+    const command = `repo ${verb} ${name} --url ${upstream.url}/new`
+    if (verb === 'add') {
+      await admin.ok(`repo remove ${name}`)
+      expect(await warningsOf(command, 1)).toContain(`cached from ${upstream.url}/old`)
+    }
+    const warnings = await warningsOf(verb === 'add' ? `${command} --inherit` : command)
     for (const path of [FIRST, SECOND]) expect(await admin.status(`${name}/${path}`)).toBe(200)
     expect((await admin.get(`${name}/${LIST}`)).text).toContain('<version>2<')
     await followAdvice(warnings)
@@ -110,7 +115,7 @@ test('evict takes nothing of a hosted repository, nor all of a proxy in use', as
 })
 
 test.each(['--type hosted', '--size 5MB'])(
-  'repo add %s names the rights on its name',
+  'repo add %s inherits the rights on its name only on request',
   async (flags) => {
     await admin.ok('repo add open --type hosted')
     await admin.ok('grant anonymous read --repository open')
@@ -119,7 +124,11 @@ test.each(['--type hosted', '--size 5MB'])(
     await admin.createToken('ci --role deploy --repository open')
     await admin.ok(`trust add shop --issuer ${upstream.url} --claim sub=shop --repository open`)
     expect((await admin.json('repo remove open')).warnings).toHaveLength(5)
-    await followAdvice(await warningsOf(`repo add open ${flags}`))
+    expect(await warningsOf(`repo add open ${flags}`, 1)).toMatch(
+      /to anonymous.*token ci.*--inherit/s,
+    )
+    expect(await admin.ok('repo list')).not.toMatch(/^open /m)
+    await followAdvice(await warningsOf(`repo add open ${flags} --inherit`))
     expect(await anonymous.status(`open/${FIRST}`)).toBe(401)
     expect(await admin.json('repo remove open')).toEqual({ name: 'open' })
   },
@@ -139,6 +148,18 @@ test('config apply changes nothing if a name is refused, and tells what was take
   const warnings = await warningsOf('config apply company.toml')
   expect(warnings).toContain('aether repo evict first --from')
   await followAdvice(warnings)
+})
+
+test('config apply lets a new repository inherit only on request', async () => {
+  await admin.ok('repo add reused --type hosted')
+  await admin.ok('grant anonymous read --repository reused')
+  await admin.ok('repo remove reused')
+  const file = 'blocks."g:a" = "old"\nrepositories.reused = { type = "hosted", versions = "any" }'
+  writeFileSync(join(admin.home, 'reuse.toml'), file)
+  expect(await warningsOf('config apply reuse.toml', 1)).toMatch(/to anonymous.*--inherit/s)
+  expect(await admin.ok('block list')).not.toContain('g:a')
+  await admin.ok('config apply reuse.toml --inherit')
+  expect(await anonymous.status(`reused/${FIRST}`)).toBe(404)
 })
 
 test('a repository that is made anew with --no-public is no member any more', async () => {
@@ -161,6 +182,7 @@ test('a proxy is refused the name of deployed files that aether.toml no longer d
     'its deployed files were kept',
   )
   expect(await after.json('repo evict libs')).toEqual({ files: 0, bytes: 0 })
-  expect((await after.json('repo add libs --type hosted')).warnings).toHaveLength(1)
+  expect((await after.run('repo add libs --type hosted')).exitCode).toBe(1)
+  expect((await after.json('repo add libs --type hosted --inherit')).warnings).toHaveLength(1)
   expect(await after.status(`libs/${pomPath('com.acme:app:1')}`)).toBe(200)
 }, 60_000)

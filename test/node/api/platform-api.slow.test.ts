@@ -168,6 +168,32 @@ test('a token for one blueprint tells nothing of others', async () => {
   expect([await statusOf('other'), await statusOf('other/log')]).toEqual([403, 403])
 })
 
+test.each(['', '?data=true'])(
+  'after a delete%s, permissions pass on only on request',
+  async (query) => {
+    const name = query === '' ? 'heir' : 'heiress'
+    const post = (path: string, body: object) =>
+      ask('POST', `/api/v1/${path}`, JSON.stringify(body))
+    await post('tokens', { name, role: 'release', blueprint: name, groupIds: ['g'] })
+    await post('grants', { subject: `blueprint:${name}`, action: 'read' })
+    await post('grants', { subject: 'group:old', action: 'view', blueprint: name })
+    expect((await apply(name)).body.notes).toContainEqual(expect.stringContaining(`token ${name}`))
+    await ask('DELETE', `/api/v1/blueprints/${name}${query}`)
+    const again = await ask('DELETE', `/api/v1/blueprints/${name}?data=true`)
+    expect(again.status).toBe(query === '' ? 200 : 404)
+
+    const { status, body } = await apply(name)
+    expect(status).toBe(409)
+    for (const text of [`token ${name}`, `read to blueprint:${name}`, 'view to group:old']) {
+      expect(body.detail).toContain(text)
+    }
+    expect(body.next).toContain(`aether access revoke group:old view --blueprint ${name}`)
+    const file = `[blueprint]\nname = "${name}"\n[slices]`
+    expect((await ask('POST', '/api/v1/blueprints?inherit=true', file)).status).toBe(202)
+    expect((await apply(name)).status).toBe(202)
+  },
+)
+
 test('following a log ends when the token expires', async () => {
   await apply('followed')
   const request = JSON.stringify({ name: 'brief', role: 'admin', lifetimeMs: 4_000 })

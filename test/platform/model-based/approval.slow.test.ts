@@ -48,7 +48,7 @@ test('approvals are deleted when they are replaced, and with their blueprint', a
     await billing.finishRollout()
   }
   expect([...parts.state.records.approvals.keys()]).toEqual(['billing/3'])
-  await billing.deployments.delete('billing', ADMIN, false)
+  await billing.deployments.delete('billing', ADMIN, { withData: false })
   expect(parts.state.records.approvals.size).toBe(0)
 })
 

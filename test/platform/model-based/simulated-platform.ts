@@ -8,6 +8,7 @@ import { expect } from 'vitest'
 import { ok } from '../../../src/base/result.ts'
 import { planControl } from '../../../src/node/backup/control-keys.ts'
 import { Preparation } from '../../../src/platform/agent/preparation.driver.ts'
+import { SliceMaps } from '../../../src/platform/calls/slice-maps.driver.ts'
 import { Deployments } from '../../../src/platform/deployments/deployments.driver.ts'
 import { PlatformHistory } from '../../../src/platform/deployments/history.driver.ts'
 import { Operations } from '../../../src/platform/deployments/operations.driver.ts'
@@ -244,6 +245,7 @@ export class SimulatedPlatform {
     const { artifacts, blobs, jars, map } = this.#stores
     const planned = Promise.withResolvers()
     const deployments = new Deployments({
+      maps: new SliceMaps(map, newRequestId),
       ...this.#parts,
       blobs,
       jars: {

@@ -2,6 +2,7 @@
 import { expect, onTestFinished } from 'vitest'
 import { ok } from '../../../src/base/result.ts'
 import { routeText } from '../../../src/platform/blueprint/index.ts'
+import { SliceMaps } from '../../../src/platform/calls/slice-maps.driver.ts'
 import { BlueprintStore } from '../../../src/platform/deployments/blueprint-store.driver.ts'
 import { Deployments } from '../../../src/platform/deployments/deployments.driver.ts'
 import { PlatformHistory } from '../../../src/platform/deployments/history.driver.ts'
@@ -48,6 +49,7 @@ export async function twoTeams(isKnownByAll = () => true) {
     await publish('g:web:1')
     const history = new PlatformHistory(map, newRequestId)
     const deployments = new Deployments({
+      maps: new SliceMaps(map, newRequestId),
       ...parts,
       artifacts,
       blobs,

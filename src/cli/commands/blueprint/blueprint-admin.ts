@@ -30,7 +30,7 @@ import { fetchBlueprintStatus, untilHealthy } from './blueprint-watch.ts'
  */
 export async function apply(
   file: string,
-  { dryRun = false, wait = true, canary }: Partial<ApplyOptions>,
+  { dryRun = false, wait = true, canary, inherit }: Partial<ApplyOptions>,
   session: Session,
 ): CommandOutcome {
   let text: Uint8Array
@@ -40,7 +40,7 @@ export async function apply(
     return err(fileFailure(file, error))
   }
   if (text.length === 0) return err(badUsage(`${file} is empty`))
-  return applyText(text, { dryRun, wait, canary }, session)
+  return applyText(text, { dryRun, wait, canary, inherit }, session)
 }
 
 type ApplyOptions = {
@@ -51,6 +51,7 @@ type ApplyOptions = {
    * one.
    */
   readonly canary?: number | undefined
+  readonly inherit?: true | undefined
 }
 
 /** Delay before a progress notice is shown. A slower apply is usually waiting for an upstream. */
@@ -60,10 +61,10 @@ const CHECKING_NOTICE = 'Checking the jars and fetching missing dependencies …
 /** Applies a blueprint that is given as text. See `apply`. */
 export async function applyText(
   text: Uint8Array,
-  { dryRun, wait, canary }: ApplyOptions,
+  { dryRun, wait, canary, inherit }: ApplyOptions,
   session: Session,
 ): CommandOutcome {
-  const query = { 'dry-run': dryRun || undefined, canary }
+  const query = { 'dry-run': dryRun || undefined, canary, inherit }
   const { stderr } = session.environment
   const notice = setTimeout(() => {
     if (stderr.isTTY && !session.json) stderr.write(CHECKING_NOTICE)

@@ -68,6 +68,7 @@ function defineRun(program: Command, run: Run): void {
       '--env <name=value...>',
       'environment variables; the value secret:<name> refers to a secret',
     )
+    .option(...INHERIT)
     .action((jar: string, args: string[], flags: RunFlags, command: Command) => {
       // Require `--`, so that a second jar matched by target/*.jar is not passed as an argument.
       const rawArgs: readonly string[] = Reflect.get(program, 'rawArgs')
@@ -95,8 +96,10 @@ function defineBlueprint(program: Command, run: Run): void {
       'run as a canary beside the current version, with this share of traffic',
       percentage,
     )
-    .action((file: string, flags: { dryRun?: true; wait: boolean; canary?: number }) =>
-      run(async (session) => (await admin()).apply(file, flags, session)),
+    .option(...INHERIT)
+    .action(
+      (file: string, flags: { dryRun?: true; wait: boolean; canary?: number; inherit?: true }) =>
+        run(async (session) => (await admin()).apply(file, flags, session)),
     )
   blueprint
     .command('list')
@@ -211,3 +214,8 @@ function defineInfra(program: Command, run: Run): void {
       run(async (session) => (await admin()).upgrade(name, version, flags, session)),
     )
 }
+
+const INHERIT = [
+  '--inherit',
+  'take over the data and permissions that a deleted blueprint of this name has left',
+] as const

@@ -27,6 +27,10 @@ export function defineConfig(
     .command('apply <file>')
     .description('update the server to match the file; an invalid file changes nothing')
     .option('--prune', PRUNE_HELP)
+    .option(
+      '--inherit',
+      'let new repositories take over the files and permissions of removed ones of the same name',
+    )
     .action((file: string, flags: ConfigFlags) =>
       run(async (session) => (await loadCommands()).configApply(file, flags, session)),
     )

@@ -20,7 +20,7 @@ import type { CommandOutcome, Session } from '../../session/session.ts'
 import { confirmAccessChange } from '../access/lockout.ts'
 import { showChanges } from './show-plan.ts'
 
-export type ConfigFlags = { readonly prune?: boolean }
+export type ConfigFlags = { readonly prune?: boolean; readonly inherit?: boolean }
 
 /** Exit code of `plan` when the server differs from the file. Codes 1 to 3 mean errors. */
 const DRIFT_EXIT_CODE = 4
@@ -46,7 +46,7 @@ export async function configPlan(
   const plan = await planFile(path, { prune, needsSecrets: false }, session)
   if (!plan.ok) return plan
   for (const warning of plan.value.warnings ?? []) warn(session, warning)
-  const shown = await showChanges(plan.value, session)
+  const shown = await showChanges(plan.value, session, { mayInherit: true })
   if (!shown.ok) return shown
   const changes = shown.value
   const applyCommand = `aether config apply ${shellWord(path)}${prune ? ' --prune' : ''}`
@@ -65,11 +65,12 @@ export async function configApply(
   flags: ConfigFlags,
   session: Session,
 ): CommandOutcome {
-  const options = { prune: flags.prune === true, needsSecrets: true }
+  const inherit = flags.inherit === true
+  const options = { prune: flags.prune === true, inherit, needsSecrets: true }
   const plan = await planFile(path, options, session)
   if (!plan.ok) return plan
   for (const warning of plan.value.warnings ?? []) warn(session, warning)
-  const shown = await showChanges(plan.value, session)
+  const shown = await showChanges(plan.value, session, { mayInherit: inherit })
   if (!shown.ok) return shown
   const calls = plan.value.changes.flatMap((change) => change.calls)
   const grants = calls.flatMap((call) => (call.kind === 'revoke' ? call.grant : []))
@@ -107,7 +108,7 @@ export async function configApply(
  */
 export async function planFile(
   path: string,
-  { prune, needsSecrets }: Omit<CheckOptions, 'variables'>,
+  { prune, ...given }: Omit<CheckOptions, 'variables'>,
   { server, environment }: Session,
 ): Promise<Result<Plan, Failure>> {
   const bytes = await readFile(resolve(environment.cwd, path)).then(ok, err)
@@ -122,7 +123,7 @@ export async function planFile(
   // Don't prune if a whole section is invalid: all of its entries would be planned for removal. An
   // error in a single entry has a path of at least two keys.
   const areSectionsValid = file.faults.every((fault) => fault.path.length > 1)
-  const options = { prune: prune && areSectionsValid, needsSecrets, variables: environment.env }
+  const options = { ...given, prune: prune && areSectionsValid, variables: environment.env }
   const changes = planChanges(file, state.value, options)
   const faults = [...file.faults, ...new PlanCheck(file, state.value, options).findFaults(changes)]
   const warnings = formatWithLineNumbers(path, toml.value, file.warnings).map((line) => line.trim())

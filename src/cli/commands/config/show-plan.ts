@@ -8,7 +8,8 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { callRepository } from '../../../client/api.ts'
-import type { Failure } from '../../../client/failure.ts'
+import { type Failure, refused } from '../../../client/failure.ts'
+import { plain } from '../../../client/plain.ts'
 import { headingOf, type ShownChange } from '../../../configuration/change-lines.ts'
 import { RepositoryEffects } from '../../../configuration/effects.ts'
 import type { Change, Plan } from '../../../configuration/plan.ts'
@@ -24,11 +25,13 @@ type DetailLines = Promise<Result<readonly string[], Failure>>
 
 /**
  * Returns the changes to display, each with its side effects. Repository changes are previewed on
- * the server, and this fails if the server rejects a preview.
+ * the server, and this fails if the server rejects a preview, or if a new repository would inherit
+ * something without `mayInherit`.
  */
 export async function showChanges(
   plan: Plan,
   session: Session,
+  { mayInherit = false } = {},
 ): Promise<Result<readonly ShownChange[], Failure>> {
   const effects = new RepositoryEffects(plan)
   const shown: ShownChange[] = []
@@ -38,7 +41,7 @@ export async function showChanges(
     if (change.action === 'change' && change.details.length === 0) continue
     const cleanup = await cleanupPreview(plan, change, session)
     if (!cleanup.ok) return cleanup
-    const warnings = await serverWarnings(plan, change, session)
+    const warnings = await serverWarnings(plan, change, mayInherit, session)
     if (!warnings.ok) return warnings
     const details = [...change.details, ...effects.of(change), ...cleanup.value, ...warnings.value]
     shown.push({ ...heading, details })
@@ -80,7 +83,12 @@ const NOT_PREVIEWED =
  * Returns the server's warnings about a repository change: data and permissions that the repository
  * inherits or leaves behind, and settings that have no effect.
  */
-async function serverWarnings(plan: Plan, change: Change, { server }: Session): DetailLines {
+async function serverWarnings(
+  plan: Plan,
+  change: Change,
+  mayInherit: boolean,
+  { server }: Session,
+): DetailLines {
   const { section, name } = change
   const settings = plan.file.repositories.get(name)
   // New cleanup rules are a second change of the same repository. Warn only on the first change.
@@ -95,7 +103,7 @@ async function serverWarnings(plan: Plan, change: Change, { server }: Session): 
     return err({ ...previewed.error, message })
   }
   const revocations = plan.changes.flatMap(revokeCommandsOf)
-  const { warnings, permissions } = previewed.value
+  const { warnings, permissions, inherited = [] } = previewed.value
   const isResolvedBy = (warning: string, command: string) => {
     if (permissions === undefined) return isReleasedPermissionWarning(warning, command)
     return permissions.some(
@@ -104,6 +112,12 @@ async function serverWarnings(plan: Plan, change: Change, { server }: Session): 
   }
   const isResolved = (warning: string) =>
     revocations.some((command) => isResolvedBy(warning, command))
+  const leftovers = inherited.filter((warning) => !isResolved(warning))
+  if (leftovers.length > 0 && !mayInherit) {
+    const message = `cannot ${headingOf(change)}: it would inherit what a removed repository of this name has left`
+    const next = `If that is intended, add it with --inherit, which aether repo add and aether config apply accept. Otherwise remove what is left. Nothing was changed.`
+    return err({ ...refused(message, next), lines: leftovers.map((text) => plain(`  ${text}`)) })
+  }
   return ok(warnings.filter((warning) => !isResolved(warning)))
 }
 

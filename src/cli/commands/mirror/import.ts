@@ -183,7 +183,15 @@ async function prepareRepositories(
   ]
   for (const settings of additions) {
     const added = await callRepository(server, addRepository, settings)
-    if (!added.ok) return added
+    if (!added.ok) {
+      if (added.error.statusCode !== 409) return added
+      const quotedFlags =
+        'url' in settings
+          ? `--url ${shellWord(settings.url)} --offline`
+          : '--type hosted --admin-only'
+      const next = `Remove what is left, or accept it, and repeat the import. To accept it: aether repo add ${shellWord(settings.name)} ${quotedFlags} --inherit`
+      return err({ ...added.error, next })
+    }
     warnings.push(...(added.value.warnings ?? []))
   }
   for (const name of forSnapshots) {

@@ -45,7 +45,7 @@ import { warnOfUnreadableMembers } from './unread-members.ts'
  */
 export async function repoAdd(
   name: string,
-  { public: joinsPublic = true, ...flags }: RepoFlags,
+  { public: joinsPublic = true, inherit, ...flags }: RepoFlags,
   session: Session,
 ): CommandOutcome {
   if (!RESOURCE_NAME.test(name)) return err(invalidName(name))
@@ -63,7 +63,7 @@ export async function repoAdd(
   const typeSetting = type === 'proxy' ? {} : { type }
   const membership = joinsPublic ? {} : { joinsPublic }
   const body = { name, ...Object.fromEntries(explicitSettings), ...typeSetting, ...membership }
-  const add = () => callRepository(server, addRepository, body)
+  const add = () => callRepository(server, addRepository, { ...body, inherit })
   const added = await warnOfUnreadableMembers('public', session, add)
   if (!added.ok) return added
   printWarnings([added.value], session)

@@ -15,6 +15,7 @@ export type RepoFlags = Readonly<Record<string, string | boolean | undefined>> &
   readonly all?: true
   readonly dryRun?: true
   readonly public?: boolean
+  readonly inherit?: true
   readonly type?: string
   readonly url?: string
   readonly offline?: boolean

@@ -23,6 +23,10 @@ export function defineRepo(
       'proxy, hosted, group or cache (default: inferred from the other options)',
     )
     .option('--no-public', 'do not add the repository to the public group')
+    .option(
+      '--inherit',
+      'take over the files and permissions that a removed repository of this name has left',
+    )
   withSettings(add).action((name: string, flags: RepoFlags) =>
     run(async (session) => (await loadAdmin()).repoAdd(name, flags, session)),
   )

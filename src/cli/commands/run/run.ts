@@ -18,6 +18,7 @@ import { applyWithWorkingRoute } from './run-route.ts'
 
 export type RunFlags = {
   readonly name?: string
+  readonly inherit?: true
   readonly memory?: string
   readonly health?: string
   readonly classpath?: string
@@ -66,7 +67,8 @@ export async function run(
   const apply = async (contextPath?: string) => {
     const routed = contextPath ? { ...flags, route: [contextPath], keepPrefix: true } : flags
     const file = blueprintText(program.value, args, routed)
-    return file.ok ? applyText(file.value, { dryRun: false, wait: true }, session) : file
+    const options = { dryRun: false, wait: true, inherit: flags.inherit }
+    return file.ok ? applyText(file.value, options, session) : file
   }
   const hasRouteFlags = flags.route !== undefined || flags.keepPrefix || flags.port === false
   const settings = [...(flags.env ?? []), ...args]

@@ -257,7 +257,8 @@ class DevLoop {
     }
     const applied = await applyText(
       Buffer.from(text),
-      { dryRun: false, wait: false },
+      // Each session continues with the data of the last one.
+      { dryRun: false, wait: false, inherit: true },
       this.#session,
     )
     if (!applied.ok) {

@@ -6,6 +6,7 @@ import type {
   addRepository,
   changeRepository,
   Deployed,
+  previewRepository,
   Repository,
 } from '../../../api-types/repositories.ts'
 import { REPOSITORY_TYPES } from '../../../api-types/repository-settings.ts'
@@ -44,18 +45,26 @@ export function AddRepositoryButton(props: AddProps) {
   const [type, setType] = useState<Repository['type']>('proxy')
   const [, navigate] = useLocation()
   const settings = formSettings(type, 'add')
+  const settingsOf = (values: FormValues) => ({
+    type,
+    password: values.exact('password') || undefined,
+    ...changesOf(settings, undefined, values.text),
+  })
+  /** Returns what the repository would inherit. Errors are left to `add`, which reports them. */
+  const review = async (values: FormValues) => {
+    const input = { name: values.text('name'), settings: settingsOf(values) }
+    const preview = await attempt(
+      callRepository<typeof previewRepository>('preview-repository', input),
+    )
+    const inherited = (preview.ok && preview.value.inherited) || []
+    return inherited.length === 0 ? [] : [`A removed repository had this name.`, ...inherited]
+  }
   const add = async (values: FormValues) => {
     const name = values.text('name')
-    const password = values.exact('password') || undefined
     const optsOutOfPublic = canJoinPublic(type) && !values.isChecked('joinsPublic')
     const joinsPublic = optsOutOfPublic ? false : undefined
-    const input = {
-      name,
-      type,
-      password,
-      joinsPublic,
-      ...changesOf(settings, undefined, values.text),
-    }
+    const inherit = values.isChecked('is-confirmed') || undefined
+    const input = { name, joinsPublic, inherit, ...settingsOf(values) }
     const { changed, warnings } = await withMemberWarnings('public', async () => {
       const added = await callRepository<typeof addRepository>('add-repository', input)
       const failures = values.isChecked('grantsRead') ? await grantRead(name) : []
@@ -74,6 +83,7 @@ export function AddRepositoryButton(props: AddProps) {
       icon="plus"
       title="Add a repository"
       submit="Add"
+      review={review}
       onSubmit={add}
     >
       <NewRepositoryFields type={type} onType={setType} isFirstProxy={isFirstProxy} />

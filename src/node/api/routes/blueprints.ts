@@ -24,7 +24,7 @@ import type { Exchange } from '../../../slice/index.ts'
 import type { AccessControl } from '../../access/access-control.ts'
 import { isAllowed } from '../../access/rights.ts'
 import type { ApiRefusal } from '../api-refusal.ts'
-import { leftoverNotes, serviceNameWarnings } from '../blueprint-notes.ts'
+import { leftoverNotes, listBlueprintRights, serviceNameWarnings } from '../blueprint-notes.ts'
 import { fromPlatform, platformRefusal } from '../platform-refusal.ts'
 import { readBytes } from '../request.ts'
 import { type Route, route } from '../route.ts'
@@ -120,17 +120,18 @@ function readRoutes(platform: Platform): Route[] {
 /** Returns the routes that change blueprints. `Deployments` audits them, with the revision. */
 function changeRoutes(platform: Platform, access: AccessControl): Route[] {
   const { deployments } = platform
+  const rightsOn = (name: string) => listBlueprintRights(name, access)
   return [
     route(applyBlueprint, async ({ query, exchange }) => {
       const file = await readBytes(exchange, BLUEPRINT_BYTES_MAX)
       if (!file.ok) return file
-      const { 'dry-run': isDryRun = false, canary: percent } = query
+      const { 'dry-run': isDryRun = false, canary: percent, inherit: inherits = false } = query
       const keepAlive = setInterval(
         () => exchange.response.writeProcessing(),
         PROCESSING_INTERVAL_MS,
       )
       const applied = await deployments
-        .apply(file.value, authorOf(exchange), { isDryRun, percent })
+        .apply(file.value, authorOf(exchange), { isDryRun, percent, inherits, rightsOn })
         .finally(() => clearInterval(keepAlive))
       if (!applied.ok) return fromPlatform(applied)
       const { changes, superfluous, settings, classPaths, isUnchanged, startedTask } = applied.value
@@ -154,9 +155,13 @@ function changeRoutes(platform: Platform, access: AccessControl): Route[] {
     }),
 
     route(deleteBlueprint, async ({ params: { name }, query, exchange }) => {
-      const deleted = await deployments.delete(name, authorOf(exchange), query.data === true)
+      const rights = await rightsOn(name)
+      const deleted = await deployments.delete(name, authorOf(exchange), {
+        withData: query.data === true,
+        leavesRights: !rights.ok || rights.value.length > 0,
+      })
       if (!deleted.ok) return fromPlatform(deleted)
-      const notes = query.data ? await leftoverNotes(name, access) : undefined
+      const notes = query.data ? leftoverNotes(name, rights) : undefined
       return ok({ ...summaryOf(deleted.value), notes })
     }),
 

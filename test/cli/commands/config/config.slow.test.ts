@@ -169,7 +169,7 @@ test('shows that a repository joins public and leaves it, and who cannot read it
   await run('grant anonymous read --repository staging')
   const { stdout } = await config('plan --prune', '[blocks]\n"g:a" = "old"')
   expect(stdout).toContain('The repository is removed from the public group')
-  expect(stdout).not.toContain('would apply to a new')
+  expect(stdout).not.toContain('can inherit it')
   const added = await node.run('repo add later --type hosted'.split(' '))
   expect(added.stderr).toContain('aether grant anonymous read --repository later')
 })

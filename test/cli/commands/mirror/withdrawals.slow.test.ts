@@ -67,14 +67,21 @@ test('a clean-up spares what a site needs, and withdraws nothing that it takes',
   expect(await outside.export('lab')).toEqual([])
 })
 
-test('an import names the grants that a repository inherits which it adds', async () => {
+test('an import adds no repository that would inherit grants', async () => {
   for (const side of [outside, inside]) await side.json('repo', 'add', 'libs', '--type', 'hosted')
   await inside.json('grant', 'anonymous', 'read', '--repository', 'libs')
   await inside.json('repo', 'remove', 'libs')
   await outside.client.put('libs/g/a/1/a-1.jar', 'jar')
   await outside.record('works', 'g/a/1/a-1.jar')
-  const { parts } = await inside.import(await outside.export('works'))
-  expect(parts[0].warnings).toEqual([expect.stringContaining('anonymous')])
+  const parts = await outside.export('works')
+  const { exitCode, stderr } = await inside.run(['mirror', 'import', '--allow-untrusted', ...parts])
+  expect({ exitCode, stderr }).toEqual({
+    exitCode: 1,
+    stderr: expect.stringContaining('anonymous'),
+  })
+  await inside.json(.../aether (repo add .*)/.exec(stderr)[1].split(' '))
+  await inside.import(parts)
+  expect(await inside.get('g/a/1/a-1.jar')).toBe('jar')
 })
 
 test('a release that was deleted and deployed again between two exports is exchanged', async () => {

@@ -34,11 +34,12 @@ beforeEach(() => {
 afterEach(async () => {
   const headers = { Authorization: `Bearer ${server.token}` }
   await client.send('DELETE', '/repository/libs/com', { headers })
-  // Copies outlive their repository, and the next one of that name would inherit them.
-  await repo('evict', 'central')
   for (const name of ['central', 'libs']) {
     await client.send('DELETE', `/api/v1/repositories/${name}`, { headers })
   }
+  // Copies and the trash outlive their repository, and would keep its name from being reused.
+  await repo('evict', 'central')
+  await run('trash', 'purge', '--all', '--repository', 'libs')
 })
 
 /** With a home of its own, where there is no Maven unless a test puts one there. */
