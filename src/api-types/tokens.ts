@@ -47,6 +47,12 @@ export const ScopedRole = z.object({
 })
 export type ScopedRole = Infer<typeof ScopedRole>
 
+/** The query of a request that gives out a role. */
+export const RoleQuery = z.object({
+  /** Confirms that the role `release` is not limited by `groupIds`. */
+  'all-groups': z.optional(z.stringbool()),
+})
+
 /** The public part of a token. */
 export const Token = z.extend(ScopedRole, {
   name: Word,
@@ -144,6 +150,7 @@ export const createToken = endpoint({
   summary: 'Create a token; it is returned only in this response',
   right: 'administer',
   audit: { action: 'create' },
+  query: RoleQuery,
   body: TokenRequest,
   usage: CREATION_USAGE,
   status: 201,

@@ -1,6 +1,6 @@
 import * as z from 'zod/mini'
 import { endpoint, type Infer } from './endpoint.ts'
-import { ScopedRole, TokenName } from './tokens.ts'
+import { RoleQuery, ScopedRole, TokenName } from './tokens.ts'
 
 const Text = z
   .string()
@@ -42,6 +42,7 @@ export const addTrustRule = endpoint({
   summary: 'Accept the OIDC tokens of certain CI jobs as passwords',
   right: 'administer',
   audit: { action: 'trust' },
+  query: RoleQuery,
   body: TrustRule,
   // The rule must fit into one control state value.
   bodyBytesMax: 32 * 1_024,

@@ -124,8 +124,10 @@ function send(name: string, call: Call, caller: Caller): Promise<Result<CallResp
       return callApi(server, addGrant, { body: call.grant })
     case 'revoke':
       return callApi(server, removeGrant, { query: call.grant })
-    case 'trust':
-      return callApi(server, addTrustRule, { body: call.rule })
+    case 'trust': {
+      const { allGroups, ...body } = call.rule
+      return callApi(server, addTrustRule, { query: { 'all-groups': allGroups }, body })
+    }
     case 'distrust':
       return callApi(server, removeTrustRule, { params: { name } })
     case 'add-webhook': {

@@ -90,7 +90,7 @@ export class PlanCheck {
       case 'grant':
         return [validateGrant(call.grant)]
       case 'trust':
-        return [validateTrustRule(call.rule)]
+        return [validateTrustRule(call.rule, call.rule.allGroups)]
       case 'add-webhook': {
         const { url, repository } = call.webhook
         return [

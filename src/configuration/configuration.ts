@@ -16,6 +16,9 @@ export type RepositoryEntry = SettingValues & {
   readonly password?: string | undefined
 }
 
+/** `allGroups` confirms a `release` role without groupIds. The server does not store it. */
+export type TrustEntry = TrustRule & { readonly allGroups?: boolean | undefined }
+
 export type WebhookEntry = {
   /** A URL or a secret reference. */
   readonly url: string
@@ -31,7 +34,7 @@ export type Configuration = {
   readonly blocks: ReadonlyMap<string, string>
   /** Grants, keyed by `grantKey`. */
   readonly grants: ReadonlyMap<string, AnyGrant>
-  readonly trust: ReadonlyMap<string, TrustRule>
+  readonly trust: ReadonlyMap<string, TrustEntry>
   readonly webhooks: ReadonlyMap<string, WebhookEntry>
 }
 

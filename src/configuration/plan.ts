@@ -6,13 +6,13 @@ import { hash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { AnyGrant } from '../api-types/grants.ts'
 import { ALL_SETTINGS } from '../api-types/repository-settings.ts'
-import type { TrustRule } from '../api-types/trust.ts'
 import {
   type Configuration,
   type RepositoryEntry,
   resolveSecret,
   type Section,
   type ServerState,
+  type TrustEntry,
   type Variables,
   type WebhookEntry,
 } from './configuration.ts'
@@ -26,7 +26,7 @@ export type Call =
   | { readonly kind: 'set-cleanup'; readonly settings: SettingChanges }
   | { readonly kind: 'block'; readonly reason: string }
   | { readonly kind: 'grant' | 'revoke'; readonly grant: AnyGrant }
-  | { readonly kind: 'trust'; readonly rule: TrustRule }
+  | { readonly kind: 'trust'; readonly rule: TrustEntry }
   | { readonly kind: 'add-webhook'; readonly webhook: WebhookEntry }
   | { readonly kind: 'remove-repository' | 'unblock' | 'distrust' | 'remove-webhook' }
 
@@ -228,7 +228,11 @@ function trustChanges(
   const additions: Change[] = []
   for (const [name, rule] of desired.trust) {
     const before = state.trust.get(name)
-    const { name: _, ...fields } = Object.fromEntries(changedFields(before ?? {}, rule))
+    const {
+      name: _,
+      allGroups: __,
+      ...fields
+    } = Object.fromEntries(changedFields(before ?? {}, rule))
     const details = describeFieldChanges(before ?? {}, fields)
     if (details.length === 0) continue
     const keptGrants = [...state.grants]

@@ -17,6 +17,7 @@ import {
   grantKey,
   type RepositoryEntry,
   type Section,
+  type TrustEntry,
   variableOf,
   type WebhookEntry,
 } from './configuration.ts'
@@ -39,7 +40,9 @@ const GrantTable = z.strictObject({
   groupId: AnyGrant.shape.groupId,
 })
 
-const TrustTable = z.omit(TrustRule, { name: true })
+const TrustTable = z.extend(z.omit(TrustRule, { name: true }), {
+  allGroups: z.optional(z.boolean()),
+})
 
 const { name: _name, url: WebhookUrl, ...webhookFilters } = addWebhook.body.shape
 
@@ -71,7 +74,7 @@ export class ConfigurationFile implements Configuration {
   readonly repositories = new Map<string, RepositoryEntry>()
   readonly blocks = new Map<string, string>()
   readonly grants = new Map<string, AnyGrant>()
-  readonly trust = new Map<string, TrustRule>()
+  readonly trust = new Map<string, TrustEntry>()
   readonly webhooks = new Map<string, WebhookEntry>()
   readonly faults: FileFault[] = []
   /** Values that are valid but probably unintended. */

@@ -8,6 +8,7 @@ import { ok, type Result } from '../base/result.ts'
 import { callApi, callRepository } from '../client/api.ts'
 import type { Failure } from '../client/failure.ts'
 import type { Server } from '../client/server.ts'
+import { isUnlimitedRelease } from '../node/access/rule-faults.ts'
 import {
   grantsByKey,
   type RepositoryEntry,
@@ -44,7 +45,12 @@ export async function readServerState(server: Server): Promise<Result<ServerStat
       ...(grants.value.artifactGrants ?? []),
       ...(grants.value.viewGrants ?? []),
     ]),
-    trust: new Map(trust.value.rules.map((rule) => [rule.name, rule])),
+    trust: new Map(
+      trust.value.rules.map((rule) => [
+        rule.name,
+        { ...rule, allGroups: isUnlimitedRelease(rule) || undefined },
+      ]),
+    ),
     webhooks: new Map(
       hooks.map((hook) => {
         const url = secretReference('WEBHOOK', hook.name)

@@ -16,9 +16,10 @@ export function tablesOf(configuration: Configuration): object {
     repositories: sortedTable(repositories, fieldsOf),
     blocks: sortedTable(blocks, (reason) => reason),
     trust: sortedTable(trust, (rule) => {
-      const { issuer, audience, role, repositories, groupIds, blueprint, keys } = rule
+      const { issuer, audience, role, repositories, groupIds, allGroups, blueprint, keys } = rule
       const claims = sortedTable(Object.entries(rule.claims), (pattern) => pattern)
-      return fieldsOf({ issuer, audience, role, repositories, groupIds, blueprint, claims, keys })
+      const scope = { repositories, groupIds, allGroups, blueprint }
+      return fieldsOf({ issuer, audience, role, ...scope, claims, keys })
     }),
     webhooks: sortedTable(webhooks, fieldsOf),
     grants: grantTables([...grants.values()]),

@@ -110,7 +110,7 @@ test('cache clear names the command for a proxy', async () => {
 })
 
 test("whoami and status name a release token's blueprint", async () => {
-  const pipeline = await admin.createToken('pipeline --role release --blueprint shop')
+  const pipeline = await admin.createToken('pipeline --role release --blueprint shop --all-groups')
   expect(await pipeline.ok('whoami')).toContain('release the blueprint shop')
   expect(await pipeline.ok('status')).toContain('release the blueprint shop')
 })

@@ -301,7 +301,7 @@ test('the token of a release gets its own application, and cannot delete it', as
   await applyByCommand('released')
   const page = await open(
     '/applications',
-    await admin.createToken('cd --role release --blueprint released'),
+    await admin.createToken('cd --role release --blueprint released --all-groups'),
   )
   await page.getByRole('heading', { name: 'released' }).waitFor()
   await press(page, 'Update')

@@ -127,6 +127,17 @@ describe('forms and dialogs', () => {
     expect(await page.getByRole('alert').count()).toBe(2)
   })
 
+  test('a release token needs groupIds, or a tick for all', async () => {
+    const page = await open('/access/tokens')
+    await press(page, 'Create token')
+    await fill(page, { Name: 'wide', Role: 'release', Application: 'shop' })
+    await press(page, 'Create')
+    await see(page, 'Either enter groupIds, or allow all of them')
+    await page.getByLabel('Allow all groupIds instead').check()
+    await press(page, 'Create')
+    await page.getByRole('dialog').locator('pre').waitFor()
+  })
+
   test('the dialogs of Delete and Remove name what depends on the target', async () => {
     await deploy(admin, 'com.acme:base:1', { '.jar': 'a', '.pom': pomOf('com.acme:base:1') })
     const pom = pomOf('com.acme:shop:3', '', ['com.acme:base:1'])

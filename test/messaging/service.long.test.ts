@@ -22,6 +22,7 @@ describe('the client of slices, on a node', () => {
       'release',
       '--blueprint',
       'shop',
+      '--all-groups',
       '--json',
     )
     vi.stubEnv('MESSAGING_URL', `http://127.0.0.1:${node.port}`)

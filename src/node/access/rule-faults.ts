@@ -8,13 +8,19 @@ import type { TrustRule } from '../../api-types/trust.ts'
 import { isSecureUrl } from './secure-url.ts'
 import { whyOpenToStrangers } from './trust/open-rules.ts'
 
-export function validateRole(scoped: ScopedRole): string | undefined {
+/** `allGroups` confirms that the role `release` may deploy every team's artifacts. */
+export function validateRole(scoped: ScopedRole, allGroups = false): string | undefined {
   const { role, blueprint, repositories, groupIds } = scoped
   const needsBlueprint = role === 'release'
   const hasBlueprint = blueprint !== undefined
   if (needsBlueprint !== hasBlueprint) return BLUEPRINT_MISMATCH
+  if (isUnlimitedRelease(scoped) !== allGroups) return allGroups ? ALL_GROUPS_MISPLACED : NO_GROUPS
   const isScoped = repositories !== undefined || groupIds !== undefined
   return role === 'admin' && isScoped ? ADMIN_IS_GLOBAL : undefined
+}
+
+export function isUnlimitedRelease({ role, groupIds }: ScopedRole): boolean {
+  return role === 'release' && groupIds === undefined
 }
 
 export function validateGrant(grant: AnyGrant): string | undefined {
@@ -29,15 +35,23 @@ export function validateGrant(grant: AnyGrant): string | undefined {
   return /^(?:user|group):/.test(subject) ? undefined : ADMIN_IS_FOR_USERS
 }
 
-export function validateTrustRule(rule: TrustRule): string | undefined {
+export function validateTrustRule(rule: TrustRule, allGroups = false): string | undefined {
   if (rule.keys === undefined && !isSecureUrl(rule.issuer)) return NO_HTTPS
   const reason = whyOpenToStrangers(rule)
-  return reason === undefined ? validateRole(rule) : `This would trust ${reason}.`
+  return reason === undefined ? validateRole(rule, allGroups) : `This would trust ${reason}.`
 }
 
 const BLUEPRINT_MISMATCH =
   'A token with the release role must specify the blueprint that it may update: ' +
   '"blueprint":"shop". Other roles cannot specify a blueprint.'
+
+const NO_GROUPS =
+  "The release role could deploy every team's artifacts. Limit it with --group <groupId>, or " +
+  'confirm that with --all-groups. A configuration file uses group_ids or all_groups = true, ' +
+  'and the API "groupIds" or ?all-groups=true.'
+
+const ALL_GROUPS_MISPLACED =
+  'Allowing all groupIds applies only to the release role, and cannot be combined with a groupId.'
 
 const VIEW_MISMATCH =
   'The view permission applies to one blueprint, and the other permissions to repositories. ' +

@@ -64,7 +64,7 @@ test('a blueprint that requires artifact-repo has the rights that it was granted
   expect(await deploy()).toMatch(/^forbidden: .*"artifact-repo".*"requires"/)
 
   write('"artifact-repo"')
-  const role = ['--role', 'release', '--blueprint', 'shop', '--json']
+  const role = ['--role', 'release', '--blueprint', 'shop', '--all-groups', '--json']
   const { token } = JSON.parse(await succeed('token', 'create', 'ci', ...role))
   const released = await run('blueprint', 'apply', 'shop.toml', '--token', token, '--json')
   expect(JSON.parse(released.stdout).error).toMatchObject({

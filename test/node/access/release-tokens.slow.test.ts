@@ -39,6 +39,39 @@ test('it lists only its blueprint and history, and deploys only to its group', a
   expect([await ci.deploy('g:lib:1'), await ci.deploy('other:lib:1')]).toEqual([201, 403])
 })
 
+const TRUST = '--issuer https://127.0.0.1:9 --claim sub=shop'
+
+test.each(['token create wide', `trust add wide ${TRUST}`])(
+  '%s needs groupIds, or a flag for all',
+  async (command) => {
+    const release = `${command} --role release --blueprint shop`
+    expect(await admin.run(release)).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining('--all-groups'),
+    })
+    for (const refused of [`${release} --group g`, command]) {
+      expect((await admin.run(`${refused} --all-groups`)).stderr).toContain(
+        'only to the release role',
+      )
+    }
+    expect(await admin.json(`${release} --all-groups`)).not.toHaveProperty('groupIds')
+  },
+)
+
+test('a file must confirm all groupIds for a new or changed rule, but not for a stored one', async () => {
+  const run = (more: string, sub = 'shop') => {
+    const rule = `issuer = "https://127.0.0.1:9"\naudience = "a"\nclaims = { sub = "${sub}" }`
+    const text = `[trust.filed]\n${rule}\nrole = "release"\nblueprint = "shop"\n${more}`
+    writeFileSync(join(admin.home, 'trust.toml'), text)
+    return admin.run('config apply trust.toml')
+  }
+  expect((await run('')).stderr).toContain('all_groups = true')
+  expect((await run('all_groups = true')).exitCode).toBe(0)
+  expect((await run('')).stdout).toMatch(/^The server matches/)
+  expect((await run('', 'other')).exitCode).toBe(1)
+  expect(await admin.ok('config export')).toMatch(/\[trust.filed][^[]*all_groups = true/)
+})
+
 test('equal applies at the same time share one revision and one task', async () => {
   const actors = [1, 2, 3].map(() => new Actor(admin.url, admin.token))
   const runs = await Promise.all(actors.map((it) => apply(it, 'race', '[before_rollout]')))

@@ -76,7 +76,9 @@ async function clusterTokens(admin: Actor) {
     'admin token': admin.token,
     'read token': await admin.ok('token create reader'),
     'deploy token': await admin.ok('token create deployer --role deploy'),
-    'release token': await admin.ok('token create releaser --role release --blueprint absent'),
+    'release token': await admin.ok(
+      'token create releaser --role release --blueprint absent --all-groups',
+    ),
     'limited reader': await admin.ok(`token create shop-reader ${LIMIT}`),
     'limited deployer': await admin.ok(`token create shop-deployer --role deploy ${LIMIT}`),
     'limited deleter': await admin.ok(`token create shop-deleter ${LIMIT}`),

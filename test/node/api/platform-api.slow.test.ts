@@ -160,7 +160,7 @@ test.each([
 test('a token for one blueprint tells nothing of others', async () => {
   await apply('mine')
   await apply('other')
-  const bound = { name: 'ci', role: 'release', blueprint: 'mine' }
+  const bound = { name: 'ci', role: 'release', blueprint: 'mine', groupIds: ['g'] }
   const { body } = await ask('POST', '/api/v1/tokens', JSON.stringify(bound))
   const statusOf = async (path: string) =>
     (await ask('GET', `/api/v1/blueprints/${path}`, undefined, body.token)).status

@@ -38,7 +38,7 @@ const get = async (path) => `${(await sendRequest(site.router('n2') + path)).bod
 
 test('apply || rollback keeps the good release, and the printed command goes further', async () => {
   await apply(admin, 'shop', 1, { paths: ['/shop/*', '/old/*'] })
-  const ci = await admin.createToken('ci --role release --blueprint shop')
+  const ci = await admin.createToken('ci --role release --blueprint shop --all-groups')
   expect((await apply(ci, 'shop', 2)).exitCode).toBe(0)
   expect((await apply(ci, 'shop', 3)).exitCode).toBe(1)
   const { exitCode, stderr } = await ci.run('blueprint rollback shop')

@@ -35,7 +35,7 @@ test('a release token has the same rights beside a node of 0.8.0', async () => {
   await site.store('web', '1', `process.exit(console.log('migrated'))`)
   const token = site.arena.cluster.credentials['Authorization'].replace('Bearer ', '')
   const [oldAdmin, admin] = NODES.map((id) => new Actor(site.arena.node(id).origin, token))
-  const ci = await admin.createToken(`ci --role release --blueprint ${NAME}`)
+  const ci = await admin.createToken(`ci --role release --blueprint ${NAME} --all-groups`)
 
   await apply(admin, '1m')
   await apply(admin, '2m')
@@ -66,7 +66,7 @@ test('beside 0.9.0 a token gains nothing, and after the upgrade it can undo its 
   await site.store('web', '1', 'export default () => new Response()')
   const token = site.arena.cluster.credentials['Authorization'].replace('Bearer ', '')
   const [oldAdmin, admin] = NODES.map((id) => new Actor(site.arena.node(id).origin, token))
-  const ci = await admin.createToken('ci --role release --blueprint shop')
+  const ci = await admin.createToken('ci --role release --blueprint shop --all-groups')
   const oldCi = ci.at(oldAdmin.url)
   for (const secret of ['a', 'b']) await admin.ok(`secret set ${secret}`, 'value')
 

@@ -176,7 +176,9 @@ describe('tasks', { shuffle: false }, () => {
   })
 
   test('a release token runs the task through a new version, and in no other way', async () => {
-    const { token } = await node.json('token create ci --role release --blueprint shop')
+    const { token } = await node.json(
+      'token create ci --role release --blueprint shop --all-groups',
+    )
     for (const args of [['exit=0'], undefined]) {
       const { stderr } = await runAs(token, `blueprint apply ${fileOf(3, args)}`)
       expect(stderr).toContain('cannot change the [before_rollout] section')
@@ -205,7 +207,9 @@ describe('tasks', { shuffle: false }, () => {
   })
 
   test('a release token stops its migration, which the metrics show meanwhile', async () => {
-    const { token } = await node.json('token create cd --role release --blueprint shop')
+    const { token } = await node.json(
+      'token create cd --role release --blueprint shop --all-groups',
+    )
     const applying = runAs(token, `blueprint apply ${fileOf(1, ['wait'])}`)
     const { id } = await witness.next()
     const metrics = await (await fetch(`${node.server.url}/metrics`)).text()

@@ -236,6 +236,7 @@ function withRole(command: Command): Command {
     .addOption(role.choices(ROLES).default(ROLES[0]))
     .addOption(repositoriesOption())
     .option('--group <groupId>', 'only this groupId and the groupIds below it; repeatable', collect)
+    .option('--all-groups', 'with --role release: allow all groupIds, instead of --group')
     .option('--blueprint <name>', 'with --role release: the blueprint that may be updated')
 }
 

@@ -4,6 +4,7 @@ import type { Session } from '../../session/session.ts'
 export type RoleFlags = {
   readonly role: Role
   readonly group?: readonly string[]
+  readonly allGroups?: true
   readonly blueprint?: string
 }
 

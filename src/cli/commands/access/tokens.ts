@@ -55,8 +55,10 @@ export async function tokenCreate(
   const body = checkUsage(TokenRequest, { name, ...scopedRoleOf(flags, session), lifetimeMs })
   if (!body.ok) return body
   const isPersonal = await usesPersonalTokens(flags, session)
-  const endpoint = isPersonal ? createOwnToken : createToken
-  const created = await callApi(session.server, endpoint, { body: body.value })
+  const query = { 'all-groups': flags.allGroups }
+  const created = isPersonal
+    ? await callApi(session.server, createOwnToken, { body: body.value })
+    : await callApi(session.server, createToken, { query, body: body.value })
   if (!created.ok) return isPersonal ? err(withSignInAdvice(created.error)) : created
   const { expiresMs, token, warning } = created.value
   warnUnlessJson(session, warning)

@@ -35,7 +35,8 @@ export async function trustAdd(name: string, flags: TrustFlags, session: Session
   const rule = { name, issuer, audience, claims: claims.value, keys: keys.value, ...role }
   const body = checkUsage(TrustRule, rule)
   if (!body.ok) return body
-  const added = await callApi(session.server, addTrustRule, { body: body.value })
+  const query = { 'all-groups': flags.allGroups }
+  const added = await callApi(session.server, addTrustRule, { query, body: body.value })
   if (!added.ok) return added
   const text =
     `Jobs that match ${name} have the role ${describeRole(role)}.\n` +

@@ -4,7 +4,8 @@ import type { Grant } from '../../../api-types/grants.ts'
 import type { Role, ScopedRole } from '../../../api-types/tokens.ts'
 import { ACTIONS, type Action } from '../../../slice/principal.ts'
 import { Badge } from '../../components/feedback.tsx'
-import { Field, type FormValues, Select } from '../../components/form.tsx'
+import { FieldError } from '../../components/field-errors.ts'
+import { Checkbox, Field, type FormValues, Select } from '../../components/form.tsx'
 import { RepositoryPicker, useRepositoryList } from '../components/repository-picker.tsx'
 import { SubjectField } from './subject-field.tsx'
 
@@ -64,6 +65,8 @@ const ROLES = [
   { value: 'admin', label: 'admin: everything' },
 ]
 
+const SUBGROUPS = 'A groupId such as com.acme also covers com.acme.shop.'
+
 export function RoleFields() {
   const [role, setRole] = useState('read')
   return (
@@ -76,8 +79,9 @@ export function RoleFields() {
           <Field
             name="groupIds"
             label="Maven groups"
-            hint="A groupId such as com.acme also covers com.acme.shop. Leave empty for all groupIds."
+            hint={role === 'release' ? SUBGROUPS : `${SUBGROUPS} Leave empty for all groupIds.`}
           />
+          {role === 'release' && <Checkbox name="allGroups" label="Allow all groupIds instead" />}
         </>
       )}
     </>
@@ -91,6 +95,15 @@ export function roleOf({ text, optional, list }: FormValues): ScopedRole {
     repositories: list('repositories'),
     groupIds: list('groupIds'),
   }
+}
+
+/** Returns the query that goes with `roleOf`. */
+export function roleQueryOf({ text, list, isChecked }: FormValues) {
+  const allGroups = isChecked('allGroups')
+  if (text('role') === 'release' && allGroups === (list('groupIds') !== undefined)) {
+    throw new FieldError('groupIds', 'Either enter groupIds, or allow all of them.')
+  }
+  return { 'all-groups': allGroups || undefined }
 }
 
 export function RoleSummary({

@@ -22,7 +22,7 @@ import { RotateButton } from '../components/rotate-button.tsx'
 import { SecretDialog } from '../components/secret-dialog.tsx'
 import { TokenUse } from '../components/token-use.tsx'
 import { useLockoutReview } from './lockout.ts'
-import { RoleFields, RoleSummary, roleOf } from './rights-fields.tsx'
+import { RoleFields, RoleSummary, roleOf, roleQueryOf } from './rights-fields.tsx'
 
 const LIFETIMES = [
   { value: '', label: 'Never' },
@@ -86,7 +86,8 @@ export function Tokens() {
   const create = async (values: FormValues) => {
     const lifetimeMs = Number(values.text('lifetimeMs')) || undefined
     const body = { name: values.text('name'), lifetimeMs, ...roleOf(values) }
-    setCreated(await call<typeof createToken>('POST', '/tokens', { body }))
+    const query = roleQueryOf(values)
+    setCreated(await call<typeof createToken>('POST', '/tokens', { query, body }))
     listed.reload()
   }
   const createButton = (

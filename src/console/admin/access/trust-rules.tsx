@@ -14,12 +14,15 @@ import { type Column, Table } from '../../components/table.tsx'
 import { WarningList } from '../../components/warning-list.tsx'
 import { NODE_URL } from '../../location.ts'
 import { ConfirmButton } from '../components/confirm-button.tsx'
-import { RoleFields, RoleSummary, roleOf } from './rights-fields.tsx'
+import { RoleFields, RoleSummary, roleOf, roleQueryOf } from './rights-fields.tsx'
 
 export function TrustRules() {
   const listed = useLoad((signal) => call<typeof listTrustRules>('GET', '/trust', { signal }), [])
   const add = (values: FormValues) =>
-    call<typeof addTrustRule>('POST', '/trust', { body: ruleOf(values) }).then(listed.reload)
+    call<typeof addTrustRule>('POST', '/trust', {
+      query: roleQueryOf(values),
+      body: ruleOf(values),
+    }).then(listed.reload)
   const remove = (name: string) =>
     call<typeof removeTrustRule>('DELETE', '/trust/{name}', { params: { name } }).then(
       listed.reload,

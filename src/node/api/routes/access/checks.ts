@@ -38,8 +38,8 @@ export async function requireUpgrade(
   )
 }
 
-export function checkRole(scoped: ScopedRole): ApiRefusal | undefined {
-  return badRequestIfInvalid(validateRole(scoped))
+export function checkRole(scoped: ScopedRole, allGroups = false): ApiRefusal | undefined {
+  return badRequestIfInvalid(validateRole(scoped, allGroups))
 }
 
 export function badRequestIfInvalid(message: string | undefined): ApiRefusal | undefined {

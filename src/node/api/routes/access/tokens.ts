@@ -37,11 +37,11 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
       return ok({ tokens: listed.value.map((token) => showToken(token, times)) })
     }),
 
-    route(createToken, async ({ body: { lifetimeMs, ...fields }, principal, audit }) => {
+    route(createToken, async ({ body: { lifetimeMs, ...fields }, query, principal, audit }) => {
       const { name } = fields
       const token = { ...fields, expiresMs: lifetimeMs && Date.now() + lifetimeMs }
       const refusal =
-        checkRole(token) ??
+        checkRole(token, query['all-groups']) ??
         (await checkRepositories(parts, token.repositories)) ??
         (isRestricted(token) ? await requireUpgrade(access) : undefined)
       if (refusal !== undefined) return err(refusal)

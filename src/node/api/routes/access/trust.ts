@@ -32,9 +32,9 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
       return ok({ rules: rules.value, warnings })
     }),
 
-    route(addTrustRule, async ({ body: rule, audit }) => {
+    route(addTrustRule, async ({ body: rule, query, audit }) => {
       const refusal =
-        badRequestIfInvalid(validateTrustRule(rule)) ??
+        badRequestIfInvalid(validateTrustRule(rule, query['all-groups'])) ??
         (await checkRepositories(parts, rule.repositories)) ??
         (await requireUpgrade(access))
       if (refusal !== undefined) return err(refusal)
