@@ -1,6 +1,6 @@
 /**
- * Answers "Is this version complete?" for version lists, SNAPSHOT metadata, promotion, stages and
- * cleanup. `resolvable-versions.ts` stays apart, because a bundle is partial on purpose.
+ * Answers "Is this version complete?" for version lists, SNAPSHOT metadata, promotion, stages,
+ * deletion and cleanup. `resolvable-versions.ts` stays apart, because a bundle is partial on purpose.
  */
 import { type FileFact, isMainFile, type VersionMark } from './file-fact.ts'
 
@@ -35,6 +35,22 @@ export function isNamed(
   mark: VersionMark | undefined,
 ): boolean {
   return mark !== undefined && files.some(({ timeMs }) => timeMs <= mark.timeMs)
+}
+
+/**
+ * Reports whether a version or SNAPSHOT build loses all of its files, or whether a release or build
+ * loses its last main file. Its mark must then go too.
+ */
+export function becomesIncomplete(
+  version: string,
+  removedPaths: ReadonlySet<string>,
+  versionFiles: readonly FileFact[],
+): boolean {
+  const remaining = versionFiles.filter(({ path }) => !removedPaths.has(path))
+  const losesMain = versionFiles.some(
+    (file) => removedPaths.has(file.path) && file.fileVersion === version && isMainFile(file),
+  )
+  return remaining.length === 0 || (losesMain && !remaining.some(isMainFile))
 }
 
 /** Reports whether the files include a POM and, unless its packaging is `pom`, a main file. */

@@ -1,5 +1,6 @@
 import { err, ok, type Result } from '../../../base/result.ts'
-import { type ArtifactFacts, type FileFact, isMainFile } from '../../model/file-fact.ts'
+import { becomesIncomplete } from '../../model/completeness.ts'
+import type { ArtifactFacts } from '../../model/file-fact.ts'
 import { type ArtifactPath, isStoredAsNamed, parseLayout } from '../../model/layout.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import {
@@ -333,20 +334,4 @@ function fileVersionsOf(files: readonly Entry[]): ReadonlySet<string> {
   return new Set(
     layouts.flatMap((layout) => (layout.kind === 'artifact' ? layout.fileVersion : [])),
   )
-}
-
-/**
- * Reports whether a version or SNAPSHOT build loses all of its files, or whether a release or build
- * loses its last main file.
- */
-function becomesIncomplete(
-  version: string,
-  removedPaths: ReadonlySet<string>,
-  versionFiles: readonly FileFact[],
-): boolean {
-  const remaining = versionFiles.filter(({ path }) => !removedPaths.has(path))
-  const losesMain = versionFiles.some(
-    (file) => removedPaths.has(file.path) && file.fileVersion === version && isMainFile(file),
-  )
-  return remaining.length === 0 || (losesMain && !remaining.some(isMainFile))
 }
