@@ -117,6 +117,9 @@ export const importFiles = adminSpec({
 /** Header that excludes an administrator's download from usage statistics. Its value is ignored. */
 export const UNCOUNTED_HEADER = 'aether-uncounted'
 
+/** Header that makes a release file immutable, if its upload has `X-Checksum-Sha256` too. */
+export const COMPLETE_HEADER = 'aether-complete'
+
 /** The address of the source server. */
 const MigrationSource = z.string().check(z.minLength(1), z.maxLength(500))
 

@@ -128,7 +128,7 @@ function createPolicy(
   const downloads = new DownloadStore(store, map)
   const gaps = new CountGaps({ control, newRequestId, nowMs: () => store.nowMs() })
   const counter = new DownloadCounter(downloads, store, gaps)
-  const firstDownloads = new FirstDownloads(store, jobs)
+  const firstDownloads = new FirstDownloads({ store, tree }, jobs)
   const claimStore = new ClaimStore(stores)
   const claims = new Claims({ store, tree, repositories, hosting, claimStore })
   return {

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
+import { COMPLETE_HEADER } from '../../api-types/import.ts'
 import type { Digest } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Exchange } from '../../slice/index.ts'
@@ -349,7 +350,11 @@ export class MavenHttp {
     exchange.acceptBody()
     const body = new CheckedBody(existingBody?.value.body ?? bodyOf(request), sums)
     const stored = await upload.value.receive(body)
-    if (stored.ok) return stored
+    if (stored.ok) {
+      if (request.headers[COMPLETE_HEADER] === undefined || !announced.sha256) return stored
+      const sealed = await this.#parts.deployer.seal({ repository, path }, announced.sha256)
+      return sealed.ok ? stored : sealed
+    }
     const isExistingBodyUnreadable = isByChecksum && stored.error.kind === 'interrupted'
     const storeError = isExistingBodyUnreadable ? SEND_THE_FILE : stored.error
     return err(body.refusal ?? storeError)

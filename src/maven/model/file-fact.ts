@@ -39,8 +39,6 @@ export type FileFact = {
   readonly kind?: FileKind | undefined
   /** Whether an administrator or a bundle imported this copy of an upstream file. */
   readonly isBrought?: boolean | undefined
-  /** Whether anyone but the publisher downloaded the file while it could still be replaced. */
-  readonly isDownloaded?: boolean | undefined
   /** SHA-1 of the content. Absent for a file that is known only from an upstream's metadata. */
   readonly sha1?: string
   readonly sha256?: Digest

@@ -3,9 +3,8 @@ import type { Principal } from '../../slice/index.ts'
 import { endingOf } from '../model/coordinates.ts'
 import type { ArtifactFacts, FileFact } from '../model/file-fact.ts'
 import type { LayoutPath, MetadataPath } from '../model/layout.ts'
-import { isImmutable } from '../model/media-type.ts'
 import { type Metadata, withoutVersions } from '../model/metadata/metadata.ts'
-import type { Refusal } from '../model/refusal.ts'
+import { FILE_CONTENDED, type Refusal } from '../model/refusal.ts'
 import { redirectTarget } from '../repositories/redirect-target.ts'
 import type { ProxyRepository, Repositories, Repository } from '../repositories/repository.ts'
 import { exclusiveElsewhere } from '../repositories/upstream-policy.ts'
@@ -268,7 +267,7 @@ export class DownloadPolicy {
 
   /** Counts a request that is served a file. `found` is absent while the file is still arriving. */
   countUse(use: Use, { repository, layout }: FileToCheck, found?: FoundFile): void {
-    const { counter, firstDownloads } = this.#parts
+    const { counter } = this.#parts
     const { principal, user = principal.name, isDownload } = use
     if (layout.kind === 'artifact') {
       const { partitionKey } = found?.place ?? recordKeyOf(repository, layout)
@@ -276,11 +275,12 @@ export class DownloadPolicy {
     } else {
       counter.countOther(repository, layout, user, isDownload)
     }
-    // A publisher may replace a release file during its deploy, until someone else downloads it.
-    const isStillReplaceable = found?.isFinal === false
-    if (isDownload && isStillReplaceable && isImmutable(layout)) {
-      firstDownloads.note(found, principal)
-    }
+  }
+
+  /** Makes a release immutable before it is served. Fails if the file has just been replaced. */
+  async sealForDownload(use: Use, found: FoundFile): Promise<Refusal | undefined> {
+    if (!use.isDownload || found.isFinal) return undefined
+    return (await this.#parts.firstDownloads.record(found)) ? undefined : FILE_CONTENDED.error
   }
 }
 

@@ -113,9 +113,12 @@ export class Reader {
     file: File,
     use: Use | undefined,
   ): Promise<Result<File, Refusal>> {
+    const { policy } = this.#parts
     const judged = judgedFileOf(layout, file)
-    const denial = await this.#parts.policy.check(judged)
+    const denial = await policy.check(judged)
     if (denial !== undefined) return err(denial)
+    const changed = use && file.kind === 'stored' && (await policy.sealForDownload(use, file))
+    if (changed) return err(changed)
     this.#countUse(use, judged, file)
     return ok(file)
   }

@@ -71,7 +71,6 @@ export function factOf(path: string, record: FileRecord): FileFact | undefined {
     assigned: record.assigned,
     kind: record.kind,
     isBrought: record.isBrought,
-    isDownloaded: record.isDownloaded,
     sha1: record.sums.sha1,
     sha256: record.sums.sha256,
   }

@@ -73,8 +73,15 @@ export type FileRecord = {
    * download is recorded.
    */
   readonly usedMs?: number
-  /** Set if someone other than the publisher downloaded the file while it was still replaceable. */
+  /**
+   * The seal, which makes a release immutable without a mark. A download sets it, and so does an
+   * upload that is complete by itself, such as a form.
+   */
   readonly isDownloaded?: true
+  /** Time of the seal. Absent in records written by early releases. */
+  readonly sealedMs?: number
+  /** Latest time at which the bytes of a slow upload were arriving after this file. */
+  readonly activeMs?: number
   /**
    * Set if the file replaced that of an interrupted deploy. The version's files up to this time are
    * leftovers of that deploy.

@@ -151,7 +151,7 @@ async function listSubdirectories(
   return ok(exists.value ? [only] : [])
 }
 
-async function isSbtOrIvyVersion(
+export async function isSbtOrIvyVersion(
   tree: Tree,
   { repository, artifactDirectory }: ArtifactKey,
   name: string,

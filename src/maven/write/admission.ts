@@ -52,6 +52,8 @@ export type NewFile = {
   readonly layout: LayoutPath
   readonly record: Pick<FileRecord, 'sizeBytes' | 'sums' | 'origin'>
   readonly replaces?: FileRecord | undefined
+  /** Set if the write moves the replaced record to the trash, with its blob reference. */
+  readonly keepsReplacedBlob?: boolean | undefined
 }
 
 /** One atomic write to the records of an artifact. */
@@ -254,8 +256,8 @@ export class Admission {
       await accounting.settle(repository, isWritten ? changeOf(write) : NOTHING, growthOf([write]))
       if (!isWritten) return
       if (!isStage(repository)) counter.noteUse(partitionKey)
-      for (const { replaces } of write.files) {
-        if (replaces) await store.release(replaces)
+      for (const { replaces, keepsReplacedBlob } of write.files) {
+        if (replaces && !keepsReplacedBlob) await store.release(replaces)
       }
     }
     const events = eventsOf(request, write)

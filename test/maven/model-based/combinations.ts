@@ -1,7 +1,7 @@
 /** Sequences that try every request under each rule, where chance would need many rounds. */
 
 import { ARTIFACT, deploy, get, JAR, publish, set, staged, VERSION } from './steps.ts'
-import { AMPLE_QUOTA_BYTES, ARTIFACTS, type Step } from './universe.ts'
+import { AMPLE_QUOTA_BYTES, ARTIFACTS, EXTENSIONS, type Step } from './universe.ts'
 
 const { artifact } = ARTIFACT
 const PURGE = { kind: 'delete', via: 'purge', ...VERSION }
@@ -85,6 +85,24 @@ export const COMBINATIONS: Record<string, Step[]> = {
       lift,
     ]),
   ],
+  'the rule that a used or acknowledged release never changes': [
+    ...[
+      [...withoutMetadata(), { ...get(artifact), repository: 'staging' }],
+      [{ kind: 'uploadForm', ...VERSION, build: 'first' }],
+    ].flatMap((completion) => [
+      { kind: 'put', ...JAR, build: 'large' },
+      ...completion,
+      { kind: 'restart', how: 'kill', privateGroups: [] },
+      ...withoutMetadata('second'),
+      { kind: 'uploadForm', ...VERSION, build: 'second' },
+      ...['callDeploy', 'importBatch'].map((kind) => ({ kind, ...JAR, build: 'second' })),
+      { kind: 'restore', ...VERSION },
+      ...reads('admin'),
+      PURGE,
+      ...withoutMetadata('second'),
+      PURGE,
+    ]),
+  ],
   claims: [
     { kind: 'versions', by: 'admin', repository: 'public', artifact },
     ...deploy(),
@@ -114,6 +132,10 @@ export const COMBINATIONS: Record<string, Step[]> = {
     ...deploy(),
     ...ARTIFACTS.map((artifact) => get(artifact, '2.0')),
   ],
+}
+
+function withoutMetadata(build = 'first'): Step[] {
+  return EXTENSIONS.map((extension) => ({ kind: 'put', ...JAR, extension, build }))
 }
 
 function reads(by: string): Step[] {

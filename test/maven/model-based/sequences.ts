@@ -53,6 +53,7 @@ function episode(focus) {
   const story = weighted(
     [3, repeated(round, 4)],
     [3, inOrder(deployed, rights(focus))],
+    [2, repeated(inOrder(withoutMetadata(release), repeated(read(release), 2)), 3)],
     [2, inOrder(repeated(fetching(focus), 3), deployed, repeated(fetching(focus), 3))],
     [2, inOrder(restriction(focus), repeated(admission(focus), 4), read(focus))],
     [2, inOrder(deployed, restriction(focus), repeated(read(focus), 4), round)],
@@ -81,6 +82,11 @@ function mavenDeploy(focus) {
     ...EXTENSIONS.map((extension) => ({ kind: 'put', by, ...focus, extension, build })),
     { kind: 'putMetadata', by, ...focus },
   ])
+}
+
+/** A deploy as sbt or curl makes it, or one that is interrupted. */
+function withoutMetadata(focus) {
+  return mavenDeploy(focus).map((steps) => steps.slice(0, -1))
 }
 
 /** Forms and slices name no timestamp, and the proxy takes no SNAPSHOT: they get a release. */

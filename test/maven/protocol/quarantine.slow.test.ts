@@ -61,7 +61,8 @@ describe.each([2_000, 200_000])('a file of %d bytes', (size) => {
     async (algorithm) => {
       const { jar, metadata, announce } = await newVersion()
       expect((await client.put(jar, bytes)).status).toBe(201)
-      expect(await isHidden(jar)).toBe(false)
+      // A download would complete the release.
+      expect((await client.head(jar)).status).toBe(200)
       expectMismatch(await client.put(`${jar}.${algorithm}`, WRONG[algorithm]))
       expect(await isHidden(jar)).toBe(true)
       expect((await client.get(metadata)).status).toBe(404)
@@ -136,7 +137,7 @@ describe.each([2_000, 200_000])('a file of %d bytes', (size) => {
     const { jar } = await newVersion()
     await client.put(jar, bytes)
     expectMismatch(await admin.put(`${jar}.sha1`, WRONG.sha1))
-    expect(await isHidden(jar)).toBe(false)
+    expect((await client.head(jar)).status).toBe(200)
     await client.put(`${jar}.sha1`, WRONG.sha1)
     expect(await isHidden(jar)).toBe(true)
     expect((await admin.put(jar, others)).status).toBe(409)

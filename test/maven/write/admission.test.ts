@@ -113,15 +113,14 @@ describe('without metadata', () => {
 
   test.each([
     ['is complete once somebody else has downloaded it', 'ann', true, true, 'exists'],
-    ['stays open after a download of its publisher', 'ci', true, true, 'replaced'],
+    ['is complete once its publisher has downloaded it', 'ci', true, true, 'exists'],
     ['stays open after a HEAD', 'ann', false, true, 'replaced'],
     ['stays open while it lacks its POM', 'ann', true, false, 'replaced'],
   ])('a release %s', async (_, name, isDownload, hasPom, outcome) => {
-    const { put, reader, repository, firstDownloads } = await openLifecycle()
+    const { put, reader, repository } = await openLifecycle()
     await put(JAR, 'first')
     if (hasPom) await put('g/a/1/a-1.pom', '<project/>')
     await reader.file(repository, parseLayout(JAR), { principal: { name }, isDownload })
-    await firstDownloads.flush()
     // A wrong checksum would hide the file, and so let its publisher replace it.
     if (outcome === 'exists') await put(`${JAR}.sha1`, hash('sha1', 'second'))
     expect(await put(JAR, 'second')).toBe(outcome)

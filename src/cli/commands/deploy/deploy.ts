@@ -1,5 +1,6 @@
 import { readFile, stat } from 'node:fs/promises'
 import { basename, join, resolve as resolvePath } from 'node:path'
+import { COMPLETE_HEADER } from '../../../api-types/import.ts'
 import { utf8 } from '../../../base/bytes.ts'
 import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import { withReleasedDeployPermission } from '../../../base/released-wording.ts'
@@ -136,10 +137,11 @@ async function store(
     const confirmed = await confirm({ file, gav: coordinates, bytes, repository })
     if (!confirmed.ok) return confirmed
   }
-  const stored = await storeParts(parts.value, toUpload.value, repository, session)
-  if (!stored.ok) return stored
   const hasPom = await versionHasPom(parts.value, coordinates, repository, session)
   if (!hasPom.ok) return hasPom
+  const destination = { repository, sendsMetadata: hasPom.value }
+  const stored = await storeParts(parts.value, toUpload.value, destination, session)
+  if (!stored.ok) return stored
   if (hasPom.value) {
     const completed = await completeVersion(coordinates, repository, session)
     if (!completed.ok) return completed
@@ -181,6 +183,8 @@ function withDeployPermission(failure: Failure): Failure {
 
 /** A part of a deploy. `uploaded` is false if the server already had it. */
 type StoredPart = Part & { readonly uploaded: boolean }
+
+type Destination = { readonly repository: string; readonly sendsMetadata: boolean }
 
 export const POM = /(?:^|[/\\])(?i:pom\.xml)$|\.pom$/
 
@@ -262,11 +266,11 @@ function pomPathOf({ groupId, artifactId, version }: Coordinates): string {
 async function storeParts(
   parts: readonly Part[],
   toUpload: readonly Part[],
-  repository: string,
+  destination: Destination,
   session: Session,
 ): Promise<Result<readonly StoredPart[], Failure>> {
   for (const part of toUpload) {
-    const stored = await storePart(part, repository, session)
+    const stored = await storePart(part, destination, session)
     if (!stored.ok) return stored
   }
   return ok(parts.map((part) => ({ ...part, uploaded: toUpload.includes(part) })))
@@ -341,7 +345,7 @@ async function findPartsToUpload(
 
 async function storePart(
   part: Part,
-  repository: string,
+  { repository, sendsMetadata }: Destination,
   session: Session,
 ): Promise<Result<void, Failure>> {
   const url = session.server.urlOf(repository, part.path)
@@ -350,6 +354,8 @@ async function storePart(
     file: part.path,
     sizeBytes: part.sizeBytes,
     open: part.open,
+    // A complete file cannot be hidden for a wrong checksum later, so the checksum goes with it.
+    headers: sendsMetadata ? {} : { [COMPLETE_HEADER]: 'true', 'x-checksum-sha256': part.sha256 },
     onProgress: (sentBytes) => progress.show(sentBytes),
   })
   progress.end()

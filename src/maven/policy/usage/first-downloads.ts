@@ -1,22 +1,26 @@
 import type { Job, JobResult, Jobs } from '../../../base/jobs.ts'
-import type { Principal } from '../../../slice/index.ts'
+import { ok, type Result } from '../../../base/result.ts'
+import { parseLayout } from '../../model/layout.ts'
+import type { Refusal } from '../../model/refusal.ts'
 import type { FoundFile } from '../../store/found-file.ts'
-import type { ArtifactStore } from '../../store/store.ts'
+import { isUsable, readRelease, sealFile } from '../../store/stored-release.ts'
+import type { VersionSources } from '../../store/whole-versions.ts'
 
 /** Queue limit, reached only in a store outage. A dropped file is queued at its next download. */
 const PENDING_MAX = 10_000
 
 /**
- * Records in the background that someone other than the publisher downloaded a file that could
- * still be replaced. This makes a release immutable even if its client sends no metadata.
+ * Seals a file of a usable release before its first download, whoever makes it. This makes a
+ * release immutable even if its client sends no metadata.
  */
 export class FirstDownloads {
-  readonly #store: ArtifactStore
+  readonly #parts: VersionSources
   readonly #job: Job
+  /** Files that were served although their seal could not be written, as on a full disk. */
   readonly #pending = new Map<string, FoundFile>()
 
-  constructor(store: ArtifactStore, jobs: Jobs) {
-    this.#store = store
+  constructor(parts: VersionSources, jobs: Jobs) {
+    this.#parts = parts
     this.#job = jobs.start({
       name: 'first-downloads',
       run: (signal) => this.flush(signal),
@@ -25,23 +29,35 @@ export class FirstDownloads {
     })
   }
 
-  note(found: FoundFile, { name }: Principal): void {
-    const { publisher, isDownloaded } = found.stored.record
-    if (isDownloaded || publisher === name || this.#pending.size >= PENDING_MAX) return
-    this.#pending.set(`${found.place.partitionKey} ${found.place.path}`, found)
+  /** Returns false if the file has just been replaced, so that its old bytes must not be served. */
+  async record(found: FoundFile): Promise<boolean> {
+    const key = `${found.place.partitionKey} ${found.place.path}`
+    if (this.#pending.has(key)) return true
+    const sealed = await this.#seal(found)
+    if (sealed.ok) return sealed.value !== 'replaced'
+    if (this.#pending.size < PENDING_MAX) this.#pending.set(key, found)
     this.#job.wake()
+    return true
   }
 
   async flush(signal?: AbortSignal): Promise<JobResult> {
-    for (const [key, { place, stored }] of this.#pending) {
+    for (const [key, found] of this.#pending) {
       if (signal?.aborted) break
-      const written = await this.#store.changeFile(place, (record) => {
-        const needsUpdate = !record.isDownloaded && record.sums.sha256 === stored.record.sums.sha256
-        return needsUpdate ? { ...record, isDownloaded: true } : undefined
-      })
-      if (!written.ok) return written
+      const sealed = await this.#seal(found)
+      if (!sealed.ok) return sealed
       this.#pending.delete(key)
     }
     return undefined
+  }
+
+  async #seal({
+    repository,
+    place,
+    stored,
+  }: FoundFile): Promise<Result<'open' | 'sealed' | 'replaced', Refusal>> {
+    const release = await readRelease(this.#parts, repository, parseLayout(place.path))
+    if (!release.ok) return release
+    if (release.value === undefined || !isUsable(release.value)) return ok('open')
+    return sealFile(this.#parts.store, place, stored.record.sums.sha256)
   }
 }

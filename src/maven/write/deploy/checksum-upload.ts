@@ -5,14 +5,14 @@ import { hasMetConflict, retryOnConflict } from '../../../base/retry-on-conflict
 import { CHECKSUM_FILE_BYTES_MAX, parseChecksumFile } from '../../model/checksum.ts'
 import { isNamed } from '../../model/completeness.ts'
 import type { ArtifactPath, ChecksumPath, OtherPath } from '../../model/layout.ts'
-import { isImmutable } from '../../model/media-type.ts'
 import { literalUploads } from '../../model/metadata/snapshot-builds.ts'
 import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import { readChecksum } from '../../store/content.ts'
 import { partitionKeyOf, type RecordKey } from '../../store/partition-key.ts'
 import { earlySumsKey, encodeEarlySums, encodeRecord, type FileRecord } from '../../store/record.ts'
 import type { StoredFile } from '../../store/store.ts'
-import { isInUse, isRecent, readReleaseMark } from './replacement.ts'
+import { readRelease } from '../../store/stored-release.ts'
+import { isSettled, readReleaseMark } from './replacement.ts'
 import { readBody } from './request-body.ts'
 import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
 
@@ -156,23 +156,15 @@ export class ChecksumUpload implements Upload {
     const isVerified = record.verified.length > 0
     const isOwnFile = record.publisher === this.#request.actor.name
     if (isVerified || !isOwnFile) return ok(true)
-    const nowMs = this.#parts.store.nowMs()
     if (record.publication !== undefined) return ok(true)
-    if (target.kind !== 'artifact') {
-      if (isImmutable(target) && !isRecent(record, [], nowMs)) return ok(true)
-      const mark = await readReleaseMark(this.#parts.store, this.#request.repository.name, target)
-      return mark.ok ? ok(isNamed([record], mark.value)) : mark
-    }
-    if (target.snapshot !== undefined) return ok(false)
-    const facts = await this.#parts.facts.ofVersion(
-      this.#request.repository.name,
-      target.artifactDirectory,
-      target.baseVersion,
-    )
-    if (!facts.ok) return facts
-    const mark = facts.value.marks.find(({ version }) => version === target.baseVersion)
-    const { files } = facts.value
-    return ok(isNamed([record], mark) || isInUse(files) || !isRecent(record, files, nowMs))
+    const { store } = this.#parts
+    const { name } = this.#request.repository
+    const release = await readRelease(this.#parts, name, target)
+    if (!release.ok) return release
+    if (release.value !== undefined) return ok(isSettled(record, release.value, store.nowMs()))
+    if (target.kind === 'artifact') return ok(false)
+    const mark = await readReleaseMark(store, name, target)
+    return mark.ok ? ok(isNamed([record], mark.value)) : mark
   }
 
   async #readActualChecksum(

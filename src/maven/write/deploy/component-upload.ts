@@ -109,7 +109,8 @@ export class ComponentUpload {
   /**
    * Stores the files at the end of the form. No file is stored unless all files pass the admission
    * rules and match their checksums. Directories are stored one by one, so a later error, such as
-   * an exceeded quota, leaves the earlier directories stored.
+   * an exceeded quota, leaves the earlier directories stored. Release files become immutable only
+   * after that, so that a failed form can be repeated.
    */
   async store(): Promise<Result<void, Refusal>> {
     const assets = this.#format === 'raw' ? this.#rawAssets() : await this.#mavenAssets()
@@ -125,6 +126,10 @@ export class ComponentUpload {
       for (const { content } of files) this.#unstored.delete(content)
       const stored = await this.#parts.deployer.storeAll(files)
       if (!stored.ok) return stored
+    }
+    for (const { request, content } of checked.flatMap(({ files }) => files)) {
+      const sealed = await this.#parts.deployer.seal(request, content.sums.sha256)
+      if (!sealed.ok) return sealed
     }
     const isStaged = checked.some(({ repository }) => isStage(repository))
     if (!isStaged) return ok(undefined)

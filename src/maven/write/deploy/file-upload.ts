@@ -12,6 +12,7 @@ import { isBlobLost, restoreBody } from './redeploy-repair.ts'
 import { checkReplacement } from './replacement.ts'
 import { type Content, receiveBody, tooLarge } from './request-body.ts'
 import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
+import { withActivity } from './upload-activity.ts'
 
 /** The upload of an artifact's file, or of a file outside the layout. */
 export class FileUpload implements Upload {
@@ -72,7 +73,8 @@ export class FileUpload implements Upload {
     const before = this.#before
     const wasLost = before !== undefined && (await isBlobLost(store, before))
     const requiredBytes = this.#replaceRefusal === undefined ? undefined : before?.record.sizeBytes
-    const content = await receiveBody(body, store.blobs, {
+    const pieces = withActivity(this.#parts, this.#request, before?.record, body)
+    const content = await receiveBody(pieces, store.blobs, {
       maxBytes: requiredBytes ?? uploadBytesMax,
       ...(sizeBytes === undefined ? {} : { sizeBytes }),
     })

@@ -17,8 +17,14 @@ import { recordOperations } from '../../store/record-operations.ts'
 import type { ArtifactStore, StoredEarlySums, StoredFile } from '../../store/store.ts'
 import type { NewFile } from '../admission.ts'
 import { importedFields } from './imported-fields.ts'
-import { checkReplacement, existsRefusal } from './replacement.ts'
-import { needsQuiet, type ReplacementWait } from './replacement-wait.ts'
+import { ReplacedFile } from './replaced-file.ts'
+import {
+  checkReplacement,
+  existsRefusal,
+  PLAIN_REPLACEMENT,
+  type Replacement,
+} from './replacement.ts'
+import type { ReplacementWait } from './replacement-wait.ts'
 import type { Content } from './request-body.ts'
 import type { DeployerParts, Stored, UploadOf } from './upload.ts'
 import { readUploadedPom, rejectArchiveAsPom } from './uploaded-pom.ts'
@@ -52,8 +58,7 @@ type Target = { readonly path: string; readonly timeMs: number }
 /** The state on which a planned write is based. */
 type ObservedState = {
   readonly existing: StoredFile | undefined
-  /** Write conditions that the file's version is still incomplete. */
-  readonly checks: readonly MapOperation[]
+  readonly replacement: Replacement
   readonly storedSums: StoredEarlySums
   readonly timeMs: number
   readonly leftoversUntilMs: number | undefined
@@ -67,17 +72,20 @@ export class PendingFile {
   /** Set once a record may refer to the content, which must then not be released. */
   keepsBlob = false
   readonly #parts: DeployerParts
+  readonly #replaced: ReplacedFile
   #received: Received
 
   constructor(parts: DeployerParts, received: Received) {
     this.request = received.request
     this.#parts = parts
+    this.#replaced = new ReplacedFile(parts.store, received.request)
     this.#received = received
   }
 
   /** Releases the content, unless a record may refer to it. Call it exactly once. */
   async releaseUnlessRecorded(): Promise<void> {
     if (!this.keepsBlob) await this.#parts.store.release(this.#received.content)
+    await this.#replaced.settle(this.keepsBlob)
   }
 
   /**
@@ -115,18 +123,20 @@ export class PendingFile {
     const existing = found.value
     const isPathAssigned = path !== request.path
     if (isPathAssigned && existing !== undefined) return ok({ kind: 'build-taken' })
-    const checks = await this.#replacementConditions(existing, content.sums.sha256)
-    if (!checks.ok) return checks
-    if (checks.value === 'unchanged') {
+    const checked = await this.#checkReplacement(existing, content.sums.sha256)
+    if (!checked.ok) return checked
+    if (checked.value === 'unchanged') {
       const allowed = this.checkUnchanged()
       return allowed.ok
         ? ok({ kind: 'unchanged', stored: { outcome: 'unchanged', path } })
         : allowed
     }
-    const mustBeLeftover = existing !== undefined && needsQuiet(request, existing.record)
-    const leftovers = mustBeLeftover ? await wait.findLeftovers(existing.record) : ok(undefined)
-    if (!leftovers.ok) return leftovers
-    if (leftovers.value === 'busy') {
+    const { release } = checked.value
+    const mustBeLeftover = release && existing && request.actor.entryPoint === 'deploy'
+    const leftovers = mustBeLeftover
+      ? wait.findLeftovers(existing.record, release.files)
+      : undefined
+    if (leftovers === 'busy') {
       const paused = await wait.pause()
       return paused.ok ? this.plan(attempt, build) : paused
     }
@@ -136,10 +146,10 @@ export class PendingFile {
     if (!storedSums.ok) return storedSums
     return this.#planWrite(placeOf(request, path), {
       existing,
-      checks: checks.value,
+      replacement: checked.value,
       storedSums: storedSums.value,
       timeMs,
-      leftoversUntilMs: leftovers.value,
+      leftoversUntilMs: leftovers,
     })
   }
 
@@ -150,32 +160,34 @@ export class PendingFile {
   }
 
   /**
-   * Returns the write conditions for replacing the existing file. Returns `unchanged` if the file
-   * has the same bytes, and is a release file, a timestamped build or otherwise irreplaceable.
+   * Checks that the existing file may be replaced. Returns `unchanged` if the file has the same
+   * bytes, and is a release file, a timestamped build or otherwise irreplaceable.
    */
-  async #replacementConditions(
+  async #checkReplacement(
     existing: StoredFile | undefined,
     digest: Digest,
-  ): Promise<Result<readonly MapOperation[] | 'unchanged', Refusal>> {
-    if (existing === undefined) return ok([])
+  ): Promise<Result<Replacement | 'unchanged', Refusal>> {
+    if (existing === undefined) return ok(PLAIN_REPLACEMENT)
     const { record } = existing
-    if (isImmutable(this.request.layout) && !isQuarantined(record)) {
-      if (record.sums.sha256 === digest) return ok('unchanged')
-      // A file that appeared after this upload began is from a concurrent upload, which wins.
-      const before = this.#received.before?.record
-      const existedBefore =
-        before?.timeMs === record.timeMs && before.sums.sha256 === record.sums.sha256
-      if (!existedBefore) return err(existsRefusal(this.request, 'concurrent-upload'))
-    }
-    const allowed = await checkReplacement(this.#parts, this.request, record)
     const isSame = record.sums.sha256 === digest && !isQuarantined(record)
-    const isIrreplaceable = !allowed.ok && allowed.error.kind === 'exists'
-    return isIrreplaceable && isSame ? ok('unchanged') : allowed
+    const hasFixedName = isImmutable(this.request.layout)
+    if (isSame && hasFixedName) return ok('unchanged')
+    const allowed = await checkReplacement(this.#parts, this.request, record)
+    const isFixed = allowed.ok
+      ? hasFixedName || allowed.value.release !== undefined
+      : allowed.error.kind === 'exists'
+    if (!isFixed || isQuarantined(record)) return allowed
+    if (isSame) return ok('unchanged')
+    // A file that appeared after this upload began is from a concurrent upload, which wins.
+    const before = this.#received.before?.record
+    const existedBefore =
+      before?.timeMs === record.timeMs && before.sums.sha256 === record.sums.sha256
+    return existedBefore ? allowed : err(existsRefusal(this.request, 'concurrent-upload'))
   }
 
   async #planWrite(
     place: RecordKey,
-    { existing, checks, storedSums, timeMs, leftoversUntilMs }: ObservedState,
+    { existing, replacement, storedSums, timeMs, leftoversUntilMs }: ObservedState,
   ): Promise<Result<FilePlan, Refusal>> {
     const { store } = this.#parts
     const { content, checksums } = this.#received
@@ -185,6 +197,9 @@ export class PendingFile {
     const needsKind = kind !== undefined && isAmbiguous(kind) && isSnapshotFile(layout)
     const checked = await this.#verifyChecksums(content, { ...storedSums.earlySums, ...checksums })
     if (!checked.ok) return checked
+    const isTrashed = replacement.release !== undefined && existing !== undefined
+    const toTrash = isTrashed ? await this.#replaced.prepare(existing) : ok([])
+    if (!toTrash.ok) return toTrash
     const isPathAssigned = place.path !== path
     const newHistory = existing === undefined ? history : undefined
     // A replacement must not look like a leftover, even if this node's clock is behind.
@@ -211,11 +226,13 @@ export class PendingFile {
         layout: isPathAssigned ? parseLayout(place.path) : layout,
         record,
         replaces: existing?.record,
+        keepsReplacedBlob: isTrashed,
       },
       operations: [
         ...recordOperations(place, record, content.source, existing),
         earlySumsOperation(path, storedSums),
-        ...checks,
+        ...replacement.conditions,
+        ...toTrash.value,
       ],
     })
   }

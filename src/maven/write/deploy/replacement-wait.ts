@@ -1,7 +1,8 @@
 /**
  * Keeps two overlapping deploys from mixing one release. Maven's protocol has no id for a run, so
  * only time distinguishes the repetition of a dead deploy from a second live job. A release file is
- * therefore replaced only once its version has been quiet for a while.
+ * therefore replaced only once its version has been quiet for a while: without a new file, and
+ * without arriving bytes (`upload-activity.ts`).
  *
  * The files of the quiet version are *leftovers* of a dead deploy. The replacement records their
  * latest time, so that the repeated deploy waits only once. Its own files are newer, and are
@@ -10,17 +11,14 @@
 import { CLOCK_TOLERANCE_MS } from '../../../base/deletion-clock.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { ArtifactPath, OtherPath } from '../../model/layout.ts'
-import { isImmutable } from '../../model/media-type.ts'
 import { newestTimeMs } from '../../model/metadata/metadata.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
-import { parentOf } from '../../model/selector.ts'
-import { isStage } from '../../repositories/repository.ts'
-import { partitionKeyOf } from '../../store/partition-key.ts'
-import { decodeRecord, type FileRecord, isFileKey, isQuarantined } from '../../store/record.ts'
+import type { FileRecord } from '../../store/record.ts'
+import type { ReleaseFile } from '../../store/stored-release.ts'
 import { existsRefusal } from './replacement.ts'
 import type { DeployerParts, UploadOf } from './upload.ts'
 
-/** Time without a new file after which a deploy counts as dead. It outlasts a usual failover. */
+/** Time without activity after which a deploy counts as dead. It outlasts a usual failover. */
 export const QUIET_MS = 10_000
 
 /** Longest wait. Gradle and the manual's HAProxy give up on a response after 30 seconds. */
@@ -33,12 +31,6 @@ export const POLL_MS = QUIET_MS / 16
 const SKEW_MS_MAX = 2 * CLOCK_TOLERANCE_MS
 
 type Request = UploadOf<ArtifactPath | OtherPath>
-
-/** Reports whether the file that an upload may replace could belong to another live deploy. */
-export function needsQuiet({ actor, repository, layout }: Request, existing: FileRecord): boolean {
-  if (actor.entryPoint !== 'deploy' || isStage(repository)) return false
-  return isImmutable(layout) && !isQuarantined(existing)
-}
 
 /** The wait of one request, whose files belong to one version. It holds no lock. */
 export class ReplacementWait {
@@ -55,18 +47,17 @@ export class ReplacementWait {
   }
 
   /** Returns the time of the version's newest leftover, or `busy` if `existing` may not be one. */
-  async findLeftovers(existing: FileRecord): Promise<Result<number | 'busy', Refusal>> {
-    const files = await this.#readVersion()
-    if (!files.ok) return files
-    const untilMs = files.value.reduce((ms, file) => Math.max(ms, file.leftoversUntilMs ?? 0), 0)
-    if (existing.timeMs <= untilMs) return ok(untilMs)
-    const fingerprint = files.value.map(({ timeMs }) => timeMs).join()
+  findLeftovers(existing: FileRecord, files: readonly ReleaseFile[]): number | 'busy' {
+    const untilMs = leftoversUntilMsOf(files)
+    if (existing.timeMs <= untilMs) return untilMs
+    const activeMs = lastActivityMs(existing, files)
+    const fingerprint = [activeMs, ...files.map(({ timeMs }) => timeMs)].join()
     if (this.#seen?.fingerprint !== fingerprint) this.#seen = { fingerprint, atMs: this.#sleptMs }
-    const newestMs = newestTimeMs([existing, ...files.value])
+    const newestMs = newestTimeMs([existing, ...files])
     // Other nodes may have dated the files, while the observed time depends on no clock.
-    const ageMs = this.#parts.store.nowMs() - newestMs - SKEW_MS_MAX
+    const ageMs = this.#parts.store.nowMs() - Math.max(newestMs, activeMs) - SKEW_MS_MAX
     const observedMs = this.#sleptMs - this.#seen.atMs
-    return ok(Math.max(ageMs, observedMs) >= QUIET_MS ? newestMs : 'busy')
+    return Math.max(ageMs, observedMs) >= QUIET_MS ? newestMs : 'busy'
   }
 
   /** Sleeps until the next decision. Fails at the time limit, or if the client has left. */
@@ -80,14 +71,22 @@ export class ReplacementWait {
     if (!this.#request.isAbandoned?.()) return ok(undefined)
     return err(refusal('interrupted', 'The client closed the connection; nothing was stored.'))
   }
+}
 
-  async #readVersion(): Promise<Result<readonly FileRecord[], Refusal>> {
-    const { repository, layout } = this.#request
-    const scanned = await this.#parts.store.scan(
-      partitionKeyOf(repository.name, layout.artifactDirectory),
-      `${parentOf(layout.path)}/`,
-      ({ sortKey, value }) => (isFileKey(sortKey) ? [decodeRecord(value)] : []),
-    )
-    return scanned.ok ? ok(scanned.value.entries.flat()) : scanned
+/** Returns the time up to which the release's files are known to be leftovers. */
+export function leftoversUntilMsOf(files: readonly ReleaseFile[]): number {
+  return files.reduce((ms, { record }) => Math.max(ms, record.leftoversUntilMs ?? 0), 0)
+}
+
+/**
+ * Returns when the deploy that stored `file` was last active. Uploads after a quiet period belong
+ * to another deploy.
+ */
+function lastActivityMs(file: FileRecord, files: readonly ReleaseFile[]): number {
+  let lastMs = file.timeMs
+  for (const { record } of files.toSorted((a, b) => a.timeMs - b.timeMs)) {
+    if (record.timeMs - lastMs >= QUIET_MS) break
+    lastMs = Math.max(lastMs, record.timeMs, record.activeMs ?? 0)
   }
+  return lastMs
 }

@@ -1,9 +1,10 @@
 /**
- * Decides which stored files may be replaced. A release file is immutable once its version is
- * complete, which is when uploaded metadata lists it. Some clients send no metadata, so a version
- * is also complete once it is in use (`isInUse`), or no file has arrived for an hour. Until then
- * its publisher may upload rebuilt files, for example after an interrupted deploy. Such an upload
- * first waits for other deploys of the version; see `replacement-wait.ts`.
+ * Decides which stored files may be replaced. A release file is immutable once its deploy has
+ * ended, which is when uploaded metadata lists the version. Some clients send no metadata, so a
+ * deploy has also ended once the release has a sealed file (`FileRecord.isDownloaded`), or no file
+ * has arrived for an hour. Until then its publisher may upload rebuilt files, for example after an
+ * interrupted deploy. Such an upload first waits for other deploys of the version; see
+ * `replacement-wait.ts`.
  *
  * There are two exceptions. Staged files can always be replaced, and a file that is hidden because
  * of a checksum mismatch can be replaced by its publisher.
@@ -11,8 +12,8 @@
 import type { MapOperation } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
-import { isComplete, isNamed } from '../../model/completeness.ts'
-import type { FileFact, VersionMark } from '../../model/file-fact.ts'
+import { isNamed } from '../../model/completeness.ts'
+import type { VersionMark } from '../../model/file-fact.ts'
 import type { ArtifactPath, OtherPath } from '../../model/layout.ts'
 import { isImmutable } from '../../model/media-type.ts'
 import { newestTimeMs } from '../../model/metadata/metadata.ts'
@@ -21,9 +22,16 @@ import { parentOf, versionName } from '../../model/selector.ts'
 import { isSnapshot } from '../../model/version.ts'
 import { versionOfFile } from '../../model/version-membership.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
-import { completeKey, type FileRecord, isQuarantined } from '../../store/record.ts'
+import { type FileRecord, isQuarantined } from '../../store/record.ts'
 import type { ArtifactStore } from '../../store/store.ts'
-import type { DeployerParts, UploadOf } from './upload.ts'
+import {
+  isUsable,
+  type ReleaseFile,
+  readRelease,
+  type StoredRelease,
+} from '../../store/stored-release.ts'
+import type { VersionSources } from '../../store/whole-versions.ts'
+import type { UploadOf } from './upload.ts'
 
 /** Longest pause that a deploy is assumed to make between two files of one version. */
 const PAUSE_MS_MAX = 60 * 60_000
@@ -38,57 +46,59 @@ const FINAL_AFTER_MS = DEPLOY_MS_MAX + PAUSE_MS_MAX
 
 /** Reports whether a release file is immutable, based on its record and its version's mark. */
 export function isFinal(
-  { timeMs, origin }: Pick<FileRecord, 'timeMs' | 'origin'>,
+  { timeMs, origin, isDownloaded }: FileRecord,
   mark: VersionMark | undefined,
   nowMs: number,
 ): boolean {
   // A fetched file was already complete at its upstream.
-  if (origin !== undefined) return true
+  if (origin !== undefined || isDownloaded) return true
   return nowMs - timeMs > FINAL_AFTER_MS || isNamed([{ timeMs }], mark)
 }
 
+/** A permitted replacement. `release` is undefined for a raw, staged or quarantined file. */
+export type Replacement = {
+  readonly release: StoredRelease | undefined
+  readonly conditions: readonly MapOperation[]
+}
+
+export const PLAIN_REPLACEMENT: Replacement = { release: undefined, conditions: [] }
+
 /**
- * Checks whether the upload may replace the existing file. Returns the write conditions for the
- * replacement, or an `exists` error that says what to do.
+ * Checks whether the upload may replace the existing file. If not, returns an `exists` error that
+ * says what to do.
  */
 export async function checkReplacement(
-  { store, facts }: Pick<DeployerParts, 'store' | 'facts'>,
+  parts: VersionSources,
   request: UploadOf<ArtifactPath | OtherPath>,
   existing: FileRecord,
-): Promise<Result<readonly MapOperation[], Refusal>> {
+): Promise<Result<Replacement, Refusal>> {
   const { layout, actor, repository } = request
   // Any staged file may be replaced, because a failed build may be rerun, even on another machine.
-  if (repository.destination !== undefined) return ok([])
+  if (repository.destination !== undefined) return ok(PLAIN_REPLACEMENT)
   const isOwn = existing.publisher === actor.name
-  if (isQuarantined(existing)) return isOwn ? ok([]) : reject(request, 'other-publisher')
+  if (isQuarantined(existing)) {
+    return isOwn ? ok(PLAIN_REPLACEMENT) : reject(request, 'other-publisher')
+  }
   if (layout.kind === 'other') {
-    const mark = await readReleaseMark(store, repository.name, layout)
+    const mark = await readReleaseMark(parts.store, repository.name, layout)
     if (!mark.ok) return mark
     const isPublished = existing.publication !== undefined && versionOfFile(layout) !== undefined
     if (isPublished || mark.value !== undefined) return reject(request, 'immutable-release')
-    if (!isImmutable(layout)) return ok([])
-    if (existing.isDownloaded || !isRecent(existing, [], store.nowMs())) {
-      return reject(request, 'immutable-release')
-    }
-    return isOwn ? ok([]) : reject(request, 'other-publisher')
+    // A bundle withdraws no Ivy file that was deleted and deployed again, but overwrites it.
+    if (actor.entryPoint === 'bundle' && !isImmutable(layout)) return ok(PLAIN_REPLACEMENT)
+  } else if (layout.snapshot?.kind === 'timestamped') {
+    return reject(request, 'immutable-build')
   }
-  if (!isImmutable(layout)) return ok([])
-  if (layout.snapshot !== undefined) return reject(request, 'immutable-build')
-  const { artifactDirectory, baseVersion, path } = layout
-  const marked = await store.mark(
-    { partitionKey: partitionKeyOf(repository.name, artifactDirectory), path },
-    baseVersion,
-  )
-  if (!marked.ok) return marked
-  const versionFacts = await facts.ofVersion(repository.name, artifactDirectory, baseVersion)
-  if (!versionFacts.ok) return versionFacts
-  const { files } = versionFacts.value
-  const { mark, condition } = marked.value
-  const isInProgress =
-    isRecent(existing, files, store.nowMs()) && !isNamed(files, mark) && !isInUse(files)
-  if (!isInProgress) return reject(request, 'immutable-release')
+  const read = await readRelease(parts, repository.name, layout)
+  if (!read.ok) return read
+  const release = read.value
+  if (release === undefined) return ok(PLAIN_REPLACEMENT)
+  const hasEnded = isNamed(release.files, release.mark) || sealsOf(release).length > 0
+  if (hasEnded || isSettled(existing, release, parts.store.nowMs())) {
+    return reject(request, 'immutable-release')
+  }
   if (!isOwn) return reject(request, 'other-publisher')
-  return ok([{ kind: 'check', sortKey: completeKey(artifactDirectory, baseVersion), condition }])
+  return ok({ release, conditions: layout.kind === 'artifact' ? [release.markCheck] : [] })
 }
 
 /** Reads the mark of the release that contains a file without a Maven name. */
@@ -105,12 +115,17 @@ export async function readReleaseMark(
 }
 
 /**
- * Reports whether a release has its POM and main file, and someone other than its publisher has
- * downloaded one of its files.
+ * Reports whether a file was part of its release when that became immutable. A file that was added
+ * later cannot be replaced either, but a wrong checksum may still hide it.
  */
-export function isInUse(files: readonly FileFact[]): boolean {
-  const readable = files.filter(({ quarantined }) => !quarantined)
-  return isComplete(readable) && readable.some(({ isDownloaded }) => isDownloaded)
+export function isSettled(file: FileRecord, release: StoredRelease, nowMs: number): boolean {
+  if (isFinal(file, release.mark, nowMs) || !isRecent(file, release.files, nowMs)) return true
+  return sealsOf(release).some(({ record }) => file.timeMs <= (record.sealedMs ?? file.timeMs))
+}
+
+/** Returns the sealed files that make the whole release immutable. */
+function sealsOf(release: StoredRelease): readonly ReleaseFile[] {
+  return isUsable(release) ? release.files.filter(({ record }) => record.isDownloaded) : []
 }
 
 /**
@@ -118,7 +133,7 @@ export function isInUse(files: readonly FileFact[]): boolean {
  */
 export function isRecent(
   file: Pick<FileRecord, 'timeMs'>,
-  files: readonly FileFact[],
+  files: readonly Pick<FileRecord, 'timeMs'>[],
   nowMs: number,
 ): boolean {
   const lastMs = newestTimeMs([file, ...files])

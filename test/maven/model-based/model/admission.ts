@@ -29,7 +29,7 @@ export const ADMISSION_RULES = {
   },
 
   uploadForm(site: Site, step) {
-    const files = EXTENSIONS.map((extension) => ({ ...step, extension, complete: 'perhaps' }))
+    const files = EXTENSIONS.map((extension) => ({ ...step, extension, complete: 'yes' }))
     return deploy(site, files, 204)
   },
 
@@ -67,7 +67,12 @@ export const ADMISSION_RULES = {
   promote(site: Site, { to, ...step }) {
     const sources = site.filesAt(step)
     const target = { ...step, repository: to }
-    const files = sources.map((file) => ({ ...file, repository: to, complete: 'yes' }))
+    const files = sources.map((file) => ({
+      ...file,
+      repository: to,
+      complete: 'yes',
+      isServed: false,
+    }))
     const lacksFiles = sources.length < EXTENSIONS.length
     const refusals = [
       ...denials(site, step.by, 'read', step),
@@ -118,7 +123,7 @@ export function replacedBy(site: Site, files: Stored[]): Stored[] {
 }
 
 /** These files may have become complete. */
-export function doubtCompleteness(files: Stored[]): void {
+function doubtCompleteness(files: Stored[]): void {
   for (const file of files) if (file.complete === 'no') file.complete = 'perhaps'
 }
 
@@ -137,10 +142,12 @@ function deploy(site: Site, files: Stored[], answer: unknown): Outcome[] {
   ]
   const effect = () => {
     if (first.complete !== 'no') doubtCompleteness(siblings)
+    for (const file of replaced) site.trash.push([file])
     for (const file of files.filter((file) => isNew(site, file))) {
       site.store(file)
       site.log(file.by, 'deploy', addressOf(file))
     }
+    if (first.complete === 'yes') for (const file of siblings) file.complete = 'yes'
   }
   return [
     ...unless(refusals, { answer, effect }),

@@ -1,7 +1,6 @@
 /** Which bytes a path has, by whatever request: the first member that has it answers. */
 import { HOSTED, IMPORTER, PROXY, SNAPSHOT, versionOf } from '../universe.ts'
 import { denials, may } from './access.ts'
-import { doubtCompleteness } from './admission.ts'
 import { anyOf, type Outcome, when } from './outcome.ts'
 import type { Site, Stored } from './site.ts'
 import { isStopped, mayAskUpstream } from './upstream.ts'
@@ -21,8 +20,12 @@ export function download(site: Site, step, _answer, world): (Outcome & { file?: 
     .find((file) => !isStopped(site, file))
   if (file) {
     if (site.isBlocked(file)) return anyOf(403)
-    const effect = () =>
-      doubtCompleteness(site.filesAt(versionOf(file)).filter((it) => it.by !== by))
+    const effect = () => {
+      const isDownload = (step.via ?? 'GET') === 'GET'
+      if (!isDownload || file.repository === PROXY || !site.isWhole(file)) return
+      file.isServed = true
+      for (const part of site.filesAt(versionOf(file))) part.complete = 'yes'
+    }
     return [{ answer: file.build, effect, file }]
   }
   if (site.isBlocked(step)) return anyOf(403, 404, ...denied)

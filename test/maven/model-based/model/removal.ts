@@ -101,7 +101,10 @@ export function discard(site: Site, files: Stored[], by: string, action: string)
   // The manual does not say whether a part of a complete release is complete.
   for (const file of files) {
     const rest = site.filesAt(versionOf(file))
-    for (const part of when(rest.length > 0, file, ...rest)) part.complete = 'perhaps'
+    for (const part of when(rest.length > 0, file, ...rest)) {
+      part.complete = 'perhaps'
+      part.isServed = false
+    }
   }
 }
 

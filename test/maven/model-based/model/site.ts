@@ -1,5 +1,6 @@
 import {
   AMPLE_QUOTA_BYTES,
+  addressOf,
   EXTENSIONS,
   type File,
   groupOf,
@@ -17,6 +18,8 @@ export type Stored = File & {
   by?: string
   /** `perhaps` where that depends on time, or the manual does not say. */
   complete?: 'yes' | 'no' | 'perhaps'
+  /** Its bytes were served while its release was whole. */
+  isServed?: boolean
 }
 
 /** All that a server remembers, by the manual. */
@@ -92,6 +95,9 @@ export class Site {
 
   /** A deploy claims its artifact, and its group unless an artifact of that was fetched before. */
   store(file: Stored): void {
+    // An invariant that no rule may break. The server's files are compared after each step.
+    const served = this.filesAt(file).find((old) => old.isServed && old.build !== file.build)
+    if (served) throw new Error(`${addressOf(file)} was served as ${served.build}, and has changed`)
     this.remove(this.filesAt(file))
     this.files.push(file)
     const groupId = groupOf(file.artifact)

@@ -90,16 +90,41 @@ async function versions(): Promise<readonly string[]> {
 describe('a form', () => {
   it('stores its files and the POM that it asks for, in one write', async () => {
     const generate: Part = ['maven2.generate-pom', 'true']
-    let writes = 0
-    opened.store.onChanged = () => writes++
+    const bodiesByWrite = []
+    opened.store.onChanged = (_, operations) =>
+      bodiesByWrite.push(operations.filter(({ sortKey }) => sortKey.startsWith('body:')).length)
     expect(await send([...PROJECT, generate, ...JAR, ...SOURCES])).toBe('stored')
-    expect(writes).toBe(1)
+    expect(bodiesByWrite.filter(Boolean)).toEqual([3])
     expect(await stored()).toEqual([
       ['app-1.0-sources.jar', 'sources'],
       ['app-1.0.jar', 'jar'],
       ['app-1.0.pom', expect.stringContaining('<packaging>jar</packaging>')],
     ])
     expect(await versions()).toEqual(['1.0'])
+  })
+
+  it.each([
+    ['with a POM', [['maven2.generate-pom', 'true']], false],
+    ['without a POM', [], false],
+    ['that repeats stored bytes', [], true],
+  ])('%s is complete when it ends', async (_, fields, isStored) => {
+    const path = 'com/acme/app/1.0/app-1.0.jar'
+    if (isStored) await opened.put(path, 'jar')
+    expect(await send([...PROJECT, ...fields, ...JAR])).toBe('stored')
+    const other: readonly Part[] = [['maven2.asset1', '@other'], JAR[1]]
+    expect(await send([...PROJECT, ...fields, ...other])).toMatch(/^exists: /)
+    expect(await opened.put(`${path}.sha1`, hash('sha1', 'other'))).toBe('mismatch')
+    expect(await opened.put(path, 'other')).toBe('exists')
+    expect(await send([...PROJECT, ...fields, ...JAR, ...SOURCES])).toBe('stored')
+    expect(await versions()).toEqual(fields.length > 0 ? ['1.0'] : [])
+  })
+
+  it('replaces the files of an interrupted deploy, next to one that is unchanged', async () => {
+    await opened.put('com/acme/app/1.0/app-1.0.pom', POM)
+    await opened.put('com/acme/app/1.0/app-1.0.jar', 'jar')
+    await opened.put('com/acme/app/1.0/app-1.0-sources.jar', 'dead')
+    expect(await send([...PROJECT, ...JAR, ...SOURCES])).toBe('stored')
+    expect(await stored()).toContainEqual(['app-1.0-sources.jar', 'sources'])
   })
 
   it('may have its fields in any order', async () => {

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import {
   POLL_MS,
   QUIET_MS,
@@ -56,6 +57,51 @@ test.each([0, 4_000, -60_000])(
   },
 )
 
+/** Begins an upload, whose bytes arrive one by one, whenever `send` is called. */
+async function beginSlowUpload(path: string) {
+  const { readable, writable } = new TransformStream()
+  const writer = writable.getWriter()
+  const { deployer, store } = startNode()
+  const changes = vi.spyOn(store, 'changeFile')
+  const stored = (await deployer.begin(requestFor(path))).value.receive(readable)
+  return {
+    async send() {
+      await writer.write(Buffer.from('x'))
+      // A stamp is written in the background, on a disk in memory.
+      await sleep(5)
+      await Promise.all(changes.mock.results.map(({ value }) => value))
+    },
+    end: () => writer.close().then(() => stored),
+  }
+}
+
+test.each([
+  [JAR, SOURCES],
+  ['com.acme/app/1.0/jars/app.jar', 'com.acme/app/1.0/zips/app.zip'],
+])('a slow upload on another node keeps %s from a second job', async (path, slowPath) => {
+  await put(path, 'first')
+  const slow = await beginSlowUpload(slowPath)
+  expect(await put(path, 'second', { meanwhile: slow.send })).toEqual(['exists', WAIT_MS_MAX])
+  expect(await put(path, 'third', { meanwhile: slow.send })).toEqual(['exists', WAIT_MS_MAX])
+  // The upload stalls, so its deploy counts as dead.
+  expect((await put(path, 'fourth'))[0]).toBe('replaced')
+  await slow.end()
+})
+
+test.each([false, true])(
+  'a repeated deploy does not wait for its own parallel upload; after a new file: %s',
+  async (addsFile) => {
+    await put(JAR, 'dead')
+    nowMs += QUIET_MS
+    if (addsFile) await put(JAVADOC, 'second')
+    const slow = await beginSlowUpload(SOURCES)
+    const [outcome, waitedMs] = await put(JAR, 'second', { meanwhile: slow.send })
+    expect(outcome).toBe('replaced')
+    expect(waitedMs).toBeLessThanOrEqual(QUIET_MS)
+    await slow.end()
+  },
+)
+
 test('a version that stays busy rejects a replacement at the time limit', async () => {
   await put(JAR, 'first')
   const meanwhile = (ms) => ms % 5_000 === 0 && put(JAR.replace('.jar', `-p${ms}.jar`), 'part')
@@ -105,6 +151,7 @@ test('a client that leaves during the wait replaces nothing', async () => {
 
 test.each([
   ['com/acme/tool_2.12_1.0/1.3/tool-1.3.jar', QUIET_MS],
+  ['com.acme/app/1.0/jars/app.jar', QUIET_MS],
   ['site/index.html', 0],
 ])('replacing %s waits %i ms', async (path, waitMs) => {
   await put(path, 'first')
