@@ -103,6 +103,8 @@ export const restoreFromTrash = adminSpec({
     skippedItems: z.int(),
     skipped: z.array(z.object({ name: z.string(), repository: z.string(), reason: z.string() })),
     hasEarlier: z.boolean(),
+    /** Whether cleanup will remove the items again. Set if a cleanup had removed them. */
+    note: z.optional(z.string()),
   }),
 })
 

@@ -216,6 +216,10 @@ export const FEATURES = {
   'sign-in-links': 13,
   /** Backups of format 3, which would make an older node's backup schedule fail. */
   'encrypted-users': 13,
+  /** `isRestored` in records. Ungated: an older node's cleanup just removes the version again. */
+  'restored-versions': 13,
+  /** `expiresEarly` in the trash, and the schedule `build-limit:`. Ungated: older nodes ignore both. */
+  'hourly-build-limit': 13,
 } as const
 
 export type Feature = keyof typeof FEATURES

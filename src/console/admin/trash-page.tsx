@@ -40,7 +40,7 @@ export function TrashPage() {
   const restore = useAction(async (selection: Filter) => {
     const restored = await callRepository<typeof restoreFromTrash>('restore', selection)
     setSkipped(restored.skipped)
-    toast(`Restored ${showCount(restored.items, 'item')}.`)
+    toast(`Restored ${showCount(restored.items, 'item')}. ${restored.note ?? ''}`.trim())
     trash.reload()
   })
   const purge = async (selection: Infer<typeof purgeTrash.input>) => {

@@ -89,6 +89,8 @@ export type FileRecord = {
   readonly leftoversUntilMs?: number
   /** Present if the file was imported with its history from another server. */
   readonly imported?: Imported
+  /** Set if the file was restored from the trash by name. Cleanup then keeps it. */
+  readonly isRestored?: true | undefined
   /** Id of the multi-module publication that added the file. */
   readonly publication?: string | undefined
   /** Present for a file in a stage that was uploaded more than once. */

@@ -125,8 +125,9 @@ export async function restore(
   const input = { target, deletion, repository: session.repository }
   const restored = await callAdmin(session, ARTIFACT_REPO, restoreFromTrash, input)
   if (!restored.ok) return restored
-  const { items, skipped, skippedItems, hasEarlier } = restored.value
+  const { items, skipped, skippedItems, hasEarlier, note } = restored.value
   const lines = [`Restored ${showCount(items, 'item')}: ${showAmount(restored.value)}.`]
+  if (note !== undefined) lines.push(note)
   if (skippedItems > 0) lines.push(`Still in the trash: ${showCount(skippedItems, 'item')}.`)
   lines.push(...skipped.map(({ name, reason }) => `  ${name}: ${reason}`))
   if (hasEarlier && target !== undefined) {

@@ -157,7 +157,7 @@ function KeptDependencies({
   if (needed.length === 0) return null
   return (
     <>
-      <p>Kept because other versions depend on them: {showCount(neededVersions, 'version')}.</p>
+      <p>Kept because they are needed or were restored: {showCount(neededVersions, 'version')}.</p>
       <Table
         label="Versions kept as dependencies"
         columns={DEPENDENCY_COLUMNS}

@@ -27,7 +27,12 @@ import type { Entry } from '../../store/store.ts'
 import type { Stream } from '../../store/walk.ts'
 import { readWholeVersion } from '../../store/whole-versions.ts'
 import { type Dependent, IndirectPoms, VISITED_NEEDS_MAX } from './indirect-poms.ts'
-import { type ReadVersion, type SelectChanged, streamHostedVersions } from './kept-versions.ts'
+import {
+  type ReadVersion,
+  restoredBuildsOf,
+  type SelectChanged,
+  streamHostedVersions,
+} from './kept-versions.ts'
 import { readOrganisations } from './need-filter.ts'
 import { NeededBuilds } from './needed-builds.ts'
 import { NeedsCache, type NeedsCacheParts } from './needs-cache.ts'
@@ -193,7 +198,7 @@ export class Candidates {
       if (!found.ok) return yield found
       const { dependent, needs } = found.value
       if (needs === undefined) continue
-      const kept = await this.#keepTransitively(dependent, needs)
+      const kept = await this.#keepTransitively(dependent, needs, restoredBuildsOf(dependent))
       if (!kept.ok) return yield kept
       yield kept
     }
@@ -234,13 +239,17 @@ export class Candidates {
   }
 
   /** Keeps the candidates that `first` needs, directly or through other versions. */
-  async #keepTransitively(first: StoredVersion, firstNeeds: Needs): Promise<Result<void, Refusal>> {
+  async #keepTransitively(
+    first: StoredVersion,
+    firstNeeds: Needs,
+    keptBuilds: readonly string[] = [],
+  ): Promise<Result<void, Refusal>> {
     if (this.#appliedNeeds.size > VISITED_NEEDS_MAX) this.#appliedNeeds.clear()
     this.#indirect.trim()
     const proxies = this.#parts.repositories.proxies().map(({ name }) => name)
     // An earlier run may have found builds of this version needed before they were stored.
     const builds = this.#neededBuilds.of(first.artifactDirectory, first.version)?.keys() ?? []
-    const pending = [...builds].flatMap((build) =>
+    const pending = [...builds, ...keptBuilds].flatMap((build) =>
       this.#indirect.build(first.artifactDirectory, build),
     )
     pending.push(first)

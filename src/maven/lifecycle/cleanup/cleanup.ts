@@ -28,6 +28,7 @@ import { RuleLimits } from './rule-limits.ts'
 import {
   type BuildsReport,
   LISTED_MAX,
+  RESTORED,
   SurplusBuilds,
   type SurplusBuildsParts,
 } from './surplus-builds.ts'
@@ -169,8 +170,10 @@ export class Cleanup {
       this.#limits.note(artifactDirectory)
       this.#examinedVersions += versions
       onProgress?.({ message: 'examining versions', done: this.#examinedVersions })
-      for (const { version, amount } of removable) {
-        this.#candidates.add(artifactDirectory, version, amount)
+      for (const { version, amount, isRestored } of removable) {
+        const artifact = versionName(artifactDirectory, version)
+        if (isRestored) this.#noteNeeded({ artifact, reason: RESTORED })
+        else this.#candidates.add(artifactDirectory, version, amount)
       }
       for (const { version } of withSurplus) this.#candidates.addSurplus(artifactDirectory, version)
     }
@@ -308,7 +311,7 @@ export class Cleanup {
     ranking: Ranking,
   ): Promise<Result<boolean, Refusal>> {
     const shouldRemove = await this.#rules.isRemovable(artifactDirectory, summary, ranking)
-    if (!shouldRemove.ok || shouldRemove.value) return shouldRemove
+    if (!shouldRemove.ok || (shouldRemove.value && !summary.isRestored)) return shouldRemove
     const kept = await this.#candidates.keep(artifactDirectory, summary.version)
     return kept.ok ? ok(false) : kept
   }

@@ -2,10 +2,14 @@
 import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import type { StoredVersion } from '../../dependencies/stored-needs.ts'
+import { buildsOf } from '../../model/metadata/snapshot-builds.ts'
 import type { Refusal } from '../../model/refusal.ts'
+import { isSnapshot } from '../../model/version.ts'
 import type { HostedRepository, Repositories } from '../../repositories/repository.ts'
+import { decodeFileFacts } from '../../store/fact-entry.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { flatMapAhead, walkAllDirectories } from '../../store/read-ahead.ts'
+import { decodeRecord } from '../../store/record.ts'
 import type { Entry } from '../../store/store.ts'
 import type { Stream } from '../../store/walk.ts'
 import { streamWholeVersions, type VersionSources } from '../../store/whole-versions.ts'
@@ -43,4 +47,11 @@ export async function* streamHostedVersions(
     const isIndexed = name !== INFRA_REPOSITORY
     yield* selected && isIndexed ? flatMapAhead(selected.map(ok), read) : readAll(name)
   }
+}
+
+/** Returns the builds of a SNAPSHOT that were restored by name. */
+export function restoredBuildsOf({ version, entries }: ReadVersion): readonly string[] {
+  if (!isSnapshot(version)) return []
+  const restored = entries.filter(({ value }) => decodeRecord(value).isRestored)
+  return buildsOf(decodeFileFacts(restored)).map((build) => build.version)
 }

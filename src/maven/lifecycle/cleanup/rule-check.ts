@@ -68,6 +68,7 @@ export type VersionSummary = {
    * quarantined nor blocked.
    */
   readonly isUsable: boolean
+  readonly isRestored: boolean
   readonly deploy: DeployState
   readonly deployedMs: number
   readonly importedDownloadMs: number
@@ -168,6 +169,7 @@ export class RuleCheck {
       amount: { files: records.length, bytes },
       builds: new Set(facts.map(({ fileVersion }) => fileVersion)).size,
       isUsable: isListed.value && !isDamaged(facts) && block === undefined,
+      isRestored: records.some(({ isRestored }) => isRestored),
       deploy: deploy.value,
       deployedMs: newestTimeMs(records),
       importedDownloadMs: importedDownloadMs(records),

@@ -13,7 +13,7 @@ import type { HostedRepository } from '../../repositories/repository.ts'
 import { type Amount, addAmounts, amountIn, NOTHING } from '../../store/entry-move.ts'
 import type { FactSource } from '../../store/facts.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
-import { completeKey, encodeMark } from '../../store/record.ts'
+import { completeKey, decodeRecord, encodeMark } from '../../store/record.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import { firstOf, streamVersions } from '../../store/walk.ts'
 import { isRecent } from '../../write/deploy/replacement.ts'
@@ -59,11 +59,13 @@ export type BuildsReport = Amount & {
  */
 export const LISTED_MAX = 1_000
 
+export const RESTORED = 'restored by name, and stays until someone deletes it'
+
 const IN_USE = 'needed to run or roll back an application'
 
 /**
  * Applies `snapshot_builds_max` to stored versions. It keeps the builds that are running, needed,
- * still being deployed, or served in place of blocked builds.
+ * restored, still being deployed, or served in place of blocked builds.
  */
 export class SurplusBuilds {
   readonly #parts: SurplusBuildsParts
@@ -94,12 +96,18 @@ export class SurplusBuilds {
     await pace.pause()
     const versionFacts = await facts.ofVersion(repository.name, artifactDirectory, version)
     if (!versionFacts.ok) return versionFacts
-    const surplus = await this.#findRemovableFiles(artifactDirectory, version, versionFacts.value)
+    const stored = await firstOf(streamVersions(store, repository.name, artifactDirectory, version))
+    if (!stored.ok) return stored
+    const restored = stored.value?.files.filter(({ value }) => decodeRecord(value).isRestored)
+    const surplus = await this.#findRemovableFiles(
+      artifactDirectory,
+      version,
+      versionFacts.value,
+      new Set(restored?.map(({ sortKey }) => sortKey)),
+    )
     if (!surplus.ok) return surplus
     if (surplus.value.length === 0) return ok(undefined)
     const paths = new Set(surplus.value.map(({ path }) => path))
-    const stored = await firstOf(streamVersions(store, repository.name, artifactDirectory, version))
-    if (!stored.ok) return stored
     const files = stored.value?.files.filter(({ sortKey }) => paths.has(sortKey)) ?? []
     if (cause !== undefined) {
       const marked = await this.#keepListed(artifactDirectory, version, versionFacts.value, paths)
@@ -117,6 +125,7 @@ export class SurplusBuilds {
     artifactDirectory: string,
     baseVersion: string,
     facts: ArtifactFacts,
+    restoredPaths: ReadonlySet<string>,
   ): Promise<Result<readonly FileFact[], Refusal>> {
     const { store } = this.#parts
     const { buildsMax, isInUse, reasonToKeep, onNeeded } = this.#options
@@ -140,7 +149,8 @@ export class SurplusBuilds {
       const artifact = versionName(artifactDirectory, build)
       const isRunning = await isInUse(artifact)
       if (!isRunning.ok) return isRunning
-      const reason = isRunning.value ? IN_USE : reasonToKeep(artifactDirectory, build)
+      const restored = files.some(({ path }) => restoredPaths.has(path)) ? RESTORED : undefined
+      const reason = isRunning.value ? IN_USE : (restored ?? reasonToKeep(artifactDirectory, build))
       const isDeploying =
         !finishedBuilds.has(build) &&
         isRecent({ timeMs: newestTimeMs(files) }, [], store.reachedMs())

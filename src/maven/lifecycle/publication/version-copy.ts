@@ -93,7 +93,13 @@ export async function prepareCopy(
   }
   const source = await store.readSource(from, stored)
   if (!source.ok) return source
-  let record: FileRecord = { ...stored.record, timeMs, publication, redeployed: undefined }
+  let record: FileRecord = {
+    ...stored.record,
+    timeMs,
+    publication,
+    redeployed: undefined,
+    isRestored: undefined,
+  }
   if (source.value.kind === 'blob') {
     const retained = await store.blobs.retain(source.value.digest)
     if (!retained.ok) {

@@ -177,11 +177,12 @@ async function restore(
     matches.value,
     clientActor('restore', principal, from),
     progressCounter(progress, 'restoring'),
+    (item) => isRestoredByName(item, input.target),
   )
   await parts.outbox.confirm()
   if (!restored.ok) return restored
   if (restored.value === undefined) return err(notInTrash(input))
-  const { deletionId, skipped, ...rest } = restored.value
+  const { deletionId, cause, skipped, ...rest } = restored.value
   if (rest.items === 0) {
     const [firstSkipped] = skipped
     return err(firstSkipped ? refusal('exists', firstSkipped.reason) : notInTrash(input))
@@ -189,7 +190,26 @@ async function restore(
   const listed = skipped.map(({ item, reason }) => {
     return { name: itemName(item), repository: item.repository, reason }
   })
-  return ok({ deletion: deletionId, ...rest, skipped: listed })
+  const afterCleanup = input.target === undefined ? RULES_STILL_APPLY : KEPT_BY_NAME
+  const note = cause === 'clean-up' ? afterCleanup : undefined
+  return ok({ deletion: deletionId, ...rest, skipped: listed, note })
+}
+
+const RULES_STILL_APPLY =
+  'The cleanup rules still apply, and will remove these again unless you change the rules.'
+
+const KEPT_BY_NAME = 'Cleanup keeps what was restored by name, until someone deletes it.'
+
+/**
+ * Reports whether a restore exempts the item from cleanup. Undoing the mistaken delete of a whole
+ * artifact or group does not, since that says nothing about each of its versions.
+ */
+function isRestoredByName(item: TrashItem, target: string | undefined): boolean {
+  if (target === undefined) return false
+  if (item.deletion.cause === 'clean-up') return true
+  const selector = parseSelector(target)
+  const directory = `${item.artifactDirectory}/${item.version}/`
+  return selector.ok && `${selector.value.path}/`.startsWith(directory)
 }
 
 async function purge(

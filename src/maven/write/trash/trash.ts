@@ -20,6 +20,7 @@ import {
   releaseRemoved,
 } from '../../store/entry-move.ts'
 import { type PartitionKey, partitionKeyOf } from '../../store/partition-key.ts'
+import { encodeRecord } from '../../store/record.ts'
 import { checkNotRestoring } from '../../store/restore-state.ts'
 import type { ArtifactStore, Entry } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
@@ -27,6 +28,7 @@ import { forEachConcurrently, type Stream } from '../../store/walk.ts'
 import type { Admission, AdmittedWrite } from '../admission.ts'
 import type { Actor } from '../entry-points.ts'
 import {
+  type Deletion,
   dropItem,
   expiryMsOf,
   type IndexedItem,
@@ -51,6 +53,7 @@ export type TrashTotal = Amount & { readonly items: number }
 
 export type Restored = TrashTotal & {
   readonly deletionId: string
+  readonly cause: Deletion['cause']
   /**
    * The first `SKIPPED_MAX` items that stay in the trash, with reasons. `skippedItems` counts all.
    */
@@ -107,24 +110,27 @@ export class Trash {
 
   /**
    * Restores the matching items of the latest deletion that has any. Earlier deletions stay in the
-   * trash, since they may have been intentional. Returns undefined if nothing matches.
+   * trash, since they may have been intentional. Returns undefined if nothing matches. Cleanup
+   * will keep the items that `isNamed` selects.
    */
   async restore(
     matches: ItemFilter,
     actor: Actor<'restore'>,
     onRestored: () => void,
+    isNamed: ItemFilter = () => false,
   ): Promise<Result<Restored | undefined, Refusal>> {
     const allowed = await checkNotRestoring(this.#parts.hosting)
     if (!allowed.ok) return allowed
-    let deletionId: string | undefined
+    let latest: Deletion | undefined
     let hasEarlier = false
     for await (const found of this.#matchingItems(matches)) {
       if (!found.ok) return found
-      const { id } = found.value.item.deletion
-      if (deletionId !== undefined && deletionId !== id) hasEarlier = true
-      deletionId = id
+      const { deletion } = found.value.item
+      if (latest !== undefined && latest.id !== deletion.id) hasEarlier = true
+      latest = deletion
     }
-    if (deletionId === undefined) return ok(undefined)
+    if (latest === undefined) return ok(undefined)
+    const { id: deletionId, cause } = latest
     let total = NO_ITEMS
     let skippedItems = 0
     const skipped: { item: TrashItem; reason: string }[] = []
@@ -132,7 +138,7 @@ export class Trash {
       this.#matchingItems(matches, deletionId),
       async (indexed) => {
         const { item } = indexed
-        const restored = await this.#restoreItem(indexed, actor)
+        const restored = await this.#restoreItem(indexed, actor, isNamed(item))
         if (restored.ok) {
           if (restored.value.files > 0) {
             total = addItem(total, restored.value)
@@ -146,7 +152,7 @@ export class Trash {
         return ok(undefined)
       },
     )
-    return done.ok ? ok({ ...total, deletionId, skipped, skippedItems, hasEarlier }) : done
+    return done.ok ? ok({ ...total, deletionId, cause, skipped, skippedItems, hasEarlier }) : done
   }
 
   /** Permanently deletes the matching items. */
@@ -248,6 +254,7 @@ export class Trash {
   async #restoreItem(
     indexed: IndexedItem,
     actor: Actor<'restore'>,
+    isNamed: boolean,
   ): Promise<Result<Amount, Refusal>> {
     const { store, tree, admission } = this.#parts
     const { item } = indexed
@@ -255,7 +262,8 @@ export class Trash {
     if (!repository.ok) return repository
     const entries = await this.#readEntries(item)
     if (!entries.ok) return entries
-    const moves = await this.#planRestore(item, entries.value)
+    const flagged = entries.value.map((entry) => withRestoredFlag(entry, isNamed))
+    const moves = await this.#planRestore(item, flagged)
     if (!moves.ok) return moves
     const writes = batchesOf(item, moves.value).map((batch) => this.#restoreWriteOf(item, batch))
     const summary = { ...item, ...amountIn(entries.value), note: `deletion ${item.deletion.id}` }
@@ -354,6 +362,12 @@ export function isSelected(item: TrashItem, selector: Selector): boolean {
   if (item.artifactDirectory === selector.artifactDirectory) return true
   // Non-Maven files in a version directory belong to the artifact, but nested groups do not.
   return item.version === undefined && isDirectoryOf(selector, item.artifactDirectory)
+}
+
+function withRestoredFlag(entry: Entry, isRestored: boolean): Entry {
+  const record = decodeEntryRecord(entry)
+  if (record === undefined || Boolean(record.isRestored) === isRestored) return entry
+  return { ...entry, value: encodeRecord({ ...record, isRestored: isRestored || undefined }) }
 }
 
 const NO_ITEMS: TrashTotal = { ...NOTHING, items: 0 }
