@@ -34,7 +34,10 @@ export class ReplacedFile {
     const { actor, repository, layout } = this.#request
     const { artifactDirectory, path } = layout
     const item = {
-      deletion: this.#listed?.item.deletion ?? newDeletion(this.#store, actor.name, 'delete'),
+      deletion: this.#listed?.item.deletion ?? {
+        ...newDeletion(this.#store, actor.name, 'delete'),
+        isLeftover: true as const,
+      },
       repository: repository.name,
       artifactDirectory,
       version: layout.kind === 'artifact' ? layout.baseVersion : undefined,

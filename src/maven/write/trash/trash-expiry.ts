@@ -166,7 +166,8 @@ export class TrashExpiry {
   async #chooseItems(space: DiskSpace, { freesDisk }: Reclaim, isStopping: () => boolean) {
     const oldest = (matches: ItemFilter, wantedBytes: number) =>
       this.#parts.trash.oldestToFree(matches, wantedBytes, freesDisk, isStopping)
-    const isDeleted = ({ deletion }: TrashItem) => deletion.cause === 'delete'
+    const isDeleted = ({ deletion }: TrashItem) =>
+      deletion.cause === 'delete' && !deletion.isLeftover
     const automatic = await oldest((item) => !isDeleted(item), bytesToFree(space))
     if (!automatic.ok) return automatic
     const { items, bytes } = automatic.value

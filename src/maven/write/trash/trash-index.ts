@@ -24,6 +24,8 @@ export type Deletion = {
   readonly cause: 'delete' | 'clean-up'
   /** Set if the items stay only for `BUILD_TRASH_HOURS`. */
   readonly expiresEarly?: true | undefined
+  /** Set if nobody asked to delete the file: a repeated deploy has replaced it. */
+  readonly isLeftover?: true
 }
 
 const HOUR_MS = 60 * 60_000

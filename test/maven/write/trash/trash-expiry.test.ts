@@ -107,6 +107,15 @@ describe('when disk space is short', () => {
     expect(await left()).toEqual(['g:a:3', 'g:a:1'])
   })
 
+  test('what a repeated deploy has replaced goes before older deletions', async () => {
+    const { left, space, put } = await open(['delete'])
+    await put('g/b/1/b-1.jar', large('x'))
+    await put('g/b/1/b-1.jar', large('y'))
+    expect(await left()).toEqual(['g/b/1/b-1.jar', 'g:a:1'])
+    space.freeBytes = 5 * GiB - 50_000
+    expect(await left()).toEqual(['g:a:1'])
+  })
+
   test.each([
     [50_000, ['g:a:2', 'g:a:1']],
     [100_000, ['g:a:2']],
