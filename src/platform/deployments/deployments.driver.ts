@@ -244,15 +244,16 @@ export class Deployments {
   ): Promise<Result<Deployment, PlatformRefusal>> {
     const { history, state, maps, services, directories, deleteData, report } = this.#options
     const { withData } = deletion
-    const data = await leftoverData(name, state.records, maps)
+    const deletesOnlyData = withData && !state.records.blueprints.has(name)
+    const data = deletesOnlyData ? await leftoverData(name, state.records, maps) : ok([])
+    if (!data.ok) return data
     // Read the history before the deletion, so that the versions of a blueprint that is applied
     // again immediately afterwards are not removed.
     const versionHistory = await history.versions(name)
     const remove = (found: BlueprintRecord | undefined): Result<undefined, PlatformRefusal> => {
       if (found === undefined) {
         const retained = state.records.retained.get(name)?.record
-        const mayHaveData =
-          (retained && !retained.isDataDeleted) || (data.ok && data.value.length > 0)
+        const mayHaveData = (retained && !retained.isDataDeleted) || data.value.length > 0
         return withData && mayHaveData ? ok(undefined) : err(this.unknown(name))
       }
       const stateful = found.desired.slices.find(({ hasData }) => hasData)
