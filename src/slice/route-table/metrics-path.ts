@@ -1,5 +1,5 @@
 /** Recognizes requests for a slice's metrics, however its web framework may read their paths. */
-import { unescape as decodePercents } from 'node:querystring'
+import { decodeHex } from '../../base/bytes.ts'
 import { pathAfter, resolveDots, withMergedSlashes } from './request-target.ts'
 import type { Match } from './route-table.ts'
 
@@ -33,6 +33,13 @@ function readingsOf(path: string): readonly string[] {
 
 /** Decodes a path, and removes differences in case and in slashes, including a trailing one. */
 function normalize(path: string): string {
-  const decoded = decodePercents(path).replaceAll('\\', '/')
+  const decoded = path.replace(/(?:%[\da-f]{2})+/gi, decodeEscapes).replaceAll('\\', '/')
   return withMergedSlashes(decoded).replace(/\/$/, '').toUpperCase()
 }
+
+/** Unlike `decodeURIComponent`, accepts invalid UTF-8, as some programs do. */
+function decodeEscapes(escapes: string): string {
+  return LENIENT_DECODER.decode(decodeHex(escapes.replaceAll('%', '')))
+}
+
+const LENIENT_DECODER = new TextDecoder('utf-8')
