@@ -15,8 +15,12 @@ import type { Call, Change, SettingChanges } from './plan.ts'
 export type ApplyResult = {
   /** Server warnings about settings that are probably unintended. */
   readonly warnings: readonly string[]
-  /** Signing secrets of the added webhooks, by name. The server returns each secret only once. */
-  readonly signingSecrets: Readonly<Record<string, string>>
+}
+
+export type ApplyOutput = {
+  readonly warn: (text: string) => void
+  /** Receives the signing secret of each added webhook. The server returns it only once. */
+  readonly onSecret: (webhook: string, secret: string) => void
 }
 
 type CallResponse = JoinedWarnings & {
@@ -34,12 +38,11 @@ type CallResponse = JoinedWarnings & {
 export async function applyChanges(
   changes: readonly Change[],
   caller: Caller,
-  warn: (text: string) => void,
+  { warn, onSecret }: ApplyOutput,
   futureSubjects: readonly string[] = [],
 ): Promise<Result<ApplyResult, Failure>> {
   const warnings = new Set<string>()
   const prematureWarnings = new Set<string>()
-  const signingSecrets: Record<string, string> = {}
   for (const change of changes) {
     const { name } = change
     for (const call of change.calls) {
@@ -48,10 +51,10 @@ export async function applyChanges(
         // Print the warnings here, because the next run skips applied changes and would not repeat
         // them.
         for (const warning of warnings) warn(warning)
-        return err(interruptionFailure(change, response.error, signingSecrets))
+        return err(interruptionFailure(change, response.error))
       }
       const body = response.value
-      if ('secret' in body) signingSecrets[name] = String(body.secret)
+      if ('secret' in body) onSecret(name, String(body.secret))
       const subject = call.kind === 'grant' ? call.grant.subject : ''
       if (futureSubjects.includes(subject)) {
         for (const { kind, text } of partsOf(body, subject)) {
@@ -63,7 +66,7 @@ export async function applyChanges(
     }
   }
   const remaining = [...warnings].filter((warning) => !prematureWarnings.has(warning))
-  return ok({ warnings: remaining, signingSecrets })
+  return ok({ warnings: remaining })
 }
 
 /** Returns a grant's warnings separately. Releases up to 0.6.0 send no `warningParts`. */
@@ -78,22 +81,15 @@ function partsOf(
   })
 }
 
-export function signingSecretLines(secrets: ApplyResult['signingSecrets']): readonly string[] {
-  return Object.entries(secrets).map(
-    ([name, secret]) => `The signing secret of the webhook ${name}, shown only once: ${secret}`,
-  )
+export function signingSecretLine(webhook: string, secret: string): string {
+  return `The signing secret of the webhook ${webhook}, shown only once: ${secret}`
 }
 
-function interruptionFailure(
-  change: Change,
-  cause: Failure,
-  secrets: ApplyResult['signingSecrets'],
-): Failure {
+function interruptionFailure(change: Change, cause: Failure): Failure {
   const retryAdvice = 'The earlier changes were applied. Run the command again to continue.'
   return {
     ...cause,
     message: `cannot ${headingOf(change)}: ${cause.message}`,
-    lines: signingSecretLines(secrets),
     next: cause.next === undefined ? retryAdvice : `${cause.next}\n  ${retryAdvice}`,
   }
 }

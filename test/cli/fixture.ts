@@ -134,6 +134,7 @@ export type RunOptions = {
   readonly cwd?: string
   readonly env?: Record<string, string>
   readonly isTTY?: boolean
+  readonly isStdoutTTY?: boolean
   readonly stdin?: string
   /** Whether `stdin` is typed on a terminal. */
   readonly isTyped?: boolean
@@ -147,7 +148,7 @@ export async function aether(args: readonly string[], options: RunOptions = {}):
     stdin: Object.assign(Readable.from(options.stdin === undefined ? [] : [options.stdin]), {
       isTTY: options.isTyped,
     }),
-    stdout: stdout.stream,
+    stdout: Object.assign(stdout.stream, { isTTY: options.isStdoutTTY }),
     stderr: Object.assign(stderr.stream, { isTTY: options.isTTY === true }),
     env: options.env ?? {},
     cwd: options.cwd ?? tmpdir(),

@@ -76,7 +76,7 @@ test('a grant to a future group loses only the warning about its subject', async
   const grant = { subject: 'group:later', action: 'deploy', groupId: 'missing' }
   const changes = [{ name: 'grant', calls: [{ kind: 'grant', grant }] }]
   const caller = { server: new Server(admin.url, admin.token), environment: { env: {} } }
-  const applied = await applyChanges(changes, caller, () => {}, [grant.subject])
+  const applied = await applyChanges(changes, caller, { warn() {} }, [grant.subject])
   expect(applied).toMatchObject({ value: { warnings: [expect.stringContaining('missing')] } })
   expect(applied.value.warnings[0]).not.toContain('matches nobody')
 })

@@ -7,11 +7,11 @@ import { showCount } from '../../../base/text.ts'
 import { TomlFile, withoutExcerpt } from '../../../base/toml.ts'
 import { type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
-import { applyChanges, signingSecretLines } from '../../../configuration/apply.ts'
+import { applyChanges, signingSecretLine } from '../../../configuration/apply.ts'
 import { headingOf, linesOf, NOUNS } from '../../../configuration/change-lines.ts'
 import { type CheckOptions, PlanCheck } from '../../../configuration/check.ts'
 import { resolveSecret, type Section } from '../../../configuration/configuration.ts'
-import { type Plan, planChanges, prunableNames } from '../../../configuration/plan.ts'
+import { type Change, type Plan, planChanges, prunableNames } from '../../../configuration/plan.ts'
 import { ConfigurationFile, type FileFault } from '../../../configuration/read-file.ts'
 import { readServerState } from '../../../configuration/server-state.ts'
 import { tablesOf, writeConfiguration } from '../../../configuration/write-file.ts'
@@ -72,16 +72,25 @@ export async function configApply(
   for (const warning of plan.value.warnings ?? []) warn(session, warning)
   const shown = await showChanges(plan.value, session, { mayInherit: inherit })
   if (!shown.ok) return shown
+  const isPrivate = requirePrivateOutput(plan.value.changes, session)
+  if (!isPrivate.ok) return isPrivate
   const calls = plan.value.changes.flatMap((change) => change.calls)
   const grants = calls.flatMap((call) => (call.kind === 'revoke' ? call.grant : []))
   const confirmed = await confirmAccessChange({ kind: 'revoke-grants', grants }, session)
   if (!confirmed.ok) return confirmed
-  const applied = await applyChanges(plan.value.changes, session, (text) => warn(session, text))
-  if (!applied.ok) return applied
-  const { warnings, signingSecrets } = applied.value
-  for (const warning of warnings) warn(session, warning)
+  const signingSecrets: Record<string, string> = {}
+  const applied = await applyChanges(plan.value.changes, session, {
+    warn: (text) => warn(session, text),
+    // A secret never becomes a line of a failure, which goes to stderr and so into logs.
+    onSecret(webhook, secret) {
+      signingSecrets[webhook] = secret
+      if (!session.json) session.environment.stdout.write(`${signingSecretLine(webhook, secret)}\n`)
+    },
+  })
+  if (!applied.ok) return err({ ...applied.error, data: { ...applied.error.data, signingSecrets } })
+  for (const warning of applied.value.warnings) warn(session, warning)
   const changes = shown.value
-  const lines = [...linesOf(changes), ...signingSecretLines(signingSecrets)]
+  const lines = [...linesOf(changes)]
   const data = { changes, signingSecrets }
   const remainingPlan = changes.length === 0 ? plan : await planFile(path, options, session)
   if (!remainingPlan.ok) {
@@ -100,6 +109,18 @@ export async function configApply(
     ...comparisonNotes(remainingPlan.value, options.prune, session),
   )
   return ok({ data, text: lines.join('\n') })
+}
+
+/** Refuses to create a webhook if its signing secret could end up in a log. */
+function requirePrivateOutput(
+  changes: readonly Change[],
+  { json, environment }: Session,
+): Result<void, Failure> {
+  const webhooks = changes.filter(({ calls }) => calls.some(({ kind }) => kind === 'add-webhook'))
+  if (webhooks.length === 0 || json || environment.stdout.isTTY) return ok(undefined)
+  const message = `cannot ${webhooks.map(headingOf).join(', ')}: a new signing secret is printed only to a terminal or with --json`
+  const next = `${UNCHANGED} Run this in a terminal, or add --json and redirect the output to a file.`
+  return err(refused(message, next))
 }
 
 /**

@@ -2,7 +2,7 @@ import { flagOf } from '../../../api-types/repository-settings.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import type { Failure } from '../../../client/failure.ts'
-import { applyChanges, signingSecretLines } from '../../../configuration/apply.ts'
+import { type ApplyOutput, applyChanges, signingSecretLine } from '../../../configuration/apply.ts'
 import { linesOf } from '../../../configuration/change-lines.ts'
 import type { Configuration } from '../../../configuration/configuration.ts'
 import type { Change } from '../../../configuration/plan.ts'
@@ -175,15 +175,13 @@ export class ConfigurationSteps {
     const futureSubjects = this.users.changes.flatMap((user) =>
       user.groups.map((group) => `group:${group}`),
     )
-    const applied = await applyChanges(
-      changes,
-      session,
-      (text) => warn(session, text),
-      futureSubjects,
-    )
+    const output: ApplyOutput = {
+      warn: (text) => warn(session, text),
+      onSecret: (webhook, secret) => printLines(session, [signingSecretLine(webhook, secret)]),
+    }
+    const applied = await applyChanges(changes, session, output, futureSubjects)
     if (!applied.ok) return applied
     for (const warning of applied.value.warnings) warn(session, warning)
-    printLines(session, signingSecretLines(applied.value.signingSecrets))
     return this.#saveRecord(record)
   }
 

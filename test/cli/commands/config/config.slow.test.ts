@@ -23,9 +23,9 @@ async function exported() {
   return (await node.run(['config', 'export'])).stdout
 }
 
-function config(command: string, text: string | Buffer, env = {}) {
+function config(command: string, text: string | Buffer, env = {}, options = {}) {
   writeFileSync(join(cwd, 'a.toml'), text)
-  return node.run(['config', ...command.split(' '), 'a.toml'], { cwd, env })
+  return node.run(['config', ...command.split(' '), 'a.toml'], { cwd, env, ...options })
 }
 
 async function reset() {
@@ -71,7 +71,7 @@ test('an export without secrets, applied to an empty server, exports the same te
   const withoutSecrets = await config('apply', text)
   expect(withoutSecrets.stderr).toMatch(/VENDOR_PASSWORD is not set\n.*CHAT_WEBHOOK is not set/)
   expect(await exported()).toBe(empty)
-  const applied = await config('apply', text, SECRETS)
+  const applied = await config('apply', text, SECRETS, { isStdoutTTY: true })
   expect(applied.stdout).toContain('webhook chat, shown only once: whsec_')
   expect(applied.stdout + applied.stderr).not.toMatch(/sesame|t0ken/)
   expect(await exported()).toBe(text)
@@ -82,6 +82,32 @@ test('an export without secrets, applied to an empty server, exports the same te
   await run('repo set --all --no-offline')
   const asSavedOnWindows = Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')
   expect((await config('plan', asSavedOnWindows)).exitCode).toBe(0)
+})
+
+test("a webhook's secret goes only to a terminal or into JSON, never to stderr", async () => {
+  await reset()
+  const file = (path: string) =>
+    `[repositories.own]\ntype = "hosted"\nversions = "release"\n[webhooks.chat]\nurl = "http://127.0.0.1:9/${path}"\n`
+  const refused = await config('apply', file('a'), {}, { isTTY: true })
+  expect(refused).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/chat.*--json/) })
+  expect(await exported()).toBe(empty)
+
+  const applied = await config('apply --json', file('a'))
+  expect(JSON.parse(applied.stdout).signingSecrets.chat).toMatch(/^whsec_/)
+  expect((await config('apply', file('a'))).exitCode).toBe(0)
+  expect((await config('apply', file('b'))).exitCode).toBe(1)
+  expect((await config('plan', file('a'))).exitCode).toBe(0)
+
+  // The server rejects this many webhooks, after it has added some.
+  const many = Array.from(
+    { length: 101 },
+    (_, at) => `[webhooks.w${at}]\nurl = "http://127.0.0.1:9"`,
+  )
+  const interrupted = await config('apply --json', many.join('\n'))
+  expect(interrupted.exitCode).toBe(1)
+  expect(JSON.parse(interrupted.stdout).signingSecrets.w0).toMatch(/^whsec_/)
+  expect(applied.stderr + interrupted.stderr).not.toContain('whsec_')
+  await reset()
 })
 
 test('names all faults with their lines, and changes nothing', async () => {
