@@ -147,7 +147,9 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
   })
   try {
     const stored = { applied: cluster.control.applied, isKnownByAll: cluster.isKnownByAll }
-    for (const step of upgradeSteps(config, stored)) logger.warn(`action required: ${step}`)
+    for (const step of upgradeSteps(config, stored, loaded.bundled)) {
+      logger.warn(`action required: ${step}`)
+    }
     const auditor = createAuditor(cluster, newRequestId, logger)
     const tls = await openNodeCertificates(config, report)
     const parts: NodeParts = { cluster, metrics, loaded, services, auditor, invitations, tls }

@@ -99,7 +99,7 @@ export async function checkStart(
       ...(await checkAddress(config)),
       ...(await checkHttpsAddress(config)),
     ]
-    return { warnings, steps: upgradeSteps(config, stored.control) }
+    return { warnings, steps: upgradeSteps(config, stored.control, bundled) }
   } finally {
     rmSync(data, { recursive: true, force: true })
   }

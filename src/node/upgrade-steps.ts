@@ -2,6 +2,7 @@
 import { parseJsonObject } from '../base/json.ts'
 import { TOKEN_PREFIX } from '../base/stored-names.ts'
 import type { StoredControl } from '../cluster/data-check.driver.ts'
+import type { Bundled } from '../platform/services/catalog.driver.ts'
 import { GRANT_PREFIX } from './access/grant-store.ts'
 import { isLoopback } from './access/guard.ts'
 import { TOKENS_REQUIRED } from './access/token-requirement.ts'
@@ -15,7 +16,11 @@ import { findServiceTable, selectKeys } from './services/service-settings.ts'
  * Returns the steps, until all members have started with this release. Without `control`, which
  * could not be read, the settings alone decide.
  */
-export function upgradeSteps(config: Config, control: StoredControl | undefined): string[] {
+export function upgradeSteps(
+  config: Config,
+  control: StoredControl | undefined,
+  services: readonly Bundled[],
+): string[] {
   const isNew = control
     ? control.applied.list(TOKEN_PREFIX).length === 0
     : !containsData(config.data)
@@ -25,7 +30,7 @@ export function upgradeSteps(config: Config, control: StoredControl | undefined)
     loopbackStep(config, control),
     metricsStep(config, control),
     oidc && whyOpenToAnyone(oidc),
-    ...['caching', 'messaging', 'files'].map((service) => plainPortStep(config, service)),
+    ...services.map((service) => plainPortStep(config, service)),
   ].flatMap((step) => step ?? [])
 }
 
@@ -54,9 +59,10 @@ function metricsStep(config: Config, control: StoredControl | undefined): string
   )
 }
 
-function plainPortStep(config: Config, service: string): string | undefined {
+function plainPortStep(config: Config, { name: service, descriptor }: Bundled): string | undefined {
+  if (descriptor?.settings['allowPlain'] === undefined) return undefined
   if (config.tlsCertificate === undefined || isLoopback(config.host)) return undefined
-  const found = findServiceTable(config, service, service)
+  const found = findServiceTable(config, service, descriptor.section)
   if (!found.ok) return undefined
   const has = (name: string) => Object.keys(selectKeys(found.value, [name]).table ?? {}).length > 0
   if (!has('port') || has('allowPlain')) return undefined

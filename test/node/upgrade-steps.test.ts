@@ -2,8 +2,11 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { readConfig } from '../../src/node/config/config.ts'
+import { bundledServices } from '../../src/node/services/bundled.ts'
 import { upgradeSteps } from '../../src/node/upgrade-steps.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
+
+const services = await bundledServices(join(import.meta.dirname, '../../lib/infra'))
 
 const TLS = 'host = "0.0.0.0"\ntls_certificate = "a.pem"\ntls_key = "a.key"\n'
 const GOOGLE = '[sign_in.oidc]\nissuer = "https://accounts.google.com"\nclient_id = "a"\n'
@@ -25,7 +28,9 @@ test.each([
   const file = join(data, 'aether.toml')
   writeFileSync(file, settings)
   const config = readConfig({ config: file, data }, {}).value
-  expect(upgradeSteps(config, undefined)).toEqual([])
+  expect(upgradeSteps(config, undefined, services)).toEqual([])
   mkdirSync(join(data, 'engine'))
-  expect(upgradeSteps(config, undefined)).toEqual(words.map((it) => expect.stringContaining(it)))
+  expect(upgradeSteps(config, undefined, services)).toEqual(
+    words.map((it) => expect.stringContaining(it)),
+  )
 })
