@@ -48,7 +48,10 @@ export const REMOVAL_RULES = {
       return anyOf('refused')
     const effect = () => {
       takeFromTrash(site, (file) => files.includes(file))
-      for (const file of files.filter((file) => isNew(site, file))) site.store(file)
+      for (const file of files.filter((file) => isNew(site, file))) {
+        site.store(file)
+        site.restored.add(file)
+      }
       site.log(step.by, 'restore', addressOf(step))
     }
     const isDeployedAgain = site.filesAt(step).length > 0
@@ -77,6 +80,7 @@ export const REMOVAL_RULES = {
     const nameOf = ([{ artifact, version }]) => `${artifact}:${version}`
     const taken = surplus.filter((files) => {
       if (files.some((file) => site.needed.get(pathOf(file)) === file)) return false
+      if (files.some((file) => site.restored.has(file))) return false
       const lacksFiles = files.length < EXTENSIONS.length
       if (lacksFiles && files.every(({ complete }) => complete === 'no')) return false
       const all = site.filesAt({ repository, artifact: files[0].artifact })

@@ -25,6 +25,8 @@ export type Stored = File & {
 /** All that a server remembers, by the manual. */
 export class Site {
   readonly isClosed: boolean
+  /** The files that were restored by name, which a cleanup keeps. */
+  readonly restored = new Set<Stored>()
   readonly repositories = {
     releases: { versions: 'release', quota: AMPLE_QUOTA_BYTES },
     snapshots: { versions: 'snapshot', quota: AMPLE_QUOTA_BYTES },

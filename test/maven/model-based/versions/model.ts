@@ -45,12 +45,12 @@ const EFFECTS = {
     return remove(site, selected)
   },
   restore(site) {
-    site.releases.push(...site.lastDeleted.splice(0))
+    site.releases.push(...site.lastDeleted.splice(0).map((it) => ({ ...it, isRestored: true })))
   },
   promote(site, { name }) {
     const source = find(site, 'staging', name)
     if (source === undefined || site.blocked.has(name)) return 'rejected'
-    site.releases.push({ ...source, repository: 'releases', isFinal: true })
+    site.releases.push({ ...source, repository: 'releases', isFinal: true, isRestored: false })
     return 'done'
   },
   block(site, { name }) {
@@ -81,7 +81,9 @@ const EFFECTS = {
     const own = releasesIn(site, repository)
     const isOutranked = ({ name }) =>
       own.some((it) => artifactOf(it.name) === artifactOf(name) && rankOf(it.name) > rankOf(name))
-    const staying = new Set(site.releases.filter((it) => !own.includes(it) || !isOutranked(it)))
+    const staying = new Set(
+      site.releases.filter((it) => !own.includes(it) || !isOutranked(it) || it.isRestored),
+    )
     for (const user of staying) {
       const name = candidatesOf(user.needs).findLast((it) => find(site, repository, it))
       if (name) staying.add(find(site, user.repository, name) ?? find(site, repository, name))

@@ -183,6 +183,9 @@ export const KNOWN_FAULTS = {
       check(`${artifact}:5.0`),
       release(`${artifact}:5.1`),
       CLEAN_UP,
+      // A restored version stays, but a new copy of it does not.
+      ...['delete', 'promote'].map((kind) => on(kind, `${artifact}:5.0`)),
+      CLEAN_UP,
     ]),
   ],
 }
