@@ -119,7 +119,7 @@ export async function repoSet(
   }
   if (settings.value['snapshotBuildsMax']) {
     lines.push(
-      `The limit applies to a SNAPSHOT version at its next deploy. To apply it to all stored versions: aether repo cleanup ${shellWord(name)}`,
+      `The limit applies hourly to newly deployed SNAPSHOT versions. To apply it to all stored versions: aether repo cleanup ${shellWord(name)}`,
     )
   }
   return ok({ data: { ...changed.value, ...report?.data }, text: lines.join('\n') })
