@@ -1,13 +1,10 @@
-import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
-import { createServer, type Server as HttpServer, request } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { buffer } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Client, hex, metadataNaming } from '../../maven/protocol/client.ts'
 import { type Server, startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 import { dependency, GROUP, GROUP_PATH, Maven, missingMaven, type Run } from './maven.ts'
+import { startProxy } from './meddling-proxy.ts'
 
 const missing = missingMaven()
 const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
@@ -336,33 +333,6 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
     return `aether::default::${server.url}/repository/${repository}`
   }
 })
-
-type Passing = { readonly method: string; readonly path: string; readonly body: Buffer }
-
-/** Forwards to the node what `meddle` does not answer itself. That may change a body on its way. */
-async function startProxy(
-  server: Server,
-  meddle: (passing: Passing) => { readonly status: number; readonly body: string } | undefined,
-): Promise<{ readonly proxy: HttpServer; readonly url: string }> {
-  const proxy = createServer(async (incoming, outgoing) => {
-    const { method = '', url = '', headers } = incoming
-    const body = await buffer(incoming)
-    const own = meddle({ method, path: url, body })
-    if (own !== undefined) {
-      outgoing.writeHead(own.status).end(own.body)
-      return
-    }
-    const { expect: _expect, connection: _connection, ...rest } = headers
-    const options = { host: '127.0.0.1', port: server.port, method, path: url, headers: rest }
-    const forwarded = request(options, (answer) => {
-      outgoing.writeHead(answer.statusCode ?? 502, answer.statusMessage, answer.headers)
-      answer.pipe(outgoing)
-    })
-    forwarded.end(body)
-  })
-  await once(proxy.listen(0, '127.0.0.1'), 'listening')
-  return { proxy, url: `http://127.0.0.1:${(proxy.address() as AddressInfo).port}` }
-}
 
 function succeeded({ code, output }: Run): void {
   expect(code, output.slice(-4_000)).toBe(0)
