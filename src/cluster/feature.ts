@@ -220,6 +220,8 @@ export const FEATURES = {
   'restored-versions': 13,
   /** `expiresEarly` in the trash, and the schedule `build-limit:`. Ungated: older nodes ignore both. */
   'hourly-build-limit': 13,
+  /** `sealedMs` and `activeMs` in file records. Ungated: older nodes keep and ignore both. */
+  'release-seals': 13,
 } as const
 
 export type Feature = keyof typeof FEATURES
