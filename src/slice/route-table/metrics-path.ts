@@ -1,5 +1,4 @@
 /** Recognizes requests for a slice's metrics, however its web framework may read their paths. */
-import { decodeHex } from '../../base/bytes.ts'
 import { pathAfter, resolveDots, withMergedSlashes } from './request-target.ts'
 import type { Match } from './route-table.ts'
 
@@ -39,7 +38,7 @@ function normalize(path: string): string {
 
 /** Unlike `decodeURIComponent`, accepts invalid UTF-8, as some programs do. */
 function decodeEscapes(escapes: string): string {
-  return LENIENT_DECODER.decode(decodeHex(escapes.replaceAll('%', '')))
+  return LENIENT_DECODER.decode(Uint8Array.fromHex(escapes.replaceAll('%', '')))
 }
 
 const LENIENT_DECODER = new TextDecoder('utf-8')
