@@ -208,8 +208,11 @@ function isRestoredByName(item: TrashItem, target: string | undefined): boolean 
   if (target === undefined) return false
   if (item.deletion.cause === 'clean-up') return true
   const selector = parseSelector(target)
+  if (!selector.ok) return false
+  const { value } = selector
+  if (value.kind === 'artifact') return value.version !== undefined
   const directory = `${item.artifactDirectory}/${item.version}/`
-  return selector.ok && `${selector.value.path}/`.startsWith(directory)
+  return value.path === item.path || `${value.path}/`.startsWith(directory)
 }
 
 async function purge(

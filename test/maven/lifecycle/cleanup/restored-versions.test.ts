@@ -68,3 +68,15 @@ test('builds restored by name stay, with what they need', async () => {
     needed: [{ artifact: 'g:a:1' }, { artifact: 'g:b:1-20230101.000001-1' }],
   })
 })
+
+test('an sbt plugin restored by name stays too', async () => {
+  const { admin, put, runCleanup } = await openLifecycle()
+  for (const version of [1, 2]) {
+    for (const extension of ['jar', 'pom']) {
+      await put(`g/tool_2.12_1.0/${version}/tool-${version}.${extension}`, '<project/>')
+    }
+  }
+  await admin('delete', { target: 'g:tool_2.12_1.0:1' })
+  await admin('restore', { target: 'g:tool_2.12_1.0:1' })
+  expect(unwrap(await runCleanup(RULES))).toMatchObject({ versions: 0, neededVersions: 1 })
+})
