@@ -13,7 +13,12 @@ export const SIGN_IN_LINK_PREFIX = 'access/sign-in-link/'
 /** Lifetime of a browser's token. It is short because the token belongs to no account. */
 const SESSION_MS = 7 * DAY_MS
 
-const Link = z.object({ expiresMs: z.number(), createdBy: z.optional(z.string()) })
+const Link = z.object({
+  expiresMs: z.number(),
+  createdBy: z.optional(z.string()),
+  /** Digest of the cluster token that created the link. The link ends with that token. */
+  creatorSha256: z.optional(z.string()),
+})
 
 /** The link has expired, was used, or never existed. */
 const INVALID_LINK = { kind: 'invalid-link' } as const
@@ -45,9 +50,11 @@ export class SignInLinks {
     const nowMs = Date.now()
     const code = randomBytes(24).toString('hex')
     const expiresMs = nowMs + SIGN_IN_LINK_MINUTES * 60_000
-    const expired = rows.value.filter(({ value }) => value.expiresMs <= nowMs)
+    const creatorSha256 = this.#tokens.all.find(({ name }) => name === createdBy)?.sha256
+    const value = JSON.stringify({ expiresMs, createdBy, creatorSha256 })
+    const expired = rows.value.filter((row) => row.value.expiresMs <= nowMs)
     const written = await this.#table.write([
-      { kind: 'put', key: keyOf(code), value: JSON.stringify({ expiresMs, createdBy }) },
+      { kind: 'put', key: keyOf(code), value },
       ...expired.map(({ key }) => ({ kind: 'delete' as const, key })),
     ])
     // A write without preconditions cannot conflict; the check only narrows the error type.
@@ -62,10 +69,16 @@ export class SignInLinks {
     const nowMs = Date.now()
     const link = rows.value.find(({ key }) => key === keyOf(code))
     if (link === undefined || link.value.expiresMs <= nowMs) return err(INVALID_LINK)
+    const tokens = await this.#tokens.list()
+    if (!tokens.ok) return tokens
+    const { creatorSha256 } = link.value
+    const creator = tokens.value.find(({ sha256 }) => sha256 === creatorSha256)
+    const isWithdrawn = creatorSha256 && (creator === undefined || isExpired(creator, nowMs))
+    if (isWithdrawn) return err(INVALID_LINK)
     const { key, revision } = link
     const used = await this.#table.write([{ kind: 'delete', key }], [{ key, revision }])
     if (!used.ok) return err(used.error.kind === 'conflict' ? INVALID_LINK : used.error)
-    for (const token of this.#tokens.all) {
+    for (const token of tokens.value) {
       if (token.isLogin && isExpired(token, nowMs)) await this.#tokens.revoke(token.name)
     }
     return this.#tokens.create({

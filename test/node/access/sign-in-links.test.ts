@@ -22,10 +22,10 @@ async function twoNodes() {
 test('a link works on any node for ten minutes, and what has expired is removed', async () => {
   vi.useFakeTimers({ toFake: ['Date'] })
   const { control, tokens, one, other } = await twoNodes()
-  const [early, late] = [await one.create('user:ann'), await one.create()]
+  const [early, late] = [await one.create('admin'), await one.create()]
   vi.advanceTimersByTime(9 * 60_000)
   const first = await other.redeem(early.value.code)
-  expect(first.value).toMatchObject({ role: 'admin', createdBy: 'user:ann' })
+  expect(first.value).toMatchObject({ role: 'admin', createdBy: 'admin' })
   vi.advanceTimersByTime(60_000)
   expect((await other.redeem(late.value.code)).error).toEqual({ kind: 'invalid-link' })
 
@@ -36,4 +36,13 @@ test('a link works on any node for ten minutes, and what has expired is removed'
   expect(JSON.stringify(stored)).not.toContain(code)
   const second = await one.redeem(code)
   expect(tokens.all.map(({ name }) => name)).toEqual(['admin', second.value.name])
+})
+
+test('a link ends with the token that created it, even if the name is used again', async () => {
+  const { tokens, one } = await twoNodes()
+  await tokens.create({ name: 'carl', role: 'admin' })
+  const { code } = (await one.create('carl')).value
+  await tokens.revoke('carl')
+  await tokens.create({ name: 'carl', role: 'admin' })
+  expect((await one.redeem(code)).error).toEqual({ kind: 'invalid-link' })
 })

@@ -2,13 +2,14 @@ import { createSignInLink, signInWithLink } from '../../../../api-types/tokens.t
 import { err } from '../../../../base/result.ts'
 import { SIGN_IN_LINK_MINUTES } from '../../../../base/sign-in-link.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
-import { type ApiRefusal, clusterFailure } from '../../api-refusal.ts'
+import { type ApiRefusal, clusterFailure, conflict } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
 
 /** Returns the routes for the links that sign a browser in as an administrator. */
 export function signInLinkRoutes({ signInLinks }: AccessControl): Route[] {
   return [
     route(createSignInLink, async ({ principal }) => {
+      if (/^(?:user|trust):/.test(principal.name)) return err(NEEDS_CLUSTER_TOKEN)
       const created = await signInLinks.create(principal.name)
       return created.ok ? created : err(clusterFailure(created.error, 'Try again.'))
     }),
@@ -26,6 +27,13 @@ export function signInLinkRoutes({ signInLinks }: AccessControl): Route[] {
     }),
   ]
 }
+
+/** The browser's token belongs to no account, so it would outlive a user's or a job's rights. */
+const NEEDS_CLUSTER_TOKEN = conflict(
+  'needs-cluster-token',
+  'A user or a CI job cannot create a sign-in link.',
+  'Open the console, and sign in with your account.',
+)
 
 const NEW_LINK = "For a new link, run on the server's machine: aether console"
 
