@@ -116,7 +116,8 @@ async function checkNeeds(
     artifactDirectory,
     version,
   }))
-  const needs = await analyzeReleaseNeeds({ stored, repositories }, { ...build, versions })
+  const release = { ...build, versions, ownsHostedArtifacts: true }
+  const needs = await analyzeReleaseNeeds({ stored, repositories }, release)
   if (!needs.ok) return needs
   const leftBehind = await findLeftBehind(stored, build, isRequiredRelease)
   if (!leftBehind.ok) return leftBehind

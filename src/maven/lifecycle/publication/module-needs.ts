@@ -28,6 +28,11 @@ export type Release = {
   readonly versions: readonly Version[]
   /** Reports whether the caller may know that a repository has this artifact. */
   readonly isVisible: (repository: string, artifactDirectory: string) => boolean
+  /**
+   * Whether every artifact with versions in the destination counts as our own, not only a parent.
+   * That is wrong if its claim is shared with an upstream, so the caller needs an override.
+   */
+  readonly ownsHostedArtifacts?: boolean
 }
 
 /** Result of the analysis. The lists contain messages for the user. */
@@ -184,7 +189,7 @@ function matcherOf({ version: needed }: Need): (version: string) => boolean {
  */
 async function isMissing(
   { stored, repositories }: NeedsParts,
-  { from, to, isVisible }: Release,
+  { from, to, isVisible, ownsHostedArtifacts }: Release,
   { need, dependent }: Dependency,
 ): Promise<Result<boolean, Refusal>> {
   const { version, role, isTransitive } = need
@@ -211,9 +216,9 @@ async function isMissing(
   }
   if (wasRemoved) return ok(true)
   if (isSameBuild) return ok(true)
-  if (role !== 'parent') return ok(false)
   // A parent is our own if it is in the module's group, or has other versions in the destination.
-  if (need.groupId === groupIdOf(dependent)) return ok(true)
+  if (role === 'parent' && need.groupId === groupIdOf(dependent)) return ok(true)
+  if (role !== 'parent' && !ownsHostedArtifacts) return ok(false)
   const otherVersions = await stored.usable({ repository: to, artifactDirectory })
   return otherVersions.ok ? ok(otherVersions.value.size > 0) : otherVersions
 }

@@ -71,6 +71,12 @@ test.each([
   expect((await promote()).artifacts).toMatchObject([{ isNew: true }])
 })
 
+test('a version that a hosted library never had is missing', async () => {
+  const { promote } = await open(needing('h:lib:9'), { 'h:lib:1': {} })
+  expect(await promote()).toMatchObject({ faults: [{ kind: 'missing' }] })
+  expect((await promote({ allowMissingDependencies: true })).artifacts).toHaveLength(1)
+})
+
 test("a dependency may come from the destination's group, but not from the source", async () => {
   const { promote, repositories, deployProjects } = await open({
     ...needing('h:lib:1'),
