@@ -1,13 +1,13 @@
 /** What `aether start` does with default settings: who gets in, and where the admin token goes. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { withoutSettings } from '../../support/fixture/environment.ts'
 import { freePort } from '../../support/fixture/port.ts'
 import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
-import { Actor, pomPath } from './fixture.ts'
+import { Actor, addLocalUser, pomPath } from './fixture.ts'
 
 const LAUNCHER = join(import.meta.dirname, '../../../bin/aether.mjs')
 const TOKEN = /aether_[\w-]{43}/
@@ -71,6 +71,21 @@ test('a token that cannot be saved is not registered, so a later start creates i
   const token = await owner.ok('token show-admin')
   await new Actor(renewal.server.url, token).ok('token list')
   await renewal.server.stop()
+})
+
+test("the builds of the server's user reach that user's stage, and users get no link", async () => {
+  const { server, owner } = await start(temporaryDirectory())
+  await owner.ok('setup maven --write')
+  const [token] = TOKEN.exec(readFileSync(join(owner.home, '.m2/settings.xml'), 'utf8'))
+  const other = await owner.createToken('other --role deploy')
+  const { id } = await owner.json('stage open')
+  expect(await new Actor(server.url, token).deploy('com.acme:app:1', `stage-${id}`)).toBe(201)
+  expect(await other.deploy('com.acme:lib:1', `stage-${id}`)).toBe(403)
+
+  const carl = await addLocalUser(owner, 'carl')
+  await owner.ok('grant user:carl admin')
+  expect(await carl.run('console')).toMatchObject({ exitCode: 1, stdout: '' })
+  await server.stop()
 })
 
 test('require_tokens = false says when it has no effect', async () => {

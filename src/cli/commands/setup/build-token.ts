@@ -1,6 +1,6 @@
 /** Creates the token that `--write` stores for builds. It can only read and deploy. */
 import { randomBytes } from 'node:crypto'
-import { createOwnToken, createToken } from '../../../api-types/tokens.ts'
+import { createOwnToken, createToken, listTokens } from '../../../api-types/tokens.ts'
 import { whoAmI } from '../../../api-types/users.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import { callApi } from '../../../client/api.ts'
@@ -23,6 +23,26 @@ export async function obtainBuildToken(
   const endpoint = requested === NEW_TOKEN ? createOwnToken : createToken
   const created = await callApi(server, endpoint, { body: { name, role: 'deploy' } })
   return created.ok ? ok({ name, token: created.value.token }) : created
+}
+
+/** A few tools on a few machines. A stage cannot be shared with any number of tokens. */
+const LISTED_MAX = 10
+
+/** Returns the names of the newest cluster tokens that `--write` has created for this caller. */
+export async function listBuildTokens(server: Server): Promise<string[]> {
+  const [identity, listed] = await Promise.all([
+    callApi(server, whoAmI),
+    callApi(server, listTokens),
+  ])
+  if (!identity.ok || !listed.ok) return []
+  return listed.value.tokens
+    .filter(
+      ({ name, createdBy }) =>
+        /^builds-[0-9a-f]{8}$/.test(name) && createdBy === identity.value.name,
+    )
+    .toSorted((a, b) => (b.createdMs ?? 0) - (a.createdMs ?? 0))
+    .slice(0, LISTED_MAX)
+    .map(({ name }) => name)
 }
 
 /** Returns the token that the files have for this server, if it may deploy but not administer. */

@@ -14,10 +14,11 @@ export type JavaTemplate = {
 const GROUP = 'org.example'
 const VERSION = '1.0.0-SNAPSHOT'
 
-type BuildTool = Readonly<Record<'test' | 'deploy' | 'urlSetting' | 'ignored', string>>
+type BuildTool = Readonly<Record<'test' | 'setup' | 'deploy' | 'urlSetting' | 'ignored', string>>
 
 export const MAVEN: BuildTool = {
   test: 'mvn verify',
+  setup: 'aether setup maven --write',
   deploy: 'mvn deploy',
   urlSetting: '`aether.url` in `pom.xml`',
   ignored: 'target/\n',
@@ -25,6 +26,7 @@ export const MAVEN: BuildTool = {
 
 export const GRADLE: BuildTool = {
   test: 'gradle build',
+  setup: 'aether setup gradle --write',
   deploy: 'gradle publish',
   urlSetting: '`aetherUrl` in `gradle.properties`',
   ignored: 'build/\n.gradle/\n.kotlin/\n',
@@ -240,7 +242,7 @@ class ${className}Test {
 `
 }
 
-function readme(name: string, { test, deploy, urlSetting }: BuildTool): string {
+function readme(name: string, { test, setup, deploy, urlSetting }: BuildTool): string {
   return `# ${name}
 
 A slice for Aether.
@@ -250,6 +252,7 @@ ${test.padEnd(27)} # needs JDK ${JAVA_LIBRARY.javaLeast} or newer
 aether slice dev            # runs it on this machine, and restarts it after each change
 curl --json '{"item":"book"}' http://127.0.0.1:8000/api/${shellWord(name)}
 aether call ${shellWord(name)} placeOrder '{"item":"book"}'
+${setup.padEnd(27)} # once, so that builds have a token for the server
 ${deploy} && aether blueprint apply orders.toml
 \`\`\`
 

@@ -28,9 +28,10 @@ import { PermissionIndex } from '../../../slice/index.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
-import { savedToken } from '../../session/kept-tokens.ts'
+import { savedLogin, savedToken } from '../../session/kept-tokens.ts'
 import type { Report, Session } from '../../session/session.ts'
 import { showAmount } from '../lifecycle/format.ts'
+import { listBuildTokens } from '../setup/build-token.ts'
 
 export type OpenFlags = { readonly with?: readonly string[] }
 export type ListFlags = { readonly all?: true }
@@ -44,21 +45,21 @@ async function stageUrl({ server }: Session, { path }: Stage): Promise<string> {
 }
 
 export async function openInput(flags: OpenFlags, session: Session) {
-  const sharedWith = [...(flags.with ?? [])]
-  if (await areBuildsAnonymous(session)) sharedWith.push('anonymous')
-  return { repository: session.repository, with: sharedWith }
+  const sharedWith = new Set([...(flags.with ?? []), ...(await findOwnBuilds(session))])
+  return { repository: session.repository, with: [...sharedWith] }
 }
 
 /**
- * Reports whether builds deploy anonymously. On loopback, commands use the token that the node
- * saved, while builds deploy without a token.
+ * Returns the names under which this user's builds deploy, if commands use the token that the node
+ * saved: `anonymous` on an open server, and otherwise the tokens that `setup` has created.
  */
-async function areBuildsAnonymous({ server, environment }: Session): Promise<boolean> {
+async function findOwnBuilds({ server, environment }: Session): Promise<readonly string[]> {
   const { url, token } = server
-  if (token === undefined || token !== savedToken(url, environment.env)) return false
+  if (token === undefined || token !== savedToken(url, environment.env)) return []
   const anonymous = await callApi(new Server(url, undefined, () => {}), whoAmI)
   const permissions = new PermissionIndex(anonymous.ok ? anonymous.value.permissions : [])
-  return permissions.find('deploy', {}) !== undefined
+  if (permissions.find('deploy', {}) !== undefined) return ['anonymous']
+  return token === savedLogin(url, environment.env) ? [] : listBuildTokens(server)
 }
 
 /** Runs `aether stage open`. */
