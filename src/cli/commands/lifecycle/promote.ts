@@ -22,7 +22,18 @@ export async function promoteBuild(
   flags: PromoteFlags,
   session: Session,
 ): CommandOutcome {
-  const promoted = await callAdmin(session, ARTIFACT_REPO, promote, { artifact, ...flags })
+  const promoted = await callAdmin(session, ARTIFACT_REPO, promote, {
+    artifact,
+    from: flags.from,
+    to: flags.to,
+    modules: flags.modules,
+    dryRun: flags.dryRun,
+    failOn: flags.failOn,
+    allowUnchecked: flags.allowUnchecked,
+    allowSnapshots: flags.allowSnapshots,
+    allowMissingDependencies: flags.allowMissingDependencies,
+    allowMissingModules: flags.allowMissingModules,
+  })
   if (!promoted.ok) return promoted
   const { from, to, dryRun, artifacts, leftBehind = [], warnings = [] } = promoted.value
   for (const warning of warnings) warn(session, warning)
