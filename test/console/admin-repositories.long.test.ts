@@ -158,7 +158,7 @@ test('previews a clean-up, runs it, and restores from the trash', async () => {
   expect(await Promise.all(['1.1', '1.2', '1.27'].map(statusOf))).toEqual([404, 200, 200])
 })
 
-test('a preview says what stays for others, and warns of minutes and of unknown names', async () => {
+test('a preview says what stays for others, warns of unknown names, and refuses 6m', async () => {
   const page = await open('/repositories')
   await submit(page, 'Add repository', { Name: 'libraries', Type: 'hosted' })
   await deployVersions('libraries', 'base', 3)

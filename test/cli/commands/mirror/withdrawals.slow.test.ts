@@ -60,7 +60,7 @@ test('a clean-up spares what a site needs, and withdraws nothing that it takes',
 
   // An earlier delete that was undone is no reason to withdraw either.
   await outside.json('delete', 'com.acme:lib:1')
-  await outside.json('trash', 'restore', 'com.acme:lib:1')
+  await outside.json('trash', 'restore', 'com.acme:lib')
   await outside.json('repo', 'set', 'public', '--members', 'snapshots')
   onTestFinished(() => outside.json('repo', 'set', 'public', '--members', 'releases,snapshots'))
   expect(await outside.json('repo', 'cleanup', 'releases')).toMatchObject({ versions: 1 })
