@@ -59,7 +59,11 @@ describe.each(RELEASES)('with Node $node and npm $npm', { shuffle: false }, (rel
     expect(output()).not.toMatch(/npm warn|Warning:/i)
 
     const url = `${origin}/repository/releases/com/acme/app/1.0/app-1.0.jar`
-    expect(await sendRequest(url, { method: 'PUT', body: 'jar' })).toMatchObject({ status: 201 })
+    const upload = { method: 'PUT', body: 'jar' }
+    expect(await sendRequest(url, upload)).toMatchObject({ status: 401 })
+    const token = await machine.run(`npx aether token show-admin --server ${origin}`)
+    const headers = { Authorization: `Bearer ${token.trim()}` }
+    expect(await sendRequest(url, { ...upload, headers })).toMatchObject({ status: 201 })
     const listed = await machine.run(`npx aether versions com.acme:app --server ${origin}`)
     expect(listed).toMatch(/^1\.0 /)
 
