@@ -108,7 +108,7 @@ export class BringUp {
     if (!wait.isStopped) await platform.open(() => wait.untilAvailable())
     readiness.isOutdated = false
     await this.restarts.markReady()
-    // Create the token last: it is shown only once, and would be lost if a later step failed.
+    // Create the token last: if it is only printed, it would be lost if a later step failed.
     const freshToken = await (renewsAdminToken ? this.#renewAdminToken() : this.#claimAdminToken())
     if (freshToken !== undefined) this.#offerSavedToken()
     readiness.awaitsAdminToken = false

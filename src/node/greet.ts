@@ -1,4 +1,4 @@
-import { hostname, userInfo } from 'node:os'
+import { hostname } from 'node:os'
 import type { Logger } from 'pino'
 import { shellWord } from '../base/shell-word.ts'
 import { signInLink } from '../base/sign-in-link.ts'
@@ -51,7 +51,7 @@ async function greetingOf(node: AetherNode, freshToken: string | undefined, outp
 
 /** Returns the words before a command that run it where the node's saved token is. */
 function runAsNode(env: Output['env']): string {
-  if (env['STATE_DIRECTORY']) return `sudo -Hu ${shellWord(userInfo().username)} `
+  if (env['STATE_DIRECTORY']) return `sudo -Hu ${shellWord(env['USER'] ?? 'root')} `
   return CONTAINER_ID.test(hostname()) && process.pid === 1
     ? `docker exec ${shellWord(hostname())} `
     : ''
