@@ -156,7 +156,7 @@ test('each node says which instances have a library, also after its version is d
     await expect.poll(() => hosted(at), { timeout: 30_000 }).toContain('pinned')
   }
   expect((await affected('n2', 'org.lib:small:2')).running).toEqual([])
-  await succeed('delete', 'com.acme:pinned:1', '--purge')
+  await succeed('delete', 'com.acme:pinned:1', '--purge', '--force')
   await expect.poll(() => hosted('n3'), { timeout: 30_000 }).not.toContain('pinned')
   expect(await succeed('affected', 'org.lib:small')).toContain('Running: 2 instances of 1 slice')
   const reader = (await succeed('token', 'create', 'reader', '--role', 'read')).trim()
@@ -188,9 +188,9 @@ test('runs everywhere, and goes back to jars that no repository has any more', a
     .toEqual(['hello shop2 small2 greeter1'])
   expect(upstream.requests.filter(({ path }) => !path.includes('small/2/'))).toEqual([])
 
-  await succeed('delete', 'com.acme:shop:1', '--purge')
-  await succeed('delete', 'com.acme:own:1-SNAPSHOT', '--purge')
-  await succeed('delete', 'org.lib:greeter:1', '--repository', 'upstream', '--purge')
+  await succeed('delete', 'com.acme:shop:1', '--purge', '--force')
+  await succeed('delete', 'com.acme:own:1-SNAPSHOT', '--purge', '--force')
+  await succeed('delete', 'org.lib:greeter:1', '--repository', 'upstream', '--purge', '--force')
   for (const id of NODES) {
     const jars = join(site.arena.node(id).data, 'jars')
     for (const path of globSync('*.jar', { cwd: jars })) rmSync(join(jars, path))
