@@ -218,6 +218,7 @@ test('takes a backup, reads the health checks and saves a support bundle', async
   await submit(page, 'Back up now')
   await expect.poll(() => page.locator('tbody tr').count()).toBe(2)
   await checkPage(page, 'backups-now')
+  await admin.ok('secret set unencrypted', 'a value')
   await follow(page, 'Home')
   await see(page, 'secrets are stored unencrypted')
   const bundle = `${await downloadBy(page, () => press(page, 'Support bundle'))}`

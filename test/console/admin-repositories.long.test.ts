@@ -159,7 +159,7 @@ test('previews a clean-up, runs it, and restores from the trash', async () => {
 })
 
 test('a preview says what stays for others, warns of unknown names, and refuses 6m', async () => {
-  const page = await open('/repositories')
+  const page = await open('/repositories', admin, [400])
   await submit(page, 'Add repository', { Name: 'libraries', Type: 'hosted' })
   await deployVersions('libraries', 'base', 3)
   const pom = pomOf('com.acme:user:1', { parent: 'com.acme:base:1.1' })
