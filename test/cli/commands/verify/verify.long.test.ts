@@ -23,7 +23,10 @@ async function openFilled() {
   const data = temporaryDirectory()
   const warnings: string[] = []
   const logger = pino({ level: 'warn' }, { write: (line) => warnings.push(line) })
-  const config = readConfig({ data, port: 0 }, { AETHER_STOP_DELAY_SECONDS: '0', AETHER_REQUIRE_TOKENS: 'false' }).value
+  const config = readConfig(
+    { data, port: 0 },
+    { AETHER_STOP_DELAY_SECONDS: '0', AETHER_REQUIRE_TOKENS: 'false' },
+  ).value
   let node = await openNode({ config, logger })
   onTestFinished(() => node.close())
   const { freshToken } = await node.ready
