@@ -20,16 +20,16 @@ async function findingsOf(admin: Admin): Promise<string[]> {
   return findings.map(({ check, status }) => `${check}: ${status}`)
 }
 
-test('a node as it first starts has problems, each with its command', async () => {
+test('a new node that was opened has problems, each with its command', async () => {
   const node = await startNode()
   const { exitCode, stdout } = await node.run('doctor')
   expect(exitCode).toBe(1)
   expect(stdout).toMatch(/^PROBLEM +backup +.*\n +→ aether backup setup/m)
   expect(await findingsOf(node)).toEqual(
     expect.arrayContaining([
-      'encryption: problem',
+      'encryption: warning',
       'anonymous-access: problem',
-      'tokens: warning',
+      'tokens: ok',
       'clocks: ok',
     ]),
   )
