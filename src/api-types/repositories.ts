@@ -1,6 +1,7 @@
 /** Admin methods that manage repositories and upstreams, and explain where artifacts come from. */
 import * as z from 'zod/mini'
 import { utf8 } from '../base/bytes.ts'
+import { sha256Hex } from '../base/hash.ts'
 import { adminSpec } from '../slice/index.ts'
 import type { Infer } from './endpoint.ts'
 import {
@@ -110,13 +111,24 @@ export const addRepository = adminSpec({
   aliases: [{ method: 'POST', path: '/repositories', status: 201 }],
 })
 
+/** Identifies the state of the lists that commands edit entry by entry. */
+export function listsDigest(repository: Repository | undefined): string {
+  const { members = [], checksumOverrides = [], minAgeExempt = [] } = repository ?? {}
+  return sha256Hex(JSON.stringify([members, checksumOverrides, minAgeExempt]))
+}
+
 export const changeRepository = adminSpec({
   name: 'change-repository',
   description: 'Change settings of a repository; null restores a default',
   right: 'administer',
   audit: { action: 'set', subject: 'repository {name}' },
   input: z
-    .strictObject({ name: z.string(), settings: z.record(z.string(), z.unknown()) })
+    .strictObject({
+      name: z.string(),
+      settings: z.record(z.string(), z.unknown()),
+      /** The `listsDigest` that the caller has read. If it has changed since, the result is 409. */
+      expected: z.optional(z.string()),
+    })
     .check(fitsControlState),
   usage: 'The request body must contain the settings to change: {"offline":true}.',
   output: Repository,

@@ -101,8 +101,9 @@ function buildRequest(service: string, spec: Pick<AdminSpec, 'name' | 'aliases'>
   if (method === 'GET' || method === 'DELETE') {
     return { method, path: formatTarget(path, input, rest) }
   }
-  const body = bodyField === undefined ? rest : (input[bodyField] as object)
-  return { method, path: formatTarget(path, input, {}), body }
+  if (bodyField === undefined) return { method, path: formatTarget(path, input, {}), body: rest }
+  const { [bodyField]: body, ...query } = rest
+  return { method, path: formatTarget(path, input, query), body: body as object }
 }
 
 function formatTarget(path: string, params: Fields, query: Fields): string {

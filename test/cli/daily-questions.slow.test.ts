@@ -34,6 +34,21 @@ test('a group gains and loses members, and keeps the others in their order', asy
   )
 })
 
+test('simultaneous additions to a list all take effect', async () => {
+  await admin.ok('repo add crowd --members releases')
+  await admin.ok(`repo add patient --url ${upstream.url}patient --no-public`)
+  const members = ['one', 'snapshots', 'two']
+  const exempt = members.map((name) => `org.lib:${name}:1`)
+  await Promise.all([
+    ...members.map((name) => admin.ok(`repo set crowd --add-member ${name}`)),
+    ...exempt.map((version) => admin.ok(`repo set patient --min-age-exempt ${version}`)),
+  ])
+  const stored = async (name: string) => (await admin.json(`repo status ${name}`)).repository
+  expect((await stored('crowd')).members.slice(1).sort()).toEqual(members)
+  expect((await stored('patient')).minAgeExempt.sort()).toEqual(exempt)
+  for (const name of ['crowd', 'patient']) await admin.ok(`repo remove ${name}`)
+})
+
 test('public keeps the members that joined by themselves', async () => {
   const { members } = await admin.json('repo set public --remove-member one')
   expect(members).toEqual(['releases', 'snapshots', 'two'])

@@ -30,6 +30,7 @@ type BackendFeatures = {
   readonly mirror: Mirror
 }
 
+type ChangeRequest = SettingsRequest & { expected?: string | undefined }
 type SettingsRequest = { name: string; settings: Readonly<Record<string, unknown>> }
 /**
  * Input of `explain`. `caller` is absent if the caller may read the artifact in every repository.
@@ -57,7 +58,8 @@ export function createBackend(parts: BackendParts, { registry, catalog, mirror }
       const deployed = await sources.deployed()
       return deployed.ok ? ok({ ...added.value, deployed: deployed.value }) : added
     },
-    changeRepository: ({ name, settings }: SettingsRequest) => registry.change(name, settings),
+    changeRepository: ({ name, settings, expected }: ChangeRequest) =>
+      registry.change(name, settings, expected),
     removeRepository: ({ name }: { name: string }) => registry.remove(name),
     previewRepository: (request: PreviewRequest) => previewRepository(parts, request),
     evictCopies: (request: EvictionRequest) => evictLeftovers(parts, request),

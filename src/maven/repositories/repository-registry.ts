@@ -1,4 +1,4 @@
-import type { Repository as Listed } from '../../api-types/repositories.ts'
+import { type Repository as Listed, listsDigest } from '../../api-types/repositories.ts'
 import { ControlFollower } from '../../base/control-follower.ts'
 import type { RequestId } from '../../base/ids.ts'
 import type { ControlOperation, ControlStore, Revision } from '../../base/port.ts'
@@ -145,12 +145,17 @@ export class RepositoryRegistry {
     return written.ok ? this.#describeWithWarnings(name, written.value) : written
   }
 
-  /** Changes a repository's settings. A null value restores the default. */
-  async change(name: string, changes: RawSettings): Promise<Result<Listed, Refusal>> {
+  /** Changes settings, unless the `expected` lists have changed. A null value restores the default. */
+  async change(
+    name: string,
+    changes: RawSettings,
+    expected?: string,
+  ): Promise<Result<Listed, Refusal>> {
     const read = await this.#reload()
     if (!read.ok) return read
     const denial = this.#checkModifiable(name, 'change')
     if (denial !== undefined) return err(denial)
+    if (expected && expected !== listsDigest(await this.#describe(name))) return CONFLICT
     const entry = read.value.get(name)
     const merged = this.#mergeChanges(name, entry, changes)
     if (!merged.ok) return merged

@@ -1,11 +1,9 @@
 /** The options of `aether repo set` that change the members of a group. */
-import { listRepositories } from '../../../api-types/repositories.ts'
+import type { Repository } from '../../../api-types/repositories.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { callRepository } from '../../../client/api.ts'
 import { badUsage, type Failure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { alternatives } from '../../output/unmatched-name.ts'
-import type { Session } from '../../session/session.ts'
 
 export type MemberFlags = {
   readonly members?: string | undefined
@@ -13,20 +11,18 @@ export type MemberFlags = {
   readonly removeMember?: readonly string[] | undefined
 }
 
-/** A group's members `before` the change, and the value of `--members` that makes the change. */
-type MemberChange = { readonly before?: readonly string[]; readonly members?: string }
+/** A group's members `before` the change, and its `members` after additions and removals. */
+type MemberChange = { readonly before?: readonly string[]; readonly members?: readonly string[] }
 
-/** Reads the group's members if a flag changes them, and applies the additions and removals. */
-export async function planMembers(
+/** Applies the additions and removals to the group's members. */
+export function planMembers(
   name: string,
   { members, addMember, removeMember }: MemberFlags,
-  { server }: Session,
-): Promise<Result<MemberChange, Failure>> {
+  repositories: readonly Repository[],
+): Result<MemberChange, Failure> {
   const isEdit = addMember !== undefined || removeMember !== undefined
   if (!isEdit && members === undefined) return ok({})
-  const listed = await callRepository(server, listRepositories, {})
-  if (!listed.ok) return listed
-  const groups = listed.value.repositories.filter(({ type }) => type === 'group')
+  const groups = repositories.filter(({ type }) => type === 'group')
   const before = groups.find((group) => group.name === name)?.members
   if (!isEdit) return ok(before === undefined ? {} : { before })
   if (before === undefined) {
@@ -45,7 +41,7 @@ export async function planMembers(
   if (after.size === 0) {
     return err(refused(`${name} would have no members`, 'Add another with --add-member <name>.'))
   }
-  return ok({ before, members: [...after].join(',') })
+  return ok({ before, members: [...after] })
 }
 
 function namesIn(values: readonly string[] = []): string[] {

@@ -1,7 +1,6 @@
 import {
   ARTIFACT_REPO,
   addRepository,
-  changeRepository,
   type Deployed,
   evictCopies,
   listRepositories,
@@ -35,7 +34,8 @@ import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { refusalPreview } from '../advisories/refusal-preview.ts'
 import { cleanup } from '../lifecycle/cleanup.ts'
-import { type MemberFlags, planMembers, reportMembers } from './members.ts'
+import { changeSettings } from './change-settings.ts'
+import { type MemberFlags, reportMembers } from './members.ts'
 import { type RepoFlags, readSettingFlags } from './repo-settings.ts'
 import { testNewUpstream } from './repo-upstream.ts'
 import { warnOfUnreadableMembers } from './unread-members.ts'
@@ -83,18 +83,13 @@ export async function repoSet(
   allFlags: RepoFlags & MemberFlags,
   session: Session,
 ): CommandOutcome {
-  const { server, environment } = session
   if (allFlags.all) return setAllOffline(name, allFlags, session)
   if (name === undefined) {
     return err(badUsage('the repository name is missing', 'Or use --all --offline.'))
   }
   if (!RESOURCE_NAME.test(name)) return err(invalidName(name))
-  const planned = await planMembers(name, allFlags, session)
-  if (!planned.ok) return planned
-  const { before, members } = planned.value
-  const { addMember: _, removeMember: __, ...settingFlags } = allFlags
-  const flags: RepoFlags = members === undefined ? settingFlags : { ...settingFlags, members }
-  const settings = await readSettingFlags(flags, name, environment)
+  const { addMember, removeMember, ...flags } = allFlags
+  const settings = await readSettingFlags(flags, name, session.environment)
   if (!settings.ok) return settings
   if (flags.dryRun && 'refuse' in settings.value) {
     return refusalPreview(name, settings.value, session)
@@ -102,18 +97,15 @@ export async function repoSet(
   if (flags.dryRun) {
     return cleanup({ repository: name, dryRun: true, settings: settings.value }, session)
   }
-  if (Object.keys(settings.value).length === 0) {
+  if (Object.keys(settings.value).length === 0 && !addMember && !removeMember) {
     return err(badUsage('no settings to change were specified', 'See aether repo set --help.'))
   }
-  const exceptions = await mergeExceptions(name, flags, session)
-  if (!exceptions.ok) return exceptions
-  const changes = { ...settings.value, ...exceptions.value }
-  const change = () => callRepository(server, changeRepository, { name, settings: changes })
-  const changed = await (flags.members ? warnOfUnreadableMembers(name, session, change) : change())
+  const changed = await changeSettings(name, settings.value, allFlags, session)
   if (!changed.ok) return changed
-  printWarnings([changed.value], session)
-  const report = before && reportMembers(name, before, changed.value.members ?? [])
-  const lines = [...(report?.lines ?? []), tableOf([changed.value])]
+  const { before, after } = changed.value
+  printWarnings([after], session)
+  const report = before && reportMembers(name, before, after.members ?? [])
+  const lines = [...(report?.lines ?? []), tableOf([after])]
   if (CLEANUP_RULES.some((rule) => settings.value[rule])) {
     lines.push(`Cleanup runs once a day. To run it now: aether repo cleanup ${shellWord(name)}`)
   }
@@ -122,7 +114,7 @@ export async function repoSet(
       `The limit applies hourly to newly deployed SNAPSHOT versions. To apply it to all stored versions: aether repo cleanup ${shellWord(name)}`,
     )
   }
-  return ok({ data: { ...changed.value, ...report?.data }, text: lines.join('\n') })
+  return ok({ data: { ...after, ...report?.data }, text: lines.join('\n') })
 }
 
 const CLEANUP_RULES = ['keepVersions', 'keepAge', 'keepUsed', 'dropReleasedSnapshots']
@@ -159,39 +151,6 @@ export async function repoEvict(
       ? `${name} has no matching cached files.`
       : `Permanently deleted ${showCount(files, 'file')} (${showBytes(bytes)}) from ${name}.`
   return ok({ data: evicted.value, text })
-}
-
-/**
- * Merges new checksum overrides and minimum-age exemptions into the existing lists, so that running
- * the command suggested by an error message does not drop earlier entries.
- */
-async function mergeExceptions(
-  name: string,
-  { checksumOverrides: override, minAgeExempt: exempt }: RepoFlags,
-  { server }: Session,
-): Promise<Result<Pick<Repository, 'checksumOverrides' | 'minAgeExempt'>, Failure>> {
-  if (!override && !exempt) return ok({})
-  const listed = await callRepository(server, listRepositories, {})
-  if (!listed.ok) return listed
-  const existing = listed.value.repositories.find((each) => each.name === name)
-  const { checksumOverrides = [], minAgeExempt = [] } = existing ?? {}
-  return ok({
-    ...(override && { checksumOverrides: withOverride(checksumOverrides, override) }),
-    ...(exempt && { minAgeExempt: withExemptions(minAgeExempt, exempt) }),
-  })
-}
-
-/** Adds a `path=checksum` override, which replaces an earlier override for the same path. */
-function withOverride(overrides: readonly string[], added: string): string[] {
-  const pathOf = (override: string) => override.slice(0, override.lastIndexOf('='))
-  const others = overrides.filter((override) => pathOf(override) !== pathOf(added))
-  return [...others, added]
-}
-
-/** Adds the exemptions in `flagValue`, which are separated by commas or whitespace. */
-function withExemptions(exemptions: readonly string[], flagValue: string): string[] {
-  const added = flagValue.match(/[^\s,]+/g) ?? []
-  return [...new Set([...exemptions, ...added])]
 }
 
 export function printWarnings(

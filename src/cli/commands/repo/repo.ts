@@ -95,7 +95,9 @@ export function defineRepo(
 }
 
 function memberOption(flags: string, description: string): Option {
-  return new Option(flags, `${description}; repeatable`).argParser(collect).conflicts('members')
+  return new Option(flags, `${description}; repeatable`)
+    .argParser(collect)
+    .conflicts(['members', 'dryRun'])
 }
 
 /** Adds an option for each repository setting, named like its `aether.toml` key but with dashes. */
