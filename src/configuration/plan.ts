@@ -109,6 +109,20 @@ export function prunableNames(
   return [...names].filter((name) => !desired[section].has(name))
 }
 
+/**
+ * Returns the changes that send again each password that counts as unchanged, since it may be a new
+ * one. Passwords whose variables are not set are left out.
+ */
+export function passwordChanges({ file, state }: Plan, variables: Variables): readonly Change[] {
+  return [...file.repositories].flatMap(([name, wanted]): Change[] => {
+    const { password = '' } = wanted
+    const isUnchanged = passwordToCompare(state.repositories.get(name), wanted) === password
+    if (!isUnchanged || state.declared.has(name) || !resolveSecret(password, variables)) return []
+    const calls = [{ kind: 'set-repository', settings: { password } }] as const
+    return [{ action: 'change', section: 'repositories', name, details: [], calls }]
+  })
+}
+
 export function isCleanup({ calls }: Change): boolean {
   return calls[0]?.kind === 'set-cleanup'
 }

@@ -11,7 +11,13 @@ import { applyChanges, signingSecretLine } from '../../../configuration/apply.ts
 import { headingOf, linesOf, NOUNS } from '../../../configuration/change-lines.ts'
 import { type CheckOptions, PlanCheck } from '../../../configuration/check.ts'
 import { resolveSecret, type Section } from '../../../configuration/configuration.ts'
-import { type Change, type Plan, planChanges, prunableNames } from '../../../configuration/plan.ts'
+import {
+  type Change,
+  type Plan,
+  passwordChanges,
+  planChanges,
+  prunableNames,
+} from '../../../configuration/plan.ts'
 import { ConfigurationFile, type FileFault } from '../../../configuration/read-file.ts'
 import { readServerState } from '../../../configuration/server-state.ts'
 import { tablesOf, writeConfiguration } from '../../../configuration/write-file.ts'
@@ -79,7 +85,8 @@ export async function configApply(
   const confirmed = await confirmAccessChange({ kind: 'revoke-grants', grants }, session)
   if (!confirmed.ok) return confirmed
   const signingSecrets: Record<string, string> = {}
-  const applied = await applyChanges(plan.value.changes, session, {
+  const passwords = passwordChanges(plan.value, session.environment.env)
+  const applied = await applyChanges([...passwords, ...plan.value.changes], session, {
     warn: (text) => warn(session, text),
     // A secret never becomes a line of a failure, which goes to stderr and so into logs.
     onSecret(webhook, secret) {
@@ -90,7 +97,8 @@ export async function configApply(
   if (!applied.ok) return err({ ...applied.error, data: { ...applied.error.data, signingSecrets } })
   for (const warning of applied.value.warnings) warn(session, warning)
   const changes = shown.value
-  const lines = [...linesOf(changes)]
+  const sent = passwords.map(({ name }) => name)
+  const lines = [...sent.map((name) => `Stored the password of ${name}.`), ...linesOf(changes)]
   const data = { changes, signingSecrets }
   const remainingPlan = changes.length === 0 ? plan : await planFile(path, options, session)
   if (!remainingPlan.ok) {
@@ -106,7 +114,7 @@ export async function configApply(
   const summaryPrefix = changes.length === 0 ? '' : `Made ${showCount(changes.length, 'change')}. `
   lines.push(
     `${summaryPrefix}The server matches ${path}.`,
-    ...comparisonNotes(remainingPlan.value, options.prune, session),
+    ...comparisonNotes(remainingPlan.value, options.prune, session, sent),
   )
   return ok({ data, text: lines.join('\n') })
 }
@@ -184,6 +192,7 @@ function comparisonNotes(
   { file, state }: Plan,
   prune: boolean,
   session: Session,
+  sentPasswords: readonly string[] = [],
 ): readonly string[] {
   const unlisted = (Object.keys(NOUNS) as Section[]).flatMap((section) => {
     const count = prune ? 0 : prunableNames(section, file, state).length
@@ -192,6 +201,7 @@ function comparisonNotes(
   })
   const passwords = [...file.repositories]
     .filter(([name, { password }]) => password && state.repositories.get(name)?.password)
+    .filter(([name]) => !sentPasswords.includes(name))
     .map(([name]) => `the password of ${name}`)
   const urls = [...file.webhooks]
     .filter(([name]) => state.webhooks.has(name))

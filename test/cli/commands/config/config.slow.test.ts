@@ -1,10 +1,10 @@
 /** `aether config` against real nodes. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { metadataNaming } from '../../../maven/protocol/client.ts'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
-import { Side } from '../mirror/sides.ts'
+import { Publisher, Side } from '../mirror/sides.ts'
 
 const cwd = temporaryDirectory()
 const SECRETS = { VENDOR_PASSWORD: 'open sesame', CHAT_WEBHOOK: 'http://127.0.0.1:9/t0ken' }
@@ -224,4 +224,18 @@ test('warns of a variable where none is replaced, with its line', async () => {
     expect.stringContaining('a.toml:4: repositories.vendor: username is used literally'),
     expect.stringContaining('a.toml:9: webhooks.b: url is used literally'),
   ])
+})
+
+test('apply stores a new password, and keeps the stored one if its variable is not set', async () => {
+  await reset()
+  const { upstream } = await Publisher.start()
+  onTestFinished(() => upstream.close())
+  const login = `username = "me"\npassword = "\${VENDOR_PASSWORD}"\n`
+  const text = `[repositories.vendor]\ntype = "proxy"\nurl = "${upstream.url}"\n${login}`
+  await config('apply', text, { VENDOR_PASSWORD: 'old' })
+  const rotated = await config('apply', text, { VENDOR_PASSWORD: 'new' })
+  expect(rotated.stdout).toBe('Stored the password of vendor.\nThe server matches a.toml.\n')
+  expect((await config('apply', text)).stdout).toContain('Not compared: the password of vendor.')
+  await node.run(['repo', 'test', 'vendor'])
+  expect(upstream.requests.at(-1).headers.authorization).toBe(`Basic ${btoa('me:new')}`)
 })
