@@ -342,7 +342,11 @@ export const rollBackBlueprint = endpoint({
   summary: 'Roll back to the previous revision, or to the revision that you specify',
   right: 'release',
   audit: { action: 'rollback' },
-  body: z.strictObject({ revision: z.optional(z.int().check(z.gte(1))) }),
+  body: z.strictObject({
+    revision: z.optional(z.int().check(z.gte(1))),
+    /** Accepts a revision that has a blocked jar. */
+    allowBlocked: z.optional(z.boolean()),
+  }),
   usage:
     'The request body must specify "revision" to choose a revision, or be {} to roll back to the previous revision.',
   status: 202,

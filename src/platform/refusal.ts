@@ -9,6 +9,7 @@ export type PlatformRefusal = {
     | 'unavailable'
     | 'outcome-unknown'
     | 'conflict'
+    | 'blocked'
   readonly detail: string
   /** All errors in a blueprint, with their line numbers. */
   readonly faults?: readonly { readonly line?: number | undefined; readonly detail: string }[]

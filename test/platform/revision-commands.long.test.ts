@@ -93,11 +93,13 @@ test('delete --data empties caches that keep running for another blueprint', asy
   await expect.poll(filled).toEqual(['kept/0'])
 })
 
-test('a rollback to a blocked version warns, and runs it', async () => {
+test('a rollback to a blocked version needs --allow-blocked', async () => {
   await node.apply('risky', store('', 2))
   await node.apply('risky', '[slices]')
   await node.ok('block add com.acme:store:2 --reason', 'leaks passwords')
-  const { stdout, stderr } = await node.ok('blueprint rollback risky')
+  const refusal = await errorOf('blueprint rollback risky')
+  expect(refusal).toMatch(/store .*blocked.*leaks passwords/)
+  const { stdout, stderr } = await node.ok(/aether (blueprint rollback .*)/.exec(refusal)[1])
   expect(stderr).toMatch(/note: store .*blocked.*leaks passwords/)
   expect(stdout).toContain('is healthy')
 })

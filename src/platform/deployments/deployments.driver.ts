@@ -1,3 +1,5 @@
+import type { rollBackBlueprint } from '../../api-types/blueprints.ts'
+import type { Infer } from '../../api-types/endpoint.ts'
 import type { BlobStore, ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
@@ -29,7 +31,7 @@ import {
 import { type DeploymentPlan, planDeployment } from './plan.driver.ts'
 import { CANNOT_BE_APPLIED, Preflight, type PreflightOptions } from './preflight.driver.ts'
 import { releaseTokenViolation } from './release-token.ts'
-import { rollbackTarget } from './rollback-target.ts'
+import { blockedRollback, rollbackTarget } from './rollback-target.ts'
 import { withCurrentSecrets } from './secret-versions.ts'
 import { isAddedTo, type Submission, withPromotion, withSubmission } from './submission.ts'
 
@@ -164,7 +166,7 @@ export class Deployments {
    */
   async rollback(
     name: string,
-    revision: number | undefined,
+    { revision, allowBlocked }: Infer<typeof rollBackBlueprint.body>,
     author: Author,
   ): Promise<Result<RolledBack, PlatformRefusal>> {
     const { history, state } = this.#options
@@ -181,11 +183,18 @@ export class Deployments {
       records: read.value,
       reports: this.#options.statusReports.reports,
     })
-    return target.ok ? this.#reapply(target.value, author) : target
+    if (!target.ok) return target
+    const blocks = await this.#keptJars.blockReasons(target.value.slices)
+    if (blocks.length > 0 && !allowBlocked) return err(blockedRollback(target.value, blocks))
+    return this.#reapply(target.value, blocks, author)
   }
 
   /** Applies a past revision with the current secrets, since an old value may have been revoked. */
-  async #reapply(past: PastVersion, author: Author): Promise<Result<RolledBack, PlatformRefusal>> {
+  async #reapply(
+    past: PastVersion,
+    blocks: readonly string[],
+    author: Author,
+  ): Promise<Result<RolledBack, PlatformRefusal>> {
     const { state, statusReports, isKnownByAll } = this.#options
     await statusReports.ask()
     const { records } = state
@@ -194,6 +203,7 @@ export class Deployments {
     const notes = new Set([
       ...canaryNotes(records.blueprints.get(past.name)?.record, past),
       ...directoryNotes(past, records),
+      ...blocks,
     ])
     const slices: DeployedSlice[] = []
     const release = () => this.#keptJars.release(slices)
@@ -217,9 +227,6 @@ export class Deployments {
         notes.add(
           `the secret "${secret}" has changed since revision ${past.revision}, and the rollback uses its current value`,
         )
-      }
-      for (const reason of await this.#keptJars.blockReasons(slice)) {
-        notes.add(`${slice.name} is being rolled back to a blocked version. ${reason}`)
       }
     }
     const reapplied = { ...deployment, slices, appliedMs: Date.now(), by: author.by }

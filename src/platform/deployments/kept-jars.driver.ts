@@ -98,15 +98,19 @@ export class KeptJars {
     return { coordinates: first, found }
   }
 
-  /** Returns the reason for each of a slice's jars that the repository currently blocks. */
-  async blockReasons({ jar, dependencies }: SliceJars): Promise<readonly string[]> {
-    const listed = dependencies && (await readClassPathList(this.#blobs, dependencies.list.digest))
-    const libraries = listed?.ok ? listed.value.map(({ artifact }) => artifact) : []
+  /** Returns the reason for each of the slices' jars that the repository currently blocks. */
+  async blockReasons(slices: readonly DeployedSlice[]): Promise<readonly string[]> {
     const reasons: string[] = []
-    await concurrently([jar.artifact, ...libraries], CONCURRENT_JARS, async (artifact) => {
-      const { found } = await this.#open(artifact)
-      if (!found.ok && found.error.kind === 'blocked') reasons.push(found.error.detail)
-    })
+    for (const { name, jar, dependencies } of slices) {
+      const listed =
+        dependencies && (await readClassPathList(this.#blobs, dependencies.list.digest))
+      const libraries = listed?.ok ? listed.value.map(({ artifact }) => artifact) : []
+      await concurrently([jar.artifact, ...libraries], CONCURRENT_JARS, async (artifact) => {
+        const { found } = await this.#open(artifact)
+        if (found.ok || found.error.kind !== 'blocked') return
+        reasons.push(`${name} has a blocked jar. ${found.error.detail}`)
+      })
+    }
     return reasons.sort()
   }
 

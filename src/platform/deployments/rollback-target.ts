@@ -80,3 +80,14 @@ function describe({ revision, historyRevision = revision, slices }: Deployment):
   const artifacts = new Set(slices.map(({ artifact }) => artifact))
   return `revision ${historyRevision} (${[...artifacts].join(', ') || 'no slices'})`
 }
+
+export function blockedRollback(
+  { name, revision }: PastVersion,
+  reasons: readonly string[],
+): PlatformRefusal {
+  return {
+    kind: 'blocked',
+    detail: `${name} was not rolled back to revision ${revision}: ${reasons.join(' ')}`,
+    next: `Choose another revision, or run it anyway: aether blueprint rollback ${shellWord(name)} --revision ${revision} --allow-blocked`,
+  }
+}

@@ -126,7 +126,11 @@ export class ApprovalSequence {
   }
 
   async #rollBackTo(author, { number, release }, end) {
-    const result = await this.#billing.deployments.rollback('billing', number, AUTHORS[author])
+    const result = await this.#billing.deployments.rollback(
+      'billing',
+      { revision: number },
+      AUTHORS[author],
+    )
     this.#check(author, release, result)
     if (result.ok) await this.#rollOut(author, this.#revisionOf(author, release, result), end)
   }

@@ -97,7 +97,7 @@ export class SimulatedPlatform {
   }
 
   rollBack(revision, author = AUTHOR) {
-    return this.#deploy((it) => it.rollback('shop', revision, author))
+    return this.#deploy((it) => it.rollback('shop', { revision }, author))
   }
 
   scale(slice, instances) {

@@ -77,7 +77,7 @@ export async function twoTeams(isKnownByAll = () => true) {
         return deployments.apply(file, author, { percent })
       },
       applyAgain: (author, percent) => deployments.apply(file, author, { percent }),
-      rollBack: (author) => deployments.rollback(name, undefined, author),
+      rollBack: (author) => deployments.rollback(name, {}, author),
       promote: (author) => deployments.promote(name, author),
       /** Registers routes as the latest revision. */
       register(...routes) {

@@ -192,10 +192,10 @@ export async function promote(name: string, session: Session): CommandOutcome {
 
 export async function rollback(
   name: string,
-  revision: number | undefined,
+  flags: { readonly revision?: number; readonly allowBlocked?: true },
   session: Session,
 ): CommandOutcome {
-  const args = { params: { name }, body: { revision } }
+  const args = { params: { name }, body: flags }
   const applied = await callApi(session.server, rollBackBlueprint, args)
   if (!applied.ok) return applied
   const { targetRevision, slices, notes = [] } = applied.value

@@ -123,8 +123,9 @@ function defineBlueprint(program: Command, run: Run): void {
     .command('rollback <name>')
     .description('stop the canary, or roll back to an earlier revision')
     .option('--revision <number>', 'the revision to roll back to', numberFlag(1, 1_000_000))
-    .action((name: string, flags: { revision?: number }) =>
-      run(async (session) => (await admin()).rollback(name, flags.revision, session)),
+    .option('--allow-blocked', 'roll back even if that revision has a blocked jar')
+    .action((name: string, flags: { revision?: number; allowBlocked?: true }) =>
+      run(async (session) => (await admin()).rollback(name, flags, session)),
     )
   blueprint
     .command('delete <name>')

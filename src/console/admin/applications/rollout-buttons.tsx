@@ -1,15 +1,18 @@
+import { useState } from 'preact/hooks'
 import type { promoteCanary, rollBackBlueprint } from '../../../api-types/blueprints.ts'
+import { problemOf } from '../../api/api-error.ts'
 import { call } from '../../api/client.ts'
 import { DialogButton } from '../../components/dialog.tsx'
+import { Checkbox, type FormValues } from '../../components/form.tsx'
 import { toast } from '../../components/toast.tsx'
 import { ConfirmButton } from '../components/confirm-button.tsx'
 
 type RolloutProps = { readonly name: string; readonly onChange: () => void }
 
-function rollBack(name: string, revision?: number) {
+function rollBack(name: string, revision?: number, allowBlocked?: true) {
   return call<typeof rollBackBlueprint>('POST', '/blueprints/{name}/rollback', {
     params: { name },
-    body: { revision },
+    body: { revision, allowBlocked },
   })
 }
 
@@ -21,8 +24,14 @@ export function RollBackButton({
   revision,
   onChange,
 }: RolloutProps & { readonly revision?: number }) {
-  const confirm = async () => {
-    const { slices, notes = [] } = await rollBack(name, revision)
+  const [isBlocked, setBlocked] = useState(false)
+  const confirm = async (values: FormValues) => {
+    const allowBlocked = values.isChecked('allowBlocked') || undefined
+    const { slices, notes = [] } = await rollBack(name, revision, allowBlocked).catch((cause) => {
+      if (problemOf(cause).kind === 'blocked') setBlocked(true)
+      throw cause
+    })
+    setBlocked(false)
     const artifacts = slices.map(({ artifact }) => artifact).join(', ')
     toast([`Rolling back to ${artifacts}.`, ...notes].join(' Note: '))
     onChange()
@@ -32,6 +41,7 @@ export function RollBackButton({
       verb="Roll back"
       subject={revision === undefined ? name : `to revision ${revision}`}
       kind={revision === undefined ? 'plain' : 'quiet'}
+      fields={isBlocked && <Checkbox name="allowBlocked" label="Run the blocked jars anyway" />}
       onConfirm={confirm}
     >
       {revision === undefined ? 'The previous healthy version' : `Revision ${revision}`} is applied

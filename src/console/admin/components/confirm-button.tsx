@@ -10,7 +10,8 @@ type ConfirmProps = {
   readonly subject: string
   readonly kind?: ButtonProps['kind']
   readonly review?: FormProps['review']
-  readonly onConfirm: () => Promise<unknown>
+  readonly fields?: ComponentChildren
+  readonly onConfirm: FormProps['onSubmit']
   /** Description of the consequences, shown in the dialog. */
   readonly children: ComponentChildren
 }
@@ -21,6 +22,7 @@ export function ConfirmButton({
   subject,
   kind = 'quiet',
   review,
+  fields,
   onConfirm,
   children,
 }: ConfirmProps) {
@@ -36,6 +38,7 @@ export function ConfirmButton({
       onSubmit={onConfirm}
     >
       <p>{children}</p>
+      {fields}
     </DialogButton>
   )
 }

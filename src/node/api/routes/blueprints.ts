@@ -170,7 +170,7 @@ function changeRoutes(platform: Platform, access: AccessControl): Route[] {
     ),
 
     route(rollBackBlueprint, async ({ params, body, exchange }) => {
-      const result = await deployments.rollback(params.name, body.revision, authorOf(exchange))
+      const result = await deployments.rollback(params.name, body, authorOf(exchange))
       if (!result.ok) return fromPlatform(result)
       const { targetRevision, notes } = result.value
       return ok({ ...summaryOf(result.value), targetRevision, notes })
