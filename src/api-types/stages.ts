@@ -25,6 +25,8 @@ export const Stage = z.object({
   expiresMs: z.number(),
   /** `g:a:v` of one module in the stage, to help identify the stage. */
   artifact: z.optional(z.string()),
+  /** The advisory gate that applies unless a request names another. */
+  failOn: z.optional(z.enum(REFUSABLE)),
   /** How the stage was closed, such as `ci has dropped it`. */
   outcome: z.optional(z.string()),
 })
@@ -85,6 +87,7 @@ export const openStageRun = adminSpec({
     /** If absent, the first upload chooses the destination. */
     repository: z.optional(z.string()),
     with: Collaborators,
+    failOn: ReleaseChecks.failOn,
   }),
   output: z.extend(Stage, {
     /** The repositories for which the caller may stage a release. */

@@ -5,24 +5,30 @@ import { Checkbox, Select } from '../components/form.tsx'
 
 const THRESHOLDS = SEVERITIES.filter((severity) => severity !== 'unrated')
 
-type FieldsProps = { readonly checks: StageChecks; readonly onChange: (to: StageChecks) => void }
+type FieldsProps = {
+  readonly checks: StageChecks
+  /** The gate that a stage remembers. It can be changed, but not removed. */
+  readonly remembered?: StageChecks['failOn']
+  readonly onChange: (to: StageChecks) => void
+}
 
 const FAIL_ON_OPTIONS = [{ value: '', label: 'never' }, ...THRESHOLDS]
 
-export function CheckFields({ checks, onChange }: FieldsProps) {
+export function CheckFields({ checks, remembered, onChange }: FieldsProps) {
+  const failOn = checks.failOn ?? remembered
   return (
     <>
       <Select
         name="failOn"
         label="Fail on advisories"
         hint="Applies to advisories of this severity or higher."
-        options={FAIL_ON_OPTIONS}
-        value={checks.failOn ?? ''}
+        options={remembered ? THRESHOLDS : FAIL_ON_OPTIONS}
+        value={failOn ?? ''}
         onChange={(text) =>
           onChange({ ...checks, failOn: THRESHOLDS.find((severity) => severity === text) })
         }
       />
-      {checks.failOn && (
+      {failOn && (
         <Checkbox
           name="allowUnchecked"
           label="Allow contents that could not be checked for advisories"

@@ -1,4 +1,5 @@
 /** The records of stages, and the private repositories that hold their files. */
+import type { StageChecks } from '../../api-types/stages.ts'
 import { text, utf8 } from '../../base/bytes.ts'
 import type { MapOperation, Version } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -23,6 +24,8 @@ export type StageRecord = {
   readonly openedBy: string
   /** The names of the other principals who may use the stage. */
   readonly with: readonly string[]
+  /** The advisory gate with which the stage was opened, or a publication was last refused. */
+  readonly failOn?: StageChecks['failOn']
   readonly openedMs: number
   /** The cluster's `Hosting.restoreState` at the time when the stage was opened. */
   readonly restoreState: string | undefined

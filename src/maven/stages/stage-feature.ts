@@ -78,11 +78,9 @@ export function stageFeature(parts: Parts, contents: StagesParts['contents']) {
 
 export function stageMethods(stages: () => Stages): AdminMethod[] {
   return [
-    defineAdminMethod(openStage, (input, call) =>
-      stages().open(input.repository, input.with, call),
-    ),
+    defineAdminMethod(openStage, (input, call) => stages().open(input.repository, input, call)),
     defineAdminMethod(openStageRun, (input, call) =>
-      stages().openRun(input.repository, input.with, call),
+      stages().openRun(input.repository, input, call),
     ),
     defineAdminMethod(listOutsideReleases, ({ id }, { principal }) =>
       stages().outsideReleases(id, principal),

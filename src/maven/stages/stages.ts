@@ -12,7 +12,7 @@ import { sha256Hex } from '../../base/hash.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import { STAGE_ID_LENGTH, STAGE_PREFIX } from '../../base/stage-marker.ts'
+import { STAGE_ID_LENGTH } from '../../base/stage-marker.ts'
 import { showCount } from '../../base/text.ts'
 import type { AdminCall, AdminRefusal, InlineContext, Principal } from '../../slice/index.ts'
 import { Completion } from '../lifecycle/publication/completion.ts'
@@ -29,7 +29,6 @@ import {
   stageRepository,
 } from '../repositories/stage-store.ts'
 import { WITH_STAGE_RUNS, WITH_STAGES } from '../repositories/version-guard.ts'
-import { addAmounts, NOTHING } from '../store/entry-move.ts'
 import { firstOf } from '../store/walk.ts'
 import { clientActor } from '../write/entry-points.ts'
 import { findOutsideReleases } from './outside-releases.ts'
@@ -45,10 +44,10 @@ import {
   type CheckParts,
   checkStage,
   EMPTY_STAGE_FAULT,
-  NO_LEVEL,
 } from './stage-checks.ts'
-import { type ExpiryParts, expiresMs, StageExpiry } from './stage-expiry.ts'
+import { type ExpiryParts, StageExpiry } from './stage-expiry.ts'
 import { fingerprintOf, readModules, streamModules } from './stage-files.ts'
+import { contentsOf, summaryViewOf, viewOf } from './stage-views.ts'
 
 export type StagesParts = PublisherParts &
   CheckParts &
@@ -59,6 +58,7 @@ export type StagesParts = PublisherParts &
   }
 
 type Call = Pick<AdminCall, 'principal' | 'from' | 'progress' | 'audit'>
+type Opening = Pick<StageRecord, 'with' | 'failOn'>
 type StageResult<T> = Promise<Result<T, AdminRefusal>>
 
 /**
@@ -103,10 +103,10 @@ export class Stages {
     this.#expiry = new StageExpiry(parts)
   }
 
-  async open(repository: string, sharedWith: readonly string[], call: Call): StageResult<Stage> {
+  async open(repository: string, opening: Opening, call: Call): StageResult<Stage> {
     const destination = this.#findStageable(repository, call.principal)
     if (!destination.ok) return destination
-    return this.#add({ repository: destination.value }, sharedWith, call)
+    return this.#add({ repository: destination.value }, opening, call)
   }
 
   /**
@@ -115,7 +115,7 @@ export class Stages {
    */
   async openRun(
     repository: string | undefined,
-    sharedWith: readonly string[],
+    opening: Opening,
     call: Call,
   ): StageResult<StageRun> {
     const { repositories, context } = this.#parts
@@ -128,7 +128,7 @@ export class Stages {
     if (!found.ok && !canChooseLater) return found
     if ((await context.cluster?.supports('stage-runs')) !== true) return err(RUNS_UNSUPPORTED)
     const name = found.ok ? found.value : DEFAULT_DESTINATION
-    const added = await this.#add({ repository: name, isRun: true, isUnbound }, sharedWith, call)
+    const added = await this.#add({ repository: name, isRun: true, isUnbound }, opening, call)
     return added.ok ? ok({ ...added.value, destinations }) : added
   }
 
@@ -151,7 +151,7 @@ export class Stages {
 
   async #add(
     destination: Pick<StageRecord, 'repository' | 'isRun' | 'isUnbound'>,
-    sharedWith: readonly string[],
+    opening: Opening,
     call: Call,
   ): StageResult<Stage> {
     const { store, stageStore, guard, context } = this.#parts
@@ -174,7 +174,8 @@ export class Stages {
       state: 'open',
       openedBy: call.principal.name,
       // Grants refer to a token as `token:ci`, but its principal is named `ci`.
-      with: [...new Set(sharedWith.map((each) => each.replace(/^token:/, '')))],
+      with: [...new Set(opening.with.map((each) => each.replace(/^token:/, '')))],
+      failOn: opening.failOn,
       openedMs: store.nowMs(),
       restoreState: restoreState.value,
     }
@@ -262,9 +263,14 @@ export class Stages {
     if (!checked.ok) return checked
     const { modules, faults, sources, actor } = checked.value
     if (faults.length > 0) {
+      // A gate without advisories cannot be passed, so it is not kept.
+      const failOn = this.#parts.advisories.records.set && checks.failOn
+      const reread = await stageStore.update(stage.id, ({ state }) =>
+        failOn && state === 'open' ? { failOn } : undefined,
+      )
+      if (!reread.ok) return reread
       // The errors may mean that another request has published this stage in the meantime.
-      const reread = await stageStore.read(stage.id)
-      if (reread.ok && reread.value?.stage.state !== 'open') return 'conflict'
+      if (reread.value?.state !== 'open') return 'conflict'
       return err(faultsProblem(stage, faults, checks))
     }
     const contents = contentsOf(stage, checked.value)
@@ -309,6 +315,7 @@ export class Stages {
     const actor = clientActor('publication', principal, from)
     const checked = await checkStage(this.#parts, {
       ...checks,
+      failOn: checks.failOn ?? stage.failOn,
       from: stageRepository(stage.id, to.value),
       to: to.value,
       actor,
@@ -352,41 +359,6 @@ export class Stages {
       if (!ended.ok) return ended
     }
   }
-}
-
-function viewOf(stage: StageRecord, artifact = stage.publication?.artifact): Stage {
-  const { id, repository, state, openedBy, openedMs, outcome } = stage
-  return {
-    id,
-    path: `/repository/${STAGE_PREFIX}${id}`,
-    repository,
-    state,
-    openedBy,
-    with: stage.with,
-    openedMs,
-    expiresMs: expiresMs(stage),
-    artifact,
-    outcome,
-  }
-}
-
-function summaryViewOf(stage: StageRecord): PublishedStage {
-  const publication = stage.state === 'dropped' ? undefined : stage.publication
-  const { files, bytes } = publication ?? NOTHING
-  return { ...viewOf(stage), files, bytes, artifacts: [], warnings: [] }
-}
-
-/**
- * Returns the stage with its modules. Dependencies are listed first, so the first module is usually
- * the build's parent POM. Modules without a dependency level are listed last.
- */
-function contentsOf(stage: StageRecord, { modules, warnings }: CheckedStage): PublishedStage {
-  const rankOf = (level: number) => (level === NO_LEVEL ? Number.MAX_SAFE_INTEGER : level)
-  const artifacts = modules
-    .toSorted((a, b) => rankOf(a.level) - rankOf(b.level))
-    .map((module) => ({ artifact: moduleName(module), ...module.audited }))
-  const amount = artifacts.reduce(addAmounts, NOTHING)
-  return { ...viewOf(stage, artifacts[0]?.artifact), ...amount, artifacts, warnings }
 }
 
 function faultsProblem({ id }: StageRecord, faults: CheckedStage['faults'], checks: StageChecks) {

@@ -22,13 +22,16 @@ test('--fail-on sees shaded libraries, and versions that a parent in the stage m
   expect((await publish('high')).stderr).toContain('No advisories are loaded')
 
   await node.load(LOG4SHELL)
+  const { faults, warnings } = await node.json('stage', 'show', id)
+  expect(faults).toEqual([])
+  expect(warnings.join()).toContain('com.acme:fat:1 has 1 finding')
+
   const { exitCode, stderr } = await publish('high')
   expect(exitCode).toBe(1)
   expect(stderr).toMatch(/com.acme:fat:1 has 1 finding .* CVE-2021-44228 in .*:2.11.0/)
   expect(stderr).toMatch(/com.acme:thin:1 has 1 finding .* CVE-2021-44228 in .*:2.14.1/)
-  const { faults, warnings } = await node.json('stage', 'show', id)
-  expect(faults).toEqual([])
-  expect(warnings.join()).toContain('com.acme:fat:1 has 1 finding')
+  const repeated = await node.run('stage', 'publish', id)
+  expect(repeated, 'the gate stays').toMatchObject({ exitCode: 1, stderr })
 
   const unchecked = await publish('malicious')
   expect(unchecked.exitCode).toBe(1)

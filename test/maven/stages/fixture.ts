@@ -74,7 +74,7 @@ export async function openNodes({ restoreState = undefined } = {}) {
       putInStage: (id, path, body) => put(stageRepository(id, named('r')), path, body),
       deploy: (name, projects, jarOf?) => deploy(named(name), projects, jarOf),
       async stage(projects, jarOf?) {
-        const { id } = unwrap(await stages.open('r', [], CALL))
+        const { id } = unwrap(await stages.open('r', { with: [] }, CALL))
         await deploy(stageRepository(id, named('r')), projects, jarOf)
         return id
       },

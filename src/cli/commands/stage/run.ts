@@ -61,7 +61,15 @@ const OLD_SERVER_WARNING =
  * stage open` does, so that only uploads to the stage's own URL reach it.
  */
 async function openRun(flags: RunFlags, session: Session): Promise<Result<OpenedRun, Failure>> {
-  const run = await callAdmin(session, ARTIFACT_REPO, openStageRun, await openInput(flags, session))
+  const input = await openInput(flags, session)
+  let run = await callAdmin(session, ARTIFACT_REPO, openStageRun, {
+    ...input,
+    failOn: flags.failOn,
+  })
+  // 0.11.0 rejects `failOn` here, and obeys it when this command publishes.
+  if (!run.ok && run.error.statusCode === 400 && flags.failOn) {
+    run = await callAdmin(session, ARTIFACT_REPO, openStageRun, input)
+  }
   if (!run.ok) {
     const { statusCode } = run.error
     const isUnsupported = statusCode === 404 || statusCode === 501

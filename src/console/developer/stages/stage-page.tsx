@@ -40,7 +40,7 @@ export function StagePage({ params: { id } }: PageProps<'id'>) {
             {loaded.state === 'open' && (
               <>
                 <Card title="Checks" actions={<Button onClick={reload}>Check again</Button>}>
-                  <CheckFields checks={checks} onChange={setChecks} />
+                  <CheckFields checks={checks} remembered={loaded.failOn} onChange={setChecks} />
                   {isChecked ? <Results stage={loaded} /> : placeholder}
                 </Card>
                 <Modules stage={loaded} />

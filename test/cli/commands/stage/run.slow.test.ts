@@ -91,6 +91,14 @@ test('the command for the remaining modules keeps the advisory gate', async () =
   expect(stderr).toContain(`aether stage publish ${(await newestStage()).id} ${gate}`)
 })
 
+test('a held stage keeps its advisory gate', async () => {
+  await run(['--hold', '--fail-on high'], releaseOf('5.3'))
+  const { id, failOn } = await newestStage()
+  expect(failOn).toBe('high')
+  expect((await ci.run(`stage publish ${id}`)).stderr).toContain('No advisories are loaded')
+  expect(await statusOf('5.3')).toBe(404)
+})
+
 test('the command that --hold prints keeps the options of the checks', async () => {
   const release = { 'com.shop:m1:5.2': { dependencies: ['org.other:lib:1-SNAPSHOT'] } }
   const { stdout } = await run(['--hold', '--allow-snapshots'], release)
