@@ -8,6 +8,7 @@ import {
   childrenOf,
   elementsAt,
   type Gav,
+  isSameOrganisation,
   isValidGav,
   parseXml,
   textOf,
@@ -121,7 +122,7 @@ export class MavenProject {
       layers.push({ ...current, profiles: this.#profilesOf(current.pom) })
       const [parent] = childrenOf(current.pom, 'parent')
       if (parent === undefined) return { file, layers, isComplete: true }
-      const isThirdParty = organizationOf(parent) !== organizationOf(current.pom)
+      const isThirdParty = !isSameOrganisation(gavOf(parent).groupId, gavOf(current.pom).groupId)
       current =
         (await this.#readLocalParent(parent, current.file)) ??
         (await this.#readRepositoryParent(parent))
@@ -201,11 +202,6 @@ export function gavOf(element: XmlElement): Gav {
   const inherited = (name: string) => textOf(element, name) ?? textOf(parent, name) ?? ''
   const artifactId = textOf(element, 'artifactId') ?? ''
   return { groupId: inherited('groupId'), artifactId, version: inherited('version') }
-}
-
-/** Returns the first two segments of the group id, such as `com.example`. */
-function organizationOf(element: XmlElement): string {
-  return gavOf(element).groupId.split('.', 2).join('.')
 }
 
 function tryReadFile(file: string): Promise<Uint8Array | undefined> {

@@ -8,6 +8,7 @@ import { signInMethod } from '../api-types/users.ts'
 import { shellWord } from '../base/shell-word.ts'
 import { callApi, callRepository } from '../client/api.ts'
 import type { Server } from '../client/server.ts'
+import { organisationOf } from '../maven/index.ts'
 import type { Product } from './catalog.ts'
 import { artifactAt, type Endpoint, holdsArtifact, storesIn } from './endpoints.ts'
 import type { Inventory } from './inventory.ts'
@@ -89,7 +90,7 @@ function groupIdAt(directory: string): string {
  * internal names.
  */
 function byOrganisation(names: readonly string[]): readonly string[] {
-  const byPrefix = Map.groupBy(new Set(names), (name) => name.split(/[.:]/, 2).join('.'))
+  const byPrefix = Map.groupBy(new Set(names), (name) => organisationOf(name.replace(/:.*/, '')))
   return [...byPrefix].map(([prefix, all]) =>
     all.length > NAMES_PER_PREFIX_MAX
       ? `${all.length} names that begin with ${prefix}`

@@ -18,6 +18,7 @@ import {
   childrenOf,
   declarationsOf,
   formatGa,
+  organisationOf,
   type ProjectContext,
   ProjectNeeds,
   parseLayout,
@@ -32,10 +33,6 @@ export type Lines = {
   readonly unresolved?: readonly string[]
   readonly context?: ProjectContext<string> | undefined
 }
-
-/** Prefixes that many organizations share, as in `io.github.acme`, `org.apache.acme` and `uk.co.acme`. */
-const SHARED_PREFIX =
-  /^(?:org\.(?:apache|eclipse|codehaus)|\w+\.(?:github|gitlab|gitee|bitbucket|codeberg|sourceforge|sf|googlecode)|\w\w\.(?:co|com|org|net|ac|edu|gov|go|or|ne))\./
 
 export class ProjectList {
   readonly #site: SitePoms
@@ -78,7 +75,8 @@ export class ProjectList {
 
   /** Merges what the projects lack with what builds have requested. */
   async mergeWith(requested: Lines): Promise<Result<Lines, Failure>> {
-    const groups = [...new Set([...this.#ownNames].map(organizationOf))]
+    const groupIds = [...this.#ownNames].map((name) => name.replace(/:.*/, '').toLowerCase())
+    const groups = [...new Set(groupIds.map(organisationOf))]
     const lacking = await this.#site.check([...this.#needs.lines, ...requested.wanted], groups)
     const unresolved = await this.#needs.unresolved()
     const inexact = await this.#site.check(unresolved.map(withoutProperties), groups)
@@ -147,11 +145,6 @@ async function coreExtensions(root: string) {
   const bytes = await readFile(join(root, '.mvn', 'extensions.xml')).catch(() => undefined)
   const parsed = bytes && parseXml(bytes, { root: 'extensions', bytesMax: POM_BYTES_MAX })
   return parsed?.ok ? childrenOf(parsed.value, 'extension').map((each) => artifactIn(each)) : []
-}
-
-function organizationOf(name: string): string {
-  const [groupId = ''] = name.toLowerCase().split(':')
-  return groupId.split('.', SHARED_PREFIX.test(groupId) ? 3 : 2).join('.')
 }
 
 /** Makes a name with unknown properties valid, so that the server can apply its rules. */

@@ -1,7 +1,8 @@
 /** Reads what a library's API gets from its dependencies: moved classes, and supertypes. */
+
 import type { ClassOutline } from '../../api-types/compare.ts'
-import { organisationOf } from '../advisories/contents/names.ts'
 import { formatGa, formatGav, parseGav } from '../model/coordinates.ts'
+import { organisationOf } from '../model/organisation.ts'
 import type { Sides } from './choose-sides.ts'
 import { isApiClass, supertypesOf } from './classes/declarations.ts'
 import type { Classes } from './classes/hierarchy.ts'

@@ -5,6 +5,7 @@
  */
 
 import type { Gav } from '../model/coordinates.ts'
+import { isSameOrganisation } from '../model/organisation.ts'
 import { baseVersionOf } from '../model/version.ts'
 import { parseVersionRange, type VersionRange } from '../model/version-range.ts'
 import type { Dependency } from './dependency.ts'
@@ -125,16 +126,7 @@ export function isResolved({ role }: Need): boolean {
  * neither do managed versions of other organisations: a BOM manages hundreds that nobody uses.
  */
 export function affectsConsumers(need: Need, groupId: string): boolean {
-  return isResolved(need) || (need.role !== 'plugin' && isSameOrganisation(need, groupId))
-}
-
-/**
- * Reports whether two groupIds share their first two segments, as `com.acme.shop` and
- * `com.acme.web` do. If a groupId has only one segment, only that segment is compared.
- */
-export function isSameOrganisation(need: Need, groupId: string): boolean {
-  const needed = need.groupId.split('.', 2)
-  return groupId.split('.', 2).every((segment, at) => at >= needed.length || segment === needed[at])
+  return isResolved(need) || (need.role !== 'plugin' && isSameOrganisation(need.groupId, groupId))
 }
 
 /**

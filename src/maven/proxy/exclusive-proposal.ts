@@ -1,8 +1,9 @@
 /** Finds the groupIds to propose for the `exclusive` setting of a proxy with credentials. */
+
 import { ok, type Result } from '../../base/result.ts'
 import { parseLayout } from '../model/layout.ts'
+import { organisationAt } from '../model/organisation.ts'
 import type { Refusal } from '../model/refusal.ts'
-import { parentOf } from '../model/selector.ts'
 import { type EvidenceParts, firstFile, hasCopies } from '../policy/claims/claim-evidence.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { PATCHED_VERSION } from './claim-advice.ts'
@@ -64,9 +65,6 @@ export async function exclusiveProposal(
   return ok(proposed)
 }
 
-/** Directories whose subdirectories have different owners, such as `com` and `io/github`. */
-const SHARED_NAMESPACE = /^(?:[^/]*|\w+\/(?:github|gitlab|co|com))$/
-
 /**
  * Reports whether a groupId that no other proxy has cached may still be a public library's: another
  * proxy has supplied a related groupId, or this proxy has supplied a patched version.
@@ -76,8 +74,7 @@ async function mayBePublic(
   { name: repository }: ProxyRepository,
   directory: string,
 ): Promise<Result<boolean, Refusal>> {
-  let owner = directory
-  while (!SHARED_NAMESPACE.test(parentOf(owner))) owner = parentOf(owner)
+  const owner = organisationAt(directory).replaceAll('.', '/')
   for (const { name } of repositories.proxies().filter((each) => each.name !== repository)) {
     const hasRelated = await tree.has(name, owner)
     if (!hasRelated.ok || hasRelated.value) return hasRelated

@@ -1,12 +1,14 @@
 /** Collects the library information in the classes and metadata of one archive. Performs no I/O. */
+
 import type { Inventory } from '../../../api-types/contents.ts'
 import { text, utf8 } from '../../../base/bytes.ts'
 import { showCount } from '../../../base/text.ts'
 import { decodeUserText } from '../../../base/user-text.ts'
 import { parseSbom, unlistedComponentsOf } from '../../dependencies/lists/sbom-list.ts'
 import { formatGav, type Gav, parseGav } from '../../model/coordinates.ts'
+import { organisationOf } from '../../model/organisation.ts'
 import { decodeXml } from '../../model/xml.ts'
-import { findByFileName, isFileOf, isIndexable, organisationOf } from '../contents/names.ts'
+import { findByFileName, isFileOf, isIndexable } from '../contents/names.ts'
 import { Unreadable } from './byte-reader.ts'
 import { classNameOf, packageOf } from './class-file.ts'
 

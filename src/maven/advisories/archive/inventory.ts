@@ -4,10 +4,11 @@
  * and the scan continues with the next entry. The scan is aborted if it reaches a per-file limit,
  * or if the outermost file is itself truncated or damaged.
  */
+
 import { createHash } from 'node:crypto'
 import type { Inventory } from '../../../api-types/contents.ts'
 import { showCount } from '../../../base/text.ts'
-import { organisationOf } from '../contents/names.ts'
+import { organisationOf } from '../../model/organisation.ts'
 import { ArchiveFacts, copySubstring, METADATA_BYTES_MAX } from './archive-facts.ts'
 import {
   type ArchiveEntry,

@@ -18,11 +18,12 @@
  * - The other inputs of the analysis, which change more often than its result.
  *
  * An unidentified jar has a `holds` posting with an empty groupId. A package of unidentified
- * classes has a `holds` posting for `*:<organisation>:<package>`.
+ * classes has a `holds` posting for `*:<classesKeyOf>:<package>`.
  *
  * A 0.4.0 node can read all of this, and ignores the newer fields. Its own entries have no
  * `format`, so those versions are analysed again.
  */
+
 import { hash } from 'node:crypto'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import type { Component, GapWeight, Inventory } from '../../../api-types/contents.ts'
@@ -35,7 +36,6 @@ import type { ArtifactKey } from '../../store/partition-key.ts'
 import { orThrow, ReadFailure } from '../../store/read-failure.ts'
 import { streamPages } from '../../store/walk.ts'
 import type { Analysis, WithPlaces } from './analysis.ts'
-import { organisationOf } from './names.ts'
 
 /**
  * Index state of an artifact. `versions`, `files` and `updatedMs` equal the catalog's values when
@@ -91,6 +91,14 @@ export type PostingKind = typeof HOLDS | typeof AWAITS | typeof READS
 
 /** Placeholder for the groupId in the postings of unidentified classes. */
 export const CLASSES = '*'
+
+const CLASSES_KEY =
+  /^(?:(?:org\.(?:apache|eclipse|codehaus|jboss|glassfish)|(?:com|io)\.(?:github|gitlab)|net\.(?:sf|sourceforge)|[a-z]{2}\.(?:co|com|org|ac|gov)|[a-z]{2,3}|info|javax?|jakarta)\.)?[^.]*/
+
+/** Returns the artifactId in a package's postings. Stored keys depend on it, so it is fixed. */
+export function classesKeyOf(packageName: string): string {
+  return CLASSES_KEY.exec(packageName)?.[0] ?? ''
+}
 
 export function summaryKey({ artifactDirectory, repository }: ArtifactKey): string {
   return `${SUMMARY}${artifactDirectory}:${repository}`
@@ -213,7 +221,7 @@ export function postingsOfList(key: ArtifactKey, digest: string, list: Analysis)
   const classes = list.unidentified.flatMap(({ packages = [], chain, places }) =>
     // In a posting for classes, the package name takes the place of the version.
     packages.map((packageName) => {
-      const ids = { groupId: CLASSES, artifactId: organisationOf(packageName) }
+      const ids = { groupId: CLASSES, artifactId: classesKeyOf(packageName) }
       return { ...ids, version: packageName, evidence: 'file-name' as const, chain, places }
     }),
   )

@@ -12,9 +12,11 @@
  *
  * Rule 3: classes that belong to none of these identities are a gap.
  */
+
 import type { Evidence, Inventory } from '../../../api-types/contents.ts'
 import { artifactDirectoryOf } from '../../model/artifact-ids.ts'
 import { formatGav, type Gav, parseGav } from '../../model/coordinates.ts'
+import { organisationOf } from '../../model/organisation.ts'
 import { baseVersionOf } from '../../model/version.ts'
 import { fileOfKind } from '../../read/stored-versions.ts'
 import { joinPlaces, type WithPlaces } from './analysis.ts'
@@ -25,7 +27,6 @@ import {
   isFileOf,
   isIndexable,
   isSameArtifact,
-  organisationOf,
   parseFileName,
   shortPackage,
 } from './names.ts'

@@ -1,7 +1,9 @@
 /** Derives information about libraries from file names, groupIds and package names. */
+
 import { parseSliceArtifact } from '../../../slice/index.ts'
 import { isValidGav } from '../../dependencies/pom-source.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
+import { organisationOf } from '../../model/organisation.ts'
 
 /** Length limit of `g:a:v`, which keeps posting keys within their size limit. */
 const GAV_LENGTH_MAX = 250
@@ -86,30 +88,7 @@ function stemOf(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1).replace(/(?:\.tar)?\.\w+$/, '')
 }
 
-/**
- * Matches prefixes that many independent projects share, such as `org.apache.` and `io.github.`.
- */
-export const SHARED_ROOT =
-  /^(?:org\.(?:apache|eclipse|codehaus|jboss|glassfish)|(?:com|io)\.(?:github|gitlab)|net\.(?:sf|sourceforge)|[a-z]{2}\.(?:co|com|org|ac|gov))\./
-
-/**
- * Returns the prefix of a groupId or package that identifies its publisher, such as `com.acme` or
- * `org.apache.kafka`.
- */
-export function organisationOf(name: string): string {
-  if (SHARED_ROOT.test(name)) return firstSegments(name, 3)
-  return firstSegments(name, isReverseDomain(name) ? 2 : 1)
-}
-
-export function isReverseDomain(name: string): boolean {
-  return /^(?:[a-z]{2,3}|info|javax?|jakarta)\./.test(name)
-}
-
 /** Truncates a package name to `levels` levels below its organisation. */
 export function shortPackage(name: string, levels: number): string {
-  return firstSegments(name, organisationOf(name).split('.').length + levels)
-}
-
-function firstSegments(name: string, count: number): string {
-  return name.split('.', count).join('.')
+  return name.split('.', organisationOf(name).split('.').length + levels).join('.')
 }

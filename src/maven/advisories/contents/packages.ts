@@ -2,7 +2,7 @@
 
 import type { Ids } from '../../model/artifact-ids.ts'
 import { formatGa } from '../../model/coordinates.ts'
-import { isReverseDomain, organisationOf, SHARED_ROOT } from './names.ts'
+import { isReverseDomain, organisationOf, SHARED_ROOT } from '../../model/organisation.ts'
 
 /**
  * Packages of popular libraries that differ from their groupId, keyed by `groupId` or

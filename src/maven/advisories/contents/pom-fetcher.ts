@@ -2,17 +2,19 @@
  * Fetches the POMs that analyses are missing, at a low rate. It looks in the hosted repositories,
  * and then in the proxies of `public`.
  */
+
 import type { Job, Jobs } from '../../../base/jobs.ts'
 import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import { parseDeclaredPom } from '../../dependencies/declared-pom.ts'
 import { readDescriptor } from '../../dependencies/stored-poms.ts'
 import { artifactPath, formatGav, type Gav } from '../../model/coordinates.ts'
 import { parseLayout } from '../../model/layout.ts'
+import { isSameOrganisation } from '../../model/organisation.ts'
 import type { Reader } from '../../read/reader.ts'
 import { type Member, membersOf, type Repositories } from '../../repositories/repository.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
-import { isIndexable, organisationOf } from './names.ts'
+import { isIndexable } from './names.ts'
 
 export type PomFetcherParts = {
   readonly store: ArtifactStore
@@ -59,8 +61,7 @@ export class PomFetcher {
     for (const gav of poms.filter(isIndexable)) {
       if (this.#queue.size >= QUEUE_LENGTH_MAX) break
       const isInternal =
-        neededByGroupId !== undefined &&
-        organisationOf(gav.groupId) === organisationOf(neededByGroupId)
+        neededByGroupId !== undefined && isSameOrganisation(gav.groupId, neededByGroupId)
       this.#queue.set(formatGav(gav), { gav, mayAskUpstream: !isInternal })
     }
     if (this.#queue.size > 0) this.#job.wake()

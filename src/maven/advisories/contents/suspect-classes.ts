@@ -1,6 +1,7 @@
 /**
  * Finds unidentified classes in a library's packages, which may be shaded copies of that library.
  */
+
 import type { SuspectClasses } from '../../../api-types/contents.ts'
 import { compareText } from '../../../base/text.ts'
 import type { Ids } from '../../model/artifact-ids.ts'
@@ -9,9 +10,9 @@ import { sortVersions } from '../../model/version.ts'
 import type { Scope } from '../../policy/access/scope.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { ContentsService, RunningContents } from './contents-service.ts'
-import { CLASSES, withVersion } from './contents-store.ts'
+import { CLASSES, classesKeyOf, withVersion } from './contents-store.ts'
 import type { LibraryUse, UsingVersionGroup } from './library-uses.ts'
-import { organisationOf, parseSliceGav, shortPackage } from './names.ts'
+import { parseSliceGav, shortPackage } from './names.ts'
 import { isWithin } from './packages.ts'
 
 /** Maximum number of versions listed in one result row. */
@@ -33,9 +34,9 @@ export async function suspectClasses(
   const running = runningSuspects(slices, isSuspect)
 
   // The index stores unidentified classes like a library: the groupId is `CLASSES`, the artifactId
-  // is the package's organisation, and the version is the package name.
+  // is the start of the package, and the version is the package name.
   const uses: LibraryUse[][] = []
-  for (const artifactId of new Set(roots.map(organisationOf))) {
+  for (const artifactId of new Set(roots.map(classesKeyOf))) {
     uses.push(
       orThrow(await contents.libraryUses(scope, { groupId: CLASSES, artifactId }, isSuspect)),
     )

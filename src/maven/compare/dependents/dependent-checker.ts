@@ -1,8 +1,9 @@
 /** Checks dependents one by one, and shares what was read among them. */
+
 import type { Advice } from '../../../api-types/compare.ts'
-import { organisationOf } from '../../advisories/contents/names.ts'
 import type { Ids } from '../../model/artifact-ids.ts'
 import { formatGa, parseGav } from '../../model/coordinates.ts'
+import { organisationOf } from '../../model/organisation.ts'
 import { compareVersions } from '../../model/version.ts'
 import { orRefusal } from '../../store/read-failure.ts'
 import type { Pause } from '../classes/steps.ts'

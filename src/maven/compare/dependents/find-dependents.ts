@@ -1,13 +1,18 @@
 /** Finds the latest versions and running applications that have a library on their class path. */
+
 import { libraryOf } from '../../../api-types/upgrades-text.ts'
 import { compareText } from '../../../base/text.ts'
 import type { RunningBuild } from '../../../slice/index.ts'
 import { type Analysis, mayRead } from '../../advisories/contents/analysis.ts'
-import { CLASSES, type Occurrence, withVersion } from '../../advisories/contents/contents-store.ts'
+import {
+  CLASSES,
+  classesKeyOf,
+  type Occurrence,
+  withVersion,
+} from '../../advisories/contents/contents-store.ts'
 import {
   isFileOf,
   isSameArtifact,
-  organisationOf,
   parseSliceGav,
   shortPackage,
 } from '../../advisories/contents/names.ts'
@@ -167,7 +172,7 @@ async function findIndexed(search: Search, latest: (ids: Ids) => string | undefi
     await contents.libraryUses(scope, library),
     await contents.libraryUses(scope, { ...library, groupId: '' }),
   ]
-  for (const artifactId of new Set(packages.map(organisationOf))) {
+  for (const artifactId of new Set(packages.map(classesKeyOf))) {
     const classes = { groupId: CLASSES, artifactId }
     found.push(await contents.libraryUses(scope, classes, (name) => isInPackages(search, name)))
   }

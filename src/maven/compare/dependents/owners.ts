@@ -1,7 +1,9 @@
 /** Decides whose code a jar or class on a dependent's class path is. */
-import { isSameArtifact, organisationOf, parseFileName } from '../../advisories/contents/names.ts'
+
+import { isSameArtifact, parseFileName } from '../../advisories/contents/names.ts'
 import { isOwnPackage } from '../../advisories/contents/packages.ts'
 import type { Ids } from '../../model/artifact-ids.ts'
+import { organisationOf } from '../../model/organisation.ts'
 import { dotted } from '../classes/declarations.ts'
 import { hashOf } from '../linking/class-index.ts'
 import type { PathJar } from './class-paths.ts'

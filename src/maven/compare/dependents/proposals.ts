@@ -1,8 +1,9 @@
 /** Guesses which versions could repair failing references. `advice.ts` tries them. */
-import { organisationOf } from '../../advisories/contents/names.ts'
+
 import { fileOf } from '../../dependencies/dependency.ts'
 import { isValidGav } from '../../dependencies/pom-source.ts'
 import { formatGa, type Gav } from '../../model/coordinates.ts'
+import { isSameOrganisation } from '../../model/organisation.ts'
 import { compareVersions } from '../../model/version.ts'
 import { slashed } from '../classes/declarations.ts'
 import { hashOf } from '../linking/class-index.ts'
@@ -90,8 +91,7 @@ function matchSibling(module: Gav, { before, after }: Outcome, classNames: reado
 /** Modules of one project share their organisation and their version. */
 function isSibling(module: Gav, { gav: other }: PathJar): boolean {
   if (other === undefined || other.artifactId === module.artifactId) return false
-  const isSameOrganisation = organisationOf(other.groupId) === organisationOf(module.groupId)
-  return isSameOrganisation && other.version === module.version
+  return isSameOrganisation(other.groupId, module.groupId) && other.version === module.version
 }
 
 function classNamesIn(failures: readonly Failure[]): string[] {

@@ -2,7 +2,7 @@
  * Finds the POMs and jars that an upgrade brings, and decides which of them a proxy may fetch. A
  * request for an internal name would reveal it, and an answer could pass for the real library.
  */
-import { organisationOf } from '../../advisories/contents/names.ts'
+
 import { parseDeclaredPom } from '../../dependencies/declared-pom.ts'
 import type { EffectivePom } from '../../dependencies/effective-poms.ts'
 import type { PomSource, Withheld } from '../../dependencies/pom-source.ts'
@@ -10,6 +10,7 @@ import { readDescriptor } from '../../dependencies/stored-poms.ts'
 import { artifactDirectoryOf, type Ids } from '../../model/artifact-ids.ts'
 import { type Coordinates, formatGa, formatGav, type Gav } from '../../model/coordinates.ts'
 import { METADATA_FILE, parseLayout } from '../../model/layout.ts'
+import { organisationOf } from '../../model/organisation.ts'
 import { blockOnFile, fileOfKind, type VersionFile } from '../../read/stored-versions.ts'
 import { withPublicUpstreams } from '../../repositories/public-proxies.ts'
 import type { Member } from '../../repositories/repository.ts'

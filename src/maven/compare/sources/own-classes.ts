@@ -2,11 +2,12 @@
  * Tells the company's classes from those of other libraries. Being in a hosted jar is not enough,
  * because a shaded jar contains its dependencies.
  */
+
 import { memoize } from '../../../base/memoize.ts'
 import { topLevelClassOf } from '../../../base/stack-frames.ts'
 import { simpleNameOf } from '../../../base/text.ts'
-import { organisationOf } from '../../advisories/contents/names.ts'
 import { idsOf } from '../../model/artifact-ids.ts'
+import { organisationOf } from '../../model/organisation.ts'
 import { matchClasses } from '../../search/ranking.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { Pause } from '../classes/steps.ts'

@@ -33,7 +33,7 @@ import {
   type SelectChanged,
   streamHostedVersions,
 } from './kept-versions.ts'
-import { readOrganisations } from './need-filter.ts'
+import { readPrefixes } from './need-filter.ts'
 import { NeededBuilds } from './needed-builds.ts'
 import { NeedsCache, type NeedsCacheParts } from './needs-cache.ts'
 
@@ -170,9 +170,9 @@ export class Candidates {
    */
   async *keepNeeded(selectChanged?: SelectChanged): Stream<void> {
     if (this.#isEmpty) return
-    const organisations = await readOrganisations(this.#parts)
-    if (!organisations.ok) return yield organisations
-    const cache = new NeedsCache(this.#parts, this.#storedNeeds, organisations.value)
+    const prefixes = await readPrefixes(this.#parts)
+    if (!prefixes.ok) return yield prefixes
+    const cache = new NeedsCache(this.#parts, this.#storedNeeds, prefixes.value)
     this.#cache = cache
     try {
       yield* this.#scanKeptVersions(selectChanged)

@@ -4,7 +4,7 @@
  * Invariant: the result of a cleanup does not depend on what earlier runs have stored. Each entry
  * has a digest of its inputs: the version's POM and module files, all parents and BOMs, and the
  * service jar that parsed them. An entry is used only if the current records give the same digest,
- * and none of the organisations whose needs it omits has hosted files. Writers never have to
+ * and none of the prefixes whose needs it omits has hosted files. Writers never have to
  * invalidate entries, so older releases, restores and lost writes are harmless. Incomplete results
  * are never stored.
  */
@@ -24,7 +24,7 @@ import type { Refusal } from '../../model/refusal.ts'
 import { bucketOf, cleanupNeedsKey } from '../../search/index-store.ts'
 import { decodeRecord, isQuarantined } from '../../store/record.ts'
 import type { ArtifactStore, Entry } from '../../store/store.ts'
-import { type Organisations, selectNeeds } from './need-filter.ts'
+import { type Prefixes, selectNeeds } from './need-filter.ts'
 
 export type NeedsCacheParts = {
   readonly store: ArtifactStore
@@ -49,7 +49,7 @@ type Head = {
   readonly listCount: number
 }
 
-/** A further line. `omitted` has the organisations whose needs are not among the rows. */
+/** A further line. `omitted` has the prefixes whose needs are not among the rows. */
 type StoredList = { readonly rows: readonly Row[]; readonly omitted: readonly string[] }
 
 /** The selected needs of a list, with their line. The versions that share the list share this too. */
@@ -73,14 +73,14 @@ export class NeedsCache {
   readonly #parts: NeedsCacheParts
   readonly #space: MapSpace
   readonly #storedNeeds: StoredNeeds
-  readonly #hosted: Organisations
+  readonly #hosted: Prefixes
   readonly #selections = new WeakMap<readonly Need[], Selection>()
   /** Entries waiting to be written, by bucket and then by sort key. */
   readonly #unwritten = new Map<string, Map<string, Uint8Array>>()
   /** The last queued write. It resolves with true if more entries may be written. */
   #lastWrite: Promise<boolean> | undefined
 
-  constructor(parts: NeedsCacheParts, stored: StoredNeeds, hosted: Organisations) {
+  constructor(parts: NeedsCacheParts, stored: StoredNeeds, hosted: Prefixes) {
     this.#parts = parts
     this.#space = parts.map.space(SEARCH_SPACE)
     this.#storedNeeds = stored

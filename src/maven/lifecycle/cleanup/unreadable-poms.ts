@@ -4,6 +4,7 @@ import type { Needed, StoredVersion, Unreadable } from '../../dependencies/store
 import { readDescriptor } from '../../dependencies/stored-poms.ts'
 import { idsOf } from '../../model/artifact-ids.ts'
 import { buildsOf } from '../../model/metadata/snapshot-builds.ts'
+import { organisationAt } from '../../model/organisation.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
 import { decodeXml } from '../../model/xml.ts'
@@ -13,7 +14,6 @@ import type { ArtifactStore } from '../../store/store.ts'
 import type { Stream } from '../../store/walk.ts'
 import { streamWholeVersions, type VersionSources } from '../../store/whole-versions.ts'
 import type { Dependent } from './indirect-poms.ts'
-import { organisationOf } from './need-filter.ts'
 import { LISTED_MAX } from './surplus-builds.ts'
 
 /** Size limit of a file that is searched for words, which takes a few tenths of a second. */
@@ -56,7 +56,7 @@ export class UnreadablePoms {
         this.addArtifactId(structuredClone(word), reason)
       }
       if (bytes.value === undefined || this.#reasonByWord.size >= WORDS_MAX) {
-        this.#reasonByOrganisation.set(organisationOf(artifactDirectory), reason)
+        this.#reasonByOrganisation.set(organisationAt(artifactDirectory), reason)
       }
     }
     return ok(undefined)
@@ -97,7 +97,7 @@ export class UnreadablePoms {
   reasonToKeep(artifactDirectory: string): string | undefined {
     return (
       this.#reasonByWord.get(idsOf(artifactDirectory).artifactId) ??
-      this.#reasonByOrganisation.get(organisationOf(artifactDirectory))
+      this.#reasonByOrganisation.get(organisationAt(artifactDirectory))
     )
   }
 }

@@ -2,16 +2,12 @@
  * Analyzes the dependencies of a release: the order of its modules, and the dependencies that
  * builds could not resolve.
  */
+
 import { ok, type Result } from '../../../base/result.ts'
-import {
-  affectsConsumers,
-  isSameOrganisation,
-  isUnknown,
-  type Need,
-  rangeOf,
-} from '../../dependencies/needs.ts'
+import { affectsConsumers, isUnknown, type Need, rangeOf } from '../../dependencies/needs.ts'
 import { reasonOf, type StoredNeeds } from '../../dependencies/stored-needs.ts'
 import { artifactDirectoryOf, idsOf } from '../../model/artifact-ids.ts'
+import { isSameOrganisation } from '../../model/organisation.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
 import { isSnapshot } from '../../model/version.ts'
@@ -196,7 +192,7 @@ async function isMissing(
   const artifactDirectory = artifactDirectoryOf(need)
   if (!isTransitive || isUnknown(version) || rangeOf(version) !== undefined) return ok(false)
   const isSameBuild =
-    version === dependent.version && isSameOrganisation(need, groupIdOf(dependent))
+    version === dependent.version && isSameOrganisation(need.groupId, groupIdOf(dependent))
   if (!isVisible(to, artifactDirectory)) return ok(false)
   const groupsWithDestination = repositories
     .all()
