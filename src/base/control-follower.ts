@@ -34,6 +34,14 @@ export class ControlFollower {
     void this.#followChanges(prefix, refresh)
   }
 
+  /** Like `follow`, for a `reload` that reads all keys. One call covers all changes before it. */
+  followAll(prefix: string, reload: () => Promise<unknown>): Promise<void> {
+    return this.follow(prefix, (change) => {
+      if (change !== undefined) this.#watch(prefix)
+      return reload()
+    })
+  }
+
   /**
    * Retries a request until it succeeds or conflicts, even after an unknown outcome. Returns
    * undefined once the follower is closed.
@@ -60,7 +68,10 @@ export class ControlFollower {
 
   /** Starts a watch. Call it before reading the keys, so that no change is missed in between. */
   #watch(prefix: string): void {
+    if (this.#isClosed) return
+    const earlier = this.#changes
     this.#changes = this.#options.control.watch(prefix)[Symbol.asyncIterator]()
+    void earlier?.return?.()
   }
 
   async #followChanges(prefix: string, refresh: Refresh): Promise<void> {

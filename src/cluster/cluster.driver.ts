@@ -34,6 +34,7 @@ import { NodeBlobs } from './node-blobs.driver.ts'
 import { NodeChecks } from './node-checks.driver.ts'
 import type { PartitionDirectory } from './partition/directory.driver.ts'
 import { connectWith, foundingOf, namesOf, type Peering } from './peering.driver.ts'
+import { ReadLease } from './read-lease/read-lease.driver.ts'
 import type { ReplicationHealth } from './replication-health.ts'
 import { StaleReplicas } from './stale-replicas.driver.ts'
 import { TakeoverLog } from './takeover-log.driver.ts'
@@ -80,6 +81,8 @@ export type Cluster = {
   /** The control store. It responds once this node has started and reaches a quorum. */
   readonly control: ControlStore &
     Pick<ClusterMember['control'], 'applied' | 'revision' | 'writesAfter'>
+  /** Decides whether this node may answer from memory, and takes withdrawals to all nodes. */
+  readonly lease: Omit<ReadLease, 'start' | 'close'>
   readonly members: ClusterAdmin
   /** Signals that the member list has changed, or that a member is now up, down or leaving. */
   readonly memberChanges: ChangeSignal
@@ -197,7 +200,8 @@ async function openOnStorage(
     const jobs = systemJobs((fields, message) => report('warn', message, fields))
     const clock = await NodeClock.open({ self, directory, member, report })
     const map = await openMap(member, storage, jobs, options)
-    if (!isAlone) watchReplicas(self, member, map)
+    const lease = new ReadLease(self, member, isAlone)
+    if (!isAlone) watchReplicas(self, member, map, lease)
     const isCurrent = () =>
       member.unavailableReason() === undefined && member.roles.catchUpReason() === undefined
     const lastQuorum = await LastQuorum.open({ directory, storage, map, isCurrent, jobs })
@@ -236,6 +240,7 @@ async function openOnStorage(
       transfer: dataTransferOf(map.transfer, blobs),
       verifier: checks.verifier,
       control: member.control,
+      lease,
       members: member,
       memberChanges: member.roles.liveness.changes,
       progress: member.progress,
@@ -269,6 +274,7 @@ async function openOnStorage(
         clock.start()
         await start(member, peering?.listen)
         watch.start()
+        lease.start()
         if (!isAlone) lastQuorum.start()
         blobs.start()
         checks.start()
@@ -278,6 +284,7 @@ async function openOnStorage(
       close: () =>
         closeInOrder([
           async () => takeovers.close(),
+          async () => lease.close(),
           () => clock.close(),
           () => keys.close(),
           () => checks.close(),
@@ -295,9 +302,15 @@ async function openOnStorage(
   }
 }
 
-/** Prevents this node from serving stale data as current after a pause or a rollback. */
-function watchReplicas(self: NodeId, member: ClusterMember, map: ReplicatedMap): void {
-  const stale = new StaleReplicas(self, member, map)
+/** Prevents this node from serving stale data as current after a withdrawal, pause or rollback. */
+function watchReplicas(
+  self: NodeId,
+  member: ClusterMember,
+  map: ReplicatedMap,
+  lease: ReadLease,
+): void {
+  const stale = new StaleReplicas(self, member, map, lease)
+  lease.onWithdrawn((partitions) => stale.withdraw(partitions))
   map.useStaleness(stale)
   member.roles.onTick = (hasQuorum) => stale.tick(hasQuorum)
   map.replicas.onStored(() => member.guard.noteWrite())
@@ -375,7 +388,7 @@ function openMap(
     isFirstDisk,
     setBehind,
     relaysTo,
-    expectsQuorum: () => roles.hasQuorum || roles.liveness.isAnyStarved,
+    expectsQuorum: () => roles.expectsQuorum,
   }
   const reportedDamage = new Set<PartitionId>()
   const damaged = (partition: PartitionId, reason: string) => {

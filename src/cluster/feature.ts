@@ -224,6 +224,8 @@ export const FEATURES = {
   'release-seals': 13,
   /** `failOn` in stage records. Ungated: older nodes keep it, and check what the request names. */
   'stage-gates': 13,
+  /** `READ_LEASE_CHANNEL`. Older nodes neither grant leases nor confirm withdrawals. */
+  'read-leases': 13,
 } as const
 
 export type Feature = keyof typeof FEATURES

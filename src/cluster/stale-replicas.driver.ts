@@ -12,6 +12,8 @@
  * 4. A confirmation is requested when a suspect replica is read. The other replicas follow at a
  *    slow pace, and only while no member is starved. Confirming all partitions after each stall
  *    would cause the next stall.
+ * 5. A replica is also suspect after a withdrawal; see `ReadLease`. Rule 3 then applies only to a
+ *    node that cannot get a lease, and so gets requests only with `serve_isolated`.
  */
 import { concurrently } from '../base/concurrently.ts'
 import type { NodeId, PartitionId } from '../base/ids.ts'
@@ -21,6 +23,7 @@ import { compareWriteVersions } from '../base/write-version.ts'
 import type { ReplicatedMap } from './map/map.driver.ts'
 import type { ClusterMember } from './membership/member.driver.ts'
 import { followsPartition, lacksMajority, type PartitionRow } from './partition/index.ts'
+import type { ReadLease } from './read-lease/read-lease.driver.ts'
 import { SLOW_PEER_FACTOR } from './wire/index.ts'
 
 /**
@@ -54,10 +57,13 @@ export class StaleReplicas {
   readonly #self: NodeId
   readonly #member: ClusterMember
   readonly #map: ReplicatedMap
+  readonly #lease: Pick<ReadLease, 'hasFailed'>
   /** The suspect replicas whose confirmation is scheduled, in progress or received. */
   readonly #scheduled = new Map<PartitionId, Suspicion>()
   /** The other suspect replicas. They have not been read since the interruption. */
   readonly #unread = new Set<PartitionId>()
+  /** The suspect replicas that may have missed a withdrawal. */
+  readonly #withdrawn = new Set<PartitionId>()
   /** For each member that is reachable only through a relay, the time at which that began. */
   readonly #cutSinceMs = new Map<NodeId, number>()
   #upMembers: readonly NodeId[] = []
@@ -67,10 +73,11 @@ export class StaleReplicas {
   #hadQuorum = false
   #isConfirming = false
 
-  constructor(self: NodeId, member: ClusterMember, map: ReplicatedMap) {
+  constructor(self: NodeId, member: ClusterMember, map: ReplicatedMap, lease: ReadLease) {
     this.#self = self
     this.#member = member
     this.#map = map
+    this.#lease = lease
   }
 
   /** Whether `isStale` may be true for any partition. Cheap enough to check on every read. */
@@ -78,6 +85,7 @@ export class StaleReplicas {
     const hasSuspects = this.#scheduled.size > 0 || this.#unread.size > 0
     if (this.#hadQuorum) return hasSuspects || this.#wasPaused
     if (!hasSuspects) return false
+    if (this.#withdrawn.size > 0 && !this.#lease.hasFailed) return true
     // Without a quorum, replicas serve their local data. That does not apply while the peers are
     // still reconnecting, or if the quorum has returned since the last tick.
     return this.#isReconnecting || this.#member.roles.hasQuorum
@@ -86,9 +94,17 @@ export class StaleReplicas {
   /** Reports whether a read must bypass the replica, and if so schedules its confirmation. */
   isStale(partition: PartitionId): boolean {
     const row = this.#member.roles.partitions.table?.rows[partition]
-    if (row === undefined || lacksMajority(row, this.#upMembers)) return false
+    const isWithdrawn = this.#withdrawn.has(partition) && !this.#lease.hasFailed
+    if (!isWithdrawn && (row === undefined || lacksMajority(row, this.#upMembers))) return false
     this.#scheduleConfirmation(partition)
     return this.#scheduled.has(partition) || this.#wasPaused
+  }
+
+  withdraw(partitions: readonly PartitionId[]): void {
+    for (const partition of partitions) {
+      this.#withdrawn.add(partition)
+      this.#suspectOne(partition)
+    }
   }
 
   /** Detects interruptions, and advances the confirmations. Call it every `ROLES_TICK_MS`. */
@@ -110,7 +126,9 @@ export class StaleReplicas {
         this.#scheduleConfirmation(partition)
     }
     for (const [partition, { target }] of this.#scheduled) {
-      if (this.#isCurrent(partition, target)) this.#scheduled.delete(partition)
+      if (!this.#isCurrent(partition, target)) continue
+      this.#scheduled.delete(partition)
+      this.#withdrawn.delete(partition)
     }
     if (this.#scheduled.size > 0 && !this.#isConfirming) void this.#confirmAll()
   }
@@ -152,10 +170,13 @@ export class StaleReplicas {
 
   #suspect(isAffected: (row: PartitionRow) => boolean): void {
     this.#member.roles.partitions.table?.rows.forEach((row, partition) => {
-      if (!isAffected(row)) return
-      this.#scheduled.delete(partition as PartitionId)
-      this.#unread.add(partition as PartitionId)
+      if (isAffected(row)) this.#suspectOne(partition as PartitionId)
     })
+  }
+
+  #suspectOne(partition: PartitionId): void {
+    this.#scheduled.delete(partition)
+    this.#unread.add(partition)
   }
 
   #scheduleConfirmation(partition: PartitionId): void {
@@ -167,8 +188,7 @@ export class StaleReplicas {
     const isEmpty = status === undefined || status.last.seq === 0
     if (isEmpty && this.#followedRow(partition) === undefined) return true
     if (target === undefined) return false
-    // A closed replica has no cached data, and learns the committed version from its next message.
-    if (status === undefined) return true
+    if (status === undefined) return target.seq === 0
     return status.isComplete && !status.isFetching && compareWriteVersions(status.last, target) >= 0
   }
 
@@ -183,10 +203,17 @@ export class StaleReplicas {
     await concurrently(unconfirmed, CONFIRM_CONCURRENCY, async ([partition, suspicion]) => {
       if (this.#scheduled.get(partition) !== suspicion) return
       // Ignore errors. The reads that need the data report any damage.
-      const version = await this.#map.transfer.version(partition).catch(() => undefined)
-      if (version?.ok) suspicion.target = version.value
+      await this.#confirm(partition, suspicion).catch(() => {})
     })
     this.#isConfirming = false
+  }
+
+  async #confirm(partition: PartitionId, suspicion: Suspicion): Promise<void> {
+    const version = await this.#map.transfer.version(partition)
+    if (!version.ok) return
+    suspicion.target = version.value
+    // A closed replica may be behind too, and shows that only once it is open.
+    if (version.value.seq > 0) await this.#map.replicas.replica(partition)
   }
 
   #followedRow(partition: PartitionId): PartitionRow | undefined {

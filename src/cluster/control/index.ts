@@ -11,3 +11,4 @@ export type {
 } from './members.ts'
 export type { ProposedCommand } from './ordered-command.ts'
 export { ReplicatedControlStore } from './replicated-store.ts'
+export type { Watch } from './watch.ts'

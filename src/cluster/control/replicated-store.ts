@@ -1,6 +1,5 @@
 import type { NodeId, RequestId } from '../../base/ids.ts'
 import type {
-  ControlChange,
   ControlConflict,
   ControlEntry,
   ControlOperation,
@@ -112,7 +111,7 @@ export class ReplicatedControlStore implements ControlStore {
     return promise
   }
 
-  watch(prefix: string, from = this.#options.machine.state.revision): AsyncIterable<ControlChange> {
+  watch(prefix: string, from = this.#options.machine.state.revision): Watch {
     const watch = new Watch(this.#options.machine.state, {
       prefix,
       from,

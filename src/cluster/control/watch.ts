@@ -7,6 +7,9 @@ import type { ControlState } from './state.ts'
  * gets a `WatchTooLateError`, and must start again.
  */
 export class Watch implements AsyncIterableIterator<ControlChange, undefined> {
+  /** The revision up to which the consumer has handled all changes, once it has called `next`. */
+  handled: Revision | undefined
+  onHandled: (() => void) | undefined
   readonly #state: ControlState
   readonly #prefix: string
   readonly #decrypt: WatchOptions['decrypt']
@@ -65,6 +68,8 @@ export class Watch implements AsyncIterableIterator<ControlChange, undefined> {
     for (;;) {
       if (this.#isEnded) return { done: true, value: undefined }
       const change = this.#pending.shift() ?? this.#advance()
+      this.handled = change === undefined ? this.#revision : change.revision - 1
+      this.onHandled?.()
       if (change !== undefined) return { done: false, value: this.#decrypt(change) }
       await new Promise<void>((resolve) => {
         this.#wake = resolve

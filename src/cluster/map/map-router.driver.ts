@@ -10,7 +10,7 @@
  *    delayed attempt might not meet; see `isConflictFinal`.
  * 3. A call in flight is retried immediately when its partition gets a new primary.
  * 4. If a node responds that it is not the primary, the other replicas are tried in turn. The local
- *    table may be outdated, for example while this node's disk has no room for the log.
+ *    table may be outdated, for example after this node's disk has been full for long.
  * 5. A successful response is accepted even if the call has been retried since. Otherwise all the
  *    work of an overloaded primary would be wasted.
  * 6. The deadline is earlier while this node has no quorum; see `FailoverWait`.

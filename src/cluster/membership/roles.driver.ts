@@ -99,6 +99,11 @@ export class Roles {
     return this.#options.hasQuorum()
   }
 
+  /** Whether this node has a quorum, or may have lost it only through a CPU stall. */
+  get expectsQuorum(): boolean {
+    return this.hasQuorum || this.liveness.isAnyStarved
+  }
+
   /**
    * Reports whether the learner may become a voter. It must be steady and in contact with a quorum,
    * and a sole voter must first have copied its partitions to a second node.

@@ -117,8 +117,9 @@ export class Sequencer {
   }
 
   /**
-   * Applies a peer's decisions that continue this node's log, unless the disk is full or lagging.
-   * Reports whether the log has advanced.
+   * Applies a peer's decisions that continue this node's log, unless too many records wait for the
+   * disk. A node with a full disk therefore still learns of blocks and revocations. Reports whether
+   * the log has advanced.
    */
   adopt({ first, decisions }: Decided): boolean {
     if (this.#isDiskLagging) return false
@@ -172,13 +173,13 @@ export class Sequencer {
   }
 
   get #isDiskLagging(): boolean {
-    return this.journal.isFull || this.journal.backlog > BACKLOG_MAX
+    return this.journal.backlog > BACKLOG_MAX
   }
 
   #join(): void {
     const { ledger, host } = this.#options
     if (this.#agreement.isJoined || ledger.stalled !== undefined || !host.mayVote()) return
-    if (this.#isDiskLagging) return
+    if (this.journal.isFull || this.#isDiskLagging) return
     // After a forfeited slot the queues may differ, so propose only the head, which is most likely
     // the same on all nodes.
     const { head } = this.queue

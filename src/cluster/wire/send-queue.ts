@@ -6,6 +6,7 @@ import {
   DISK_CLOCK_CHANNEL,
   HEARTBEAT_CHANNEL,
   MAP_CHANNEL,
+  READ_LEASE_CHANNEL,
   RELAY_CHANNEL,
   REPLICA_CHANNEL,
 } from './transport.ts'
@@ -69,6 +70,7 @@ export class SendQueue {
       case CONSENSUS_CHANNEL:
       case DISK_CLOCK_CHANNEL:
       case HEARTBEAT_CHANNEL:
+      case READ_LEASE_CHANNEL:
         return this.#consensus
       case REPLICA_CHANNEL:
       case MAP_CHANNEL:

@@ -222,6 +222,8 @@ export const FORMATION_CHANNEL: Channel = 20
  * channel uses the queue with the highest priority.
  */
 export const DISK_CLOCK_CHANNEL: Channel = 21
+/** Renewals of read leases, and withdrawals. */
+export const READ_LEASE_CHANNEL: Channel = 22
 
 /** Minimum secret length. A shorter secret could be guessed offline from one recorded handshake. */
 export const SECRET_BYTES_MIN = 32

@@ -51,7 +51,7 @@ export class ControlTable<T> {
 
   /** Starts watching the prefix. Resolves after the first read, or when the table is closed. */
   open(): Promise<void> {
-    return this.#follower.follow(this.#options.prefix, () => this.load())
+    return this.#follower.followAll(this.#options.prefix, () => this.load())
   }
 
   close(): void {

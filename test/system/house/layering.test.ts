@@ -133,6 +133,7 @@ const ROOMS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>
     keys: ['control', 'wire', 'membership'],
     map: ['partition', 'wire'],
     blob: ['partition', 'wire', 'map'],
+    'read-lease': ['rabia', 'control', 'partition', 'wire', 'membership', 'map'],
     verify: ['partition', 'wire', 'map', 'blob'],
   },
   node: {

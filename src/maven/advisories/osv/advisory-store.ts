@@ -51,7 +51,9 @@ export class AdvisoryStore {
    * The set itself is loaded in the background.
    */
   open(): Promise<void> {
-    return this.#follower.follow(PREFIX, () => this.#follower.requestWithRetry(() => this.read()))
+    return this.#follower.followAll(PREFIX, () =>
+      this.#follower.requestWithRetry(() => this.read()),
+    )
   }
 
   close(): void {

@@ -32,7 +32,9 @@ export class BlockStore {
 
   /** Starts following the control state. Resolves once this node enforces all blocks. */
   open(): Promise<void> {
-    return this.#follower.follow(PREFIX, () => this.#follower.requestWithRetry(() => this.list()))
+    return this.#follower.followAll(PREFIX, () =>
+      this.#follower.requestWithRetry(() => this.list()),
+    )
   }
 
   close(): void {

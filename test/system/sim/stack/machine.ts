@@ -87,7 +87,9 @@ export class Machine {
     return this.ask((cluster) =>
       cluster.disk.isStalled
         ? 'its disk has stalled'
-        : (cluster.unavailableReason() ?? cluster.catchUpReason()),
+        : (cluster.unavailableReason() ??
+          cluster.catchUpReason() ??
+          (cluster.lease.hasFailed ? 'it has no read lease' : undefined)),
     )
   }
 

@@ -40,7 +40,8 @@ async function onThreeNodes(scenario: (site: Site, ...machines: Machine[]) => Pr
     for (const machine of site.machines) machine.start()
     await site.untilFullStrength()
     await writeAll(site.machines[0]!, 'old')
-    await sleep(500)
+    // A started node confirms its replicas in the background.
+    await sleep(15_000)
     expect(site.machines.flatMap(peekAll)).toEqual(['old', 'old', 'old'])
     await scenario(site, ...site.machines)
   })
