@@ -33,6 +33,8 @@ export type BringUpParts = {
   readonly loaded: LoadedSlices
   /** Whether this is the only node. */
   readonly isAlone: boolean
+  /** The setting `cluster.serve_isolated`. */
+  readonly servesIsolated: boolean
   readonly slicePlatform: SlicePlatform
   readonly platform: Platform
   readonly certificates: RouteCertificates
@@ -157,12 +159,12 @@ export class BringUp {
   }
 
   /**
-   * Starts the repository version that ran last, without a quorum. Returns false if the local state
-   * is too old, or if the node is stopping.
+   * Starts the repository version that ran last, without a quorum. Returns false without
+   * `serve_isolated`, if the local state is too old, or if the node is stopping.
    */
   async #startRepository(): Promise<boolean> {
-    const { cluster, wait, survivor, loaded, slicePlatform } = this.#parts
-    if (wait.isStopped || !(await cluster.lastQuorum.useForReads())) return false
+    const { cluster, wait, survivor, loaded, slicePlatform, servesIsolated } = this.#parts
+    if (!servesIsolated || wait.isStopped || !(await cluster.lastQuorum.useForReads())) return false
     const { control } = survivor
     await loaded.repository.start({
       mountsOf: slicePlatform.mountsOf,
@@ -221,7 +223,7 @@ const NO_QUORUM =
   'this node has no quorum: it serves only its status, its metrics and some releases. These are the releases that it already knows to be completely deployed'
 const NO_QUORUM_NO_RELEASES =
   'this node has no quorum: it serves its status and metrics, but no releases. ' +
-  'Serving releases requires that the node had a quorum within the last day'
+  'Serving releases requires cluster.serve_isolated, and a quorum within the last day'
 
 /**
  * Time for which a stopping cluster member waits while it stores the bundled services. If the other

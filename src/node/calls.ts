@@ -11,6 +11,7 @@ import { grantHint } from '../slice/challenge.http.ts'
 import type { ServiceConnections } from '../slice/context/server/connections.http.ts'
 import type { Principal } from '../slice/index.ts'
 import { repositoryMethods } from './artifacts.ts'
+import { NOT_CURRENT } from './http/lease-gate.ts'
 import type { LoadedSlices } from './slices.ts'
 
 /**
@@ -33,7 +34,11 @@ export function createPlatformCalls(
     changes: platform.changes,
     inside(service, caller) {
       if (service !== repository.name) return undefined
-      return createTarget((method, input) => callRepository(repository, method, input, caller))
+      return createTarget(async (method, input) => {
+        const isCurrent = cluster.lease.isHeld || (await cluster.lease.renewed())
+        if (!isCurrent) return unsent('overloaded', NOT_CURRENT.detail)
+        return callRepository(repository, method, input, caller)
+      })
     },
     perBlueprint(service) {
       const { descriptor, version } = platform.services.versionHere(service) ?? {}

@@ -33,6 +33,7 @@ export function createAccess(
       waitUntilAvailable: () => wait.until(() => survivor.isReadingLocally || wait.isAvailable),
     },
     map: cluster.map,
+    lease: cluster.lease,
     reachedMs: () => cluster.deletionClock.reachedMs(),
     isKnownByAll: (feature) => cluster.isKnownByAll(feature),
     onChange: (state) => {

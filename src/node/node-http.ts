@@ -38,13 +38,17 @@ type MountParts = ServerParts & {
 
 /** Creates the server with the start page, the health checks and the metrics. */
 export function createHttpServer(
-  { metrics, loaded, tls }: NodeParts,
+  { cluster, metrics, loaded, tls }: NodeParts,
   { config, logger, requestLog }: NodeOptions,
   { authenticator, readiness }: ServerParts,
 ): HttpServer {
   return new HttpServer({
     guard: new Guard(config.host, config.hosts),
     authenticator,
+    leaseGate: config.cluster && {
+      lease: cluster.lease,
+      servesIsolated: config.cluster.servesIsolated,
+    },
     metrics,
     pathPrefix: config.pathPrefix,
     publicPath: publicPathOf(config),

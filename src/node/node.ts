@@ -212,6 +212,7 @@ function wireNode(parts: NodeParts, options: NodeOptions): WiredParts {
     backups,
     slicePlatform: slicePlatform(parts, http, options, host),
     isAlone: config.cluster === undefined,
+    servesIsolated: config.cluster?.servesIsolated === true,
     adminTokenFile: config.adminTokenFile,
     adminTokenKeeper: options.adminTokenKeeper,
     ownUrls: () => ownUrlsOf(config, http.port),

@@ -36,7 +36,7 @@ export class NodeReadiness {
     const reason =
       cluster.unavailableReason() ?? cluster.catchUpReason() ?? this.#slices.notReadyReason()
     if (reason !== undefined) return reason
-    if (this.isOutdated) return 'catching up with the other nodes'
+    if (this.isOutdated || cluster.lease.hasFailed) return 'catching up with the other nodes'
     if (!this.areVersionsStored) return 'the node is starting its services'
     if (this.awaitsAdminToken) return 'the node is creating the admin token'
     return cluster.readiness.newcomerReason()

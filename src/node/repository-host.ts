@@ -10,7 +10,7 @@ import { clusterFailure } from './api/api-refusal.ts'
 import { type PublicAddress, rootUrlOf } from './ui/shown-url.ts'
 
 type HostParts = {
-  readonly cluster: Pick<Cluster, 'isKnownByAll'>
+  readonly cluster: Pick<Cluster, 'isKnownByAll' | 'lease'>
   readonly platform: Pick<Platform, 'askAll' | 'announceLocations'>
   readonly access: RightStores
   readonly bundleKeys: RepositoryHost['bundleKeys']
@@ -43,6 +43,7 @@ export function repositoryHost({
       announceLocations: async (locations) => {
         if (cluster.isKnownByAll('artifact-locations')) await platform.announceLocations(locations)
       },
+      withdraw: (space, partitionKeys) => cluster.lease.withdraw(space, partitionKeys),
     },
     rootUrlOf: (request) => rootUrlOf(request, address),
     rightsOn: async (repository) => {

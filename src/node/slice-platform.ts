@@ -20,7 +20,7 @@ type SlicePlatformParts = {
 
 /** Returns the factories for the contexts and mounts of slices that run inside the node. */
 export function slicePlatform(
-  { cluster, metrics, loaded: { configurations }, auditor }: SlicePlatformParts,
+  { cluster, metrics, loaded: { configurations, repository }, auditor }: SlicePlatformParts,
   server: HttpServer,
   { config: { data }, logger }: { readonly config: { data: string }; readonly logger: Logger },
   host: RepositoryHost,
@@ -34,7 +34,7 @@ export function slicePlatform(
       metrics: metrics.forSlice(identity.name),
       clock: { nowMs: () => Date.now() },
       deletionClock: cluster.deletionClock,
-      control: cluster.control,
+      control: identity.name === repository.name ? cluster.lease.control : cluster.control,
       map: cluster.map,
       blobs: cluster.blobs,
       http,

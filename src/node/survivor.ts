@@ -8,7 +8,7 @@ import type { Cluster } from '../cluster/cluster.driver.ts'
  */
 export class Survivor {
   /**
-   * The cluster's control store, except that reads during `readLocally` use only the local copy.
+   * The lease's control store, except that reads during `readLocally` use only the local copy.
    */
   readonly control: ControlStore
   readonly #cluster: Cluster
@@ -16,15 +16,15 @@ export class Survivor {
   #isReadingLocally = false
 
   constructor(cluster: Cluster) {
-    const { control } = cluster
+    const { control, lease } = cluster
     this.#cluster = cluster
     this.control = {
       get: async (key) =>
         this.#isReadingLocally ? ok(control.applied.get(key)) : control.get(key),
       list: async (prefix) =>
         this.#isReadingLocally ? ok(control.applied.list(prefix)) : control.list(prefix),
-      write: (operations, options) => control.write(operations, options),
-      watch: (prefix, from) => control.watch(prefix, from),
+      write: (operations, options) => lease.control.write(operations, options),
+      watch: (prefix, from) => lease.control.watch(prefix, from),
     }
   }
 

@@ -6,6 +6,7 @@
 import type { IncomingMessage } from 'node:http'
 import type { PublicProxies } from '../base/build-setup.ts'
 import type { Digest } from '../base/ids.ts'
+import type { OutcomeUnknown } from '../base/port.ts'
 import type { Result } from '../base/result.ts'
 import type { AdminRefusal } from './admin-method.ts'
 import type { RunningBuild } from './hosting.ts'
@@ -119,6 +120,14 @@ export type RepositoryHost = {
     }>
     /** Sends the locations to all reachable nodes, and waits for them. Absent up to 0.4.0. */
     readonly announceLocations?: (locations: ArtifactLocations) => Promise<void>
+    /**
+     * Resolves once no node answers from a state before the committed writes to these partition
+     * keys, or to any, or before a control write that this node has seen. Absent on 0.11.0 nodes.
+     */
+    readonly withdraw?: (
+      space: string,
+      partitionKeys?: Iterable<string>,
+    ) => Promise<Result<void, OutcomeUnknown>>
   }
   /** Returns the server's root URL as the request's sender sees it, without a trailing slash. */
   readonly rootUrlOf?: (request: IncomingMessage) => string

@@ -1,8 +1,10 @@
 import type { TrustRule } from '../../api-types/trust.ts'
 import type { Jobs } from '../../base/jobs.ts'
-import type { DistributedMap } from '../../base/port.ts'
-import { ok } from '../../base/result.ts'
+import type { DistributedMap, OutcomeUnknown } from '../../base/port.ts'
+import { ok, type Result } from '../../base/result.ts'
+import { USER_SPACE } from '../../base/stored-names.ts'
 import type { Feature } from '../../cluster/index.ts'
+import type { ReadLease } from '../../cluster/read-lease/read-lease.driver.ts'
 import type { Log } from '../../slice/index.ts'
 import type { AccessState } from './authenticator.ts'
 import type { ControlAccess } from './control-table.ts'
@@ -11,7 +13,7 @@ import { GrantStore } from './grant-store.ts'
 import { LastUse } from './last-use.ts'
 import { AccessPolicy, type AnonymousAccess } from './policy.ts'
 import { SignInLinks } from './sign-in-links.ts'
-import type { TokenRecord } from './token.ts'
+import { isExpired, type TokenRecord } from './token.ts'
 import { TokenCipher } from './token-cipher.ts'
 import { TokenRequirement } from './token-requirement.ts'
 import { TokenStore } from './token-store.ts'
@@ -25,7 +27,7 @@ import { PersonalTokens } from './users/personal-tokens.ts'
 import { Recheck } from './users/recheck.ts'
 import { SignInSection, type SignInSettings } from './users/settings.ts'
 import { SignInAttempts } from './users/sign-in-attempts.ts'
-import { type UserChange, type UserRecord, UserStore } from './users/user-store.ts'
+import { USERS_KEY, type UserChange, type UserRecord, UserStore } from './users/user-store.ts'
 
 export type AccessSettings = {
   readonly anonymous: AnonymousAccess
@@ -38,6 +40,7 @@ export type AccessControlOptions = {
   readonly settings: AccessSettings
   readonly control: ControlAccess
   readonly map: DistributedMap
+  readonly lease: Pick<ReadLease, 'withdraw' | 'onKeyWithdrawn'>
   /** Returns the cluster time used to delete expired tokens. See `DeletionClock`. */
   readonly reachedMs: () => number
   readonly isKnownByAll: (feature: Feature) => boolean
@@ -135,6 +138,7 @@ export class AccessControl {
     const onUse = this.#onUse
     this.#personalTokens = new PersonalTokens({ users, policy, onUse, recheckMs, hasProvider })
     this.#verifiers = [this.jobTokens, this.#personalTokens]
+    options.lease.onKeyWithdrawn(USER_SPACE, USERS_KEY, () => this.#forgetUsers())
     if (!hasProvider) return
     this.#recheck = new Recheck({
       users,
@@ -179,6 +183,11 @@ export class AccessControl {
     }
   }
 
+  /** Resolves once no node answers by the tokens, grants or users from before this call. */
+  withdraw(): Promise<Result<void, OutcomeUnknown>> {
+    return this.#options.lease.withdraw(USER_SPACE, [USERS_KEY])
+  }
+
   async close(): Promise<void> {
     this.tokens.close()
     this.grants.close()
@@ -211,18 +220,26 @@ export class AccessControl {
     await this.#options.audit('lock', `user:${name}`)
   }
 
-  /** Clears the cached credentials if the change revokes tokens or affects permissions. */
-  #onUserChange({ before, after }: UserChange): void {
-    if (before === undefined) return
+  /** Withdraws the cached credentials if the change revokes tokens or affects permissions. */
+  async #onUserChange({ before, after }: UserChange): Promise<Result<void, OutcomeUnknown>> {
+    if (before === undefined) return ok(undefined)
     const remaining = new Set(after?.tokens.map(({ sha256 }) => sha256))
     const revoked = before.tokens.filter(({ sha256 }) => !remaining.has(sha256))
     const hasSamePermissions =
       before.groups.join('\n') === after?.groups.join('\n') &&
       before.leftMs === after.leftMs &&
-      before.disabledMs === after.disabledMs
-    if (revoked.length === 0 && hasSamePermissions) return
+      before.disabledMs === undefined &&
+      after.disabledMs === undefined
     for (const { sha256 } of revoked) this.lastUse.forget(sha256)
-    this.#personalTokens.forget(before.name)
+    const nowMs = Date.now()
+    if (hasSamePermissions && revoked.every((token) => isExpired(token, nowMs)))
+      return ok(undefined)
+    this.#forgetUsers()
+    return this.withdraw()
+  }
+
+  #forgetUsers(): void {
+    this.#personalTokens.forget()
     this.#publish()
   }
 }

@@ -20,6 +20,7 @@ export type ClusterConfig = Peering & {
   readonly isListenGiven: boolean
   /** Paths of the secret files and the TLS key file. */
   readonly keyFiles: readonly string[]
+  readonly servesIsolated: boolean
 }
 
 /**
@@ -95,6 +96,11 @@ export const ClusterSection = z.strictObject({
   zone: Zone.optional(),
   /** How long a member may be down before its replicas are rebuilt. The default is 30 minutes. */
   replaceAfter: z.optional(durationWithUnit('must be a duration such as "30m"')),
+  /**
+   * Serves releases while this node cannot reach a majority. It then may serve files that have been
+   * deleted or blocked, and accept tokens that have been revoked.
+   */
+  serveIsolated: z._default(boolean(), false),
   /**
    * A PEM certificate file for mutual TLS between nodes. Without a certificate, nodes encrypt their
    * traffic with the cluster secret. If the certificate has `extendedKeyUsage`, that extension must
@@ -174,6 +180,7 @@ export function readClusterConfig(
     previousSecret: previousSecret.value,
     openSecretFile,
     keyFiles,
+    servesIsolated: section.serveIsolated,
     join,
     autoJoin,
     needsEnrollment,

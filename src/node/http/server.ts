@@ -17,9 +17,11 @@ import { Connections, INACTIVITY_TIMEOUT_MS } from './connections.ts'
 import { closeWhenUnauthorized, verifyCredentials } from './credentials.ts'
 import { type ExchangeSettings, HttpExchange } from './exchange.ts'
 import { retainHiddenClasses } from './hidden-classes.ts'
+import { isServedIsolated, type LeaseGate, NOT_CURRENT, needsNoLease } from './lease-gate.ts'
 import { bind, countAgainst, createListener } from './listener.ts'
 import { Mounts, SliceMounts } from './mounts.ts'
 import { routedTarget } from './path-prefix.ts'
+import { RETRY_SOON } from './refusal.ts'
 import {
   isForConsole,
   isFrameUpgrade,
@@ -45,6 +47,8 @@ const WARNING_INTERVAL_MS = 60_000
 export type HttpParts = ExchangeSettings & {
   readonly guard: Guard
   readonly authenticator: Authenticator
+  /** Absent on a standalone server. */
+  readonly leaseGate?: LeaseGate | undefined
   readonly metrics: NodeMetrics
   readonly logger: Logger
   readonly requestLog?: RequestLog | undefined
@@ -62,9 +66,9 @@ export type HttpParts = ExchangeSettings & {
 }
 
 /**
- * The node's HTTP server. A request passes the guard, unless it is a health probe, and then the
- * authenticator. It goes to the handler mounted at its first path segment. The target has the path
- * prefix removed, but its escapes and dot segments are left as they are.
+ * The node's HTTP server. A request passes the guard, unless it is a health probe, then the lease
+ * gate and the authenticator. It goes to the handler mounted at its first path segment. The target
+ * has the path prefix removed, but its escapes and dot segments are left as they are.
  */
 export class HttpServer {
   readonly #parts: HttpParts
@@ -249,7 +253,26 @@ export class HttpServer {
       exchange.refuse(GUARD_PROBLEMS[refusal.kind](refusal.detail))
       return
     }
-    const principal = this.#principalOf(request, isProbe)
+    const { leaseGate, authenticator } = this.#parts
+    const isCurrent = leaseGate === undefined || leaseGate.lease.isHeld
+    // Before the tokens are loaded, the node has nothing in memory.
+    if (isCurrent || isProbe || !authenticator.isReady) this.#authenticate(exchange, path, isProbe)
+    else this.#run(() => this.#awaitLease(leaseGate, exchange, path), exchange)
+  }
+
+  async #awaitLease(gate: LeaseGate, exchange: HttpExchange, path: string): Promise<void> {
+    const { request, response } = exchange
+    const isServed =
+      needsNoLease(path, this.#principalOf(request, false)) ||
+      (await gate.lease.renewed()) ||
+      isServedIsolated(gate, request.method, path)
+    if (response.destroyed) return
+    if (isServed) this.#authenticate(exchange, path, false)
+    else exchange.refuse(NOT_CURRENT, RETRY_SOON)
+  }
+
+  #authenticate(exchange: HttpExchange, path: string, isProbe: boolean): void {
+    const principal = this.#principalOf(exchange.request, isProbe)
     if (principal === undefined) {
       this.#run(async () => {
         const isVerified = await verifyCredentials(this.#parts.authenticator, exchange)

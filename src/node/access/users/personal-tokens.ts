@@ -29,14 +29,12 @@ export type PersonalTokensOptions = {
 }
 
 /**
- * Cache lifetime of a verified token. The map cannot be watched, so other nodes that can read it
- * need up to this long to notice a revocation.
+ * Cache lifetime of a verified token. A revocation ends it earlier, but the clock also suspends a
+ * user whom the identity provider has not confirmed.
  */
 const CACHE_LIFETIME_MS = 2_000
 
-/**
- * Timeout for reading a user. Without a quorum, builds then continue with the last known record.
- */
+/** Time after which a request continues with the user's last known record, as in a failover. */
 const READ_TIMEOUT_MS = 1_000
 
 /** Cache lifetime of a token that was verified against the last known record. */
@@ -71,7 +69,7 @@ export function makeLoginToken(user: string, nowMs: number, lifetimeMs: number) 
  */
 export class PersonalTokens implements TokenVerifier {
   readonly #options: PersonalTokensOptions
-  readonly #lastKnown = boundedMap<string, UserRecord>(LAST_KNOWN_MAX)
+  #lastKnown = boundedMap<string, UserRecord>(LAST_KNOWN_MAX)
 
   constructor(options: PersonalTokensOptions) {
     this.#options = options
@@ -100,20 +98,22 @@ export class PersonalTokens implements TokenVerifier {
     return ok({ principal: this.#principalOf(user, token), validUntilMs })
   }
 
-  /**
-   * Drops a user's last known record. Call it after a change, so that the fallback is not stale.
-   */
-  forget(name: string): void {
-    this.#lastKnown.delete(userIdOf(name))
+  /** Drops the last known records, including those of the reads in progress. */
+  forget(): void {
+    this.#lastKnown = boundedMap(LAST_KNOWN_MAX)
   }
 
   async #read(id: string): Promise<{ user: UserRecord | undefined; isCurrent: boolean }> {
     const { users } = this.#options
-    const timeout = sleep(READ_TIMEOUT_MS, undefined, { ref: false })
-    const read = await Promise.race([users.get(id), timeout])
-    if (!read?.ok) return { user: this.#lastKnown.get(id) ?? users.peek(id), isCurrent: false }
-    if (read.value === undefined) this.#lastKnown.delete(id)
-    else this.#lastKnown.set(id, read.value)
+    const lastKnown = this.#lastKnown
+    const reading = users.get(id)
+    const timely = await Promise.race([reading, sleep(READ_TIMEOUT_MS, undefined, { ref: false })])
+    const fallback = timely?.ok ? undefined : (lastKnown.get(id) ?? users.peek(id))
+    if (fallback !== undefined) return { user: fallback, isCurrent: false }
+    const read = await reading
+    if (!read.ok) return { user: undefined, isCurrent: false }
+    if (read.value === undefined) lastKnown.delete(id)
+    else lastKnown.set(id, read.value)
     return { user: read.value, isCurrent: true }
   }
 

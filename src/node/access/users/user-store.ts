@@ -71,11 +71,11 @@ export type UserChange = {
 export type UserStoreOptions = {
   readonly map: DistributedMap
   readonly newRequestId: () => RequestId
-  /** Called after each change that this node has made. */
-  readonly onChange: (change: UserChange) => void
+  /** Called after each change that this node has made. The change is acknowledged after it. */
+  readonly onChange: (change: UserChange) => Promise<Result<void, OutcomeUnknown>>
 }
 
-const PARTITION_KEY = 'users'
+export const USERS_KEY = 'users'
 
 /** Returns the key of a user's record. It is a hash of the name, since personal tokens embed it. */
 export function userIdOf(name: string): string {
@@ -91,19 +91,19 @@ export class UserStore {
   }
 
   async get(id: string): Promise<Result<UserRecord | undefined, Unavailable>> {
-    const entry = await this.#space.get(PARTITION_KEY, id)
+    const entry = await this.#space.get(USERS_KEY, id)
     return entry.ok ? ok(entry.value && decode(entry.value.value)) : entry
   }
 
   /** Returns this node's local copy of a user, which may be stale; undefined if there is none. */
   peek(id: string): UserRecord | undefined {
-    const entry = this.#space.peek(PARTITION_KEY, id)
+    const entry = this.#space.peek(USERS_KEY, id)
     return entry && decode(entry.value)
   }
 
   /** Returns all users, sorted by name. */
   async list(): Promise<Result<readonly UserRecord[], Unavailable>> {
-    const entries = await scanAll(this.#space, PARTITION_KEY)
+    const entries = await scanAll(this.#space, USERS_KEY)
     if (!entries.ok) return entries
     const users = entries.value.flatMap(({ value }) => decode(value) ?? [])
     return ok(users.sort((a, b) => (a.name < b.name ? -1 : 1)))
@@ -120,7 +120,7 @@ export class UserStore {
     const { onChange } = this.#options
     const sortKey = userIdOf(name)
     return retryOnConflict(CONTENDED, async () => {
-      const entry = await this.#space.get(PARTITION_KEY, sortKey)
+      const entry = await this.#space.get(USERS_KEY, sortKey)
       if (!entry.ok) return entry
       const storedBytes = entry.value?.value
       const before = storedBytes && decode(storedBytes)
@@ -140,8 +140,8 @@ export class UserStore {
       }
       if (written.ok) {
         const change = { before, after }
-        onChange(change)
-        return ok(change)
+        const applied = await onChange(change)
+        return applied.ok ? ok(change) : applied
       }
       if (written.error.kind === 'no-space') return err(DISK_FULL)
       return written.error.kind === 'conflict' ? 'conflict' : err(written.error)
@@ -149,7 +149,7 @@ export class UserStore {
   }
 
   #write(operation: MapOperation) {
-    return this.#space.write(PARTITION_KEY, [operation], {
+    return this.#space.write(USERS_KEY, [operation], {
       requestId: this.#options.newRequestId(),
     })
   }

@@ -1,3 +1,5 @@
+import type { AccessControl } from '../../../access/access-control.ts'
+import { clusterFailure } from '../../api-refusal.ts'
 import type { Route } from '../../route.ts'
 import type { AccessRouteParts } from './checks.ts'
 import { grantRoutes } from './grants.ts'
@@ -22,5 +24,18 @@ export function accessRoutes(parts: AccessRouteParts): Route[] {
     ...ownAccountRoutes(parts),
     ...userRoutes(parts.access),
     ...localUserRoutes(parts),
-  ]
+  ].map((route) => (route.endpoint.method === 'DELETE' ? repeatable(route, parts.access) : route))
+}
+
+/** Makes a revocation that finds nothing wait for all nodes, since it may repeat a failed one. */
+function repeatable({ endpoint, serve }: Route, access: AccessControl): Route {
+  return {
+    endpoint,
+    async serve(request) {
+      const refusal = await serve(request)
+      if (refusal?.problem.status !== 404) return refusal
+      const withdrawn = await access.withdraw()
+      return withdrawn.ok ? refusal : clusterFailure(withdrawn.error, 'Try again.')
+    },
+  }
 }
