@@ -36,6 +36,7 @@ import { FactSource } from './store/facts.ts'
 import { LocationIndex } from './store/location-index.ts'
 import { ArtifactStore } from './store/store.ts'
 import { Tree } from './store/tree.ts'
+import { Withdrawals } from './store/withdrawals.ts'
 import { Accounting } from './write/accounting.ts'
 import { Admission } from './write/admission.ts'
 import { BundledLibrary } from './write/deploy/bundled-library.ts'
@@ -109,6 +110,7 @@ function createStores(context: InlineContext, runtime: Runtime) {
     keepsHistory: async () => (await context.cluster?.supports('file-history')) === true,
     repositories: new Repositories(repositories, offline),
     store,
+    withdrawals: new Withdrawals(context.cluster),
     tree: new Tree(store),
     stageStore: new StageStore(store),
     facts: new FactSource(store),
@@ -161,7 +163,7 @@ function createPolicy(
 
 function createWrites(stores: Stores, { claims, policy, counter }: Rules) {
   const { store, tree, facts, locations, repositories, uploadBytesMax } = stores
-  const { hosting, audit, jobs, sleep } = stores
+  const { hosting, audit, jobs, sleep, withdrawals } = stores
   const quotas = new Quotas(stores)
   // The callback breaks a dependency cycle: `storage` needs `removal`, which needs `accounting`.
   const accounting = new Accounting(quotas, (proxy, change) => storage.add(proxy, change))
@@ -180,6 +182,7 @@ function createWrites(stores: Stores, { claims, policy, counter }: Rules) {
     accounting,
     outbox,
     reservations,
+    withdrawals,
   })
   const removal = new Removal({
     store,
@@ -192,7 +195,7 @@ function createWrites(stores: Stores, { claims, policy, counter }: Rules) {
     reservations,
     isShortOfSpace,
   })
-  const remover = new Remover({ store, tree, facts, removal, reservations })
+  const remover = new Remover({ store, tree, facts, removal, reservations, withdrawals })
   const storage: ProxyStorage = new ProxyStorage({
     store,
     tree,

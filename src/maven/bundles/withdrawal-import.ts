@@ -62,8 +62,10 @@ export class WithdrawalImport {
       const removed = await remover.removeFiles(repository, layout.artifactDirectory, files, {
         cause,
       })
-      if (!removed.ok) return removed
+      if (!removed.ok) return remover.acknowledge<void>(cause, removed)
     }
+    const acknowledged = await remover.acknowledge(cause, ok(undefined))
+    if (!acknowledged.ok) return acknowledged
     for (const file of pending.value) {
       const recorded = await importedBundles.withdraw(file, manifest.createdMs)
       if (!recorded.ok) return recorded

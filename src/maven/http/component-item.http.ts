@@ -1,5 +1,5 @@
 /** Serves `GET` and `DELETE` on Nexus's `/service/rest/v1/components/<id>` and `/assets/<id>`. */
-import { ok, type Result } from '../../base/result.ts'
+import { err, ok, type Result } from '../../base/result.ts'
 import type { Exchange } from '../../slice/index.ts'
 import { artifactPath } from '../model/coordinates.ts'
 import { type LayoutPath, parseLayout } from '../model/layout.ts'
@@ -8,6 +8,7 @@ import { type Refusal, refusal } from '../model/refusal.ts'
 import { scopeOf } from '../policy/access/scope.ts'
 import { checkDelete } from '../policy/access/writable.ts'
 import { filesStoredUnder, type RepositoryFile } from '../read/repository-files.ts'
+import { partitionKeyOf } from '../store/partition-key.ts'
 import { findDeletable } from '../write/trash/delete-target.ts'
 import { type ComponentListParts, type ItemKind, refuseAsNexus } from './component-list.http.ts'
 import { type DeleteRequestParts, newRemoveOptions } from './delete.http.ts'
@@ -100,7 +101,7 @@ async function deleteItem(
   item: Item,
 ): Promise<Refusal | undefined> {
   const { principal, response } = exchange
-  const { store } = parts
+  const { store, remover } = parts
   const { layout } = item
   const found = findDeletable(parts.repositories, principal, item.repository)
   if (!found.ok) return found.error
@@ -109,13 +110,15 @@ async function deleteItem(
   if (!allowed.ok) return allowed.error
   const files = await readItemFiles(parts, exchange, item)
   if (!files.ok) return files.error
-  if (files.value.length === 0) return NO_SUCH_ITEM
   const options = newRemoveOptions(store, exchange)
-  const isComponent = !item.isFile && layout.kind === 'artifact'
-  const removed = isComponent
-    ? await parts.remover.removeBuild(repository, layout, options)
-    : await parts.remover.remove(repository, layout.path, options)
-  if (!removed.ok) return removed.error
+  options.cause.touched.add(partitionKeyOf(repository.name, layout.artifactDirectory))
+  const remove = () =>
+    !item.isFile && layout.kind === 'artifact'
+      ? remover.removeBuild(repository, layout, options)
+      : remover.remove(repository, layout.path, options)
+  const removed = files.value.length === 0 ? err(NO_SUCH_ITEM) : await remove()
+  const acknowledged = await remover.acknowledge(options.cause, removed)
+  if (!acknowledged.ok) return acknowledged.error
   response.writeHead(204).end()
   return undefined
 }

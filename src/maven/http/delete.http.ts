@@ -46,12 +46,10 @@ export async function handleDelete(
     )
   const allowed = await checkDelete(store, principal, repository.value, path)
   if (!allowed.ok) return allowed.error
-  const removed = await parts.remover.remove(
-    repository.value,
-    path,
-    newRemoveOptions(store, exchange),
-  )
-  if (!removed.ok) return removed.error
+  const options = newRemoveOptions(store, exchange)
+  const removed = await parts.remover.remove(repository.value, path, options)
+  const acknowledged = await parts.remover.acknowledge(options.cause, removed)
+  if (!acknowledged.ok) return acknowledged.error
   response.writeHead(204).end()
   return undefined
 }

@@ -24,6 +24,7 @@ import { type FileRecord, reservationKey, type Sums } from '../store/record.ts'
 import { recordOperations } from '../store/record-operations.ts'
 import type { ArtifactStore, StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
+import type { Withdrawals } from '../store/withdrawals.ts'
 import type { Accounting } from './accounting.ts'
 import { type Actor, ADMISSION_RULES, type AdmissionEntryPoint } from './entry-points.ts'
 import { type ChangedFiles, fileEvent, versionEvent } from './events.ts'
@@ -39,6 +40,7 @@ export type AdmissionParts = {
   readonly accounting: Accounting
   readonly outbox: Outbox
   readonly reservations: Reservations
+  readonly withdrawals: Withdrawals
   readonly counter: Pick<DownloadCounter, 'noteUse'>
 }
 
@@ -249,7 +251,7 @@ export class Admission {
     write: AdmittedWrite,
     operations: readonly MapOperation[],
   ): Promise<Admitted> {
-    const { store, outbox, accounting, counter } = this.#parts
+    const { store, outbox, accounting, counter, withdrawals } = this.#parts
     const { repository, writer } = request
     const partitionKey = partitionKeyOf(repository.name, write.artifactDirectory)
     const settle = async (isWritten: boolean) => {
@@ -264,7 +266,8 @@ export class Admission {
     const written = await outbox.write({ partitionKey, operations, events, writer, settle })
     if (written.ok) {
       await write.onRecorded?.('written')
-      return ok('written')
+      const isWithdrawal = request.actor.entryPoint !== 'fetch' && write.files.some(changesRelease)
+      return isWithdrawal ? withdrawals.acknowledge(ok('written'), [partitionKey]) : ok('written')
     }
     if (written.error.kind === 'outcome-unknown') await write.onRecorded?.('unknown')
     return written.error.kind === 'conflict' ? ok('conflict') : err(storeRefusal(written.error))
@@ -298,6 +301,11 @@ function reservableModuleOf(
   if (layout.kind === 'artifact' && layout.snapshot !== undefined) return undefined
   const version = layout.kind === 'artifact' ? layout.baseVersion : undefined
   return { repository: repository.name, artifactDirectory, version }
+}
+
+/** Reports whether the file gives other bytes to a release, which nodes serve from memory. */
+function changesRelease({ layout, record, replaces }: NewFile): boolean {
+  return replaces !== undefined && isRelease(layout) && replaces.sums.sha256 !== record.sums.sha256
 }
 
 function changeOf({ files }: AdmittedWrite): Amount {

@@ -22,7 +22,7 @@ import {
   readEntries,
   releaseRemoved,
 } from '../store/entry-move.ts'
-import { partitionKeyOf } from '../store/partition-key.ts'
+import { type PartitionKey, partitionKeyOf } from '../store/partition-key.ts'
 import { checkPrecondition, type Precondition } from '../store/precondition.ts'
 import { isFileKey, reservationKey } from '../store/record.ts'
 import { checkNotRestoring } from '../store/restore-state.ts'
@@ -67,6 +67,8 @@ export type RemovalCause = {
   readonly actor: Actor<RemovalEntryPoint>
   /** Deletion under which the files go to the trash. Undefined deletes them permanently. */
   readonly deletion: Deletion | undefined
+  /** The artifacts in which `Remover` has looked for files, for `Remover.acknowledge`. */
+  readonly touched: Set<PartitionKey>
 }
 
 export type RemovalRequest = {
@@ -101,7 +103,7 @@ export function newRemovalCause(
 ): RemovalCause {
   const { trashAs, expiresEarly }: RemovalRules = REMOVAL_RULES[actor.entryPoint]
   const deletion = trashAs && { ...newDeletion(store, actor.name, trashAs), expiresEarly }
-  return { actor, deletion }
+  return { actor, deletion, touched: new Set() }
 }
 
 /** The entries of one write. */

@@ -9,6 +9,7 @@ import { judgeRepository, type RepositoryVerdict } from './repository-verdict.ts
 import { ServiceLoad, type ServiceReport } from './service-load.ts'
 import { Services } from './services.ts'
 import { perform } from './stage.ts'
+import { WithdrawalLoad } from './withdrawal-load.ts'
 import { type Outcomes, Workload } from './workload.ts'
 
 export type CampaignOptions = {
@@ -54,6 +55,7 @@ export type RepositoryReport = {
   /** The longest window without an acknowledged upload after one node was killed; 0 when none was. */
   readonly gapMsMax: number
   readonly verdict: RepositoryVerdict
+  readonly withdrawals: WithdrawalLoad['outcomes']
 }
 
 /** Runs the plan of a seed on a new cluster under load, and judges what came of it. */
@@ -90,6 +92,7 @@ class Course {
   readonly #options: CampaignOptions
   readonly #control: Workload | undefined
   readonly #repository: RepositoryLoad | undefined
+  readonly #withdrawals: WithdrawalLoad | undefined
   readonly #services: ServiceLoad | undefined
   readonly #steps = new Map<StepKind, number>()
   readonly #faults: string[] = []
@@ -118,11 +121,13 @@ class Course {
         readers: Math.ceil(builders / 2),
         ...target,
       })
+    if (builders > 0)
+      this.#withdrawals = new WithdrawalLoad({ random: random('withdrawals'), ...target })
   }
 
   async run(): Promise<Campaign> {
     const { nodes } = this.#options
-    const loads = [this.#control, this.#repository, this.#services].filter(
+    const loads = [this.#control, this.#repository, this.#withdrawals, this.#services].filter(
       (load) => load !== undefined,
     )
     for (const load of loads) void load.start()
@@ -211,8 +216,10 @@ class Course {
     if (load === undefined) return undefined
     const verdict = await judgeRepository(load.ledger, load.client, this.#arena.nodes())
     this.#faults.push(...[...load.faults, ...verdict.faults].slice(0, FAULTS_SHOWN))
+    const { faults, outcomes: withdrawals } = this.#withdrawals!
+    this.#faults.push(...faults.slice(0, FAULTS_SHOWN))
     const { outcomes, client } = load
-    return { outcomes, retries: client.retries, gapMsMax: this.#gapMsMax, verdict }
+    return { outcomes, retries: client.retries, gapMsMax: this.#gapMsMax, verdict, withdrawals }
   }
 
   async #judgeServices(): Promise<ServiceReport | undefined> {
@@ -272,11 +279,12 @@ function describeControl({ outcomes, verdict }: ControlReport, seconds: number):
 }
 
 function describeRepository(report: RepositoryReport, seconds: number): string[] {
-  const { outcomes, verdict, retries, gapMsMax } = report
+  const { outcomes, verdict, retries, gapMsMax, withdrawals } = report
   const { deploys, beaten, givenUp, reads, readsGivenUp } = outcomes
   return [
     `  repository: ${deploys} deploys (${Math.round(deploys / seconds)}/s), ${beaten} beaten by another, ${givenUp} given up; ${reads} reads, ${readsGivenUp} given up; ${retries} requests repeated`,
     `  at most ${Math.round(gapMsMax)} ms without an acknowledged upload after a node was killed`,
+    `  ${withdrawals.withdrawals} withdrawals, the slowest in ${withdrawals.slowestMs} ms; ${withdrawals.reads} reads after them, ${withdrawals.refused} refused`,
     `  verdict: ${verdict.faults.length === 0 ? 'every node has' : 'NOT every node has'} all ${verdict.files} acknowledged files and ${verdict.versions} versions; ${verdict.unacknowledged} more without an answer`,
   ]
 }

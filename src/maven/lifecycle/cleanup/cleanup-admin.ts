@@ -45,7 +45,8 @@ export function cleanupMethod(
       isCancelled: () => signal.aborted,
       onProgress: progress,
     })
-    const report = await cleanup.run()
+    const ran = await cleanup.run()
+    const report = cause ? await parts().remover.acknowledge(cause, ran) : ran
     if (!report.ok) return report
     const { versions, surplus } = report.value
     const hasRemovals = versions + (surplus?.builds ?? 0) > 0

@@ -60,6 +60,7 @@ export function cleanupFeature(core: Parts, index: SearchIndex) {
     const cause = newRemovalCause(store, serverActor('cleanup'))
     return new Cleanup(parts, { repository, cause, isScheduled: true, isCancelled })
       .run()
+      .then((report) => core.remover.acknowledge(cause, report))
       .then(logUnreadable)
   }
   const schedule = new CleanupSchedule({ store, repositories, run })

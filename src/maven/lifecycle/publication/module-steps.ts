@@ -134,7 +134,8 @@ export class ModuleSteps {
       { version: module.version, files: served.value },
       { cause: this.#undoCause },
     )
-    return removed.ok ? this.release(module) : removed
+    const acknowledged = await remover.acknowledge(this.#undoCause, removed)
+    return acknowledged.ok ? this.release(module) : acknowledged
   }
 
   /**

@@ -6,6 +6,7 @@ import type { Repositories } from '../../repositories/repository.ts'
 import { type VersionGuard, WITH_BLOCKS } from '../../repositories/version-guard.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
+import type { Withdrawals } from '../../store/withdrawals.ts'
 import { maySeeBlockOn } from '../access/hidden-blocks.ts'
 import type { BlockStore } from './block-store.ts'
 import { type Block, blockReason, parseBlockTarget } from './blocks.ts'
@@ -16,6 +17,7 @@ type Parts = {
   readonly store: ArtifactStore
   readonly repositories: Repositories
   readonly tree: Tree
+  readonly withdrawals: Withdrawals
 }
 
 export function blockMethods(parts: () => Parts): readonly AdminMethod[] {
@@ -30,9 +32,11 @@ export function blockMethods(parts: () => Parts): readonly AdminMethod[] {
       }
       return guard.change(WITH_BLOCKS, () => blockStore.add(block))
     }),
-    defineAdminMethod(removeBlock, ({ target }) => {
-      const { blockStore, guard } = parts()
-      return guard.change(undefined, () => blockStore.remove(target))
+    defineAdminMethod(removeBlock, async ({ target }) => {
+      const { blockStore, guard, withdrawals } = parts()
+      const removed = await guard.change(undefined, () => blockStore.remove(target))
+      // A write to the blocks waits for all nodes by itself.
+      return removed.ok ? removed : withdrawals.acknowledge(removed, [])
     }),
     defineAdminMethod(listBlocks, async (_, { principal }) => {
       const all = await parts().blockStore.list()

@@ -29,6 +29,7 @@ import {
   type VersionFiles,
 } from '../../store/walk.ts'
 import { partsOfVersion } from '../../store/whole-versions.ts'
+import type { Withdrawals } from '../../store/withdrawals.ts'
 import { serverActor } from '../entry-points.ts'
 import {
   addRemoved,
@@ -48,6 +49,7 @@ export type RemoverParts = {
   readonly facts: FactSource
   readonly removal: Removal
   readonly reservations: Reservations
+  readonly withdrawals: Withdrawals
 }
 
 export type RemoveOptions = {
@@ -67,6 +69,15 @@ export class Remover {
 
   constructor(parts: RemoverParts) {
     this.#parts = parts
+  }
+
+  /** Returns `result` once no node serves what was removed. Call it once for a request or batch. */
+  async acknowledge<T>(
+    cause: RemovalCause,
+    result: Result<T, Refusal>,
+  ): Promise<Result<T, Refusal>> {
+    if (cause.touched.size === 0) return result
+    return this.#parts.withdrawals.acknowledge(result, cause.touched)
   }
 
   removeSelected(
@@ -92,11 +103,9 @@ export class Remover {
       return err(refusal('read-only', detail))
     }
     const { store } = this.#parts
-    const found = await readEntries(
-      store,
-      partitionKeyOf(repository.name, layout.artifactDirectory),
-      [path],
-    )
+    const partitionKey = partitionKeyOf(repository.name, layout.artifactDirectory)
+    options.cause.touched.add(partitionKey)
+    const found = await readEntries(store, partitionKey, [path])
     if (!found.ok) return found
     const [file] = found.value
     if (file !== undefined) {
@@ -195,6 +204,7 @@ export class Remover {
     versions: Stream<VersionFiles>,
     options: RemoveOptions,
   ): Promise<Result<Removed, Refusal>> {
+    options.cause.touched.add(partitionKeyOf(repository.name, artifactDirectory))
     let total = NOTHING_REMOVED
     const done = await forEachConcurrently(versions, async (whole) => {
       if (options.precondition !== undefined) return err(preconditionUnsupported())
@@ -226,6 +236,7 @@ export class Remover {
     { version, files }: VersionFiles,
     options: RemoveOptions,
   ): Promise<Result<Removed, Refusal>> {
+    options.cause.touched.add(partitionKeyOf(repository.name, artifactDirectory))
     const facts: Result<ArtifactFacts, Refusal> =
       version === undefined
         ? ok({ files: [], marks: [] })

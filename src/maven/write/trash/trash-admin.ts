@@ -23,6 +23,7 @@ import { isPattern, parseSelector } from '../../model/selector.ts'
 import { artifactAt, groupIdOfDirectory } from '../../policy/access/group-id.ts'
 import { describeAmount } from '../../store/entry-move.ts'
 import { checkNotRestoring } from '../../store/restore-state.ts'
+import type { Withdrawals } from '../../store/withdrawals.ts'
 import { clientActor } from '../entry-points.ts'
 import type { Outbox } from '../outbox.ts'
 import { addRemoved, NOTHING_REMOVED, newRemovalCause } from '../removal.ts'
@@ -34,6 +35,7 @@ import { expiryMsOf, itemName, type TrashItem } from './trash-index.ts'
 
 type TrashAdminParts = DeleteParts & {
   readonly remover: Remover
+  readonly withdrawals: Withdrawals
   readonly trash: Trash
   readonly outbox: Outbox
   readonly hosting: Hosting | undefined
@@ -83,7 +85,7 @@ async function remove(
   const found = await (isMultiModule
     ? findModules(parts, principal, input)
     : findTarget(parts, principal, input))
-  if (!found.ok) return found
+  if (!found.ok) return acknowledgeMissing(parts, found)
   const { repository, selectors, artifacts, remainingParent } = found.value
   // Nobody should be asked to confirm a delete that cannot run.
   const allowed = input.dryRun ? ok(undefined) : await checkNotRestoring(parts.hosting)
@@ -107,7 +109,7 @@ async function remove(
   }
   if (input.dryRun) {
     const counted = await previewDelete(parts, found.value)
-    if (!counted.ok) return counted
+    if (!counted.ok) return acknowledgeMissing(parts, counted)
     return ok({ ...target, ...counted.value, purgedFiles: input.purge ? counted.value.files : 0 })
   }
   const cause = newRemovalCause(
@@ -118,11 +120,17 @@ async function remove(
   let total = NOTHING_REMOVED
   for (const selector of selectors) {
     const removed = await parts.remover.removeSelected(repository, selector, { cause, onRemoved })
-    if (!removed.ok) return removed
+    if (!removed.ok) return parts.remover.acknowledge<never>(cause, removed)
     total = addRemoved(total, removed.value)
   }
-  const hasTrashedFiles = total.purgedFiles < total.files
-  return ok({ ...target, ...total, deletion: hasTrashedFiles ? cause.deletion?.id : undefined })
+  const deletion = total.purgedFiles < total.files ? cause.deletion?.id : undefined
+  return parts.remover.acknowledge(cause, ok({ ...target, ...total, deletion }))
+}
+
+/** "Not found" may answer the repetition of a delete, whose artifacts are no longer known. */
+function acknowledgeMissing({ withdrawals }: TrashAdminParts, failure: Result<never, Refusal>) {
+  const isMissing = !failure.ok && failure.error.kind === 'not-found'
+  return isMissing ? withdrawals.acknowledge<never>(failure, 'all') : failure
 }
 
 function stillNeeded(objections: readonly string[]) {
