@@ -13,7 +13,7 @@ import { StreamGroup } from './consumers/stream-group.ts'
 import { Listeners } from './listeners.ts'
 import type { Stores } from './log/stores.ts'
 import type { Namespace } from './namespace.ts'
-import type { OffsetRecord } from './offsets.ts'
+import type { OffsetRecord, Offsets } from './offsets.ts'
 import { NOT_OWNER, refuse } from './refusal.ts'
 import type { StoredTopic } from './stored-topic.ts'
 
@@ -40,6 +40,8 @@ export class BlueprintBroker implements Broker {
   readonly stores: Stores
   /** Returns all namespaces in this process. Groups in any of them may read a shared stream. */
   readonly neighbours: () => readonly Namespace[]
+  /** Returns the offsets of all blueprints that may read this one's streams, if all are loaded. */
+  readonly #readers: () => readonly Offsets[] | undefined
   readonly #streamGroups = new Map<string, { group: StreamGroup; release: () => void }>()
   /** Topics shared with this blueprint, keyed by `<owner>.<name>`. */
   readonly #shared: ReadonlyMap<string, TopicLocation>
@@ -53,7 +55,9 @@ export class BlueprintBroker implements Broker {
     namespace: Namespace,
     shared: readonly TopicLocation[],
     neighbours: () => readonly Namespace[],
+    readers: () => readonly Offsets[] | undefined,
   ) {
+    this.#readers = readers
     this.neighbours = neighbours
     this.stores = stores
     this.blueprint = namespace.blueprint
@@ -111,7 +115,7 @@ export class BlueprintBroker implements Broker {
       release()
     }
     const confirmed = await this.namespace.confirm()
-    if (confirmed.ok) await this.namespace.maintain()
+    if (confirmed.ok) await this.namespace.maintain(this.#readers())
   }
 
   /** Returns an HTTP consumer group, and loads it on first use. */

@@ -145,10 +145,9 @@ export class Brokers {
    * This opens the namespaces that it shares topics with, since their groups have offsets in these
    * logs too.
    */
-  async #prepare(blueprint: string, { settings, shares }: Assignment): Promise<BrokerResult<void>> {
+  async #prepare(blueprint: string, assignment: Assignment): Promise<BrokerResult<void>> {
     const own = this.#open(blueprint)
-    const users = shares.filter(({ owner, user }) => owner === blueprint && settings.has(user))
-    const readers = new Set([own, ...users.map(({ user }) => this.#open(user))])
+    const readers = readersOf(blueprint, assignment).map((reader) => this.#open(reader))
     for (const { namespace, opened } of readers) {
       const outcome = await opened
       if (!outcome.ok) return outcome
@@ -183,12 +182,23 @@ export class Brokers {
 
   #add(namespace: Namespace, shared: readonly TopicLocation[]): BlueprintBroker {
     const neighbours = () => [...this.#namespaces.values()].map((opening) => opening.namespace)
-    const broker = new BlueprintBroker(this.#stores, namespace, shared, neighbours)
+    const readers = () => {
+      const names = readersOf(namespace.blueprint, this.#assignment)
+      const loaded = neighbours().filter((it) => it.hasOffsets && names.includes(it.blueprint))
+      return loaded.length === names.length ? loaded.map(({ offsets }) => offsets) : undefined
+    }
+    const broker = new BlueprintBroker(this.#stores, namespace, shared, neighbours, readers)
     broker.onClose(() => this.#brokers.delete(namespace.blueprint))
     this.#brokers.set(namespace.blueprint, broker)
     this.#unopened.delete(namespace.blueprint)
     return broker
   }
+}
+
+/** Returns a blueprint, and the blueprints with which it shares something. */
+function readersOf(blueprint: string, { settings, shares }: Assignment): string[] {
+  const users = shares.filter(({ owner, user }) => owner === blueprint && settings.has(user))
+  return [...new Set([blueprint, ...users.map(({ user }) => user)])]
 }
 
 function sharedWith(blueprint: string, { shares }: Assignment): Share[] {

@@ -46,6 +46,8 @@ export class Namespace implements TopicOwner {
   settings: BlueprintSettings
   /** Reason for closing. Undefined while the namespace is open. */
   closedBecause: string | undefined
+  /** Whether `open` has read the committed offsets. */
+  hasOffsets = false
   readonly #stores: Stores
   readonly #catalog: Catalog
   readonly #topics = new Map<string, StoredTopic>()
@@ -81,6 +83,7 @@ export class Namespace implements TopicOwner {
     })
     if (this.isClosed) return NOT_OWNER
     this.offsets.restore(recordsWithPrefix)
+    this.hasOffsets = true
     this.offsetExpiry.restore(recordsWithPrefix)
     const restored = await this.subscriptions.restore(recordsWithPrefix)
     if (!restored.ok) this.close(restored.error.detail)
@@ -268,9 +271,9 @@ export class Namespace implements TopicOwner {
   }
 
   /** Handles redelivery, retention and offset expiry. Call it about once a second. */
-  async maintain(): Promise<void> {
+  async maintain(readers: readonly Offsets[] | undefined): Promise<void> {
     await this.subscriptions.maintain()
-    for (const topic of this.topics()) await topic.applyRetention()
+    for (const topic of this.topics()) await topic.applyRetention(readers)
     this.#countUsedBytes()
     await this.#expireOffsets()
     const reason = this.quotaWarning

@@ -106,6 +106,16 @@ export class Offsets {
     return this.#groups.get(group)?.get(offsetKey({ group, topicId, partition }))?.offset
   }
 
+  /**
+   * Returns the lowest offset in a partition among the topic's groups, or Infinity if it has no
+   * group. A group that has offsets only in other partitions is at the start.
+   */
+  lowest(topicId: string, partition: number): number {
+    return this.groups()
+      .filter((group) => this.of(group).some((record) => record.topicId === topicId))
+      .reduce((min, group) => Math.min(min, this.get(group, topicId, partition) ?? 0), Infinity)
+  }
+
   #remember(records: readonly OffsetRecord[]): void {
     for (const record of records) {
       const groupOffsets = this.#groups.get(record.group) ?? new Map<string, OffsetRecord>()

@@ -7,6 +7,7 @@ import { Log, type LogOwner } from './log/log.ts'
 import { sizeOf } from './log/log-state.ts'
 import { retainedFrom } from './log/retention.ts'
 import type { PendingCall, Stores } from './log/stores.ts'
+import type { Offsets } from './offsets.ts'
 import type { BatchRules } from './records/index.ts'
 import { NOT_OWNER } from './refusal.ts'
 import { describeConfig, settingsOf, type TopicConfig, type TopicSettings } from './topic-config.ts'
@@ -142,11 +143,18 @@ export class StoredTopic implements LogOwner {
     await Promise.all(this.logs.map((log) => log.close()))
   }
 
-  async applyRetention(): Promise<void> {
-    for (const log of this.logs) {
-      const offset = retainedFrom(log.state, this.settings, this.#stores.deletionClock.reachedMs())
+  /** `readers` has the offsets of all groups that may read this topic, if they are known. */
+  async applyRetention(readers: readonly Offsets[] | undefined): Promise<void> {
+    for (const [partition, log] of this.logs.entries()) {
+      const explicitLimit =
+        this.record.config['retention.bytes'] ?? this.#owner.settings.retentionBytes
+      const exceedsDefault =
+        explicitLimit === undefined && log.sizeBytes > this.settings.retentionBytes
+      const unreadOffset = exceedsDefault ? this.#firstUnread(partition, readers) : Infinity
+      const nowMs = this.#stores.deletionClock.reachedMs()
+      const offset = retainedFrom(log.state, this.settings, nowMs, unreadOffset)
       if (offset <= log.startOffset) continue
-      if (log.sizeBytes > this.settings.retentionBytes) this.#warnOfDefaultSize()
+      if (exceedsDefault && offset <= unreadOffset) this.#warnOfDefaultSize()
       const before = log.startOffset
       await log.deleteBefore(offset)
       this.#expiredCount += log.startOffset - before
@@ -166,6 +174,14 @@ export class StoredTopic implements LogOwner {
     }
   }
 
+  /** Returns the first offset that a consumer has yet to read, or Infinity if there is no consumer. */
+  #firstUnread(partition: number, readers: readonly Offsets[] | undefined): number {
+    const { id, name } = this.record
+    // Subscriptions delete what they no longer need, so only a stream keeps messages that were read.
+    if (name.includes(':') || readers === undefined) return 0
+    return Math.min(...readers.map((offsets) => offsets.lowest(id, partition)))
+  }
+
   #auditExpired(): void {
     if (this.#expiredCount === 0) return
     const detail = `${showCount(this.#expiredCount, 'message')}, by the retention policy`
@@ -179,9 +195,7 @@ export class StoredTopic implements LogOwner {
    * users expect only `retention.ms` to apply.
    */
   #warnOfDefaultSize(): void {
-    const { blueprint, settings } = this.#owner
-    const explicitLimit = this.record.config['retention.bytes'] ?? settings.retentionBytes
-    if (explicitLimit !== undefined) return
+    const { blueprint } = this.#owner
     const problem =
       'deleting the oldest messages, because a partition has reached the default limit of 1 GB'
     const remedy =

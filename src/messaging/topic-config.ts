@@ -28,7 +28,10 @@ export type TopicSettings = Retention &
     readonly timestampAfterMs: number
   }
 
-/** Default size limit per partition, so that a forgotten topic cannot use up the whole quota. */
+/**
+ * Default size limit per partition, so that a forgotten stream cannot use up the whole quota. Unlike
+ * an explicit limit, it spares unread messages.
+ */
 const RETENTION_BYTES_DEFAULT = 1_024 ** 3
 
 const MIN_LAG = 'min.compaction.lag.ms'
