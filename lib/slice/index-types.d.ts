@@ -270,7 +270,8 @@ export type CacheOptions = {
   readonly defaultTtl?: Duration
   /**
    * Which entry is evicted when the cache is full: the least recently used, or the least frequently
-   * used. With `none`, a full cache rejects new entries.
+   * used. With `none`, a full cache rejects new entries. The default is `none` for a persistent
+   * cache, and otherwise `lru`.
    */
   readonly eviction?: 'lru' | 'lfu' | 'none'
   /**

@@ -4,7 +4,7 @@ import { wholeCacheOf } from './partitions.ts'
 type Labels = { readonly cache: string }
 
 type CounterField = 'hits' | 'misses' | 'evictions'
-type GaugeField = 'entries' | 'sizeBytes'
+type GaugeField = 'entries' | 'sizeBytes' | 'fillRatio'
 
 /** The metrics API of a slice context. */
 export type Metrics = {
@@ -29,19 +29,21 @@ export class CacheMetrics {
     this.#gauges = [
       ['entries', metrics.gauge('cache_entries', 'Number of entries in a cache.')],
       ['sizeBytes', metrics.gauge('cache_bytes', 'Memory used by all entries in a cache.')],
+      ['fillRatio', metrics.gauge('cache_fill_ratio', FILL_HELP)],
     ]
   }
 
   /** Updates the metrics. Call it regularly with the reports of all caches. */
   update(reports: readonly CacheReport[]): void {
-    const sums = new Map([...this.#labels].map((cache) => [cache, { entries: 0, sizeBytes: 0 }]))
+    const sums = new Map([...this.#labels].map((cache) => [cache, EMPTY]))
     for (const report of reports) {
       const cache = this.#assignLabel(wholeCacheOf(report.name))
       this.#updateCounters(report, cache)
-      const { entries = 0, sizeBytes = 0 } = sums.get(cache) ?? {}
+      const { entries, sizeBytes, fillRatio } = sums.get(cache) ?? EMPTY
       sums.set(cache, {
         entries: entries + report.entries,
         sizeBytes: sizeBytes + report.sizeBytes,
+        fillRatio: Math.max(fillRatio, report.fillRatio ?? 0),
       })
     }
     for (const [cache, sum] of sums) {
@@ -70,10 +72,14 @@ export class CacheMetrics {
   }
 }
 
+const EMPTY = { entries: 0, sizeBytes: 0, fillRatio: 0 }
+
+const FILL_HELP = 'How full a cache without eviction is. At 1, it refuses writes.'
+
 /**
  * Maximum number of caches with their own label. A node accepts 1,000 series from a slice, and each
- * cache has five.
+ * cache has six.
  */
-const LABELED_CACHES_MAX = 199
+const LABELED_CACHES_MAX = 165
 /** Label shared by all caches beyond that limit. */
 const OVERFLOW_LABEL = 'others'

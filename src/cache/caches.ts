@@ -140,8 +140,8 @@ export class Caches {
    * provide only `uses`.
    */
   learnFromUses(name: string, uses: readonly CacheUse[]): void {
-    const settings = uses.at(-1)?.settings
-    if (settings !== undefined) this.learn(wholeCacheOf(name), { settings, uses, version: 0 })
+    const { settings, choosesLru } = uses.at(-1) ?? {}
+    if (settings) this.learn(wholeCacheOf(name), { settings, choosesLru, uses, version: 0 })
   }
 
   /** Returns the named cache. Creates it if necessary, with `initialSettings` or the registry's. */

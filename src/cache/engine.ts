@@ -49,6 +49,8 @@ export interface Engine {
    * command in progress can finish.
    */
   readonly isFull: boolean
+  /** The used share of the nearest limit that makes the cache full. 0 if the cache evicts. */
+  readonly fillRatio: number
   /** Changes when entries are added or removed, in this cache or any other. */
   readonly generation: number
   /** Called just before an evicted or expired entry is removed. */

@@ -34,7 +34,7 @@ const JAR_DIGEST = /^[0-9a-f]{64}$/
 const USES_KEPT = 20
 
 /** The settings that a cache was opened with. Every process keeps them in memory and in a file. */
-export type Opened = {
+export type Opened = Pick<CacheUse, 'choosesLru'> & {
   /** The effective settings. */
   readonly settings: CacheSettings
   /** Empty when loaded from a file, so any client may change the settings after a full restart. */
@@ -102,11 +102,10 @@ export class SettingsRegistry {
    * error message if the same jar, or another slice of the same revision, uses different settings.
    */
   withUse(cache: string, use: CacheUse, nowMs: number): Opened | string | undefined {
-    const { settings = DEFAULT_SETTINGS, uses = [], version = 0 } = this.opened.get(cache) ?? {}
-    const useBySameJar = uses.find(({ digest }) => digest === use.digest)
-    if (useBySameJar !== undefined && areSameSettings(useBySameJar.settings, use.settings)) {
-      return undefined
-    }
+    const current = this.opened.get(cache)
+    const { settings = DEFAULT_SETTINGS, uses = [], version = 0 } = current ?? {}
+    const useBySameJar = uses.findLast(({ digest }) => digest === use.digest)
+    if (useBySameJar !== undefined && isSameChoice(useBySameJar, use)) return undefined
     const isStable = this.#isStable(cache, use)
     const [declared] = this.declaredForJar(cache, use.digest)
     const otherUse =
@@ -119,6 +118,7 @@ export class SettingsRegistry {
     const trialSettings = this.#isNew(cache) ? { ...use.settings, ...declared } : settings
     return {
       settings: isStable ? use.settings : trialSettings,
+      choosesLru: (isStable || this.#isNew(cache) ? use : current)?.choosesLru,
       uses: [...uses.slice(-USES_KEPT), use],
       // Using the clock keeps the version increasing even if this process missed a change.
       version: Math.max(version + 1, nowMs),
@@ -177,13 +177,16 @@ export class SettingsRegistry {
   }
 
   /**
-   * Returns the settings that the cache was opened with, overridden by the blueprint's settings.
+   * Returns the settings that the cache was opened with, overridden by the blueprint's settings. A
+   * persistent cache evicts only if one of them has chosen a policy.
    */
   settingsOf(cache: string): CacheSettings {
-    return this.#effectiveSettings(
-      this.openedOf(cache)?.settings ?? DEFAULT_SETTINGS,
-      this.declaredFor(cache),
-    )
+    const opened = this.openedOf(cache)
+    const declared = this.declaredFor(cache)
+    const settings = this.#effectiveSettings(opened?.settings ?? DEFAULT_SETTINGS, declared)
+    const isChosen = settings.eviction !== 'lru' || declared.eviction || opened?.choosesLru
+    if (isChosen || settings.engine !== 'persistent') return settings
+    return { ...settings, eviction: 'none' }
   }
 
   /**
@@ -225,9 +228,9 @@ export class SettingsRegistry {
   #applyStableSettings(cache: string): boolean {
     const opened = this.opened.get(cache)
     if (opened === undefined || this.#revisions.get(spaceOf(cache)) === undefined) return false
-    const settings = opened.uses.findLast((use) => this.#isStable(cache, use))?.settings
-    if (settings === undefined || areSameSettings(settings, opened.settings)) return false
-    this.opened.set(cache, { ...opened, settings })
+    const use = opened.uses.findLast((use) => this.#isStable(cache, use))
+    if (use === undefined || isSameChoice(use, opened)) return false
+    this.opened.set(cache, { ...opened, settings: use.settings, choosesLru: use.choosesLru })
     return true
   }
 
@@ -241,6 +244,10 @@ export class SettingsRegistry {
     const { replicas = DEFAULT_REPLICAS, writeQuorum = 1 } = settings
     return writeQuorum > replicas ? { ...settings, writeQuorum: replicas } : settings
   }
+}
+
+function isSameChoice(use: CacheUse, other: CacheUse | Opened): boolean {
+  return areSameSettings(use.settings, other.settings) && use.choosesLru === other.choosesLru
 }
 
 /** Compares two records by version, and then by their number of uses. */

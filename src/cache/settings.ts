@@ -25,6 +25,8 @@ export type CacheUse = {
   /** Digest of the slice's jar. Another version of the slice may request different settings. */
   readonly digest: string
   readonly settings: CacheSettings
+  /** Whether the slice has asked for `lru`, which `settings` also has by default. */
+  readonly choosesLru?: true | undefined
 }
 
 /** Default settings for caches that are used without being opened, as Redis clients do. */

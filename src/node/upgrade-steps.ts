@@ -2,11 +2,13 @@
 import { parseJsonObject } from '../base/json.ts'
 import { TOKEN_PREFIX } from '../base/stored-names.ts'
 import type { StoredControl } from '../cluster/data-check.driver.ts'
+import { BLUEPRINTS, decodeBlueprintRecord } from '../platform/index.ts'
 import type { Bundled } from '../platform/services/catalog.driver.ts'
 import { GRANT_PREFIX } from './access/grant-store.ts'
 import { isLoopback } from './access/guard.ts'
 import { TOKENS_REQUIRED } from './access/token-requirement.ts'
 import { whyOpenToAnyone } from './access/users/open-issuers.ts'
+import { describeEvictionChange } from './api/cache-upgrade.ts'
 import type { Config } from './config/config.ts'
 import { containsData } from './config/data-directory.ts'
 import { trustsLoopback } from './local-only.ts'
@@ -29,6 +31,7 @@ export function upgradeSteps(
   return [
     loopbackStep(config, control),
     metricsStep(config, control),
+    evictionStep(control),
     oidc && whyOpenToAnyone(oidc),
     ...services.map((service) => plainPortStep(config, service)),
   ].flatMap((step) => step ?? [])
@@ -57,6 +60,15 @@ function metricsStep(config: Config, control: StoredControl | undefined): string
     'anonymous downloads do not open /metrics or the cluster status in this version. If your monitoring sends no token, ' +
     'give it one: aether token create prometheus --role read'
   )
+}
+
+function evictionStep(control: StoredControl | undefined): string | undefined {
+  const blueprints = (control?.applied.list(BLUEPRINTS) ?? []).map(
+    ({ key, value }) =>
+      [key.slice(BLUEPRINTS.length), { record: decodeBlueprintRecord(value) }] as const,
+  )
+  const change = describeEvictionChange(new Map(blueprints))
+  return change && `${change.detail}. ${change.next}`
 }
 
 function plainPortStep(config: Config, { name: service, descriptor }: Bundled): string | undefined {

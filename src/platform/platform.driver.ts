@@ -69,6 +69,7 @@ export class Platform {
   readonly registered: RouteRegistry
   readonly routes: RouteTables
   readonly credentials: InstanceCredentials
+  readonly callService: PlatformOptions['callService']
   /** Fires when the records, node reports, members or tokens change. */
   readonly changes = new ChangeSignal(systemClock)
   readonly #options: PlatformOptions
@@ -100,6 +101,7 @@ export class Platform {
       changed: () => this.changes.notify(),
     })
     this.state = state
+    this.callService = options.callService
     this.#peers = peers
     this.statusReports = statusReports
     this.jars = new JarFiles(blobs, join(directory, 'jars'))

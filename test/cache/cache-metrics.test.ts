@@ -36,8 +36,15 @@ test('a thousand caches take no more values than the node accepts, and none is l
   const reports = Array.from({ length: 1_000 }, (_, at) => report(`shop/c${at}`, 1, 1))
   metrics.update(reports)
   metrics.update(reports)
-  expect(values.size).toBe(1_000)
+  expect(values.size).toBe(996)
   const entries = [...values].flatMap(([name, value]) => (/^cache_entries/.test(name) ? value : []))
   expect(entries.reduce((sum, value) => sum + value, 0)).toBe(1_000)
-  expect(values.get('cache_hits_total others')).toBe(801)
+  expect(values.get('cache_hits_total others')).toBe(835)
+})
+
+test('a partitioned cache is as full as its fullest partition', () => {
+  const { metrics, values } = shown()
+  const ratios = [0.2, 0.9, 0.5]
+  metrics.update(ratios.map((fillRatio, at) => ({ ...report(`shop/jobs.${at}`, 0, 1), fillRatio })))
+  expect(values.get('cache_fill_ratio shop/jobs')).toBe(0.9)
 })

@@ -63,3 +63,31 @@ test('a cache that was filled without being opened keeps its options during a tr
   caches.declare({ shop: {} }, { shop: { stable, trial } })
   expect(caches.registry.settingsOf('shop/prices')).toEqual({ eviction: 'lru' })
 })
+
+const LRU = { eviction: 'lru' }
+const PERSISTENT = { engine: 'persistent' }
+
+test.each([
+  ['none', PERSISTENT, undefined],
+  ['none', {}, { settings: { ...LRU, ...PERSISTENT } }],
+  ['none', PERSISTENT, { settings: LRU }],
+  ['lru', { ...PERSISTENT, ...LRU }, undefined],
+  ['lru', LRU, { settings: { ...LRU, ...PERSISTENT } }],
+  ['lru', PERSISTENT, { settings: LRU, choosesLru: true }],
+  ['lfu', PERSISTENT, { settings: { eviction: 'lfu' } }],
+  ['lru', {}, { settings: LRU }],
+])('the eviction is %s with [caches] %j and the options %j', (eviction, jobs, use) => {
+  const registry = new SettingsRegistry()
+  registry.declare({ shop: { jobs } })
+  if (use) registry.learn('shop/jobs', registry.withUse('shop/jobs', { digest: '1', ...use }, 1))
+  expect(registry.settingsOf('shop/jobs').eviction).toBe(eviction)
+})
+
+test('a slice whose use 0.11.0 has recorded gets the lru that it asks for', () => {
+  const registry = new SettingsRegistry()
+  const old = { slice: 'web', digest: '1', settings: { ...LRU, ...PERSISTENT } }
+  const use = { ...old, choosesLru: true }
+  for (const each of [old, use]) registry.learn('shop/jobs', registry.withUse('shop/jobs', each, 1))
+  expect(registry.settingsOf('shop/jobs').eviction).toBe('lru')
+  expect(registry.withUse('shop/jobs', use, 1)).toBeUndefined()
+})

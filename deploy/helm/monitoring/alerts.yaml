@@ -201,6 +201,24 @@ groups:
           summary: "{{ $labels.service }} is unavailable on {{ $labels.member }}."
           runbook_url: docs/operate/alerts.md#aetherservicedown
 
+      - alert: AetherMessagingQuota
+        expr: |
+          max without (instance, pod, figure) (aether_service_load{figure="stored_bytes"})
+          / max without (instance, pod, figure) (aether_service_load{figure="quota_bytes"}) > 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.blueprint }} uses {{ $value | humanizePercentage }} of its {{ $labels.service }} quota."
+          runbook_url: docs/operate/alerts.md#aethermessagingquota
+
+      - alert: AetherCacheFillingUp
+        expr: max without (instance, pod) (cache_fill_ratio) > 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The cache {{ $labels.cache }} is {{ $value | humanizePercentage }} full, and evicts nothing."
+          runbook_url: docs/operate/alerts.md#aethercachefillingup
+
       - alert: AetherSliceUnhealthy
         # The average also finds an instance that is briefly healthy between its crashes.
         expr: |

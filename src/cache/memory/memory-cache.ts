@@ -62,10 +62,14 @@ export class MemoryCache implements Engine {
   }
 
   get isFull(): boolean {
-    if (!this.#content.neverEvicts) return false
+    return this.fillRatio >= 1
+  }
+
+  get fillRatio(): number {
+    if (!this.#content.neverEvicts) return 0
     const { entriesMax = Number.POSITIVE_INFINITY, bytesMax = Number.POSITIVE_INFINITY } =
       this.#bounds
-    return this.#memory.isFull || this.count >= entriesMax || this.sizeBytes >= bytesMax
+    return Math.max(this.#memory.fillRatio, this.count / entriesMax, this.sizeBytes / bytesMax)
   }
 
   get generation(): number {

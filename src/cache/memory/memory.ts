@@ -63,9 +63,9 @@ export class Memory {
     return words * WORD_BYTES
   }
 
-  /** True if the caches that never evict have used up their share of the memory. */
-  get isFull(): boolean {
-    return this.unevictableBytes >= this.itemsBytesMax
+  /** How much of their share of the memory the caches that never evict have used. */
+  get fillRatio(): number {
+    return this.unevictableBytes / this.itemsBytesMax
   }
 
   /** Accounts for a change in memory use by `words`, which may be negative. */

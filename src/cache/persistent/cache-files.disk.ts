@@ -85,7 +85,8 @@ export class CacheFiles implements Journals {
   #restoreSettings(path: string, { registry }: Caches): void {
     const saved = readSettings(path)
     if (saved === undefined) return
-    registry.learn(saved.name, { settings: saved.settings, uses: [], version: saved.version })
+    const { name, settings, choosesLru, version } = saved
+    registry.learn(name, { settings, choosesLru, uses: [], version })
   }
 
   #poll(): void {

@@ -13,9 +13,9 @@ export const SETTINGS_SUFFIX = '.settings'
  * Replaces a cache's settings file atomically. The file is a single frame, like the start of a
  * journal, so that older releases can read it too.
  */
-export function writeSettings(path: string, name: string, { settings, version }: Opened): void {
+export function writeSettings(path: string, name: string, opened: Opened): void {
   const frame = new Frame()
-  frame.about(JSON.stringify({ format: FORMAT_VERSION, name, settings, uses: [], version }))
+  frame.about(JSON.stringify({ format: FORMAT_VERSION, name, ...opened, uses: [] }))
   const { O_CREAT, O_DSYNC, O_TRUNC, O_WRONLY } = fs.constants
   fs.mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
   const file = fs.openSync(`${path}${NEXT_SUFFIX}`, O_WRONLY | O_CREAT | O_TRUNC | O_DSYNC, 0o600)

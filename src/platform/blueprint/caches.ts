@@ -105,8 +105,8 @@ const Table = z.strictObject({
   /** The time to live of entries that are written without an expiry. */
   defaultTtl: z.optional(quantity(parseDuration, 'must be a duration such as "10m"', 1)),
   /**
-   * The eviction policy: `lru`, the default; `lfu`; or `none`, which makes a full cache reject new
-   * data.
+   * The eviction policy: `lru`, `lfu`, or `none`, which makes a full cache reject new data. The
+   * default is `none` for a persistent cache, and otherwise `lru`.
    */
   eviction: z.enum(['lru', 'lfu', 'none']).optional(),
   /**

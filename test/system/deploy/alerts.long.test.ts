@@ -41,6 +41,9 @@ const HEALTHY: Series = {
   'aether_job_consecutive_failures{name="scrub"}': '0x100 1x10 0x300',
   'aether_certificate_expiry_timestamp_seconds{certificate="tls_certificate"}': 20 * 86_400,
   'aether_service_up{service="files",member="n2"}': 1,
+  'aether_service_load{service="messaging",blueprint="shop",figure="stored_bytes"}': 7 * GB,
+  'aether_service_load{service="messaging",blueprint="shop",figure="quota_bytes"}': 10 * GB,
+  'cache_fill_ratio{cache="shop/1"}': 0.7,
   'aether_blueprint_instances_desired{blueprint="shop",slice="web"}': 2,
   'aether_blueprint_instances_healthy{blueprint="shop",slice="web"}': '2x98 1x3 2x300',
   'aether_blueprint_rollout_seconds{blueprint="shop"}': '0x98 0+60x10 0x300',
@@ -108,6 +111,11 @@ const FAULTS: [Series, Record<string, number>][] = [
     },
     { AetherSliceUnhealthy: 1 },
   ],
+  [
+    { 'aether_service_load{service="messaging",blueprint="shop",figure="stored_bytes"}': 9 * GB },
+    { AetherMessagingQuota: 1 },
+  ],
+  [{ 'cache_fill_ratio{cache="shop/1"}': 0.9 }, { AetherCacheFillingUp: 1 }],
   [{ 'aether_blueprint_rollout_seconds{blueprint="shop"}': '0+60x400' }, { AetherRolloutSlow: 1 }],
   [
     { 'aether_link_up{service="caching",from="n1",to="n2",address="n2:18080"}': 0 },

@@ -18,7 +18,7 @@ const LINK_METRIC = 'aether_link_up'
 
 test('a node serves a value of every metric that the alerts or the dashboard name', async () => {
   const url = await startNodeWithEverything()
-  const named = new Set(QUERIES.flatMap((query) => query.match(METRIC)))
+  const named = new Set(QUERIES.flatMap((query) => query.match(METRIC) ?? []))
   expect(named.delete(LINK_METRIC)).toBe(true)
   expect(named.size).toBeGreaterThan(30)
   let text = ''
@@ -71,13 +71,14 @@ async function startNodeWithEverything(): Promise<string> {
   const fetched = await sendRequest(`${url}/repository/other/a/b/1/b-1.pom`)
   expect(fetched.status, fetched.body).toBe(200)
   const blueprint = `
-    blueprint = { name = "shop", requires = ["caching", "http-routing"] }
+    blueprint = { name = "shop", requires = ["caching", "messaging", "http-routing"] }
     slices = { "g:web:1" = 0 }
     routing = { "shop.test/*" = "web" }`
   writeFileSync(join(cwd, 'web.jar'), await moduleJarOf('export default {}'))
   const deploy = 'deploy web.jar --group g --artifact web --version 1'
   writeFileSync(join(cwd, 'shop.toml'), blueprint)
-  for (const command of [deploy, 'infra install caching', 'blueprint apply shop.toml']) {
+  const installs = ['infra install caching', 'infra install messaging']
+  for (const command of [deploy, ...installs, 'blueprint apply shop.toml']) {
     const client = { cwd, env: { AETHER_SERVER: url, AETHER_TOKEN: token } }
     expect(await aether(command.split(' '), client)).toMatchObject({ exitCode: 0 })
   }

@@ -34,10 +34,11 @@ export const OPEN_COMMANDS: Commands = {
           'ERR numbered databases (0 to 15) cannot be partitioned; use a named cache',
         )
       }
-      const use = {
+      const use: CacheUse = {
         slice: decodeUtf8(client.arg(3)),
         digest: decodeUtf8(client.arg(4)),
         settings: { ...DEFAULT_SETTINGS, ...requested },
+        choosesLru: requested.eviction === 'lru' || undefined,
       }
       const conflict = conflictWithBlueprint(client, cache, use.digest, requested)
       if (conflict !== undefined) return client.reply.error(`ERR ${conflict}`)

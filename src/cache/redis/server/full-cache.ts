@@ -8,7 +8,7 @@ export function refusalWhileFull(client: Client, command: Command): string | und
   if (!client.cache.engine.isFull) return undefined
   const name = decodeLatin1(client.arg(0)).toLowerCase()
   if (ALLOWED_WHEN_FULL.has(name)) return undefined
-  return `OOM the cache '${client.cache.name}' is full, and eviction is disabled`
+  return `OOM the cache '${client.cache.name}' is full, and eviction is disabled: delete entries, or raise its limits or memory in [caching]`
 }
 
 /** Write commands that a full cache allows, because they need little or no additional memory. */

@@ -15,6 +15,9 @@ const CACHING = 'caching'
 /** Width of the label column of `aether cache stats`. */
 const LABEL_WIDTH = 14
 
+/** The same threshold as that of the alert `AetherCacheFillingUp`. */
+const FILL_WARNING_RATIO = 0.8
+
 /** Runs `aether cache list`. Exits with 1 if the caches of some nodes could not be listed. */
 export async function cacheList(session: Session): CommandOutcome {
   const listed = await callAdmin(session, CACHING, listCaches, {})
@@ -37,6 +40,10 @@ export async function cacheList(session: Session): CommandOutcome {
   } else if (rows.length === 0) {
     lines.push('No caches are in use yet.')
   }
+  for (const { name, fillRatio = 0 } of listed.value.caches) {
+    if (fillRatio < FILL_WARNING_RATIO) continue
+    lines.push(`${plain(name)} is ${showPercent(fillRatio)} full, and refuses writes at 100%.`)
+  }
   const exitCode = unresponsiveNodes.length > 0 ? 1 : 0
   return ok({ data: listed.value, text: [...lines, memory].join('\n'), exitCode })
 }
@@ -45,10 +52,11 @@ export async function cacheList(session: Session): CommandOutcome {
 export async function cacheStats(name: string, session: Session): CommandOutcome {
   const found = await callAdmin(session, CACHING, getCache, { name })
   if (!found.ok) return found
-  const { settings, sizeBytes, ...counts } = found.value
+  const { settings, sizeBytes, fillRatio, ...counts } = found.value
   const rows = [
     ...Object.entries(counts).map(([label, value]) => [label, `${value}`]),
     ['memory', showBytes(sizeBytes)],
+    ...(fillRatio ? [['full', showPercent(fillRatio)]] : []),
     ['hit ratio', hitRatio(found.value)],
     ...Object.entries(settings).map(([setting, value]) => [setting, `${value}`]),
   ]

@@ -22,6 +22,7 @@ import { changeVersion, fetchServices, type VersionChange } from './service-vers
 export type UpgradeFlags = {
   /** Seconds to wait for all nodes to run the same version as this CLI. */
   readonly waitForNodes?: number
+  readonly stopEviction?: boolean
 }
 
 /** Implements `aether infra list`, which lists the services that a blueprint can require. */
@@ -71,7 +72,7 @@ export async function install(nameOrJar: string, session: Session): CommandOutco
 export async function upgrade(
   name: string | undefined,
   version: string | undefined,
-  { waitForNodes }: UpgradeFlags,
+  { waitForNodes, stopEviction }: UpgradeFlags,
   session: Session,
 ): CommandOutcome {
   if (waitForNodes !== undefined) {
@@ -103,7 +104,7 @@ export async function upgrade(
     const namesUnused = isNamed && service.state === 'AVAILABLE'
     if (isRunning && !changesPin && !namesUnused) continue
     if (!isRunning) restart.print(`${service.name}: ${service.version} → ${targetVersion}`)
-    const changed = await changeVersion(service, targetVersion, session, isNamed)
+    const changed = await changeVersion(service, targetVersion, session, isNamed, stopEviction)
     if (!changed.ok) return changed
     if (!isRunning) changes.push(changed.value)
     if (changesPin) pinNotes.push(describePin(service.name, pins))

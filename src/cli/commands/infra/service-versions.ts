@@ -31,10 +31,11 @@ export async function changeVersion(
   to: string,
   session: Session,
   isNamed = false,
+  stopEviction?: boolean,
 ): Promise<Result<VersionChange, Failure>> {
   // Servers up to 0.7.0 reject `pin`, and do not report `isPinned`.
   const pin = isPinned === undefined ? undefined : isNamed
-  const args = { params: { name }, body: { version: to, pin } }
+  const args = { params: { name }, body: { version: to, pin, stopEviction } }
   const requested = await callApi(session.server, upgradeService, args)
   if (!requested.ok) return requested
   const change = { name, from, to, isInside }

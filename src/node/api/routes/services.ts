@@ -4,13 +4,15 @@ import {
   type Service,
   upgradeService,
 } from '../../../api-types/services.ts'
-import { ok } from '../../../base/result.ts'
+import { err, ok } from '../../../base/result.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
 import { withErrors } from '../../../platform/services/outage-errors.driver.ts'
+import { checkCacheUpgrade } from '../cache-upgrade.ts'
 import { fromPlatform } from '../platform-refusal.ts'
 import { type Route, route } from '../route.ts'
 
-export function serviceRoutes({ services, statusReports, logs }: Platform): Route[] {
+export function serviceRoutes(platform: Platform): Route[] {
+  const { services, statusReports, logs } = platform
   return [
     route(listServices, async () => {
       const listed = await services.list()
@@ -22,8 +24,11 @@ export function serviceRoutes({ services, statusReports, logs }: Platform): Rout
 
     route(installService, async ({ body }) => fromPlatform(await services.install(body.name))),
 
-    route(upgradeService, async ({ params, body }) =>
-      fromPlatform(await services.change(params.name, body.version, body.pin)),
-    ),
+    route(upgradeService, async ({ params: { name }, body }) => {
+      const needsCheck = name === 'caching' && !body.stopEviction
+      const refusal = needsCheck && (await checkCacheUpgrade(body.version, platform))
+      if (refusal) return fromPlatform(err(refusal))
+      return fromPlatform(await services.change(name, body.version, body.pin))
+    }),
   ]
 }

@@ -10,7 +10,8 @@ import java.util.Objects;
  * @param replicas the number of nodes that store each entry
  * @param writeQuorum the number of replicas that must store a write before it completes
  * @param defaultTtl the time to live for entries stored without one; zero or null for no expiry
- * @param eviction the policy that chooses an entry to evict when the cache is full
+ * @param eviction the policy that chooses an entry to evict when the cache is full. {@code LRU}
+ *     selects the default, so a persistent cache then evicts only if its blueprint says so
  * @param engine whether the entries are also stored on disk
  */
 public record CacheConfig(
