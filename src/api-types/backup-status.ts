@@ -37,6 +37,8 @@ export const getBackupStatus = endpoint({
   response: z.object({
     /** Start time of the last complete backup, whether scheduled or manual. */
     lastMs: z.optional(z.number()),
+    /** Whether the server was restored, and has not taken over yet. */
+    isHeld: z.optional(z.boolean()),
     schedules: z.array(z.extend(ScheduleStatus, { node: z.string() })),
     /** Nodes that are down, did not respond in time, or run an older version. */
     silent: z.array(z.string()),

@@ -170,7 +170,17 @@ export const finishRestore = endpoint({
   response: z.object({
     renamedTokens: z.array(z.object({ from: z.string(), to: z.string() })),
     isSchedulePaused: z.optional(z.boolean()),
+    isHeld: z.optional(z.boolean()),
   }),
+})
+
+export const takeOver = endpoint({
+  method: 'DELETE',
+  path: '/backup/hold',
+  summary: 'Let a restored server run applications, send webhooks and order certificates',
+  right: 'administer',
+  audit: { action: 'take-over' },
+  response: z.object({ wasHeld: z.boolean() }),
 })
 
 function fitsControlState({ key, value }: ControlRecord): boolean {

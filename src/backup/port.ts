@@ -116,6 +116,8 @@ export type RestoreEnd = {
   readonly renamedTokens: readonly { readonly from: string; readonly to: string }[]
   /** Absent from servers up to 0.7.0, which continue their scheduled backups. */
   readonly isSchedulePaused?: boolean | undefined
+  /** Whether applications and webhooks wait for a take-over. Absent from servers up to 0.11.0. */
+  readonly isHeld?: boolean | undefined
 }
 
 /** Reports the progress of a step. `totalBytes` is undefined while the total is unknown. */

@@ -73,3 +73,4 @@ export const WEBHOOK_PREFIX = 'webhook/'
 /** Key prefix of the accounts, orders and certificates from ACME authorities. */
 export const ACME_PREFIX = 'acme/'
 export const ACME_HOST_PREFIX = `${ACME_PREFIX}host/`
+export const ORDERS_RESUMED = `${ACME_PREFIX}resumed`

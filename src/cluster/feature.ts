@@ -222,6 +222,8 @@ export const FEATURES = {
   'hourly-build-limit': 13,
   /** `sealedMs` and `activeMs` in file records. Ungated: older nodes keep and ignore both. */
   'release-seals': 13,
+  /** The control key `platform/hold`, despite which an older leader would start applications. */
+  'restore-hold': 13,
   /** `failOn` in stage records. Ungated: older nodes keep it, and check what the request names. */
   'stage-gates': 13,
   /** `READ_LEASE_CHANNEL`. Older nodes neither grant leases nor confirm withdrawals. */

@@ -33,6 +33,7 @@ export {
   DIRECTORIES,
   decodeBlueprintRecord,
   decodeRecord,
+  HOLD,
   INSTANCE_KEY,
   OLD_SECRETS,
   SECRETS,

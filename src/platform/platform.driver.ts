@@ -280,7 +280,7 @@ export class Platform {
   /** Returns the status of every blueprint. */
   statuses(): readonly BlueprintStatus[] {
     return statusesOf(this.#view()).map((status) =>
-      status.state === 'degraded'
+      status.state === 'degraded' || this.state.records.isHeld
         ? { ...status, unplaced: this.#reconciler.unplacedReason(status.name) }
         : status,
     )

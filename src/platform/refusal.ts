@@ -1,3 +1,4 @@
+import { HOLD_TEXT, TAKE_OVER_ADVICE } from '../api-types/backup-pause-text.ts'
 import type { OutcomeUnknown, Unavailable } from '../base/port.ts'
 import { err, type Result } from '../base/result.ts'
 
@@ -25,6 +26,8 @@ export const CONTENDED: PlatformRefusal = {
   kind: 'conflict',
   detail: 'it was changed by another request at the same time: check its state and try again',
 }
+
+export const HELD: PlatformRefusal = { kind: 'conflict', detail: HOLD_TEXT, next: TAKE_OVER_ADVICE }
 
 /** Converts a failed control state write into the result of a `retryOnConflict` attempt. */
 export function writeFailure(

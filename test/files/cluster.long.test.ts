@@ -132,7 +132,7 @@ test('a backup restores buckets, objects and open uploads into another cluster',
 
   const other = await FilesSite.openEmpty(['n1'])
   onTestFinished(() => other.close())
-  await other.succeed(`backup restore ${backup}`)
+  await other.succeed(`backup restore ${backup} --take-over`)
   await other.served()
   const restored = other.client('n1')
   const MultipartUpload = { Parts: [{ PartNumber: 1, ETag }] }

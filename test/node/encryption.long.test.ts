@@ -67,7 +67,7 @@ test('switching it on leaves no clear text on the disk, and a backup needs only 
   for (const secret of [...secrets, FIRST]) expect(server.output.stderr).not.toContain(secret)
 
   const keyless = await startNode(home)
-  await keyless.json('backup', 'restore', 'backup', '--key', 'backup.key')
+  await keyless.json('backup', 'restore', 'backup', '--key', 'backup.key', '--take-over')
   await keyless.server.stop()
   for (const secret of secrets.filter((text) => !text.startsWith('deleted'))) {
     expect(searchFiles(keyless.server.data, [secret])).not.toEqual([])

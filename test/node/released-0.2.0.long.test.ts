@@ -22,7 +22,7 @@ test('the data of 0.2.0 opens whole, and its backup restores', async () => {
   const restored = await start(home, (directory) => join(directory, 'data'))
   const fresh = new Admin(restored.server.url, restored.server.token!, home)
   await fresh.untilBackupsWork()
-  await fresh.json('backup', 'restore', 'out')
+  await fresh.json('backup', 'restore', 'out', '--take-over')
   // Caches are not part of a backup.
   await expectWhole(restored, { map: NOTES.map, secret: NOTES.secret })
 })

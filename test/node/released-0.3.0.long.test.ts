@@ -33,7 +33,7 @@ test('the backup of 0.3.0 restores whole, and its Java application starts by its
   unpackReleasedSample('0.3.0', 'backup', fresh.home)
   await fresh.untilBackupsWork()
   await fresh.json('backup', 'verify', 'backup', '--key', 'backup.key')
-  await fresh.json('backup', 'restore', 'backup', '--key', 'backup.key')
+  await fresh.json('backup', 'restore', 'backup', '--key', 'backup.key', '--take-over')
   await expectWhole(node)
 })
 

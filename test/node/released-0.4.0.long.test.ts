@@ -37,7 +37,7 @@ test('the backup of 0.4.0 restores whole', async () => {
   unpackReleasedSample('0.4.0', 'backup', fresh.home)
   await untilBackupsWork(fresh)
   await fresh.ok('backup verify backup --key backup.key')
-  await fresh.ok('backup restore backup --key backup.key')
+  await fresh.ok('backup restore backup --key backup.key --take-over')
   const admin = new Actor(fresh.url, findRelease('0.4.0').adminToken)
   await expectWhole(admin)
   expect(await admin.status(CACHE_ENTRY)).toBe(404)

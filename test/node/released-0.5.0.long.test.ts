@@ -34,7 +34,7 @@ test('the backup of 0.5.0 restores whole', async () => {
   unpackReleasedSample('0.5.0', 'backup', fresh.home)
   await new Admin(fresh.url, fresh.token, fresh.home).untilBackupsWork()
   await fresh.ok('backup verify backup --key backup.key')
-  await fresh.ok('backup restore backup --key backup.key')
+  await fresh.ok('backup restore backup --key backup.key --take-over')
   await expectWhole(new Actor(fresh.url, findRelease('0.5.0').adminToken))
 })
 

@@ -30,7 +30,14 @@ test('a backup in format 1 of the same data restores whole', async () => {
   const fixture = fileURLToPath(new URL('../support/fixture/backup-format-1', import.meta.url))
   execFileSync('tar', ['-xzf', join(fixture, 'backup.tar.gz'), '-C', home])
   const admin = await startNode(home)
-  await admin.json('backup', 'restore', 'backup', '--key', join(fixture, 'backup.key'))
+  await admin.json(
+    'backup',
+    'restore',
+    'backup',
+    '--key',
+    join(fixture, 'backup.key'),
+    '--take-over',
+  )
   await expectWhole(admin.server)
 })
 

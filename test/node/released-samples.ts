@@ -22,7 +22,7 @@ export async function restoreReleasedBackup(version: string): Promise<Actor> {
   unpackReleasedSample(version, 'backup', fresh.home)
   await new Admin(fresh.url, fresh.token, fresh.home).untilBackupsWork()
   await fresh.ok('backup verify backup --key backup.key')
-  await fresh.ok('backup restore backup --key backup.key')
+  await fresh.ok('backup restore backup --key backup.key --take-over')
   return new Actor(fresh.url, findRelease(version).adminToken)
 }
 

@@ -161,6 +161,7 @@ export const EXAMPLES: readonly string[] = [
   'aether backup list /mnt/backup',
   'aether backup verify /mnt/backup --key backup.key',
   'aether backup restore /mnt/backup --key backup.key',
+  'aether backup take-over',
   'aether verify',
   'aether storage',
   'aether salvage /mnt/new/data --data /var/lib/aether',

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import { PAUSE_TEXTS } from '../../api-types/backup-pause-text.ts'
+import { HOLD_TEXT, PAUSE_TEXTS, TAKE_OVER_ADVICE } from '../../api-types/backup-pause-text.ts'
 import type { BackupStatus, getBackupStatus, startBackup } from '../../api-types/backup-status.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { backupKeyReminder } from '../../safeguards/backup-key.ts'
@@ -52,9 +52,10 @@ export function BackupsPage() {
       }
     >
       <Loaded from={status}>
-        {({ schedules, silent }) => (
+        {({ schedules, silent, isHeld }) => (
           <>
             <SilentNodes nodes={silent} />
+            {isHeld && <Notice tone="bad">{`For now, ${HOLD_TEXT}; ${TAKE_OVER_ADVICE}`}</Notice>}
             {schedules.map((schedule) => (
               <ScheduleCard key={schedule.node} schedule={schedule} onStarted={status.reload} />
             ))}

@@ -9,7 +9,6 @@ import { sha256Hex } from '../../base/hash.ts'
 import { ACME_HOST_PREFIX, ACME_PREFIX } from '../../base/stored-names.ts'
 
 export const HOSTS = ACME_HOST_PREFIX
-export const RESUMED = `${ACME_PREFIX}resumed`
 
 export function accountKeyOf(directory: string): string {
   return `${ACME_PREFIX}account/${sha256Hex(directory)}`

@@ -3,6 +3,7 @@ import type { CertificateList, CertificateObstacle } from '../../api-types/certi
 import type { RequestId } from '../../base/ids.ts'
 import type { OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { ORDERS_RESUMED } from '../../base/stored-names.ts'
 import type { Cluster } from '../../cluster/cluster.driver.ts'
 import {
   BUNDLED_ROUTER,
@@ -19,7 +20,7 @@ import type { Config } from '../config/config.ts'
 import { hostStatuses } from './host-status.ts'
 import type { Issuer } from './issuer.ts'
 import { isLetsEncrypt } from './lets-encrypt.ts'
-import { accountKeyOf, RESUMED } from './records.ts'
+import { accountKeyOf } from './records.ts'
 import { withoutBackOff, withRenewalRequest } from './schedule.ts'
 import { type Authority, authorityOf } from './settings.ts'
 import type { AcmeStore } from './store.ts'
@@ -43,7 +44,7 @@ export type Issued = Pick<AcmeStore, 'challenges'> & {
   readonly certificates: () => AcmeStore['certificates']
 }
 
-type OrderRefusal = Unavailable | OutcomeUnknown | { readonly kind: 'off' | 'old-node' }
+type OrderRefusal = Unavailable | OutcomeUnknown | { readonly kind: 'off' | 'old-node' | 'held' }
 
 type RenewalRefusal =
   | { readonly kind: 'off' | 'old-node' | 'unknown-host' | 'file' | 'changed' }
@@ -133,16 +134,17 @@ export class RouteCertificates {
     return { isAutomatic: isAutomatic(survey), certificates }
   }
 
-  /** Allows orders on a restored server, and ends the back-off of failed orders. */
+  /** Allows orders on a server that 0.11.0 or older has restored, and ends the back-off of failed orders. */
   async orderNow(): Promise<Result<{ wasPaused: boolean; retried: string[] }, OrderRefusal>> {
     const { cluster, newRequestId } = this.#options
     if (this.#authority === undefined) return err({ kind: 'off' })
     if (!cluster.isKnownByAll('acme')) return err({ kind: 'old-node' })
     const restore = await cluster.control.get(RESTORE)
     if (!restore.ok) return restore
+    if (this.#options.platform.state.records.isHeld) return err({ kind: 'held' })
     const survey = this.#survey()
     if (survey.isPaused && restore.value !== undefined) {
-      const put = { kind: 'put', key: RESUMED, value: restore.value.value } as const
+      const put = { kind: 'put', key: ORDERS_RESUMED, value: restore.value.value } as const
       const written = await cluster.control.write([put], { requestId: newRequestId() })
       if (!written.ok && written.error.kind !== 'conflict') return err(written.error)
     }
@@ -220,8 +222,8 @@ export class RouteCertificates {
         (version) => version && !('acme' in descriptorOf(BUNDLED_ROUTER, version).settings),
       ),
       hasAccount: directory !== undefined && applied.get(accountKeyOf(directory)) !== undefined,
-      // The restore state names its backup, so a restored `RESUMED` never matches it.
-      isPaused: restore !== undefined && restore !== applied.get(RESUMED)?.value,
+      // The restore state names its backup, so a restored `ORDERS_RESUMED` never matches it.
+      isPaused: restore !== undefined && restore !== applied.get(ORDERS_RESUMED)?.value,
       nowMs: Date.now(),
     }
   }

@@ -1,7 +1,7 @@
 /** Decides which hosts get a certificate, and whether the cluster may order any. Does no I/O. */
 import { isIP } from 'node:net'
+import { TAKE_OVER_ADVICE } from '../../api-types/backup-pause-text.ts'
 import type { CertificateObstacle } from '../../api-types/certificates.ts'
-import { ORDER_COMMAND } from '../../api-types/certificates-text.ts'
 import { ownValue } from '../../base/own-value.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { BUNDLED_ROUTER, type HttpsReport, type RouteHost } from '../../platform/index.ts'
@@ -126,7 +126,7 @@ export function findObstacle(host: string, survey: Survey): CertificateObstacle 
     return {
       kind: 'restored',
       reason: 'orders are paused, because this server was restored and may be a test copy',
-      next: `if this is the production server, run: ${ORDER_COMMAND}`,
+      next: TAKE_OVER_ADVICE,
     }
   }
   if (host === survey.repository?.host) return findRepositoryObstacle(survey.repository, survey)

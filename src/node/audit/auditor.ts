@@ -6,12 +6,12 @@ import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
 import type { ControlStore, DistributedMap, Unavailable } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { Cluster } from '../../cluster/cluster.driver.ts'
-import { isLeader } from '../../platform/index.ts'
+import { HOLD, isLeader } from '../../platform/index.ts'
 import type { AuditEvent, AuditRecorder, EventStamp, Log } from '../../slice/index.ts'
 import { entryOf } from './audit-entry.ts'
 import { AuditLog } from './audit-log.ts'
 import { BATCH_DELAY_MS, BatchWriter } from './batch-writer.ts'
-import { Webhooks } from './webhooks.ts'
+import { Webhooks, type WebhooksOptions } from './webhooks.ts'
 
 export type AuditorOptions = {
   readonly control: ControlStore
@@ -22,6 +22,7 @@ export type AuditorOptions = {
   /** Reports whether this node is the leader, which sends webhooks and deletes old entries. */
   readonly isLeader: () => boolean
   readonly log: Log
+  readonly isHeld?: WebhooksOptions['isHeld']
   readonly jobs: Jobs
 }
 
@@ -40,6 +41,7 @@ export function createAuditor(cluster: Cluster, newRequestId: () => RequestId, l
     newRequestId,
     isKnownByAll: cluster.isKnownByAll,
     isLeader: () => isLeader(cluster.members.status()),
+    isHeld: () => cluster.control.applied.get(HOLD) !== undefined,
     log,
     jobs: cluster.jobs,
   })
@@ -57,7 +59,7 @@ export class Auditor implements AuditRecorder {
   #hasDropped = false
 
   constructor(options: AuditorOptions) {
-    const { control, map, clock, newRequestId, isKnownByAll, isLeader, log, jobs } = options
+    const { map, clock, newRequestId, isKnownByAll, isLeader, log, jobs } = options
     const writer = new BatchWriter({
       newRequestId,
       jobs,
@@ -80,7 +82,7 @@ export class Auditor implements AuditRecorder {
       newRequestId,
       isKnownByAll: () => isKnownByAll('audit'),
     })
-    this.webhooks = new Webhooks({ control, map, clock, writer, newRequestId, isLeader, log, jobs })
+    this.webhooks = new Webhooks({ ...options, writer })
   }
 
   start(): void {

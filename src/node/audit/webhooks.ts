@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto'
+import { HOLD_TEXT, TAKE_OVER_ADVICE } from '../../api-types/backup-pause-text.ts'
 import { assert } from '../../base/assert.ts'
 import { ControlFollower } from '../../base/control-follower.ts'
 import type { DeletionClock } from '../../base/deletion-clock.ts'
@@ -24,6 +25,8 @@ export type WebhooksOptions = {
   readonly newRequestId: () => RequestId
   /** Reports whether this node is the leader. Only the leader sends messages. */
   readonly isLeader: () => boolean
+  /** Reports whether this is a restored server that has not taken over. It only queues messages. */
+  readonly isHeld?: (() => boolean) | undefined
   readonly clock: DeletionClock
   readonly log: Log
   readonly jobs: Jobs
@@ -144,6 +147,7 @@ export class Webhooks {
   async ping(name: string): Promise<Result<string | undefined, WebhookRefusal>> {
     const found = await this.#find(name)
     if (!found.ok) return found
+    if (this.#options.isHeld?.()) return ok(`${HOLD_TEXT}; ${TAKE_OVER_ADVICE}`)
     const message = newMessage('ping', Date.now(), { webhook: name })
     const delivered = await deliver(found.value, message, new AbortController().signal)
     return ok(delivered.ok ? undefined : delivered.error.reason)
@@ -169,7 +173,8 @@ export class Webhooks {
   }
 
   #start(webhook: Webhook): ActiveWebhook {
-    const { isLeader, clock, log, jobs } = this.#options
+    const { isHeld, clock, log, jobs } = this.#options
+    const isLeader = () => this.#options.isLeader() && !isHeld?.()
     const queue = this.#queueOf(webhook)
     return { webhook, queue, sender: startSender({ webhook, queue, isLeader, clock, log, jobs }) }
   }

@@ -3,6 +3,7 @@ import type { Group } from '../../backup/index.ts'
 import { AetherError } from '../../base/fault.ts'
 import type { RequestId } from '../../base/ids.ts'
 import type { Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import {
   BUILD_CACHE_SPACE,
   DIRECTORY_SPACE,
@@ -93,6 +94,15 @@ export async function readRestore({ control }: BackupParts) {
   if (found === undefined) return undefined
   const [backup = '', state] = found.value.split(' ')
   return { backup, isFinished: state === 'finished' }
+}
+
+export function requireFinished(restore: Awaited<ReturnType<typeof readRestore>>): void {
+  if (restore?.isFinished !== false) return
+  throw new BackupRefusal(
+    'conflict',
+    `This server's data is incomplete: the restore of ${restore.backup} is unfinished.`,
+    `Finish it: aether backup restore <directory> ${shellWord(restore.backup)}`,
+  )
 }
 
 const RETRY_HINT = 'Then run this command again: it continues where it stopped.'

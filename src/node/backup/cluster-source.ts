@@ -12,13 +12,12 @@ import {
 import { utf8 } from '../../base/bytes.ts'
 import { concurrently } from '../../base/concurrently.ts'
 import { type Digest, isDigest, type PartitionId } from '../../base/ids.ts'
-import { shellWord } from '../../base/shell-word.ts'
 import {
   type BackupParts,
-  BackupRefusal,
   PARTITION_CONCURRENCY,
   readRestore,
   requireFeature,
+  requireFinished,
   spacesOf,
   unwrap,
 } from './cluster-access.ts'
@@ -36,14 +35,7 @@ export class ClusterSource implements BackupSource {
   async begin(): Promise<BackupStart> {
     const { transfer, deletionClock, version } = this.#parts
     requireFeature(this.#parts)
-    const restore = await readRestore(this.#parts)
-    if (restore?.isFinished === false) {
-      throw new BackupRefusal(
-        'conflict',
-        `This server's data is incomplete: the restore of ${restore.backup} is unfinished.`,
-        `Finish it: aether backup restore <directory> ${shellWord(restore.backup)}`,
-      )
-    }
+    requireFinished(await readRestore(this.#parts))
     const origin = await this.#readOrCreateOrigin()
     const excluded = await this.#parts.localData()
     const lease = unwrap(await transfer.pause.acquire())

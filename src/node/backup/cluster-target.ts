@@ -16,13 +16,15 @@ import type { Digest } from '../../base/ids.ts'
 import { OPERATIONS_MAX, WRITE_BYTES_MAX } from '../../base/port.ts'
 import { err } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import { DIRECTORY_SPACE, USER_SPACE } from '../../base/stored-names.ts'
+import { DIRECTORY_SPACE, ORDERS_RESUMED, USER_SPACE } from '../../base/stored-names.ts'
+import { HOLD } from '../../platform/index.ts'
 import { restoredUser } from '../access/users/user-store.ts'
 import {
   type BackupParts,
   BackupRefusal,
   readRestore,
   requireFeature,
+  requireFinished,
   unwrap,
 } from './cluster-access.ts'
 import { LAST_BACKUP, planControl, RESTORE } from './control-keys.ts'
@@ -107,7 +109,8 @@ export class ClusterTarget implements RestoreTarget {
     const restore = await readRestore(this.#parts)
     // Already finished: the client is retrying because the first response was lost.
     if (restore?.backup === backup && restore.isFinished) {
-      return { renamedTokens: [], isSchedulePaused: true }
+      const isHeld = unwrap(await control.get(HOLD)) !== undefined
+      return { renamedTokens: [], isSchedulePaused: true, isHeld }
     }
     await this.#requireRunning(backup)
     const { writes, renamedTokens } = planControl(saved, unwrap(await control.list('')))
@@ -117,10 +120,30 @@ export class ClusterTarget implements RestoreTarget {
       // An earlier backup of this server has none of the restored data.
       { kind: 'delete', key: LAST_BACKUP },
     ] as const
+    const isHeld = this.#parts.isKnownByAll('restore-hold')
+    if (isHeld) {
+      const hold = { kind: 'put', key: HOLD, value: backup } as const
+      unwrap(await control.write([hold], { requestId: newRequestId() }))
+    }
     for (const operations of [...writes, markFinished]) {
       unwrap(await control.write(operations, { requestId: newRequestId() }))
     }
-    return { renamedTokens, isSchedulePaused: true }
+    return { renamedTokens, isSchedulePaused: true, isHeld }
+  }
+
+  /** Declares a restored server the real one. Reports whether it was held. */
+  async takeOver(): Promise<boolean> {
+    const { control, newRequestId } = this.#parts
+    const restore = await readRestore(this.#parts)
+    if (restore === undefined) return false
+    requireFinished(restore)
+    const wasHeld = unwrap(await control.get(HOLD)) !== undefined
+    const operations = [
+      { kind: 'delete', key: HOLD },
+      { kind: 'put', key: ORDERS_RESUMED, value: `${restore.backup} finished` },
+    ] as const
+    unwrap(await control.write(operations, { requestId: newRequestId() }))
+    return wasHeld
   }
 
   /**

@@ -14,6 +14,7 @@ import {
 import {
   BLUEPRINTS,
   decodeBlueprintRecord,
+  HOLD,
   OLD_SECRETS,
   pinsIn,
   restoredTask,
@@ -55,7 +56,7 @@ const SERVICE_NODES = /^service\/[^/]+\/nodes\//
 export function isBackedUp(key: string): boolean {
   if (BOUND_TO_NODES.test(key) || SERVICE_NODES.test(key)) return false
   if (key.startsWith(SIGN_IN_LINK_PREFIX)) return false
-  return key !== TICKET_KEY && key !== LAST_BACKUP && key !== RESTORE
+  return ![TICKET_KEY, LAST_BACKUP, RESTORE, HOLD].includes(key)
 }
 
 /** Reports whether a cluster that has this key can still count as empty. */

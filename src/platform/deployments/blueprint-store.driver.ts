@@ -5,7 +5,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { withNameRanks } from '../calls/name-ranks.ts'
 import type { ControlChange } from '../data/directories.ts'
-import { CONTENDED, type PlatformRefusal, unavailable, writeFailure } from '../refusal.ts'
+import { CONTENDED, HELD, type PlatformRefusal, unavailable, writeFailure } from '../refusal.ts'
 import { takenRoutes } from '../routes/owned-routes.ts'
 import {
   BLUEPRINTS,
@@ -64,6 +64,7 @@ export class BlueprintStore {
       if (pendingCleanup !== undefined) return err(cleanupInProgress(name, pendingCleanup))
       const changed = change(found?.record, read.value)
       if (!changed.ok) return changed
+      if (read.value.isHeld && changed.value !== undefined) return err(HELD)
       const ranked = changed.value && withNameRanks(changed.value, read.value.blueprints)
       const after = ranked && withRolloutStart(found?.record, ranked, Date.now())
       const operations: ControlOperation[] = [

@@ -9,6 +9,7 @@ import type { Report } from '../../cluster/index.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
 import { directoriesChange } from '../data/directories.ts'
+import { HELD } from '../refusal.ts'
 import {
   ASSIGNMENTS,
   BLUEPRINTS,
@@ -90,6 +91,7 @@ export class Reconciler {
 
   /** Explains why a missing instance of the blueprint cannot be placed, if that is the case. */
   unplacedReason(name: string): string | undefined {
+    if (this.#options.state.records.isHeld) return `Held: ${HELD.detail}; ${HELD.next}`
     const { progress } = decide(this.#world()).find((it) => it.name === name) ?? {}
     if (progress?.kind !== 'failed' || progress.instance !== undefined) return undefined
     return `${progress.slice} cannot start: ${progress.reason}`
@@ -130,8 +132,8 @@ export class Reconciler {
    * all nodes have reported their instances, which takes a while after a full restart.
    */
   #mayDecide(): boolean {
-    const { blueprints, assignments } = this.#options.state.records
-    if (blueprints.size === 0 && assignments.size === 0) return false
+    const { blueprints, assignments, isHeld } = this.#options.state.records
+    if (isHeld || (blueprints.size === 0 && assignments.size === 0)) return false
     const status = this.#options.members.status()
     if (!isLeader(status)) {
       this.#leaderSinceMs = undefined

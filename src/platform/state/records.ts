@@ -18,8 +18,9 @@
  *     routes                             rewritten whenever a route or slice name changes owner,
  *                                        so that concurrent changes conflict
  *
- * Two more keys hold plain values without a format number:
+ * More keys hold plain values without a format number:
  *
+ *     hold                               the backup that was restored, until the server takes over
  *     key                                the key from which instance tokens are derived
  *     min-version/<name>                 the oldest version of a service that may run
  */
@@ -353,6 +354,8 @@ export type Records = {
   readonly routeOwners: Revision | undefined
   /** Hex key from which instance tokens are derived. It is created with the first blueprint. */
   readonly key: string | undefined
+  /** Whether the server was restored and may be a test copy, so that no application may start. */
+  readonly isHeld?: boolean
 }
 
 /** Prefix of all platform keys. */
@@ -371,6 +374,7 @@ export const CLEANUPS = `${PLATFORM}cleanup/`
 export const ROUTES = `${PLATFORM}route/`
 export const ROUTE_OWNERS = `${PLATFORM}routes`
 export const INSTANCE_KEY = `${PLATFORM}key`
+export const HOLD = `${PLATFORM}hold`
 
 export function placementKey(service: string): string {
   return placementKeyOf(service, `${PLATFORM}placement/${service}`)

@@ -15,6 +15,7 @@ import {
   DIRECTORIES,
   decodeBlueprintRecord,
   decodeRecord,
+  HOLD,
   INSTANCE_KEY,
   OLD_SECRETS,
   PLATFORM,
@@ -126,6 +127,7 @@ function decodeRecords(entries: readonly KeyedEntry[]): Records {
     routes: decodeUnder(ROUTES, entries),
     routeOwners: entries.find(({ key }) => key === ROUTE_OWNERS)?.revision,
     key: entries.find(({ key }) => key === INSTANCE_KEY)?.value,
+    isHeld: entries.some(({ key }) => key === HOLD),
   }
 }
 

@@ -12,6 +12,7 @@ import { chooseSlice, unknownPortIn } from '../blueprint/index.ts'
 import { type Author, taskSecretsIn, unusableSecrets } from '../deployments/checks.ts'
 import {
   CONTENDED,
+  HELD,
   mixedCluster,
   type PlatformRefusal,
   unavailable,
@@ -77,6 +78,7 @@ export class Tasks {
     if (!read.ok) return err(unavailable(read.error.reason))
     const record = read.value.blueprints.get(blueprint)?.record
     if (record === undefined) return err(unknown(blueprint))
+    if (read.value.isHeld) return err(HELD)
     const stableRevision = stableRevisionOf(record)
     const slice = chooseSlice(sliceName, stableRevision.slices)
     if (slice === undefined) return err(missingSlice(stableRevision, sliceName))

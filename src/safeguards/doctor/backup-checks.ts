@@ -1,6 +1,11 @@
 /** Checks that backups are recent, and that their key can restore them. */
 
-import { PAUSE_TEXTS, resumeAdvice } from '../../api-types/backup-pause-text.ts'
+import {
+  HOLD_TEXT,
+  PAUSE_TEXTS,
+  resumeAdvice,
+  TAKE_OVER_ADVICE,
+} from '../../api-types/backup-pause-text.ts'
 import { roughDuration } from '../../base/duration.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { Facts } from './facts.ts'
@@ -27,12 +32,13 @@ export const NO_BACKUP = problem('no backup has been created', SET_UP_BACKUPS)
 
 export function checkBackup(facts: Facts): Finding[] {
   const create = 'aether backup create <directory on another machine>'
-  return withResponse(facts.backup, ({ lastMs, schedules, silent }) => {
+  return withResponse(facts.backup, ({ lastMs, schedules, silent, isHeld }) => {
     const findings = schedules.flatMap(({ node, directory, failure, advice }) =>
       failure === undefined
         ? []
         : problem(`${node}: ${failure}`, advice ?? `aether backup verify ${shellWord(directory)}`),
     )
+    if (isHeld) findings.push(problem(HOLD_TEXT, TAKE_OVER_ADVICE))
     const diagnosed = facts.diagnostics.ok ? facts.diagnostics.value.nodes : []
     for (const { node, backup } of diagnosed) {
       if (!backup?.isOnDataDisk) continue

@@ -46,6 +46,7 @@ export const ROUTES = {
   'GET /backup/blob': ADMIN,
   'GET /backup/control': ADMIN,
   'GET /backup/cursors': ADMIN,
+  'DELETE /backup/hold': ADMIN,
   'DELETE /backup/lease': ADMIN,
   'POST /backup/lease': ADMIN,
   'PUT /backup/lease': ADMIN,

@@ -19,7 +19,7 @@ import { PATIENCE, visit } from './fixture.ts'
 
 const GUIDE = readFileSync(join(import.meta.dirname, '../../../docs/platform/https.md'), 'utf8')
 const SETTINGS = /```toml\n(\[routing][^`]*)```/.exec(GUIDE)[1]
-const COMMAND = 'aether route order-certificates'
+const TAKE_OVER = 'aether backup take-over'
 
 const BLUEPRINT = `[blueprint]
   name = "shop"
@@ -186,14 +186,15 @@ describe.skipIf(isPebbleMissing)('a node with ACME', { shuffle: false }, () => {
       const { requests } = pebble.log
       home = temporaryDirectory()
       await start()
-      expect(await admin.ok(`backup restore ${name} --key backup.key`)).toContain(COMMAND)
-      await expect.poll(() => open('shop.test'), PATIENCE).toEqual(first)
-      expect(await apply(`${BLUEPRINT}"${name}.test/*" = "web"`)).toMatchObject({ exitCode: 0 })
+      expect(await admin.ok(`backup restore ${name} --key backup.key`)).toContain(TAKE_OVER)
+      const { serialNumber } = first
+      await expect.poll(() => open('shop.test'), PATIENCE).toMatchObject({ serialNumber })
       await server.runJob('certificate-orders')
-      expect(await admin.ok('route list')).toContain(COMMAND)
-      expect((await findings()).at(-1).next).toContain(COMMAND)
+      expect((await admin.run('route renew-certificate shop.test')).stderr).toContain(TAKE_OVER)
+      expect((await admin.run('route order-certificates')).stderr).toContain(TAKE_OVER)
       expect(pebble.log.requests).toBe(requests)
-      expect(await admin.json('route order-certificates')).toMatchObject({ wasPaused: true })
+      await admin.ok('backup take-over')
+      expect(await apply(`${BLUEPRINT}"${name}.test/*" = "web"`)).toMatchObject({ exitCode: 0 })
       await expect.poll(() => open(`${name}.test`), PATIENCE).toMatchObject({ status: 200 })
     },
   )

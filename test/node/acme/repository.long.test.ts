@@ -139,6 +139,6 @@ describe.skipIf(isPebbleMissing)('a node with auto_https', { shuffle: false }, (
     await admin.ok('backup restore out --key backup.key')
     await expect.poll(serial, PATIENCE).toBe(before)
     const refused = await admin.run('route renew-certificate repo.test')
-    expect(refused.stderr).toContain('aether route order-certificates')
+    expect(refused.stderr).toContain('aether backup take-over')
   })
 })

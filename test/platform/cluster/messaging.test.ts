@@ -219,7 +219,9 @@ test('a backup has the segments, the tails, the offsets and the queues', async (
   const restored = new MessagingSite()
   await restored.begin(['n1'])
   onTestFinished(() => restored.close())
-  expect(await restored.run(['backup', 'restore', ...backup])).toMatchObject({ exitCode: 0 })
+  expect(await restored.run(['backup', 'restore', '--take-over', ...backup])).toMatchObject({
+    exitCode: 0,
+  })
   await restored.serves()
   expect(await restored.values('n1', 'kept')).toEqual(values)
   const firstOf = async (path: string) => (await restored.post('n1', path)).messages[0].value.trim()

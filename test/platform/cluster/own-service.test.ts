@@ -131,7 +131,7 @@ test('a service keeps its data through restarts of its node, and in a backup', a
   await succeed(site, `aether backup create ${backup}`)
   const restored = await Site.open(['n1'])
   onTestFinished(() => restored.close())
-  await succeed(restored, `aether backup restore ${backup}`)
+  await succeed(restored, `aether backup restore ${backup} --take-over`)
   await restored.healthy('books')
   expect(await admin(restored, 'ledger check')).toEqual(kept)
 })

@@ -294,7 +294,7 @@ describe('tasks', { shuffle: false }, () => {
     const restored = new TeamNode()
     await restored.start()
     const [backup, key] = ['backup', 'backup.key'].map((name) => join(node.directory, name))
-    await restored.ok('backup restore', backup, '--key', key)
+    await restored.ok('backup restore --take-over', backup, '--key', key)
     const status = () => restored.json('blueprint status shop')
     await expect.poll(status).toMatchObject({ state: 'healthy', failure: { instance: id } })
     expect(await restored.get('/shop/')).toBe('2')

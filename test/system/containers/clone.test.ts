@@ -96,7 +96,7 @@ test('docker compose up needs no preparation, and a backup restores a lost volum
   await docker(`volume rm ${project}_data`)
   await compose('up --wait')
   const source = '/var/backups/aether --key /var/lib/aether-backup-key/backup.key'
-  await compose(`exec --no-TTY aether aether backup restore ${source}`)
+  await compose(`exec --no-TTY aether aether backup restore ${source} --take-over`)
   expect(await sendRequest(await url(), { headers })).toMatchObject({ status: 200, body: 'jar' })
 }, 1_800_000)
 

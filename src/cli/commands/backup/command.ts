@@ -65,7 +65,17 @@ export function defineBackup(
       'restore without the encryption key; only artifacts and durable maps are restored',
     )
     .option('--skip-damaged', 'restore what is readable in a damaged backup, and list the losses')
+    .option(
+      '--take-over',
+      'make this the production server at once, as aether backup take-over does',
+    )
     .action((directory: string, id: string | undefined, flags: RestoreFlags) =>
       run(async (session) => (await import('./restore.ts')).restore(directory, id, flags, session)),
     )
+  backup
+    .command('take-over')
+    .description(
+      'declare a restored server the production server, so that it runs applications, sends webhooks and orders certificates',
+    )
+    .action(() => run(async (session) => (await import('./take-over.ts')).takeOver(session)))
 }

@@ -1,4 +1,4 @@
-import { resumeAdvice } from '../../../api-types/backup-pause-text.ts'
+import { HOLD_TEXT, resumeAdvice, TAKE_OVER_ADVICE } from '../../../api-types/backup-pause-text.ts'
 import { listCertificates } from '../../../api-types/certificates.ts'
 import { ORDER_COMMAND } from '../../../api-types/certificates-text.ts'
 import type { Damage } from '../../../backup/directory.driver.ts'
@@ -32,11 +32,13 @@ import {
   truncateLines,
   unreadableLines,
 } from './run.ts'
+import { requestTakeOver, TAKEN_OVER } from './take-over.ts'
 
 export type RestoreFlags = {
   readonly key?: string
   readonly withoutKey?: boolean
   readonly skipDamaged?: boolean
+  readonly takeOver?: boolean
 }
 
 /** Runs `aether backup restore`. The key is checked before anything is changed on the server. */
@@ -104,9 +106,22 @@ export async function restore(
       const advice = flags.withoutKey ? NEW_DIRECTORY_ADVICE : resumeAdvice(directory.path)
       lines.push(`Scheduled backups are paused. Leave them so in a drill, but ${advice}`)
     }
-    const areOrdersPaused = (await usesAcme(control, session)) || undefined
-    if (areOrdersPaused) lines.push(ORDERS_PAUSED_NOTE)
-    return ok({ data: { ...data, ...access.data, areOrdersPaused }, text: lines.join('\n') })
+    let { isHeld } = completion
+    if (flags.takeOver) {
+      const taken = await requestTakeOver(session)
+      if (!taken.ok) return err({ ...taken.error, lines, next: 'aether backup take-over' })
+      isHeld = false
+      lines.push(TAKEN_OVER)
+    } else if (isHeld) {
+      lines.push(`For now, ${HOLD_TEXT}. Leave it so in a drill, but ${TAKE_OVER_ADVICE}`)
+    } else {
+      lines.push(NOT_HELD_NOTE)
+    }
+    const areOrdersPaused = (!flags.takeOver && (await usesAcme(control, session))) || undefined
+    return ok({
+      data: { ...data, ...access.data, areOrdersPaused, isHeld },
+      text: lines.join('\n'),
+    })
   })
 }
 
@@ -156,7 +171,7 @@ async function decrypt(backup: Backup, keyFile: string | undefined) {
 
 const NEW_DIRECTORY_ADVICE = 'otherwise run on the server: aether backup setup <new directory>'
 
-const ORDERS_PAUSED_NOTE = `Certificates are neither ordered nor renewed. Leave it so in a drill, but if this is the production server, run: ${ORDER_COMMAND}`
+const NOT_HELD_NOTE = `Some nodes run an older version, so applications and webhooks start at once. If this is the production server and it orders certificates, run: ${ORDER_COMMAND}`
 
 function withoutKeyNote({ format }: Backup): string {
   const users = format >= FORMATS.withEncryptedUsers ? 'users, ' : ''

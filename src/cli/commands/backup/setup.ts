@@ -21,6 +21,7 @@ import type { CommandOutcome, Session } from '../../session/session.ts'
 import { localFailure } from '../cluster/local-failure.ts'
 import { findSettings } from './configured.ts'
 import { findKeyFile } from './run.ts'
+import { requestTakeOver, TAKEN_OVER } from './take-over.ts'
 
 export type SetupFlags = { readonly config?: string; readonly key?: string }
 
@@ -63,6 +64,10 @@ export async function setup(
   }
   const watched = await watchFirstBackup(session.server, configured)
   const reported = watched.ok ? watched.value : undefined
+  // Only a server that has confirmed the schedule is the one that these settings belong to.
+  const taken = reported && (await requestTakeOver(session))
+  if (taken?.ok === false) return taken
+  const notes = taken?.value.wasHeld ? [TAKEN_OVER] : []
   const data = {
     config,
     directory,
@@ -80,9 +85,12 @@ export async function setup(
       plain(reported.advice ?? '') ||
         "The node's log has the details. Fix the cause and run this command again, or specify another destination.",
     )
-    return err({ ...failure, lines: [summary, reminder], data })
+    return err({ ...failure, lines: [summary, ...notes, reminder], data })
   }
-  return ok({ data, text: [summary, describeStart(watched, config), reminder].join('\n') })
+  return ok({
+    data,
+    text: [summary, describeStart(watched, config), ...notes, reminder].join('\n'),
+  })
 }
 
 /**

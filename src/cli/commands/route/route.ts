@@ -25,7 +25,7 @@ export function defineRoute(
     )
   route
     .command('order-certificates')
-    .description('allow certificate orders after a restore, and retry failed orders now')
+    .description('retry failed certificate orders now')
     .action(() => run(async (session) => (await import('./certificates.ts')).order(session)))
   route
     .command('renew-certificate <host>')

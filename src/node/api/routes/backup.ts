@@ -134,6 +134,12 @@ function targetRoutes(target: ClusterTarget): Route[] {
     route(backup.finishRestore, async ({ query, body }) =>
       ok(await target.finish(query.backup, body.control)),
     ),
+
+    route(backup.takeOver, async ({ audit }) => {
+      const wasHeld = await target.takeOver()
+      if (wasHeld) await audit('restored server')
+      return ok({ wasHeld })
+    }),
   ]
 }
 

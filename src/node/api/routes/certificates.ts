@@ -1,3 +1,4 @@
+import { HOLD_TEXT, TAKE_OVER_ADVICE } from '../../../api-types/backup-pause-text.ts'
 import {
   listCertificates,
   orderCertificates,
@@ -24,6 +25,7 @@ const REFUSALS = {
     'The certificate of this host comes from a file.',
     'Replace the file, or remove it from certificates in [routing] of aether.toml.',
   ),
+  held: conflict('held', `Nothing was ordered: ${HOLD_TEXT}.`, TAKE_OVER_ADVICE),
   changed: conflict('conflict', 'The order of this host has just changed.', 'Try again.'),
   'unknown-host': notFound(
     'Neither a route nor auto_https has this host. To list the hosts, run: aether route list',

@@ -79,7 +79,7 @@ export function nodeReportRoutes(platform: Platform, control: ControlStore): Rou
         answer.map((schedule) => ({ node, ...schedule })),
       )
       const lastMs = last.value === undefined ? undefined : Number(last.value.value)
-      return ok({ lastMs, schedules, silent })
+      return ok({ lastMs, schedules, silent, isHeld: platform.state.records.isHeld || undefined })
     }),
   ]
 }
