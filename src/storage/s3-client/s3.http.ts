@@ -8,6 +8,7 @@ import {
   GetObjectCommand,
   HeadObjectCommand,
   ListObjectsV2Command,
+  type ListObjectsV2Output,
   PutObjectCommand,
   S3Client,
 } from '@aws-sdk/client-s3'
@@ -145,6 +146,7 @@ class S3Store implements ObjectStore {
 
   async *list(prefix: string): AsyncGenerator<StoredObject> {
     const { Bucket, Key: Prefix } = this.#address(prefix)
+    const tokens = new Set<string>()
     let ContinuationToken: string | undefined
     do {
       const command = new ListObjectsV2Command({ Bucket, Prefix, ContinuationToken })
@@ -161,8 +163,23 @@ class S3Store implements ObjectStore {
           isArchived: inferArchived(StorageClass, modifiedMs),
         }
       }
-      ContinuationToken = page.NextContinuationToken
+      ContinuationToken = this.#nextToken(page, tokens)
     } while (ContinuationToken !== undefined)
+  }
+
+  /** Returns undefined after the last page. Some stores send a token even there. */
+  #nextToken(page: ListObjectsV2Output, earlier: Set<string>): string | undefined {
+    const { NextContinuationToken: token, IsTruncated = Boolean(token) } = page
+    if (!IsTruncated) return undefined
+    if (!token || earlier.has(token)) {
+      throw new AetherError(
+        'object-store-failed',
+        `cannot list ${this.url}: the listing is incomplete, and its continuation token is ${token ? 'repeated' : 'missing'}`,
+        'Check that the store supports ListObjectsV2, and that no proxy drops or caches the query.',
+      )
+    }
+    earlier.add(token)
+    return token
   }
 
   credentials(): Promise<Credentials> {

@@ -22,6 +22,8 @@ export async function startProvider() {
     brokenDownloads: 0,
     /** Reports whether requests for the key get no response. */
     isSilent: (_key: string) => false,
+    /** The XML that ends a listing's page, by the request's continuation token. */
+    pageEnds: {} as Record<string, string>,
     /** The keys that were changed twice within a second. */
     tooFast: [] as string[],
     archive(key: string, storageClass = 'GLACIER') {
@@ -52,7 +54,11 @@ export async function startProvider() {
       provider.objects.delete(key)
       return response.writeHead(204).end()
     }
-    if (key === '') return response.end(listing(provider.objects, searchParams.get('prefix')))
+    if (key === '') {
+      const end = provider.pageEnds[searchParams.get('continuation-token') ?? 'first'] ?? ''
+      const entries = listing(provider.objects, searchParams.get('prefix'))
+      return response.end(`<ListBucketResult>${entries}${end}</ListBucketResult>`)
+    }
     const found = provider.objects.get(key)
     if (found === undefined) return fail(404, 'NoSuchKey')
     if (found.isArchived && request.method === 'GET') return fail(403, 'InvalidObjectState')
@@ -84,5 +90,5 @@ function listing(objects: ReadonlyMap<string, Stored>, prefix: string | null): s
       const size = `<Size>${body.length}</Size><StorageClass>${storageClass}</StorageClass>`
       return `<Contents><Key>${key}</Key>${time}${size}</Contents>`
     })
-  return `<ListBucketResult>${entries.join('')}</ListBucketResult>`
+  return entries.join('')
 }

@@ -60,3 +60,27 @@ test('so do a refusal without a body, and a store that is stopped', async () => 
     next: expect.stringContaining('the store is running'),
   })
 })
+
+const token = (text) => `<NextContinuationToken>${text}</NextContinuationToken>`
+const MORE = '<IsTruncated>true</IsTruncated>'
+const LAST = '<IsTruncated>false</IsTruncated>'
+
+test.each([
+  ['ends at an empty token', { first: LAST + token('') }, 1],
+  ['ends at a last page that has a token', { first: LAST + token('x') }, 1],
+  ['follows tokens', { first: MORE + token('x'), x: MORE + token('y'), y: LAST }, 3],
+  ['follows a token without IsTruncated', { first: token('x'), x: token('') }, 2],
+  ['fails without a token', { first: MORE }, 'missing'],
+  ['fails at an empty token', { first: MORE + token('') }, 'missing'],
+  [
+    'fails if tokens form a cycle',
+    { first: MORE + token('x'), x: MORE + token('y'), y: MORE + token('x') },
+    'repeated',
+  ],
+])('a listing %s', async (_, pageEnds, expected) => {
+  const { provider, store } = await storeWithObject()
+  provider.pageEnds = pageEnds
+  const listing = Array.fromAsync(store.list(''))
+  if (typeof expected === 'number') expect(await listing).toHaveLength(expected)
+  else await expect(listing).rejects.toThrow(`its continuation token is ${expected}`)
+})
