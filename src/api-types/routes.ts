@@ -52,7 +52,9 @@ export const testRoute = endpoint({
     /** The error status that the router would return. Absent if an instance handles the request. */
     refusal: z.optional(z.literal([404, 405, 503])),
     others: z.array(
-      z.extend(ListedRoute, { why: z.enum(['less-specific', 'other-method', 'superseded']) }),
+      z.extend(ListedRoute, {
+        why: z.enum(['less-specific', 'other-method', 'superseded', 'other-environment']),
+      }),
     ),
   }),
 })

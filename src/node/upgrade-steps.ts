@@ -2,7 +2,13 @@
 import { parseJsonObject } from '../base/json.ts'
 import { TOKEN_PREFIX } from '../base/stored-names.ts'
 import type { StoredControl } from '../cluster/data-check.driver.ts'
-import { BLUEPRINTS, decodeBlueprintRecord } from '../platform/index.ts'
+import {
+  BLUEPRINTS,
+  decodeBlueprintRecord,
+  decodeRecords,
+  describeCutOffRoutes,
+  PLATFORM,
+} from '../platform/index.ts'
 import type { Bundled } from '../platform/services/catalog.driver.ts'
 import { GRANT_PREFIX } from './access/grant-store.ts'
 import { isLoopback } from './access/guard.ts'
@@ -34,6 +40,9 @@ export function upgradeSteps(
     evictionStep(control),
     oidc && whyOpenToAnyone(oidc),
     ...services.map((service) => plainPortStep(config, service)),
+    ...describeCutOffRoutes(decodeRecords(control?.applied.list(PLATFORM) ?? [])).map(
+      (effect) => `after aether infra upgrade, ${effect}`,
+    ),
   ].flatMap((step) => step ?? [])
 }
 

@@ -11,7 +11,7 @@ export { runningJars } from './deployments/running-jars.ts'
 export { pinsIn, secretsFor, versionKey } from './deployments/secret-versions.ts'
 export type { PlatformRefusal } from './refusal.ts'
 export { type MetricsTarget, metricsTargetsOf } from './routes/metrics-targets.ts'
-export { type RouteHost, routeHostsOf } from './routes/route-hosts.ts'
+export { describeCutOffRoutes, type RouteHost, routeHostsOf } from './routes/route-hosts.ts'
 export {
   listedRoutes,
   parseRouteQuery,
@@ -36,6 +36,7 @@ export {
   HOLD,
   INSTANCE_KEY,
   OLD_SECRETS,
+  PLATFORM,
   SECRETS,
   SERVICES,
   type ServiceRecord,
@@ -43,4 +44,5 @@ export {
   TASKS,
 } from './state/records.ts'
 export type { HttpsReport, InstanceReport } from './state/report.ts'
+export { decodeRecords } from './state/state.driver.ts'
 export { restoredTask, taskKeysOf } from './tasks/task-backup.ts'

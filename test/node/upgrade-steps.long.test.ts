@@ -1,10 +1,11 @@
 /** What a server of 0.11.0 is told when this version checks or starts it. */
 import { execFile } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
 import { withoutSettings } from '../support/fixture/environment.ts'
+import { moduleJarOf } from '../support/fixture/jar.ts'
 import { freePort } from '../support/fixture/port.ts'
 import { unpackReleasedProgram } from '../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
@@ -63,5 +64,22 @@ test('a server that required tokens has no step, unless anyone may read', async 
   expect(await steps()).toEqual([])
   await owner.ok('grant anonymous read')
   expect(await steps()).toEqual([expect.stringContaining('/metrics')])
+  await old.stop()
+})
+
+test("routes that an environment's host will no longer reach are named", async () => {
+  const { old, steps, owner } = await startOld()
+  await owner.ok('access require-tokens')
+  writeFileSync(join(owner.home, 'web.jar'), await moduleJarOf('export default () => {}'))
+  await owner.ok(`deploy ${join(owner.home, 'web.jar')} --group g --artifact web --version 1`)
+  const apply = (name, settings = '') => {
+    const head = `[blueprint]\nname = "${name}"\nrequires = ["http-routing"]\n${settings}`
+    const file = join(owner.home, 'web.toml')
+    writeFileSync(file, `${head}\n[slices]\n"g:web:1" = 0\n[routing]\n"/${name}/*" = "web"`)
+    return owner.ok(`blueprint apply ${file}`)
+  }
+  await apply('shop')
+  await apply('qa', 'environment = "qa"\nroute_host = "qa.test"')
+  expect(await steps()).toEqual([expect.stringMatching(/qa\.test .* routes of shop/)])
   await old.stop()
 })

@@ -1,18 +1,27 @@
 import { DEFAULT_ENVIRONMENT } from '../blueprint/index.ts'
 import { ownersOf } from '../calls/name-ranks.ts'
 import { describeRouteConflict, ownedRoutes, type RouteRecords } from '../routes/owned-routes.ts'
-import { type Deployment, sliceOf } from '../state/records.ts'
+import { describeCutOffRoutes } from '../routes/route-hosts.ts'
+import { type Deployment, type Records, sliceOf } from '../state/records.ts'
 
 /**
- * Returns warnings about a revision's conflicts with other blueprints over call names or registered
- * routes.
+ * Returns warnings about a revision's conflicts with other blueprints over call names, hosts or
+ * registered routes.
  */
-export function environmentWarnings(next: Deployment, records: RouteRecords): readonly string[] {
+export function environmentWarnings(next: Deployment, records: Records): readonly string[] {
   return [
     ...moveWarnings(next, records),
     ...nameWarnings(next, records),
     ...routeWarnings(next, records),
+    ...hostWarnings(next, records),
   ]
+}
+
+function hostWarnings(desired: Deployment, records: Records): string[] {
+  const record = { desired, state: 'changing' as const }
+  const blueprints = new Map(records.blueprints).set(desired.name, { record, revision: 0 })
+  const known = new Set(describeCutOffRoutes(records))
+  return describeCutOffRoutes({ ...records, blueprints }).filter((it) => !known.has(it))
 }
 
 function moveWarnings({ name, environment }: Deployment, { blueprints }: RouteRecords): string[] {

@@ -1,5 +1,6 @@
 import { isInternalHost } from '../../base/internal-host.ts'
 import { compareText } from '../../base/text.ts'
+import type { HostBlueprints } from '../../slice/route-table/index.ts'
 import { approvalOf } from '../deployments/approval.ts'
 import type { Records } from '../state/records.ts'
 import { stableRevisionOf } from '../state/revisions.ts'
@@ -31,4 +32,34 @@ export function routeHostsOf(records: Records): RouteHost[] {
       isApproved: approvedHosts.has(host),
     }))
     .sort((a, b) => compareText(a.host, b.host))
+}
+
+/**
+ * Gives each approved host to the environments that name it. Other hosts do not count, or released
+ * code could cut off another environment by registering a route.
+ */
+export function hostBlueprintsOf(records: Records): HostBlueprints {
+  const all = [...records.blueprints.keys()]
+  const environmentOf = (name: string) => records.blueprints.get(name)?.record.desired.environment
+  if (new Set(all.map(environmentOf)).size < 2) return []
+  return routeHostsOf(records)
+    .filter(({ isApproved }) => isApproved)
+    .map(({ host, blueprints }) => {
+      const environments = new Set(blueprints.map(environmentOf))
+      return { host, blueprints: all.filter((name) => environments.has(environmentOf(name))) }
+    })
+}
+
+/** Names each blueprint whose routes would match a host, if that were not another environment's. */
+export function describeCutOffRoutes(records: Records): string[] {
+  const broad = ownedRoutes(records).filter(({ host = '*' }) => host.startsWith('*'))
+  return hostBlueprintsOf(records).flatMap(({ host, blueprints }) => {
+    const cutOff = broad.filter(
+      (it) => !blueprints.includes(it.blueprint) && host.endsWith(it.host?.slice(1) ?? ''),
+    )
+    return [...new Set(cutOff.map(({ blueprint }) => blueprint))].map(
+      (blueprint) =>
+        `requests for ${host} do not reach the routes of ${blueprint}, which is in another environment. If they should, name that host in its [routing]`,
+    )
+  })
 }

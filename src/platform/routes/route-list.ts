@@ -1,5 +1,6 @@
 import { isInternalHost } from '../../base/internal-host.ts'
 import {
+  type HostBlueprints,
   parseTarget,
   type Route,
   RouteFinder,
@@ -49,7 +50,7 @@ export type RouteTest = RouteQuery & {
   readonly others: readonly (ListedRoute & { readonly why: WhyNot })[]
 }
 
-type WhyNot = 'less-specific' | 'other-method' | 'superseded'
+type WhyNot = 'less-specific' | 'other-method' | 'superseded' | 'other-environment'
 
 /** Returns all routes, sorted by host and path. */
 export function listedRoutes(placed: readonly PlacedRoute[]): readonly ListedRoute[] {
@@ -58,20 +59,25 @@ export function listedRoutes(placed: readonly PlacedRoute[]): readonly ListedRou
 }
 
 /** Finds the route that the router would choose for a request, and the routes that it passes over. */
-export function testRoute(placed: readonly PlacedRoute[], request: RouteQuery): RouteTest {
+export function testRoute(
+  placed: readonly PlacedRoute[],
+  request: RouteQuery,
+  hostBlueprints: HostBlueprints = [],
+): RouteTest {
   const { method, path, host } = request
   const used = placed.flatMap(({ route, isUsed }) => (isUsed ? route : []))
-  const finderOf = (routes: readonly Route[]) => {
-    const finder = new RouteFinder(routes)
+  const finderOf = (routes: readonly Route[], environments = hostBlueprints) => {
+    const finder = new RouteFinder(routes, environments)
     return isInternalHost(host) ? finder.restrictedTo(host) : finder
   }
   const match = finderOf(used).find(method, path, host)
   const matched = match?.route
   const others = placed.flatMap(({ route, isUsed }) => {
+    if (route === matched || finderOf([route], []).methodsOf(path, host).length === 0) return []
     const finder = finderOf([route])
-    if (route === matched || finder.methodsOf(path, host).length === 0) return []
+    const isReachable = finder.methodsOf(path, host).length > 0
     const matchesMethod = finder.find(method, path, host) !== undefined
-    const why = whyNotChosen(matchesMethod, isUsed)
+    const why = isReachable ? whyNotChosen(matchesMethod, isUsed) : 'other-environment'
     return [{ ...toListedRoute({ route, isUsed }), why }]
   })
   const chosen = matched && toListedRoute({ route: matched, isUsed: true })

@@ -8,6 +8,7 @@ import { makeInstanceToken, serviceOwner } from '../agent/instance-token.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { internalHostsOf } from './internal-routes.ts'
+import { hostBlueprintsOf } from './route-hosts.ts'
 import { type PlacedRoute, placedRoutes, type RouterCapabilities, routesOf } from './routes.ts'
 
 export type RouteTablesOptions = {
@@ -49,9 +50,10 @@ export class RouteTables {
     const tokenKey = Buffer.from(state.records.key ?? '', 'hex')
     const hop = makeInstanceToken(tokenKey, serviceOwner('hop'))
     const internalHosts = internalHostsOf(state.records)
-    const content = JSON.stringify([routes, internalHosts])
+    const hostBlueprints = hostBlueprintsOf(state.records)
+    const content = JSON.stringify([routes, internalHosts, hostBlueprints])
     const version = createHash('sha256').update(content).digest('hex').slice(0, VERSION_DIGITS)
-    this.#cached = { inputs, table: { version, routes, hop, internalHosts } }
+    this.#cached = { inputs, table: { version, routes, hop, internalHosts, hostBlueprints } }
     return this.#cached.table
   }
 

@@ -109,7 +109,7 @@ export class PlatformState {
 
 type KeyedEntry = ControlEntry & { readonly key: string }
 
-function decodeRecords(entries: readonly KeyedEntry[]): Records {
+export function decodeRecords(entries: readonly KeyedEntry[]): Records {
   const services = decodeUnder<ServiceRecord>(SERVICES, entries)
   return {
     blueprints: decodeUnder(BLUEPRINTS, entries, decodeBlueprintRecord),

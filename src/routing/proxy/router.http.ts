@@ -155,7 +155,7 @@ export class HttpRouter {
   /** Replaces the routes. Requests in flight are not affected. */
   use(table: RouteTable & { readonly edge?: Edge }): void {
     this.#table = table
-    this.#finder = new RouteFinder(table.routes)
+    this.#finder = new RouteFinder(table.routes, table.hostBlueprints)
     this.#useEdge(table.edge ?? DEFAULT_EDGE)
     const routes = [...table.routes]
     if (this.#acmeMatch !== undefined) routes.push(this.#acmeMatch.route)

@@ -1,19 +1,27 @@
 import { PathFinder } from './path-finder.ts'
 import { withMergedSlashes } from './request-target.ts'
-import type { Match, Route } from './route-table.ts'
+import type { HostBlueprints, Match, Route } from './route-table.ts'
 
 /**
  * Finds the most specific route for a request, regardless of the order of the routes. An exact host
  * comes first, then wildcard hosts from longest to shortest, then routes for any host. Within a
- * host, `PathFinder` decides.
+ * host, `PathFinder` decides. From an environment's host, the search continues only among the routes
+ * of that environment.
  */
 export class RouteFinder {
   /** Path finders by host name. A wildcard host is keyed by the suffix after its `*`. */
   readonly #hosts = new Map<string, PathFinder>()
   #anyHost: PathFinder
   readonly #restricted = new Map<string, RouteFinder>()
+  /** The finders that take over from the hosts of environments, keyed like `#hosts`. */
+  readonly #environments = new Map<string, RouteFinder>()
 
-  constructor(routes: readonly Route[]) {
+  constructor(routes: readonly Route[], hostBlueprints: HostBlueprints = []) {
+    for (const hosts of Map.groupBy(hostBlueprints, (it) => it.blueprints.join()).values()) {
+      const allowed = new Set(hosts[0]?.blueprints)
+      const finder = new RouteFinder(routes.filter(({ blueprint }) => allowed.has(blueprint)))
+      for (const { host } of hosts) this.#environments.set(host.replace(/^\*/, ''), finder)
+    }
     const byHost = Map.groupBy(routes, ({ host }) => host?.replace(/^\*/, ''))
     for (const [host, hostRoutes] of byHost) {
       if (host !== undefined) this.#hosts.set(host, new PathFinder(hostRoutes))
@@ -27,12 +35,15 @@ export class RouteFinder {
    */
   find(method: string, requestPath: string, host = ''): Match | undefined {
     const path = withMergedSlashes(requestPath)
-    if (this.#hosts.size > 0) {
+    if (this.#hosts.size + this.#environments.size > 0) {
       const name = normalizeHost(host)
       // Try the whole name, then each suffix that begins with a dot.
       for (let from = 0; from >= 0; from = name.indexOf('.', from + 1)) {
-        const found = this.#hosts.get(name.slice(from))?.find(method, path)
+        const suffix = name.slice(from)
+        const found = this.#hosts.get(suffix)?.find(method, path)
         if (found !== undefined) return found
+        const environment = this.#environments.get(suffix)
+        if (environment !== undefined) return environment.find(method, path, name)
       }
     }
     return this.#anyHost.find(method, path)

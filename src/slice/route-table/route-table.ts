@@ -9,7 +9,18 @@ export type RouteTable = {
    * nodes before 0.7.0.
    */
   readonly internalHosts?: Readonly<Record<string, string>> | undefined
+  /** Older routers ignore this field. */
+  readonly hostBlueprints?: HostBlueprints | undefined
 }
+
+/**
+ * For each host that belongs to an environment, the only blueprints whose less specific routes may
+ * get its requests.
+ */
+export type HostBlueprints = readonly {
+  readonly host: string
+  readonly blueprints: readonly string[]
+}[]
 
 /** The feature that a router lists in its status when it listens for internal routes. */
 export const INTERNAL_ROUTES_FEATURE = 'internal-routes'

@@ -64,6 +64,7 @@ export async function test(
 const REASONS: Readonly<Record<api.RouteTest['others'][0]['why'], string>> = {
   'less-specific': 'less specific',
   'other-method': 'another method',
+  'other-environment': 'the host belongs to another environment',
   superseded: 'superseded by another route that matches the same requests',
 }
 

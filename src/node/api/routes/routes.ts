@@ -17,7 +17,9 @@ export function routeRoutes(platform: Platform): Route[] {
 
     route(api.testRoute, ({ query: { method = 'GET', path = '', host = null } }) => {
       const request = parseRouteQuery(method, path, host)
-      if (request !== undefined) return ok(testRoute(platform.routes.all(), request))
+      const { hostBlueprints } = platform.routes.table()
+      if (request !== undefined)
+        return ok(testRoute(platform.routes.all(), request, hostBlueprints))
       return err(badRequest('path must be a URL or a path such as /api/orders/7.'))
     }),
   ]
