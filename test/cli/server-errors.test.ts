@@ -3,8 +3,11 @@ import { aether, appJar, startServer } from './fixture.ts'
 
 /** Runs a command against a server that rejects every request, and returns the JSON error. */
 async function errorOf(args, problem) {
-  const server = await startServer((_, response) => {
-    response.writeHead(problem.status, { 'Content-Type': 'application/problem+json' })
+  const server = await startServer(({ method, url }, response) => {
+    const isBlueprintLookup = method === 'GET' && url.includes('/blueprints/')
+    response.writeHead(isBlueprintLookup ? 404 : problem.status, {
+      'Content-Type': 'application/problem+json',
+    })
     response.end(JSON.stringify(problem))
     return true
   })

@@ -104,10 +104,42 @@ test('a rollback to a blocked version needs --allow-blocked', async () => {
   expect(stdout).toContain('is healthy')
 })
 
-test('run warns before it replaces a hand-written blueprint, and not its own', async () => {
+test('run replaces its own blueprint, and one from a file only with --replace', async () => {
   await node.apply('notes', store())
   node.write('notes.jar', await moduleJarOf('export default () => new Response()'))
-  const run = async () => (await node.ok('run notes.jar --min-healthy-time 0')).stderr
-  expect(await run()).toMatch(/^warning: notes .*\(store\)/m)
-  expect(await run()).not.toContain('warning')
+  const run = 'run notes.jar --min-healthy-time 0'
+  const history = async () => JSON.parse((await node.ok('blueprint history notes --json')).stdout)
+  const isRefused = async () => {
+    const before = await history()
+    const refusal = { exitCode: 1, stderr: expect.stringContaining('--replace') }
+    expect(await node.run(run)).toMatchObject(refusal)
+    expect(await history()).toEqual(before)
+  }
+  await isRefused()
+  await node.ok(`${run} --replace`)
+  await node.ok(`${run} --memory 256MB --start-timeout 1m --env A=b -- argument`)
+  await node.ok(run)
+
+  const { text } = (await history()).versions.at(-1)
+  node.write('edited.toml', text.replace('instances = 1', 'instances = 1\nsticky = true'))
+  await node.ok('blueprint apply edited.toml')
+  await isRefused()
+})
+
+test("a request for staging's host does not reach production", async () => {
+  await node.deploy('com.acme:site:1', "export default () => new Response('served')")
+  const apply = (name, settings, route) => {
+    const head = `[blueprint]\nname = "${name}"\nrequires = ["http-routing"]\nmin_healthy_time = 0`
+    const rest = `[slices]\n"com.acme:site:1" = 1\n[routing]\n"${route}" = "site"`
+    node.write('site.toml', [head, settings, rest].join('\n'))
+    return node.ok('blueprint apply site.toml')
+  }
+  await apply('production', '', '/cart/*')
+  const staged = await apply('staging', 'environment = "qa"\nroute_host = "qa.test"', '/api/*')
+  expect(staged.stderr).toContain('requests for qa.test do not reach the routes of production')
+  const { stdout } = await node.run('route test GET http://qa.test/cart/')
+  expect(stdout).toContain('another environment')
+  await expect.poll(() => node.get('/api/', { host: 'qa.test' })).toBe('served')
+  expect(await node.get('/cart/', { host: 'shop.test' })).toBe('served')
+  expect(await node.get('/cart/', { host: 'qa.test' })).toContain('404')
 })

@@ -68,6 +68,7 @@ function defineRun(program: Command, run: Run): void {
       '--env <name=value...>',
       'environment variables; the value secret:<name> refers to a secret',
     )
+    .option('--replace', 'replace a blueprint of this name even if it was applied from a file')
     .option(...INHERIT)
     .action((jar: string, args: string[], flags: RunFlags, command: Command) => {
       // Require `--`, so that a second jar matched by target/*.jar is not passed as an argument.

@@ -13,12 +13,13 @@ import type { CommandOutcome, Session } from '../../session/session.ts'
 import { applyText } from '../blueprint/blueprint-admin.ts'
 import { fetchBlueprintStatus } from '../blueprint/blueprint-watch.ts'
 import { deploy } from '../deploy/deploy.ts'
-import { warnOfReplacement } from './replacement-warning.ts'
+import { confirmReplacement } from './replacement.ts'
 import { applyWithWorkingRoute } from './run-route.ts'
 
 export type RunFlags = {
   readonly name?: string
   readonly inherit?: true
+  readonly replace?: true
   readonly memory?: string
   readonly health?: string
   readonly classpath?: string
@@ -55,7 +56,8 @@ export async function run(
     return err({ ...refused(`cannot run ${jarOrCoordinates} with these options`), lines })
   }
   const { name, isFile } = program.value
-  await warnOfReplacement(name, session)
+  const confirmed = flags.replace ? ok(undefined) : await confirmReplacement(name, session)
+  if (!confirmed.ok) return confirmed
   if (isFile) {
     const coordinates = { group: GROUP, artifact: name, version: VERSION, classifier: '' }
     const stored = await deploy(jarOrCoordinates, coordinates, {
