@@ -113,8 +113,13 @@ export function advisoryIdIn(query: string): string | undefined {
 /** URL of OSV's export for Maven. A node downloads it only if an administrator requests that. */
 export const OSV_EXPORT_URL = 'https://storage.googleapis.com/osv-vulnerabilities/Maven/all.zip'
 
-export function unreadableWarning(files: number): string | undefined {
-  return files === 0 ? undefined : `skipped ${showCount(files, 'file')} not in OSV format`
+export function updateWarnings(update: {
+  readonly unreadable: number
+  readonly problems?: readonly string[] | undefined
+}): string[] {
+  const { unreadable, problems = [] } = update
+  const total = `skipped ${showCount(unreadable, 'file')} not in OSV format`
+  return unreadable === 0 ? [...problems] : [...problems, total]
 }
 
 export function describeRefusal(repository: string, versions: number, days: number): string {

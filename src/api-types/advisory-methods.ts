@@ -18,6 +18,8 @@ export const AdvisoryUpdate = z.object({
   previousRecords: z.optional(z.int()),
   /** Number of files in the export that were skipped because they do not follow OSV's schema. */
   unreadable: z.int(),
+  /** The first files that were skipped or have an unreadable severity, each with the reason. */
+  problems: z.optional(z.array(z.string())),
 })
 export type AdvisoryUpdate = Infer<typeof AdvisoryUpdate>
 

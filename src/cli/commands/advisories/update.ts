@@ -1,5 +1,5 @@
 import { basename, resolve } from 'node:path'
-import { OSV_EXPORT_URL, unreadableWarning } from '../../../api-types/advisories-text.ts'
+import { OSV_EXPORT_URL, updateWarnings } from '../../../api-types/advisories-text.ts'
 import {
   AdvisoryUpdate,
   downloadAdvisories,
@@ -50,9 +50,8 @@ export async function update(
   }
   const updated = await (isFile ? upload(source, flags, session) : download(source, flags, session))
   if (!updated.ok) return updated
-  const { advisories, isChanged, previousRecords, unreadable } = updated.value
-  const warning = unreadableWarning(unreadable)
-  if (warning !== undefined) warn(session, warning)
+  const { advisories, isChanged, previousRecords } = updated.value
+  for (const warning of updateWarnings(updated.value)) warn(session, warning)
   const previousCountNote =
     previousRecords === undefined ? '' : `; previous count: ${previousRecords}`
   const lines = [

@@ -1,5 +1,5 @@
 import { useRef, useState } from 'preact/hooks'
-import { OSV_EXPORT_URL, unreadableWarning } from '../../../api-types/advisories-text.ts'
+import { OSV_EXPORT_URL, updateWarnings } from '../../../api-types/advisories-text.ts'
 import type {
   AdvisoryUpdate,
   downloadAdvisories,
@@ -25,7 +25,7 @@ export function LoadAdvisoriesButton({ onLoaded }: LoadProps) {
   const load = async (values: FormValues) => {
     const force = values.isChecked('force') || undefined
     const url = values.optional('url')
-    const { advisories, unreadable } =
+    const update =
       url === undefined
         ? await upload(file.current, force)
         : await callRepository<typeof downloadAdvisories>('download-advisories', {
@@ -33,8 +33,8 @@ export function LoadAdvisoriesButton({ onLoaded }: LoadProps) {
             daily: values.isChecked('daily'),
             force,
           })
-    toast(`Loaded ${showCount(advisories.records, 'advisory', 'advisories')}.`)
-    announceWarnings([unreadableWarning(unreadable)])
+    toast(`Loaded ${showCount(update.advisories.records, 'advisory', 'advisories')}.`)
+    announceWarnings(updateWarnings(update))
     onLoaded()
   }
   return (

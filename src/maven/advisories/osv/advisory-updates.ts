@@ -9,7 +9,7 @@ import { SetDownload } from './set-download.ts'
 import { SetUpdate } from './set-update.ts'
 
 export type AdvisoryUpdatesOptions = {
-  readonly context: Pick<InlineContext, 'remotes' | 'metrics'>
+  readonly context: Pick<InlineContext, 'remotes' | 'metrics' | 'log'>
   readonly advisories: AdvisoryStore
   readonly store: ArtifactStore
   readonly audit: AuditRecorder
@@ -29,7 +29,7 @@ export class AdvisoryUpdates {
   constructor(options: AdvisoryUpdatesOptions) {
     const { context, advisories, store, jobs, sleep } = options
     this.#options = options
-    this.update = new SetUpdate({ advisories, store, sleep })
+    this.update = new SetUpdate({ advisories, store, sleep, log: context.log })
     this.download = new SetDownload({
       advisories,
       update: this.update,

@@ -51,16 +51,16 @@ export class OsvExport {
     this.#windowBytes = readsAhead ? WINDOW_BYTES : 0
   }
 
-  /** Returns the zip entries of the records, in stored order. */
-  async entries(): Promise<Result<ZipEntry[], Refusal>> {
+  /** Returns the file names and zip entries of the records, in stored order. */
+  async entries(): Promise<Result<(readonly [string, ZipEntry])[], Refusal>> {
     const read = await orRefusal(readDirectory(this.#zip, { bytesMax: DIRECTORY_BYTES_MAX }))
     if (!read.ok) return read
     const files = read.value
     if (!files.ok) return invalid(FAULTS[files.error])
-    const entries = files.value.flatMap(([name, entry]) => (RECORD_NAME.test(name) ? entry : []))
-    const unpackedBytes = entries.reduce((sum, entry) => sum + entry.sizeBytes, 0)
+    const entries = files.value.filter(([name]) => RECORD_NAME.test(name))
+    const unpackedBytes = entries.reduce((sum, [, entry]) => sum + entry.sizeBytes, 0)
     if (entries.length > RECORDS_MAX || unpackedBytes > UNPACKED_BYTES_MAX) return invalid(TOO_MANY)
-    return ok(entries.sort((a, b) => a.offset - b.offset))
+    return ok(entries.sort(([, a], [, b]) => a.offset - b.offset))
   }
 
   /**

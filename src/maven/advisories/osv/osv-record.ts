@@ -61,6 +61,12 @@ export function parseOsvRecord(json: unknown): OsvRecord | undefined {
   return OsvRecord.safeParse(json).data
 }
 
+/** Says why `parseOsvRecord` rejects the JSON. */
+export function describeSchemaFault(json: unknown): string {
+  const field = OsvRecord.safeParse(json).error?.issues[0]?.path.join('.')
+  return field ? `its field ${field} is missing or invalid` : 'it is not a JSON object'
+}
+
 /** Length limit of a summary, well above the 120 characters that the OSV schema recommends. */
 const SUMMARY_LENGTH_MAX = 200
 
@@ -83,7 +89,7 @@ export function advisoryOf(record: OsvRecord): Advisory | undefined {
 }
 
 function isMavenPackage(entry: Affected): boolean {
-  return /^Maven(?::|$)/.test(entry.package?.ecosystem ?? '')
+  return /^Maven(?::|$)/i.test(entry.package?.ecosystem.trim() ?? '')
 }
 
 const RATINGS: Readonly<Record<string, Severity>> = {
@@ -96,16 +102,31 @@ const RATINGS: Readonly<Record<string, Severity>> = {
 
 /** Returns the database's own rating, or otherwise the worst rating among the CVSS vectors. */
 function severityOf(record: OsvRecord, entries: readonly Affected[]): Severity {
-  const rating = record.database_specific?.severity
-  const ownSeverity =
-    typeof rating === 'string' ? ownValue(RATINGS, rating.toUpperCase()) : undefined
+  const ownSeverity = parseRating(record.database_specific?.severity)
   if (ownSeverity !== undefined) return ownSeverity
-  const [worst = 'unrated'] = [record, ...entries]
-    .flatMap(({ severity }) => severity ?? [])
-    .flatMap(({ score }) => cvssScore(score) ?? [])
+  const [worst = 'unrated'] = vectorsOf([record, ...entries])
+    .flatMap((vector) => cvssScore(vector) ?? [])
     .map(ratingOfScore)
     .sort(compareSeverities)
   return worst
+}
+
+/** Ignores case, width, surrounding spaces and a final period. */
+function parseRating(rating: unknown): Severity | undefined {
+  if (typeof rating !== 'string') return undefined
+  return ownValue(RATINGS, rating.normalize('NFKC').trim().replace(/\.$/, '').toUpperCase())
+}
+
+function vectorsOf(rated: readonly Pick<OsvRecord, 'severity'>[]): string[] {
+  return rated.flatMap(({ severity }) => severity ?? []).map(({ score }) => score.trim())
+}
+
+/** Returns a rating or CVSS vector that would count for the severity, but cannot be read. */
+export function unreadableSeverityOf(record: OsvRecord): unknown {
+  const rating = record.database_specific?.severity
+  if (parseRating(rating) !== undefined) return undefined
+  const vectors = vectorsOf([record, ...(record.affected ?? []).filter(isMavenPackage)])
+  return rating || vectors.find((vector) => cvssScore(vector) === undefined)
 }
 
 /** Maps a score to a severity, with the thresholds of the CVSS specification. */

@@ -13,7 +13,12 @@ import type { Advisory } from './advisory.ts'
 import { AdvisorySet, type IndexedAdvisory } from './advisory-set.ts'
 import { attributionOf } from './attribution.ts'
 import type { OsvExport } from './osv-export.ts'
-import { advisoryOf, parseOsvRecord } from './osv-record.ts'
+import {
+  advisoryOf,
+  describeSchemaFault,
+  parseOsvRecord,
+  unreadableSeverityOf,
+} from './osv-record.ts'
 
 /**
  * Size limit of an index, thirty times that of OSV's Maven advisories. The check counts each
@@ -30,6 +35,10 @@ const BUILD_BATCH_BYTES = 64 * 1_024
 /** Bytes of the index that are loaded between two yields to the event loop. */
 const LOAD_BATCH_BYTES = 256 * 1_024
 
+/** Limits on the reported problems, which are meant to be read. */
+const PROBLEMS_MAX = 20
+const PROBLEM_LENGTH_MAX = 300
+
 const LINE_FEED = 0x0a
 
 export type BuiltIndex = {
@@ -39,6 +48,7 @@ export type BuiltIndex = {
   readonly records: number
   /** Number of files that are too large, are not JSON, or do not follow the OSV schema. */
   readonly unreadable: number
+  readonly problems: readonly string[]
   readonly newestMs: number
   readonly attribution: readonly string[]
 }
@@ -57,13 +67,19 @@ export async function buildIndex(
   if (!entries.ok) return entries
   const blocks: Uint8Array[] = []
   const total = entries.value.length
-  const tally: Tally = { records: 0, unreadable: 0, newestMs: 0, attribution: new Set() }
+  const tally: Tally = {
+    records: 0,
+    unreadable: 0,
+    problems: [],
+    newestMs: 0,
+    attribution: new Set(),
+  }
   let batch = { lines: '', readBytes: 0 }
   let indexLength = 0
-  for (const [done, entry] of entries.value.entries()) {
+  for (const [done, [file, entry]] of entries.value.entries()) {
     const json = await archive.json(entry)
     if (!json.ok) return json
-    const advisory = parseAndCount(json.value, tally)
+    const advisory = parseAndCount(json.value, file, tally)
     if (advisory !== undefined) {
       batch.lines += `${JSON.stringify({ ...advisory, entry } satisfies IndexedAdvisory)}\n`
     }
@@ -87,20 +103,31 @@ export async function buildIndex(
 type Tally = {
   records: number
   unreadable: number
+  readonly problems: string[]
   newestMs: number
   readonly attribution: Set<string>
 }
 
 /** Adds a record to the tally, and returns its advisory if it is valid and concerns Maven. */
-function parseAndCount(json: unknown, tally: Tally): Advisory | undefined {
+function parseAndCount(json: unknown, file: string, tally: Tally): Advisory | undefined {
+  const report = (problem: string) => {
+    if (tally.problems.length === PROBLEMS_MAX) return
+    tally.problems.push(`${file} ${problem}`.slice(0, PROBLEM_LENGTH_MAX).toWellFormed())
+  }
   const record = parseOsvRecord(json)
   if (record === undefined) {
     tally.unreadable++
+    const fault = json === undefined ? 'it is not JSON, or too large' : describeSchemaFault(json)
+    report(`was skipped: ${fault}`)
     return undefined
   }
   const advisory = advisoryOf(record)
   if (advisory === undefined) return undefined
   if (!advisory.isWithdrawn) tally.records++
+  const severity = advisory.isWithdrawn ? undefined : unreadableSeverityOf(record)
+  if (severity !== undefined) {
+    report(`counts as ${advisory.severity}: cannot read the severity ${JSON.stringify(severity)}`)
+  }
   tally.newestMs = Math.max(tally.newestMs, Date.parse(record.modified) || 0)
   tally.attribution.add(attributionOf(advisory.id))
   return advisory

@@ -7,6 +7,7 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { retryOnConflict } from '../../../base/retry-on-conflict.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
 import { showCount } from '../../../base/text.ts'
+import type { Log } from '../../../slice/index.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { AdvisoryStore } from './advisory-store.ts'
@@ -41,6 +42,7 @@ export type UpdateRun = Omit<IndexRun, 'sleep'>
 export type SetUpdateOptions = {
   readonly advisories: AdvisoryStore
   readonly store: ArtifactStore
+  readonly log: Log
   readonly sleep: (ms: number) => Promise<void>
 }
 
@@ -72,7 +74,7 @@ export class SetUpdate {
         ? ok({ ...set, checkedMs: this.#options.store.nowMs() })
         : err(BUSY),
     )
-    return changed.ok ? ok(this.#describeChange(changed.value, 0)) : changed
+    return changed.ok ? ok(this.#describeChange(changed.value)) : changed
   }
 
   /** Updates the set record through `change`, and releases the blobs that it stops referencing. */
@@ -108,7 +110,7 @@ export class SetUpdate {
     { signal, progress }: UpdateRun,
     storedBlobs: RetainedBlob[],
   ): Promise<Result<AdvisoryUpdate, Refusal>> {
-    const { store, sleep } = this.#options
+    const { store, sleep, log } = this.#options
     const expected = { maxBytes: EXPORT_BYTES_MAX, ...(newSet.digest && { digest: newSet.digest }) }
     const archive = await this.#put(newSet.bytes, expected, storedBlobs)
     if (!archive.ok) return archive
@@ -120,7 +122,7 @@ export class SetUpdate {
     const index = await this.#put(streamBlocks(built.value.blocks), {}, storedBlobs)
     if (!index.ok) return index
 
-    const { records, newestMs, attribution, unreadable } = built.value
+    const { records, newestMs, attribution, unreadable, problems } = built.value
     const nowMs = store.nowMs()
     const changed = await this.change((before) => {
       const isTooSmall = before !== undefined && records < before.records * RECORDS_SHARE_MIN
@@ -146,15 +148,17 @@ export class SetUpdate {
         checkedMs: newSet.checkedMs ?? nowMs,
       })
     })
-    return changed.ok ? ok(this.#describeChange(changed.value, unreadable)) : changed
+    if (!changed.ok) return changed
+    if (problems.length > 0) log.warn({ problems }, 'some advisories could not be read')
+    return ok({ ...this.#describeChange(changed.value), unreadable, problems: [...problems] })
   }
 
-  #describeChange({ before, after }: Change, unreadable: number): AdvisoryUpdate {
+  #describeChange({ before, after }: Change): AdvisoryUpdate {
     return {
       advisories: statusOf(after, this.#options.advisories.records.download?.value),
       isChanged: before?.archive.digest !== after.archive.digest,
       previousRecords: before?.records,
-      unreadable,
+      unreadable: 0,
     }
   }
 
@@ -190,10 +194,8 @@ type Change = { readonly before: SetRecord | undefined; readonly after: SetRecor
 
 const BUSY = refusal('unavailable', 'Another advisory update is in progress. Try again.')
 
-function noAdvisoriesError({ unreadable }: BuiltIndex): Refusal {
-  const skipped =
-    unreadable === 0 ? '' : ` (skipped ${showCount(unreadable, 'file')} of another format)`
-  return refusal('invalid', `It contains no Maven advisories${skipped}.`)
+function noAdvisoriesError({ problems: [first] }: BuiltIndex): Refusal {
+  return refusal('invalid', `It contains no Maven advisories${first ? ` (${first})` : ''}.`)
 }
 
 function blobsOf(set: SetRecord | undefined): RetainedBlob[] {

@@ -52,11 +52,33 @@ describe('an update', () => {
     expect((await node.send('GET', '/metrics')).text).toMatch(/^aether_advisories_age_seconds \d/m)
   })
 
+  test('names each file and severity that it cannot read', async () => {
+    const lowercase = { ...affected('g:a'), package: { ecosystem: 'maven', name: 'g:a' } }
+    const file = await exportOf([
+      '{',
+      record('S-1', 'HIGH', [{ ...affected('g:a'), versions: [1] }]),
+      record('S-2', 'IMPORTANT', [affected('g:a')]),
+      record('S-3', undefined, [affected('g:a')], { severity: [{ score: 'CVSS:3.1/AV:N' }] }),
+      record('S-4', ' ＨＩＧＨ. ', [lowercase]),
+      record('S-5', undefined, [affected('g:a')]),
+    ])
+    const { stderr } = await node.run('advisories', 'update', node.write('a.zip', file), '--force')
+    expect(stderr.match(/(?<=warning: ).*/gm)).toEqual([
+      '0.json was skipped: it is not JSON, or too large',
+      'S-1.json was skipped: its field affected.0.versions.0 is missing or invalid',
+      'S-2.json counts as unrated: cannot read the severity "IMPORTANT"',
+      'S-3.json counts as unrated: cannot read the severity "CVSS:3.1/AV:N"',
+      'skipped 2 files not in OSV format',
+    ])
+    const shown = await node.send('GET', '/api/v1/services/artifact-repo/advisory?name=S-4')
+    expect(shown.text).toContain('"severity":"high"')
+  })
+
   test.each([
     ['cut off', async (zip) => zip.subarray(0, zip.length - 30), /truncated or is not a zip/],
     ['a page of HTML', async () => Buffer.from('<html>Sign in</html>'), /not a zip file/],
     ['empty', () => exportOf([]), /no Maven advisories/],
-    ['of other files', () => exportOf(['{"a":1}']), /1 file of another format/],
+    ['of other files', () => exportOf(['{"a":1}']), /0.json was skipped: its field id is missing/],
     ['much smaller', () => exportOf(others(1)), /only 1 advisory.*--force/],
     [
       'changed in one byte',
