@@ -50,6 +50,8 @@ export type TreeEntry = Infer<typeof TreeEntry>
 const DependencyTree = z.object({
   /** The entries in depth-first order. */
   entries: z.array(TreeEntry),
+  /** Whether Maven 4 built the version, so that its rules were applied. */
+  isMaven4: z.optional(z.boolean()),
   /** What could not be read of the version's own POM, its parents and its BOMs. */
   gaps: z.array(z.string()),
 })

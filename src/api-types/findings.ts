@@ -137,6 +137,9 @@ export type AdvisoryCheck = Infer<typeof AdvisoryCheck>
  */
 const CheckedArtifact = z.extend(AdvisoryCheck, { advisories: z.optional(AdvisorySetStatus) })
 
+/** Fetches dependencies that are not stored, if a proxy has already supplied their groupId. */
+const FetchMissing = { fetchMissing: z.optional(z.boolean()) }
+
 export const checkVersion = adminSpec({
   name: 'check-version',
   description: 'List advisories for a version, its contents and its dependencies',
@@ -147,12 +150,13 @@ export const checkVersion = adminSpec({
     version: Name,
     repository: z.optional(Name),
     ...OwnOnly,
+    ...FetchMissing,
   }),
   output: CheckedArtifact,
 })
 
 /** The request body of `check-jar`. `as` gives the `g:a:v` under which the file was built. */
-export const SentInventory = z.extend(Inventory, { as: z.optional(Name) })
+export const SentInventory = z.extend(Inventory, { as: z.optional(Name), ...FetchMissing })
 export type SentInventory = Infer<typeof SentInventory>
 
 export const checkJar = adminSpec({

@@ -42,6 +42,7 @@ export async function resolveClassPath(
   gav: Gav,
   source: PomSource,
   system: SystemProperties,
+  isMaven4 = false,
 ): Promise<Result<ClassPath, Unresolvable>> {
   const poms = new EffectivePoms(source, system)
   const project = await poms.of(gav)
@@ -49,7 +50,7 @@ export async function resolveClassPath(
     return refuse(`${formatGav(gav)} has no POM: deploy it together with a POM`)
   }
   if (project.faults[0] !== undefined) return err({ ...project.faults[0], kind: 'unresolvable' })
-  const tree = await resolveTree(project, new Descriptors(poms, source))
+  const tree = await resolveTree({ ...project, isMaven4 }, new Descriptors(poms, source))
   if (!tree.ok) return refuse(tree.error)
   const scopes = scopesOf(tree.value)
   const needed = tree.value.filter((conflict) => {

@@ -1,13 +1,14 @@
 /**
  * Dependency mediation (nearest wins): chooses one version of each artifact, with the same result
- * as Maven 3's resolver.
+ * as Maven's resolver.
  *
  * Rule 1: The declaration nearest to the project wins. At equal depth the first wins, and within
  * one POM the higher version wins. Only the dependencies of winners are followed.
  * Rule 2: A winner's version must satisfy all ranges declared for its artifact.
  * Rule 3: A relocated artifact competes with its relocation target.
- * Rule 4: Only the project's dependency management applies, and it overrides all transitive
- * declarations.
+ * Rule 4: The project's dependency management overrides all transitive declarations.
+ * Rule 5: In Maven 4 only, a library's management applies too: its exclusions to everything below
+ * it, and its versions below its direct dependencies. The version nearest to the project wins.
  *
  * Maven collects the whole tree and then removes the losers. This module walks the tree level by
  * level, which reads far fewer POMs. Ranges and relocations at a deeper level can change an earlier
@@ -27,7 +28,9 @@ import {
 import { type Descriptor, type DescriptorSource, NO_POM } from './descriptors.ts'
 import type { EffectivePom } from './effective-poms.ts'
 
-export type TreeRoot = Pick<EffectivePom, 'dependencies' | 'managed'>
+export type TreeRoot = Pick<EffectivePom, 'dependencies' | 'managed'> & {
+  readonly isMaven4?: boolean | undefined
+}
 
 /** One declaration of an artifact: in the project, or in the POM of a winner. */
 export type TreeNode = {
@@ -48,6 +51,8 @@ export type TreeNode = {
    */
   readonly isEligible: boolean
   readonly isScopeManaged: boolean
+  /** The library whose dependency management has set the version. */
+  readonly managedBy: TreeNode | undefined
   /** Index among the parent's declarations. */
   readonly position: number
   /** Conflict keys of the artifacts that were relocated to this artifact. */
@@ -125,13 +130,12 @@ type WalkOptions = {
 class Walk {
   hasNewAliases = false
   readonly #options: WalkOptions
-  /** By artifactId, which is cheap to group by: a tree looks up few of thousands of entries. */
-  readonly #managed: ReadonlyMap<string, readonly Dependency[]>
+  /** Each list by artifactId, which is cheap to group by: few of its entries are looked up. */
+  readonly #managed = new Map<readonly Dependency[], ReadonlyMap<string, readonly Dependency[]>>()
   readonly #conflicts = new Map<string, Conflict>()
 
   constructor(options: WalkOptions) {
     this.#options = options
-    this.#managed = Map.groupBy(options.project.managed, ({ artifactId }) => artifactId)
   }
 
   async run(): Promise<Result<ReadonlyMap<string, Conflict>, string>> {
@@ -166,8 +170,9 @@ class Walk {
   ): Promise<TreeNode[]> {
     if (!isFollowed(declaration)) return []
     const { parent, position } = declaration
-    const { dependency: wanted, isScopeManaged } = this.#manage(declaration, relocatedFrom.at(-1))
-    const { versions, relocation } = await this.#options.descriptors.candidatesFor(wanted)
+    const { dependency: wanted, ...management } = this.#manage(declaration, relocatedFrom.at(-1))
+    const found = await this.#options.descriptors.candidatesFor(wanted)
+    const { versions, relocation } = (this.#options.project.isMaven4 && found.inMaven4) || found
     const isCycle = relocation !== undefined && relocatedFrom.length >= RELOCATIONS_MAX
     let relocated: TreeNode[] = []
     if (relocation !== undefined && !isCycle) {
@@ -186,7 +191,7 @@ class Walk {
       excluder: parent?.dependency.exclusions.length ? parent : parent?.excluder,
       range: parseVersionRange(wanted.version) ? wanted.version : undefined,
       isEligible: version !== undefined || isCycle,
-      isScopeManaged,
+      ...management,
       formerKeys: relocatedFrom.map(conflictKey),
       descriptor: isCycle
         ? { ...NO_POM, fault: { detail: 'its relocations form a cycle' } }
@@ -200,15 +205,21 @@ class Walk {
    * scopes.
    */
   #manage({ dependency, parent }: Declaration, beforeRelocation: Dependency | undefined) {
-    const named = this.#managed.get(dependency.artifactId) ?? []
-    const rules = named.filter((rule) => conflictKey(rule) === conflictKey(dependency))
-    const exclusions = [...dependency.exclusions, ...rules.flatMap((rule) => rule.exclusions)]
+    const { managed, isMaven4 } = this.#options.project
+    const rules = this.#rulesFor(dependency, managed)
+    const ofLibraries = (isMaven4 && parent ? pathTo(parent) : []).flatMap((library) =>
+      this.#rulesFor(dependency, library.descriptor.managed).map((rule) => ({ ...rule, library })),
+    )
+    const exclusions = [dependency, ...rules, ...ofLibraries].flatMap((it) => it.exclusions)
     const overriding = parent === undefined ? [] : rules
     // After a relocation to another version of the same artifact, do not apply the managed version
     // again.
     const keepsVersion =
       beforeRelocation && conflictKey(beforeRelocation) === conflictKey(dependency)
-    const version = keepsVersion ? undefined : overriding.find((rule) => rule.version)?.version
+    const candidates: readonly (Dependency & { readonly library?: TreeNode })[] = keepsVersion
+      ? []
+      : [...overriding, ...ofLibraries.filter(({ library }) => library !== parent)]
+    const { version, library } = candidates.find((rule) => rule.version) ?? {}
     const scope = overriding.find((rule) => rule.scope)?.scope
     return {
       dependency: {
@@ -218,7 +229,15 @@ class Walk {
         exclusions,
       },
       isScopeManaged: scope !== undefined,
+      managedBy: library,
     }
+  }
+
+  #rulesFor(dependency: Dependency, managed: readonly Dependency[]): readonly Dependency[] {
+    const index = this.#managed.get(managed) ?? Map.groupBy(managed, (rule) => rule.artifactId)
+    this.#managed.set(managed, index)
+    const named = index.get(dependency.artifactId) ?? []
+    return named.filter((rule) => conflictKey(rule) === conflictKey(dependency))
   }
 
   #isAllowed(dependency: Dependency, version: string): boolean {

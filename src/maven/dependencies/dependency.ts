@@ -66,7 +66,7 @@ export function fileOf(
 
 /** Reports whether the file bundles its dependencies, in which case Maven does not follow them. */
 export function includesDependencies({ type }: Dependency): boolean {
-  return ['war', 'ear', 'rar', 'par'].includes(type)
+  return ['war', 'ear', 'rar', 'par', 'fatjar'].includes(type)
 }
 
 export function isExcluded(dependency: Gav, exclusions: readonly Exclusion[]): boolean {
@@ -82,6 +82,7 @@ const CLASSIFIER_BY_TYPE: Readonly<Record<string, string>> = {
   'test-jar': 'tests',
   'ejb-client': 'client',
   'java-source': 'sources',
+  'test-java-source': 'test-sources',
   javadoc: 'javadoc',
 }
 

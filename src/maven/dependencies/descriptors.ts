@@ -9,6 +9,7 @@ import { isAbsolutePath } from './profile-activation.ts'
 /** The parts of an artifact's POM that a dependency tree needs (Maven's artifact descriptor). */
 export type Descriptor = {
   readonly dependencies: readonly Dependency[]
+  readonly managed: readonly Dependency[]
   readonly relocation: Gav | undefined
   /** The reason why the dependencies cannot be determined. */
   readonly fault: PomFault | undefined
@@ -20,6 +21,7 @@ export type Descriptor = {
 
 export const NO_POM: Descriptor = {
   dependencies: [],
+  managed: [],
   relocation: undefined,
   fault: undefined,
   warning: undefined,
@@ -29,7 +31,12 @@ export const NO_POM: Descriptor = {
  * A dependency's candidate versions in ascending order, and the relocation target of the next
  * higher version, if any.
  */
-type Candidates = { readonly versions: readonly string[]; readonly relocation?: Gav | undefined }
+type Candidates = {
+  readonly versions: readonly string[]
+  readonly relocation?: Gav | undefined
+  /** Maven 4's candidates, if they differ: it tries the highest version first. */
+  readonly inMaven4?: Candidates
+}
 
 export type DescriptorSource = Pick<Descriptors, 'of' | 'candidatesFor'>
 
@@ -68,7 +75,8 @@ export class Descriptors {
     if (highest === undefined || (await readRelocation(highest)) === undefined) return { versions }
     const relocations = await Promise.all(versions.map(readRelocation))
     const first = relocations.findIndex((relocation) => relocation !== undefined)
-    return { versions: versions.slice(0, first), relocation: relocations[first] }
+    const inMaven4 = { versions: [], relocation: relocations.at(-1) }
+    return { versions: versions.slice(0, first), relocation: relocations[first], inMaven4 }
   }
 
   /** Returns the exact version, or the listed versions that match the range. */
@@ -93,7 +101,7 @@ const IDENTIFIER = /^[\w.-]+$/
 
 function toDescriptor(name: string, pom: EffectivePom | undefined): Descriptor {
   if (pom === undefined) return { ...NO_POM, warning: `${name} has no POM`, isMissing: true }
-  const { dependencies, relocation, faults } = pom
+  const { dependencies, managed, relocation, faults } = pom
   if (faults.length > 0) return { ...NO_POM, fault: faults[0] }
   const invalid = dependencies.find(isInvalid)
   if (invalid !== undefined) {
@@ -104,7 +112,7 @@ function toDescriptor(name: string, pom: EffectivePom | undefined): Descriptor {
     }
   }
   const isRelocated = relocation !== undefined && formatGav(relocation) !== name
-  return { ...NO_POM, dependencies, relocation: isRelocated ? relocation : undefined }
+  return { ...NO_POM, dependencies, managed, relocation: isRelocated ? relocation : undefined }
 }
 
 /** Reports whether Maven's validator rejects the dependency even in a POM from a repository. */

@@ -16,6 +16,7 @@ import { parseMetadataHint } from '../model/metadata/metadata-hint.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { withoutHiddenBlock } from '../policy/access/hidden-blocks.ts'
 import type { Reader } from '../read/reader.ts'
+import { isBuildPomOf } from '../read/stored-versions.ts'
 import { membersOf, type Repositories, type Repository } from '../repositories/repository.ts'
 import { readContent, readPieces } from '../store/content.ts'
 import type { FoundFile } from '../store/found-file.ts'
@@ -56,7 +57,7 @@ export async function classPathOf(
   const gradle = new GradleMetadata(source)
   try {
     const resolved = await (query.list === undefined
-      ? resolveClassPath(project.value, gradle, system)
+      ? resolveClassPath(project.value, gradle, system, await source.isBuiltByMaven4())
       : listedClassPath(project.value, query.list, source))
     if (!resolved.ok) {
       const { detail, missing } = resolved.error
@@ -101,6 +102,19 @@ class RepositorySource implements JarSource {
     const deployed = await this.#read(gav, this.#parts.repositories.allHosted())
     if (!isEmptyPom(deployed)) return deployed
     return this.#query.embeddedPom ?? deployed
+  }
+
+  async isBuiltByMaven4(): Promise<boolean> {
+    const { groupId, artifactId, version } = this.#project
+    const file = { groupId, artifactId, version, extension: 'pom' }
+    const hosted = this.#parts.repositories.allHosted()
+    const buildPom = await this.#find({ ...file, classifier: 'build' }, hosted)
+    if (!buildPom.ok && buildPom.error.kind === 'unavailable') {
+      throw new SourceFailure(`its POM cannot be read: ${clauseOf(buildPom.error)}`)
+    }
+    if (!buildPom.ok) return false
+    const pom = await this.#find(file, hosted)
+    return !pom.ok || isBuildPomOf(pom.value, buildPom.value)
   }
 
   async versions(groupId: string, artifactId: string): Promise<readonly string[]> {

@@ -100,6 +100,7 @@ function explainChoice(
   if (rival === undefined) return {}
 
   const decide = (): Decision => {
+    if (winner.managedBy) return { rule: 'managed', pom: formatGav(winner.managedBy.dependency) }
     const isDirect = winner.parent === undefined
     if (isDirect || isManaged) return originOf(winner.dependency, isDirect)
     const hasRangeDecided = winner.range !== undefined || !rival.isEligible

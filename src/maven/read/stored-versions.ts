@@ -215,6 +215,20 @@ export function fileOfKind(
   return newestFirst(files.filter(isOfKind))[0]
 }
 
+/** Reports whether the newest POM has a build POM beside it, which only Maven 4 deploys. */
+export function isBuiltByMaven4(files: readonly VersionFile[]): boolean {
+  return isBuildPomOf(fileOfKind(files, 'pom'), fileOfKind(files, 'pom', 'build'))
+}
+
+/** Compares the paths, because an older build of a SNAPSHOT may come from another Maven. */
+export function isBuildPomOf(pom: Placed | undefined, buildPom: Placed | undefined): boolean {
+  return (
+    pom !== undefined && buildPom?.place.path === pom.place.path.replace(/\.pom$/, '-build.pom')
+  )
+}
+
+type Placed = Pick<VersionFile, 'place'>
+
 /** Returns the files' repositories, count, total size and latest modification time. */
 export function summaryOf(files: readonly VersionFile[]) {
   return {

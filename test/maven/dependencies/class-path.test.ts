@@ -179,3 +179,32 @@ test('never takes a source that fails for one that lacks the POM', async () => {
   const failing = { pom: async (gav) => (await pom(gav)) ?? Promise.reject(new Error('down')) }
   await expect(classPathOf({}, failing)).rejects.toThrow('down')
 })
+
+test.each([
+  ['versions apply below its own dependencies', { managed: ['g:d:2'] }, {}, 'a:1 b:1 c:1 d:2'],
+  ['versions leave its own dependencies', { managed: ['g:b:2'] }, {}, 'a:1 b:1 c:1 d:1'],
+  [
+    'versions beat those of a deeper one',
+    { managed: ['g:d:2'] },
+    { managed: ['g:d:3'] },
+    'a:1 b:1 c:1 d:2',
+  ],
+  ['versions apply at any depth', {}, { managed: ['g:d:3'] }, 'a:1 b:1 c:1 d:3'],
+  [
+    "versions lose to the project's",
+    { managed: ['g:e:3'] },
+    { dependencies: ['g:e:1'] },
+    'a:1 b:1 e:2',
+  ],
+  ['exclusions apply', { managed: ['g:c:1 -g:d'] }, {}, 'a:1 b:1 c:1'],
+  ['scopes do not apply', { managed: ['g:d:1 scope=test'] }, {}, 'a:1 b:1 c:1 d:1'],
+])("in Maven 4, a library's managed %s", async (_, a, b, expected) => {
+  const from = source({
+    'g:app:1': { dependencies: ['g:a:1'], managed: ['g:e:2'] },
+    'g:a:1': { dependencies: ['g:b:1'], ...a },
+    'g:b:1': { dependencies: ['g:c:1'], ...b },
+    'g:c:1': ['g:d:1'],
+  })
+  const { value } = await resolveClassPath(APP, from, new Map(), true)
+  expect(value.jars.map(({ file }) => formatCoordinates(file).slice(2)).join(' ')).toBe(expected)
+})

@@ -43,7 +43,7 @@ const libraries = NAMES.flatMap((name, at) =>
     const later = NAMES.slice(at + 1)
     const library = fc.record({
       dependencies: dependenciesOn(later, 4),
-      managed: dependenciesOn(later, 1),
+      managed: dependenciesOn(later, 3),
       xml:
         version === '3' && name < 'c' ? rarely(relocationTo(`G:moved-${name}:1`)) : fc.constant(''),
     })
@@ -69,14 +69,21 @@ const universe = fc.record({
   ...Object.fromEntries(libraries),
 })
 
-test.skipIf(missingMaven() !== undefined)('Maven agrees on generated projects', async () => {
+/** Otherwise Maven 4 drops the dependencies of a version that a range forces on a nearer one. */
+const NO_SKIPPER = '-Daether.dependencyCollector.bf.skipper=false'
+
+const withMaven = test.skipIf(missingMaven() !== undefined)
+
+withMaven.each([3, 4])('Maven %i agrees on generated projects', async (major) => {
+  const isMaven4 = major === 4
   const remote = temporaryDirectory()
   const group = `com.example.generated.p${process.pid}`
   onTestFinished(() =>
     rmSync(join(LOCAL_REPOSITORY, ...group.split('.')), { recursive: true, force: true }),
   )
   const samples = fc.sample(universe, { seed: SEED, numRuns: PROJECTS, unbiased: true })
-  const universes = samples.map((each, at): Record<string, Project> => {
+  const universes = samples.map((sample, at): Record<string, Project> => {
+    const each = isMaven4 ? withoutDuplicates(sample) : sample
     return JSON.parse(JSON.stringify(each).replace(/\bG(?=[:<])/g, `${group}.u${at}`))
   })
   // Under this id it replaces the only repository that Maven has by default.
@@ -86,18 +93,33 @@ test.skipIf(missingMaven() !== undefined)('Maven agrees on generated projects', 
     const name = `${group}.u${at}:app:1`
     return [`u${at}`, pomOf(name, { ...projects[name], xml })]
   })
-  const { classPaths, output } = await classPathsOfMaven(Object.fromEntries(poms))
+  const { classPaths, output } = await classPathsOfMaven(
+    Object.fromEntries(poms),
+    isMaven4,
+    isMaven4 ? [NO_SKIPPER] : [],
+  )
   // Maven refuses ranges that have no version in common.
   expect(Object.keys(classPaths).length, output).toBeGreaterThan(PROJECTS * 0.9)
   for (const [name, expected] of Object.entries(classPaths)) {
     const projects = universes[name.slice(1)]
     const app = { groupId: `${group}.${name}`, artifactId: 'app', version: '1' }
-    const { value, error } = await resolveClassPath(app, sourceOf(projects), new Map())
+    const { value, error } = await resolveClassPath(app, sourceOf(projects), new Map(), isMaven4)
     const actual = value?.jars.map(({ file }) => artifactPath(file)) ?? error
     const shown = JSON.stringify(projects).replaceAll(`${group}.${name}`, 'G')
     expect.soft(actual, shown).toEqual(expected)
   }
 })
+
+/** Maven 4 refuses duplicates in its own project, and its versions differ on those of libraries. */
+function withoutDuplicates(projects: Record<string, Project>): Record<string, Project> {
+  const unique = (all = []) => [...new Map(all.map((it) => [it.split(':')[1], it])).values()]
+  return Object.fromEntries(
+    Object.entries(projects).map(([name, it]) => [
+      name,
+      { ...it, dependencies: unique(it.dependencies), managed: unique(it.managed) },
+    ]),
+  )
+}
 
 function writeRepository(directory: string, projects: Record<string, Project>): void {
   const write = (path: string, text: string) => {

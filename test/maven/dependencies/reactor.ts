@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { delimiter, join, relative } from 'node:path'
 import { withLock } from '../../support/fixture/port.ts'
-import { run } from '../../system/clients/maven.ts'
+import { MAVEN_VERSIONS, Maven, run } from '../../system/clients/maven.ts'
 
 const BUILD_CLASSPATH = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath'
 
@@ -13,9 +13,16 @@ export const LOCAL_REPOSITORY = join(tmpdir(), 'aether-test-maven-class-paths')
  * Has one run of Maven compute the runtime class paths of projects, given as POMs by their names.
  * Returns the jars as paths in the local repository. A project that Maven cannot resolve has none.
  */
-export async function classPathsOfMaven(poms: Record<string, string>) {
+export async function classPathsOfMaven(
+  poms: Record<string, string>,
+  isMaven4 = false,
+  moreFlags = [],
+) {
   const directory = mkdtempSync(join(tmpdir(), 'aether-reactor-'))
   try {
+    const { program } = isMaven4
+      ? await new Maven(directory, '').fetchMaven(MAVEN_VERSIONS.at(-1))
+      : { program: 'mvn' }
     const names = Object.keys(poms)
     for (const name of names) {
       mkdirSync(join(directory, name))
@@ -33,6 +40,7 @@ export async function classPathsOfMaven(poms: Record<string, string>) {
       '-B',
       '-q',
       '-T4',
+      '--lax-checksums',
       '--fail-never',
       `-Dmaven.repo.local=${LOCAL_REPOSITORY}`,
       '-DincludeScope=runtime',
@@ -40,7 +48,7 @@ export async function classPathsOfMaven(poms: Record<string, string>) {
     ]
     const env = { MAVEN_OPTS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' }
     const { output } = await withLock('maven-class-paths', () =>
-      run('mvn', [...flags, BUILD_CLASSPATH], { cwd: directory, env }),
+      run(program, [...flags, ...moreFlags, BUILD_CLASSPATH], { cwd: directory, env }),
     )
     const resolved = names.filter((name) => existsSync(join(directory, name, 'class-path.txt')))
     const jarsOf = (name: string) =>

@@ -18,17 +18,24 @@ withMaven('five real projects get the class path that Maven gives them', () =>
   compareWithMaven(FEW_PROJECTS),
 )
 
-withMaven('more than forty do', { timeout: 20 * 60_000 }, async () => {
-  expect(Object.keys(ALL_PROJECTS).length).toBeGreaterThan(40)
-  await compareWithMaven(ALL_PROJECTS)
-})
+withMaven.each([3, 4])(
+  'more than forty do, in Maven %i',
+  { timeout: 20 * 60_000 },
+  async (major) => {
+    expect(Object.keys(ALL_PROJECTS).length).toBeGreaterThan(40)
+    await compareWithMaven(ALL_PROJECTS, major === 4)
+  },
+)
 
-async function compareWithMaven(projects: Record<string, Project>): Promise<void> {
+async function compareWithMaven(
+  projects: Record<string, Project>,
+  isMaven4 = false,
+): Promise<void> {
   const poms = Object.entries(projects).map(([name, it]) => [
     name,
     pomOf(`com.example:${name}:1`, it),
   ])
-  const { classPaths, output } = await classPathsOfMaven(Object.fromEntries(poms))
+  const { classPaths, output } = await classPathsOfMaven(Object.fromEntries(poms), isMaven4)
   expect(Object.keys(classPaths), output).toEqual(Object.keys(projects))
 
   const directory = temporaryDirectory()
@@ -46,6 +53,11 @@ async function compareWithMaven(projects: Record<string, Project>): Promise<void
   for (const [name, pom] of poms) {
     writeFileSync(join(directory, 'pom.xml'), pom)
     await succeed('deploy', 'app.jar', '--pom', 'pom.xml')
+    if (isMaven4) {
+      const url = `${server.url}/repository/releases/com/example/${name}/1/${name}-1-build.pom`
+      const headers = { authorization: `Bearer ${server.token}` }
+      expect((await fetch(url, { method: 'PUT', headers, body: pom })).ok).toBe(true)
+    }
     const slice = `[slices."com.example:${name}:1"]\nclasspath = "pom"\njava = ${java}\ninstances = 0`
     writeFileSync(join(directory, 'app.toml'), `[blueprint]\nname = "app"\n${slice}`)
     const plan = JSON.parse(await succeed('blueprint', 'apply', 'app.toml', '--dry-run', '--json'))

@@ -71,8 +71,14 @@ function defineFindings(advisories: Command, run: Run): void {
     .addOption(
       new Option(
         '--fail-on <severity>',
-        'exit with 1 if an open finding has this severity or higher',
+        'exit with 1 if an open finding has this severity or higher, or if a dependency or file could not be read',
       ).choices(REFUSABLE),
+    )
+    .addOption(
+      new Option(
+        '--allow-unchecked',
+        'with --fail-on, accept dependencies and files that could not be read',
+      ).conflicts('strict'),
     )
     .option(
       '--strict',

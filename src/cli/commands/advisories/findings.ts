@@ -16,6 +16,7 @@ import {
   type ListedLibrary,
   type LocatedFinding,
   listFindings,
+  type SentInventory,
 } from '../../../api-types/findings.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { describeUpgrades, librariesIn, libraryOf } from '../../../api-types/upgrades-text.ts'
@@ -44,6 +45,7 @@ export type ListFlags = {
 }
 export type CheckFlags = {
   readonly failOn?: Severity
+  readonly allowUnchecked?: true
   readonly strict?: true
   readonly as?: string
 }
@@ -59,6 +61,11 @@ const FINDING_HEADINGS = ['severity', 'advisory', 'library', 'fixed in', 'where'
 
 const OLDER_VERSIONS_OMITTED =
   "Only each artifact's latest release is listed. For older versions, add --all."
+
+const UNREAD =
+  'a dependency or file could not be read, so findings may be missing. ' +
+  "To store missing dependencies, build with an empty local cache against the repository 'public'. " +
+  'To accept an incomplete check, add --allow-unchecked'
 
 /** Runs `aether advisories list`. */
 export async function list(flags: ListFlags, session: Session): CommandOutcome {
@@ -103,6 +110,8 @@ async function requestList({ all, latest, ...filters }: ListFlags, session: Sess
 
 /** Runs `aether advisories check` on a stored version or a local archive. */
 export async function check(target: string, flags: CheckFlags, session: Session): CommandOutcome {
+  if (flags.allowUnchecked && !flags.failOn)
+    return err(badUsage('--allow-unchecked needs --fail-on'))
   const checked = await requestCheck(target, flags, session)
   if (!checked.ok) return checked
   const { components, doubts, advisories } = checked.value
@@ -130,7 +139,7 @@ export async function check(target: string, flags: CheckFlags, session: Session)
 function evaluateCheck(
   { doubts, worstGap }: AdvisoryCheck,
   open: readonly Finding[],
-  { failOn, strict }: CheckFlags,
+  { failOn, strict, allowUnchecked }: CheckFlags,
 ) {
   const threshold = failOn ?? (strict ? 'low' : undefined)
   const failsCheck = ({ advisory, isProbable }: Finding) => {
@@ -145,6 +154,8 @@ function evaluateCheck(
     failures.push('the scan was aborted, so findings may be missing')
   } else if (strict && doubts.length > 0) {
     failures.push(`${showCount(doubts.length, 'gap')}, and --strict allows none`)
+  } else if (worstGap === 'unread' && failOn && !allowUnchecked) {
+    failures.push(UNREAD)
   }
   return { failing, failures }
 }
@@ -152,18 +163,21 @@ function evaluateCheck(
 function requestCheck(target: string, flags: CheckFlags, session: Session) {
   const path = resolve(session.environment.cwd, target)
   const looksLikePath = /[\\/]|\.[jwe]ar$/.test(target) || !target.includes(':')
-  if (existsSync(path) || looksLikePath) return checkLocalFile(path, flags, session)
-  return checkStoredVersion(target, flags, session)
+  const request = { as: flags.as, fetchMissing: flags.failOn ? true : flags.strict }
+  if (existsSync(path) || looksLikePath) return checkLocalFile(path, request, session)
+  return checkStoredVersion(target, request, session)
 }
 
-async function checkLocalFile(path: string, { as }: CheckFlags, session: Session) {
+type CheckRequest = Pick<SentInventory, 'as' | 'fetchMissing'>
+
+async function checkLocalFile(path: string, { as, fetchMissing }: CheckRequest, session: Session) {
   const { server, repository } = session
   if (repository !== undefined) {
     warn(session, '--repository is ignored when checking a local file')
   }
   const inventory = await readLocalJar(path)
   if (!inventory.ok) return inventory
-  const body = utf8(JSON.stringify({ ...inventory.value, as }))
+  const body = utf8(JSON.stringify({ ...inventory.value, as, fetchMissing }))
   const checked = await callRepository(server, checkJar, {}, body)
   if (!checked.ok || checked.value.probable !== undefined) return checked
   // A 0.4.0 node, recognized by the missing `probable`, ignores `as` and does not report
@@ -176,7 +190,11 @@ async function checkLocalFile(path: string, { as }: CheckFlags, session: Session
     : checked
 }
 
-async function checkStoredVersion(target: string, { as }: CheckFlags, session: Session) {
+async function checkStoredVersion(
+  target: string,
+  { as, fetchMissing }: CheckRequest,
+  session: Session,
+) {
   const { repository } = session
   if (as !== undefined) return err(badUsage('--as can only be used when checking a local file'))
   const [groupId = '', artifactId = '', version, ...rest] = target.split(':')
@@ -189,7 +207,10 @@ async function checkStoredVersion(target: string, { as }: CheckFlags, session: S
     )
   }
   const input = { artifact: formatGa({ groupId, artifactId }), version, repository }
-  return callAdmin(session, ARTIFACT_REPO, checkVersion, input)
+  const checked = await callAdmin(session, ARTIFACT_REPO, checkVersion, { ...input, fetchMissing })
+  // `artifact-repo` 0.11.0 rejects the option.
+  const isRejected = fetchMissing && !checked.ok && checked.error.statusCode === 400
+  return isRejected ? callAdmin(session, ARTIFACT_REPO, checkVersion, input) : checked
 }
 
 function libraryCells(listed: ListedLibrary): string[] {

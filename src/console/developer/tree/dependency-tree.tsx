@@ -44,14 +44,16 @@ export function Dependencies({ shown }: { readonly shown: ShownArtifact }) {
     )
   }
   if (value === undefined) return <Spinner />
-  const { entries, gaps } = value
+  const { entries, gaps, isMaven4 } = value
   return (
     <>
       <div>
         {entries.length === 0 ? (
           <NoDependencies shown={shown} isComplete={gaps.length === 0} />
         ) : (
-          <p class="verdict">{describeCounts(entries)}.</p>
+          <p class="verdict">
+            {describeCounts(entries)}.{isMaven4 && ' Resolved as Maven 4 does.'}
+          </p>
         )}
         <Caveats
           summary="This tree is incomplete, and builds may get other versions."

@@ -5,7 +5,6 @@ import { abbreviateList } from '../../../api-types/advisories-text.ts'
 import type { Inventory } from '../../../api-types/contents.ts'
 import { utf8 } from '../../../base/bytes.ts'
 import { isEmptyPom } from '../../dependencies/declared-pom.ts'
-import type { ModuleRequest } from '../../dependencies/gradle-module.ts'
 import {
   type Coordinates,
   formatCoordinates,
@@ -24,19 +23,21 @@ import { type IdentifierParts, LibraryIdentifier } from './identifier.ts'
 import type { StoredArchive } from './inventories.ts'
 import { isIndexable } from './names.ts'
 import { isOwnPackage } from './packages.ts'
-import { type RuntimeDependency, resolveRuntimeDependencies } from './runtime-dependencies.ts'
+import {
+  type BuildTool,
+  type RuntimeDependency,
+  resolveRuntimeDependencies,
+} from './runtime-dependencies.ts'
 
 type AnalyserParts = IdentifierParts & { readonly onStep?: OnStep }
 
-export type AnalysisSubject = {
+export type AnalysisSubject = BuildTool & {
   /** The subject's coordinates. Undefined for a jar that does not declare any. */
   readonly own: Gav | undefined
   /** Inventories of the subject's own files. */
   readonly inventories: readonly Inventory[]
   /** The POM that was deployed with the subject. */
   readonly pom?: Uint8Array | undefined
-  /** Runtime requests in the Gradle module metadata. Undefined unless Gradle built the subject. */
-  readonly gradle?: readonly ModuleRequest[] | undefined
   /** Components listed in the SBOMs that were deployed with the subject. */
   readonly sboms?: readonly { readonly name: string; readonly listed: readonly Gav[] }[]
   /**
@@ -46,14 +47,19 @@ export type AnalysisSubject = {
   readonly gaps?: readonly Gap[]
 }
 
-/**
- * Analyses the subject. `missing` lists the POMs that are worth fetching. Rejects with
- * `ReadFailure`.
- */
+export type AnalysisOutcome = {
+  readonly analysis: Analysis
+  /** The POMs that are worth fetching. */
+  readonly missing: readonly Gav[]
+  /** The POMs and jars whose absence causes a gap. */
+  readonly unread: readonly Coordinates[]
+}
+
+/** Analyses the subject. Rejects with `ReadFailure`. */
 export async function analyse(
   parts: AnalyserParts,
   subject: AnalysisSubject,
-): Promise<{ analysis: Analysis; missing: readonly Gav[] }> {
+): Promise<AnalysisOutcome> {
   return new Analyser(parts, subject).run()
 }
 
@@ -80,15 +86,14 @@ class Analyser {
   readonly #draft = new AnalysisDraft()
   readonly #dependencies: RuntimeDependency[] = []
   readonly #consulted: Coordinates[] = []
-  /** The libraries whose missing POM or jar causes a gap. */
-  readonly #incomplete: Gav[] = []
+  readonly #unread: Coordinates[] = []
 
   constructor(parts: AnalyserParts, subject: AnalysisSubject) {
     this.#parts = parts
     this.#subject = subject
   }
 
-  async run(): Promise<{ analysis: Analysis; missing: readonly Gav[] }> {
+  async run(): Promise<AnalysisOutcome> {
     const { own, inventories, classPath, sboms = [], gaps = [] } = this.#subject
     const draft = this.#draft
     if (own !== undefined) draft.add(own, { evidence: 'itself', chain: [] })
@@ -120,7 +125,7 @@ class Analyser {
     const missing = await this.#missingPoms()
     const inputs = await readInputs(this.#parts.libraries, this.#consulted, this.#parts.onStep)
     for (const { artifactId } of inputs.filter(isRange)) draft.addAwaited(`${artifactId}:*`)
-    return { analysis: { ...draft.result(), inputs }, missing }
+    return { analysis: { ...draft.result(), inputs }, missing, unread: this.#unread }
   }
 
   /**
@@ -143,11 +148,13 @@ class Analyser {
     const { libraries } = this.#parts
     const { gradle, classPath, inventories } = this.#subject
     const { dependencies, gaps, missingPoms, changing, consulted } =
-      await resolveRuntimeDependencies(libraries, project, pom, gradle, this.#parts.onStep)
+      await resolveRuntimeDependencies(libraries, project, pom, this.#subject, this.#parts.onStep)
     this.#dependencies.push(...dependencies)
     if (classPath !== undefined) return
     for (const gap of gaps) this.#draft.addGap(gap)
-    this.#incomplete.push(...missingPoms)
+    for (const { groupId, artifactId, version } of missingPoms) {
+      this.#unread.push({ groupId, artifactId, version, extension: 'pom' })
+    }
     for (const name of changing) this.#draft.addAwaited(name)
     for (const gav of consulted) this.#consulted.push({ ...gav, extension: 'pom' })
     // A war or Spring Boot jar contains the versions that Gradle chose, so it needs no comparison.
@@ -201,13 +208,13 @@ class Analyser {
   }
 
   /**
-   * Records a gap for dependencies whose jars are not stored. An analysis never fetches jars, but
-   * is repeated when a build or a deploy stores one.
+   * Records a gap for dependencies whose jars are not stored. The analysis is repeated when a
+   * build, a gate or a deploy stores one.
    */
   #recordMissingJars(dependencies: readonly RuntimeDependency[]): void {
     if (dependencies.length === 0) return
     for (const { file } of dependencies) {
-      this.#incomplete.push(file)
+      this.#unread.push(file)
       this.#draft.addAwaited(`${file.artifactId}:${file.version}`)
     }
     const names = abbreviateList(dependencies.map(({ file }) => formatGav(file)))
@@ -222,7 +229,7 @@ class Analyser {
   async #missingPoms(): Promise<Gav[]> {
     const { libraries } = this.#parts
     const { components } = this.#draft
-    const names = this.#incomplete.filter((gav) => libraries.isPomMissing(gav)).map(formatGav)
+    const names = this.#unread.filter((gav) => libraries.isPomMissing(gav)).map(formatGav)
     const missing = [...new Set(names)].map(parseGav)
     for (const { artifactId, version } of missing.filter(isIndexable)) {
       this.#draft.addAwaited(`${artifactId}:${baseVersionOf(version)}`)

@@ -80,9 +80,9 @@ type LibraryCache = {
 
 export class ContentsIndex {
   readonly store: ContentsStore
+  readonly fetcher: PomFetcher
   readonly #parts: ContentsIndexParts
   readonly #indexer: Indexer
-  readonly #fetcher: PomFetcher
   readonly #checkJob: Job
   readonly #dependents: DependentVersions
   /** The changes whose dependents are yet to be found. */
@@ -117,7 +117,7 @@ export class ContentsIndex {
       pause: () => this.#pause(),
       onNewInputs: async (key, versions) => parts.onNewInputs?.(key, versions),
       onMissing: (poms, holder) =>
-        this.#fetcher.enqueue(poms, idsOf(holder.artifactDirectory).groupId),
+        this.fetcher.enqueue(poms, idsOf(holder.artifactDirectory).groupId),
     }
     this.#indexer = new Indexer(parts, {
       update: (request) => orRefusal(updateContents(updateParts, request)),
@@ -126,7 +126,7 @@ export class ContentsIndex {
       },
       failure: 'the contents of an artifact cannot be indexed',
     })
-    this.#fetcher = new PomFetcher({
+    this.fetcher = new PomFetcher({
       store,
       tree: parts.tree,
       repositories,
@@ -155,7 +155,7 @@ export class ContentsIndex {
   close(): void {
     this.#isClosed = true
     this.#indexer.close()
-    this.#fetcher.close()
+    this.fetcher.close()
   }
 
   /**

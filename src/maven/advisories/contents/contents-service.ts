@@ -24,7 +24,7 @@ import type { Member } from '../../repositories/repository.ts'
 import { notFoundRefusal } from '../../search/details/artifact-details.ts'
 import { orRefusal, ReadFailure } from '../../store/read-failure.ts'
 import { readWholeVersion } from '../../store/whole-versions.ts'
-import { analyse } from './analyser.ts'
+import { type AnalysisSubject, analyse } from './analyser.ts'
 import { type Analysis, mayRead, NOT_HERE, visibleTo } from './analysis.ts'
 import { areCurrent } from './analysis-inputs.ts'
 import { ContentsIndex, type ContentsIndexParts } from './contents-index.ts'
@@ -41,8 +41,9 @@ import { buildLocalSubject, type LocalFile } from './local-subject.ts'
 import { parseSliceGav } from './names.ts'
 import { expectedPackages } from './packages.ts'
 import { partlyKnownVersions } from './partly-known.ts'
+import type { GateFetch } from './pom-fetcher.ts'
 import { type Jars, RunningAnalyses } from './running-analyses.ts'
-import { StoredLibraries } from './stored-libraries.ts'
+import { type LibraryView, StoredLibraries } from './stored-libraries.ts'
 import { buildSubject } from './version-subject.ts'
 
 export type ContentsParts = ContentsIndexParts & {
@@ -64,7 +65,11 @@ type VersionRequest = {
   readonly artifact: string
   readonly version: string
   readonly ownOnly?: boolean | undefined
+  readonly fetchMissing?: boolean | undefined
 }
+
+/** `fetch` is set for a gate, which fetches the dependencies that are not stored. */
+type View = LibraryView & { readonly fetch?: GateFetch | undefined }
 
 type FoundVersion = { readonly origin: Member; readonly own: Gav; readonly content: VersionContent }
 
@@ -130,7 +135,7 @@ export class ContentsService {
     const analysis = await orRefusal(
       request.ownOnly
         ? this.#analyseWithoutDependencies(found.value, caller)
-        : this.#findOrAnalyse(found.value, caller),
+        : this.#findOrAnalyse(found.value, this.#viewOf(caller, request.fetchMissing)),
     )
     return analysis.ok ? ok(contentsForCheck(caller, analysis.value)) : analysis
   }
@@ -139,32 +144,28 @@ export class ContentsService {
    * Returns a function that analyses a stage's modules for an advisory check. The modules share
    * parsed POMs.
    */
-  async ofStage(principal: Principal, origin: Member) {
-    const { inventories, repositories, refresh } = this.#parts
-    const caller = withPublicUpstreams(repositories, principal)
-    const libraries = new StoredLibraries(this.#parts, { origin, caller })
-    await refresh()
+  async ofStage(principal: Principal, origin: Member, fetchMissing: boolean) {
+    const caller = withPublicUpstreams(this.#parts.repositories, principal)
+    const analyseNext = this.#analyser({ ...this.#viewOf(caller, fetchMissing), origin })
+    await this.#parts.refresh()
     return ({ own, content }: StagedFiles): AsyncResult<Contents> => {
-      const work = async () => {
-        const { subject } = await buildSubject(this.#parts, own, content)
-        const { analysis } = await analyse({ libraries, inventories }, subject)
-        return contentsForCheck(caller, analysis)
-      }
-      return orRefusal(this.#runAnalysis(work, libraries))
+      const subjectOf = async () => (await buildSubject(this.#parts, own, content)).subject
+      return orRefusal(analyseNext(subjectOf).then((it) => contentsForCheck(caller, it)))
     }
   }
 
   /** Returns the contents of a file on the caller's machine, for an advisory check. */
-  ofLocalFile({ principal }: Scope, file: LocalFile): AsyncResult<Contents> {
+  ofLocalFile({ principal }: Scope, file: LocalFile, fetchMissing = false): AsyncResult<Contents> {
     const { inventories, repositories, refresh } = this.#parts
     const caller = withPublicUpstreams(repositories, principal)
-    const libraries = new StoredLibraries(this.#parts, { caller })
     const work = async () => {
-      const parts = { libraries, inventories }
-      const { analysis } = await analyse(parts, await buildLocalSubject(parts, caller, file))
+      await refresh()
+      const analysis = await this.#analyser(this.#viewOf(caller, fetchMissing))((libraries) =>
+        buildLocalSubject({ libraries, inventories }, caller, file),
+      )
       return contentsForCheck(caller, analysis)
     }
-    return orRefusal(refresh().then(() => this.#runAnalysis(work, libraries)))
+    return orRefusal(work())
   }
 
   /** Returns the contents of a jar that the platform stores, including its pinned class path. */
@@ -298,14 +299,11 @@ export class ContentsService {
    * Returns the indexed analysis if it has no gaps, awaits no library, and the version's files and
    * inputs are unchanged. Otherwise analyses the version.
    */
-  async #findOrAnalyse(
-    { origin, own, content }: FoundVersion,
-    caller?: Principal,
-  ): Promise<Analysis> {
+  async #findOrAnalyse({ origin, own, content }: FoundVersion, view: View = {}): Promise<Analysis> {
     const { inventories, refresh } = this.#parts
     const { store: index } = this.index
     const key = { repository: origin.name, artifactDirectory: artifactDirectoryOf(own) }
-    const libraries = new StoredLibraries(this.#parts, { origin, caller })
+    const libraries = new StoredLibraries(this.#parts, { ...view, origin })
     const entry = await index.version(key, own.version)
     if (entry !== undefined && isEntryFor(entry, content) && !entry.isOpen) {
       const indexed = await index.analysis(key, own.version, entry)
@@ -313,11 +311,28 @@ export class ContentsService {
     }
     if (entry?.hasInventories) inventories.addToCache(await index.inventories(key, own.version))
     await refresh()
-    const work = async () => {
-      const { subject } = await buildSubject(this.#parts, own, content)
-      return (await analyse({ libraries, inventories }, subject)).analysis
+    const subjectOf = async () => (await buildSubject(this.#parts, own, content)).subject
+    return this.#analyser({ ...view, origin }, libraries)(subjectOf)
+  }
+
+  #viewOf(caller: Principal, fetchMissing: boolean | undefined): View {
+    return { caller, fetch: fetchMissing ? this.index.fetcher.forGate(caller) : undefined }
+  }
+
+  /** Returns a function that analyses a subject, and again while fetched files reveal more. */
+  #analyser(view: View, initial = new StoredLibraries(this.#parts, view)) {
+    const { inventories } = this.#parts
+    let libraries = initial
+    return async (subjectOf: (libraries: StoredLibraries) => Promise<AnalysisSubject>) => {
+      for (;;) {
+        const { analysis, unread, own } = await this.#runAnalysis(async () => {
+          const subject = await subjectOf(libraries)
+          return { ...(await analyse({ libraries, inventories }, subject)), own: subject.own }
+        }, libraries)
+        if (!(await view.fetch?.(unread, own?.groupId))) return analysis
+        libraries = new StoredLibraries(this.#parts, view)
+      }
     }
-    return this.#runAnalysis(work, libraries)
   }
 
   /**

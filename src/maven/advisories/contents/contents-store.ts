@@ -80,6 +80,8 @@ export type VersionEntry = {
    * Set if the inputs were stored. Without them the analysis cannot be validated, and is repeated.
    */
   readonly hasInputs?: true
+  /** Set if the dependencies were resolved by Maven 4's rules. */
+  readonly isMaven4?: true
 }
 
 export const SUMMARY = 'contents-summary:'

@@ -8,6 +8,7 @@ import { parseLayout } from '../../model/layout.ts'
 import { newestTimeMs } from '../../model/metadata/metadata.ts'
 import {
   contentOf,
+  isBuiltByMaven4,
   latestOf,
   newestBuild,
   type VersionContent,
@@ -317,6 +318,7 @@ class ContentsUpdate {
 export function isEntryFor(entry: VersionEntry, content: VersionContent): boolean {
   const { format, hasInputs, fingerprint } = entry
   if (format !== CONTENTS_FORMAT || !hasInputs) return false
+  if (Boolean(entry.isMaven4) !== isBuiltByMaven4(content.files)) return false
   if (fingerprint === fingerprintOf(recordsOf(content))) return true
   // The fingerprint of a long SNAPSHOT omits its old builds.
   return fingerprint === fingerprintOf(recordsOf(withoutOldBuilds(content)))
@@ -364,6 +366,7 @@ function entryOf(
     lists: [...lists.keys()],
     ...(isIncomplete && { isIncomplete, worstGap }),
     ...(isOpen && { isOpen }),
+    ...(isBuiltByMaven4(content.files) && { isMaven4: true }),
     ...(packedInventories !== undefined && { hasInventories: true }),
   }
 }

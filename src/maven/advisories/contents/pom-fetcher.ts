@@ -1,19 +1,21 @@
 /**
  * Fetches the POMs that analyses are missing, at a low rate. It looks in the hosted repositories,
- * and then in the proxies of `public`.
+ * and then in the proxies of `public`. For a gate, it fetches jars too.
  */
 
 import type { Job, Jobs } from '../../../base/jobs.ts'
 import { INFRA_REPOSITORY } from '../../../base/names.ts'
+import type { Principal } from '../../../slice/index.ts'
 import { parseDeclaredPom } from '../../dependencies/declared-pom.ts'
 import { readDescriptor } from '../../dependencies/stored-poms.ts'
-import { artifactPath, formatGav, type Gav } from '../../model/coordinates.ts'
+import { artifactPath, type Coordinates, formatGav, type Gav } from '../../model/coordinates.ts'
 import { parseLayout } from '../../model/layout.ts'
 import { isSameOrganisation } from '../../model/organisation.ts'
 import type { Reader } from '../../read/reader.ts'
 import { type Member, membersOf, type Repositories } from '../../repositories/repository.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
+import { mayRead } from './analysis.ts'
 import { isIndexable } from './names.ts'
 
 export type PomFetcherParts = {
@@ -34,6 +36,15 @@ const PAUSE_MS = 200
 
 /** Queue limit, about an hour of work. Dropped POMs are queued again after the daily sweep. */
 const QUEUE_LENGTH_MAX = 20_000
+
+/** Time limit on a gate's fetches. Reverse proxies commonly end a silent request after a minute. */
+const GATE_MS_MAX = 40_000
+
+/** Fetches the files that an artifact of the groupId needs. Returns true if it has found any. */
+export type GateFetch = (
+  files: readonly Coordinates[],
+  neededByGroupId?: string,
+) => Promise<boolean>
 
 export class PomFetcher {
   readonly #parts: PomFetcherParts
@@ -60,11 +71,32 @@ export class PomFetcher {
   enqueue(poms: readonly Gav[], neededByGroupId?: string): void {
     for (const gav of poms.filter(isIndexable)) {
       if (this.#queue.size >= QUEUE_LENGTH_MAX) break
-      const isInternal =
-        neededByGroupId !== undefined && isSameOrganisation(gav.groupId, neededByGroupId)
-      this.#queue.set(formatGav(gav), { gav, mayAskUpstream: !isInternal })
+      this.#queue.set(formatGav(gav), { gav, mayAskUpstream: !isInternal(gav, neededByGroupId) })
     }
     if (this.#queue.size > 0) this.#job.wake()
+  }
+
+  /** Returns a function that fetches without queueing, and tries each file only once. */
+  forGate(caller: Principal): GateFetch {
+    const tried = new Set<string>()
+    let deadline: Promise<'late'> | undefined
+    let isLate = false
+    return async (files, neededByGroupId) => {
+      let hasFound = false
+      for (const file of files.filter(
+        (it) => isIndexable(it) && !isInternal(it, neededByGroupId),
+      )) {
+        if (isLate || tried.has(artifactPath(file))) continue
+        tried.add(artifactPath(file))
+        deadline ??= this.#parts.sleep(GATE_MS_MAX).then(() => 'late' as const)
+        const proxies = await this.#proxiesWith(file.groupId)
+        const readable = proxies.filter(({ name }) => mayRead(caller, { places: name }))
+        const outcome = await Promise.race([deadline, this.#fetch(file, readable)])
+        isLate = outcome === 'late'
+        hasFound ||= outcome === true
+      }
+      return hasFound
+    }
   }
 
   close(): void {
@@ -79,28 +111,32 @@ export class PomFetcher {
       // An unresponsive upstream must not delay the node's shutdown.
       const { promise: stopped, resolve } = Promise.withResolvers<void>()
       this.#stop = resolve
-      await Promise.race([this.#fetch(gav, mayAskUpstream), stopped])
+      const { groupId, artifactId, version } = gav
+      const proxies = mayAskUpstream ? await this.#proxiesWith(groupId) : []
+      const pom = { groupId, artifactId, version, extension: 'pom' }
+      await Promise.race([this.#fetch(pom, proxies), stopped])
     }
   }
 
-  async #fetch({ groupId, artifactId, version }: Gav, mayAskUpstream: boolean): Promise<void> {
+  /** Returns true if the file is stored. */
+  async #fetch(file: Coordinates, proxies: readonly Member[]): Promise<boolean> {
     const { store, repositories, reader, sleep, onFound } = this.#parts
-    const layout = parseLayout(artifactPath({ groupId, artifactId, version, extension: 'pom' }))
-    if (layout.kind !== 'artifact') return
-    const proxies = mayAskUpstream ? await this.#proxiesWith(groupId) : []
+    const layout = parseLayout(artifactPath(file))
+    if (layout.kind !== 'artifact') return false
     const members = [
       ...repositories.hosted().filter(({ name }) => name !== INFRA_REPOSITORY),
       ...proxies,
     ]
     const found = await reader.file({ type: 'group', name: 'public', members }, layout)
-    if (found.ok) {
-      await onFound({ groupId, artifactId, version })
-      if (!found.value.isFetched) return
+    if (found.ok && file.extension === 'pom') {
+      await onFound(file)
+      if (!found.value.isFetched) return true
       const bytes = await readDescriptor(store, found.value)
       if (bytes.ok && bytes.value !== undefined) this.#enqueueParent(bytes.value)
     }
     const mayHaveQueriedUpstream = proxies.length > 0
     if (mayHaveQueriedUpstream) await sleep(PAUSE_MS)
+    return found.ok
   }
 
   #enqueueParent(pomBytes: Uint8Array): void {
@@ -124,4 +160,8 @@ export class PomFetcher {
     }
     return proxies
   }
+}
+
+function isInternal({ groupId }: Gav, neededByGroupId: string | undefined): boolean {
+  return neededByGroupId !== undefined && isSameOrganisation(groupId, neededByGroupId)
 }

@@ -78,7 +78,7 @@ export class RunningAnalyses {
     const name = stored ? inventories.archiveOf(stored).name : `${own.artifactId}.jar`
     const inventory = await inventories.of(archiveOf(jar, name))
     const siblings = files.filter(({ repository }) => repository === stored?.repository)
-    const { pom, gradle, sboms, gaps } = await readVersionDescriptors(this.#parts, siblings)
+    const { sboms, ...descriptors } = await readVersionDescriptors(this.#parts, siblings)
     const pinned = classPath?.map((each) => {
       const gav = withBaseVersion(parseMavenNotation(each.artifact))
       return { gav, archive: archiveOf(each, `${gav.artifactId}.jar`) }
@@ -86,13 +86,11 @@ export class RunningAnalyses {
     // A war or Spring Boot jar runs only with its nested libraries, so its class path is empty.
     const defaultClassPath = hasOwnLibraries(inventory) ? [] : undefined
     const subject = {
+      ...descriptors,
       own,
       inventories: [inventory],
-      pom,
-      gradle,
       sboms: pinned ? [] : sboms,
       classPath: pinned ?? defaultClassPath,
-      gaps,
     }
     return (await analyse({ libraries, inventories }, subject)).analysis
   }

@@ -37,6 +37,13 @@ export type RuntimeDependencies = {
   readonly consulted: readonly Gav[]
 }
 
+/** What a version's files reveal of the tool that has built it. */
+export type BuildTool = {
+  /** Runtime requests in the Gradle module metadata. Undefined unless Gradle built the version. */
+  readonly gradle?: readonly ModuleRequest[] | undefined
+  readonly isMaven4?: boolean
+}
+
 const RUNTIME_SCOPES = ['compile', 'runtime']
 
 /**
@@ -47,14 +54,14 @@ const RUNTIME_SCOPES = ['compile', 'runtime']
 const CHAIN_END_STEPS = 10
 
 /**
- * Resolves the dependencies of `project`, given its POM and the `requests` in its Gradle metadata.
- * Unlike class path resolution, it records anything missing as a gap and continues.
+ * Resolves the dependencies of `project`, given its POM. Unlike class path resolution, it records
+ * anything missing as a gap and continues.
  */
 export async function resolveRuntimeDependencies(
   libraries: StoredLibraries,
   project: Gav,
   pom: Uint8Array,
-  requests: readonly ModuleRequest[] = [],
+  { gradle: requests = [], isMaven4 }: BuildTool,
   onStep?: OnStep,
 ): Promise<RuntimeDependencies> {
   const own = formatGav(project)
@@ -66,7 +73,7 @@ export async function resolveRuntimeDependencies(
   const direct = [...effective.dependencies, ...onlyInModule(requests, effective.dependencies)]
   const requested = new Set<string>()
   const tree = await resolveTree(
-    { ...effective, dependencies: direct },
+    { ...effective, dependencies: direct, isMaven4 },
     recordLookups(libraries.descriptors, requested, onStep),
   )
   const inherited = [...requested].flatMap((name) => [...(libraries.poms.sources.get(name) ?? [])])

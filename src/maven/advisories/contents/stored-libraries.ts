@@ -36,7 +36,7 @@ import { isSameArtifact } from './names.ts'
 
 export type LibraryParts = ResolverParts & { readonly space: MapSpace; readonly facts: FactSource }
 
-type LibraryView = {
+export type LibraryView = {
   /** The repository or stage of the version that is analysed. */
   readonly origin?: Member | undefined
   /**

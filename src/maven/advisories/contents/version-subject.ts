@@ -5,6 +5,7 @@ import { readDescriptor } from '../../dependencies/stored-poms.ts'
 import type { Gav } from '../../model/coordinates.ts'
 import {
   fileOfKind,
+  isBuiltByMaven4,
   newestBuild,
   type PlacedFile,
   type VersionContent,
@@ -101,7 +102,7 @@ export async function readVersionDescriptors(
     if (fault !== undefined) gaps.push({ text: `${file.name} ${fault}` })
     sboms.push({ name: file.name, listed })
   }
-  return { pom, gradle, sboms, gaps }
+  return { pom, gradle, isMaven4: isBuiltByMaven4(files), sboms, gaps }
 }
 
 const TOO_MANY_SBOMS = { listed: [], fault: 'exceeds the limit on the number of SBOMs' }

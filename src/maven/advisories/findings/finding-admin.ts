@@ -160,7 +160,7 @@ export function findingMethods(options: () => FindingParts): AdminMethod[] {
     defineAdminMethod(api.checkJar, async (_, call) => {
       const inventory = await readInventory(call)
       if (!inventory.ok) return inventory
-      const name = inventory.value.as
+      const { as: name, fetchMissing } = inventory.value
       if (name !== undefined && !isGavName(name)) {
         return err(refusal('invalid', `"${name}" is not group:artifact:version.`))
       }
@@ -169,7 +169,11 @@ export function findingMethods(options: () => FindingParts): AdminMethod[] {
         checkResult(
           matcher,
           scope,
-          await options().contents.ofLocalFile(scope, { inventory: inventory.value, as }),
+          await options().contents.ofLocalFile(
+            scope,
+            { inventory: inventory.value, as },
+            fetchMissing,
+          ),
         ),
       )
     }),

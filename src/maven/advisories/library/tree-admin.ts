@@ -17,7 +17,7 @@ import { listVerboseTree } from '../../dependencies/verbose-tree.ts'
 import { readVersionOrigins } from '../../dependencies/version-origins.ts'
 import { refusal } from '../../model/refusal.ts'
 import { scopeOf } from '../../policy/access/scope.ts'
-import { blockOnVersion, fileOfKind } from '../../read/stored-versions.ts'
+import { blockOnVersion, fileOfKind, isBuiltByMaven4 } from '../../read/stored-versions.ts'
 import { findVersion } from '../../search/details/artifact-details.ts'
 import { orRefusal, orThrow, ReadFailure } from '../../store/read-failure.ts'
 import { NOT_HERE } from '../contents/analysis.ts'
@@ -65,7 +65,8 @@ async function readTree(
     if (signal.aborted) throw new ReadFailure(CANCELLED)
     await parts.pace.pause()
   }
-  const conflicts = await resolveTree(project, paced(libraries.descriptors, pause))
+  const isMaven4 = isBuiltByMaven4(found.files)
+  const conflicts = await resolveTree({ ...project, isMaven4 }, paced(libraries.descriptors, pause))
   if (!conflicts.ok) {
     throw new ReadFailure(refusal('invalid', `The tree cannot be resolved: ${conflicts.error}.`))
   }
@@ -90,6 +91,7 @@ async function readTree(
   }
   return {
     entries,
+    isMaven4,
     gaps: project.faults.map(({ detail, missing }) => (missing ? detail + orHidden : detail)),
   }
 }

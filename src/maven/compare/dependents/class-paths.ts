@@ -19,6 +19,7 @@ import { DIRECTORY_LIMITS } from '../../read/jar/stored-jar.ts'
 import {
   blockOnFile,
   fileOfKind,
+  isBuiltByMaven4,
   newestBuild,
   type VersionFile,
 } from '../../read/stored-versions.ts'
@@ -57,6 +58,7 @@ export type ClassPath = {
   readonly own: readonly OwnJar[]
   readonly libraries: readonly PathJar[]
   readonly hasHiddenLibraries: boolean
+  readonly isMaven4: boolean
 }
 
 /** Enough for the libraries of several generations of a framework. */
@@ -129,19 +131,21 @@ export class ClassPaths {
     const hasHiddenLibraries =
       usesPoms &&
       whole.components.some((it) => it.evidence === 'dependency' && !mayRead(principal, it))
-    return { own, libraries, hasHiddenLibraries }
+    const isMaven4 = isBuiltByMaven4(await this.#filesOf(dependent))
+    return { own, libraries, hasHiddenLibraries, isMaven4 }
   }
 
   /** Yields the deployed POM and the POM in the jar. Shading strips the first of its libraries. */
-  async *pomsOf({ gav, repository }: Dependent, { own: [jar], libraries }: ClassPath) {
-    const files = (await this.#stored(gav)).filter(
-      (it) => !repository || it.repository === repository,
-    )
-    const file = fileOfKind(files, 'pom')
+  async *pomsOf(dependent: Dependent, { own: [jar], libraries }: ClassPath) {
+    const file = fileOfKind(await this.#filesOf(dependent), 'pom')
     const deployed = file && orThrow(await readDescriptor(this.#files.parts.store, file))
-    const poms = [deployed, jar && (await readEmbeddedPom(jar.archive, gav))]
+    const poms = [deployed, jar && (await readEmbeddedPom(jar.archive, dependent.gav))]
     if (libraries.some(({ isShaded }) => isShaded)) poms.reverse()
     yield* poms.filter((pom) => pom !== undefined)
+  }
+
+  async #filesOf({ gav, repository }: Dependent): Promise<readonly VersionFile[]> {
+    return (await this.#stored(gav)).filter((it) => !repository || it.repository === repository)
   }
 
   /** Returns a jar that an upgrade brings or replaces, which a proxy may have to fetch. */

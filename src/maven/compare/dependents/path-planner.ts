@@ -69,7 +69,8 @@ export class PathPlanner {
     const { path, resolutions, used } = this.#context
     /** Maps each of today's jars to its successor, and a new jar to itself. */
     const slots = new Map(path.libraries.map((jar) => [jar, jar]))
-    const isSame = (await resolutions.compare(used, choices)) === 'same'
+    // The comparison ignores the libraries' dependency management, which Maven 4 obeys.
+    const isSame = !path.isMaven4 && (await resolutions.compare(used, choices)) === 'same'
     const difference = isSame ? undefined : await this.#resolve(choices)
     const provided = difference ? await this.#apply(difference, slots, choices) : []
     const first: PathJar[] = []
@@ -103,6 +104,7 @@ export class PathPlanner {
   async #resolve(choices: Choices): Promise<Difference> {
     const { dependent, path, paths, resolutions, used } = this.#context
     const libraries = [...used.values()].filter(({ role }) => role === 'library')
+    const { isMaven4 } = path
     let fault: string | undefined
     let omission = 'it has no POM'
     for await (const pom of paths.pomsOf(dependent, path)) {
@@ -110,12 +112,12 @@ export class PathPlanner {
       const upgraded = await resolutions.project(dependent.gav, pom, choices)
       fault = (today?.faults[0] ?? upgraded?.faults[0])?.detail
       if (fault !== undefined || !today || !upgraded) continue
-      const old = await resolutions.resolve(today, used)
+      const old = await resolutions.resolve({ ...today, isMaven4 }, used)
       const resolved = new Set(Array.from(old.jars.values(), formatGa))
       const unexplained = libraries.find((it) => !resolved.has(formatGa(it)))
       const isBare = old.jars.size === 0 && path.libraries.length > 0
       if (unexplained === undefined && !isBare) {
-        const now = await resolutions.resolve(upgraded, choices)
+        const now = await resolutions.resolve({ ...upgraded, isMaven4 }, choices)
         fault = faultOnlyIn(now, old) ?? faultOnlyIn(old, now)
         return { old, now, unknown: fault && `${fault}. ${STORE_POM}` }
       }

@@ -3,7 +3,7 @@ import type { Requirement } from '../../../api-types/compare.ts'
 import { boundedMap } from '../../../base/bounded-map.ts'
 import { faultIn, needsPom } from '../../dependencies/class-path.ts'
 import { type Dependency, dependencyOn, fileOf } from '../../dependencies/dependency.ts'
-import { type Conflict, resolveTree } from '../../dependencies/dependency-tree.ts'
+import { type Conflict, resolveTree, type TreeRoot } from '../../dependencies/dependency-tree.ts'
 import { type DescriptorSource, Descriptors, NO_POM } from '../../dependencies/descriptors.ts'
 import { type EffectivePom, EffectivePoms } from '../../dependencies/effective-poms.ts'
 import { isValidGav } from '../../dependencies/pom-source.ts'
@@ -27,8 +27,6 @@ export type Choice = Ids & {
 
 /** The choices by `g:a`. */
 export type Choices = ReadonlyMap<string, Choice>
-
-export type Declarations = Pick<EffectivePom, 'dependencies' | 'managed'>
 
 export type Resolution = {
   /** The jars of all scopes but `test` by their `slotOf`, nearest first. */
@@ -109,10 +107,11 @@ export class Resolutions {
     return { dependencies: [...filled.values()], fault }
   }
 
-  async resolve(project: Declarations, choices: Choices): Promise<Resolution> {
+  async resolve(project: TreeRoot, choices: Choices): Promise<Resolution> {
     const choose = (all: readonly Dependency[]) => all.map((it) => withChoice(it, choices))
     const added = [...choices.values()].filter(({ role }) => role === 'added').map(dependencyOn)
     const others = project.dependencies.filter((it) => choices.get(slotOf(it))?.role !== 'added')
+    const { isMaven4 } = project
     const source: DescriptorSource = {
       candidatesFor: async (it) =>
         choices.get(formatGa(it))?.local
@@ -127,11 +126,12 @@ export class Resolutions {
               fault: (await choice.local.pom())?.faults[0],
             }
           : await this.#descriptors.of(dependency)
-        return { ...found, dependencies: choose(found.dependencies) }
+        const managed = isMaven4 ? choose(found.managed) : []
+        return { ...found, dependencies: choose(found.dependencies), managed }
       },
     }
     const root = { dependencies: [...choose(others), ...added], managed: choose(project.managed) }
-    const tree = await resolveTree(root, source)
+    const tree = await resolveTree({ ...root, isMaven4 }, source)
     if (tree.ok) return resolutionOf(tree.value)
     return { jars: new Map(), faults: new Map([['', tree.error]]) }
   }

@@ -5,7 +5,7 @@
  */
 import { formatGa, formatGav, type Gav } from '../../model/coordinates.ts'
 import { conflictKey, type Dependency, dependencyOn, includesDependencies } from '../dependency.ts'
-import { resolveTree } from '../dependency-tree.ts'
+import { resolveTree, type TreeRoot } from '../dependency-tree.ts'
 import type { EffectivePom } from '../effective-poms.ts'
 import { isValidGav } from '../pom-source.ts'
 import { type Bom, bomOf, changesAny } from './boms.ts'
@@ -56,8 +56,9 @@ export class Resolution {
       ...(await this.#resolveAsMaven(pom, [root], bomOf([]))),
       ...(await this.#resolveAsGradle(root, { libraries: this.#parts.libraries })),
     ]
-    // Maven 4 also applies a library's own dependency management.
+    // Maven 4 also applies the dependency management of libraries.
     await this.#resolveAsMaven(pom, [root], bomOf(pom.managed))
+    await this.#fetchWinners(pom, { dependencies: [root], managed: [], isMaven4: true })
     const known = new Set(alone.map(formatGav))
     for (const bom of boms.filter((each) => changesAny(each, alone))) {
       const nodes = await this.addUnder(bom, pom, root)
@@ -93,14 +94,18 @@ export class Resolution {
 
   /** Fetches what Maven needs for a project with these dependencies. Returns all versions read. */
   async #resolveAsMaven(pom: Gav, dependencies: readonly Dependency[], bom: Bom) {
-    const { files, descriptors } = this.#parts
     const nodes = await this.#readGraph(dependencies, bom)
-    const tree = await resolveTree({ dependencies, managed: bom.managed }, descriptors)
+    await this.#fetchWinners(pom, { dependencies, managed: bom.managed })
+    return nodes
+  }
+
+  async #fetchWinners(pom: Gav, root: TreeRoot): Promise<void> {
+    const { files, descriptors } = this.#parts
+    const tree = await resolveTree(root, descriptors)
     if (!tree.ok) files.skip(formatGav(pom), 'unresolvable', tree.error)
     const winners = tree.ok ? tree.value.flatMap(({ winner }) => winner?.dependency ?? []) : []
     const inRepository = winners.filter((each) => each.scope !== 'system' && isValidGav(each))
     await Promise.all(inRepository.map((winner) => this.#fetchFile(winner)))
-    return nodes
   }
 
   /** Reads the POMs that Maven reads for these dependencies. */

@@ -70,7 +70,7 @@ async function checkModules(
   const matcher = await advisories.current()
   if (!matcher.ok) return matcher
   if (matcher.value.status === undefined) return ok({ faults: [NO_ADVISORIES], warnings: [] })
-  const analyse = await contents.ofStage(principal, from)
+  const analyse = await contents.ofStage(principal, from, failOn !== undefined)
   const versions = groupByVersion(store, from.name, modules)
   const reports: ModuleReport[] = []
   for (const staged of versions) {

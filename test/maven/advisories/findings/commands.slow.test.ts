@@ -75,9 +75,11 @@ test('check fails from the given severity on, for a stored version and for a loc
   const others = [
     await check(SHOP),
     await check(jar, '--fail-on', 'high'),
-    await check(jar, '--fail-on', 'moderate'),
+    await check(jar, '--fail-on', 'high', '--allow-unchecked'),
+    await check(jar, '--fail-on', 'moderate', '--allow-unchecked'),
+    await check(jar, '--allow-unchecked'),
   ]
-  expect([failed, ...others].map(({ exitCode }) => exitCode)).toEqual([1, 0, 0, 1])
+  expect([failed, ...others].map(({ exitCode }) => exitCode)).toEqual([1, 0, 1, 0, 1, 2])
   expect((await check('absent.jar')).stderr).toMatch(/no such file/)
   expect((await check('com.acme:shop')).exitCode).toBe(2)
 })

@@ -1,5 +1,6 @@
 /** Cases beside those of the model in `model-based/versions`. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { jarOf } from '../../../support/fixture/jar.ts'
 import { Upstream } from '../../../support/fixture/upstream.ts'
 import { pomOf } from '../../dependencies/poms.ts'
 import { file } from '../../proxy/proxy-fixture.ts'
@@ -37,11 +38,16 @@ async function deploy(name, project = {}, repository = 'releases') {
     expect((await node.send('PUT', fileOf(repository, name, ending), body)).status).toBe(201)
 }
 
-async function fetchThrough(proxy, name, project = {}) {
+async function offer(name, project = {}) {
   for (const [ending, body] of await filesOf(name, project)) {
-    const path = fileOf(proxy, name, ending)
-    upstream.answer(path.replace(`/repository/${proxy}/`, ''), file(body))
-    expect((await node.send('GET', path)).status).toBe(200)
+    upstream.answer(fileOf('any', name, ending).replace('/repository/any/', ''), file(body))
+  }
+}
+
+async function fetchThrough(proxy, name, project = {}) {
+  await offer(name, project)
+  for (const ending of ['.jar', '.pom']) {
+    expect((await node.send('GET', fileOf(proxy, name, ending))).status).toBe(200)
   }
 }
 
@@ -69,7 +75,8 @@ test.each([
     await add(hidden, { dependencies: [FLAW] })
     expect(await isAffected(kind)).toBe(true)
     expect(await gaps()).toEqual(ofAbsent)
-    expect((await check(user)).exitCode).toBe(0)
+    expect((await check(user)).exitCode).toBe(1)
+    expect((await check(user, '--allow-unchecked')).exitCode).toBe(0)
     expect((await check(user, '--strict')).exitCode).toBe(1)
   },
 )
@@ -152,3 +159,78 @@ test('after an unconfirmed export, the next leaves out what builds no longer get
   await node.json('repo', 'set', 'central', '--refuse', '')
   expect(await isShipped()).toBe(true)
 })
+
+test('what Maven 4 has built gets the versions that its libraries manage', async () => {
+  await fetchThrough('central', `${LOG4J}:2.17.1`)
+  await fetchThrough('central', 'org.four:wire:1', { dependencies: [`${LOG4J}:2.17.1`] })
+  const client = { dependencies: ['org.four:wire:1'], managed: [FLAW] }
+  await fetchThrough('central', 'org.four:client:1', client)
+  const project = { dependencies: ['org.four:client:1'] }
+  for (const name of ['com.acme:three:1', 'com.acme:four:1']) await deploy(name, project)
+  const buildPom = fileOf('releases', 'com.acme:four:1', '-build.pom')
+  await node.send('PUT', buildPom, pomOf('com.acme:four:1', project))
+
+  expect((await check('com.acme:three:1')).exitCode).toBe(0)
+  expect((await check('com.acme:four:1')).stdout).toContain('CVE-2021-44228')
+  expect([await isAffected('three'), await isAffected('four')]).toEqual([false, true])
+  expect((await node.run('sbom', 'com.acme:four:1')).stdout).toContain('log4j-core@2.14.1')
+  const method = '/api/v1/services/artifact-repo/dependency-tree'
+  const tree = await node.send('GET', `${method}?artifact=com.acme:four&version=1`)
+  expect(JSON.parse(tree.text).entries.at(-1)).toMatchObject({
+    version: '2.14.1',
+    decidedBy: { rule: 'managed', pom: 'org.four:client:1' },
+  })
+
+  const classPathAfter = async (build: string, ...endings: string[]) => {
+    const directory = '/repository/snapshots/com/acme/thin/1-SNAPSHOT'
+    const pom = pomOf('com.acme:thin:1-SNAPSHOT', project)
+    const stem = `${directory}/thin-1-20260101.00000${build}-${build}`
+    await node.send('PUT', `${stem}.jar`, await jarOf(['Main-Class: App'], []))
+    for (const ending of endings) await node.send('PUT', stem + ending, pom)
+    await node.send('PUT', `${directory}/maven-metadata.xml`, '<metadata/>')
+    const slice = '[slices."com.acme:thin:1-SNAPSHOT"]\nclasspath = "pom"\njava = 17\ninstances = 0'
+    const blueprint = node.write('thin.toml', `[blueprint]\nname = "thin"\n${slice}`)
+    return (await node.json('blueprint', 'apply', blueprint, '--dry-run')).classPaths.thin
+  }
+  expect(await classPathAfter('1', '.pom', '-build.pom')).toContain(FLAW)
+  expect(await classPathAfter('2', '.pom')).toContain(`${LOG4J}:2.17.1`)
+})
+
+test.each(['stored', 'local', 'staged'])(
+  'the gate of a %s version first fetches what is missing from known groupIds',
+  async (kind) => {
+    const [group, app] = [`org.${kind}`, `com.acme:${kind}-app`]
+    await fetchThrough('central', `${group}:known:1`)
+    await offer(`${group}:parent:1`, { packaging: 'pom' })
+    await offer(`${group}:clean:1`, { parent: `${group}:parent:1` })
+    await offer(`${group}:starter:1`, { dependencies: [`${group}:clean:1`] })
+    await offer(`${group}:starter:2`, { dependencies: [`${group}:flawed:1`] })
+    await offer(`${group}:flawed:1`, { dependencies: [FLAW] })
+    const gate = async (version, dependency, ...flags) => {
+      const [name, project] = [`${app}:${version}`, { dependencies: [dependency] }]
+      if (kind === 'staged') {
+        const { id } = await node.json('stage', 'open')
+        await deploy(name, project, `stage-${id}`)
+        return node.run('stage', 'publish', id, '--fail-on', 'high', ...flags)
+      }
+      if (kind === 'stored') await deploy(name, project)
+      const pom = [`META-INF/maven/${app.replace(':', '/')}/pom.xml`, pomOf(name, project)]
+      const properties = `groupId=com.acme\nartifactId=${kind}-app\nversion=${version}`
+      const jar = await jarOf([], [pom, [pom[0].replace(/xml$/, 'properties'), properties]])
+      return check(kind === 'stored' ? name : node.write('app.jar', jar), ...flags)
+    }
+    expect(await gate(1, `${group}:starter:1`)).toMatchObject({ exitCode: 0 })
+    const flawed = await gate(2, `${group}:starter:2`, '--allow-unchecked')
+    expect([flawed.exitCode, flawed.stdout + flawed.stderr]).toEqual([
+      1,
+      expect.stringContaining('CVE-2021-44228'),
+    ])
+    if (kind === 'staged') return
+
+    await offer('org.unknown:secret:1')
+    const unread = await gate(3, 'org.unknown:secret:1')
+    expect([unread.exitCode, unread.stdout]).toEqual([1, expect.stringContaining('--allow-unch')])
+    expect((await gate(4, 'com.acme:secret:1')).exitCode).toBe(1)
+    expect(JSON.stringify(upstream.requests)).not.toContain('secret')
+  },
+)
