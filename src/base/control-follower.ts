@@ -1,8 +1,14 @@
+import type { KeyedEntry } from './parsed-entries.ts'
 import type { ControlChange, ControlStore } from './port.ts'
 import type { Result } from './result.ts'
 
+/** Inside a node, `applied` is the state that the watches come from. Reading it needs no quorum. */
+export type FollowedControl = ControlStore & {
+  readonly applied?: { list(prefix: string): readonly KeyedEntry[] }
+}
+
 export type FollowerOptions = {
-  readonly control: ControlStore
+  readonly control: FollowedControl
   /** Resolves, possibly immediately, when the control state is likely to be available. */
   readonly waitUntilAvailable?: (() => Promise<void>) | undefined
   readonly sleep: (ms: number) => Promise<void>
@@ -34,11 +40,26 @@ export class ControlFollower {
     void this.#followChanges(prefix, refresh)
   }
 
-  /** Like `follow`, for a `reload` that reads all keys. One call covers all changes before it. */
-  followAll(prefix: string, reload: () => Promise<unknown>): Promise<void> {
+  /** Like `follow`, but passes all entries to `use`. One call covers all changes before it. */
+  followAll(prefix: string, use: (entries: readonly KeyedEntry[]) => void): Promise<void> {
     return this.follow(prefix, (change) => {
       if (change !== undefined) this.#watch(prefix)
-      return reload()
+      return this.reload(prefix, change, use)
+    })
+  }
+
+  /** Passes entries to `use` that include `change`, or without one all acknowledged writes. */
+  async reload(
+    prefix: string,
+    change: ControlChange | undefined,
+    use: (entries: readonly KeyedEntry[]) => void,
+  ): Promise<void> {
+    const { applied } = this.#options.control
+    if (change !== undefined && applied !== undefined) return use(applied.list(prefix))
+    await this.requestWithRetry(async (control) => {
+      const listed = await control.list(prefix)
+      if (listed.ok) use(listed.value)
+      return listed
     })
   }
 

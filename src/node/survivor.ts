@@ -1,4 +1,4 @@
-import type { ControlStore } from '../base/port.ts'
+import type { FollowedControl } from '../base/control-follower.ts'
 import { ok } from '../base/result.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
 
@@ -10,7 +10,7 @@ export class Survivor {
   /**
    * The lease's control store, except that reads during `readLocally` use only the local copy.
    */
-  readonly control: ControlStore
+  readonly control: FollowedControl
   readonly #cluster: Cluster
   readonly #startMs = performance.now()
   #isReadingLocally = false
@@ -19,6 +19,7 @@ export class Survivor {
     const { control, lease } = cluster
     this.#cluster = cluster
     this.control = {
+      applied: control.applied,
       get: async (key) =>
         this.#isReadingLocally ? ok(control.applied.get(key)) : control.get(key),
       list: async (prefix) =>

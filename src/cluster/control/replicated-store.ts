@@ -21,7 +21,7 @@ import {
   type OrderedResult,
   type ProposedCommand,
 } from './ordered-command.ts'
-import type { ControlState } from './state.ts'
+import type { ControlState, StoredValue } from './state.ts'
 import type { Transition } from './transitions.ts'
 import { Watch } from './watch.ts'
 
@@ -41,9 +41,17 @@ export class ReplicatedControlStore implements ControlStore {
       const entry = this.#options.machine.state.get(key)
       return entry && this.#decrypt(key, entry)
     },
-    list: (prefix) =>
-      this.#options.machine.state.list(prefix).map((entry) => this.#decrypt(entry.key, entry)),
+    list: (prefix) => {
+      const { state, encryption } = this.#options.machine
+      const entries = state.list(prefix)
+      if (encryption === undefined) return entries
+      return entries.map((entry) => {
+        if (!this.#decrypted.has(entry)) this.#decrypted.set(entry, this.#decrypt(entry.key, entry))
+        return this.#decrypted.get(entry) as StoredValue
+      })
+    },
   }
+  readonly #decrypted = new WeakMap<StoredValue, StoredValue>()
   readonly #options: ReplicatedControlOptions
   /** Pending writes by session client id, in deadline order. */
   readonly #writes = new Map<string, PendingWrite>()

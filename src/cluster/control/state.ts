@@ -36,6 +36,8 @@ const ENTRY_OVERHEAD_UNITS = 100
 /** The control state's entries and recent history. It starts empty, at revision 0. */
 export class ControlState {
   readonly #cells = new Map<string, Cell>()
+  /** The same cells, in ascending UTF-8 order of their keys. */
+  #sorted: Cell[] = []
   readonly #transitions = new Transitions()
   #entryUnits = 0
 
@@ -48,12 +50,27 @@ export class ControlState {
     return this.#cells.get(key)?.entry
   }
 
-  /** Returns the entries whose key starts with `prefix`, in ascending UTF-8 order of their keys. */
-  list(prefix: string): (ControlEntry & { readonly key: string })[] {
-    const found = [...this.#cells].filter(([key]) => key.startsWith(prefix))
-    return found
-      .map(([key, { entry }]) => ({ key, ...entry }))
-      .sort((a, b) => compareBytes(utf8(a.key), utf8(b.key)))
+  /** Returns the entries under `prefix` in UTF-8 order. An unchanged entry is the same object. */
+  list(prefix: string): StoredValue[] {
+    const start = this.#placeOf(prefix)
+    const end = this.#firstWhere(start, (key) => !key.startsWith(prefix))
+    return this.#sorted.slice(start, end).map(({ listed }) => listed)
+  }
+
+  /** Returns the index in `#sorted` at which the key is, or belongs. */
+  #placeOf(key: string): number {
+    const bytes = utf8(key)
+    return this.#firstWhere(0, (other) => compareBytes(utf8(other), bytes) >= 0)
+  }
+
+  #firstWhere(start: number, isReached: (key: string) => boolean): number {
+    let [low, high] = [start, this.#sorted.length]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (isReached((this.#sorted[middle] as Cell).listed.key)) high = middle
+      else low = middle + 1
+    }
+    return low
   }
 
   /**
@@ -143,9 +160,11 @@ export class ControlState {
     for (const [key, entry] of entries) {
       if (entry.revision > this.revision)
         throw writesLostError(`revision ${entry.revision} is missing`)
-      this.#cells.set(key, { entry })
+      this.#cells.set(key, cellOf(key, entry))
       this.#entryUnits += unitsOf(key, entry.value)
     }
+    const encoded = [...this.#cells].map(([key, cell]) => ({ bytes: utf8(key), cell }))
+    this.#sorted = encoded.sort((a, b) => compareBytes(a.bytes, b.bytes)).map(({ cell }) => cell)
   }
 
   /**
@@ -167,11 +186,16 @@ export class ControlState {
     const { key } = operation
     if (operation.kind === 'put') {
       const { value } = operation
-      if (cell === undefined) this.#cells.set(key, { entry: { value, revision } })
-      else cell.entry = { value, revision }
-      return { key, value, revision }
+      const next = cellOf(key, { value, revision })
+      if (cell === undefined) {
+        this.#cells.set(key, next)
+        this.#sorted.splice(this.#placeOf(key), 0, next)
+      } else Object.assign(cell, next)
+      return next.listed
     }
-    return this.#cells.delete(key) ? { key, value: undefined, revision } : undefined
+    if (!this.#cells.delete(key)) return undefined
+    this.#sorted.splice(this.#placeOf(key), 1)
+    return { key, value: undefined, revision }
   }
 }
 
@@ -183,7 +207,11 @@ export type ControlOutcome =
   | { readonly kind: 'full' }
 
 /** Mutable holder of a key's entry, so that an update needs no second `Map` lookup. */
-type Cell = { entry: ControlEntry }
+type Cell = { entry: ControlEntry; listed: StoredValue }
+
+function cellOf(key: string, entry: ControlEntry): Cell {
+  return { entry, listed: { key, value: entry.value, revision: entry.revision } }
+}
 
 /** Entries, and the retained transitions that led to them, oldest first. */
 export type ControlStateSnapshot = {

@@ -15,8 +15,9 @@
  */
 import { randomUUID } from 'node:crypto'
 import { ChangeSignal } from '../../base/change-signal.ts'
+import type { FollowedControl } from '../../base/control-follower.ts'
 import type { NodeId, PartitionId } from '../../base/ids.ts'
-import type { ControlStore, OutcomeUnknown } from '../../base/port.ts'
+import type { OutcomeUnknown } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { sleep, systemClock } from '../../base/system-clock.driver.ts'
 import { partitionOf } from '../map/index.ts'
@@ -59,7 +60,7 @@ export class ReadLease {
    * The control store for state that is answered from memory. The lease waits for its watches, and
    * a write to a watched key is a withdrawal.
    */
-  readonly control: ControlStore
+  readonly control: FollowedControl
   readonly #self: NodeId
   readonly #member: ClusterMember
   readonly #isAlone: boolean
@@ -259,9 +260,10 @@ export class ReadLease {
     return encodeResponse('withdraw', this.#grants.holders(this.#members, performance.now()))
   }
 
-  #followedControl(): ControlStore {
+  #followedControl(): FollowedControl {
     const { control } = this.#member
     return {
+      applied: control.applied,
       get: (key) => control.get(key),
       list: (prefix) => control.list(prefix),
       watch: (prefix, from = control.revision) =>

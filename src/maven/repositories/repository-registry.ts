@@ -1,6 +1,7 @@
 import { type Repository as Listed, listsDigest } from '../../api-types/repositories.ts'
 import { ControlFollower } from '../../base/control-follower.ts'
 import type { RequestId } from '../../base/ids.ts'
+import type { KeyedEntry } from '../../base/parsed-entries.ts'
 import type { ControlOperation, ControlStore, Revision } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
@@ -87,7 +88,7 @@ export class RepositoryRegistry {
   async open(): Promise<void> {
     await this.#follower.follow(KEY_PREFIX, async (change) => {
       if (change !== undefined && this.broadcasts.receive(change)) return
-      await this.#follower.requestWithRetry(() => this.#reload())
+      await this.#follower.reload(KEY_PREFIX, change, (entries) => this.#use(entries))
     })
     // A failure is harmless: the members stay the same, and the next start or command stores them.
     await this.#writeWithPublic((stored) => {
@@ -345,17 +346,20 @@ export class RepositoryRegistry {
 
   /** Reads the stored repositories, and applies them to this node's `Repositories`. */
   async #reload(): Promise<Result<StoredRepositories, Refusal>> {
-    const { control, repositories } = this.#parts
-    const listed = await control.list(KEY_PREFIX)
-    if (!listed.ok) return err(storeRefusal(listed.error))
-    const stored = decodeRepositories(listed.value)
+    const listed = await this.#parts.control.list(KEY_PREFIX)
+    return listed.ok ? ok(this.#use(listed.value)) : err(storeRefusal(listed.error))
+  }
+
+  #use(entries: readonly KeyedEntry[]): StoredRepositories {
+    const { repositories } = this.#parts
+    const stored = decodeRepositories(entries)
     const added = [...stored].map(([name, { given }]) => ({
       name,
       settings: withDefaultSettings(given),
     }))
-    const isOffline = listed.value.some(({ key }) => key === OFFLINE_KEY)
+    const isOffline = entries.some(({ key }) => key === OFFLINE_KEY)
     repositories.use(added, isOffline, publicMembers(stored, repositories))
-    return ok(stored)
+    return stored
   }
 }
 

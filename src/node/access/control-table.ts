@@ -1,6 +1,7 @@
 import { ControlFollower, type FollowerOptions } from '../../base/control-follower.ts'
 import type { RequestId } from '../../base/ids.ts'
 import { parseJson } from '../../base/json.ts'
+import { type KeyedEntry, ParsedEntries, type Row } from '../../base/parsed-entries.ts'
 import type {
   ControlConflict,
   ControlOperation,
@@ -25,23 +26,25 @@ export type ControlTableOptions<T> = {
   readonly onChange: (rows: readonly Row<T>[]) => void
 }
 
-export type Row<T> = { readonly key: string; readonly revision: Revision; readonly value: T }
-
 export type Unconfirmed = Unavailable | OutcomeUnknown
 
 /**
  * Cached, watched view of the JSON records under one control state prefix, so that no request waits
- * for consensus. While the node is partitioned from the cluster, the last known records apply.
+ * for consensus. The node's read lease decides whether requests may rely on it.
  */
 export class ControlTable<T> {
   readonly #options: ControlTableOptions<T>
   readonly #follower: ControlFollower
+  readonly #parsed: ParsedEntries<T>
   #rows: readonly Row<T>[] | undefined
 
   constructor(options: ControlTableOptions<T>) {
     this.#options = options
     const { control, waitUntilAvailable } = options.access
     this.#follower = new ControlFollower({ control, waitUntilAvailable, sleep })
+    this.#parsed = new ParsedEntries(({ key, value }) =>
+      options.parse(key.slice(options.prefix.length), parseJson(value)),
+    )
   }
 
   /** Most recently read rows, sorted by key. */
@@ -51,7 +54,7 @@ export class ControlTable<T> {
 
   /** Starts watching the prefix. Resolves after the first read, or when the table is closed. */
   open(): Promise<void> {
-    return this.#follower.followAll(this.#options.prefix, () => this.load())
+    return this.#follower.followAll(this.#options.prefix, (entries) => this.#use(entries))
   }
 
   close(): void {
@@ -60,22 +63,16 @@ export class ControlTable<T> {
 
   /** Reads the current rows from the control state. */
   async read(): Promise<Result<readonly Row<T>[], Unavailable>> {
-    const { access, prefix, parse, onChange } = this.#options
+    const { access, prefix } = this.#options
     const listed = await access.control.list(prefix)
-    if (!listed.ok) return listed
+    return listed.ok ? ok(this.#use(listed.value)) : listed
+  }
+
+  #use(entries: readonly KeyedEntry[]): readonly Row<T>[] {
     const before = this.#rows
-    const cached = new Map(before?.map((row) => [row.key, row]))
-    const rows = listed.value.flatMap(({ key, value: text, revision }) => {
-      const row = cached.get(key)
-      if (row?.revision === revision) return [row]
-      const value = parse(key.slice(prefix.length), parseJson(text))
-      return value === undefined ? [] : [{ key, revision, value }]
-    })
-    this.#rows = rows
-    const isSame =
-      before?.length === rows.length && rows.every((row, index) => row === before[index])
-    if (!isSame) onChange(rows)
-    return ok(rows)
+    this.#rows = this.#parsed.of(entries)
+    if (this.#rows !== before) this.#options.onChange(this.#rows)
+    return this.#rows
   }
 
   /** Reads the rows, retrying until the control state responds. Returns no rows once closed. */

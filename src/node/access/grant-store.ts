@@ -1,12 +1,13 @@
 import { hash } from 'node:crypto'
 import { AnyGrant } from '../../api-types/grants.ts'
+import type { Row } from '../../base/parsed-entries.ts'
 import { OPERATIONS_MAX, type Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { type ControlAccess, ControlTable, type Row, type Unconfirmed } from './control-table.ts'
+import { type ControlAccess, ControlTable, type Unconfirmed } from './control-table.ts'
 
 export const GRANT_PREFIX = 'access/grant/'
 
-/** Grant limit: 50 for each of 200 teams. Every node rereads all grants after each change. */
+/** Grant limit: 50 for each of 200 teams. Every node holds them all in memory. */
 export const GRANTS_MAX = 10_000
 
 /** Stores the cluster's grants in the control state, one key per grant. */

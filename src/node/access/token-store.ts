@@ -1,9 +1,10 @@
 import type { Token } from '../../api-types/tokens.ts'
+import type { Row } from '../../base/parsed-entries.ts'
 import type { ControlPrecondition, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { CONTENDED, retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { TOKEN_PREFIX } from '../../base/stored-names.ts'
-import { type ControlAccess, ControlTable, type Row, type Unconfirmed } from './control-table.ts'
+import { type ControlAccess, ControlTable, type Unconfirmed } from './control-table.ts'
 import { digestOf } from './credential.ts'
 import {
   formatToken,
@@ -107,7 +108,6 @@ export class TokenStore {
     return err(written.error.kind === 'conflict' ? { kind: 'name-taken' } : written.error)
   }
 
-  /** Revokes a token: immediately on this node, and on other nodes when they see the change. */
   async revoke(
     name: string,
   ): Promise<Result<TokenRecord, UnknownToken | LastAdministrator | Unconfirmed>> {

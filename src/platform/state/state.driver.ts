@@ -1,6 +1,7 @@
 import type { MonotonicClock } from '../../base/clock.ts'
 import { ControlFollower } from '../../base/control-follower.ts'
-import type { ControlEntry, ControlStore, Unavailable } from '../../base/port.ts'
+import type { KeyedEntry } from '../../base/parsed-entries.ts'
+import type { ControlStore, Unavailable } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
 import { fromReleasedPlacement } from '../../compat/index.ts'
@@ -107,7 +108,8 @@ export class PlatformState {
   }
 }
 
-type KeyedEntry = ControlEntry & { readonly key: string }
+/** The record of each entry. The control store lists an unchanged entry as the same object. */
+const decoded = new WeakMap<KeyedEntry, object | undefined>()
 
 export function decodeRecords(entries: readonly KeyedEntry[]): Records {
   const services = decodeUnder<ServiceRecord>(SERVICES, entries)
@@ -138,9 +140,11 @@ function decodeUnder<T extends object>(
   decode: (value: string) => T | undefined = decodeRecord,
 ): Map<string, Read<T>> {
   const records = new Map<string, Read<T>>()
-  for (const { key, value, revision } of entries) {
+  for (const entry of entries) {
+    const { key, value, revision } = entry
     if (!key.startsWith(prefix)) continue
-    const record = decode(value)
+    if (!decoded.has(entry)) decoded.set(entry, decode(value))
+    const record = decoded.get(entry) as T | undefined
     if (record !== undefined) records.set(key.slice(prefix.length), { record, revision })
   }
   return records

@@ -5,6 +5,7 @@
 import { ControlFollower } from '../../../base/control-follower.ts'
 import type { Job, Jobs } from '../../../base/jobs.ts'
 import { Mutex } from '../../../base/mutex.ts'
+import { type KeyedEntry, ParsedEntries } from '../../../base/parsed-entries.ts'
 import type { ControlOperation, ControlPrecondition, ControlStore } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
@@ -12,7 +13,7 @@ import type { ArtifactStore } from '../../store/store.ts'
 import { AdvisorySet } from './advisory-set.ts'
 import { Dismissals } from './dismissals.ts'
 import { Matcher } from './matcher.ts'
-import { PREFIX, parseRecords, type Records, type SetRecord, statusOf } from './records.ts'
+import { PREFIX, type Records, recordsOf, type SetRecord, statusOf } from './records.ts'
 import { loadIndex } from './set-index.ts'
 
 export type AdvisoryStoreOptions = {
@@ -28,9 +29,9 @@ export class AdvisoryStore {
   readonly #loadMutex = new Mutex()
   readonly #loadJob: Job
   readonly #listeners: (() => void)[] = []
-  #records: Records = parseRecords([])
-  /** The joined revisions of the records, used to detect changes. */
-  #revisions = ''
+  readonly #parsed = new ParsedEntries<unknown>(({ value }) => JSON.parse(value))
+  #rows = this.#parsed.of([])
+  #records: Records = recordsOf([])
   #loaded: { readonly record: SetRecord; readonly set: AdvisorySet } | undefined
   #matcher: Matcher | undefined
 
@@ -51,9 +52,7 @@ export class AdvisoryStore {
    * The set itself is loaded in the background.
    */
   open(): Promise<void> {
-    return this.#follower.followAll(PREFIX, () =>
-      this.#follower.requestWithRetry(() => this.read()),
-    )
+    return this.#follower.followAll(PREFIX, (entries) => this.#use(entries))
   }
 
   close(): void {
@@ -87,15 +86,18 @@ export class AdvisoryStore {
   /** Reads the committed records. Their dismissals are in effect on this node when it resolves. */
   async read(): Promise<Result<Records, Refusal>> {
     const listed = await this.#options.control.list(PREFIX)
-    if (!listed.ok) return err(storeRefusal(listed.error))
-    const revisions = listed.value.map(({ revision }) => revision).join()
-    if (revisions === this.#revisions) return ok(this.#records)
-    this.#revisions = revisions
-    this.#records = parseRecords(listed.value)
+    return listed.ok ? ok(this.#use(listed.value)) : err(storeRefusal(listed.error))
+  }
+
+  #use(entries: readonly KeyedEntry[]): Records {
+    const rows = this.#parsed.of(entries)
+    if (rows === this.#rows) return this.#records
+    this.#rows = rows
+    this.#records = recordsOf(rows)
     this.#rebuildMatcher()
     if (this.#records.set !== undefined) this.#loadJob.start(0)
     for (const listener of this.#listeners) listener()
-    return ok(this.#records)
+    return this.#records
   }
 
   /**

@@ -1,7 +1,8 @@
 /** The advisory records in the control state. All of them are included in backups. */
 import type { AdvisorySetStatus, Dismissal, Exemption } from '../../../api-types/advisories.ts'
 import { sha256Hex } from '../../../base/hash.ts'
-import type { ControlEntry, Revision, StoredBlob } from '../../../base/port.ts'
+import type { Row } from '../../../base/parsed-entries.ts'
+import type { Revision, StoredBlob } from '../../../base/port.ts'
 
 export const PREFIX = 'advisories/'
 export const SET_KEY = `${PREFIX}set`
@@ -49,13 +50,13 @@ export type Records = {
   readonly exemptions: readonly Exemption[]
 }
 
-export function parseRecords(entries: readonly (ControlEntry & { key: string })[]): Records {
+export function recordsOf(entries: readonly Row<unknown>[]): Records {
   const stored = <T>(wanted: string): Stored<T> | undefined => {
     const entry = entries.find(({ key }) => key === wanted)
-    return entry && { value: JSON.parse(entry.value), revision: entry.revision }
+    return entry && { value: entry.value as T, revision: entry.revision }
   }
-  const valuesWithPrefix = (prefix: string) =>
-    entries.filter(({ key }) => key.startsWith(prefix)).map(({ value }) => JSON.parse(value))
+  const valuesWithPrefix = <T>(prefix: string) =>
+    entries.filter(({ key }) => key.startsWith(prefix)).map(({ value }) => value as T)
   return {
     set: stored(SET_KEY),
     download: stored(DOWNLOAD_KEY),

@@ -41,9 +41,10 @@ export function blockMethods(parts: () => Parts): readonly AdminMethod[] {
     defineAdminMethod(listBlocks, async (_, { principal }) => {
       const all = await parts().blockStore.list()
       if (!all.ok) return all
-      if (principal.may('read')) return ok({ blocks: all.value })
+      const oldestFirst = all.value.toSorted((a, b) => a.timeMs - b.timeMs)
+      if (principal.may('read')) return ok({ blocks: oldestFirst })
       const blocks: Block[] = []
-      for (const block of all.value) {
+      for (const block of oldestFirst) {
         const target = parseBlockTarget(block.target)
         // A checksum block is omitted: its artifact is unknown, and may be hidden.
         if (!target.ok || target.value.kind === 'checksum') continue

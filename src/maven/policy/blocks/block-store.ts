@@ -1,6 +1,7 @@
 import { ControlFollower } from '../../../base/control-follower.ts'
 import { sha256Hex } from '../../../base/hash.ts'
 import type { RequestId } from '../../../base/ids.ts'
+import { type KeyedEntry, ParsedEntries, type Row } from '../../../base/parsed-entries.ts'
 import type { ControlOperation, ControlStore } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
@@ -23,6 +24,8 @@ const BLOCKS_MAX = 10_000
 export class BlockStore {
   readonly #parts: BlockStoreParts
   readonly #follower: ControlFollower
+  readonly #parsed = new ParsedEntries(({ value }) => JSON.parse(value) as Block)
+  #rows: readonly Row<Block>[] | undefined
 
   constructor(parts: BlockStoreParts) {
     const { control, sleep } = parts
@@ -32,22 +35,25 @@ export class BlockStore {
 
   /** Starts following the control state. Resolves once this node enforces all blocks. */
   open(): Promise<void> {
-    return this.#follower.followAll(PREFIX, () =>
-      this.#follower.requestWithRetry(() => this.list()),
-    )
+    return this.#follower.followAll(PREFIX, (entries) => this.#use(entries))
   }
 
   close(): void {
     this.#follower.close()
   }
 
-  /** Returns the committed blocks, oldest first, and applies them on this node. */
+  /** Returns the committed blocks, and applies them on this node. */
   async list(): Promise<Result<readonly Block[], Refusal>> {
     const listed = await this.#parts.control.list(PREFIX)
-    if (!listed.ok) return err(storeRefusal(listed.error))
-    const blocks = listed.value.map(({ value }) => JSON.parse(value) as Block)
-    this.#parts.blocks.use(blocks.sort((a, b) => a.timeMs - b.timeMs))
-    return ok(blocks)
+    return listed.ok ? ok(this.#use(listed.value)) : err(storeRefusal(listed.error))
+  }
+
+  #use(entries: readonly KeyedEntry[]): readonly Block[] {
+    const { blocks } = this.#parts
+    const rows = this.#parsed.of(entries)
+    if (rows !== this.#rows) blocks.use(rows.map(({ value }) => value))
+    this.#rows = rows
+    return blocks.all
   }
 
   /** Adds a block, or replaces the block with the same target. */
@@ -55,8 +61,7 @@ export class BlockStore {
     const target = parseBlockTarget(requested.target)
     if (!target.ok) return target
     const { all } = this.#parts.blocks
-    const isReplacement = all.some((block) => block.target === target.value.text)
-    if (all.length >= BLOCKS_MAX && !isReplacement) {
+    if (all.length >= BLOCKS_MAX && !all.some((block) => block.target === target.value.text)) {
       const detail =
         `The limit of ${BLOCKS_MAX} blocks has been reached. Remove some blocks, ` +
         'or merge them into version ranges.'

@@ -93,32 +93,39 @@ const SYNTAX_HINT =
 /** The active blocks, indexed by artifact and checksum so that a check does not scan them all. */
 export class Blocks {
   #all: readonly Block[] = []
-  #byArtifact = new Map<string, { block: Block; includes: VersionRange }[]>()
-  #byChecksum = new Map<string, Block>()
-  #algorithms: readonly Algorithm[] = []
+  readonly #byArtifact = new Map<string, { block: Block; includes: VersionRange }[]>()
+  readonly #byChecksum = { sha1: new Map<string, Block>(), sha256: new Map<string, Block>() }
 
-  /** Replaces all blocks. */
+  /** Replaces all blocks. Only those that were added or removed are parsed. */
   use(blocks: readonly Block[]): void {
-    const algorithms = new Set<Algorithm>()
+    const before = this.#all
+    const shared = Math.min(before.length, blocks.length)
+    let [start, end] = [0, 0]
+    while (start < shared && before[start] === blocks[start]) start++
+    while (start + end < shared && before.at(-1 - end) === blocks.at(-1 - end)) end++
+    const old = new Set(before.slice(start, before.length - end))
+    const added = blocks.slice(start, blocks.length - end).filter((block) => !old.delete(block))
+    for (const block of old) this.#index(block, false)
+    for (const block of added) this.#index(block, true)
     this.#all = blocks
-    this.#byArtifact = new Map()
-    this.#byChecksum = new Map()
-    for (const block of blocks) {
-      const parsed = parseBlockTarget(block.target)
-      if (!parsed.ok) continue
-      const target = parsed.value
-      if (target.kind === 'checksum') {
-        algorithms.add(target.algorithm)
-        this.#byChecksum.set(target.hex, block)
-      } else {
-        const others = this.#byArtifact.get(target.artifactDirectory) ?? []
-        this.#byArtifact.set(target.artifactDirectory, [
-          ...others,
-          { block, includes: target.includes },
-        ])
-      }
+  }
+
+  #index(block: Block, isActive: boolean): void {
+    const parsed = parseBlockTarget(block.target)
+    if (!parsed.ok) return
+    const target = parsed.value
+    if (target.kind === 'checksum') {
+      if (isActive) this.#byChecksum[target.algorithm].set(target.hex, block)
+      else this.#byChecksum[target.algorithm].delete(target.hex)
+      return
     }
-    this.#algorithms = [...algorithms]
+    const { artifactDirectory, includes } = target
+    const rules = this.#byArtifact.get(artifactDirectory)?.filter((it) => it.block !== block) ?? []
+    if (isActive) rules.push({ block, includes })
+    // Of several blocks on a version, the oldest gives the reason.
+    rules.sort((a, b) => a.block.timeMs - b.block.timeMs)
+    if (rules.length > 0) this.#byArtifact.set(artifactDirectory, rules)
+    else this.#byArtifact.delete(artifactDirectory)
   }
 
   /** All blocks, as last passed to `use`. */
@@ -127,7 +134,7 @@ export class Blocks {
   }
 
   get hasChecksums(): boolean {
-    return this.#algorithms.length > 0
+    return this.#byChecksum.sha1.size + this.#byChecksum.sha256.size > 0
   }
 
   /** Returns the block on a version of the artifact in `artifactDirectory`. */
@@ -137,12 +144,16 @@ export class Blocks {
 
   onChecksum({ sha1, sha256 }: Partial<Sums>): Block | undefined {
     if (!this.hasChecksums) return undefined
-    return this.#byChecksum.get(sha256 ?? '') ?? this.#byChecksum.get(sha1 ?? '')
+    return this.#byChecksum.sha256.get(sha256 ?? '') ?? this.#byChecksum.sha1.get(sha1 ?? '')
   }
 
   /** Reports whether these checksums are enough to rule out a checksum block. */
   canRuleOut(sums: Partial<Sums>): boolean {
-    return this.#algorithms.every((algorithm) => sums[algorithm] !== undefined)
+    const { sha1, sha256 } = this.#byChecksum
+    return (
+      (sha1.size === 0 || sums.sha1 !== undefined) &&
+      (sha256.size === 0 || sums.sha256 !== undefined)
+    )
   }
 
   /** Returns an error if the file is blocked by its path or by any of its known checksums. */

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { parseLayout } from '../../../../src/maven/model/layout.ts'
-import { parseBlockTarget } from '../../../../src/maven/policy/blocks/blocks.ts'
+import { Blocks, parseBlockTarget } from '../../../../src/maven/policy/blocks/blocks.ts'
 import { proxySettings } from '../../../../src/maven/repositories/repository.ts'
 import { DAY_MINUTES, large, openLifecycle } from '../../lifecycle-fixture.ts'
 import { file, metadataOf, openProxy } from '../../proxy/proxy-fixture.ts'
@@ -163,4 +163,25 @@ test('an existing block can be replaced when the block limit is reached', async 
   const add = (target) => blockStore.add({ target, reason: 'CVE-2', by: 'admin', timeMs: 1 })
   expect(await add('g:new')).toMatchObject({ error: { kind: 'policy' } })
   expect(await add(existing)).toMatchObject({ value: { reason: 'CVE-2' } })
+})
+
+test('a changed list parses only the blocks that were added or removed', () => {
+  const parsed = new Set<string>()
+  const block = (target: string, timeMs = 0) => ({
+    get target() {
+      parsed.add(target)
+      return target
+    },
+    reason: `reason ${timeMs}`,
+    timeMs,
+  })
+  const [a, b, c, d] = ['g:a', 'g:b', `sha1:${'0'.repeat(40)}`, 'g:d'].map((it) => block(it, 1))
+  const blocks = new Blocks()
+  blocks.use([a, b, c, d])
+  parsed.clear()
+  blocks.use([block('g:b:1', 2), b, d])
+  expect([...parsed].sort()).toEqual(['g:a', 'g:b:1', `sha1:${'0'.repeat(40)}`])
+  const reasons = ['g/a', 'g/b', 'g/d'].map((directory) => blocks.onVersion(directory, '1')?.reason)
+  expect(reasons).toEqual([undefined, 'reason 1', 'reason 1'])
+  expect([blocks.hasChecksums, blocks.mayAffect('g/a')]).toEqual([false, false])
 })

@@ -103,9 +103,8 @@ export class Withdrawals {
     const copy: { value?: number } = {}
     this.#copies.set(cluster, copy)
     const follower = new ControlFollower({ control: cluster.lease.control, sleep })
-    void follower.followAll('followed/', async () => {
-      const found = await follower.requestWithRetry((control) => control.get(CONTROL_KEY))
-      copy.value = Number(found?.value?.value ?? 0)
+    void follower.followAll('followed/', ([entry]) => {
+      copy.value = Number(entry?.value ?? 0)
     })
     return copy
   }
