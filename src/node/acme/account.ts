@@ -9,18 +9,27 @@ import { type Authority, type Binding, readBindingKey } from './settings.ts'
 const BINDING_NEEDED =
   'the authority needs an external account binding: set acme_eab_key_id and acme_eab_key_file'
 
+type Identity = {
+  readonly key: string
+  /** The account's URL, if it has been opened before. */
+  readonly url?: string | undefined
+  readonly version: string
+}
+
 /** Finds the account of `key`, or creates it and thereby agrees to the authority's terms. */
 export async function openAccount(
   authority: Authority,
-  { key, version }: { readonly key: string; readonly version: string },
+  { key, url, version }: Identity,
   signal: AbortSignal,
-): Promise<Account> {
+): Promise<Required<Account>> {
   // RFC 8555, section 6.1, asks for the versions of the client and of its HTTP software.
   const userAgent = `Aether/${version} Node.js/${process.versions.node}`
   const endpoints = await readDirectory(authority.directory, userAgent, signal)
   const unregistered = { userAgent, endpoints, key: createPrivateKey(key) }
-  const reply = await register(new AcmeClient(unregistered, signal), authority)
-  const account = { ...unregistered, url: locationOf(reply) }
+  // Some authorities refuse a second registration, even one that only looks for the account.
+  const known = url ? await new AcmeClient({ ...unregistered, url }, signal).find(url) : undefined
+  const reply = known ?? (await register(new AcmeClient(unregistered, signal), authority))
+  const account = { ...unregistered, url: known?.url ?? locationOf(reply) }
   const contact = contactOf(authority)
   if (contact === undefined || reply.status === 201) return account
   // An existing account ignores the contact in a registration.

@@ -21,7 +21,7 @@ const BAD_NONCE = 'urn:ietf:params:acme:error:badNonce'
  * Let's Encrypt reads from replicas, so a new resource can be missing for a moment. It also responds
  * with 409 while it works on a resource.
  */
-export const MISSING = 404
+const MISSING = 404
 export const BUSY = 409
 /** The repetitions of such a request, which take seven seconds. */
 const LAG = { firstMs: 1_000, maxMs: 4_000, repetitionsMax: 3 }
@@ -66,6 +66,17 @@ export class AcmeClient {
       const isConflict = reply.status === BUSY && payload !== undefined
       if (isConflict || count > LAG.repetitionsMax) throw errorOf(reply, 'unavailable')
       await sleep(backOffMs(LAG, count), undefined, { signal: this.signal })
+    }
+  }
+
+  /** Reads a resource whose URL was stored. Resolves with undefined if the authority disowns it. */
+  async find(url: string): Promise<Reply | undefined> {
+    try {
+      return await this.post(url)
+    } catch (cause) {
+      if (!(cause instanceof AcmeError)) throw cause
+      if (cause.isFinal || cause.failure.status === MISSING) return undefined
+      throw cause
     }
   }
 

@@ -188,7 +188,10 @@ export class Issuer {
     const { authority, version, store } = this.#options
     const key = await store.accountKey(authority.directory)
     if (key === undefined) throw new Error('the account key could not be stored')
-    return openAccount(authority, { key, version }, signal)
+    const url = store.accountUrl(authority.directory, key)
+    const account = await openAccount(authority, { key, url, version }, signal)
+    await store.keepAccountUrl(authority.directory, key, account.url)
+    return account
   }
 
   /**

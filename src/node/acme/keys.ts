@@ -30,10 +30,13 @@ const ACME_IDENTIFIER = '1.3.6.1.5.5.7.1.31'
 const DNS_NAME = 2
 const X509_V3 = 2
 const OCTET_STRING = 4
-/** The name `CN=ACME` in DER. Parsers reject a certificate whose issuer is empty. */
-const CHALLENGE_NAME = Buffer.from('300f310d300b06035504030c0441434d45', 'hex')
-/** An empty subject in DER. A common name could not hold a host of more than 64 characters. */
-const NO_SUBJECT = Uint8Array.of(0x30, 0)
+const UTF8_STRING = 0x0c
+const SEQUENCE = 0x30
+const SET = 0x31
+/** The attribute type `commonName` in DER. */
+const COMMON_NAME = [6, 3, 0x55, 4, 3]
+/** The limit of RFC 5280. A request for a longer host has an empty subject. */
+const COMMON_NAME_LENGTH_MAX = 64
 
 /** Size limit of a chain, which takes about 4 KB, and must fit into a control value. */
 const CHAIN_BYTES_MAX = 48 * 1_024
@@ -49,9 +52,11 @@ export function newKey(): string {
 
 /** Returns a PKCS #10 request for one host, in DER format. */
 export async function createRequest(host: string, key: string): Promise<Buffer> {
-  const extensions = new Extensions({ extensions: [hostExtension(host)] })
+  // Many company authorities refuse a request without a common name.
+  const commonName = host.length <= COMMON_NAME_LENGTH_MAX ? host : undefined
+  const extensions = new Extensions({ extensions: [hostExtension(host, commonName === undefined)] })
   const request = new CertificationRequest({
-    subject: RelativeDistinguishedNames.fromBER(NO_SUBJECT),
+    subject: nameOf(commonName),
     subjectPublicKeyInfo: publicKeyOf(key),
     attributes: [new Attribute({ type: EXTENSION_REQUEST, values: [extensions.toSchema()] })],
   })
@@ -65,13 +70,14 @@ export async function createChallengeCertificate(host: string, keyAuthorization:
   const digest = hash('sha256', keyAuthorization, 'buffer')
   const extnValue = Uint8Array.of(OCTET_STRING, digest.length, ...digest).buffer
   const proof = new Extension({ extnID: ACME_IDENTIFIER, critical: true, extnValue })
-  const name = RelativeDistinguishedNames.fromBER(CHALLENGE_NAME)
+  // Parsers reject a certificate whose issuer is empty.
+  const name = nameOf('ACME')
   const certificate = new Certificate({
     version: X509_V3,
     subject: name,
     issuer: name,
     subjectPublicKeyInfo: publicKeyOf(key),
-    extensions: [hostExtension(host), proof],
+    extensions: [hostExtension(host, true), proof],
   })
   certificate.serialNumber.valueBlock.valueDec = 1
   certificate.notBefore.value = new Date(Date.now() - DAY_MS)
@@ -80,10 +86,18 @@ export async function createChallengeCertificate(host: string, keyAuthorization:
   return { chain: `${new X509Certificate(Buffer.from(certificate.toSchema().toBER()))}`, key }
 }
 
-function hostExtension(host: string): Extension {
+function nameOf(commonName: string | undefined): RelativeDistinguishedNames {
+  // All values are shorter than 128 bytes, so each length takes one byte.
+  const der = (tag: number, value: readonly number[]) => [tag, value.length, ...value]
+  const text = der(UTF8_STRING, [...Buffer.from(commonName ?? '')])
+  const parts = commonName ? der(SET, der(SEQUENCE, [...COMMON_NAME, ...text])) : []
+  return RelativeDistinguishedNames.fromBER(Uint8Array.from(der(SEQUENCE, parts)))
+}
+
+function hostExtension(host: string, critical: boolean): Extension {
   const names = new GeneralNames({ names: [new GeneralName({ type: DNS_NAME, value: host })] })
   const extnValue = names.toSchema().toBER()
-  return new Extension({ extnID: id_SubjectAltName, critical: true, extnValue })
+  return new Extension({ extnID: id_SubjectAltName, critical, extnValue })
 }
 
 function publicKeyOf(key: string): PublicKeyInfo {

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type * as z from 'zod/mini'
 import { backOffMs } from '../../base/back-off.ts'
-import { type AcmeClient, BUSY, locationOf, MISSING, parseReply, retryAfterMsOf } from './client.ts'
+import { type AcmeClient, BUSY, locationOf, parseReply, retryAfterMsOf } from './client.ts'
 import { checkChain, createChallengeCertificate, createRequest, newKey } from './keys.ts'
 import { AcmeError, Authorization, explain, Order, Resource } from './messages.ts'
 import type { ChallengeType, IssuedCertificate, PlacedOrder } from './records.ts'
@@ -58,14 +58,9 @@ export async function obtainCertificate(
 /** Reads the saved order. Returns undefined if it has failed, or the authority has dropped it. */
 async function findSavedOrder({ client, saved }: OrderOptions): Promise<OpenOrder | undefined> {
   if (saved === undefined) return undefined
-  try {
-    const state = parseReply(Order, await client.post(saved.url))
-    return state.status === 'invalid' ? undefined : { placed: saved, state }
-  } catch (cause) {
-    const isGone = cause instanceof AcmeError && (cause.isFinal || cause.failure.status === MISSING)
-    if (isGone) return undefined
-    throw cause
-  }
+  const reply = await client.find(saved.url)
+  const state = reply && parseReply(Order, reply)
+  return state === undefined || state.status === 'invalid' ? undefined : { placed: saved, state }
 }
 
 async function placeOrder({ client, host, save }: OrderOptions): Promise<OpenOrder> {

@@ -3,6 +3,7 @@
  *
  *     host/<name>        a host's certificate, and its unfinished order, as JSON
  *     account/<digest>   the private key of the account at the directory URL with that SHA-256
+ *     url/<digest>       the account's URL, by the SHA-256 of the directory URL and that key
  *     resumed            the state of the restore after which an administrator has allowed orders
  */
 import { sha256Hex } from '../../base/hash.ts'
@@ -12,6 +13,11 @@ export const HOSTS = ACME_HOST_PREFIX
 
 export function accountKeyOf(directory: string): string {
   return `${ACME_PREFIX}account/${sha256Hex(directory)}`
+}
+
+/** The name depends on the private key too, since a restore can replace that. */
+export function accountUrlKeyOf(directory: string, privateKey: string): string {
+  return `${ACME_PREFIX}url/${sha256Hex(directory + privateKey)}`
 }
 
 export type HostRecord = {

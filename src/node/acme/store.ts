@@ -5,7 +5,7 @@ import type { ControlEntry, ControlOperation, Revision } from '../../base/port.t
 import type { Cluster } from '../../cluster/cluster.driver.ts'
 import type { Certificate } from '../../slice/service/index.ts'
 import { newKey } from './keys.ts'
-import { accountKeyOf, HOSTS, type HostRecord } from './records.ts'
+import { accountKeyOf, accountUrlKeyOf, HOSTS, type HostRecord } from './records.ts'
 
 export type StoreOptions = {
   readonly control: Cluster['control']
@@ -77,6 +77,17 @@ export class AcmeStore {
       await this.#writeIf({ kind: 'put', key, value: newKey() }, 'absent')
     }
     return applied.get(key)?.value
+  }
+
+  accountUrl(directory: string, privateKey: string): string | undefined {
+    return this.#options.control.applied.get(accountUrlKeyOf(directory, privateKey))?.value
+  }
+
+  async keepAccountUrl(directory: string, privateKey: string, url: string): Promise<void> {
+    const key = accountUrlKeyOf(directory, privateKey)
+    const kept = this.#options.control.applied.get(key)
+    if (kept?.value === url) return
+    await this.#writeIf({ kind: 'put', key, value: url }, kept?.revision ?? 'absent')
   }
 
   async #writeIf(operation: ControlOperation, revision: Revision | 'absent') {

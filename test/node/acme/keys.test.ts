@@ -14,6 +14,12 @@ test('OpenSSL accepts a request for a host that is too long for a common name', 
   expect(`${stdout}`).toContain(`DNS:${host}`)
 })
 
+test.each(['shop.test', `${'a'.repeat(59)}.test`])('%s is its common name', async (host) => {
+  const args = ['req', '-inform', 'DER', '-noout', '-subject', '-nameopt', 'RFC2253']
+  const { stdout } = spawnSync('openssl', args, { input: await createRequest(host, newKey()) })
+  expect(`${stdout}`).toBe(`subject=CN=${host}\n`)
+})
+
 test('a certificate that the router could not serve is refused', () => {
   const { cert, key } = issueCertificate('shop.test')
   const ordered = { host: 'shop.test', key: `${key}`, nowMs: Date.now() }

@@ -21,6 +21,7 @@ describe.skipIf(isPebbleMissing)('an authority that requires a binding', () => {
   const authorities = getCACertificates()
   const challenges = createPlainServer((_, response) => response.end(order?.challenge?.response))
   const agents = new Set()
+  const paths: string[] = []
   let pebble: Awaited<ReturnType<typeof startPebble>>
   let relay: ReturnType<typeof createServer>
   let authority: object
@@ -36,6 +37,7 @@ describe.skipIf(isPebbleMissing)('an authority that requires a binding', () => {
   function forward(from, to): void {
     const { method, url: path, headers } = from
     agents.add(headers['user-agent'])
+    paths.push(path)
     const isFaulty = path.startsWith(`/${fault.resource}/`) && fault.count-- > 0
     const fail = () => to.writeHead(fault.status).end()
     if (isFaulty && !fault.isForwarded) return void fail()
@@ -96,6 +98,16 @@ describe.skipIf(isPebbleMissing)('an authority that requires a binding', () => {
     expect(await contactAfter({ email: 'a@corp.test' })).toEqual(['mailto:a@corp.test'])
     const later = { email: 'b@corp.test', binding: undefined }
     expect(await contactAfter(later)).toEqual(['mailto:b@corp.test'])
+  })
+
+  test('opens a known account without a registration, and replaces a lost one', async () => {
+    const open = (identity) => openAccount(authority, { ...identity, version }, signal)
+    const key = newKey()
+    const { url } = await open({ key })
+    expect(paths.splice(0)).toContain('/sign-me-up')
+    expect((await open({ key, url })).url).toBe(url)
+    expect(paths).not.toContain('/sign-me-up')
+    expect((await open({ key: newKey(), url: `${url}0` })).url).not.toBe(`${url}0`)
   })
 
   test.each([
