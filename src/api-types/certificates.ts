@@ -27,7 +27,7 @@ export type CertificateObstacle = Infer<typeof CertificateObstacle>
 const HostCertificate = z.object({
   host: z.string(),
   blueprints: z.array(z.string()),
-  /** Whether this is the host of `public_url`, which `auto_https` serves. */
+  /** Whether `auto_https` serves this host: that of `public_url`, or a name in `hosts`. */
   isRepository: z.optional(z.literal(true)),
   /**
    * An `overdue` certificate is in the last quarter of its lifetime. A `missing` one should have

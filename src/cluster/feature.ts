@@ -212,6 +212,10 @@ export const FEATURES = {
   'repository-certificate': 12,
   /** The field `isRenewalRequested` of a certificate, which an older leader would ignore. */
   'requested-renewals': 12,
+  /** Orders for the names in `hosts`, which older nodes would neither validate nor serve. */
+  'repository-aliases': 13,
+  /** Control keys below `acme/url/`. Ungated: older nodes never read them. */
+  'acme-account-urls': 13,
   /** Control keys below `access/sign-in-link/`. Ungated: older nodes never read them. */
   'sign-in-links': 13,
   /** Backups of format 3, which would make an older node's backup schedule fail. */

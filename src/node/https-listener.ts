@@ -1,4 +1,4 @@
-/** The listener of `auto_https`, on which the node serves `public_url`. */
+/** The listener of `auto_https`, on which the node serves `public_url` and `hosts`. */
 import type { Logger } from 'pino'
 import { AetherError } from '../base/fault.ts'
 import { errorMessage } from '../base/text.ts'
@@ -6,30 +6,52 @@ import type { Cluster } from '../cluster/cluster.driver.ts'
 import { Guard } from './access/guard.ts'
 import { HOSTS } from './acme/records.ts'
 import { createTlsServer } from './acme/tls-server.ts'
-import type { HttpsAddress } from './config/automatic-https.ts'
+import { aliasesOf, HTTP_PORT, type HttpsAddress } from './config/automatic-https.ts'
+import type { Config } from './config/config.ts'
+import { createRedirectServer } from './http/https-redirect.ts'
 import { bind, LISTENER_OPTIONS } from './http/listener.ts'
 import type { HttpServer } from './http/server.ts'
+import { findRouterPort } from './services/port-conflict.ts'
 
 type ListenerOptions = {
   readonly address: HttpsAddress
-  /** The setting `hosts`. */
-  readonly hosts: readonly string[]
+  readonly config: Config
   /** This node's copy of the control state, which needs no quorum. */
   readonly applied: Cluster['control']['applied']
+  /** Called when a client asks for a host that has no valid certificate. */
+  readonly onMissing: (host: string) => void
   readonly logger: Logger
 }
 
 /** Opens the listener, whose handshakes fail until there is a certificate. */
-export async function openHttpsListener(
-  http: HttpServer,
-  { address, hosts, applied, logger }: ListenerOptions,
-): Promise<void> {
-  const server = createTlsServer(LISTENER_OPTIONS, () => applied.get(HOSTS + address.name))
+export async function openHttpsListener(http: HttpServer, options: ListenerOptions): Promise<void> {
+  const { address, config, applied, onMissing, logger } = options
+  const readRecord = (host: string) => applied.get(HOSTS + host)
+  const server = createTlsServer(LISTENER_OPTIONS, {
+    defaultHost: address.name,
+    readRecord,
+    onMissing,
+  })
   // Anonymous clients need no rule of their own: with `public_url`, no connection counts as local.
-  http.addListener(server, new Guard(address.host ?? '::', hosts))
+  http.addListener(server, new Guard(address.host ?? '::', config.hosts))
   await bind(server, address, logger).catch((cause) => {
     throw listenError(cause)
   })
+  const redirect = await openRedirect(options)
+  server.once('close', () => redirect?.close().closeAllConnections())
+}
+
+/** Opens port 80, unless the router is to have it, or the node cannot get it. */
+async function openRedirect({ address: { host }, config, logger }: ListenerOptions) {
+  if (findRouterPort(config, host ?? '::', HTTP_PORT) !== undefined) return undefined
+  const server = createRedirectServer(config.publicUrl ?? '', aliasesOf(config))
+  try {
+    await bind(server, { host, port: HTTP_PORT }, logger)
+    return server
+  } catch (cause) {
+    logger.info({ reason: errorMessage(cause) }, 'port 80 does not redirect to HTTPS')
+    return undefined
+  }
 }
 
 /** Returns the error for a failure to listen on the port of `public_url`. */

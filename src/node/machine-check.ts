@@ -7,7 +7,7 @@ import { AetherError, type FaultCode, isDamage } from '../base/fault.ts'
 import { errorMessage } from '../base/text.ts'
 import { checkControlState, type StoredControl } from '../cluster/data-check.driver.ts'
 import { isRunning, readNode } from '../platform/agent/shutdown.process.ts'
-import { httpsAddressOf } from './config/automatic-https.ts'
+import { HTTP_PORT, httpsAddressOf } from './config/automatic-https.ts'
 import type { Config } from './config/config.ts'
 import { containsData } from './config/data-directory.ts'
 
@@ -89,6 +89,6 @@ async function mayHoldPort(data: string, port: number): Promise<boolean> {
   const url = URL.parse(node?.url ?? '')
   if (node === undefined || url === null) return false
   const defaultPort = url.protocol === 'https:' ? 443 : 80
-  const ports = [Number(url.port || defaultPort), node.httpsPort]
+  const ports = [Number(url.port || defaultPort), node.httpsPort, node.httpsPort && HTTP_PORT]
   return ports.includes(port) && (!node.isStopping || (await isRunning(node)))
 }

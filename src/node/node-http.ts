@@ -71,7 +71,7 @@ export function createHttpServer(
 
 /** Opens the listener of `auto_https`, if that is set. */
 export async function listenOnPublicUrl(
-  http: HttpServer,
+  { http, applications }: { readonly http: HttpServer; readonly applications: Applications },
   { cluster }: NodeParts,
   { config, logger }: NodeOptions,
 ): Promise<void> {
@@ -79,7 +79,8 @@ export async function listenOnPublicUrl(
   if (address === undefined) return
   const { openHttpsListener } = await import('./https-listener.ts')
   const { applied } = cluster.control
-  await openHttpsListener(http, { address, hosts: config.hosts, applied, logger })
+  const onMissing = (host: string) => applications.certificates.onDemand(host)
+  await openHttpsListener(http, { address, config, applied, onMissing, logger })
 }
 
 /** Mounts the API. Its code is loaded on the first request. */

@@ -279,7 +279,7 @@ async function listen(parts: NodeParts, options: NodeOptions, wired: WiredParts)
   const { http, vitals } = wired
   await http.listen(options.config.host, options.config.port)
   try {
-    await listenOnPublicUrl(http, parts, options)
+    await listenOnPublicUrl(wired, parts, options)
     await vitals.start()
     await cluster.start()
     auditor.start()

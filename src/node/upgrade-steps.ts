@@ -15,6 +15,7 @@ import { isLoopback } from './access/guard.ts'
 import { TOKENS_REQUIRED } from './access/token-requirement.ts'
 import { whyOpenToAnyone } from './access/users/open-issuers.ts'
 import { describeEvictionChange } from './api/cache-upgrade.ts'
+import { aliasesOf } from './config/automatic-https.ts'
 import type { Config } from './config/config.ts'
 import { containsData } from './config/data-directory.ts'
 import { trustsLoopback } from './local-only.ts'
@@ -38,6 +39,7 @@ export function upgradeSteps(
     loopbackStep(config, control),
     metricsStep(config, control),
     evictionStep(control),
+    aliasStep(config),
     oidc && whyOpenToAnyone(oidc),
     ...services.map((service) => plainPortStep(config, service)),
     ...describeCutOffRoutes(decodeRecords(control?.applied.list(PLATFORM) ?? [])).map(
@@ -78,6 +80,15 @@ function evictionStep(control: StoredControl | undefined): string | undefined {
   )
   const change = describeEvictionChange(new Map(blueprints))
   return change && `${change.detail}. ${change.next}`
+}
+
+function aliasStep(config: Config): string | undefined {
+  const aliases = aliasesOf(config)
+  if (aliases.length === 0) return undefined
+  return (
+    `auto_https also orders certificates for ${aliases.join(', ')} in this version, which a public authority publishes. ` +
+    'Remove the names that no client uses from hosts in aether.toml'
+  )
 }
 
 function plainPortStep(config: Config, { name: service, descriptor }: Bundled): string | undefined {

@@ -15,6 +15,7 @@ test.each([
   ['', ['require_tokens = false']],
   ['require_tokens = false', []],
   ['public_url = "https://repo.test"', []],
+  ['public_url = "https://repo.test"\nauto_https = true\nhosts = ["nexus.test"]', ['nexus.test']],
   [`${TLS}anonymous_read = true`, ['/metrics']],
   [`${TLS}${GOOGLE}`, ['single sign-on is off']],
   [

@@ -31,10 +31,10 @@ export class Guard {
   readonly #acceptedHosts = new Set<string>()
 
   constructor(listenHost: string, extraNames: readonly string[]) {
-    this.#configuredNames = new Set(extraNames.map(canonical))
+    this.#configuredNames = new Set(extraNames.map(canonicalHost))
     this.#acceptsIpAddresses = !isLoopback(listenHost)
-    const names = [...this.#configuredNames, canonical(listenHost)]
-    if (this.#acceptsIpAddresses) names.push(canonical(hostname()))
+    const names = [...this.#configuredNames, canonicalHost(listenHost)]
+    if (this.#acceptsIpAddresses) names.push(canonicalHost(hostname()))
     this.#names = new Set(names)
   }
 
@@ -80,7 +80,7 @@ export class Guard {
   #isOwnOrigin(origin: string, host: string): boolean {
     if (!URL.canParse(origin)) return false
     const { protocol, hostname, host: originHost } = new URL(origin)
-    if (this.#configuredNames.has(canonical(hostname))) return true
+    if (this.#configuredNames.has(canonicalHost(hostname))) return true
     const requested = `${protocol}//${host}`
     return URL.canParse(requested) && new URL(requested).host === originHost
   }
@@ -111,11 +111,11 @@ function isAddress(name: string): boolean {
 }
 
 /** Returns the canonical host name, without the port. */
-function hostNameOf(host: string): string {
-  return canonical(host.replace(/:\d*$/, ''))
+export function hostNameOf(host: string): string {
+  return canonicalHost(host.replace(/:\d*$/, ''))
 }
 
 /** Lowercases a host name and strips the trailing dot of a fully qualified name. */
-function canonical(name: string): string {
+export function canonicalHost(name: string): string {
   return name.toLowerCase().replace(/(?<=[^.])\.$/, '')
 }

@@ -10,6 +10,7 @@ import {
   findExclusion,
   findObstacle,
   hostsToOrder,
+  isAlias,
   isRepository,
   type Survey,
 } from './survey.ts'
@@ -22,8 +23,9 @@ export function hostStatuses(survey: Survey): HostCertificate[] {
     const { host, blueprints } = routeHost
     if (isRepository(host, survey)) {
       const status = orderStatus(routeHost, survey)
-      // Nothing else provides the repository's TLS.
-      const state = status.state === 'unmanaged' ? 'missing' : status.state
+      // Nothing else provides the TLS of `public_url`. An alias may be meant for the node's own port.
+      const isNeeded = status.state === 'unmanaged' && !isAlias(host, survey)
+      const state = isNeeded ? 'missing' : status.state
       return { host, blueprints, isRepository: true, ...status, state }
     }
     const file = ordered.has(host) ? undefined : fileStatus(host, survey)
@@ -55,10 +57,13 @@ function orderStatus(routeHost: RouteHost, survey: Survey): Status {
   }
   const status: Status = issued ?? { state: 'missing' }
   const obstacle = findObstacle(routeHost.host, survey)
-  return obstacle
-    ? { ...status, obstacle }
-    : { ...status, ...nextAttempt(directory, record, nowMs) }
+  if (obstacle) return { ...status, obstacle }
+  const next = isAlias(routeHost.host, survey) ? FIX_ALIAS : `fix the cause, and ${RETRY}`
+  return { ...status, ...nextAttempt(directory, record, nowMs, next) }
 }
+
+const RETRY = `to retry at once, run: ${ORDER_COMMAND}`
+const FIX_ALIAS = `point the name at this server, or remove it from hosts. A client's request brings the next attempt forward; ${RETRY}`
 
 function withMissingFiles(reason: string, host: string, { nodes }: Survey): string {
   const holders = nodes.filter(({ https }) => https && expiryIn(https.files, host) !== undefined)
@@ -77,11 +82,11 @@ function nextAttempt(
   directory: string,
   record: HostRecord | undefined,
   nowMs: number,
+  next: string,
 ): Pick<Status, 'obstacle' | 'nextOrderMs' | 'isOrdering'> {
   const progress = progressAt(directory, record)
   if (isFromWrongClock(progress, nowMs)) return { nextOrderMs: nowMs }
   const { claim, failure } = progress ?? {}
-  const next = `fix the cause, and to retry at once, run: ${ORDER_COMMAND}`
   const obstacle = failure && ({ kind: failure.kind, reason: failure.reason, next } as const)
   if (claim !== undefined) return { obstacle, isOrdering: true }
   const dueMs = failure?.retryMs ?? firstAttemptMs(directory, record)

@@ -5,26 +5,33 @@ import type { OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { ORDERS_RESUMED } from '../../base/stored-names.ts'
 import type { Cluster } from '../../cluster/cluster.driver.ts'
+import { parseAddress } from '../../cluster/wire/index.ts'
 import {
   BUNDLED_ROUTER,
   descriptorOf,
   type HttpsReport,
-  type RouteHost,
   routeHostsOf,
 } from '../../platform/index.ts'
 import type { Platform } from '../../platform/platform.driver.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
 import { RESTORE } from '../backup/control-keys.ts'
-import { HTTPS_PORT, httpsAddressOf } from '../config/automatic-https.ts'
+import { aliasesOf, HTTPS_PORT, httpsAddressOf } from '../config/automatic-https.ts'
 import type { Config } from '../config/config.ts'
 import { hostStatuses } from './host-status.ts'
 import type { Issuer } from './issuer.ts'
 import { isLetsEncrypt } from './lets-encrypt.ts'
 import { accountKeyOf } from './records.ts'
-import { withoutBackOff, withRenewalRequest } from './schedule.ts'
+import { withDemand, withoutBackOff, withRenewalRequest } from './schedule.ts'
 import { type Authority, authorityOf } from './settings.ts'
 import type { AcmeStore } from './store.ts'
-import { findExclusion, findObstacle, hostsToOrder, isAutomatic, type Survey } from './survey.ts'
+import {
+  findExclusion,
+  findObstacle,
+  hostsToOrder,
+  isAutomatic,
+  type Survey,
+  type SurveyedRepository,
+} from './survey.ts'
 
 export type RouteCertificatesOptions = {
   readonly config: Config
@@ -58,7 +65,9 @@ export class RouteCertificates {
   readonly #options: RouteCertificatesOptions
   /** Undefined if ACME is off on this node. */
   readonly #authority: Authority | undefined
-  readonly #repository: Omit<NonNullable<Survey['repository']>, 'isKnownByAll'> | undefined
+  readonly #repository: Pick<SurveyedRepository, 'url' | 'host' | 'hasDefaultPort'> | undefined
+  /** The hosts whose back-off is being shortened. Such a write waits for a quorum. */
+  readonly #demanded = new Set<string>()
   #store: AcmeStore | undefined
   #issuer: Issuer | undefined
   #acceptsName: Survey['acceptsName'] = () => true
@@ -84,7 +93,21 @@ export class RouteCertificates {
   get repositoryReport(): HttpsReport['repository'] {
     if (this.#repository === undefined || this.#authority === undefined) return undefined
     const challenges = this.#store?.tlsChallenges ?? []
-    return { url: this.#repository.url, acmeDirectory: this.#authority.directory, challenges }
+    const { directory: acmeDirectory } = this.#authority
+    return { url: this.#repository.url, aliases: this.#ownAliases(), acmeDirectory, challenges }
+  }
+
+  /** Brings the next order forward for a host that a client has asked for in vain. */
+  onDemand(host: string): void {
+    const store = this.#store
+    const record = store?.records.get(host)
+    const due = record && withDemand(record)
+    if (store === undefined || due === undefined || this.#demanded.has(host)) return
+    this.#demanded.add(host)
+    store
+      .write(host, due)
+      .catch((err) => this.#options.log.warn({ host, err }, 'an order could not be retried'))
+      .finally(() => this.#demanded.delete(host))
   }
 
   /**
@@ -179,20 +202,33 @@ export class RouteCertificates {
     return written === undefined ? err({ kind: 'changed' }) : ok(undefined)
   }
 
-  /** Withholds the repository's key from the router, unless a blueprint has the same host. */
+  /** Withholds the repository's keys from the router, unless a blueprint has the same host. */
   #forRouter({ certificates }: AcmeStore): AcmeStore['certificates'] {
-    const host = this.#repository?.host
-    if (host === undefined) return certificates
-    const hosts = routeHostsOf(this.#options.platform.state.records)
-    if (hosts.some((it) => it.host === host && it.isApproved)) return certificates
-    return certificates.filter(({ names }) => !names.includes(host))
+    const own = new Set(this.#repositoryHosts())
+    if (own.size === 0) return certificates
+    for (const { host, isApproved } of routeHostsOf(this.#options.platform.state.records)) {
+      if (isApproved) own.delete(host)
+    }
+    return certificates.filter(({ names }) => !names.some((it) => own.has(it)))
   }
 
-  #hosts(): RouteHost[] {
-    const hosts = routeHostsOf(this.#options.platform.state.records)
-    const host = this.#repository?.host
-    if (host === undefined || hosts.some((it) => it.host === host)) return hosts
-    return [{ host, blueprints: [], isApproved: true }, ...hosts]
+  /** Omits a cluster address that gets no certificate, since a join has added it unasked. */
+  #ownAliases(): string[] {
+    const { config } = this.#options
+    const clusterHost = parseAddress(config.cluster?.address ?? '')?.host
+    return aliasesOf(config).filter((it) => it !== clusterHost || this.#acceptsName(it))
+  }
+
+  /** Returns the host of `public_url`, followed by the aliases of all nodes. */
+  #repositoryHosts(): string[] {
+    if (this.#repository === undefined) return []
+    const { cluster, platform } = this.#options
+    const reported = cluster.members
+      .status()
+      .members.flatMap(
+        ({ id }) => platform.statusReports.hostReport(id)?.https?.repository?.aliases ?? [],
+      )
+    return [...new Set([this.#repository.host, ...this.#ownAliases(), ...reported])]
   }
 
   #survey(): Survey {
@@ -202,10 +238,14 @@ export class RouteCertificates {
     const { records } = platform.state
     const { current, next } = records.services.get(BUNDLED_ROUTER)?.record ?? {}
     const restore = applied.get(RESTORE)?.value
+    const [own, routed] = [this.#repositoryHosts(), routeHostsOf(records)]
+    const unrouted = own.filter((host) => !routed.some((it) => it.host === host))
     return {
-      hosts: this.#hosts(),
+      hosts: [...unrouted.map((host) => ({ host, blueprints: [], isApproved: true })), ...routed],
       repository: this.#repository && {
         ...this.#repository,
+        aliases: own.slice(1),
+        areAliasesKnown: cluster.isKnownByAll('repository-aliases'),
         isKnownByAll: cluster.isKnownByAll('repository-certificate'),
       },
       isRepositoryOnly: !isOnForRoutes,

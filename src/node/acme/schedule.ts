@@ -16,6 +16,13 @@ const BACK_OFFS = {
   unavailable: { firstMs: MINUTE_MS, maxMs: HOUR_MS },
 }
 
+/**
+ * The time from one attempt to the next when clients ask for the host. After the first failure there
+ * is none, which makes at most five attempts in the first hour. Let's Encrypt blocks a host after
+ * 1,152 consecutive failures, and forgives one a day, so these retries end long before.
+ */
+const ON_DEMAND = { firstMs: 5 * MINUTE_MS, maxMs: HOUR_MS, failuresMax: 200 }
+
 /** A valid certificate limits the back-off to this share of its lifetime: eight retries fit. */
 const BACK_OFF_SHARE_MAX = 1 / 24
 
@@ -162,6 +169,22 @@ export function withoutBackOff(record: HostRecord, nowMs: number): HostRecord | 
   if (progress?.failure === undefined || progress.claim !== undefined) return undefined
   if (nowMs < (progress.failure.notBeforeMs ?? 0)) return undefined
   return { ...record, progress: { ...progress, failure: undefined } }
+}
+
+/**
+ * Shortens the back-off of a host that a client has asked for, since its name may have just been
+ * pointed at this server. Undefined if nothing changes.
+ */
+export function withDemand(record: HostRecord): HostRecord | undefined {
+  const { progress } = record
+  const failure = progress?.claim === undefined ? progress?.failure : undefined
+  if (!progress || failure?.kind !== 'refused' || failure.count > ON_DEMAND.failuresMax) {
+    return undefined
+  }
+  const delayMs = failure.count === 1 ? 0 : backOffMs(ON_DEMAND, failure.count - 1)
+  const retryMs = Math.max(progress.startedMs + delayMs, failure.notBeforeMs ?? 0)
+  if (retryMs >= failure.retryMs) return undefined
+  return { ...record, progress: { ...progress, failure: { ...failure, retryMs } } }
 }
 
 /** Makes a host's next attempt due, although its certificate may be new. */

@@ -30,9 +30,14 @@ export type Survey = {
   readonly nowMs: number
 }
 
-type SurveyedRepository = {
+export type SurveyedRepository = {
   readonly url: string
+  /** The host of `public_url`. */
   readonly host: string
+  /** The further names in the `hosts` of any node. */
+  readonly aliases: readonly string[]
+  /** Whether all nodes serve such names. */
+  readonly areAliasesKnown: boolean
   /** Whether its listener is on port 443, where an authority can validate it without a router. */
   readonly hasDefaultPort: boolean
   readonly isKnownByAll: boolean
@@ -56,14 +61,22 @@ function isServedFromFile(host: string, survey: Survey): boolean {
   return !isRepository(host, survey) && (fileExpiryMs(host, survey) ?? 0) > survey.nowMs
 }
 
-export function isRepository(host: string, { repository }: Survey): boolean {
-  return host === repository?.host
+export function isRepository(host: string, survey: Survey): boolean {
+  return host === survey.repository?.host || isAlias(host, survey)
+}
+
+/** Reports whether a host is one of the repository's names besides that of `public_url`. */
+export function isAlias(host: string, { repository }: Survey): boolean {
+  return repository?.aliases.includes(host) ?? false
 }
 
 /** Returns the challenges that the cluster may answer for a host, best first. */
 export function challengeTypesOf(host: string, survey: Survey): ChallengeType[] {
   if (!isRepository(host, survey) || !survey.repository?.hasDefaultPort) return ['http-01']
   const hasRouter = survey.nodes.some(({ https }) => https?.challenges !== undefined)
+  // Port 443 of an application's host may belong to the router.
+  const isRouted = survey.hosts.some((it) => it.host === host && it.blueprints.length > 0)
+  if (hasRouter && isRouted && isAlias(host, survey)) return ['http-01']
   return hasRouter ? ['tls-alpn-01', 'http-01'] : ['tls-alpn-01']
 }
 
@@ -87,6 +100,7 @@ export function fileExpiryMs(host: string, { nodes }: Survey): number | undefine
 
 const USE_FILE = 'add a certificate file to certificates in [routing] of aether.toml'
 const USE_OWN_FILES = 'replace auto_https with tls_certificate and tls_key'
+const DROP_ALIAS = 'remove the name from hosts if no client uses it with HTTPS'
 const ON_EVERY_NODE = 'aether.toml on every node, and restart them'
 const TURN_ON = `set acme = true in [routing] of ${ON_EVERY_NODE}`
 
@@ -106,10 +120,11 @@ export function findExclusion(
   }
   if (!survey.acceptsName(host)) {
     const useFiles = isRepository(host, survey) ? USE_OWN_FILES : USE_FILE
+    const otherwise = isAlias(host, survey) ? DROP_ALIAS : useFiles
     return {
       kind: 'private-name',
       reason: "Let's Encrypt needs a name with a public suffix",
-      next: `set acme_directory to your own authority, or ${useFiles}`,
+      next: `set acme_directory to your own authority, or ${otherwise}`,
     }
   }
   if (isApproved || isRepository(host, survey)) return undefined
@@ -129,7 +144,9 @@ export function findObstacle(host: string, survey: Survey): CertificateObstacle 
       next: TAKE_OVER_ADVICE,
     }
   }
-  if (host === survey.repository?.host) return findRepositoryObstacle(survey.repository, survey)
+  const { repository } = survey
+  if (isAlias(host, survey) && !repository?.areAliasesKnown) return oldNodeObstacle('0.12.0')
+  if (repository && isRepository(host, survey)) return findRepositoryObstacle(repository, survey)
   if (!survey.isKnownByAll) return oldNodeObstacle('0.10.0')
   return findOldRouter(survey) ?? findDisagreement(survey) ?? findMissingRouters(survey)
 }
@@ -145,7 +162,7 @@ function findOldRouter({ isRouterOutdated }: Survey): CertificateObstacle | unde
   return { kind: 'old-router', reason: 'the router is older than 0.10.0', next }
 }
 
-/** Requires all nodes for the first order. Renewals do without a node that is down. */
+/** Requires all nodes until `public_url` has a certificate. Later orders do without one that is down. */
 function findRepositoryObstacle(
   { url, host, hasDefaultPort, isKnownByAll }: SurveyedRepository,
   survey: Survey,

@@ -1,8 +1,9 @@
 /** The rules of `auto_https` and of the settings of the ACME authority. */
 import { isIP } from 'node:net'
 import * as z from 'zod'
-import { isLoopback } from '../access/guard.ts'
+import { canonicalHost, isLoopback } from '../access/guard.ts'
 
+export const HTTP_PORT = 80
 export const HTTPS_PORT = 443
 
 export const DIRECTORY_RULE = 'must be a URL such as "https://ca.example/acme/directory"'
@@ -28,7 +29,7 @@ type HttpsSettings = {
 
 /** Where the node serves `public_url`. */
 export type HttpsAddress = {
-  /** The name in the certificate. */
+  /** The host of `public_url`. */
   readonly name: string
   /** The address to listen on, or undefined for all addresses. */
   readonly host: string | undefined
@@ -45,6 +46,16 @@ export function httpsAddressOf(settings: HttpsSettings): HttpsAddress | undefine
     host: isLoopback(host) ? undefined : host,
     port: Number(port || HTTPS_PORT),
   }
+}
+
+/** Returns the names in `hosts`, besides that of `public_url`, that `auto_https` serves. */
+export function aliasesOf(
+  settings: HttpsSettings & { readonly hosts: readonly string[] },
+): string[] {
+  const address = httpsAddressOf(settings)
+  if (address === undefined) return []
+  const names = [...new Set(settings.hosts.map(canonicalHost))]
+  return names.filter((it) => it !== address.name && isHostName(it) && !isLoopback(it))
 }
 
 /** Returns why these settings cannot take effect together, if that is so. */

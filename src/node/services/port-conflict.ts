@@ -5,13 +5,12 @@ import { routerSettingOf } from '../config/router-setting.ts'
 
 /** Describes a port that both the repository and the router need, and the ways out. */
 export function findPortConflict(config: Config): string | undefined {
-  const routerHost = `${routerSettingOf(config, 'host') ?? config.host}`
   const https = httpsAddressOf(config)
   const listeners = [{ setting: 'port', host: config.host, port: config.port }]
   if (https) listeners.push({ setting: 'public_url', host: https.host ?? '::', port: https.port })
   for (const { setting, host, port } of listeners) {
-    const key = ['port', 'https_port'].find((it) => Number(routerSettingOf(config, it)) === port)
-    if (key === undefined || !overlap(host, routerHost)) continue
+    const key = findRouterPort(config, host, port)
+    if (key === undefined) continue
     const otherPort = port === 8443 ? 9443 : 8443
     const sentence =
       `the repository (${setting}) and the router (${key} in [routing]) both need port ${port} of the same address, so no application could be served. ` +
@@ -20,6 +19,12 @@ export function findPortConflict(config: Config): string | undefined {
     return config.given.locate(sentence, [setting])
   }
   return undefined
+}
+
+/** Returns the key in `[routing]` with which the router needs this port of `host`, if any. */
+export function findRouterPort(config: Config, host: string, port: number): string | undefined {
+  if (!overlap(host, `${routerSettingOf(config, 'host') ?? config.host}`)) return undefined
+  return ['port', 'https_port'].find((it) => Number(routerSettingOf(config, it)) === port)
 }
 
 function overlap(one: string, other: string): boolean {

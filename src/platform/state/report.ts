@@ -73,6 +73,8 @@ export type HttpsReport = {
 type RepositoryHttps = {
   /** The setting `public_url`. */
   readonly url: string
+  /** The further names that need a certificate. Absent in reports of 0.11.0. */
+  readonly aliases?: readonly string[] | undefined
   readonly acmeDirectory: string
   /** The tokens of the challenges that the node's listener answers. */
   readonly challenges: readonly string[]

@@ -9,11 +9,13 @@ import { type Finding, orGood, problem, warning, withResponse } from './finding.
  */
 export function checkRouteCertificates({ certificates: response, nowMs }: Facts): Finding[] {
   return withResponse(response, ({ isAutomatic, certificates }) => {
-    const checked = certificates.filter(({ state }) => isAutomatic || state !== 'unmanaged')
+    const checked = certificates.filter(
+      ({ state, isRepository }) => isAutomatic || isRepository || state !== 'unmanaged',
+    )
     if (checked.length === 0) return []
     const findings = checked.flatMap((certificate) => findingOf(certificate, nowMs) ?? [])
     const holders = checked.some(({ isRepository }) => isRepository) ? ['the repository'] : []
-    if (checked.length > holders.length) {
+    if (checked.some(({ isRepository }) => !isRepository)) {
       holders.push(isAutomatic ? "every route's host" : 'every host with a certificate file')
     }
     const verb = holders.length === 1 ? 'has' : 'have'

@@ -30,9 +30,10 @@ describe.skipIf(isPebbleMissing)('a node with auto_https', { shuffle: false }, (
   let server: Server
   let admin: Actor
 
-  async function start(routing = '') {
+  async function start(routing = '', hosts = []) {
     const settings = `public_url = "https://repo.test:${ports.repository}"
       auto_https = true
+      hosts = ${JSON.stringify(hosts)}
       acme_directory = "${pebble.directory}"
       acme_email = "ops@corp.test"
       acme_eab_key_id = "aether"
@@ -121,6 +122,20 @@ describe.skipIf(isPebbleMissing)('a node with auto_https', { shuffle: false }, (
     expect(pebble.log.orders).toBe(orders + 1)
     expect(await admin.audit()).toContain('admin renew certificate Repo.test')
     expect((await admin.run('route renew-certificate other.test')).stderr).toContain('route list')
+  })
+
+  test('each name in hosts gets a certificate, and a late one when a client asks for it', async () => {
+    await pebble.names.fail('late.test')
+    await server.kill()
+    await start(`acme = true\nhttps_port = ${ports.https}`, ['late.test', 'nexus.test'])
+    const openAs = (host) => open(ports.repository, host)
+    await expect.poll(() => openAs('nexus.test'), PATIENCE).toMatchObject({ status: 401 })
+    await expect(open(ports.https, 'nexus.test')).rejects.toThrow()
+    const failed = [{ status: 'problem', next: expect.stringContaining('remove it from hosts') }]
+    await expect.poll(() => findings('certificates'), PATIENCE).toMatchObject(failed)
+    await pebble.names.mend('late.test')
+    await expect.poll(() => openAs('late.test'), PATIENCE).toMatchObject({ status: 401 })
+    expect(await findings('certificates')).toMatchObject([{ status: 'ok' }])
   })
 
   test("no output has the binding's key", async () => {

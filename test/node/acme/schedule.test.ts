@@ -5,6 +5,7 @@ import {
   isObsolete,
   nextHost,
   withClaim,
+  withDemand,
   withFailure,
   withoutBackOff,
   withRenewalRequest,
@@ -16,9 +17,17 @@ const REFUSED = { kind: 'refused', reason: 'no' }
 const claim = (record, nowMs, node = 'n1') => withClaim(record, { directory, node, nowMs })
 
 /** Returns the attempts of a span of virtual time. `respond` gives a failure, or a lifetime. */
-function simulate(hosts, durationMs, respond, { stepMs = MINUTE_MS, records = new Map() } = {}) {
+function simulate(
+  hosts,
+  durationMs,
+  respond,
+  { stepMs = MINUTE_MS, records = new Map(), isAsked = () => false } = {},
+) {
   const attempts = []
   for (let nowMs = 0; nowMs < durationMs; nowMs += stepMs) {
+    for (const [host, record] of isAsked(nowMs) ? records : []) {
+      records.set(host, withDemand(record) ?? record)
+    }
     const next = () => nextHost({ directory, hosts, records, peers: [], nowMs })
     for (let host = next(); host !== undefined; host = next()) {
       attempts.push(nowMs)
@@ -42,6 +51,28 @@ test.each([1, 6, 90])('a certificate of %i days is renewed after two thirds of t
 test('a refused host is tried three times in the first hour, and later once a day', () => {
   const minutes = simulate(['a'], 4 * DAY_MS, () => REFUSED).map((ms) => ms / MINUTE_MS)
   expect(minutes).toEqual([0, 15, 45, 105, 225, 465, 945, 1_905, 3_345, 4_785])
+})
+
+test('a refused host is tried at once when a client asks for it days later', () => {
+  const movedMs = 3 * DAY_MS
+  const respond = (nowMs) => (nowMs < movedMs ? REFUSED : 90 * DAY_MS)
+  const isAsked = (nowMs) => nowMs >= movedMs
+  expect(simulate(['a'], 4 * DAY_MS, respond, { isAsked }).at(-1)).toBe(movedMs)
+})
+
+test('clients cause at most five attempts in an hour, and after 200 failures none', () => {
+  const attempts = simulate(['a'], 12 * DAY_MS, () => REFUSED, { isAsked: () => true })
+  const minutes = attempts.map((ms) => ms / MINUTE_MS)
+  expect(minutes.slice(0, 8)).toEqual([0, 1, 6, 16, 36, 76, 136, 196])
+  expect(attempts[201] - attempts[200]).toBe(DAY_MS)
+})
+
+test("clients do not shorten the authority's own delay", () => {
+  const limited = { ...REFUSED, retryAfterMs: 5 * HOUR_MS }
+  expect(simulate(['a'], 6 * HOUR_MS, () => limited, { isAsked: () => true })).toEqual([
+    0,
+    5 * HOUR_MS,
+  ])
 })
 
 test('a failing renewal of one day is retried hourly, and keeps the certificate', () => {

@@ -3,10 +3,11 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { LETS_ENCRYPT_DIRECTORY } from '../../../src/node/acme/lets-encrypt.ts'
 import { authorityOf, readBindingKey } from '../../../src/node/acme/settings.ts'
-import { httpsAddressOf } from '../../../src/node/config/automatic-https.ts'
+import { aliasesOf, httpsAddressOf } from '../../../src/node/config/automatic-https.ts'
 import { readConfig } from '../../../src/node/config/config.ts'
 import { sharedSettingsOf } from '../../../src/node/config/shared-settings.ts'
 import { NodeServices } from '../../../src/node/services/node-services.ts'
+import { findRouterPort } from '../../../src/node/services/port-conflict.ts'
 import { settingsWarnings } from '../../../src/node/start-check.ts'
 import { bundledDescriptor } from '../../support/fixture/descriptor.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
@@ -113,4 +114,20 @@ test("an error quotes neither a binding's key, nor a path that may be one", () =
   for (const path of [fileWith('key: c2VjcmV0'), 'c2VjcmV0']) {
     expect(readBindingKey(path).error).not.toContain('c2VjcmV0')
   }
+})
+
+test('auto_https serves each DNS name in hosts once', () => {
+  const hosts =
+    'hosts = ["Nexus.test.", "nexus.test", "REPO.test", "localhost", "10.0.0.1", "[::1]", "a_b"]\n'
+  expect(aliasesOf(read(AUTOMATIC + hosts).value)).toEqual(['nexus.test'])
+  expect(aliasesOf(read(hosts).value)).toEqual([])
+})
+
+test.each([
+  ['[routing]\nport = 80', '::', 'port'],
+  ['[services.http-routing]\nport = 80', '::', 'port'],
+  [routerOn('10.0.0.1'), '10.0.0.2', undefined],
+  ['', '::', undefined],
+])('with %j, the router needs port 80 of %s for %s', (settings, host, key) => {
+  expect(findRouterPort(read(settings).value, host, 80)).toBe(key)
 })

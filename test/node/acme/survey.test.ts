@@ -71,7 +71,7 @@ test('an expired file gives way to an order, and is reported where there is none
 })
 
 const url = 'https://repo.test'
-const repository = { url, host: 'repo.test', hasDefaultPort: true, isKnownByAll: true }
+const repository = { url, host: 'repo.test', aliases: [], hasDefaultPort: true, isKnownByAll: true }
 
 /** A node with `auto_https`, and without a router. */
 function repositoryNode(id, changes = {}, https = {}) {
@@ -110,6 +110,33 @@ test.each([
   const records = new Map([['repo.test', { certificate: {} }]])
   expect(findObstacle('repo.test', repositorySurvey({ nodes }))?.kind).toBe(first)
   expect(findObstacle('repo.test', repositorySurvey({ nodes, records }))?.kind).toBe(later)
+})
+
+const withAlias = { ...repository, aliases: ['nexus.test'], areAliasesKnown: true }
+
+test('a name in hosts is ordered like that of public_url, once all nodes can serve it', () => {
+  const changes = { hosts: approved('repo.test', 'nexus.test'), repository: withAlias }
+  const current = repositorySurvey(changes)
+  expect(hostsToOrder(current)).toEqual(['repo.test', 'nexus.test'])
+  expect(findObstacle('nexus.test', current)).toBeUndefined()
+  expect(challengeTypesOf('nexus.test', current)).toEqual(['tls-alpn-01'])
+  const mixed = { ...current, repository: { ...withAlias, areAliasesKnown: false } }
+  expect(findObstacle('nexus.test', mixed).kind).toBe('old-node')
+  expect(findObstacle('repo.test', mixed)).toBeUndefined()
+})
+
+test('a name in hosts that the authority must not see is listed, but raises no alert', () => {
+  const changes = { hosts: approved('nexus.test'), repository: withAlias, acceptsName: () => false }
+  expect(hostStatuses(repositorySurvey(changes))).toMatchObject([
+    { isRepository: true, state: 'unmanaged', obstacle: { kind: 'private-name' } },
+  ])
+})
+
+test("an application's host that is also in hosts is still validated by the router", () => {
+  const hosts = [{ host: 'nexus.test', blueprints: ['shop'], isApproved: true }]
+  const nodes = [repositoryNode('n1', {}, { challenges: [] })]
+  const routed = repositorySurvey({ hosts, nodes, repository: withAlias })
+  expect(challengeTypesOf('nexus.test', routed)).toEqual(['http-01'])
 })
 
 test('an older node holds up the repository, but not the routes', () => {

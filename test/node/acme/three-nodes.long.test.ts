@@ -120,10 +120,12 @@ describe('three hosts with auto_https', SUITE, () => {
     startBalancer()
     for (const name of NODES) {
       await machine(name).administer('echo 0 >/proc/sys/net/ipv4/ip_unprivileged_port_start')
-      writeFileSync(settingsFile(name), '')
+      // The nodes' own names would get certificates too, and so change the count of orders.
+      writeFileSync(settingsFile(name), 'hosts = []\n')
     }
     const settings = `public_url = "${PUBLIC_URL}"
       auto_https = true
+      hosts = []
       acme_directory = "${started.directory}"`
     writeFileSync(settingsFile('a'), settings)
   }, SUITE.timeout)
@@ -134,7 +136,7 @@ describe('three hosts with auto_https', SUITE, () => {
 
   afterAll(() => bed.close())
 
-  test('a node that joins gets the settings and the certificate, and opens no plain port', async () => {
+  test('a node that joins gets the settings and the certificate, and only redirects without TLS', async () => {
     await aether('a', `cluster init --id a --advertise ${machine('a').hostname}`)
     bed.token = JSON.parse(await bed.startNode('a')).token
     await expect.poll(() => serialOf(['a']), SLOWLY).toBeDefined()
@@ -149,6 +151,10 @@ describe('three hosts with auto_https', SUITE, () => {
     for (const name of NODES) {
       const { code } = await bed.curl([`http://${machine(name).hostname}:8080/health/ready`])
       expect(code).toBe(refusedConnection)
+      const page = `http://${machine(name).hostname}/ui/`
+      expect((await bed.curl(['-w', '%{redirect_url}', page])).stdout).toContain(
+        `${PUBLIC_URL}/ui/`,
+      )
     }
   })
 
@@ -201,5 +207,16 @@ describe('three hosts with auto_https', SUITE, () => {
     await expect.poll(() => aether('c', 'route list'), SLOWLY).toContain('renewal in')
     await renew()
     await untilRenewed(before)
+  })
+
+  test('a name in the hosts of one node gets a certificate', async () => {
+    const { hostname } = machine('c')
+    const settings = readFileSync(settingsFile('c'), 'utf8')
+    await stop('c', 'KILL')
+    writeFileSync(settingsFile('c'), settings.replace('hosts = []', `hosts = ["${hostname}"]`))
+    await bed.startNode('c')
+    const visit = () => curlAt('c', [`https://${hostname}/health/ready`])
+    await expect.poll(visit, SLOWLY).toMatchObject({ code: 0 })
+    expect(await aether('a', 'route list')).toContain(hostname)
   })
 })

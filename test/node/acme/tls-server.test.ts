@@ -6,17 +6,28 @@ import { createChallengeCertificate } from '../../../src/node/acme/keys.ts'
 import { createTlsServer } from '../../../src/node/acme/tls-server.ts'
 
 const HOST = 'repo.test'
+const ALIAS = 'nexus.test'
 const ACME = ['acme-tls/1']
 
 async function listen() {
-  let entry: object | undefined
-  const server = createTlsServer({}, () => entry)
+  const entries = new Map()
+  const missing: string[] = []
+  const server = createTlsServer(
+    {},
+    {
+      defaultHost: HOST,
+      readRecord: (name) => entries.get(name),
+      onMissing: (name) => missing.push(name),
+    },
+  )
   onTestFinished(() => void server.close())
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const { address: host, port } = server.address()
   return {
-    store(record) {
-      entry = { value: JSON.stringify(record), revision: (entry?.revision ?? 0) + 1 }
+    missing,
+    store(record, name = HOST) {
+      const revision = (entries.get(name)?.revision ?? 0) + 1
+      entries.set(name, { value: JSON.stringify(record), revision })
     },
     async greet(options = {}) {
       const socket = connect({
@@ -47,20 +58,38 @@ test('each new connection gets the certificate that is stored at that time', asy
   await expect(greet({ ALPNProtocols: ACME })).rejects.toThrow()
 })
 
-test.each([{ maxVersion: 'TLSv1.2' }, { minVersion: 'TLSv1.3' }])(
-  'with %j, only an authority gets the challenge in place of the certificate',
-  async (version) => {
-    const { store, greet } = await listen()
-    const challenge = await createChallengeCertificate(HOST, 'token.thumbprint')
-    const certificate = await createChallengeCertificate(HOST, 'issued')
-    for (const record of [orderWith(challenge), { certificate, ...orderWith(challenge) }]) {
-      store(record)
-      const response = await greet({ ...version, ALPNProtocols: ACME })
-      expect(response).toEqual({ protocol: ACME[0], chain: challenge.chain })
-    }
-    expect((await greet(version)).chain).toBe(certificate.chain)
-  },
-)
+test.each([
+  ['TLSv1.2', HOST],
+  ['TLSv1.3', HOST],
+  ['TLSv1.2', ALIAS],
+  ['TLSv1.3', ALIAS],
+])('with %s, only an authority gets the challenge of %s', async (maxVersion, servername) => {
+  const { store, greet } = await listen()
+  const challenge = await createChallengeCertificate(servername, 'token.thumbprint')
+  const certificate = await createChallengeCertificate(servername, 'issued')
+  for (const record of [orderWith(challenge), { certificate, ...orderWith(challenge) }]) {
+    store(record, servername)
+    const response = await greet({ maxVersion, servername, ALPNProtocols: ACME })
+    expect(response).toEqual({ protocol: ACME[0], chain: challenge.chain })
+  }
+  expect((await greet({ maxVersion, servername })).chain).toBe(certificate.chain)
+})
+
+test('each name gets its own certificate, and one that lacks it is reported', async () => {
+  const { store, greet, missing } = await listen()
+  const chains = {}
+  for (const name of [HOST, ALIAS]) {
+    const certificate = await createChallengeCertificate(name, 'issued')
+    store({ certificate: { ...certificate, untilMs: Date.now() + 60_000 } }, name)
+    chains[name] = certificate.chain
+  }
+  store({ progress: { failure: {} } }, 'failed.test')
+  expect((await greet({ servername: ALIAS.toUpperCase() })).chain).toBe(chains[ALIAS])
+  for (const servername of [HOST, '', 'unknown.test', 'failed.test']) {
+    expect((await greet({ servername })).chain).toBe(chains[HOST])
+  }
+  expect(missing).toEqual(['failed.test'])
+})
 
 test("a challenge's certificate has what Let's Encrypt checks", async () => {
   const { chain } = await createChallengeCertificate(HOST, 'token.thumbprint')

@@ -51,7 +51,7 @@ function AllApplications() {
               />
             </Card>
             {isAdministrator && blueprints.length > 0 && <RoutesCard />}
-            {isAdministrator && blueprints.length > 0 && <CertificatesCard />}
+            {isAdministrator && <CertificatesCard hasApplications={blueprints.length > 0} />}
             {isAdministrator && <SecretsCard />}
           </>
         )}

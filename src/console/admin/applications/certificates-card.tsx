@@ -7,13 +7,14 @@ import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { REGULARLY } from '../refresh.ts'
 
-/** Lists the hosts of all public routes, each with its certificate or why it has none. */
-export function CertificatesCard() {
+/** Lists the hosts of the repository and of public routes, each with its certificate or why it has none. */
+export function CertificatesCard({ hasApplications }: { readonly hasApplications: boolean }) {
   const listing = useLoad(
     (signal) => call<typeof listCertificates>('GET', '/certificates', { signal }),
     [],
     REGULARLY,
   )
+  if (!hasApplications && !listing.value?.certificates.length) return null
   return (
     <Card title="Certificates">
       <Loaded from={listing}>
