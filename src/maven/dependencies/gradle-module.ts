@@ -19,11 +19,15 @@ const Selector = z.object({ artifactSelector: z.object({ classifier: Text, exten
 
 const Capabilities = z._default(z.array(z.object({ name: Text })), [])
 
+const Rejects = z.optional(z.array(z.string()))
+
 const Dependencies = z._default(
   z.array(
     z.object({
       ...ModuleName,
-      version: z.optional(z.object({ strictly: Text, requires: Text, prefers: Text })),
+      version: z.optional(
+        z.object({ strictly: Text, requires: Text, prefers: Text, rejects: Rejects }),
+      ),
       attributes: Attributes,
       requestedCapabilities: Capabilities,
       excludes: z._default(z.array(z.object(ModuleName)), []),
@@ -67,11 +71,10 @@ export function needsOfModule(bytes: Uint8Array): readonly Need[] | undefined {
 }
 
 function needsIn(all: z.output<typeof Dependencies>, role: Role): readonly Need[] {
-  return all.flatMap((each) =>
-    Object.values(each.version ?? {}).flatMap((version) =>
-      version ? needOn(each, version, role) : [],
-    ),
-  )
+  return all.flatMap((each) => {
+    const { strictly, requires, prefers } = each.version ?? {}
+    return [strictly, requires, prefers].flatMap((it) => (it ? needOn(each, it, role) : []))
+  })
 }
 
 function needOn(named: { group: string; module: string }, version: string, role: Role): Need {
@@ -136,14 +139,18 @@ function requestsIn(
   })
 }
 
+/** `rejects` has the versions and ranges that Gradle must not select. */
+export type Constraint = Gav & { readonly rejects?: readonly string[] }
+
 /** `capabilities` names the optional features that are requested instead of the library itself. */
-export type ModuleDependency = Dependency & { readonly capabilities?: readonly string[] }
+export type ModuleDependency = Dependency &
+  Constraint & { readonly capabilities?: readonly string[] }
 
 /** The union of a module's variants for compiling and running on a JVM. */
 export type JvmVariants = {
   /** A platform has the type `bom`, and a strict version is a range such as `[1.0]`. */
   readonly dependencies: readonly ModuleDependency[]
-  readonly constraints: readonly Gav[]
+  readonly constraints: readonly Constraint[]
   readonly files: readonly Coordinates[]
   /** The requests that apply to the compile class path. */
   readonly api: Pick<JvmVariants, 'dependencies' | 'constraints'>
@@ -203,10 +210,16 @@ function isForJvm(attributes: z.output<typeof Attributes>): boolean {
 
 type Declared = z.output<typeof Dependencies>[number]
 
-function toGav({ group, module, version = {} }: Declared): Gav {
+function toGav({ group, module, version = {} }: Declared): Constraint {
+  const { rejects } = version
   const required = version.strictly || version.requires || ''
   const isOpen = required === '' || rangeOf(required) !== undefined
-  return { groupId: group, artifactId: module, version: (isOpen && version.prefers) || required }
+  return {
+    groupId: group,
+    artifactId: module,
+    version: (isOpen && version.prefers) || required,
+    ...(rejects && { rejects }),
+  }
 }
 
 function toDependency(declared: Declared): ModuleDependency {
@@ -216,6 +229,7 @@ function toDependency(declared: Declared): ModuleDependency {
   const isPlatform = String(declared.attributes['org.gradle.category']).endsWith('platform')
   const isPinned = Boolean(declared.version?.strictly) && rangeOf(gav.version) === undefined
   return {
+    ...gav,
     ...dependencyOn(gav),
     ...(capabilities.length > 0 && { capabilities }),
     version: isPinned ? `[${gav.version}]` : gav.version,

@@ -272,6 +272,20 @@ test("a range brings both Maven's and Gradle's choice", async () => {
   expect(jars).toBe('a-1 r-1.9 r-2-beta')
 })
 
+test.each([
+  [['4'], [], 'r-3'],
+  [['4'], ['[3,4)'], 'r-2'],
+])('a range leaves out what its module (%j) or another (%j) rejects', async (own, other, jar) => {
+  const versions = [1, 2, 3, 4].map((it) => `<version>${it}</version>`).join('')
+  const rejecting = (version) => ({ group: 'g', module: 'r', version })
+  const { jars } = await closureOf('a-1', {
+    'a-1': [{ dependencies: [rejecting({ requires: '[1,)', rejects: own }), requires('b', '1')] }],
+    'b-1': [{ dependencyConstraints: [rejecting({ rejects: other })] }],
+    'maven-metadata': `<metadata><versioning><versions>${versions}</versions></versioning></metadata>`,
+  })
+  expect(jars).toBe(`a-1 ${jar}`)
+})
+
 test("Gradle's versions have their own order and brackets", () => {
   const ascending = '1-dev 1-M1 1-alpha 1-jre 1-RC1 1.Final 1-sp 1 1.0 1.2 1.10'.split(' ')
   expect(ascending.toReversed().sort(compareGradleVersions)).toEqual(ascending)

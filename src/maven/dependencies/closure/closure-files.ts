@@ -15,11 +15,11 @@ import { childrenOf, decodeXml, parseXml, textOf } from '../../model/xml.ts'
 import { type Dependency, dependencyOn, fileOf } from '../dependency.ts'
 import type { Descriptor } from '../descriptors.ts'
 import { hasGradleMarker } from '../gradle-metadata.ts'
-import { type JvmVariants, jvmVariantsOf } from '../gradle-module.ts'
+import { type Constraint, type JvmVariants, jvmVariantsOf } from '../gradle-module.ts'
 import { rangeOf } from '../needs.ts'
 import { describeInvalid, isValidGav, type PomSource, type Withheld } from '../pom-source.ts'
 import { nodeKey } from './dependency-graph.ts'
-import { compareGradleVersions, gradleRangeOf } from './gradle-versions.ts'
+import { gradleRangeOf, highestForGradle } from './gradle-versions.ts'
 
 /**
  * The repository from which a closure is fetched. Undefined means that a file does not exist. A
@@ -131,13 +131,13 @@ export class ClosureFiles implements PomSource {
   }
 
   /** Returns the version itself, or the highest one in its range. Reports it if there is none. */
-  exactVersion(gav: Gav, tool: 'maven' | 'gradle'): Promise<string | undefined> {
-    return once(this.#exactVersions, `${tool} ${formatGav(gav)}`, () =>
+  exactVersion(gav: Constraint, tool: 'maven' | 'gradle'): Promise<string | undefined> {
+    return once(this.#exactVersions, `${tool} ${formatGav(gav)} ${gav.rejects ?? ''}`, () =>
       this.#select(gav, tool === 'gradle'),
     )
   }
 
-  async #select(gav: Gav, isGradle: boolean): Promise<string | undefined> {
+  async #select(gav: Constraint, isGradle: boolean): Promise<string | undefined> {
     const name = formatGav(gav)
     const pinned = /^\[([^,*]+)\]$/.exec(gav.version)?.[1]?.trim()
     const isWithin = isGradle ? gradleRangeOf(gav.version) : rangeOf(gav.version)
@@ -145,7 +145,7 @@ export class ClosureFiles implements PomSource {
     // The placeholder version limits the check to the groupId and artifactId.
     if (!pinned && isWithin && isValidGav({ ...gav, version: '1' })) {
       const matches = (await this.versions(gav.groupId, gav.artifactId)).filter(isWithin)
-      version = (isGradle ? matches.sort(compareGradleVersions) : matches).at(-1)
+      version = isGradle ? highestForGradle(matches, gav.rejects) : matches.at(-1)
     }
     if (version === undefined) this.skip(name, 'missing', 'no version matches')
     else if (isValidGav({ ...gav, version })) return version

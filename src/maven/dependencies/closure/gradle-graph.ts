@@ -6,6 +6,7 @@ import { formatGa, type Gav } from '../../model/coordinates.ts'
 import { type Dependency, dependencyOn } from '../dependency.ts'
 import type { Descriptors } from '../descriptors.ts'
 import type { EffectivePoms } from '../effective-poms.ts'
+import type { Constraint, JvmVariants } from '../gradle-module.ts'
 import { isUnknown } from '../needs.ts'
 import type { ClosureFiles } from './closure-files.ts'
 import { inheritedFrom, walkGraph } from './dependency-graph.ts'
@@ -40,12 +41,16 @@ export async function selectedByGradle(
 ): Promise<readonly Dependency[]> {
   // Gradle resolves each class path alone, so it may compile against a lower version than it runs.
   return [
-    ...(await selectOn({ ...parts, isForCompiling: false }, root, project)),
-    ...(await selectOn({ ...parts, isForCompiling: true }, root, project)),
+    ...(await selectOn({ ...parts, isForCompiling: false, rejected: new Map() }, root, project)),
+    ...(await selectOn({ ...parts, isForCompiling: true, rejected: new Map() }, root, project)),
   ]
 }
 
-type ClassPath = GraphParts & { readonly isForCompiling: boolean }
+type ClassPath = GraphParts & {
+  readonly isForCompiling: boolean
+  /** The versions and ranges that any module has rejected so far, by `group:artifact`. */
+  readonly rejected: Map<string, readonly string[]>
+}
 
 async function selectOn(parts: ClassPath, root: Dependency, project: GradleProject) {
   const selected: Dependency[] = []
@@ -85,8 +90,10 @@ async function walk(
       const name = formatGa(declared)
       const managed = isRoot ? undefined : forced?.get(name)
       const wanted = managed ?? (declared.version || previous.get(name) || lowest?.get(name))
+      const rejects = parts.rejected.get(name) ?? []
       const version =
-        wanted && (await parts.files.exactVersion({ ...declared, version: wanted }, 'gradle'))
+        wanted &&
+        (await parts.files.exactVersion({ ...declared, version: wanted, rejects }, 'gradle'))
       if (!version) return undefined
       request(name, isRoot ? version : higher(version, lowest?.get(name)))
       const isFixed = managed !== undefined || version !== wanted
@@ -94,6 +101,7 @@ async function walk(
     },
     async dependenciesOf(node) {
       const { dependencies, constraints } = await requestsOf(parts, node)
+      for (const each of [...dependencies, ...constraints]) noteRejects(parts, each)
       for (const constraint of constraints) {
         const { version } = constraint
         if (isUnknown(version) || gradleRangeOf(version)) continue
@@ -109,10 +117,16 @@ async function walk(
   return { nodes, highest, constrained }
 }
 
+function noteRejects({ rejected }: ClassPath, request: Constraint): void {
+  if (request.rejects === undefined) return
+  const name = formatGa(request)
+  rejected.set(name, [...new Set([...(rejected.get(name) ?? []), ...request.rejects])])
+}
+
 async function requestsOf(
   { files, poms, descriptors, isForCompiling }: ClassPath,
   node: Dependency,
-): Promise<{ readonly dependencies: readonly Dependency[]; readonly constraints: readonly Gav[] }> {
+): Promise<JvmVariants['api']> {
   // Gradle parses the POM, with its parents and BOMs, even if it then uses the module.
   const descriptor = await descriptors.of(node)
   files.reportFault(node, descriptor)

@@ -40,3 +40,10 @@ export function gradleRangeOf(text: string): VersionRange | undefined {
     return closing === ']' ? fromHigh <= 0 : fromHigh < 0 && !version.startsWith(high)
   }
 }
+
+/** Returns the highest version that none of the versions and ranges in `rejects` matches. */
+export function highestForGradle(versions: readonly string[], rejects: readonly string[] = []) {
+  const isRejected = (version: string) =>
+    rejects.some((it) => gradleRangeOf(it)?.(version) ?? it === version)
+  return versions.toSorted(compareGradleVersions).findLast((it) => !isRejected(it))
+}
