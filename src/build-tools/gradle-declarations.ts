@@ -87,6 +87,14 @@ function expand(template: string, scope: Scope, depth = 0): string {
   return expanded === template ? template : expand(expanded, scope, depth + 1)
 }
 
+/** Returns the known values of properties like `tomcat.version`, which may override a BOM's. */
+export function versionPropertiesIn(constants: ReadonlyMap<string, string>, scope: Scope) {
+  return [...constants]
+    .filter(([name]) => /^[a-z][\w.-]*[.-]version$/i.test(name))
+    .map(([name, template]) => [name, expand(template, scope)] as const)
+    .filter(([, value]) => /^[\w.+-]+$/.test(value))
+}
+
 /** Returns the groups that a script gives to projects. Those of tasks have no dot. */
 export function groupsInScript(calls: readonly Call[], scope: Scope): readonly string[] {
   return calls.flatMap(({ name, isArgument, block, args }) => {

@@ -16,11 +16,14 @@ import {
   constantsIn,
   groupsInScript,
   type Scope,
+  versionPropertiesIn,
 } from './gradle-declarations.ts'
 import { findDirectoryWith } from './maven-launcher.ts'
 
 type GradleBuild = {
   readonly artifacts: readonly Dependency[]
+  /** Names and values that are safe in XML. */
+  readonly versionProperties: ReadonlyMap<string, string>
   /** Every `group:artifact` that may be one of its projects. */
   readonly modules: readonly string[]
   /** Whether a group was found, other than that of the build logic. */
@@ -111,7 +114,8 @@ export async function readGradleBuild(directory: string): Promise<Result<GradleB
   }
   const modules = [...groups].flatMap((group) => [...names].map((name) => `${group}:${name}`))
   const distinct = new Map(artifacts.map((artifact) => [JSON.stringify(artifact), artifact]))
-  return ok({ artifacts: [...distinct.values()], modules, hasGroup })
+  const versionProperties = values.versionProperties()
+  return ok({ artifacts: [...distinct.values()], versionProperties, modules, hasGroup })
 }
 
 /** Reports whether a script may run for other modules, and so with their properties. */
@@ -145,6 +149,12 @@ class Values {
 
   addAccessors(accessors: Iterable<readonly [string, string]>): void {
     for (const [name, value] of accessors) this.#accessors.set(name, value)
+  }
+
+  versionProperties(): Constants {
+    return new Map(
+      [...this.#byFile].flatMap(([file, own]) => versionPropertiesIn(own, this.scopeOf(file))),
+    )
   }
 
   /** A script sees its own values, then its module's, then those above, and then any other. */

@@ -64,7 +64,7 @@ export class ProjectList {
         )
       }
       for (const name of build.value.modules) this.#ownNames.add(name)
-      await this.#needs.addGradleBuild(build.value.artifacts)
+      await this.#needs.addGradleBuild(build.value.artifacts, build.value.versionProperties)
     } else if (!isMaven) {
       const next =
         'Name the directory with its pom.xml or build.gradle. For other tools, run the build, and then: aether mirror wanted'

@@ -1,5 +1,6 @@
 /** Collects what a project's builds will request, as far as the POMs of its site can tell. */
 
+import { utf8 } from '../../../base/bytes.ts'
 import { formatCoordinates, formatGa, formatGav, type Gav } from '../../model/coordinates.ts'
 import { hasBomName } from '../closure/boms.ts'
 import { once } from '../closure/closure-files.ts'
@@ -93,18 +94,52 @@ export class ProjectNeeds {
   }
 
   /** Adds what a Gradle build declares. The BOMs among these artifacts manage the others. */
-  async addGradleBuild(artifacts: readonly Dependency[]): Promise<void> {
+  async addGradleBuild(
+    artifacts: readonly Dependency[],
+    properties: ReadonlyMap<string, string>,
+  ): Promise<void> {
     const isBom = (each: Dependency) => each.scope === 'import' || hasBomName(each)
     const imports = artifacts.filter((each) => isBom(each) && isValidGav(each))
     const { managed, isComplete } = await this.#import(
       imports.map((it) => ({ ...it, scope: 'import' })),
     )
-    for (const each of artifacts) {
-      const artifact = withManagedVersion(each, managed)
-      this.#list(artifact, !isComplete)
-      // Any new library may raise the versions of the others.
-      if (!isBom(each) && !each.artifactId.endsWith('.gradle.plugin')) keep(this.#used, artifact)
+    for (const each of artifacts) this.#list(withManagedVersion(each, managed), !isComplete)
+    const libraries = artifacts.filter(
+      (it) => !isBom(it) && !it.artifactId.endsWith('.gradle.plugin'),
+    )
+    // Any new library may raise the versions of the others.
+    for (const each of libraries) keep(this.#used, withManagedVersion(each, managed))
+    for (const bom of properties.size > 0 ? imports : []) {
+      const changed = await this.#overriddenIn(bom, properties)
+      if (changed.length === 0) continue
+      const overridden = mergeByKey(changed, managed)
+      const dependencies = libraries.map((it) => withManagedVersion(it, overridden))
+      const names = new Set(changed.map(formatGav))
+      const root = { dependencies: dependencies.filter(isValidGav), managed: overridden }
+      await this.#addTree(root, (it) => names.has(formatGav(it)))
     }
+  }
+
+  /**
+   * Returns the entries of a BOM that `properties` change. Spring's plugin applies them as a POM
+   * that inherits from the BOM would.
+   */
+  async #overriddenIn(bom: Gav, properties: ReadonlyMap<string, string>) {
+    const plain = await this.#poms.of(bom)
+    if (plain === undefined) return []
+    const xmlOf = (entries: Iterable<readonly [string, string]>) =>
+      Array.from(entries, ([name, text]) => `<${name}>${text}</${name}>`).join('')
+    const { groupId, artifactId, version } = bom
+    const parent = xmlOf(Object.entries({ groupId, artifactId, version }))
+    const xml = `<project><parent>${parent}</parent><properties>${xmlOf(properties)}</properties></project>`
+    const child = await this.#poms.of(bom, utf8(xml))
+    // A property may select another version of an imported BOM.
+    for (const missing of child?.faults.flatMap((fault) => fault.missing ?? []) ?? []) {
+      this.#list(dependencyOn(missing), false)
+      keep(this.#managers, missing)
+    }
+    const unchanged = new Set(plain.managed.map(formatGav))
+    return child?.managed.filter((it) => !unchanged.has(formatGav(it))) ?? []
   }
 
   /** Adds the modules of a build, which any of the `mavens` may run. */
@@ -182,7 +217,7 @@ export class ProjectNeeds {
   }
 
   /** Adds the versions that win in this project, which need not have won in any earlier one. */
-  async #addTree(root: TreeRoot): Promise<void> {
+  async #addTree(root: TreeRoot, isListed = (_: Gav) => true): Promise<void> {
     const descriptors: DescriptorSource = {
       candidatesFor: async (node) =>
         this.#modules.has(formatGav(node))
@@ -197,7 +232,7 @@ export class ProjectNeeds {
     }
     const tree = await resolveTree(root, descriptors)
     for (const { winner } of tree.ok ? tree.value : []) {
-      if (winner === undefined) continue
+      if (winner === undefined || !isListed(winner.dependency)) continue
       this.#list(winner.dependency, false)
       const missing = winner.descriptor.fault?.missing
       if (missing) this.#list(dependencyOn(missing), false)

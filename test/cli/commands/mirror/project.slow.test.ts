@@ -45,7 +45,17 @@ beforeAll(async () => {
     POM + tag('dependencyManagement', needs('org.x:managed:7')),
   )
   const lib = central.artifact('org.had:lib:1', needs('org.had:loser:1'))
-  await outside.record('site', bom.pom, lib.jar, central.artifact('org.had:loser:1').pom)
+  const boot = central.artifact(
+    'org.had:boot-dependencies:1',
+    POM +
+      tag('properties', tag('loser.version', '1'), tag('unused.version', '1')) +
+      tag(
+        'dependencyManagement',
+        needs('org.had:loser:${loser.version}', 'org.x:unused:${unused.version}'),
+      ),
+  )
+  const loser = central.artifact('org.had:loser:1')
+  await outside.record('site', bom.pom, boot.pom, lib.jar, loser.pom)
   await inside.import(await outside.export('site'))
   mavenHome = createProject({
     files: { 'bin/mvn': '', 'lib/maven-core-3.jar': await mavenCore(2) },
@@ -157,6 +167,17 @@ test("names its organization's artifacts only on stderr, and blocked ones nowher
   })
   expect(others).toEqual(['io.github.other:lib:1', 'uk.co.other:lib:1'])
   expect(stderr).toMatch(/add its line by hand:\n {2}io.github.acme.radar:api:1\n$/)
+})
+
+test("a Gradle property that overrides a BOM's version lists the libraries that it changes", async () => {
+  const { lines } = await wantedBy({
+    'gradle.properties': 'unused.version=3\npatched=2',
+    'build.gradle': `group = 'com.acme.shop'
+      ext['loser.version'] = patched
+      dependencyManagement { imports { mavenBom 'org.had:boot-dependencies:1' } }
+      dependencies { implementation 'org.had:lib:1' }`,
+  })
+  expect(lines).toEqual(['org.had:loser:2'])
 })
 
 test("reads Gradle's version catalog and the coordinates in its scripts", async () => {
