@@ -48,6 +48,14 @@ describe.skipIf(isSlapdMissing)('people in an LDAP directory', () => {
     expect(JSON.parse((await attempt('lena', 'a local password')).text).groups).toEqual([])
   })
 
+  test('are told which entries share their name, and what narrows the search', async () => {
+    await directory.addUser('twin')
+    const person = { objectClass: 'inetOrgPerson', cn: 'compat', sn: 'twin', uid: 'twin' }
+    const dn = await directory.add('cn=compat', person)
+    const { text } = await attempt('twin', 'password of twin')
+    for (const part of [dn, 'uid=twin', 'narrow base']) expect(text).toContain(part)
+  })
+
   test('make tokens that never exceed their own rights', async () => {
     const alice = await employee('alice')
     const wide = await alice.createToken('wide --role admin')

@@ -94,8 +94,12 @@ export class LdapProvider implements IdentityProvider {
     const [entry, other] = searchEntries.filter((each) =>
       attributeValues(each, userAttribute).map(normalizeUserName).includes(name),
     )
-    if (other !== undefined) throw new Error(`several entries have this ${userAttribute}`)
-    return entry
+    if (entry === undefined || other === undefined) return entry
+    // FreeIPA lists each user again below `cn=compat`.
+    throw new Error(
+      `several entries have this ${userAttribute}, such as "${entry.dn}" and "${other.dn}". ` +
+        'In [sign_in.ldap], narrow base or user_filter so that only one matches',
+    )
   }
 
   /**
