@@ -33,6 +33,7 @@ export function reactorOf(
     projects,
     ({ artifactDirectory }) => idsOf(artifactDirectory).artifactId,
   )
+  const byDirectory = new Map(projects.map((each) => [each.artifactDirectory, each]))
   const members = new Set(
     projects.filter(({ artifactDirectory }) => roots.includes(artifactDirectory)),
   )
@@ -42,10 +43,13 @@ export function reactorOf(
   for (const project of members) {
     const children = childrenByParent.get(project.artifactDirectory) ?? []
     for (const child of children) members.add(child)
+    const parent = byDirectory.get(project.parent ?? '')
     const unmatchedEntries: string[] = []
     for (const module of project.modules) {
       const found =
-        findChild(module, children) ?? findProjectByConvention(module, project, byArtifactId)
+        findChild(module, children) ??
+        findProjectByConvention(module, project, byArtifactId) ??
+        (parent && findSibling(module, parent, byArtifactId))
       if (found === undefined) unmatchedEntries.push(module)
       else {
         members.add(found)
@@ -98,6 +102,21 @@ function findProjectByConvention(
     return candidates.find((each) => idsOf(each.artifactDirectory).groupId === groupId)
   }
   return undefined
+}
+
+/**
+ * Finds a module that inherits from its aggregator's parent, and is named after that: for the module
+ * `gson` of `jjwt-extensions`, this is `jjwt-gson` below `jjwt-root`.
+ */
+function findSibling(
+  module: string,
+  parent: Project,
+  byArtifactId: ReadonlyMap<string, readonly Project[]>,
+): Project | undefined {
+  const find = (entry: string) => findProjectByConvention(entry, parent, byArtifactId)
+  const found = find(module)
+  if (found?.parent !== parent.artifactDirectory) return undefined
+  return parent.modules.some((entry) => find(entry) === found) ? undefined : found
 }
 
 /** Splits a `<module>` entry into directory names. The entry may also be the path of a POM file. */
