@@ -127,6 +127,9 @@ export const COMMAND_HINTS: Readonly<Record<string, Hint>> = {
     note: 'Maintenance needs no tasks: it runs by itself, and doctor reports its failures. task is for applications.',
   },
   'backup, backup run, backup now, backup start': { meant: ['backup create {directory}'] },
+  'backup schedule, backup cron, backup enable, backup configure': {
+    meant: ['backup setup {destination}'],
+  },
   'backup remove, backup prune': { note: 'backup create --keep <count> removes older backups.' },
   'backup status': { meant: ['backup list {directory}'] },
   'support zip, support bundle': { meant: ['doctor --bundle'] },

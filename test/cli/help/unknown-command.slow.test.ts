@@ -62,6 +62,7 @@ test.each([
   ['permission add ann read', 'permission', 'grant user:ann read'],
   ['backup /mnt/b --keep 3', '/mnt/b', 'backup create /mnt/b --keep 3'],
   ['backups restore out', 'backups', 'backup restore out'],
+  ['backup schedule', 'schedule', 'backup setup <destination>'],
   ['backup out', 'out', 'backup create out'],
   ['backup lsit out', 'lsit', 'backup list out'],
   ['files lsit', 'lsit', 'files list'],

@@ -1,7 +1,7 @@
 import { Argument, type Command, Option } from 'commander'
 import type { Role } from '../../../api-types/tokens.ts'
 import { collect } from '../../input/collect.ts'
-import { repositoriesOption } from '../../input/global-options.ts'
+import { repositoriesOption, repositoryOption } from '../../input/global-options.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { GrantFlags } from './grants.ts'
 import type { UserFlags } from './local-users.ts'
@@ -251,7 +251,7 @@ function withGrant(command: Command): Command {
     .argument('<who>', who)
     .addArgument(action.choices(['read', 'deploy', 'delete', 'admin', 'administer', 'view']))
     .option('--blueprint <name>', 'with view: the application whose status and logs may be read')
-    .addOption(repositoriesOption())
+    .addOption(repositoryOption().argParser(collect))
     .option('--group <groupId>', 'only this groupId and the groupIds below it', collect)
     .option('--artifact <group:artifact>', 'only this artifact, in all its versions', collect)
 }
