@@ -65,6 +65,8 @@ export const Token = z.extend(ScopedRole, {
   expiresMs: z.optional(z.number()),
   /** Time of last use, up to ten minutes behind. Absent if no use is known. */
   lastUsedMs: z.optional(z.number()),
+  /** When the secret that the last rotation has replaced stops working, if it was kept. */
+  oldSecretExpiresMs: z.optional(z.number()),
   /** Air-gapped site for which this token's downloads are recorded. */
   records: z.optional(z.string()),
   /** Whether a sign-in has issued the token. A personal one may manage its user's other tokens. */
@@ -73,6 +75,21 @@ export const Token = z.extend(ScopedRole, {
   userName: z.optional(z.string()),
 })
 export type Token = Infer<typeof Token>
+
+/** A token in use that expires within two weeks. */
+const ExpiringToken = z.object({
+  name: Word,
+  expiresMs: z.number(),
+  /** The owner of a personal token. */
+  user: z.optional(z.string()),
+  /** Whether it is an imported password, which cannot be rotated. */
+  isPassword: z.optional(z.boolean()),
+})
+export type ExpiringToken = Infer<typeof ExpiringToken>
+
+/** The token of a request. `isReplaced` marks the old secret of a rotated token. */
+export const CallerToken = z.extend(ExpiringToken, { isReplaced: z.optional(z.boolean()) })
+export type CallerToken = Infer<typeof CallerToken>
 
 /** Format of a personal token. The capture group is the key of the owner's user record. */
 export const PERSONAL_TOKEN = /^aether_u([0-9a-f]{24})_[\w-]{43}$/
@@ -128,6 +145,13 @@ export const PasswordRequest = z.strictObject({
   ),
 })
 
+/** An overlap lets running jobs finish. A longer one would just be a second token. */
+const OVERLAP_MS_MAX = 30 * DAY_MS
+
+export const OverlapRequest = z.strictObject({
+  overlapMs: z.int().check(z.minimum(1), z.maximum(OVERLAP_MS_MAX, 'must be at most 30 days')),
+})
+
 const TokenList = z.object({ tokens: z.array(Token) })
 
 const CREATION_USAGE =
@@ -141,7 +165,10 @@ export const listTokens = endpoint({
   path: '/tokens',
   summary: 'List cluster tokens',
   right: 'administer',
-  response: TokenList,
+  response: z.extend(TokenList, {
+    /** Includes personal tokens. Absent if the last uses cannot be read, and up to 0.11.0. */
+    expiring: z.optional(z.array(ExpiringToken)),
+  }),
 })
 
 export const createToken = endpoint({
@@ -187,6 +214,14 @@ export const rotateToken = endpoint({
   right: 'administer',
   audit: { action: 'rotate', subject: 'token {name}' },
   response: NewToken,
+})
+
+/** A route of its own, since 0.11.0 would ignore a parameter, and end the old secret at once. */
+export const rotateTokenWithOverlap = endpoint({
+  ...rotateToken,
+  path: '/tokens/{name}/rotate-with-overlap',
+  summary: 'Rotate a token, and keep its old secret valid for a time, but not beyond its expiry',
+  body: OverlapRequest,
 })
 
 export const createSignInLink = endpoint({
@@ -245,6 +280,13 @@ export const rotateOwnToken = endpoint({
   right: 'user',
   audit: { action: 'rotate', subject: 'personal token {name}' },
   response: NewToken,
+})
+
+export const rotateOwnTokenWithOverlap = endpoint({
+  ...rotateOwnToken,
+  path: '/me/tokens/{name}/rotate-with-overlap',
+  summary: 'Rotate one of your personal tokens, and keep its old secret valid for a time',
+  body: OverlapRequest,
 })
 
 /** Describes a role, such as `deploy com.acme, com.example in releases` or `release shop`. */

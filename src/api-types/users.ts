@@ -1,7 +1,7 @@
 import * as z from 'zod/mini'
 import { endpoint, type Infer, Word } from './endpoint.ts'
 import { Permission } from './grants.ts'
-import { NewToken, PERSONAL_TOKEN, Token } from './tokens.ts'
+import { CallerToken, NewToken, PERSONAL_TOKEN, Token } from './tokens.ts'
 
 /** A local user, or a person who has signed in at the identity provider. */
 export const User = z.object({
@@ -131,6 +131,8 @@ export const whoAmI = endpoint({
     artifactPermissions: z.optional(z.array(Permission)),
     /** The token name, if the token was issued by a sign-in. */
     loginToken: z.optional(Word),
+    /** The request's token, if it expires and is neither a sign-in nor a CI job's. */
+    token: z.optional(CallerToken),
     /** The blueprint that a token with the role `release` may update. */
     releases: z.optional(z.string()),
     /** The blueprints whose status and logs the caller was granted. */

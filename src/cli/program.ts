@@ -92,7 +92,10 @@ type Work = (session: Session) => CommandOutcome
 export function defineProgram(environment: CliEnvironment, exit: (code: number) => void): Command {
   const program = new Command('aether')
     .description('A Maven repository that runs what you deploy to it.')
-    .option('--server <url>', `URL of the server (AETHER_SERVER, ${DEFAULT_SERVER})`)
+    .option(
+      '--server <url>',
+      `URL of the server (AETHER_SERVER, your last login, ${DEFAULT_SERVER})`,
+    )
     .option('--token <token>', 'access token; setting AETHER_TOKEN is safer')
     .option('--repository <name>', 'repository (default: releases, snapshots or public)', collect)
     .option('--json', 'print one JSON document')
@@ -195,7 +198,13 @@ function defineStartAndStop(
       const { stop } = await import('./commands/node/stop.ts')
       const global = program.opts<GlobalFlags>()
       const stopFlags = { ...flags, server: global.server, token: global.token }
-      finish(await stop(stopFlags, environment, () => openSession(global, environment)))
+      // A bare `aether stop` means a node on this machine, and never the company's server.
+      const usesLastLogin = stopFlags.node !== undefined
+      finish(
+        await stop(stopFlags, environment, () =>
+          openSession(global, environment, { usesLastLogin }),
+        ),
+      )
     })
 }
 

@@ -214,6 +214,8 @@ export const FEATURES = {
   'requested-renewals': 12,
   /** Orders for the names in `hosts`, which older nodes would neither validate nor serve. */
   'repository-aliases': 13,
+  /** Tokens with `oldSha256`, which older nodes would reject, together with their user. */
+  'token-overlap': 13,
   /** Control keys below `acme/url/`. Ungated: older nodes never read them. */
   'acme-account-urls': 13,
   /** Control keys below `access/sign-in-link/`. Ungated: older nodes never read them. */

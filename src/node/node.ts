@@ -222,7 +222,13 @@ function wireNode(parts: NodeParts, options: NodeOptions): WiredParts {
     newRequestId,
   })
 
-  const reportedMetrics = registerMetrics(metrics, { cluster, services, platform, certificates })
+  const reportedMetrics = registerMetrics(metrics, {
+    cluster,
+    services,
+    platform,
+    certificates,
+    access,
+  })
   mountApi(http, parts, options, {
     readiness,
     authenticator,

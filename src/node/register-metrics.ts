@@ -1,5 +1,7 @@
 import type { Cluster } from '../cluster/cluster.driver.ts'
 import type { Platform } from '../platform/platform.driver.ts'
+import type { AccessControl } from './access/access-control.ts'
+import { findExpiringTokens } from './access/expiring-tokens.ts'
 import type { RouteCertificates } from './acme/route-certificates.ts'
 import { registerBlueprintMetrics } from './metrics/blueprint-metrics.ts'
 import {
@@ -17,6 +19,7 @@ import { registerCopyMetrics, registerReplicationMetrics } from './metrics/repli
 import { RouteMetrics } from './metrics/route-metrics.ts'
 import { registerServiceMetrics } from './metrics/service-metrics.ts'
 import { SliceMetrics } from './metrics/slice-metrics.ts'
+import { registerTokenMetrics } from './metrics/token-metrics.ts'
 import type { NodeServices } from './services/node-services.ts'
 
 type MetricSources = {
@@ -24,6 +27,7 @@ type MetricSources = {
   readonly services: NodeServices
   readonly platform: Platform
   readonly certificates: RouteCertificates
+  readonly access: AccessControl
 }
 
 /** The metrics that instances report through the API. */
@@ -35,7 +39,7 @@ export type ReportedMetrics = {
 /** Registers the metrics that are read from the cluster and the platform on each scrape. */
 export function registerMetrics(
   metrics: NodeMetrics,
-  { cluster, services, platform, certificates }: MetricSources,
+  { cluster, services, platform, certificates, access }: MetricSources,
 ): ReportedMetrics {
   const { registry } = metrics
   registerClusterMetrics(registry, {
@@ -46,6 +50,7 @@ export function registerMetrics(
   registerCacheMetrics(registry, cluster.cache)
   registerCertificateMetrics(registry, () => services.certificateExpiries())
   registerHostCertificateMetrics(registry, () => certificates.list().certificates)
+  registerTokenMetrics(registry, () => findExpiringTokens(access))
   registerClockMetrics(registry, cluster.clockStatus)
   registerReplicationMetrics(registry, () => cluster.health())
   registerCopyMetrics(registry, () => cluster.members.status())

@@ -58,6 +58,8 @@ export type Principal = {
   readonly permissions?: readonly Permission[] | undefined
   /** The user and the token name, if the token was issued directly by a sign-in. */
   readonly login?: { readonly user: string; readonly token: string } | undefined
+  /** The expiring token with which the request was sent, without its secret. */
+  readonly token?: { readonly name: string; readonly expiresMs: number } | undefined
   /**
    * Explains why a personal token is missing a permission that its user has. Returns undefined in
    * all other cases. It is not sent to other processes.

@@ -152,6 +152,21 @@ test('a rotation shows the new secret', async () => {
   expect([await before.status('/api/v1/me'), await after.status('/api/v1/me')]).toEqual([401, 200])
 })
 
+test('Home names a token that expires, whose rotation can keep the old secret', async () => {
+  const weekly = await admin.createToken('weekly --role read --expires 7d')
+  const laptop = await dana.createToken('laptop --expires 7d')
+  for (const each of [weekly, laptop]) await each.get('/api/v1/me')
+  await see(await open('/', laptop), 'the token laptop expires in')
+  const home = await open('/')
+  await see(home, 'the token weekly expires in')
+  await checkPage(home, 'home-expiring-token')
+  const page = await open('/access/tokens')
+  await submit(page, 'Rotate token weekly', { 'The old secret stops working': 'In an hour' })
+  await press(page, 'Done')
+  await see(page, 'old secret')
+  expect(await weekly.status('/api/v1/me')).toBe(200)
+})
+
 /** Deploys a jar, and returns Maven's error with the server's real status line. */
 async function failedDeploy({ token }: Actor, coordinates: string): Promise<string> {
   const repository = `${admin.url}/repository/releases`

@@ -191,6 +191,15 @@ groups:
           summary: "{{ $labels.host }} has no certificate, or its renewal is overdue."
           runbook_url: docs/operate/alerts.md#aetherroutecertificate
 
+      - alert: AetherTokenExpiring
+        expr: |
+          max without (instance, pod) (aether_token_expiry_timestamp_seconds) - time() < 14 * 86400
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "The token {{ $labels.token }}{{ with $labels.user }} of {{ . }}{{ end }} is in use, and expires within 14 days."
+          runbook_url: docs/operate/alerts.md#aethertokenexpiring
+
       - alert: AetherServiceDown
         expr: |
           min without (instance, pod) (aether_service_up) == 0

@@ -2,7 +2,7 @@ import { DEFAULT_SERVER } from '../../base/default-server.ts'
 
 const ENVIRONMENT = `Commands read these variables. A flag overrides its variable.
 
-  AETHER_SERVER        URL of the server; ${DEFAULT_SERVER} if unset
+  AETHER_SERVER        URL of the server; if unset, that of aether login, or ${DEFAULT_SERVER}
   AETHER_TOKEN         access token; if unset, the token from aether login or a local node
   AETHER_DEBUG         set to 1 to print stack traces for internal errors
   NO_COLOR             set to any value to disable colours

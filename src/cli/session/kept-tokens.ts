@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { DEFAULT_SERVER } from '../../base/default-server.ts'
 import { writeDurablySync } from '../../base/durable-file.disk.ts'
 import { readLocalAccess } from '../../node/access/local-access.ts'
 import type { AdminTokenFiles } from '../../node/admin-token.ts'
@@ -8,6 +9,7 @@ import type { AdminTokenFiles } from '../../node/admin-token.ts'
 type Environment = Readonly<Record<string, string | undefined>>
 
 const TOKENS_FILE = 'tokens.json'
+const SERVER_FILE = 'server'
 
 /**
  * Returns the saved token for `server`: the user's sign-in token, or else the admin token of a
@@ -35,6 +37,8 @@ export function adminTokenFiles(env: Environment): AdminTokenFiles {
     writeDurablySync(file, token, { mode: 0o600 })
   }
   const use = (digests: readonly string[], urls: readonly string[]) => {
+    // The commands that this node prints name no server, and must not reach another one.
+    if (urls.some((url) => isSameAddress(url, DEFAULT_SERVER))) rememberServer(undefined, env)
     const files = digests.flatMap((digest) => fileOf(digest) ?? []).filter(existsSync)
     const token = [
       ...urls.flatMap((url) => savedAdminToken(url, env) ?? []),
@@ -51,7 +55,7 @@ export function adminTokenFiles(env: Environment): AdminTokenFiles {
 function localToken(server: string): string | undefined {
   const access = readLocalAccess()
   if (access === undefined) return undefined
-  return normalizeAddress(access.url) === normalizeAddress(server) ? access.token : undefined
+  return isSameAddress(access.url, server) ? access.token : undefined
 }
 
 export function savedLogin(server: string, env: Environment): string | undefined {
@@ -65,9 +69,32 @@ export function saveToken(server: string, token: string, env: Environment): void
   storeToken(normalizeAddress(server), token, env)
 }
 
-/** Saves a sign-in token, separately from the admin token. Passing undefined removes it. */
+/** Saves a sign-in token, separately from the admin token, and its server. Undefined removes both. */
 export function saveLogin(server: string, token: string | undefined, env: Environment): void {
   storeToken(`login ${normalizeAddress(server)}`, token, env)
+  if (token !== undefined) rememberServer(server, env)
+  else if (isSameAddress(rememberedServer(env) ?? server, server)) rememberServer(undefined, env)
+}
+
+/** Returns the server of the last sign-in. */
+export function rememberedServer(env: Environment): string | undefined {
+  try {
+    const url = readFileSync(userConfigPath(SERVER_FILE, env) ?? '', 'utf8').trim()
+    return URL.canParse(url) ? url : undefined
+  } catch {
+    return undefined
+  }
+}
+
+function rememberServer(url: string | undefined, env: Environment): void {
+  const file = userConfigPath(SERVER_FILE, env)
+  if (file === undefined || rememberedServer(env) === url) return
+  if (url === undefined) rmSync(file, { force: true })
+  else writeDurablySync(file, `${url}\n`)
+}
+
+function isSameAddress(one: string, other: string): boolean {
+  return normalizeAddress(one) === normalizeAddress(other)
 }
 
 function findToken(key: string, env: Environment): string | undefined {

@@ -3,7 +3,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { badUsage, type Failure } from '../../client/failure.ts'
 import { readLocalAccess } from '../../node/access/local-access.ts'
-import { savedLogin, savedToken } from './kept-tokens.ts'
+import { rememberedServer, savedLogin, savedToken } from './kept-tokens.ts'
 import { adviceOnLocalService } from './local-service.ts'
 import type { CliEnvironment, Session } from './session.ts'
 
@@ -16,10 +16,14 @@ const REPOSITORY_NAME = /^[a-z0-9][a-z0-9_-]*$/
 export async function openSession(
   flags: GlobalFlags,
   environment: CliEnvironment,
+  { usesLastLogin = true } = {},
 ): Promise<Result<Session, Failure>> {
   const { env, stderr } = environment
   // For root, the default is the systemd unit's node.
-  const knownUrl = flags.server ?? (env['AETHER_SERVER'] || readLocalAccess()?.url)
+  const knownUrl =
+    flags.server ??
+    (env['AETHER_SERVER'] || readLocalAccess()?.url) ??
+    (usesLastLogin ? rememberedServer(env) : undefined)
   const url = parseServer(knownUrl ?? DEFAULT_SERVER)
   if (!url.ok) return url
   // A secret written with an editor or `echo` ends with a line break.

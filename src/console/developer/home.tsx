@@ -11,6 +11,7 @@ import { Card, Page } from '../components/page.tsx'
 import { type Column, Table } from '../components/table.tsx'
 import { FindingsLine } from './advisories/findings-line.tsx'
 import { BuildSetup } from './build-setup.tsx'
+import { ExpiringTokens } from './expiring-tokens.tsx'
 import { HitList } from './hit-list.tsx'
 import { browseHref } from './links.ts'
 import { useRepositories, type VisibleRepository } from './repositories.tsx'
@@ -32,10 +33,12 @@ export function Home() {
   )
   const onChange = () => setChangeCount((count) => count + 1)
   const { pages, overview } = admin.value ?? {}
+  const tokens = overview?.facts.tokens
   const isLoadingAdmin = isAdministrator && admin.value === undefined && !admin.problem
   return (
     <Page title="Home">
       <FindingsLine />
+      <ExpiringTokens all={tokens?.ok ? tokens.value.expiring : undefined} />
       {isAnonymous && may('delete') && (
         <Notice>
           This server is open to everyone who can reach it. To set it up for a team,{' '}

@@ -6,6 +6,7 @@ import type {
   Role,
   revokeOwnToken,
   rotateOwnToken,
+  rotateOwnTokenWithOverlap,
   Token,
 } from '../../api-types/tokens.ts'
 import { DAY_MS } from '../../base/duration.ts'
@@ -14,7 +15,7 @@ import { ADMIN_TOKEN_IN_BUILDS } from '../../safeguards/credentials.ts'
 import { describePermission } from '../../slice/principal.ts'
 import { RotateButton } from '../admin/components/rotate-button.tsx'
 import { SecretDialog } from '../admin/components/secret-dialog.tsx'
-import { TokenUse } from '../admin/components/token-use.tsx'
+import { TokenExpiry, TokenUse } from '../admin/components/token-use.tsx'
 import { type ApiResponse, call } from '../api/client.ts'
 import { useSession } from '../api/session.ts'
 import { useLoad } from '../api/use-load.ts'
@@ -101,10 +102,17 @@ function tokenColumns(
   onRevoked: () => void,
   onRotated: (token: CreatedTokenResponse) => void,
 ): readonly Column<Token>[] {
-  const rotate = (name: string) =>
-    call<typeof rotateOwnToken>('POST', '/me/tokens/{name}/rotate', { params: { name } }).then(
-      onRotated,
+  const rotate = async (name: string, overlapMs: number) => {
+    const params = { name }
+    onRotated(
+      await (overlapMs === 0
+        ? call<typeof rotateOwnToken>('POST', '/me/tokens/{name}/rotate', { params })
+        : call<typeof rotateOwnTokenWithOverlap>('POST', '/me/tokens/{name}/rotate-with-overlap', {
+            params,
+            body: { overlapMs },
+          })),
     )
+  }
   const revoke = async (name: string) => {
     await call<typeof revokeOwnToken>('DELETE', '/me/tokens/{name}', { params: { name } })
     toast(`Revoked ${name}`)
@@ -121,7 +129,7 @@ function tokenColumns(
     },
     { title: 'Permissions', cell: describeTokenPermissions },
     { title: 'Last used', cell: ({ lastUsedMs }) => <Time ms={lastUsedMs} /> },
-    { title: 'Expires', cell: ({ expiresMs }) => <Time ms={expiresMs} /> },
+    { title: 'Expires', cell: (token) => <TokenExpiry of={token} /> },
     {
       title: 'Actions',
       kind: 'actions',
@@ -130,7 +138,9 @@ function tokenColumns(
         if (name === current) return null
         return (
           <>
-            {!isLogin && <RotateButton token={token} onConfirm={() => rotate(name)} />}
+            {!isLogin && (
+              <RotateButton token={token} onConfirm={(overlapMs) => rotate(name, overlapMs)} />
+            )}
             <DialogButton
               text="Revoke"
               label={`Revoke ${name}`}

@@ -13,7 +13,7 @@ import { GrantStore } from './grant-store.ts'
 import { LastUse } from './last-use.ts'
 import { AccessPolicy, type AnonymousAccess } from './policy.ts'
 import { SignInLinks } from './sign-in-links.ts'
-import { isExpired, type TokenRecord } from './token.ts'
+import { isExpired, secretsOf, type TokenRecord } from './token.ts'
 import { TokenCipher } from './token-cipher.ts'
 import { TokenRequirement } from './token-requirement.ts'
 import { TokenStore } from './token-store.ts'
@@ -223,8 +223,8 @@ export class AccessControl {
   /** Withdraws the cached credentials if the change revokes tokens or affects permissions. */
   async #onUserChange({ before, after }: UserChange): Promise<Result<void, OutcomeUnknown>> {
     if (before === undefined) return ok(undefined)
-    const remaining = new Set(after?.tokens.map(({ sha256 }) => sha256))
-    const revoked = before.tokens.filter(({ sha256 }) => !remaining.has(sha256))
+    const remaining = new Set(after?.tokens.flatMap(secretsOf).map(({ sha256 }) => sha256))
+    const revoked = before.tokens.flatMap(secretsOf).filter(({ sha256 }) => !remaining.has(sha256))
     const hasSamePermissions =
       before.groups.join('\n') === after?.groups.join('\n') &&
       before.leftMs === after.leftMs &&

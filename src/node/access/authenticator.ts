@@ -14,7 +14,7 @@ import {
 } from './credential.ts'
 import { KeptPasswords } from './kept-passwords.ts'
 import { AccessPolicy, type AnonymousAccess } from './policy.ts'
-import { isExpired, type TokenRecord } from './token.ts'
+import { callerTokenOf, isExpired, secretsOf, type TokenRecord } from './token.ts'
 import type { ClientAddress } from './users/client-address.ts'
 
 export type Instances = {
@@ -93,7 +93,7 @@ export class Authenticator {
     this.#state = state
     this.#policy = state.policy ?? new AccessPolicy()
     this.#anonymous = this.#anonymousPrincipals()
-    this.#tokens = new Map(state.tokens.map((token) => [token.sha256, token]))
+    this.#tokens = new Map(state.tokens.flatMap(secretsOf).map((token) => [token.sha256, token]))
     this.#byDigest = boundedMap(CACHED_MAX)
     this.#passwords.setTokens(state.tokens)
     this.#byConnection = new WeakMap()
@@ -313,6 +313,7 @@ function tokenPrincipal(token: TokenRecord, policy: AccessPolicy): Principal {
     releases: role === 'release' ? blueprint : undefined,
     views: policy.viewedBy([`token:${name}`]),
     records,
+    token: callerTokenOf(token),
   })
 }
 

@@ -128,6 +128,7 @@ export class TokenStore {
   async rotate(
     name: string,
     withCreator: (token: TokenRecord) => TokenRecord,
+    overlapMs?: number,
   ): Promise<Result<Rotated, UnknownToken | LastAdministrator | ImportedPassword | Unconfirmed>> {
     return retryOnConflict(CONTENDED, async () => {
       const read = await this.#readToInvalidate(name)
@@ -136,7 +137,7 @@ export class TokenStore {
       const before = found.value
       if (before.passwordHash !== undefined) return err({ kind: 'imported-password' })
       const text = makeTokenText()
-      const after = withCreator(withNewSecret(before, digestOf(text), Date.now()))
+      const after = withCreator(withNewSecret(before, digestOf(text), Date.now(), overlapMs))
       const { createdBy } = before
       // Tokens created with the old secret pass to its creator, so that offboarding still finds them.
       const children =

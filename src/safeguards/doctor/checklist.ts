@@ -18,6 +18,7 @@ import {
   checkTls,
   checkTokens,
 } from './security-checks.ts'
+import { checkTokenExpiry } from './token-expiry-check.ts'
 import { checkUpstreams } from './upstream-checks.ts'
 import { checkZones } from './zone-check.ts'
 
@@ -30,6 +31,7 @@ const CHECKLIST: Readonly<Record<string, Check>> = {
   keys: checkKeys,
   'anonymous-access': checkAnonymousAccess,
   tokens: checkTokens,
+  'token-expiry': checkTokenExpiry,
   'private-groups': checkPrivateGroups,
   'stopped-copies': checkStoppedCopies,
   claims: checkClaims,

@@ -31,6 +31,44 @@ test('a rotated token keeps its scope, grants and lifetime, and the old secret f
   expect(await admin.audit()).toContain('admin rotate token ci')
 })
 
+test('an overlap keeps the old secret until its time, another rotation or a revocation', async () => {
+  const first = await admin.createToken('jobs --role deploy')
+  const rotate = async (flags) => new Actor(admin.url, await admin.ok(`token rotate jobs ${flags}`))
+  const statuses = (...all) => Promise.all(all.map((it) => it.status('/repository/')))
+  const second = await rotate('--overlap 1h')
+  expect(await first.deploy('com.acme:job:1')).toBe(201)
+  expect(await first.ok('whoami')).toContain('this old secret of jobs expires in')
+  expect(await second.ok('whoami')).not.toContain('warning')
+  expect(await admin.ok('token list')).toMatch(/jobs .*never \(old secret in/)
+  expect(await admin.ok('token list --json')).not.toMatch(/sha256/i)
+  const third = await rotate('--overlap 1s')
+  await expect
+    .poll(() => statuses(first, second, third), { timeout: 10_000 })
+    .toEqual([401, 401, 200])
+  const fourth = await rotate('--overlap 1h')
+  await admin.ok('token revoke jobs')
+  expect(await statuses(third, fourth)).toEqual([401, 401])
+})
+
+test("an overlap is at most 30 days, and ends at the old secret's expiry", async () => {
+  await admin.createToken('brief --expires 3h')
+  for (const time of ['31d', '0s', 'long']) {
+    expect((await admin.run(`token rotate brief --overlap ${time}`)).exitCode).toBe(2)
+  }
+  const { stderr } = await admin.run('token rotate brief --overlap 1d')
+  expect(stderr).toMatch(/stops working in [23] h, when it would have expired/)
+})
+
+test('a personal token has an overlap too, which a plain rotation ends', async () => {
+  const eve = await addLocalUser(admin, 'eve')
+  const before = await eve.createToken('ide')
+  const after = new Actor(admin.url, await eve.ok('token rotate ide --overlap 1h'))
+  for (const each of [before, after]) expect(await each.status('/api/v1/me')).toBe(200)
+  expect(await admin.ok('user list --json')).not.toMatch(/sha256/i)
+  await eve.ok('token rotate ide')
+  for (const each of [before, after]) expect(await each.status('/api/v1/me')).toBe(401)
+})
+
 test('the last permanent administrator token and an imported password are not rotated', async () => {
   await admin.ok('token create old --role read --expires 1d --keep-password jenkins', 'a password')
   expect(await failureOfRotation('admin')).toEqual([409, 'last-administrator'])

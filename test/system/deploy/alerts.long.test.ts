@@ -98,6 +98,10 @@ const FAULTS: [Series, Record<string, number>][] = [
     },
     { AetherRouteCertificate: 2 },
   ],
+  [
+    { 'aether_token_expiry_timestamp_seconds{token="ci"}': 10 * 86_400 },
+    { AetherTokenExpiring: 1 },
+  ],
   [{ 'aether_service_up{service="files",member="n2"}': 0 }, { AetherServiceDown: 1 }],
   [
     { 'aether_blueprint_instances_healthy{blueprint="shop",slice="web"}': 0 },

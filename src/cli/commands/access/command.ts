@@ -54,6 +54,10 @@ function defineToken(program: Command, run: Run): void {
   token
     .command('rotate <name>')
     .description("replace a token's secret and restart its lifetime; its role and grants are kept")
+    .option(
+      '--overlap <time>',
+      'keep the old secret valid for this long, such as 2h, so that running jobs finish',
+    )
     .option(...personal)
     .action((name: string, flags: TokenFlags) =>
       run(async (session) => (await tokens()).tokenRotate(name, flags, session)),

@@ -5,16 +5,20 @@ import {
   keepPassword,
   listOwnTokens,
   listTokens,
+  OverlapRequest,
   PasswordRequest,
   PERSONAL_TOKEN,
   revokeOwnToken,
   revokeToken,
   rotateOwnToken,
+  rotateOwnTokenWithOverlap,
   rotateToken,
+  rotateTokenWithOverlap,
   type Token,
   TokenRequest,
 } from '../../../api-types/tokens.ts'
 import { listUsers, revokeUserToken, whoAmI } from '../../../api-types/users.ts'
+import { roughDuration } from '../../../base/duration.ts'
 import { RESOURCE_NAME } from '../../../base/names.ts'
 import { parseDuration } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
@@ -33,6 +37,7 @@ import { userNameOf } from './users.ts'
 
 export type TokenFlags = RoleFlags & {
   readonly expires?: string
+  readonly overlap?: string
   readonly personal?: boolean
   readonly user?: string
   readonly keepPassword?: string
@@ -138,15 +143,31 @@ export async function tokenRotate(
   session: Session,
 ): CommandOutcome {
   if (!RESOURCE_NAME.test(name)) return err(invalidTokenName(name))
+  const overlapMs = flags.overlap === undefined ? undefined : parseDuration(flags.overlap)
+  if (flags.overlap !== undefined && !OverlapRequest.safeParse({ overlapMs }).success) {
+    const message = `--overlap ${flags.overlap} is not a duration of up to 30 days`
+    return err(badUsage(message, 'Examples: 30m, 12h, 7d.'))
+  }
   const isPersonal = await usesPersonalTokens(flags, session)
-  const endpoint = isPersonal ? rotateOwnToken : rotateToken
-  const rotated = await callApi(session.server, endpoint, { params: { name } })
+  const [atOnce, withOverlap] = isPersonal
+    ? [rotateOwnToken, rotateOwnTokenWithOverlap]
+    : [rotateToken, rotateTokenWithOverlap]
+  const rotated = await (overlapMs === undefined
+    ? callApi(session.server, atOnce, { params: { name } })
+    : callApi(session.server, withOverlap, { params: { name }, body: { overlapMs } }))
   if (!rotated.ok) return isPersonal ? err(withSignInAdvice(rotated.error)) : rotated
   const { expiresMs, token } = rotated.value
   const until = expiresMs === undefined ? '' : `, until ${showDay(expiresMs, '')}`
-  const heading = `The old secret no longer works. The new secret of ${name} (${describeRole(rotated.value)}${until}), shown only once:`
+  const heading = `${describeOldSecret(rotated.value, overlapMs)} The new secret of ${name} (${describeRole(rotated.value)}${until}), shown only once:`
   if (!session.json) session.environment.stderr.write(`${plain(heading)}\n`)
   return ok({ data: rotated.value, text: token })
+}
+
+function describeOldSecret({ createdMs = 0, oldSecretExpiresMs }: Token, overlapMs = 0): string {
+  if (oldSecretExpiresMs === undefined) return 'The old secret no longer works.'
+  const keptMs = oldSecretExpiresMs - createdMs
+  const reason = keptMs < overlapMs ? ', when it would have expired' : ''
+  return `The old secret stops working in ${roughDuration(keptMs)}${reason}.`
 }
 
 /** Runs `aether token revoke`. Revocation is permanent, but the name can be reused. */
@@ -202,12 +223,14 @@ function isPersonalToken(authorization = ''): boolean {
 function rowOf(token: Token): string[] {
   const { name, isLogin, createdMs, expiresMs, lastUsedMs } = token
   const isExpired = expiresMs !== undefined && expiresMs <= Date.now()
+  const overlapMs = (token.oldSecretExpiresMs ?? 0) - Date.now()
+  const overlapNote = overlapMs > 0 ? ` (old secret in ${roughDuration(overlapMs)})` : ''
   const passwordNote = token.userName ? ` (password of ${token.userName})` : ''
   return [
     name,
     isLogin ? 'sign-in' : describeRole(token) + passwordNote,
     showDay(createdMs, '?'),
-    isExpired ? 'expired' : showDay(expiresMs, 'never'),
+    isExpired ? 'expired' : showDay(expiresMs, 'never') + overlapNote,
     showDay(lastUsedMs, '-'),
   ]
 }

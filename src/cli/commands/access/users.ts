@@ -1,4 +1,6 @@
 import { describeView } from '../../../api-types/any-grant.ts'
+import { ownExpiryWarnings } from '../../../api-types/token-expiry.ts'
+import { listOwnTokens } from '../../../api-types/tokens.ts'
 import {
   disableUser,
   enableUser,
@@ -127,8 +129,18 @@ export async function whoami({ server }: Session): CommandOutcome {
   const permissions = describePermissions(me.value)
   const what = permissions.length === 0 ? 'do nothing.' : 'do the following:'
   const heading = `You are ${me.value.name}, and may ${what}`
-  const lines = [heading, ...permissions.map((permission) => `  ${permission}`)]
-  return ok({ data: me.value, text: lines.map(plain).join('\n') })
+  const own = me.value.loginToken === undefined ? undefined : await callApi(server, listOwnTokens)
+  const warnings = ownExpiryWarnings(me.value, own?.ok ? own.value.tokens : [], Date.now())
+  if (own?.ok === false) warnings.push(`your tokens could not be read: ${own.error.message}`)
+  const lines = [
+    heading,
+    ...permissions.map((permission) => `  ${permission}`),
+    ...warnings.map((warning) => `warning: ${warning}`),
+  ]
+  return ok({
+    data: { ...me.value, ...(warnings.length > 0 && { warnings }) },
+    text: lines.map(plain).join('\n'),
+  })
 }
 
 export function describePermissions(me: {

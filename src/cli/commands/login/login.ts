@@ -14,6 +14,7 @@ import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { Server } from '../../../client/server.ts'
+import { readLocalAccess } from '../../../node/access/local-access.ts'
 import { clearTextWarning } from '../../../safeguards/credentials.ts'
 import { describeGroups } from '../../../safeguards/user-text.ts'
 import { promptLine, promptYesNo } from '../../input/prompt.ts'
@@ -68,7 +69,9 @@ export async function login(flags: LoginFlags, { server, environment }: Session)
   const memberOf = describeGroups(groups)
   stderr.write(`${plain(`Signed in as ${user}, ${memberOf}, until ${showDay(expiresMs, '')}.`)}\n`)
   if (warning !== undefined) stderr.write(`warning: ${plain(warning)}\n`)
-  if (url !== server.url)
+  const preferred = env['AETHER_SERVER'] || readLocalAccess()?.url
+  if (!preferred) stderr.write(`Later commands use ${url}, until you run aether logout.\n`)
+  else if (preferred.replace(/\/+$/, '') !== url)
     stderr.write(`For later commands: export AETHER_SERVER=${shellWord(url)}\n`)
   if (env['AETHER_TOKEN'])
     stderr.write('AETHER_TOKEN is set, and commands use that token instead of your sign-in.\n')

@@ -4,6 +4,7 @@ import type {
   listTokens,
   revokeToken,
   rotateToken,
+  rotateTokenWithOverlap,
   Token,
 } from '../../../api-types/tokens.ts'
 import { CLUSTER_TOKEN_NOTE, limitedReadingNote } from '../../../safeguards/credentials.ts'
@@ -11,7 +12,7 @@ import { type ApiResponse, call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { DialogButton } from '../../components/dialog.tsx'
-import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
+import { Empty, Loaded } from '../../components/feedback.tsx'
 import { Field, type FormValues, Select } from '../../components/form.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
@@ -20,7 +21,7 @@ import { WarningList } from '../../components/warning-list.tsx'
 import { ConfirmButton } from '../components/confirm-button.tsx'
 import { RotateButton } from '../components/rotate-button.tsx'
 import { SecretDialog } from '../components/secret-dialog.tsx'
-import { TokenUse } from '../components/token-use.tsx'
+import { TokenExpiry, TokenUse } from '../components/token-use.tsx'
 import { useLockoutReview } from './lockout.ts'
 import { RoleFields, RoleSummary, roleOf, roleQueryOf } from './rights-fields.tsx'
 
@@ -40,9 +41,15 @@ export function useTokenActions(onChange: () => void) {
   const review = useLockoutReview()
   const session = useSession()
   const [rotated, setRotated] = useState<ApiResponse<typeof rotateToken>>()
-  const rotate = async (name: string) => {
+  const rotate = async (name: string, overlapMs: number) => {
+    const params = { name }
     setRotated(
-      await call<typeof rotateToken>('POST', '/tokens/{name}/rotate', { params: { name } }),
+      await (overlapMs === 0
+        ? call<typeof rotateToken>('POST', '/tokens/{name}/rotate', { params })
+        : call<typeof rotateTokenWithOverlap>('POST', '/tokens/{name}/rotate-with-overlap', {
+            params,
+            body: { overlapMs },
+          })),
     )
     onChange()
   }
@@ -55,7 +62,9 @@ export function useTokenActions(onChange: () => void) {
     kind: 'actions',
     cell: (token) => (
       <>
-        {canRotate(token) && <RotateButton token={token} onConfirm={() => rotate(token.name)} />}
+        {canRotate(token) && (
+          <RotateButton token={token} onConfirm={(overlapMs) => rotate(token.name, overlapMs)} />
+        )}
         <ConfirmButton
           verb="Revoke"
           subject={`token ${token.name}`}
@@ -158,10 +167,5 @@ const COLUMNS: readonly Column<Token>[] = [
     sortBy: (token) => token.lastUsedMs ?? 0,
     cell: (token) => <Time ms={token.lastUsedMs} />,
   },
-  { title: 'Expires', isOptional: true, cell: renderExpiry },
+  { title: 'Expires', isOptional: true, cell: (token) => <TokenExpiry of={token} /> },
 ]
-
-export function renderExpiry({ expiresMs }: Token) {
-  if (expiresMs === undefined) return <span class="faint">never</span>
-  return expiresMs < Date.now() ? <Badge tone="bad">expired</Badge> : <Time ms={expiresMs} />
-}

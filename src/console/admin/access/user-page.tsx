@@ -15,10 +15,11 @@ import { href } from '../../location.ts'
 import type { PageProps } from '../../page-route.ts'
 import { AUDIT_COLUMNS } from '../audit/audit-log.tsx'
 import { ConfirmButton } from '../components/confirm-button.tsx'
+import { TokenExpiry } from '../components/token-use.tsx'
 import { Grants } from './grants.tsx'
 import { LinkDialog, LocalUserActions, type UserChange } from './local-users.tsx'
 import { RoleSummary } from './rights-fields.tsx'
-import { renderExpiry, useTokenActions } from './tokens.tsx'
+import { useTokenActions } from './tokens.tsx'
 import { UserActions } from './user-actions.tsx'
 import { UserStatus } from './users.tsx'
 
@@ -93,7 +94,7 @@ function Membership({ user: { groups, warning, signedInMs } }: { readonly user: 
 const TOKEN_COLUMNS: readonly Column<Token>[] = [
   { title: 'Name', cell: ({ name }) => name },
   { title: 'Role', cell: (token) => (token.isLogin ? 'sign-in' : <RoleSummary of={token} />) },
-  { title: 'Expires', cell: renderExpiry },
+  { title: 'Expires', cell: (token) => <TokenExpiry of={token} /> },
 ]
 
 const LAST_USE_COLUMN: Column<Token> = {

@@ -147,6 +147,7 @@ export class Accounts {
   async rotateToken(
     name: string,
     tokenName: string,
+    overlapMs?: number,
   ): Promise<Result<Token & { readonly token: string }, AccountRefusal>> {
     const text = makePersonalTokenText(name)
     const nowMs = Date.now()
@@ -154,7 +155,7 @@ export class Accounts {
       const before = user.tokens.find((each) => each.name === tokenName)
       if (before === undefined) return err({ kind: 'unknown-token' })
       if (before.isLogin) return err({ kind: 'login-token' })
-      const renewed = withNewSecret(before, digestOf(text), nowMs)
+      const renewed = withNewSecret(before, digestOf(text), nowMs, overlapMs)
       const expiresMs = Math.min(renewed.expiresMs ?? Infinity, nowMs + lifetimeMsMax)
       const tokens = user.tokens.with(user.tokens.indexOf(before), { ...renewed, expiresMs })
       return ok({ ...user, tokens })

@@ -14,7 +14,7 @@ import {
 } from '../../../slice/index.ts'
 import { type Credential, digestOf, expiredToken, type TokenVerifier } from '../credential.ts'
 import { type AccessPolicy, subjectsOf } from '../policy.ts'
-import { makeTokenText, type TokenRecord } from '../token.ts'
+import { callerTokenOf, makeTokenText, secretsOf, type TokenRecord } from '../token.ts'
 import { suspendIfUnconfirmed, suspensionReason } from './suspension.ts'
 import { type UserRecord, type UserStore, userIdOf } from './user-store.ts'
 
@@ -83,7 +83,7 @@ export class PersonalTokens implements TokenVerifier {
     const userId = PERSONAL_TOKEN.exec(text)?.[1] ?? ''
     const { user, isCurrent } = await this.#read(userId)
     const sha256 = digestOf(text)
-    const token = user?.tokens.find((each) => each.sha256 === sha256)
+    const token = user?.tokens.flatMap(secretsOf).find((each) => each.sha256 === sha256)
     if (user === undefined || token === undefined) return err(isCurrent ? REVOKED : UNAVAILABLE)
     if (user.local === undefined && !this.#options.hasProvider) return err(PROVIDER_GONE)
     if (user.disabledMs !== undefined) return err(DISABLED)
@@ -126,6 +126,7 @@ export class PersonalTokens implements TokenVerifier {
       // A token with a lower role is meant for builds, which must not read logs.
       views: token.role === 'admin' ? this.#options.policy().viewedBy(subjectsOf(user)) : undefined,
       login: token.isLogin ? { user: user.name, token: token.name } : undefined,
+      token: callerTokenOf(token),
       explainLimit: (needed) => this.#explainLimit(user, token, needed),
     })
   }

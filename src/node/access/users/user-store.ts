@@ -17,7 +17,9 @@ import { CONTENDED, retryOnConflict } from '../../../base/retry-on-conflict.ts'
 import { scanAll } from '../../../base/scan.ts'
 import { USER_SPACE } from '../../../base/stored-names.ts'
 
-const Tokens = z.array(z.strictObject({ ...Token.shape, sha256: z.string() }))
+const Tokens = z.array(
+  z.strictObject({ ...Token.shape, sha256: z.string(), oldSha256: z.optional(z.string()) }),
+)
 
 /** Credentials of a local user: a password hash, or an invitation link for setting a password. */
 const LocalLogin = z.strictObject({

@@ -5,6 +5,7 @@ import {
   listOwnTokens,
   revokeOwnToken,
   rotateOwnToken,
+  rotateOwnTokenWithOverlap,
   type ScopedRole,
 } from '../../../../api-types/tokens.ts'
 import { whoAmI } from '../../../../api-types/users.ts'
@@ -15,11 +16,16 @@ import { userIdOf } from '../../../access/users/user-store.ts'
 import { badRequest, clusterFailure } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
 import { accountRefusal, NO_PROVIDER } from './account-refusal.ts'
-import { type AccessRouteParts, checkRepositories, checkRole } from './checks.ts'
+import { type AccessRouteParts, checkRepositories, checkRole, requireUpgrade } from './checks.ts'
 
 /** Returns the routes with which users view their own account and manage their personal tokens. */
 export function ownAccountRoutes(parts: AccessRouteParts): Route[] {
   const { accounts, users, lastUse } = parts.access
+  const rotate = async (name: string, { login }: Principal, overlapMs?: number) => {
+    if (login === undefined) return err(NO_PROVIDER)
+    const rotated = await accounts.rotateToken(login.user, name, overlapMs)
+    return rotated.ok ? rotated : err(accountRefusal(rotated.error))
+  }
   return [
     route(whoAmI, ({ principal, exchange }) => {
       const { name, permissions: all = [], login, releases } = principal
@@ -34,6 +40,7 @@ export function ownAccountRoutes(parts: AccessRouteParts): Route[] {
         permissions,
         artifactPermissions,
         loginToken: login?.token,
+        token: principal.token,
         releases,
         views: principal.views,
         publicUrl: parts.publicUrlFor(exchange.request),
@@ -62,10 +69,11 @@ export function ownAccountRoutes(parts: AccessRouteParts): Route[] {
       return ok({ ...created.value, warning: await noAccessWarning(parts, principal, body) })
     }),
 
-    route(rotateOwnToken, async ({ principal: { login }, params: { name } }) => {
-      if (login === undefined) return err(NO_PROVIDER)
-      const rotated = await accounts.rotateToken(login.user, name)
-      return rotated.ok ? rotated : err(accountRefusal(rotated.error))
+    route(rotateOwnToken, ({ principal, params }) => rotate(params.name, principal)),
+
+    route(rotateOwnTokenWithOverlap, async ({ principal, params, body }) => {
+      const refusal = await requireUpgrade(parts.access, 'token-overlap')
+      return refusal ? err(refusal) : rotate(params.name, principal, body.overlapMs)
     }),
 
     route(revokeOwnToken, async ({ principal: { login }, params: { name } }) => {

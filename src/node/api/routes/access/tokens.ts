@@ -5,6 +5,7 @@ import {
   listTokens,
   revokeToken,
   rotateToken,
+  rotateTokenWithOverlap,
   type Token,
 } from '../../../../api-types/tokens.ts'
 import { err, ok, type Result } from '../../../../base/result.ts'
@@ -12,8 +13,9 @@ import { shellWord } from '../../../../base/shell-word.ts'
 import type { Principal } from '../../../../slice/index.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
 import type { Unconfirmed } from '../../../access/control-table.ts'
+import { findExpiringTokens } from '../../../access/expiring-tokens.ts'
 import { hashPassword } from '../../../access/password-hash.ts'
-import { isRestricted, showToken } from '../../../access/token.ts'
+import { isRestricted, secretsOf, showToken, type TokenRecord } from '../../../access/token.ts'
 import type { LastAdministrator, NameTaken, UnknownToken } from '../../../access/token-store.ts'
 import { type ApiRefusal, clusterFailure, conflict, notFound } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
@@ -28,13 +30,29 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
     if (isRestricted(token) && !access.isKnownByAll('offboarding')) return token
     return { ...token, createdBy: name }
   }
+  const rotate = async (name: string, principal: Principal, overlapMs?: number) => {
+    // A token that rotates itself stays with the same people, so it keeps its creator.
+    const adopt = (token: TokenRecord) =>
+      principal.name === name ? token : withCreator(token, principal)
+    const rotated = await tokens.rotate(name, adopt, overlapMs)
+    if (!rotated.ok) {
+      const { error } = rotated
+      return err(error.kind === 'imported-password' ? NO_SECRET : revocationRefusal(name, error))
+    }
+    for (const { sha256 } of secretsOf(rotated.value.before)) lastUse.forget(sha256)
+    return ok(rotated.value.after)
+  }
   return [
     route(listTokens, async () => {
-      const [listed, lastUses] = await Promise.all([tokens.list(), lastUse.all()])
+      const [listed, lastUses, expiring] = await Promise.all([
+        tokens.list(),
+        lastUse.all(),
+        findExpiringTokens(access),
+      ])
       if (!listed.ok) return err(clusterFailure(listed.error, 'Try again.'))
       // Last uses are optional: tokens must be listable and revocable while the map is unavailable.
       const times = lastUses.ok ? lastUses.value : undefined
-      return ok({ tokens: listed.value.map((token) => showToken(token, times)) })
+      return ok({ tokens: listed.value.map((token) => showToken(token, times)), expiring })
     }),
 
     route(createToken, async ({ body: { lifetimeMs, ...fields }, query, principal, audit }) => {
@@ -75,17 +93,11 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
       return ok(withoutText)
     }),
 
-    route(rotateToken, async ({ params: { name }, principal }) => {
-      // A token that rotates itself stays with the same people, so it keeps its creator.
-      const rotated = await tokens.rotate(name, (token) =>
-        principal.name === name ? token : withCreator(token, principal),
-      )
-      if (!rotated.ok) {
-        const { error } = rotated
-        return err(error.kind === 'imported-password' ? NO_SECRET : revocationRefusal(name, error))
-      }
-      lastUse.forget(rotated.value.before.sha256)
-      return ok(rotated.value.after)
+    route(rotateToken, ({ params, principal }) => rotate(params.name, principal)),
+
+    route(rotateTokenWithOverlap, async ({ params, principal, body }) => {
+      const refusal = await requireUpgrade(access, 'token-overlap')
+      return refusal ? err(refusal) : rotate(params.name, principal, body.overlapMs)
     }),
 
     route(revokeToken, ({ params: { name }, audit }) =>
@@ -101,7 +113,7 @@ export async function revokeWithGrants(
 ): Promise<Result<Token, ApiRefusal>> {
   const revoked = await tokens.revoke(name)
   if (!revoked.ok) return err(revocationRefusal(name, revoked.error))
-  lastUse.forget(revoked.value.sha256)
+  for (const { sha256 } of secretsOf(revoked.value)) lastUse.forget(sha256)
   await audit()
   const removed = await grants.removeAllOf(`token:${name}`)
   if (!removed.ok) return err(clusterFailure(removed.error, SEE_GRANTS))
