@@ -1,4 +1,4 @@
-/** Decides which tokens' expiry is announced, and how. Shared by the node, the CLI and the console. */
+/** Decides which tokens' expiry is announced, and in which words. Does no I/O. */
 import { DAY_MS, roughDuration } from '../base/duration.ts'
 import { shellWord } from '../base/shell-word.ts'
 import type { CallerToken, ExpiringToken, Token } from './tokens.ts'
@@ -13,7 +13,7 @@ export function expiresSoon({ expiresMs = 0 }: Pick<Token, 'expiresMs'>, nowMs: 
   return expiresMs > nowMs && expiresMs - nowMs <= NOTICE_MS
 }
 
-/** Returns the tokens in use that expire soon. A sign-in is left out, since no build depends on it. */
+/** Returns the tokens in use that expire soon. No build depends on a sign-in. */
 export function expiringAmong(tokens: readonly Token[], nowMs: number): ExpiringToken[] {
   return tokens.flatMap(({ name, expiresMs = 0, lastUsedMs = -Infinity, isLogin, userName }) => {
     const isInUse = nowMs - lastUsedMs <= IN_USE_MS && !isLogin

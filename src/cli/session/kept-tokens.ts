@@ -69,7 +69,7 @@ export function saveToken(server: string, token: string, env: Environment): void
   storeToken(normalizeAddress(server), token, env)
 }
 
-/** Saves a sign-in token, separately from the admin token, and its server. Undefined removes both. */
+/** Saves a sign-in token, apart from the admin token, and its server. Undefined removes both. */
 export function saveLogin(server: string, token: string | undefined, env: Environment): void {
   storeToken(`login ${normalizeAddress(server)}`, token, env)
   if (token !== undefined) rememberServer(server, env)

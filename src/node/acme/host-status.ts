@@ -23,7 +23,7 @@ export function hostStatuses(survey: Survey): HostCertificate[] {
     const { host, blueprints } = routeHost
     if (isRepository(host, survey)) {
       const status = orderStatus(routeHost, survey)
-      // Nothing else provides the TLS of `public_url`. An alias may be meant for the node's own port.
+      // Nothing else provides the TLS of `public_url`. An alias may be meant for the own port.
       const isNeeded = status.state === 'unmanaged' && !isAlias(host, survey)
       const state = isNeeded ? 'missing' : status.state
       return { host, blueprints, isRepository: true, ...status, state }

@@ -17,9 +17,9 @@ const BACK_OFFS = {
 }
 
 /**
- * The time from one attempt to the next when clients ask for the host. After the first failure there
- * is none, which makes at most five attempts in the first hour. Let's Encrypt blocks a host after
- * 1,152 consecutive failures, and forgives one a day, so these retries end long before.
+ * The time from one attempt to the next when clients ask for the host. After the first failure
+ * there is none, which makes at most five attempts in the first hour. Let's Encrypt blocks a host
+ * after 1,152 consecutive failures, and forgives one a day, so these retries end long before.
  */
 const ON_DEMAND = { firstMs: 5 * MINUTE_MS, maxMs: HOUR_MS, failuresMax: 200 }
 

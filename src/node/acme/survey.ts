@@ -162,7 +162,7 @@ function findOldRouter({ isRouterOutdated }: Survey): CertificateObstacle | unde
   return { kind: 'old-router', reason: 'the router is older than 0.10.0', next }
 }
 
-/** Requires all nodes until `public_url` has a certificate. Later orders do without one that is down. */
+/** Requires all nodes until `public_url` has a certificate. Later, a node may be down. */
 function findRepositoryObstacle(
   { url, host, hasDefaultPort, isKnownByAll }: SurveyedRepository,
   survey: Survey,

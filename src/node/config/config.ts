@@ -95,7 +95,7 @@ export const Settings = z.strictObject({
   /**
    * Serves `public_url` and the names in `hosts` on a further listener, with certificates that the
    * node orders and renews. This accepts the authority's terms of service. It listens on all
-   * addresses, unless `host` names one that is not loopback. Port 80 redirects to it, if it is free.
+   * addresses, unless `host` names one that is not loopback. Port 80 redirects to it, if free.
    */
   autoHttps: z._default(boolean(), false),
   /**

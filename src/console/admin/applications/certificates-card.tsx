@@ -7,7 +7,7 @@ import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { REGULARLY } from '../refresh.ts'
 
-/** Lists the hosts of the repository and of public routes, each with its certificate or why it has none. */
+/** Lists the repository's and the routes' hosts, each with its certificate or why it has none. */
 export function CertificatesCard({ hasApplications }: { readonly hasApplications: boolean }) {
   const listing = useLoad(
     (signal) => call<typeof listCertificates>('GET', '/certificates', { signal }),

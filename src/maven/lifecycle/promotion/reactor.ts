@@ -105,8 +105,8 @@ function findProjectByConvention(
 }
 
 /**
- * Finds a module that inherits from its aggregator's parent, and is named after that: for the module
- * `gson` of `jjwt-extensions`, this is `jjwt-gson` below `jjwt-root`.
+ * Finds a module that inherits from its aggregator's parent, and is named after that: for the
+ * module `gson` of `jjwt-extensions`, this is `jjwt-gson` below `jjwt-root`.
  */
 function findSibling(
   module: string,
