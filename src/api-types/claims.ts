@@ -2,10 +2,11 @@
 import * as z from 'zod/mini'
 import { adminSpec, type Immutable } from '../slice/index.ts'
 
-/** A groupId or `group:artifact`, limited to the 1,024 bytes of a path. */
+/** A groupId, `group:artifact` or `organisation.*`, limited to the 1,024 bytes of a path. */
 const Target = z.string().check(z.minLength(1), z.maxLength(1_024))
 
 const Claim = z.object({
+  /** A group that ends in `.*` is an organisation, and includes its subgroups. */
   target: z.string(),
   kind: z.enum(['artifact', 'group']),
   /** Whether the target is claimed. False if it is only shared. */
@@ -43,6 +44,19 @@ export const listClaims = adminSpec({
   }),
 })
 
+export const addClaim = adminSpec({
+  name: 'add-claim',
+  description: 'Claim an organisation with all its subgroups',
+  right: 'administer',
+  audit: { action: 'claim', subject: '{target}' },
+  input: z.strictObject({ target: Target }),
+  output: z.object({
+    target: z.string(),
+    /** The proxy repositories that have supplied files of the organisation. */
+    suppliers: z.array(z.string()),
+  }),
+})
+
 export const removeClaim = adminSpec({
   name: 'remove-claim',
   description: 'Remove the claim that stops an artifact or group from being fetched from upstreams',
@@ -51,7 +65,7 @@ export const removeClaim = adminSpec({
   input: z.strictObject({ target: Target }),
   output: z.object({
     target: z.string(),
-    /** The artifact's groupId, if it is still claimed. */
+    /** The artifact's groupId or organisation, if it is still claimed. */
     claimedGroup: z.optional(z.string()),
     /** The `private_groups` entry that still covers the target. */
     privateGroup: z.optional(z.string()),

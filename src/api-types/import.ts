@@ -23,6 +23,9 @@ export const HISTORY_HEADERS = {
   downloadedMs: 'aether-last-download',
 } as const
 
+/** Marks a PUT as an import, which claims no organisation. Anyone may send it. */
+export const IMPORT_HEADER = 'aether-import'
+
 export const DEPLOYED_BY_LENGTH_MAX = 200
 
 /** Limit on files per lookup. It keeps requests below the JSON body limit, even with long paths. */

@@ -230,6 +230,8 @@ export const FEATURES = {
   'release-seals': 13,
   /** The control key `platform/hold`, despite which an older leader would start applications. */
   'restore-hold': 13,
+  /** Claims on `<organisation>.*`, and `isBuilt` in records. Ungated: older nodes ignore both. */
+  'organisation-claims': 13,
   /** `failOn` in stage records. Ungated: older nodes keep it, and check what the request names. */
   'stage-gates': 13,
   /** `READ_LEASE_CHANNEL`. Older nodes neither grant leases nor confirm withdrawals. */

@@ -148,7 +148,15 @@ function createPolicy(
       hosting,
       neededVersion: () => neededVersion(blockStore, repositories, stores.stageStore),
     }),
-    ownership: new Ownership({ store, tree, facts, repositories, privateGroups, claims }),
+    ownership: new Ownership({
+      store,
+      tree,
+      facts,
+      repositories,
+      privateGroups,
+      claims,
+      claimStore,
+    }),
     policy: new DownloadPolicy({
       privateGroups,
       repositories,

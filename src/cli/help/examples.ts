@@ -108,6 +108,7 @@ export const EXAMPLES: readonly string[] = [
   'aether block remove com.acme:app:1.0',
   "aether unblock 'org.apache.logging.log4j:log4j-core:[2.0,2.17.1)'",
   'aether claim list com.acme',
+  'aether claim add com.acme',
   'aether claim share org.lib:lib --with central',
   'aether claim unshare org.lib:lib --with central',
   'aether claim remove com.acme:app',

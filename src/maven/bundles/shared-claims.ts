@@ -8,7 +8,7 @@ import type { VersionList } from '../../bundle-format/index.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { type ClaimStore, isSharedWith, unclaimed } from '../policy/claims/claim-store.ts'
-import { targetAt, withGroup } from '../policy/claims/claim-target.ts'
+import { targetAt, withEnclosing } from '../policy/claims/claim-target.ts'
 import type { Claims } from '../policy/claims/claims.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import type { ArtifactStore } from '../store/store.ts'
@@ -35,7 +35,7 @@ export async function markShared(
       marked.push(list)
       continue
     }
-    const found = await claims.find(withGroup(targetAt('artifact', list.path)))
+    const found = await claims.find(withEnclosing(targetAt('artifact', list.path)))
     if (!found.ok) return found
     const isShared = found.value.some(({ entry }) => isSharedWith(entry, proxy))
     marked.push(isShared ? { ...list, isShared } : list)

@@ -5,9 +5,6 @@ import { artifactPath, endingOf, formatCoordinates, formatGav } from '../model/c
 import type { FileFact } from '../model/file-fact.ts'
 import { type ArtifactPath, readLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
-import { parentOf } from '../model/selector.ts'
-import { type ClaimStore, isClaimed, isSharedWith } from '../policy/claims/claim-store.ts'
-import { targetAt } from '../policy/claims/claim-target.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import { coveringGroup } from '../policy/private-groups.ts'
 import { isDeclaredAbsent, OfflineAnswers } from '../proxy/offline-answers.ts'
@@ -29,7 +26,6 @@ export type WantedRulesParts = {
   readonly facts: FactSource
   readonly repositories: Repositories
   readonly ownership: Ownership
-  readonly claimStore: ClaimStore
   readonly policy: DownloadPolicy
 }
 
@@ -98,7 +94,7 @@ export async function listingOf(
   if (isKnownOutside && isQueried) return ok('wanted')
   if (!isQueried || coveringGroup(projectGroups ?? [], layout.artifactDirectory.toLowerCase()))
     return ok('held-back')
-  const isOwn = await mayBeOwn(parts, queried, layout)
+  const isOwn = await ownership.mayBeOwn(queried, layout)
   return isOwn.ok ? ok(isOwn.value ? 'held-back' : 'wanted') : isOwn
 }
 
@@ -144,30 +140,4 @@ function isPlain(line: string): boolean {
 function satisfies(file: FileFact, layout: ArtifactPath): boolean {
   if (layout.snapshot?.kind !== 'literal') return file.path === layout.path
   return file.baseVersion === layout.baseVersion && endingOf(file) === endingOf(layout.coordinates)
-}
-
-/**
- * Reports whether the groupId is at, below or above one of ours. A claim covers only its own
- * groupId, but the name of an unreleased `com.acme.radar` must not leave either.
- */
-async function mayBeOwn(
-  { claimStore, tree, repositories }: WantedRulesParts,
-  proxies: readonly ProxyRepository[],
-  { artifactDirectory }: ArtifactPath,
-): Promise<Result<boolean, Refusal>> {
-  const group = parentOf(artifactDirectory)
-  const targets = [targetAt('artifact', artifactDirectory)]
-  for (let at = group; at !== ''; at = parentOf(at)) targets.push(targetAt('group', at))
-  for (const target of targets) {
-    const read = await claimStore.entry(target).read()
-    if (!read.ok) return read
-    const entry = read.value
-    if (entry && proxies.some((proxy) => isSharedWith(entry, proxy))) return ok(false)
-    if (isClaimed(entry)) return ok(true)
-  }
-  for (const { name } of repositories.hosted()) {
-    const isAboveOwn = await tree.has(name, group)
-    if (!isAboveOwn.ok || isAboveOwn.value) return isAboveOwn
-  }
-  return ok(false)
 }

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
-import { COMPLETE_HEADER } from '../../api-types/import.ts'
+import { COMPLETE_HEADER, IMPORT_HEADER } from '../../api-types/import.ts'
 import type { Digest } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Exchange } from '../../slice/index.ts'
@@ -342,6 +342,7 @@ export class MavenHttp {
       repository,
       path,
       actor: clientActor('deploy', principal, clientAddressOf(exchange)),
+      mayBeBuild: announced.history === undefined && !(IMPORT_HEADER in request.headers),
       isAbandoned: () => exchange.response.destroyed,
       ...announced,
       ...(existingBody && { sizeBytes: existingBody.value.sizeBytes }),

@@ -32,10 +32,12 @@ export function isReverseDomain(name: string): boolean {
   return TOP_LEVEL_DOMAIN.test(name)
 }
 
-/** Reports whether this is a large publisher, or a mere prefix such as `com` or `io.github`. */
+/** Reports whether this is a large publisher, or a mere prefix. */
 export function isPublicEverywhere(organisation: string): boolean {
-  return (
-    LARGE_PUBLISHER.test(`${organisation}.`) ||
-    !isSameOrganisation(organisation, `${organisation}._`)
-  )
+  return LARGE_PUBLISHER.test(`${organisation}.`) || isPrefixOnly(organisation)
+}
+
+/** Reports whether the name's subgroups are separate organisations, as in `com` or `io.github`. */
+export function isPrefixOnly(name: string): boolean {
+  return !isSameOrganisation(name, `${name}._`)
 }

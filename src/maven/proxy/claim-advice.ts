@@ -12,7 +12,7 @@ import type { Refusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
 import { isSnapshot } from '../model/version.ts'
 import { type EvidenceParts, hasCopies } from '../policy/claims/claim-evidence.ts'
-import { type ClaimTarget, targetAt, withGroup } from '../policy/claims/claim-target.ts'
+import { type ClaimTarget, targetAt, withEnclosing } from '../policy/claims/claim-target.ts'
 import type { Claims, FoundClaim } from '../policy/claims/claims.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { readContent } from '../store/content.ts'
@@ -66,6 +66,7 @@ export async function withClaimAdvice(
 ): Promise<readonly ExcludedUpstream[]> {
   const claim = excluded.find((each) => each.claim)?.claim
   if (claim === undefined || layout.kind !== 'artifact') return excluded
+  if (claim.target.kind === 'organisation') return excluded
   const specific = await (claim.target.kind === 'group'
     ? adviceForSibling(parts, claim, layout)
     : adviceForClaimed(parts, claim.target, layout))
@@ -80,7 +81,10 @@ export async function withClaimAdvice(
 
 /** Returns the remedy that is safe to suggest for every claim. */
 export function generalRemedy({ kind, name }: ClaimTarget): string {
-  const deploy = kind === 'group' ? '' : 'If you need this version, deploy it to this server. '
+  const deploy =
+    kind === 'group' || kind === 'organisation'
+      ? ''
+      : 'If you need this version, deploy it to this server. '
   return `${deploy}To see the claim: aether claim list ${shellWord(name)}`
 }
 
@@ -155,8 +159,11 @@ async function wasFetched(
     const has = await hasCopies(store, { repository, artifactDirectory: target.directory })
     if (!has.ok || has.value) return has
   }
-  const found = await claims.find(withGroup(target))
-  return found.ok ? ok(found.value.some(({ entry }) => entry.kind === 'foreign')) : found
+  const found = await claims.find(withEnclosing(target))
+  if (!found.ok) return found
+  return ok(
+    found.value.some((each) => each.target.kind === 'group' && each.entry.kind === 'foreign'),
+  )
 }
 
 /** Returns specific advice, if there is any, for an artifact whose group is claimed. */

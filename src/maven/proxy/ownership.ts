@@ -6,8 +6,14 @@ import type { FileFact } from '../model/file-fact.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import { METADATA_FILE, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
+import { parentOf } from '../model/selector.ts'
 import { isVersionNumber } from '../model/version-membership.ts'
-import { claimsTarget, isSharedWith } from '../policy/claims/claim-store.ts'
+import {
+  type ClaimStore,
+  claimsTarget,
+  isClaimed,
+  isSharedWith,
+} from '../policy/claims/claim-store.ts'
 import { targetAt, targetsCovering } from '../policy/claims/claim-target.ts'
 import type { Claims, FoundClaim } from '../policy/claims/claims.ts'
 import { coveringGroup } from '../policy/private-groups.ts'
@@ -24,6 +30,7 @@ type OwnershipParts = {
   readonly facts: FactSource
   readonly tree: Tree
   readonly claims: Claims
+  readonly claimStore: ClaimStore
   readonly repositories: Repositories
   /** The private groupIds. Each includes its subgroups. */
   readonly privateGroups: readonly string[]
@@ -43,7 +50,8 @@ export type Verdict = {
  * Decides which artifacts are our own, and which upstreams may supply the others. Without this,
  * anyone who publishes a higher version under the same name elsewhere could get it into every build
  * (dependency confusion). A proxy is trusted for the groups in its `allow` setting: that overrides
- * a claim on a group, but not a claim on an artifact.
+ * a claim on a group or organisation, but not a claim on an artifact. Its `exclusive` setting
+ * overrides only a claim on an organisation.
  */
 export class Ownership {
   readonly #parts: OwnershipParts
@@ -105,6 +113,32 @@ export class Ownership {
     return isArtifact ? ok(undefined) : this.judge(proxies, anyPlugin)
   }
 
+  /**
+   * Reports whether the groupId is at, below or above one of ours. Not every deploy claims its
+   * organisation, but the name of an unreleased `com.acme.radar` must not be passed on either.
+   */
+  async mayBeOwn(
+    proxies: readonly ProxyRepository[],
+    { artifactDirectory }: ArtifactPath,
+  ): Promise<Result<boolean, Refusal>> {
+    const { claimStore, tree, repositories } = this.#parts
+    const group = parentOf(artifactDirectory)
+    const targets = [targetAt('artifact', artifactDirectory)]
+    for (let at = group; at !== ''; at = parentOf(at)) targets.push(targetAt('group', at))
+    for (const target of targets) {
+      const read = await claimStore.entry(target).read()
+      if (!read.ok) return read
+      const entry = read.value
+      if (entry && proxies.some((proxy) => isSharedWith(entry, proxy))) return ok(false)
+      if (isClaimed(entry)) return ok(true)
+    }
+    for (const { name } of repositories.hosted()) {
+      const isAboveOwn = await tree.has(name, group)
+      if (!isAboveOwn.ok || isAboveOwn.value) return isAboveOwn
+    }
+    return ok(false)
+  }
+
   async #judgeByClaims(
     proxies: readonly ProxyRepository[],
     layout: UpstreamPath,
@@ -116,7 +150,7 @@ export class Ownership {
       found.value.some(({ entry }) => isSharedWith(entry, proxy)),
     )
     const claim = found.value.find(({ target, entry }) => claimsTarget(target, entry))
-    if (claim?.target.kind === 'group') {
+    if (claim?.target.kind === 'group' || claim?.target.kind === 'organisation') {
       // An import or bundle delivers a group's hosted files and proxy copies in any order, so
       // proxies with imported copies stay allowed.
       const imported = await this.#findSources(
@@ -125,7 +159,10 @@ export class Ownership {
         ({ isBrought }) => isBrought === true,
       )
       if (!imported.ok) return imported
-      return ok(claimedVerdict(proxies, [...shared, ...trusted, ...imported.value], claim))
+      const isWide = claim.target.kind === 'organisation'
+      const listing = proxies.filter(({ exclusive = [] }) => isWide && isBelow(exclusive, layout))
+      const allowed = [...shared, ...trusted, ...listing, ...imported.value]
+      return ok(claimedVerdict(proxies, allowed, claim))
     }
     if (claim !== undefined) {
       const isDeployedHere = shared.length === 0 ? ok(false) : await this.#isVersionDeployed(layout)
@@ -231,7 +268,8 @@ function claimedVerdict(
 ): Verdict {
   const { target, entry } = claim
   const subject = target.kind === 'group' ? `the group ${target.name}` : target.name
-  const reason = `${subject} is claimed as your own, since it was deployed to '${entry.repository}'`
+  const cause = entry.repository === '' ? '' : `, since it was deployed to '${entry.repository}'`
+  const reason = `${subject} is claimed as your own${cause}`
   const allowedInOrder = proxies.filter((proxy) => allowed.includes(proxy))
   return verdictOf(proxies, allowedInOrder, { reason, remedy: generalRemedy(target), claim })
 }

@@ -8,7 +8,7 @@ import { METADATA_FILE, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { type EvidenceParts, hasCopies } from '../policy/claims/claim-evidence.ts'
 import { isSharedWith } from '../policy/claims/claim-store.ts'
-import { targetAt, withGroup } from '../policy/claims/claim-target.ts'
+import { targetAt, withEnclosing } from '../policy/claims/claim-target.ts'
 import type { Claims } from '../policy/claims/claims.ts'
 import type { Ownership } from '../proxy/ownership.ts'
 
@@ -41,7 +41,7 @@ async function checkArtifact(
   if (!verdict.ok) return verdict
   if (verdict.value.queried.length === 0) return ok(undefined)
   const target = targetAt('artifact', artifactDirectory)
-  const claimed = await claims.find(withGroup(target))
+  const claimed = await claims.find(withEnclosing(target))
   if (!claimed.ok) return claimed
   const unshared = verdict.value.queried.filter(
     (proxy) => !claimed.value.some(({ entry }) => isSharedWith(entry, proxy)),

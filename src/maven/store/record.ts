@@ -49,6 +49,8 @@ export type FileRecord = {
   readonly publisher: string
   /** Packaging that a POM declares. Absent for other files and for unreadable POMs. */
   readonly packaging?: string
+  /** Set for the POM of a project that a build has deployed. It claims its organisation. */
+  readonly isBuilt?: true
   /**
    * Reference that keeps the file's bytes in the blob store. Absent for inline files, and in
    * records written by early releases.

@@ -52,7 +52,7 @@ export type Destination = {
 
 export type NewFile = {
   readonly layout: LayoutPath
-  readonly record: Pick<FileRecord, 'sizeBytes' | 'sums' | 'origin'>
+  readonly record: Pick<FileRecord, 'sizeBytes' | 'sums' | 'origin' | 'isBuilt'>
   readonly replaces?: FileRecord | undefined
   /** Set if the write moves the replaced record to the trash, with its blob reference. */
   readonly keepsReplacedBlob?: boolean | undefined
@@ -210,7 +210,7 @@ export class Admission {
     write: AdmittedWrite,
   ): Promise<Result<readonly MapOperation[], Refusal>> {
     const { tree, claims, locations, store } = this.#parts
-    const toClaim = repository.type === 'hosted' ? write.files.map(({ layout }) => layout) : []
+    const toClaim = repository.type === 'hosted' ? write.files : []
     const hasRelease = !isStage(repository) && write.files.some(({ layout }) => isRelease(layout))
     const [added, claimed, located] = await Promise.all([
       tree.add(repository.name, write.artifactDirectory),

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { BATCH_FILE_BYTES_MAX, type FileHistory } from '../../api-types/import.ts'
+import { BATCH_FILE_BYTES_MAX, type FileHistory, IMPORT_HEADER } from '../../api-types/import.ts'
 import { streamOf } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
@@ -222,6 +222,7 @@ export class ImportUpload {
     const isCopy = origin !== undefined
     if (sizeBytes === 0 && sum === undefined) return ok({ missing: 'it is empty' })
     const headers = {
+      [IMPORT_HEADER]: 'true',
       ...headersOf(sum),
       ...(history && historyHeaders(history, { modifiedMs, isCopy })),
       ...(isCopy && { 'aether-origin': origin }),

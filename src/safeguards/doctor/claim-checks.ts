@@ -1,7 +1,10 @@
 /** Checks whether the protection against dependency confusion hides files that builds need. */
+import type { Claim } from '../../api-types/claims.ts'
 import { shareCommand, shareOneArtifactCommand } from '../../api-types/claims-text.ts'
+import { shellWord } from '../../base/shell-word.ts'
+import { isPublicEverywhere, organisationOf } from '../../maven/model/index.ts'
 import type { Facts } from './facts.ts'
-import { type Finding, notChecked, orGood, warning, withResponse } from './finding.ts'
+import { type Finding, good, notChecked, orGood, warning, withResponse } from './finding.ts'
 
 /** Maximum warnings about individual claims. More would bury the findings of other checks. */
 const REPORTED_MAX = 5
@@ -44,6 +47,22 @@ export function checkClaims(facts: Facts): Finding[] {
     if (!isComplete) findings.push(notChecked('some claims were not checked', LIST_COMMAND))
     return orGood(findings, 'no claim hides upstream versions of a cached library')
   })
+}
+
+/** Names the claimed organisations, or proposes the one with the most claims, if there is one. */
+export function checkOrganisations(claims: readonly Claim[]): Finding | undefined {
+  const targets = claims.filter(({ isClaimed }) => isClaimed).map(({ target }) => target)
+  const claimed = targets.filter((target) => target.endsWith('.*'))
+  if (claimed.length > 0) return good(`claimed with all subgroups: ${claimed.join(', ')}`)
+  const byOrganisation = Map.groupBy(targets, (target) => organisationOf(target.replace(/:.*/, '')))
+  const [largest] = [...byOrganisation]
+    .filter(([name]) => !isPublicEverywhere(name))
+    .sort(([, a], [, b]) => b.length - a.length)
+  if (largest === undefined) return undefined
+  return warning(
+    `upstreams are queried for new groupIds below ${largest[0]}`,
+    `if that is your organisation: aether claim add ${shellWord(largest[0])}`,
+  )
 }
 
 export function checkStoppedCopies(facts: Facts): Finding[] {

@@ -1,6 +1,7 @@
 /** Security checks: TLS, encryption at rest, keys, anonymous access, tokens and private groups. */
 import { roughDuration } from '../../base/duration.ts'
 import { shellWord } from '../../base/shell-word.ts'
+import { checkOrganisations } from './claim-checks.ts'
 import type { Facts } from './facts.ts'
 import {
   type Finding,
@@ -161,8 +162,12 @@ export function checkPrivateGroups(facts: Facts): Finding[] {
       const [, value = ''] = setting ?? []
       const groups = String(value)
       if (groups !== '') return good(`upstreams are never queried for ${groups}`)
+      const claims = facts.claims.ok ? facts.claims.value.claims : []
       const next = `set private_groups = ["com.example"], ${THEN_RESTART}`
-      return warning('upstreams are also queried for your own groupIds', next)
+      return (
+        checkOrganisations(claims) ??
+        warning('upstreams are also queried for your own groupIds', next)
+      )
     })
   })
 }

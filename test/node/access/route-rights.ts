@@ -200,6 +200,7 @@ export const ROUTES = {
 
 /** The admin methods of services by `<service>/<method>`, whether by GET or by POST. */
 export const ADMIN_METHODS = {
+  'artifact-repo/add-claim': ADMIN,
   'artifact-repo/add-repository': ADMIN,
   'artifact-repo/advisory': READ_PART,
   'artifact-repo/advisory-status': READ_PART,

@@ -41,6 +41,21 @@ export async function list(target: string | undefined, session: Session): Comman
   return ok({ data: listed.value, text })
 }
 
+/** Runs `aether claim add`. */
+export async function add(organisation: string, session: Session): CommandOutcome {
+  const added = await callRepository(session.server, api.addClaim, { target: organisation })
+  if (!added.ok) return added
+  const { target, suppliers } = added.value
+  for (const upstream of suppliers) {
+    warn(
+      session,
+      `${upstream} has supplied files of ${target}, and is no longer asked for others. To allow a public groupId: aether claim share <groupId> --with ${shellWord(upstream)}`,
+    )
+  }
+  const text = `Claimed ${target}. To undo it: aether claim remove ${shellWord(target)}`
+  return ok({ data: added.value, text: plain(text) })
+}
+
 /** Runs `aether claim share`, which lets an upstream supply a claimed artifact or groupId. */
 export async function share(target: string, upstream: string, { server }: Session): CommandOutcome {
   const shared = await callRepository(server, api.shareClaim, { target, upstream })
@@ -72,10 +87,13 @@ export async function remove(target: string, { server }: Session): CommandOutcom
   const removed = await callRepository(server, api.removeClaim, { target })
   if (!removed.ok) return removed
   const { claimedGroup, privateGroup } = removed.value
-  const lines = [`Removed the claim on ${target}. The next deploy can recreate the claim.`]
+  const outlook = target.endsWith('.*')
+    ? 'Only aether claim add recreates it.'
+    : 'The next deploy can recreate the claim.'
+  const lines = [`Removed the claim on ${target}. ${outlook}`]
   if (!target.includes(':')) {
     lines.push(
-      `Claims on individual artifacts with this groupId were not removed. To list them: aether claim list ${shellWord(target)}`,
+      `Claims on its artifacts and subgroups were not removed. To list them: aether claim list ${shellWord(target.replace(/\.\*$/, ''))}`,
     )
   }
   if (claimedGroup !== undefined) {

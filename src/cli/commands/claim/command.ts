@@ -16,6 +16,10 @@ export function defineClaim(program: Command, run: Run): void {
       run(async (session) => (await commands()).list(target, session)),
     )
   claim
+    .command('add <organisation>')
+    .description('claim an organisation, such as com.acme, with all its subgroups')
+    .action((target: string) => run(async (session) => (await commands()).add(target, session)))
+  claim
     .command('share <group[:artifact]>')
     .description(
       'allow upstream versions of a claimed artifact or groupId, such as a library that you patched',
@@ -33,7 +37,7 @@ export function defineClaim(program: Command, run: Run): void {
     )
   claim
     .command('remove <group[:artifact]>')
-    .description('remove a claim; the next deploy recreates it')
+    .description('remove a claim; unless it is on an organisation, the next deploy recreates it')
     .action((target: string) => run(async (session) => (await commands()).remove(target, session)))
   claim
     .command('copies')

@@ -1,16 +1,19 @@
 /** The admin methods behind `aether claim`. */
 import * as api from '../../../api-types/claims.ts'
+import { GROUP_IDS } from '../../../api-types/repository-settings.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { type AdminMethod, defineAdminMethod } from '../../../slice/index.ts'
-import { type Refusal, refusal } from '../../model/refusal.ts'
+import { isPrefixOnly, organisationOf } from '../../model/organisation.ts'
+import { invalidValue, type Refusal, refusal } from '../../model/refusal.ts'
 import type { ProxyRepository } from '../../repositories/repository.ts'
 import { exclusiveElsewhere } from '../../repositories/upstream-policy.ts'
 import { coveringGroup } from '../private-groups.ts'
 import type { ClaimDerivation } from './claim-derivation.ts'
+import { suppliersOf } from './claim-evidence.ts'
 import { type ClaimParts, listClaims, listStoppedCopies } from './claim-list.ts'
 import { type ClaimEntry, isClaimed, sharesWithout, unclaimed } from './claim-store.ts'
-import { type ClaimTarget, parseClaimTarget, withGroup } from './claim-target.ts'
+import { type ClaimTarget, parseClaimTarget, targetNamed, withEnclosing } from './claim-target.ts'
 
 type Sharing = { readonly target: string; readonly upstream: string }
 
@@ -29,6 +32,9 @@ export function claimMethods(
       const page = await listClaims(parts(), principal, target.value, after)
       return page.ok ? ok({ ...page.value, isComplete }) : page
     }),
+    defineAdminMethod(api.addClaim, ({ target }, { principal }) =>
+      addClaim(parts(), target, principal.name),
+    ),
     defineAdminMethod(api.removeClaim, ({ target }) => removeClaim(parts(), target)),
     defineAdminMethod(api.shareClaim, (input, { principal }) =>
       share(parts(), input, principal.name),
@@ -36,6 +42,22 @@ export function claimMethods(
     defineAdminMethod(api.unshareClaim, (input) => unshare(parts(), input)),
     defineAdminMethod(api.listStoppedCopies, () => listStoppedCopies(parts())),
   ]
+}
+
+async function addClaim(parts: ClaimParts, text: string, by: string) {
+  const name = text.replace(/\.\*$/, '')
+  if (!GROUP_IDS.pattern.test(name) || organisationOf(name) !== name || isPrefixOnly(name)) {
+    const detail = `${text} is not an organisation, such as com.acme or io.github.alice. List other groupIds in the private_groups setting.`
+    return invalidValue(text, detail)
+  }
+  const target = targetNamed(`${name}.*`)
+  const suppliers = await suppliersOf(parts, target)
+  if (!suppliers.ok) return suppliers
+  const added = unclaimed({ repository: '', by, timeMs: parts.store.nowMs() })
+  const written = await parts.claimStore
+    .entry(target)
+    .update((entry = added) => ({ ...entry, kind: 'claimed' }))
+  return written.ok ? ok({ target: target.name, suppliers: [...suppliers.value] }) : written
 }
 
 export async function removeClaim(parts: ClaimParts, name: string) {
@@ -81,17 +103,24 @@ async function unshare(parts: ClaimParts, sharing: Sharing) {
   return written.ok ? ok(sharing) : written
 }
 
-/** Parses a target name, and finds the target's own entry and the claim on its group. */
+/** Parses a target name, and finds the target's own entry and the claim that encloses it. */
 async function lookUp({ claims }: ClaimParts, name: string) {
   const target = parseClaimTarget(name)
   if (!target.ok) return target
-  const found = await claims.find(withGroup(target.value))
+  const found = await claims.find(withEnclosing(target.value))
   if (!found.ok) return found
-  return ok({
-    target: target.value,
-    ownEntry: found.value.find((claim) => claim.target.name === name)?.entry,
-    claimedGroup: found.value.find((claim) => claim.target.name !== name && isClaimed(claim.entry)),
-  })
+  const stored = found.value.find((claim) => claim.target.name === name)?.entry
+  const enclosing = found.value.find(
+    (claim) => claim.target.name !== name && isClaimed(claim.entry),
+  )
+  if (target.value.kind !== 'group' || enclosing === undefined) {
+    return ok({ target: target.value, ownEntry: stored, claimedGroup: enclosing })
+  }
+  // The organisation's claim counts as the group's own, so that it can be removed for the group.
+  const ownEntry = isClaimed(stored)
+    ? stored
+    : { ...enclosing.entry, sharedWith: stored?.sharedWith ?? [] }
+  return ok({ target: target.value, ownEntry, claimedGroup: undefined })
 }
 
 /** Finds the proxy to share a claim with. Fails if a setting would still exclude that upstream. */

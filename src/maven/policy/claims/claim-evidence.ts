@@ -75,6 +75,22 @@ export async function isGroupFetched(
   return ok(false)
 }
 
+/** Returns the proxies that have ever supplied a file of the organisation, in any layout. */
+export async function suppliersOf(
+  { tree, repositories }: EvidenceParts,
+  { directory }: ClaimTarget,
+): Promise<Result<readonly string[], Refusal>> {
+  const suppliers = new Set<string>()
+  for (const { name } of repositories.proxies()) {
+    for (const each of [directory, directory.replaceAll('/', '.')]) {
+      const has = await tree.has(name, each)
+      if (!has.ok) return has
+      if (has.value) suppliers.add(name)
+    }
+  }
+  return ok([...suppliers])
+}
+
 /**
  * Reports whether a proxy has cached the artifact. Evicted copies count: builds still need them.
  */

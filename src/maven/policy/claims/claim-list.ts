@@ -10,7 +10,7 @@ import { type Stream, streamVersions, walkDirectories } from '../../store/walk.t
 import { coveringGroup, isFetched } from '../private-groups.ts'
 import { type EvidenceParts, hasCopies, isGroupFetched } from './claim-evidence.ts'
 import { type ClaimStore, isClaimed, isSharedWith } from './claim-store.ts'
-import { type ClaimTarget, targetNamed, withGroup } from './claim-target.ts'
+import { type ClaimTarget, targetNamed, withEnclosing } from './claim-target.ts'
 import type { Claims, FoundClaim } from './claims.ts'
 
 export type ClaimParts = EvidenceParts & {
@@ -55,11 +55,17 @@ async function* claimsMatching(
   after: string | undefined,
 ): Stream<FoundClaim> {
   if (filter?.kind === 'artifact') {
-    const found = await claims.find(withGroup(filter))
+    const found = await claims.find(withEnclosing(filter))
     if (!found.ok) return yield found
     return yield* found.value.map((claim) => ok(claim))
   }
   const prefix = filter?.name ?? ''
+  if (filter?.kind === 'group' && after === undefined) {
+    const found = await claims.find(withEnclosing(filter))
+    if (!found.ok) return yield found
+    const above = found.value.filter(({ target }) => !target.name.startsWith(prefix))
+    yield* above.map((claim) => ok(claim))
+  }
   for await (const found of claimStore.entries(prefix, after)) {
     if (!found.ok) return yield found
     const [name, entry] = found.value
@@ -79,7 +85,7 @@ async function describe(
   const shared = parts.repositories.proxies().filter((proxy) => isSharedWith(entry, proxy))
   return ok({
     target: target.name,
-    kind: target.kind === 'group' ? 'group' : 'artifact',
+    kind: target.name.includes(':') ? 'artifact' : 'group',
     isClaimed: isClaimed(entry),
     repository: entry.repository,
     by: entry.by,
@@ -99,14 +105,15 @@ async function hiddenUpstreams(
 ): Promise<Result<readonly string[], Refusal>> {
   const { repositories, claims, privateGroups } = parts
   const { directory: artifactDirectory } = target
-  if (entry.kind !== 'claimed') return ok([])
+  // An organisation with cached copies is claimed only by `claim add`, which reports them.
+  if (entry.kind !== 'claimed' || target.kind === 'organisation') return ok([])
   if (coveringGroup(privateGroups, artifactDirectory) !== undefined) return ok([])
   const names: string[] = []
   for (const proxy of repositories.proxies()) {
     const has = await hasClaimedCopies(parts, proxy, target)
     if (!has.ok) return has
     if (!has.value) continue
-    const covering = await claims.find(withGroup(target))
+    const covering = await claims.find(withEnclosing(target))
     if (!covering.ok) return covering
     const isShared = covering.value.some((claim) => isSharedWith(claim.entry, proxy))
     if (!isShared) names.push(proxy.name)

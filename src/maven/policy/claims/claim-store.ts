@@ -11,7 +11,7 @@ import type { ArtifactStore } from '../../store/store.ts'
 import type { Stream } from '../../store/walk.ts'
 import type { ClaimTarget } from './claim-target.ts'
 
-/** The deploy that caused a claim. */
+/** The deploy that caused a claim. After `claim add`, `repository` is empty. */
 export type ClaimCause = {
   readonly repository: string
   readonly by: string
@@ -24,8 +24,9 @@ export type ClaimEntry = ClaimCause & {
    * The claim's state:
    * - `claimed` applies to all files.
    * - `claimed-module` applies only to files outside Maven's layout.
-   * - `foreign` is a group that was fetched from an upstream before its first deploy.
-   * - `open` is a claim that was removed, or an entry that only holds shares. A deploy claims it.
+   * - `foreign` is a group or organisation that was fetched from an upstream before its first deploy.
+   * - `open` is a claim that was removed, or an entry that only holds shares. A deploy claims it,
+   *   unless it is an organisation.
    */
   readonly kind: 'claimed' | 'claimed-module' | 'foreign' | 'open'
   /**

@@ -3,13 +3,14 @@ import { ok, type Result } from '../../../base/result.ts'
 import { idsOf } from '../../model/artifact-ids.ts'
 import { formatGa } from '../../model/coordinates.ts'
 import type { LayoutPath } from '../../model/layout.ts'
+import { organisationAt } from '../../model/organisation.ts'
 import { invalidValue, type Refusal } from '../../model/refusal.ts'
 import { parentOf, parseSelector } from '../../model/selector.ts'
 
 export type ClaimTarget = {
-  /** The target's kind. A `module` is an artifact in the Ivy or sbt layout. */
-  readonly kind: 'artifact' | 'module' | 'group'
-  /** A groupId, or `group:artifact`. */
+  /** A `module` is an artifact in the Ivy or sbt layout. Only an `organisation` has subgroups. */
+  readonly kind: 'artifact' | 'module' | 'group' | 'organisation'
+  /** A groupId, `group:artifact`, or an organisation such as `com.acme.*`. */
   readonly name: string
   readonly directory: string
 }
@@ -20,7 +21,9 @@ export type ClaimTarget = {
  */
 const IVY_MODULE = /^(.+\/.+)\/\d[^/]*(?:\/[^/]+)?$/
 
+/** Returns the target at the directory, or the organisation that contains it. */
 export function targetAt(kind: ClaimTarget['kind'], directory: string): ClaimTarget {
+  if (kind === 'organisation') return targetNamed(`${organisationAt(directory)}.*`)
   if (kind === 'group') return { kind, name: directory.replaceAll('/', '.'), directory }
   return { kind, name: formatGa(idsOf(directory)), directory }
 }
@@ -28,19 +31,26 @@ export function targetAt(kind: ClaimTarget['kind'], directory: string): ClaimTar
 /** Converts a name to its target. The name must already be validated. */
 export function targetNamed(name: string): ClaimTarget {
   const [groupId = '', artifactId] = name.split(':')
-  const directory = groupId.replaceAll('.', '/')
+  const directory = groupId.replace(/\.\*$/, '').replaceAll('.', '/')
+  if (name.endsWith('.*')) return { kind: 'organisation', name, directory }
   if (artifactId === undefined) return { kind: 'group', name, directory }
   return { kind: 'artifact', name, directory: `${directory}/${artifactId}` }
 }
 
 export function parseClaimTarget(text: string): Result<ClaimTarget, Refusal> {
-  const isValid = /^[^:/]+(?::[^:/]+)?$/.test(text) && parseSelector(text).ok
+  const isValid =
+    /^[^:/]+(?::[^:/]+)?$/.test(text) && parseSelector(text.replace(/^([^:]+)\.\*$/, '$1')).ok
   if (isValid) return ok(targetNamed(text))
   return invalidValue(text, `"${text}" is not a group or group:artifact.`)
 }
 
-/** Returns the target, followed by its group if it is not a group itself. */
-export function withGroup(target: ClaimTarget): readonly ClaimTarget[] {
+/** Returns the target, followed by the group and the organisation that contain it. */
+export function withEnclosing(target: ClaimTarget): readonly ClaimTarget[] {
+  if (target.kind === 'organisation') return [target]
+  return [...withGroup(target), targetAt('organisation', target.directory)]
+}
+
+function withGroup(target: ClaimTarget): readonly ClaimTarget[] {
   const group = parentOf(target.directory)
   return target.kind === 'group' || group === '' ? [target] : [target, targetAt('group', group)]
 }
@@ -53,10 +63,10 @@ export function targetsClaimedBy(layout: LayoutPath): readonly ClaimTarget[] {
   return module ? [targetAt('module', module)] : []
 }
 
-/** Returns the targets whose claims can prevent fetching the file from upstreams, groups last. */
+/** Returns the targets whose claims can prevent fetching the file from upstreams, widest last. */
 export function targetsCovering(layout: LayoutPath): readonly ClaimTarget[] {
   const ownDirectory = layout.artifactDirectory
-  if (layout.kind !== 'other') return withGroup(targetAt('artifact', ownDirectory))
+  if (layout.kind !== 'other') return withEnclosing(targetAt('artifact', ownDirectory))
   // A file outside Maven's layout may be in a group, artifact or version directory.
   const parent = parentOf(ownDirectory)
   const possibleArtifacts = [ownDirectory, parent].filter((path) => path !== '')
@@ -65,5 +75,6 @@ export function targetsCovering(layout: LayoutPath): readonly ClaimTarget[] {
     ...possibleArtifacts.map((directory) => targetAt('artifact', directory)),
     ...targetsClaimedBy(layout),
     ...possibleGroups.map((directory) => targetAt('group', directory)),
+    targetAt('organisation', ownDirectory),
   ]
 }

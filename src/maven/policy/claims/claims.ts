@@ -1,12 +1,15 @@
 import { ok, type Result } from '../../../base/result.ts'
 import type { Hosting } from '../../../slice/index.ts'
 import type { LayoutPath } from '../../model/layout.ts'
+import { isPublicEverywhere, organisationAt } from '../../model/organisation.ts'
 import type { Refusal } from '../../model/refusal.ts'
+import { parentOf } from '../../model/selector.ts'
 import { isStageName } from '../../repositories/stage-store.ts'
+import type { FileRecord } from '../../store/record.ts'
 import { isRestoreRunning } from '../../store/restore-state.ts'
-import { type EvidenceParts, findDeploy, isGroupFetched } from './claim-evidence.ts'
+import { type EvidenceParts, findDeploy, isGroupFetched, suppliersOf } from './claim-evidence.ts'
 import { type ClaimCause, type ClaimEntry, type ClaimStore, claimsTarget } from './claim-store.ts'
-import { type ClaimTarget, targetsClaimedBy } from './claim-target.ts'
+import { type ClaimTarget, targetAt, targetsClaimedBy } from './claim-target.ts'
 
 type ClaimsParts = EvidenceParts & {
   readonly claimStore: ClaimStore
@@ -15,19 +18,25 @@ type ClaimsParts = EvidenceParts & {
 
 export type FoundClaim = { readonly target: ClaimTarget; readonly entry: ClaimEntry }
 
+type ClaimingFile = { readonly layout: LayoutPath; readonly record: Pick<FileRecord, 'isBuilt'> }
+
 /** Reports whether an entry must be left unchanged. */
 type IsSettled = (target: ClaimTarget, entry: ClaimEntry | undefined) => boolean
 
+/** The first build's deploy decides on an organisation, and only commands change that. */
 const isSettledForDeploy: IsSettled = (target, entry) =>
-  claimsTarget(target, entry) || entry?.kind === 'foreign'
+  target.kind === 'organisation'
+    ? entry !== undefined
+    : claimsTarget(target, entry) || entry?.kind === 'foreign'
 
 /** Derivation leaves a removed claim open. Only a deploy restores it. */
 const isSettledForDerivation: IsSettled = (target, entry) =>
   isSettledForDeploy(target, entry) || entry?.kind === 'open'
 
 /**
- * Tracks which artifacts and groups are our own. A deploy claims them, and only a command removes a
- * claim. Files stored by version 0.4.0 have no claim entries, so a lookup derives a missing entry.
+ * Tracks which artifacts, groups and organisations are our own. A deploy claims them, and only a
+ * command removes a claim. Files stored by version 0.4.0 have no claim entries, so a lookup derives
+ * a missing entry, but never an organisation's.
  */
 export class Claims {
   readonly #parts: ClaimsParts
@@ -37,25 +46,30 @@ export class Claims {
   }
 
   /** Makes the claims for files that enter a hosted repository. Existing claims cause no write. */
-  make(files: readonly LayoutPath[], cause: ClaimCause): Promise<Result<unknown, Refusal>> {
-    return this.#claimAll(files, cause, isSettledForDeploy)
+  make(files: readonly ClaimingFile[], cause: ClaimCause): Promise<Result<unknown, Refusal>> {
+    const targets = files.flatMap(({ layout, record }) => {
+      const directory = layout.artifactDirectory
+      const isOwn = record.isBuilt && !isPublicEverywhere(organisationAt(parentOf(directory)))
+      return [...targetsClaimedBy(layout), ...(isOwn ? [targetAt('organisation', directory)] : [])]
+    })
+    return this.#claimAll(targets, cause, isSettledForDeploy)
   }
 
   /** Makes the claims for a file that is already stored, except claims that were removed. */
   derive(file: LayoutPath, cause: ClaimCause): Promise<Result<unknown, Refusal>> {
-    return this.#claimAll([file], cause, isSettledForDerivation)
+    return this.#claimAll(targetsClaimedBy(file), cause, isSettledForDerivation)
   }
 
   /**
    * Returns the entries of the targets that have one, and derives missing entries from stored
-   * files. The last target's directory must contain all others.
+   * files. Each target must be inside the following ones. A group whose claim was removed is exempt
+   * from its organisation's claim.
    */
   async find(targets: readonly ClaimTarget[]): Promise<Result<readonly FoundClaim[], Refusal>> {
-    const outermost = targets.at(-1)
-    if (outermost === undefined) return ok([])
+    const outermost = targets.findLast(({ kind }) => kind !== 'organisation')
     // For an upstream's library, this single round of reads is all that the lookup costs.
     const [holders, ...entries] = await Promise.all([
-      this.#findHolders(outermost.directory),
+      outermost ? this.#findHolders(outermost.directory) : ok([]),
       ...targets.map((target) => this.#parts.claimStore.entry(target).read()),
     ])
     if (!holders.ok) return holders
@@ -67,14 +81,17 @@ export class Claims {
       if (!entry.ok) return entry
       if (entry.value !== undefined) found.push({ target, entry: entry.value })
     }
-    return ok(found)
+    const isExempt = found.some(
+      ({ target, entry }) => target.kind === 'group' && entry.kind === 'open',
+    )
+    return ok(isExempt ? found.filter(({ target }) => target.kind !== 'organisation') : found)
   }
 
-  async #claimAll(files: readonly LayoutPath[], cause: ClaimCause, isSettled: IsSettled) {
+  async #claimAll(all: readonly ClaimTarget[], cause: ClaimCause, isSettled: IsSettled) {
     // A stage makes no claims: they would hide the upstream's versions before anything is
     // published.
     if (isStageName(cause.repository)) return ok(undefined)
-    const targets = new Map(files.flatMap(targetsClaimedBy).map((target) => [target.name, target]))
+    const targets = new Map(all.map((target) => [target.name, target]))
     // The local replica is checked first, so a deploy with existing claims does not wait for the
     // claims partition. If it races with the removal of its claim, the deploy counts as earlier.
     const results = await Promise.all(
@@ -93,9 +110,9 @@ export class Claims {
     return results.find((each) => !each.ok) ?? ok(undefined)
   }
 
-  /** Creates a first claim without a read. A group's claim needs reads anyway. */
+  /** Creates a first claim without a read. A wider claim needs reads anyway. */
   async #tryCreate(target: ClaimTarget, cause: ClaimCause): Promise<Result<boolean, Refusal>> {
-    if (target.kind === 'group') return ok(false)
+    if (target.kind === 'group' || target.kind === 'organisation') return ok(false)
     const entry = await this.#newEntry(target, cause)
     return entry.ok ? this.#parts.claimStore.entry(target).tryCreate(entry.value) : entry
   }
@@ -105,7 +122,7 @@ export class Claims {
     stored: ClaimEntry | undefined,
     holders: readonly string[],
   ): Promise<Result<ClaimEntry | undefined, Refusal>> {
-    if (isSettledForDerivation(target, stored)) return ok(stored)
+    if (target.kind === 'organisation' || isSettledForDerivation(target, stored)) return ok(stored)
     for (const repository of holders) {
       const cause = await findDeploy(this.#parts, repository, target)
       if (!cause.ok) return cause
@@ -124,12 +141,18 @@ export class Claims {
   }
 
   async #newEntry(target: ClaimTarget, cause: ClaimCause): Promise<Result<ClaimEntry, Refusal>> {
-    const isForeign =
-      target.kind === 'group' ? await isGroupFetched(this.#parts, target) : ok(false)
+    const isForeign = await this.#isForeign(target)
     if (!isForeign.ok) return isForeign
     if (isForeign.value) return ok({ ...cause, kind: 'foreign', sharedWith: [] })
     const kind = target.kind === 'module' ? 'claimed-module' : 'claimed'
     return ok({ ...cause, kind, sharedWith: [] })
+  }
+
+  async #isForeign(target: ClaimTarget): Promise<Result<boolean, Refusal>> {
+    if (target.kind === 'group') return isGroupFetched(this.#parts, target)
+    const suppliers =
+      target.kind === 'organisation' ? await suppliersOf(this.#parts, target) : ok([])
+    return suppliers.ok ? ok(suppliers.value.length > 0) : suppliers
   }
 
   #writeUnlessSettled({ target, entry }: FoundClaim, isSettled: IsSettled) {

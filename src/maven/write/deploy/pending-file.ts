@@ -27,7 +27,7 @@ import {
 import type { ReplacementWait } from './replacement-wait.ts'
 import type { Content } from './request-body.ts'
 import type { DeployerParts, Stored, UploadOf } from './upload.ts'
-import { readUploadedPom, rejectArchiveAsPom } from './uploaded-pom.ts'
+import { readUploadedPom, rejectArchiveAsPom, type UploadedPom } from './uploaded-pom.ts'
 
 type Received = {
   readonly request: UploadOf<ArtifactPath | OtherPath>
@@ -191,9 +191,9 @@ export class PendingFile {
   ): Promise<Result<FilePlan, Refusal>> {
     const { store } = this.#parts
     const { content, checksums } = this.#received
-    const { path, actor, kind, layout, history } = this.request
-    const packaging = await this.#readPackaging(content)
-    if (!packaging.ok) return packaging
+    const { path, actor, kind, layout, history, mayBeBuild } = this.request
+    const pom = await this.#readPom(content)
+    if (!pom.ok) return pom
     const needsKind = kind !== undefined && isAmbiguous(kind) && isSnapshotFile(layout)
     const checked = await this.#verifyChecksums(content, { ...storedSums.earlySums, ...checksums })
     if (!checked.ok) return checked
@@ -212,7 +212,8 @@ export class PendingFile {
       sums: content.sums,
       ...checked.value,
       publisher: actor.name,
-      ...(packaging.value === undefined ? {} : { packaging: packaging.value }),
+      ...(pom.value === undefined ? {} : { packaging: pom.value.packaging }),
+      ...(mayBeBuild && pom.value?.isProject ? { isBuilt: true } : {}),
       ...(isPathAssigned ? { assigned: true } : {}),
       ...(leftoversUntilMs === undefined ? {} : { leftoversUntilMs }),
       ...(needsKind ? { kind } : {}),
@@ -279,10 +280,8 @@ export class PendingFile {
     })
   }
 
-  /**
-   * Returns the packaging that a POM declares, or undefined for other files and malformed POMs.
-   */
-  async #readPackaging(content: Content): Promise<Result<string | undefined, Refusal>> {
+  /** Parses a POM. Returns undefined for other files and malformed POMs. */
+  async #readPom(content: Content): Promise<Result<UploadedPom | undefined, Refusal>> {
     const { layout, history } = this.request
     const isPom =
       layout.kind === 'artifact' &&
@@ -294,7 +293,7 @@ export class PendingFile {
     if (!pom.ok) return pom
     // An import copies whatever the other server has.
     if (pom.value === undefined && history === undefined) return rejectArchiveAsPom(blobs, content)
-    return ok(pom.value?.packaging)
+    return pom
   }
 }
 

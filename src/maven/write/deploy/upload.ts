@@ -33,6 +33,8 @@ export type UploadRequest = {
   readonly writer?: AdmissionRequest['writer']
   /** The file's history on another server. It is stored only if the file is new here. */
   readonly history?: FileHistory | undefined
+  /** Set for a PUT that is not part of an import. */
+  readonly mayBeBuild?: boolean
   /** Classifier and extension, if the client states them in addition to the path. */
   readonly kind?: FileKind
   /** SHA-256 that the client announced in the request headers. */

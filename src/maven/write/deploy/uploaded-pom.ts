@@ -3,8 +3,15 @@ import type { BlobStore } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type PomFacts, parsePom } from '../../model/pom.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
+import { decodeXml } from '../../model/xml.ts'
 import { readContent } from '../../store/content.ts'
 import type { Content } from './request-body.ts'
+
+/** `isProject` is false for the bare POM of a vendor's jar. */
+export type UploadedPom = PomFacts & { readonly isProject: boolean }
+
+/** A search is enough, and spares parsing the thousands of dependencies of a BOM. */
+const PROJECT_ELEMENT = /<(?:parent|module|subproject|dependency)[\s/>]/
 
 /**
  * Parses an uploaded POM. Returns undefined if it is malformed or too large, because such a POM is
@@ -13,12 +20,13 @@ import type { Content } from './request-body.ts'
 export async function readUploadedPom(
   blobs: BlobStore,
   { sizeBytes, source }: Content,
-): Promise<Result<PomFacts | undefined, Refusal>> {
+): Promise<Result<UploadedPom | undefined, Refusal>> {
   if (sizeBytes > POM_BYTES_MAX) return ok(undefined)
   const bytes = await readContent(blobs, source)
   if (!bytes.ok) return bytes
   const pom = parsePom(bytes.value)
-  return ok(pom.ok ? pom.value : undefined)
+  if (!pom.ok) return ok(undefined)
+  return ok({ ...pom.value, isProject: PROJECT_ELEMENT.test(decodeXml(bytes.value) ?? '') })
 }
 
 const ZIP_START = [0x50, 0x4b, 0x03, 0x04]
