@@ -148,15 +148,7 @@ function createPolicy(
       hosting,
       neededVersion: () => neededVersion(blockStore, repositories, stores.stageStore),
     }),
-    ownership: new Ownership({
-      store,
-      tree,
-      facts,
-      repositories,
-      privateGroups,
-      claims,
-      claimStore,
-    }),
+    ownership: new Ownership({ ...stores, claims, claimStore }),
     policy: new DownloadPolicy({
       privateGroups,
       repositories,

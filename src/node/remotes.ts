@@ -6,6 +6,7 @@ import { sha256Hex } from '../base/hash.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { errorMessage } from '../base/text.ts'
 import { isUnknownAuthority, trustAuthority } from '../outbound/authority.ts'
+import { resolvesInternally } from '../outbound/inside-address.ts'
 import { listProxyHosts, selectProxy } from '../outbound/proxy-selection.ts'
 import { RedirectGate } from '../outbound/redirect-gate.ts'
 import { LOOKUP_TIMEOUT_MS, Transport } from '../outbound/transport.ts'
@@ -82,6 +83,12 @@ export class HttpRemotes implements Remotes {
     method: 'GET' | 'HEAD' = 'GET',
   ): Promise<Result<RemoteResponse, RemoteFailure>> {
     return this.#send(remote, { path, headers, method, isRetry: false })
+  }
+
+  async isInternal({ url, httpProxy }: Remote): Promise<boolean> {
+    const target = new URL(url)
+    const route = selectProxy({ client: 'upstream', env: this.#env, httpProxy }, target)
+    return (await resolvesInternally(target.hostname)) ?? route.kind !== 'proxy'
   }
 
   async #send(

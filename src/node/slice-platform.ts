@@ -8,6 +8,7 @@ import type { HttpServer } from './http/server.ts'
 import { BUNDLED_JAVA_LIBRARY } from './java-library.ts'
 import type { NodeMetrics } from './metrics/metrics.ts'
 import { VERSION } from './program-version.ts'
+import type { HttpRemotes } from './remotes.ts'
 import { newRequestId } from './request-id.ts'
 import type { LoadedSlices } from './slices.ts'
 
@@ -53,10 +54,13 @@ export function slicePlatform(
  * nodes never contact another server.
  */
 const REMOTES: Remotes = {
-  get: async (...args) => {
-    remotes ??= import('./remotes.ts').then(({ HttpRemotes }) => new HttpRemotes(VERSION))
-    return (await remotes).get(...args)
-  },
+  get: async (...args) => (await loadRemotes()).get(...args),
+  isInternal: async (remote) => (await loadRemotes()).isInternal(remote),
   credentialsId: async (remote) => (await import('./remotes.ts')).credentialsIdOf(remote),
 }
-let remotes: Promise<Remotes> | undefined
+let remotes: Promise<HttpRemotes> | undefined
+
+function loadRemotes(): Promise<HttpRemotes> {
+  remotes ??= import('./remotes.ts').then(({ HttpRemotes }) => new HttpRemotes(VERSION))
+  return remotes
+}

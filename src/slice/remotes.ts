@@ -17,6 +17,11 @@ export interface Remotes {
    * Absent on nodes up to 0.8.0.
    */
   credentialsId?(remote: Remote): Promise<string>
+  /**
+   * Reports whether the remote is on a private address, without contacting it. A name that does not
+   * resolve counts as private, unless an HTTP proxy resolves it. Absent on nodes up to 0.11.0.
+   */
+  isInternal?(remote: Remote): Promise<boolean>
 }
 
 export type Remote = {

@@ -1,6 +1,7 @@
 /** Guards against dependency confusion by deciding which upstreams may supply a path. */
 import { proposeExclusive } from '../../api-types/exclusive-text.ts'
 import { ok, type Result } from '../../base/result.ts'
+import type { Remotes } from '../../slice/index.ts'
 import { idsOf } from '../model/artifact-ids.ts'
 import type { FileFact } from '../model/file-fact.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
@@ -17,6 +18,7 @@ import {
 import { targetAt, targetsCovering } from '../policy/claims/claim-target.ts'
 import type { Claims, FoundClaim } from '../policy/claims/claims.ts'
 import { coveringGroup } from '../policy/private-groups.ts'
+import { isNamedCentral } from '../repositories/public-proxies.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
 import { exclusiveElsewhere, isBelow, reasonNotToRequest } from '../repositories/upstream-policy.ts'
 import type { FactSource } from '../store/facts.ts'
@@ -32,6 +34,7 @@ type OwnershipParts = {
   readonly claims: Claims
   readonly claimStore: ClaimStore
   readonly repositories: Repositories
+  readonly remotes: Remotes
   /** The private groupIds. Each includes its subgroups. */
   readonly privateGroups: readonly string[]
 }
@@ -44,6 +47,8 @@ export type Verdict = {
   readonly queried: readonly ProxyRepository[]
   /** The excluded proxies, each with the reason. */
   readonly excluded: readonly ExcludedUpstream[]
+  /** The queried proxies that the artifact belongs to. A group must not skip them. */
+  readonly owners?: readonly ProxyRepository[]
 }
 
 /**
@@ -80,7 +85,7 @@ export class Ownership {
     const decided = await this.#judgeByClaims(permitted, layout)
     if (!decided.ok) return decided
     const allExcluded = [...excludedBySettings, ...decided.value.excluded]
-    return ok<Verdict>({ queried: decided.value.queried, excluded: allExcluded })
+    return ok<Verdict>({ ...decided.value, excluded: allExcluded })
   }
 
   /**
@@ -175,17 +180,16 @@ export class Ownership {
 
   /**
    * Limits an artifact to its previous sources and the trusted proxies, if it came from a proxy
-   * that has credentials but no `exclusive` list.
+   * that keeps its artifacts.
    */
   async #limitToPreviousSources(
     proxies: readonly ProxyRepository[],
     trusted: readonly ProxyRepository[],
     layout: UpstreamPath,
   ): Promise<Result<Verdict, Refusal>> {
-    const candidates = proxies.length < 2 ? [] : proxies.filter(isImplicitlyExclusive)
-    const exclusiveSources = await this.#findSources(candidates, layout, () => true)
-    if (!exclusiveSources.ok) return exclusiveSources
-    const [owner] = exclusiveSources.value
+    const owners = await this.#findOwners(proxies, layout)
+    if (!owners.ok) return owners
+    const [owner] = owners.value
     if (owner === undefined) return ok<Verdict>({ queried: proxies, excluded: [] })
     const sources = await this.#findSources(proxies, layout, () => true)
     if (!sources.ok) return sources
@@ -196,12 +200,38 @@ export class Ownership {
     // unprotected, so the remedy does not propose that.
     const { groupId } = idsOf(layout.artifactDirectory)
     const proposal = `run aether doctor for a proposal, which may include ${groupId}, and ${proposeExclusive(owner.name, [])}`
-    return ok(
-      verdictOf(proxies, allowed, {
-        reason: `this artifact comes from '${owner.name}', which has credentials and no exclusive setting`,
-        remedy: `To replace this rule, ${proposal}`,
-      }),
+    const hasLogin = isImplicitlyExclusive(owner)
+    const verdict = verdictOf(proxies, allowed, {
+      reason: `this artifact comes from '${owner.name}', which has ${hasLogin ? 'credentials' : 'a private address'} and no exclusive setting`,
+      remedy: `To replace this rule, ${hasLogin ? proposal : proposeExclusive(owner.name, [])}`,
+    })
+    return ok({ ...verdict, owners: owners.value })
+  }
+
+  /**
+   * Returns the proxies that have supplied the artifact and keep it. They have no `exclusive` list,
+   * and either credentials or an in-house upstream: one on a private address, not named as Central.
+   */
+  async #findOwners(
+    proxies: readonly ProxyRepository[],
+    layout: UpstreamPath,
+  ): Promise<Result<readonly ProxyRepository[], Refusal>> {
+    if (proxies.length < 2) return ok([])
+    // An air-gapped site fetches nothing, and must not wait for a name server.
+    const mayFetch = proxies.some(({ offline }) => !offline)
+    const candidates = proxies.filter(
+      (proxy) =>
+        isImplicitlyExclusive(proxy) ||
+        (mayFetch && proxy.exclusive === undefined && !isNamedCentral(proxy.name)),
     )
+    const sources = await this.#findSources(candidates, layout, () => true)
+    if (!sources.ok) return sources
+    const owners: ProxyRepository[] = []
+    for (const proxy of sources.value) {
+      const keeps = isImplicitlyExclusive(proxy) || (await this.#parts.remotes.isInternal?.(proxy))
+      if (keeps) owners.push(proxy)
+    }
+    return ok(owners)
   }
 
   /** Returns the proxies that have cached a file of the artifact that satisfies `matches`. */

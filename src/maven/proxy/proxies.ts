@@ -226,7 +226,8 @@ export class Proxies {
     if (!verdict.ok) return verdict
     const { store, tree, repositories, facts } = this.#parts
     const parts = { store, tree, repositories, facts, copies: this.#copies, offline: this.#offline }
-    const request = { repository, layout, upstreams: verdict.value.queried, fetch }
+    const { queried: upstreams, owners = [] } = verdict.value
+    const request = { repository, layout, upstreams, owners, fetch }
     const found = await new UpstreamSearch(parts, request).run()
     if (!found.ok || found.value.kind !== 'absent') return found
     return this.#explainMiss(repository, layout, verdict.value)

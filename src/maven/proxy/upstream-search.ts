@@ -28,6 +28,8 @@ type SearchRequest<Found> = {
   readonly layout: ArtifactPath | OtherPath
   /** The upstreams that may supply the file, in the group's order. */
   readonly upstreams: readonly ProxyRepository[]
+  /** The upstreams that are not skipped when they fail, even without credentials. */
+  readonly owners: readonly ProxyRepository[]
   readonly fetch: (proxy: ProxyRepository) => Promise<SearchResult<Found>>
 }
 
@@ -62,13 +64,14 @@ export class UpstreamSearch<Found extends ArrivingFile> {
   }
 
   async run(): Promise<SearchResult<Found>> {
-    const { upstreams, layout } = this.#request
+    const { upstreams, owners, layout } = this.#request
     const { copies } = this.#parts
     for (const proxy of upstreams) {
       const isPaused = copies.isPaused(proxy, layout)
       if (!isPaused && !(await copies.isLoginRejected(proxy, layout))) continue
       if (await this.#isKnownToLack(proxy)) this.#misses.set(proxy, { kind: 'ignored' })
-      else if (isPaused && isSkippable(proxy)) this.#misses.set(proxy, { kind: 'paused' })
+      else if (isPaused && isSkippable(proxy) && !owners.includes(proxy))
+        this.#misses.set(proxy, { kind: 'paused' })
     }
     const found = await this.#findIn(upstreams.filter((proxy) => !this.#misses.has(proxy)))
     if (found !== undefined) return found
@@ -90,7 +93,8 @@ export class UpstreamSearch<Found extends ArrivingFile> {
       if (result.ok) return result
       const miss = result.error
       this.#misses.set(proxy, miss)
-      if (miss.kind === 'failed' && !miss.refusal.maySkip) break
+      if (miss.kind !== 'failed') continue
+      if (!miss.refusal.maySkip || this.#request.owners.includes(proxy)) break
     }
     return undefined
   }

@@ -144,6 +144,8 @@ export class VersionLists {
   ): Promise<Result<readonly Listing[], Refusal>> {
     const { sleep } = this.#parts
     const deadline = () => sleep(REFRESH_MS_MAX)
+    const isOwner = (proxy: ProxyRepository) =>
+      [release, snapshot].some(({ owners }) => owners?.includes(proxy))
     const sourcesFor = (kindVerdicts: Verdicts) => ({
       hasCopy: async (proxy: ProxyRepository) => {
         const copy = await this.#metadata.readCopy(proxy, layout)
@@ -151,10 +153,11 @@ export class VersionLists {
         return this.#filterOffered(copy.value, [], kindVerdicts) !== undefined
       },
       isPaused: (proxy: ProxyRepository) =>
-        isSkippable(proxy) && this.#copies.isPaused(proxy, layout),
+        isSkippable(proxy) && !isOwner(proxy) && this.#copies.isPaused(proxy, layout),
       deadline,
       read: async (proxy: ProxyRepository) => {
         const read = await reads.read(proxy)
+        if (!read.ok && isOwner(proxy)) return err(withoutSkipping(read.error))
         if (!read.ok || read.value === undefined) return read
         // A list without this kind of version must not hide the failure of another upstream.
         const offered = this.#filterOffered(read.value, [], kindVerdicts)
@@ -293,6 +296,10 @@ export class VersionLists {
 }
 
 const NO_UPSTREAMS: Verdict = { queried: [], excluded: [] }
+
+function withoutSkipping({ maySkip: _, ...refusal }: Refusal): Refusal {
+  return refusal
+}
 
 function isQueried({ queried }: Verdict, proxy: ProxyRepository): boolean {
   return queried.some(({ name }) => name === proxy.name)

@@ -28,6 +28,10 @@ export class RemotesTwin implements Remotes {
     this.#replies.set(path, reply)
   }
 
+  async isInternal({ url }: Remote): Promise<boolean> {
+    return new URL(url).hostname.endsWith('.internal')
+  }
+
   async get(
     { url, username, bearer, header, password, mayRedirect }: Remote,
     path: string,
