@@ -1,9 +1,14 @@
 /** The negative cache of proxy repositories: the files that count as missing at an upstream. */
 import { backOffMs } from '../../base/back-off.ts'
 import { boundedMap } from '../../base/bounded-map.ts'
+import { isMainFile } from '../model/file-fact.ts'
+import { isRelease, type LayoutPath } from '../model/layout.ts'
 
 /** Lifetime of a cached miss. It doubles with each consecutive miss. */
 const MISS_TTL = { firstMs: 60_000, maxMs: 6 * 60 * 60_000 }
+
+/** The lifetime for a release's POM or main file, which a job may be waiting for. */
+const RELEASE_MISS_TTL = { ...MISS_TTL, maxMs: 2 * 60_000 }
 
 /** Entry limit. Each entry takes a few hundred bytes. */
 const ENTRIES_MAX = 50_000
@@ -11,6 +16,7 @@ const ENTRIES_MAX = 50_000
 type CachedMiss = {
   readonly sinceMs: number
   readonly misses: number
+  readonly ttlMs: number
   /** The redirect target, if another proxy's rules prevented following the redirect. */
   readonly excludedUrl: string | undefined
 }
@@ -38,15 +44,15 @@ export class NegativeCache {
   consecutiveMisses(key: string, nowMs: number): number {
     const entry = this.#entries.get(key)
     if (entry === undefined) return 0
-    const ttlMs = backOffMs(MISS_TTL, entry.misses)
     const ageMs = nowMs - entry.sinceMs
-    return ageMs >= 0 && ageMs < ttlMs ? entry.misses : 0
+    return ageMs >= 0 && ageMs < entry.ttlMs ? entry.misses : 0
   }
 
   /** Records that the upstream does not have the file. Returns the number of consecutive misses. */
-  add(key: string, nowMs: number, excludedUrl?: string): number {
+  add(key: string, path: LayoutPath, nowMs: number, excludedUrl?: string): number {
     const misses = (this.#entries.get(key)?.misses ?? 0) + 1
-    this.#entries.set(key, { sinceMs: nowMs, misses, excludedUrl })
+    const ttlMs = backOffMs(isEssential(path) ? RELEASE_MISS_TTL : MISS_TTL, misses)
+    this.#entries.set(key, { sinceMs: nowMs, misses, ttlMs, excludedUrl })
     this.#withheld.delete(key)
     return misses
   }
@@ -79,4 +85,10 @@ export class NegativeCache {
       if (directories.has(key.slice(0, key.lastIndexOf('/')))) this.#entries.delete(key)
     }
   }
+}
+
+function isEssential(path: LayoutPath): boolean {
+  if (path.kind !== 'artifact' || !isRelease(path) || path.signatureOf !== undefined) return false
+  const { classifier, extension } = path.coordinates
+  return extension === 'pom' || isMainFile({ classifier, extension })
 }

@@ -283,7 +283,7 @@ export class UpstreamCopies {
     }
     if (outcome === 'absent') {
       const excludedUrl = redirect?.exclusion === undefined ? undefined : redirect.url
-      const newMissCount = this.#negativeCache.add(key, this.#clock.nowMs(), excludedUrl)
+      const newMissCount = this.#negativeCache.add(key, path, this.#clock.nowMs(), excludedUrl)
       return outcomeAfter(newMissCount)
     }
     this.#negativeCache.forget(key)
