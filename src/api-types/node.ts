@@ -17,8 +17,12 @@ export const getMavenCentral = endpoint({
   response: z.object({
     /** Absent if Maven is not installed, or if the URL requires credentials. */
     url: z.optional(z.string()),
+    /** Whether the URL is that of a mirror in Maven's settings. */
+    isMirror: z.optional(z.boolean()),
   }),
 })
+
+export type MavenCentral = z.infer<typeof getMavenCentral.response>
 
 export const stopNode = endpoint({
   method: 'POST',

@@ -16,6 +16,12 @@ const CENTRAL = MAVEN_CENTRAL.id
 const ADD_COMMAND = 'aether repo add central --url'
 const SPECIFY_URL_ADVICE = `Specify the URL: ${ADD_COMMAND} <Maven repository URL>`
 
+export type FoundCentral = {
+  readonly url: string
+  /** The settings file, if it replaces Central with a mirror, which may have private artifacts. */
+  readonly mirroredIn?: string
+}
+
 /**
  * Finds the URL that the local Maven uses for `central`. It can come from a mirror, an active
  * profile, the repositories in Maven 4's settings, Maven 4's property files or the super POM.
@@ -25,7 +31,7 @@ const SPECIFY_URL_ADVICE = `Specify the URL: ${ADD_COMMAND} <Maven repository UR
 export async function findCentral(
   env: Variables,
   server: string,
-): Promise<Result<string, Failure>> {
+): Promise<Result<FoundCentral, Failure>> {
   const mavenDirectory = findMavenHome(env)
   const directories = [
     join(homeOf(env), '.m2'),
@@ -42,9 +48,9 @@ export async function findCentral(
     // central. The property that the entry refers to is still defined.
     const property = properties.get('maven.repo.central')?.trim() ?? ''
     const maven4Url = interpolate(property, properties)
-    if (maven4Url && !isSameServer(maven4Url, server)) return ok(maven4Url)
+    if (maven4Url && !isSameServer(maven4Url, server)) return ok({ url: maven4Url })
     const defaultUrl = mavenDirectory && (await readSuperPomUrl(join(mavenDirectory, 'lib')))
-    if (defaultUrl) return ok(defaultUrl)
+    if (defaultUrl) return ok({ url: defaultUrl })
     if (maven4Url) {
       return err(refused("Maven's maven.repo.central points to this server", SPECIFY_URL_ADVICE))
     }
@@ -56,7 +62,7 @@ export async function findCentral(
     return err(refused(message, SPECIFY_URL_ADVICE))
   }
   const loginFlags = serverId && loginFlagsFor(serverId, settings.value)
-  if (!loginFlags) return ok(url)
+  if (!loginFlags) return ok(serverId === undefined ? { url } : { url, mirroredIn: file })
   const message = `${url}, configured for central in ${file}, needs a password`
   return err(refused(message, `${ADD_COMMAND} ${url} ${loginFlags}`))
 }
@@ -68,7 +74,7 @@ export function findMavenHome(env: Variables): string | undefined {
 
 type Settings = { readonly file: string; readonly root: XmlElement }
 
-/** A candidate URL for central. `serverId` identifies the `<server>` that holds its credentials. */
+/** A candidate URL for central. A replacement has a `serverId`, which names its `<server>`. */
 type Address = { readonly url: string; readonly file: string; readonly serverId?: string }
 
 /**

@@ -1,4 +1,5 @@
 import type { Logger } from 'pino'
+import type { MavenCentral } from '../api-types/node.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
 import type { AdminTokenKeeper } from './admin-token.ts'
 import type { Auditor } from './audit/auditor.ts'
@@ -30,7 +31,7 @@ export type NodeOptions = {
   readonly onStopRequest?: (by: string) => void
   readonly restart?: Restart | undefined
   /** Returns the Maven Central URL that this machine's Maven uses, unless that URL is `ownUrl`. */
-  readonly findCentral?: ((ownUrl: string) => Promise<string | undefined>) | undefined
+  readonly findCentral?: ((ownUrl: string) => Promise<MavenCentral | undefined>) | undefined
   /** Directory in which the node publishes a token for root. Set only under the systemd unit. */
   readonly runtimeDirectory?: string | undefined
 }

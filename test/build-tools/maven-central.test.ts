@@ -17,7 +17,7 @@ beforeEach(() => {
 /** The address, or what the user is told. */
 async function found(env = {}): Promise<string> {
   const result = await findCentral({ HOME: home, PATH: join(home, 'bin'), ...env }, NODE)
-  return result.ok ? result.value : `${result.error.message}. ${result.error.next}`
+  return result.ok ? result.value.url : `${result.error.message}. ${result.error.next}`
 }
 
 function write(path: string, text: string): void {

@@ -53,7 +53,7 @@ export async function startRecordedUpstream(directory: string, running: Running)
 
   async function record(path: string, file: string) {
     upstream.recordedCount += 1
-    const response = await fetch(`${central.value.replace(/\/$/, '')}/${path}`)
+    const response = await fetch(`${central.value.url.replace(/\/$/, '')}/${path}`)
     const body = await response.bytes()
     mkdirSync(dirname(file), { recursive: true })
     if (response.status === 404) return writeFileSync(file + MISSING, '')

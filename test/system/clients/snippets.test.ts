@@ -55,7 +55,7 @@ describe.skipIf(missing !== undefined && !isRequired)('The snippets of real libr
     maven = new Maven(directory, server.url)
     const node = clientOf(() => server.url, server.token)
     const central = await findCentral(process.env, server.url)
-    await node.json('repo', 'add', 'central', '--url', central.value)
+    await node.json('repo', 'add', 'central', '--url', central.value.url)
     const get = async (path) => {
       const { status, text } = await node.send('GET', path)
       expect(status, path).toBe(200)

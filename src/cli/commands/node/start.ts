@@ -41,7 +41,7 @@ export async function start(
     findCentral: async (ownUrl) => {
       const { findCentral } = await import('../../../build-tools/maven-central.ts')
       const found = await findCentral(env, ownUrl)
-      return found.ok ? found.value : undefined
+      return found.ok ? { url: found.value.url, isMirror: 'mirroredIn' in found.value } : undefined
     },
   })
   return node.stopped

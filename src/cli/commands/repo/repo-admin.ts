@@ -16,7 +16,7 @@ import { showBytes } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
-import { findCentral } from '../../../build-tools/maven-central.ts'
+import { type FoundCentral, findCentral } from '../../../build-tools/maven-central.ts'
 import { callRepository } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
@@ -55,9 +55,10 @@ export async function repoAdd(
     const next = `aether repo add ${shellWord(name)} --type cache --size 50GB`
     return err(badUsage(`the build cache ${name} requires --size`, next))
   }
-  const url = await findDefaultUrl(name, type, flags, session)
-  if (!url.ok) return url
-  const settings = await readSettingFlags({ ...flags, ...url.value }, name, environment)
+  const found = await findDefaultUrl(name, type, flags, session)
+  if (!found.ok) return found
+  const { mirroredIn, ...url } = found.value
+  const settings = await readSettingFlags({ ...flags, ...url }, name, environment)
   if (!settings.ok) return settings
   const explicitSettings = Object.entries(settings.value).filter(([, value]) => value !== null)
   const typeSetting = type === 'proxy' ? {} : { type }
@@ -68,8 +69,13 @@ export async function repoAdd(
   if (!added.ok) return added
   printWarnings([added.value], session)
   const upstreamTest = type === 'proxy' ? await testNewUpstream(name, session) : undefined
-  const data = { ...added.value, upstreamTest }
-  return ok({ data, text: describeAdded(added.value, await fetchPublicUrl(server), joinsPublic) })
+  if (mirroredIn !== undefined) warn(session, mirrorWarning(mirroredIn))
+  const data = { ...added.value, upstreamTest, mirroredIn }
+  return ok({ data, text: describeAdded(data, await fetchPublicUrl(server), joinsPublic) })
+}
+
+function mirrorWarning(file: string): string {
+  return `the URL of central is that of a mirror in ${file}. If that server also has private artifacts, everyone who may read central gets them. To use another URL: aether repo set central --url <address>`
 }
 
 function impliedType({ members, size }: RepoFlags): string {
@@ -184,18 +190,19 @@ async function findDefaultUrl(
   type: string,
   { url }: RepoFlags,
   { server, environment }: Session,
-): Promise<Result<{ readonly url?: string }, Failure>> {
+): Promise<Result<Partial<FoundCentral>, Failure>> {
   if (url !== undefined || type !== 'proxy') return ok({})
   if (name !== CENTRAL) {
     const next = `aether repo add ${shellWord(name)} --url <address of the Maven repository>, or --type hosted for your own artifacts`
     return err(badUsage(`the URL of ${name} is missing`, next))
   }
-  const found = await findCentral(environment.env, server.url)
-  return found.ok ? ok({ url: found.value }) : found
+  return findCentral(environment.env, server.url)
 }
 
+type Added = Repository & { deployed?: Deployed | undefined; mirroredIn: string | undefined }
+
 function describeAdded(
-  { name, type, url = '', deployed }: Repository & { deployed?: Deployed | undefined },
+  { name, type, url = '', deployed, mirroredIn }: Added,
   serverUrl: string,
   joinsPublic: boolean,
 ): string {
@@ -206,10 +213,11 @@ function describeAdded(
     return `Added ${name} at ${repositoriesUrl}/${name}. It is not in the public group.`
   if (type === 'proxy') {
     const text = `Added ${name} (${plain(url)}). Builds use it through ${repositoriesUrl}/public.`
+    const grant = `To let every signed-in user read it, run: ${grantReadCommand(name)}`
     const setup = `To stop builds from contacting the upstream directly, use the build settings shown at ${serverUrl}/`
     return [
       text,
-      `To let every signed-in user read it, run: ${grantReadCommand(name)}`,
+      ...(mirroredIn === undefined ? [grant] : []),
       ...(name === CENTRAL ? [setup] : []),
       ...(deployed === undefined ? [] : describeDeployed(name, deployed).map(plain)),
     ].join('\n')

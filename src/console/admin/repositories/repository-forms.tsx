@@ -168,7 +168,7 @@ function NewRepositoryFields({ type, onType, isFirstProxy }: FieldsProps) {
             <Checkbox
               name="grantsRead"
               label="Let every signed-in user read it"
-              checked={grantsRead ?? isCentral}
+              checked={grantsRead ?? (isCentral && !urlSuggestion?.isMirror)}
               onChange={({ currentTarget }) => setGrantsRead(currentTarget.checked)}
             />
             <small>
@@ -184,9 +184,13 @@ function NewRepositoryFields({ type, onType, isFirstProxy }: FieldsProps) {
 
 const CENTRAL_NAME_HINT = 'With this name, build settings use the proxy in place of Maven Central.'
 
-async function suggestCentral(signal: AbortSignal): Promise<Suggestion> {
+async function suggestCentral(signal: AbortSignal): Promise<Suggestion & { isMirror?: true }> {
   const central = await attempt(call<typeof getMavenCentral>('GET', '/maven-central', { signal }))
-  const url = central.ok ? central.value.url : undefined
+  const { url, isMirror } = central.ok ? central.value : {}
+  if (url !== undefined && isMirror) {
+    const hint = "A mirror from Maven's settings on the server. It may also have private artifacts."
+    return { text: url, hint, isMirror }
+  }
   if (url !== undefined) {
     return { text: url, hint: "The URL that Maven on the server's machine uses for Maven Central." }
   }

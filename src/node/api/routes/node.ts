@@ -1,3 +1,4 @@
+import type { MavenCentral } from '../../../api-types/node.ts'
 import { getMavenCentral, getStatus, stopNode } from '../../../api-types/node.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
@@ -13,7 +14,7 @@ export type NodeRouteParts = {
   readonly isReady: () => boolean
   /** Stops this node and everything that it runs. `by` is the name of the requesting principal. */
   readonly requestStop: (by: string) => void
-  readonly findCentral: () => Promise<string | undefined>
+  readonly findCentral: () => Promise<MavenCentral | undefined>
 }
 
 export function nodeRoutes(parts: NodeRouteParts): Route[] {
@@ -22,10 +23,10 @@ export function nodeRoutes(parts: NodeRouteParts): Route[] {
     route(getStatus, () => ok({ version, ready: isReady() })),
 
     route(getMavenCentral, async () => {
-      const url = await findCentral()
-      const { username, password } = URL.parse(url ?? '') ?? {}
+      const central = (await findCentral()) ?? {}
+      const { username, password } = URL.parse(central.url ?? '') ?? {}
       // The URL comes from the Maven settings of the node's OS user. Never expose its credentials.
-      return ok(username || password ? {} : { url })
+      return ok(username || password ? {} : central)
     }),
 
     route(stopNode, async ({ principal, query, exchange }) => {

@@ -332,6 +332,15 @@ describe('the address of central', () => {
     expect(await found()).toBe('http://127.0.0.1/own')
   })
 
+  test('is named as a mirror, for which no grant is advised', async () => {
+    writeSettings(['*', 'http://127.0.0.1/company'])
+    const { stdout, stderr } = await repo('add', 'central', '--offline')
+    await repo('remove', 'central')
+    expect(stderr).toContain(`a mirror in ${join(home, '.m2', 'settings.xml')}`)
+    expect(stdout).toMatch(/^Added central/)
+    expect(stdout).not.toContain('aether grant')
+  })
+
   test('is that of the POM from which all inherit, when no settings have another', async () => {
     const maven = join(home, 'maven')
     for (const directory of ['lib', 'bin']) mkdirSync(join(maven, directory), { recursive: true })
