@@ -122,7 +122,7 @@ function createPolicy(
   stores: Stores,
   fetch: (proxy: ProxyRepository, layout: ArtifactPath) => Promise<ProxyRepository>,
 ) {
-  const { store, tree, facts, map, control, repositories, privateGroups } = stores
+  const { store, tree, map, control, repositories, privateGroups } = stores
   const { hosting, jobs, newRequestId, sleep } = stores
   const blocks = new Blocks()
   const blockStore = new BlockStore({ control, blocks, newRequestId, sleep })

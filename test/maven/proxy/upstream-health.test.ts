@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { parseLayout } from '../../../src/maven/model/layout.ts'
 import { NegativeCache } from '../../../src/maven/proxy/negative-cache.ts'
 import { UpstreamHealth } from '../../../src/maven/proxy/upstream-health.ts'
 
@@ -38,7 +39,7 @@ test('a clock that is set back ends blocks, rests and what was believed', () => 
   health.pauseForRateLimit(1_000_000)
   expect(health.admit(0)).toBeDefined()
   const absences = new NegativeCache()
-  absences.add('a', 1_000_000)
+  absences.add('a', parseLayout('a'), 1_000_000)
   expect(absences.consecutiveMisses('a', 1_000_001)).toBe(1)
   expect(absences.consecutiveMisses('a', 0)).toBe(0)
 })
