@@ -1,4 +1,4 @@
-import { Command, CommanderError } from 'commander'
+import { Command, CommanderError, Option } from 'commander'
 import { DEFAULT_SERVER } from '../base/default-server.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { exitCodeOf, type Failure } from '../client/failure.ts'
@@ -243,7 +243,13 @@ function defineArtifactCommands(program: Command, run: (work: Work) => Promise<v
     .option('--dry-run', 'only show which files would go to which repository')
     .option(
       '--as-cached',
-      'look up each artifact in the upstreams, and import the files found there into the proxy cache instead of a hosted repository',
+      'look up artifacts in the upstreams, and import the files found there into the proxy cache instead of a hosted repository; asks which groupIds may be looked up',
+    )
+    .addOption(
+      new Option(
+        '--public-groups <groupIds>',
+        'the groupIds, with their subgroups, that --as-cached looks up without asking',
+      ).implies({ asCached: true }),
     )
     .option(
       '--overwrite',

@@ -70,7 +70,7 @@ function remarksOnRemoteMirrors(serverUrl: string, mirrors: Mirrors): string[] {
       ...introduction,
       'Add a proxy for each mirror: aether repo add <name> --url <its address>',
       'Files that Reposilite cached from a mirror are imported as if you had deployed them. Aether then treats the artifacts as yours, so builds cannot get other versions of those artifacts from upstreams.',
-      `To avoid this, import those files as cached files. First add your own groupIds to the private_groups setting. Then run: aether import ${shellWord(serverUrl)} --as-cached`,
+      `To avoid this, import those files as cached files: aether import ${shellWord(serverUrl)} --as-cached`,
     ].join('\n'),
   ]
 }

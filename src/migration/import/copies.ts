@@ -28,6 +28,8 @@ type CopiesParts = {
   readonly hasRepositoryFlag: boolean
   /** Whether `--as-cached` was given. */
   readonly asCached: boolean
+  /** Reports whether the groupId's names may be sent to upstreams. */
+  readonly mayLookUp: (groupId: string) => boolean
 }
 
 /** A source file after its origin has been determined. */
@@ -200,7 +202,8 @@ export class Copies {
 
   /** Returns the proxy repository whose upstream has this version. The result is cached. */
   async #findProxy(coordinates: Coordinates): Promise<string | undefined> {
-    const { version } = coordinates
+    const { groupId, version } = coordinates
+    if (!this.#parts.mayLookUp(groupId)) return undefined
     const name = formatGa(coordinates)
     const versions =
       this.#proxyByVersion.get(name) ?? new Map<string, Promise<string | undefined>>()

@@ -3,6 +3,8 @@ import type { RemoteServer } from './remote-server.ts'
 export type ImportFlags = {
   readonly dryRun?: boolean
   readonly asCached?: boolean
+  /** The groupIds that `asCached` may look up, separated by commas. */
+  readonly publicGroups?: string
   readonly overwrite?: boolean
   /** Path of a file that lists the source files whose import may fail. */
   readonly acceptLeftovers?: string | undefined

@@ -19,6 +19,7 @@ import {
 import { ImportUpload, UPLOADS_MAX } from '../../../migration/import/upload.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { ImportProgress } from './progress.ts'
+import { confirmedGroups, listedGroups } from './public-groups.ts'
 import { ImportReport } from './report.ts'
 
 /**
@@ -74,6 +75,10 @@ export async function importSource(
       ),
     )
   }
+  const { publicGroups } = flags
+  const listed = publicGroups === undefined ? undefined : listedGroups(publicGroups)
+  const mayLookUp = asCached ? (listed ?? (await confirmedGroups(source, session))) : ok(() => true)
+  if (!mayLookUp.ok) return mayLookUp
   const targets = new Targets(serverRepositories.value, {
     requestedName: repository,
     isSingle: source.isSingle,
@@ -102,6 +107,7 @@ export async function importSource(
     targets,
     proxies,
     asCached,
+    mayLookUp: mayLookUp.value,
     hasRepositoryFlag: repository !== undefined,
   })
   const smallUploads = server.smallUploads(UPLOADS_MAX)

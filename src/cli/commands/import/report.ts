@@ -253,15 +253,8 @@ function hiddenArtifactWarnings(
   if (lines.length === 0) return []
   // Repeating --as-cached helps only if an upstream could not be queried.
   if (asCached && groups.length === 0) return lines
-  return [
-    ...lines,
-    `To import upstream artifacts as cached files instead: ${command} --as-cached`,
-    PRIVACY_NOTE,
-  ]
+  return [...lines, `To import upstream artifacts as cached files instead: ${command} --as-cached`]
 }
-
-const PRIVACY_NOTE =
-  '--as-cached sends the name of every artifact to the upstreams. To keep your own names private, first add your own groupIds to the private_groups setting.'
 
 /** Returns the advice after an import that left files out. `path` is a file that lists them. */
 export function leftoversAdvice(path?: string): string {

@@ -105,7 +105,7 @@ describe("Gradle's cache", () => {
     expect((await alone.run(['import', root])).stdout).toContain('--as-cached')
     expect(await alone.get(central.artifact('org.alone:lib:1').jar)).toBe('org.alone:lib:1')
     await alone.json('repo', 'add', 'central', '--url', central.upstream.url)
-    await alone.json('import', root, '--as-cached')
+    await alone.json('import', root, '--public-groups', 'org.alone')
     expect(await alone.get(central.artifact('org.alone:lib:2').jar)).toBe('org.alone:lib:2')
     await alone.stop()
   })
@@ -160,11 +160,30 @@ describe('copies among deployed files', () => {
     expect(await side.get(newer.pom)).toBe(404)
 
     const offered = /aether (import .*)/.exec(stdout)?.[1]?.split(' ') ?? []
-    expect(await side.json(...offered)).toMatchObject({ hidden: [] })
+    expect(await side.run(offered)).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining('upstreams: com.own,junit'),
+    })
+    expect(await side.json(...offered, '--public-groups', 'junit')).toMatchObject({ hidden: [] })
+    expect(central.upstream.requests.filter(({ path }) => path.startsWith('com/own/'))).toEqual([])
     expect(await side.get(newer.jar)).toBe('junit:junit:4.13.2')
     expect(await side.get(copy.jar)).toBe('junit:junit:4.12')
     expect(central.upstream.requests.map(({ path }) => path)).not.toContain(copy.jar)
     expect(await side.get('com/own/app/1/app-1.jar', 'releases')).toBe('com.own:app:1')
+  })
+
+  test('are looked up after a confirmation, except in a claimed organisation', async () => {
+    await side.json('claim', 'add', 'com.mine')
+    const { jar } = central.artifact('org.asked:lib:1')
+    const root = treeOf({ ...deployed('org.asked:lib:1'), ...deployed('com.mine.shop:app:1') })
+    const answer = (stdin: string) =>
+      side.run(['import', root, '--as-cached'], { stdin, isTyped: true })
+    const asked = () => central.upstream.requests.map(({ path }) => path).join()
+    expect((await answer('n\n')).exitCode).toBe(1)
+    expect(asked()).not.toContain('org/asked')
+    expect((await answer('y\n')).exitCode).toBe(0)
+    expect(asked()).not.toContain('com/mine')
+    expect(await side.get(jar, 'releases')).toBe(404)
   })
 
   test('are named where a proxy has copies of the artifact', async () => {
@@ -177,7 +196,7 @@ describe('copies among deployed files', () => {
     const { pom, jar } = central.artifact('org.patched:lib:1')
     for (const path of [pom, jar]) central.upstream.answer(`${path}.sha1`, { status: 404 })
     const root = treeOf(deployed('org.patched:lib:1', 'our patch'))
-    expect(await side.json('import', root, '--as-cached')).toMatchObject({
+    expect(await side.json('import', root, '--public-groups', 'org')).toMatchObject({
       repositories: { central: { files: 1 }, releases: { files: 1 } },
       hidden: [{ artifact: 'org.patched:lib' }],
     })
@@ -186,12 +205,17 @@ describe('copies among deployed files', () => {
 
   test('are warned of by their groups when the upstream does not answer', async () => {
     central.upstream.answer('org/down/lib/1/lib-1.pom.sha1', { status: 429 })
-    const { stdout } = await side.run(['import', treeOf(deployed('org.down:lib:1')), '--as-cached'])
+    const { stdout } = await side.run([
+      'import',
+      treeOf(deployed('org.down:lib:1')),
+      '--public-groups',
+      'org',
+    ])
     expect(stdout).toMatch(/central could not be queried.*\n {2}org.down\n/)
   })
 
   test('are not looked for at an upstream that may not be asked for the group', async () => {
-    await side.json('import', treeOf(deployed('com.secret:app:1')), '--as-cached')
+    await side.json('import', treeOf(deployed('com.secret:app:1')), '--public-groups', 'com')
     expect(portal.upstream.requests.filter(({ path }) => path.includes('secret'))).toEqual([])
   })
 })
