@@ -1,6 +1,14 @@
 /** Three nodes as processes, of which one is half alive. */
 import { execFileSync } from 'node:child_process'
-import { closeSync, constants, openSync, renameSync, rmSync } from 'node:fs'
+import {
+  closeSync,
+  constants,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -107,7 +115,7 @@ test('a clone is refused and named by all, while the original goes on', async ()
 const APP = '/repository/releases/com/acme/app'
 const FILES = { 'app-1.jar': 'large '.repeat(50_000), 'app-1-sources.jar': 'small' }
 
-/** Deploys a complete release, stops all nodes, and starts n3 alone. */
+/** Deploys a complete release, stops all nodes, and starts n3 alone with `serve_isolated`. */
 async function surviveWith(change: () => Promise<void> = async () => {}): Promise<void> {
   for (const [name, bytes] of Object.entries(FILES)) {
     expect((await ask('n1', `${APP}/1/${name}`, 'PUT', bytes)).status).toBe(201)
@@ -119,6 +127,9 @@ async function surviveWith(change: () => Promise<void> = async () => {}): Promis
   // Longer than a node takes to record what is committed.
   await sleep(5_000)
   await Promise.all(IDS.map((id) => cluster.node(id).kill()))
+  const { config } = cluster.node('n3')
+  const settings = readFileSync(config, 'utf8')
+  writeFileSync(config, settings.replace('[cluster]\n', '$&serve_isolated = true\n'))
   await change()
   await cluster.node('n3').start()
   await expect.poll(() => logOf('n3'), PATIENCE).toContain('this node has no quorum')

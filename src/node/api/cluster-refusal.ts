@@ -8,15 +8,11 @@ import type {
   MoveRefusal,
   RemoveRefusal,
 } from '../../cluster/membership/index.ts'
+import { RESTORE_QUORUM } from '../http/lease-gate.ts'
 import { type ApiRefusal, clusterFailure, conflict, notFound } from './api-refusal.ts'
 import type { OtherRestart, WouldNotStart } from './restart-requests.ts'
 
 const ADD_A_NODE = 'Add another node first: aether cluster invite'
-
-const RESTORE_QUORUM =
-  'Adding or removing a member needs a quorum, and this node has none. Start the voters that are down, and try again. ' +
-  'Only if too many voters are permanently lost, stop all nodes, and run this on the node that ran last: ' +
-  'aether cluster recover --config <file>'
 
 /**
  * Replaces the advice of a failed membership change if there is no quorum. The usual advice is to

@@ -19,6 +19,17 @@ export const NOT_CURRENT: Problem = {
   next: 'aether cluster status',
 }
 
+export const RESTORE_QUORUM =
+  'Adding or removing a member needs a quorum, and this node has none. Start the voters that are down, and try again. ' +
+  'Only if too many voters are permanently lost, stop all nodes, and run this on the node that ran last: ' +
+  'aether cluster recover --config <file>'
+
+/** Returns the response to a request for which the node has failed to get a lease. */
+export function notCurrent(path: string): Problem {
+  const changesMembers = path.startsWith('/api/v1/cluster/members')
+  return changesMembers ? { ...NOT_CURRENT, next: RESTORE_QUORUM } : NOT_CURRENT
+}
+
 /**
  * Requests with which an operator finds and ends an outage. The paths match exactly, so that no
  * escape or dot segment leads to another handler.

@@ -17,7 +17,7 @@ import { Connections, INACTIVITY_TIMEOUT_MS } from './connections.ts'
 import { closeWhenUnauthorized, verifyCredentials } from './credentials.ts'
 import { type ExchangeSettings, HttpExchange } from './exchange.ts'
 import { retainHiddenClasses } from './hidden-classes.ts'
-import { isServedIsolated, type LeaseGate, NOT_CURRENT, needsNoLease } from './lease-gate.ts'
+import { isServedIsolated, type LeaseGate, needsNoLease, notCurrent } from './lease-gate.ts'
 import { bind, countAgainst, createListener } from './listener.ts'
 import { Mounts, SliceMounts } from './mounts.ts'
 import { routedTarget } from './path-prefix.ts'
@@ -268,7 +268,7 @@ export class HttpServer {
       isServedIsolated(gate, request.method, path)
     if (response.destroyed) return
     if (isServed) this.#authenticate(exchange, path, false)
-    else exchange.refuse(NOT_CURRENT, RETRY_SOON)
+    else exchange.refuse(notCurrent(path), RETRY_SOON)
   }
 
   #authenticate(exchange: HttpExchange, path: string, isProbe: boolean): void {

@@ -75,7 +75,7 @@ test('an entry that is damaged near its end is a miss, until it is uploaded agai
   expect(await admin.digest(entry('a'))).toBe(hash('sha256', output))
 })
 
-test('without a quorum reads miss, and uploads are discarded', async () => {
+test('without a quorum reads miss and uploads are discarded, until the lease has run out', async () => {
   const { cluster, admins } = await startCluster()
   const [first, second] = admins
   await first.ok(ADD)
@@ -84,8 +84,7 @@ test('without a quorum reads miss, and uploads are discarded', async () => {
   await Promise.all([cluster.node('n2').kill(), cluster.node('n3').kill()])
   const answers = await Promise.all([first.get(entry('b')), first.send('PUT', entry('c'), 'x')])
   expect(answers.map(({ status }) => status)).toEqual([404, 202])
-  const discarded = async () => (await first.send('PUT', entry('c'), 'x')).text
-  await expect.poll(discarded, SOON).toBe('Discarded. Too few nodes are responding.\n')
+  await expect.poll(() => first.status(entry('a')), SOON).toBe(503)
   await cluster.node('n2').start()
   await expect.poll(() => first.status(entry('a')), SOON).toBe(200)
 })

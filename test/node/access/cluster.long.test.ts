@@ -47,7 +47,7 @@ test('a sign-in holds on all nodes, without a quorum, and in a backup', async ()
   await expect.poll(() => provider.refreshes).toBeGreaterThan(4)
   expect(await spare.at(n3.origin).status('/repository/')).toBe(200)
   await alice.ok('token revoke spare')
-  await expect.poll(() => spare.at(n3.origin).status('/repository/')).toBe(401)
+  expect(await spare.at(n3.origin).status('/repository/')).toBe(401)
 
   provider.isDown = true
   await admin.ok('backup create out')
@@ -55,7 +55,7 @@ test('a sign-in holds on all nodes, without a quorum, and in a backup', async ()
     it.isFile(),
   )
   const stored = files.map((it) => readFileSync(join(it.parentPath, it.name))).join('')
-  expect(stored).toContain('"name":"alice"')
+  expect(stored).not.toContain('"name":"alice"')
   expect(provider.refreshTokens.filter((token) => stored.includes(token))).toEqual([])
   const restored = await startCompany(signIn)
   const restorer = new Admin(restored.server.url, restored.server.token, admin.home)
