@@ -111,13 +111,14 @@ test('unknown classes are a gap of all that pack or need them, and affected sing
   ])
 })
 
-test('only an aborted scan fails a check, and the versions with gaps come worst first', async () => {
+test('an aborted scan always fails a check, and the versions with gaps come worst first', async () => {
   await deploy('org.gap:cut:1', { '.jar': packZip(OWN).subarray(0, -5) })
   await deploy('org.gap:user:1', {}, ['org.gap:absent:1', 'org.gap:cut:1'])
   await deploy('org.gap:closed:1', { '.bin': zstdCompressSync('x') })
-  const { exitCode, doubts } = await check('org.gap:user:1')
+  const { exitCode, doubts } = await check('org.gap:user:1', '--allow-unchecked')
   expect([exitCode, doubts[0]]).toEqual([1, expect.stringContaining('scan was aborted')])
-  expect(await check('org.gap:closed:1')).toMatchObject({ exitCode: 0, worstGap: 'unread' })
+  expect(await check('org.gap:closed:1')).toMatchObject({ exitCode: 1, worstGap: 'unread' })
+  expect((await check('org.gap:closed:1', '--allow-unchecked')).exitCode).toBe(0)
   const { versions } = await node.json('advisories', 'gaps', '--limit', '3')
   expect(versions.map((it) => `${it.worstGap} ${it.artifact}`)).toEqual([
     'aborted org.gap:user:1',
@@ -179,7 +180,7 @@ test('a dismissal holds for a local file by its POM, by its checksum, or by --as
   }
   await node.json('advisories', 'dismiss', 'CVE-2021-44228', '--for', 'com.acme:shop', ...TERMS)
   const exitOf = async (files, name, ...flags) =>
-    (await check(node.write(name, packZip(files)), ...flags)).exitCode
+    (await check(node.write(name, packZip(files)), '--allow-unchecked', ...flags)).exitCode
   for (const name of ['app.jar', 'with-log4j-core.jar'])
     expect(await exitOf(shaded, name), name).toBe(0)
   expect([await exitOf(shadow, 'app.jar'), await exitOf(shadow, 'app.jar', '--as', shop)]).toEqual([
