@@ -50,7 +50,10 @@ export async function runOnAether(steps, launcher?: string) {
   const seen = await run(steps, async (urlOf) => {
     for (const { name, hasSnapshots, hasCredentials } of PROXIES) {
       const flags = `--url ${urlOf(name)} --versions ${hasSnapshots ? 'any' : 'release'}`
-      const login = hasCredentials ? ` --username ${PARTNER_ACCOUNT.name} --password` : ''
+      // The others stand for public upstreams, although they are on loopback.
+      const login = hasCredentials
+        ? ` --username ${PARTNER_ACCOUNT.name} --password`
+        : ' --exclusive='
       await command(`repo add ${name} ${flags} --metadata-max-age-minutes 0${login}`)
     }
     await command(`repo set public --members ${MEMBERS.join(',')}`)

@@ -95,7 +95,7 @@ async function expectSurvival(fault: string, build) {
   const server = await startServer()
   onTestFinished(async () => void (await server.stop()))
   const admin = new Actor(server.url, server.token)
-  const route = `--http-proxy ${squid.url} --certificate-authority ${TLS}.pem`
+  const route = `--http-proxy ${squid.url} --certificate-authority ${TLS}.pem --exclusive=`
   for (const name of SERVERS) {
     await admin.ok(`repo add ${name}-proxy --url ${urlOf(name)} ${route}${FLAGS[name] ?? ''}`)
   }
