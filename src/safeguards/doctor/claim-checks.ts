@@ -3,6 +3,7 @@ import type { Claim } from '../../api-types/claims.ts'
 import { shareCommand, shareOneArtifactCommand } from '../../api-types/claims-text.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { isPublicEverywhere, organisationOf } from '../../maven/model/index.ts'
+import { SERVICE_GROUP } from '../../slice/index.ts'
 import type { Facts } from './facts.ts'
 import { type Finding, good, notChecked, orGood, warning, withResponse } from './finding.ts'
 
@@ -51,10 +52,14 @@ export function checkClaims(facts: Facts): Finding[] {
 
 /** Names the claimed organisations, or proposes the one with the most claims, if there is one. */
 export function checkOrganisations(claims: readonly Claim[]): Finding | undefined {
-  const targets = claims.filter(({ isClaimed }) => isClaimed).map(({ target }) => target)
+  const organisationIn = (target: string) => organisationOf(target.replace(/:.*/, ''))
+  const targets = claims
+    .filter(({ isClaimed }) => isClaimed)
+    .map(({ target }) => target)
+    .filter((target) => organisationIn(target) !== organisationOf(SERVICE_GROUP))
   const claimed = targets.filter((target) => target.endsWith('.*'))
   if (claimed.length > 0) return good(`claimed with all subgroups: ${claimed.join(', ')}`)
-  const byOrganisation = Map.groupBy(targets, (target) => organisationOf(target.replace(/:.*/, '')))
+  const byOrganisation = Map.groupBy(targets, organisationIn)
   const [largest] = [...byOrganisation]
     .filter(([name]) => !isPublicEverywhere(name))
     .sort(([, a], [, b]) => b.length - a.length)

@@ -120,6 +120,9 @@ test('doctor proposes the claim, and only that command brings a removed one back
   const on = await Side.start()
   onTestFinished(() => on.stop())
   await on.json('repo', 'add', 'central', '--url', central.upstream.url)
+  // Aether's own services are claimed, but are not the user's organisation.
+  await deploy('dev.aether.infra', { on, more: '' })
+  expect((await on.run(['doctor'])).stdout).not.toContain('aether claim add')
   await deploy('com.older.shop', { on })
   await on.json('claim', 'remove', 'com.older.*')
   await deploy('com.older.shop', { on })
