@@ -38,6 +38,18 @@ export const RUNNER: Executable = {
   directory: 'dist/runner',
 }
 
+/** The runner starts this in the user namespace. */
+export const TRANSFER: Executable = {
+  entry: 'src/platform/isolation/transfer.process.ts',
+  directory: 'dist/isolation',
+}
+
+/** A salvage starts this in the user namespace. */
+export const SALVAGE_COPY: Executable = {
+  entry: 'src/node/salvage-copy.process.ts',
+  directory: 'dist/node',
+}
+
 /** Code splitting defers loading the request code, because most instances are usually idle. */
 export const MODULE_HOST: Executable = {
   entry: 'src/platform/launch/module-host.driver.ts',

@@ -23,8 +23,10 @@ import {
   PROGRAM,
   packService,
   RUNNER,
+  SALVAGE_COPY,
   SERVICES,
   type Service,
+  TRANSFER,
 } from './build-server.ts'
 import { buildManual } from './manual/build.ts'
 import { describeProgram, SBOM } from './sbom.ts'
@@ -55,6 +57,10 @@ if (java === undefined && (isRelease || !isQuiet)) process.stderr.write(`${NO_JD
 const runner = await bundleWithLicences(RUNNER)
 const runnerEntryPoint = runner.slice(-1)
 await writeOutput(RUNNER.directory, runnerEntryPoint)
+
+for (const program of [TRANSFER, SALVAGE_COPY]) {
+  await writeOutput(program.directory, (await bundleWithLicences(program)).slice(-1))
+}
 
 const host = await bundleWithLicences(MODULE_HOST)
 await writeOutput(MODULE_HOST.directory, [packRetainedModules(host), ...host])

@@ -93,7 +93,7 @@ function layOut(home: string, format: PackageFormat, root: string): void {
   cpSync(home, join(root, 'usr/lib/aether'), { recursive: true })
   mkdirSync(join(root, 'usr/bin'))
   symlinkSync('../lib/aether/bin/aether', join(root, 'usr/bin/aether'))
-  for (const unit of globSync('*.service', { cwd: join(home, 'deploy') })) {
+  for (const unit of globSync('*.{service,socket}', { cwd: join(home, 'deploy') })) {
     write(`/usr/lib/systemd/system/${unit}`, readFileSync(join(home, 'deploy', unit)))
   }
   write('/usr/share/doc/aether/copyright', readFileSync(join(home, 'LICENSE')))

@@ -23,6 +23,7 @@ previousSecret: ""
 hosts: []
 
 # Any other setting of aether.toml, such as `anonymous_read: true`. Put no secret here.
+# Pods cannot isolate applications, so `release` tokens need `trust_release_tokens: true`.
 settings: {}
 
 # Before `helm upgrade` changes anything, a Job checks the new settings with the new image. "auto"

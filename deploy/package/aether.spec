@@ -5,7 +5,7 @@ Release: 1
 Summary: Maven repository server
 License: Apache-2.0
 # SUSE has other names for the packages that provide these.
-Requires: glibc >= 2.28, libatomic.so.1()(64bit), libstdc++.so.6()(64bit), /usr/sbin/useradd
+Requires: glibc >= 2.28, libatomic.so.1()(64bit), libstdc++.so.6()(64bit), /usr/sbin/useradd, /usr/bin/nsenter
 AutoReqProv: no
 
 # The binaries may be for another CPU, and are packed as they are.
@@ -32,6 +32,7 @@ cp -a "%{aether_root}/." "%{buildroot}"
 /usr/bin/aether
 /usr/lib/aether
 /usr/lib/systemd/system/*.service
+/usr/lib/systemd/system/*.socket
 /usr/share/doc/aether
 /usr/share/bash-completion/completions/aether
 /usr/share/fish/vendor_completions.d/aether.fish

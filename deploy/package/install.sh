@@ -76,6 +76,8 @@ start_node() {
 
 upgrade_node() {
   has_systemd && systemctl --quiet is-active aether || return 0
+  # The check must find what the restart will find.
+  systemctl start aether-isolation.socket 2>/dev/null || true
   # In a directory with a data folder or settings, the command would check that node instead.
   if ! identity=$(cd /usr/lib/aether && env -i PATH="$PATH" /usr/bin/aether start --check --json); then
     echo 'Aether still runs the previous version, because the new version would not start.'

@@ -8,7 +8,7 @@ case $1 in remove | 0) ;; *) exit 0 ;; esac
 # Such a unit runs another installation.
 if ! grep -qs '^ExecStart=.*/opt/aether' /etc/systemd/system/aether.service; then
   if [ -d /run/systemd/system ]; then
-    systemctl stop aether aether-applications || true
+    systemctl stop aether aether-applications aether-isolation.socket || true
     # Ends what an older runner has left.
     systemctl kill --signal=KILL aether 2>/dev/null || true
   fi

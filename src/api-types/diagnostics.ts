@@ -60,5 +60,16 @@ export const getDiagnostics = endpoint({
     outdatedRunners: z.optional(
       z.array(z.object({ node: z.string(), missing: z.array(z.string()) })),
     ),
+    /** Absent if there are no blueprints, and before 0.12.0. */
+    isolation: z.optional(
+      z.object({
+        /** Describes the nodes that run all applications as their own user. */
+        notes: z.array(z.string()),
+        /** Instances that still run as their node's user. A service has no blueprint. */
+        exposed: z.array(
+          z.object({ node: z.string(), id: z.string(), blueprint: z.optional(z.string()) }),
+        ),
+      }),
+    ),
   }),
 })

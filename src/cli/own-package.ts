@@ -34,6 +34,8 @@ const FILES = [
   // Listed individually, because a user may have stored Compose secrets in `deploy`.
   'deploy/aether.service',
   'deploy/aether-applications.service',
+  'deploy/aether-isolation.socket',
+  'deploy/aether-isolation@.service',
   'deploy/compose.yaml',
   'deploy/helm',
   'deploy/settings/aether.toml',

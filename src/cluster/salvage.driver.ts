@@ -58,6 +58,8 @@ export type SalvageOptions = {
   readonly peering: Peering | undefined
   readonly onStep: (step: string) => void
   readonly check: (data: SalvagedData) => Promise<void>
+  /** Replaces `copyTree` if this process cannot read all files itself. */
+  readonly copyFiles?: typeof copyTree | undefined
 }
 
 export type Salvage = {
@@ -106,7 +108,7 @@ const NOT_COPIED = new Set([
  * error.
  */
 export async function salvageDirectory(options: SalvageOptions): Promise<Salvage> {
-  const { from, to, peering, onStep, check } = options
+  const { from, to, peering, onStep, check, copyFiles = copyTree } = options
   const storageOptions = { disk: localDisk, directory: to, openStore: openLevelStore }
   // Salvage the control state first, because it shows whether the cluster has other members.
   const control = await withStorage(await openStorage(storageOptions), (storage) =>
@@ -114,7 +116,7 @@ export async function salvageDirectory(options: SalvageOptions): Promise<Salvage
   )
   onStep('copying large files')
   const chunks = await copyChunks(`${from}/chunks`, `${to}/chunks`)
-  const damagedFiles = await copyTree(from, to, NOT_COPIED)
+  const damagedFiles = await copyFiles(from, to, NOT_COPIED)
   const salvage = await withStorage(await openStorage(storageOptions), async (storage) => {
     const { engine } = storage
     onStep('copying records')

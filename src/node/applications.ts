@@ -88,6 +88,7 @@ export function createApplications(
     directory: config.data,
     zone: config.cluster?.zone,
     isAlone: config.cluster === undefined,
+    trustsReleaseTokens: config.trustReleaseTokens,
     control: cluster.control,
     map: cluster.map,
     blobs: cluster.blobs,

@@ -1,7 +1,8 @@
 /** Implements `aether salvage`, which works on the data directory of a stopped node. */
 
 import { mkdir, realpath, rename, rm, rmdir } from 'node:fs/promises'
-import { basename, dirname, join, resolve, sep } from 'node:path'
+import { basename, dirname, extname, join, resolve, sep } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { AetherError } from '../base/fault.ts'
 import { shellWord } from '../base/shell-word.ts'
 import {
@@ -11,6 +12,11 @@ import {
   salvageDirectory,
 } from '../cluster/salvage.driver.ts'
 import { hasRunningInstances, isRunning, readNode } from '../platform/agent/shutdown.process.ts'
+import {
+  hasNamespace,
+  NAMESPACE_OWNER,
+  runAs,
+} from '../platform/isolation/user-namespace.process.ts'
 import { localDisk } from '../storage/disk.ts'
 import { namesIn } from '../storage/salvage/file-copy.disk.ts'
 import { readConfig } from './config/config.ts'
@@ -51,7 +57,10 @@ export async function salvageNode(
     await rm(staging, { recursive: true, force: true })
     await mkdir(staging, { recursive: true })
     const peering = config.value.cluster
-    const salvage = await salvageDirectory({ from, to: staging, peering, onStep, check })
+    const hasSliceFiles =
+      (await localDisk.exists(join(from, 'instances'))) && (await hasNamespace())
+    const copyFiles = hasSliceFiles ? copyInNamespace : undefined
+    const salvage = await salvageDirectory({ from, to: staging, peering, onStep, check, copyFiles })
     setPackageDefaults(staging, hasPackageDefaults(from))
     for (const name of await namesIn(staging)) {
       await rename(join(staging, name), join(to, name))
@@ -65,6 +74,21 @@ export async function salvageNode(
     await rm(staging, { recursive: true, force: true })
   }
 }
+
+/** Copies files that may belong to slices. Instances get the copies back at their next start. */
+async function copyInNamespace(
+  from: string,
+  to: string,
+  except: Iterable<string> = [],
+): Promise<string[]> {
+  const args = [COPY_PROGRAM, from, to, ...except]
+  return JSON.parse(await runAs(NAMESPACE_OWNER, { command: process.execPath, args }))
+}
+
+/** The path works both in the source tree and in the build. */
+const COPY_PROGRAM = fileURLToPath(
+  new URL(`../node/salvage-copy.process${extname(import.meta.url)}`, import.meta.url),
+)
 
 /**
  * Returns the command that starts the salvaged copy of a member whose control state has diverged.

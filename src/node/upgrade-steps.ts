@@ -2,6 +2,7 @@
 import { parseJsonObject } from '../base/json.ts'
 import { TOKEN_PREFIX } from '../base/stored-names.ts'
 import type { StoredControl } from '../cluster/data-check.driver.ts'
+import { reasonForNoUsers } from '../platform/agent/os-users.process.ts'
 import {
   BLUEPRINTS,
   decodeBlueprintRecord,
@@ -13,6 +14,7 @@ import type { Bundled } from '../platform/services/catalog.driver.ts'
 import { GRANT_PREFIX } from './access/grant-store.ts'
 import { isLoopback } from './access/guard.ts'
 import { TOKENS_REQUIRED } from './access/token-requirement.ts'
+import { TRUST_PREFIX } from './access/trust/trust-store.ts'
 import { whyOpenToAnyone } from './access/users/open-issuers.ts'
 import { describeEvictionChange } from './api/cache-upgrade.ts'
 import { aliasesOf } from './config/automatic-https.ts'
@@ -40,6 +42,7 @@ export function upgradeSteps(
     metricsStep(config, control),
     evictionStep(control),
     aliasStep(config),
+    releaseTokenStep(config, control),
     oidc && whyOpenToAnyone(oidc),
     ...services.map((service) => plainPortStep(config, service)),
     ...describeCutOffRoutes(decodeRecords(control?.applied.list(PLATFORM) ?? [])).map(
@@ -88,6 +91,18 @@ function aliasStep(config: Config): string | undefined {
   return (
     `auto_https also orders certificates for ${aliases.join(', ')} in this version, which a public authority publishes. ` +
     'Remove the names that no client uses from hosts in aether.toml'
+  )
+}
+
+function releaseTokenStep(config: Config, control: StoredControl | undefined): string | undefined {
+  const hasReleaseRole = [TOKEN_PREFIX, TRUST_PREFIX]
+    .flatMap((prefix) => control?.applied.list(prefix) ?? [])
+    .some(({ value }) => parseJsonObject(value)?.['role'] === 'release')
+  const reason = hasReleaseRole && !config.trustReleaseTokens && reasonForNoUsers(config.data)
+  if (!reason) return undefined
+  return (
+    `this node cannot isolate applications (${reason}), so release tokens cannot apply blueprints in this version. ` +
+    'Use the Linux package. Or, to accept that they can become administrators, set trust_release_tokens = true in aether.toml'
   )
 }
 

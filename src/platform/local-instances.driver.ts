@@ -4,7 +4,7 @@ import { InstalledJavas } from './agent/installed-javas.driver.ts'
 import { InstanceCredentials } from './agent/instance-credentials.tcp.ts'
 import type { JarFiles } from './agent/jars.disk.ts'
 import { NodeLease } from './agent/node-lease.driver.ts'
-import { reasonForNoUsers } from './agent/os-users.process.ts'
+import { Isolation } from './agent/os-users.process.ts'
 import { Preparation } from './agent/preparation.driver.ts'
 import { RunnerConnection } from './agent/runner-connection.driver.ts'
 import type { StatusReports } from './agent/status-reports.driver.ts'
@@ -46,8 +46,7 @@ export class LocalInstances {
   readonly preparation: Preparation
   readonly agent: Agent
   readonly javas: InstalledJavas
-  /** Reason why slices cannot run as separate users, if any. See `HostReport.withoutUsers`. */
-  readonly reasonForNoUsers: string | undefined
+  readonly isolation: Isolation
   readonly #options: Options
   readonly #parts: Parts
 
@@ -56,8 +55,8 @@ export class LocalInstances {
     const { state, statusReports, jars, load, isKnown, taskConnection } = parts
     this.#options = options
     this.#parts = parts
-    this.reasonForNoUsers = reasonForNoUsers([process.execPath, import.meta.filename, directory])
-    const hasUsers = this.reasonForNoUsers === undefined
+    const isolation = new Isolation(directory)
+    this.isolation = isolation
     this.lease = this.#createLease()
     this.connection = new RunnerConnection({
       directory,
@@ -72,19 +71,25 @@ export class LocalInstances {
       state,
       isKnown,
       hasSliceUsers: () => {
-        if (!hasUsers) return false
+        if (!isolation.hasUsers) return false
         return this.connection.mayHaveInstances || taskConnection().mayHaveInstances
       },
     })
-    this.preparation = new Preparation({ self, directory, state, jars, hasUsers, host, url })
+    this.preparation = new Preparation({ self, directory, state, jars, isolation, host, url })
     this.agent = this.#createAgent()
     this.javas = new InstalledJavas({
       state,
       jobs,
-      hasUsers,
+      hasUsers: () => isolation.hasUsers,
       instances: () => this.agent.reports(),
       detected: () => statusReports.publish(),
     })
+  }
+
+  /** Brings the node's report up to date on Java and on isolation. */
+  async detect(): Promise<void> {
+    const hasBlueprints = this.#parts.state.records.blueprints.size > 0
+    await Promise.all([this.javas.detect(), hasBlueprints && this.isolation.verify()])
   }
 
   /** Starts the job that removes the jars and files that no instance needs. */

@@ -12,6 +12,8 @@ import type { NodeTopic } from './state/peers.driver.ts'
 export type PlatformOptions = ServiceOptions & {
   readonly members: StatusReportsOptions['members']
   readonly zone: string | undefined
+  /** Whether `release` tokens may release code even if this node cannot isolate it. */
+  readonly trustsReleaseTokens: boolean
   readonly map: DistributedMap
   readonly network: PeerNetwork
   readonly isKnownByAll: (feature: PlatformFeature) => boolean

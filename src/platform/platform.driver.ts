@@ -97,7 +97,7 @@ export class Platform {
       isKnownByAll,
       report: () => this.#buildReport(),
       isResuming: () => this.#local.connection.isResuming,
-      findJavas: () => this.#local.javas.detect(),
+      findJavas: () => this.#local.detect(),
       changed: () => this.changes.notify(),
     })
     this.state = state
@@ -402,7 +402,7 @@ export class Platform {
         this.statusReports.noteHeartbeat(from)
         return request.isBack ? this.#reconciler.settled().then(() => null) : Promise.resolve(null)
       case 'tell':
-        return this.#local.javas.detect().then(() => this.#buildReport())
+        return this.#local.detect().then(() => this.#buildReport())
       case 'load':
         return Promise.resolve(this.load.read(this.#options.loadFigures()))
       case 'remotes':
@@ -431,16 +431,20 @@ export class Platform {
   }
 
   #buildReport(): NodeReport {
-    const { self, zone } = this.#options
+    const { self, zone, trustsReleaseTokens } = this.#options
+    const { isolation } = this.#local
+    const instances = this.#local.agent.reports()
     return {
       node: self,
       seen: this.#local.agent.seen,
-      instances: this.#local.agent.reports().map((it) => ({ ...it, ...this.answered.of(it.id) })),
+      instances: instances.map((it) => ({ ...it, ...this.answered.of(it.id) })),
       host: {
         zone,
         memoryBytes: memoryForInstances(),
         ...this.#local.javas.report,
-        withoutUsers: this.#local.reasonForNoUsers,
+        withoutUsers: isolation.reasonForNone,
+        refusesReleaseTokens: !isolation.hasUsers && !trustsReleaseTokens,
+        exposed: isolation.exposedAmong(instances),
         runnerLevel: this.#local.connection.runner?.level,
         router: this.routes.url,
         https: this.feed.https,

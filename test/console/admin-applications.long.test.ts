@@ -88,7 +88,7 @@ beforeAll(async () => {
   const port = await freePort()
   router = `http://127.0.0.1:${port}`
   ;({ admin } = await startCompany(
-    `[routing]\nport = ${port}\n[caching]\nport = ${await freePort()}`,
+    `trust_release_tokens = true\n[routing]\nport = ${port}\n[caching]\nport = ${await freePort()}`,
   ))
   for (const version of ['1.0', '2.0']) await deploy(`com.acme:shop:${version}`, program(version))
 })

@@ -83,3 +83,12 @@ test("routes that an environment's host will no longer reach are named", async (
   expect(await steps()).toEqual([expect.stringMatching(/qa\.test .* routes of shop/)])
   await old.stop()
 })
+
+test('a server with a release token that cannot isolate is told the setting', async () => {
+  const { old, steps, owner } = await startOld()
+  await owner.ok('access require-tokens')
+  await owner.ok('token create ci --role release --blueprint shop --group com.acme')
+  expect(await steps()).toEqual([expect.stringContaining('trust_release_tokens = true')])
+  expect(await steps({ AETHER_TRUST_RELEASE_TOKENS: 'true' })).toEqual([])
+  await old.stop()
+})

@@ -13,7 +13,7 @@ const data = join(directory, 'data')
 // Slices have users of their own where those can reach the data directory.
 chmodSync(directory, 0o755)
 /** Only its user tells a slice from the other programs of this machine. */
-const hasUsers = reasonForNoUsers([process.execPath, import.meta.filename, data]) === undefined
+const hasUsers = reasonForNoUsers(data) === undefined
 let server: Server
 
 /** Only the first start prints it. */

@@ -126,6 +126,11 @@ export const Settings = z.strictObject({
   /** Allows anonymous reads on a node that otherwise requires tokens. */
   anonymousRead: z._default(boolean(), false),
   /**
+   * Lets `release` tokens release new code although this node cannot isolate applications. That
+   * code can read the node's keys, so whoever has such a token can become an administrator.
+   */
+  trustReleaseTokens: z._default(boolean(), false),
+  /**
    * The HTTP authentication realm. Ivy and sbt send credentials only if their realm matches. Nexus
    * uses `Sonatype Nexus Repository Manager`.
    */

@@ -12,7 +12,16 @@ import { type Plan, planWorkloads, SERVICE_OWNER, type Workload } from './worklo
 /** The parameters for starting a slice's process on this node. */
 export type Launch = Pick<
   InstanceSpec,
-  'command' | 'args' | 'env' | 'cwd' | 'user' | 'memoryBytes' | 'listen' | 'files' | 'verbatimEnv'
+  | 'command'
+  | 'args'
+  | 'env'
+  | 'cwd'
+  | 'user'
+  | 'isolation'
+  | 'memoryBytes'
+  | 'listen'
+  | 'files'
+  | 'verbatimEnv'
 >
 
 export type AgentOptions = {
@@ -261,7 +270,8 @@ function reportOf(status: InstanceStatus, blueprint: string, slice: string): Ins
 
 /**
  * Returns the spec revision, whose change makes the runner replace the instance. It covers the
- * build and the OS user, and for a service also its settings and its node's address.
+ * build and the OS user under root, and for a service also its settings and its node's address.
+ * It omits `isolation`, so that an upgrade or a change of the unit stops no instance.
  */
 function revisionOf({ blueprint, slice }: Workload, { user, env }: Launch): string {
   const settingsHash = blueprint === SERVICE_OWNER ? hashServiceSettings(env) : ''

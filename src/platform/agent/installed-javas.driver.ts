@@ -9,7 +9,7 @@ export type InstalledJavasOptions = {
   readonly state: PlatformState
   readonly jobs: Jobs
   /** Whether slices run as separate OS users, who cannot use every installation. */
-  readonly hasUsers: boolean
+  readonly hasUsers: () => boolean
   /** Returns the instances on this node. */
   readonly instances: () => readonly InstanceReport[]
   /** Called after each periodic detection. */
@@ -53,7 +53,7 @@ export class InstalledJavas {
    */
   async detect(): Promise<void> {
     const { state, hasUsers, instances } = this.#options
-    const installations = await findInstallations(process.env, hasUsers)
+    const installations = await findInstallations(process.env, hasUsers())
     const javas = [...new Set(installations.map(({ version }) => version))].sort((a, b) => b - a)
     const versionsByBuild = new Map<string, number>()
     for (const { blueprint, build, pid } of instances()) {

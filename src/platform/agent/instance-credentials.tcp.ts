@@ -1,9 +1,9 @@
 import type { Socket } from 'node:net'
+import { isSliceUser } from '../isolation/index.ts'
 import { versionsIn } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { isInstanceToken, makeInstanceToken, verifyInstanceToken } from './instance-token.ts'
 import { cachedSocketOwner, findSocketOwner, type SocketOwner } from './socket-owner.disk.ts'
-import { isSliceUser } from './users.disk.ts'
 
 type InstanceCredentialsOptions = {
   readonly state: PlatformState

@@ -11,6 +11,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
 import { errorMessage } from '../../base/text.ts'
 import { ignoreMissing } from '../data/directories.disk.ts'
+import { removeSliceFiles } from '../isolation/slice-files.process.ts'
 import type { Library } from '../launch/index.ts'
 import { decodeClassPathList } from '../state/class-path-list.ts'
 import type { Jar } from '../state/records.ts'
@@ -98,7 +99,7 @@ export class JarFiles {
       const unusedMs = nowMs - (this.#lastUsedMs.get(digest) ?? 0)
       if (unusedMs < RETENTION_MS) continue
       this.#verified.delete(digest)
-      await rm(join(this.#directory, name), { recursive: true, force: true })
+      await removeSliceFiles(join(this.#directory, name))
     }
   }
 

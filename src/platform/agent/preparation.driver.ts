@@ -21,8 +21,8 @@ import type { Launch } from './agent.driver.ts'
 import { makeDataDirectory } from './data-directory.disk.ts'
 import { makeInstanceToken, serviceOwner } from './instance-token.ts'
 import type { JarFiles } from './jars.disk.ts'
+import type { Isolation } from './os-users.process.ts'
 import { makeTemporaryDirectory, removeTemporaryDirectories } from './temporary-directories.disk.ts'
-import { SliceUsers } from './users.disk.ts'
 import type { Workload } from './workloads.ts'
 
 export type PreparationOptions = {
@@ -31,8 +31,7 @@ export type PreparationOptions = {
   readonly directory: string
   readonly state: PlatformState
   readonly jars: JarFiles
-  /** Whether each slice runs as a separate OS user. */
-  readonly hasUsers: boolean
+  readonly isolation: Isolation
   readonly host: ServiceHost
   /** Returns the URL at which instances reach this node. */
   readonly url: () => string
@@ -52,11 +51,9 @@ type Setup = {
 /** Prepares slices for launch on this node: their jars, OS users, directories and environment. */
 export class Preparation {
   readonly #options: PreparationOptions
-  readonly #users: SliceUsers
 
   constructor(options: PreparationOptions) {
     this.#options = options
-    this.#users = new SliceUsers(options.directory)
   }
 
   /**
@@ -72,7 +69,7 @@ export class Preparation {
     ] as const
     for (const [path, mode] of modes) {
       mkdirSync(path, { recursive: true })
-      if (this.#options.hasUsers) chmodSync(path, mode)
+      if (this.#options.isolation.hasUsers) chmodSync(path, mode)
     }
   }
 
@@ -97,9 +94,7 @@ export class Preparation {
     if (!setup.ok) return setup
     const { env, config, listen, extraBytes = 0 } = setup.value
     const owner = service ? serviceOwner(slice.name) : blueprint
-    const user = this.#options.hasUsers
-      ? await this.#users.getOrCreate(`${owner}.${slice.name}`)
-      : undefined
+    const user = await this.#options.isolation.userOf(`${owner}.${slice.name}`)
     const data = slice.hasData ? dataPath(directory, id) : undefined
     if (data !== undefined) {
       if (this.#hadDataDirectory(workload) && !existsSync(data))
@@ -130,9 +125,12 @@ export class Preparation {
       platform: { url: url(), token: makeInstanceToken(Buffer.from(key, 'hex'), owner) },
     })
     if (!launch.ok) return launch
+    const { directories, ...start } = launch.value
     return ok({
-      ...launch.value,
-      user,
+      ...start,
+      ...(user?.isInNamespace
+        ? { isolation: { uid: user.uid, gid: user.gid, directories } }
+        : { user }),
       memoryBytes: slice.memoryBytes + extraBytes,
       listen,
       files: instanceSettings.value.files,

@@ -5,6 +5,7 @@ import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import { releasedStatusOf } from '../../compat/index.ts'
 import type { ServiceStatus } from '../../slice/service/index.ts'
 import type { Host } from '../blueprint/index.ts'
+import { parseInstanceId } from '../data/directories.ts'
 import type { NodeStatuses } from '../scheduler/scheduler.ts'
 import type { PlatformPeers } from '../state/peers.driver.ts'
 import type { HostReport, InstanceReport, NodeReport } from '../state/report.ts'
@@ -213,14 +214,31 @@ export class StatusReports {
     return nowMs - sinceMs
   }
 
-  /** Returns warnings for administrators about nodes whose instances have no separate OS users. */
+  /** Returns warnings for administrators about members whose instances have no separate OS users. */
   notes(): readonly string[] {
-    const nodes = this.hosts().map(({ id }) => id)
+    const nodes = this.#options.members.status().members.map(({ id }) => id)
     const reasonOf = (id: NodeId) => this.hostReport(id)?.withoutUsers
     const reasons = new Set(nodes.flatMap((id) => reasonOf(id) ?? []))
     return [...reasons].map((reason) => {
       const nodeNames = nodes.filter((id) => reasonOf(id) === reason).join(', ')
-      return `on ${nodeNames} all applications run as the node's own user (${reason}): each application can read the data of the node and of the other applications`
+      return `on ${nodeNames} all applications run as the node's own user (${reason}): each application can read the keys and data of the node and of the other applications`
+    })
+  }
+
+  /** Returns why only administrators may release code, or undefined if `release` tokens may too. */
+  async whyNoReleaseTokens(): Promise<string | undefined> {
+    await this.ask()
+    const { members } = this.#options.members.status()
+    const refusing = members.find(({ id }) => this.hostReport(id)?.refusesReleaseTokens)?.id
+    if (refusing === undefined) return undefined
+    return `${refusing} cannot isolate applications (${this.hostReport(refusing)?.withoutUsers}), so a release token could become an administrator through the code that it releases`
+  }
+
+  /** Returns the instances that still run as the user of a node that isolates new instances. */
+  exposedInstances() {
+    return this.instances().flatMap(({ node, id, blueprint, isNodeUp }) => {
+      if (!isNodeUp || !this.hostReport(node)?.exposed?.includes(id)) return []
+      return { node, id, blueprint: parseInstanceId(id) && blueprint }
     })
   }
 

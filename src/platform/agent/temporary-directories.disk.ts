@@ -2,10 +2,11 @@
  * The temporary directories of instances. They are not in the working directory, whose path is too
  * long for a Unix socket, and which may be the instance's persistent data directory.
  */
-import { chmod, mkdir, readdir, rm } from 'node:fs/promises'
+import { chmod, mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { User } from '../isolation/index.ts'
+import { removeSliceFiles } from '../isolation/slice-files.process.ts'
 import { makePrivateDirectory } from '../launch/working-directory.disk.ts'
-import type { User } from './users.disk.ts'
 
 const FOLDER = 'instance-tmp'
 
@@ -29,6 +30,6 @@ export async function removeTemporaryDirectories(
   const parent = join(root, FOLDER)
   for (const id of await readdir(parent).catch(() => [])) {
     // If this fails, the next call tries again.
-    if (!isInUse(id)) await rm(join(parent, id), { recursive: true, force: true }).catch(() => {})
+    if (!isInUse(id)) await removeSliceFiles(join(parent, id)).catch(() => {})
   }
 }

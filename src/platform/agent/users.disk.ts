@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { lstat, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { writeDurably } from '../../base/durable-file.disk.ts'
@@ -5,10 +6,9 @@ import { parseJsonObject } from '../../base/json.ts'
 import { Mutex } from '../../base/mutex.ts'
 import { dataPath, ignoreMissing } from '../data/directories.disk.ts'
 import { parseInstanceId } from '../data/directories.ts'
+import { isSliceUser, UID_MAX, UID_MIN, type User } from '../isolation/index.ts'
 import { instanceOfWorkingDirectory } from '../launch/working-directory.disk.ts'
 import { serviceOwner } from './instance-token.ts'
-
-export type User = { readonly uid: number; readonly gid: number }
 
 /**
  * Allocates an OS user to each slice of a blueprint, so that slices cannot read each other's files.
@@ -25,6 +25,11 @@ export class SliceUsers {
   constructor(root: string) {
     this.#root = root
     this.#file = join(root, 'instances', 'users.json')
+  }
+
+  /** Whether any slice has ever been given a user on this node. */
+  get wereAllocated(): boolean {
+    return existsSync(this.#file)
   }
 
   /**
@@ -71,18 +76,6 @@ export class SliceUsers {
     return uids
   }
 }
-
-/** Reports whether a user id is in the range for slices. */
-export function isSliceUser(uid: number): boolean {
-  return uid >= UID_MIN && uid <= UID_MAX
-}
-
-/**
- * Start of an id range that is otherwise unused and also available in containers. See
- * https://systemd.io/UIDS-GIDS/.
- */
-const UID_MIN = 60_578
-const UID_MAX = 61_183
 
 /** Reads the user ids by owner. A missing, empty or partly written file yields an empty map. */
 async function readUids(file: string): Promise<Map<string, number>> {

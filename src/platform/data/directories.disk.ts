@@ -1,6 +1,7 @@
-import { lstat, readdir, rm } from 'node:fs/promises'
+import { lstat, readdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { syncDirectory } from '../../base/durable-file.disk.ts'
+import { removeSliceFiles } from '../isolation/slice-files.process.ts'
 import { parseInstanceId } from './directories.ts'
 
 /** The data directories of applications on this node. */
@@ -32,7 +33,7 @@ export function directoryDisk(root: string): DirectoryDisk {
         await syncDirectory(path)
       }
     },
-    remove: (id) => rm(dataPath(root, id), { recursive: true, force: true }),
+    remove: (id) => removeSliceFiles(dataPath(root, id)),
   }
 }
 

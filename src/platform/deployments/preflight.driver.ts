@@ -56,6 +56,9 @@ type Checked = {
   readonly task: TaskRecord | undefined
 }
 
+const WITHOUT_ISOLATION =
+  'An administrator must apply this change. To let the token do it, run all nodes from the Linux package, or accept the risk: set trust_release_tokens = true on each node, and restart it.'
+
 export const CANNOT_BE_APPLIED = 'this blueprint cannot be applied'
 
 /**
@@ -79,7 +82,7 @@ export class Preflight {
     blueprint: Blueprint,
     author: Author,
   ): Promise<Result<Deployment | undefined, PlatformRefusal>> {
-    const { state, isKnownByAll } = this.#options
+    const { state, statusReports, isKnownByAll } = this.#options
     const unsupported = featuresUsedBy(blueprint).find((feature) => !isKnownByAll(feature))
     if (unsupported !== undefined) return err(mixedCluster(unsupported))
     const read = await state.read()
@@ -87,6 +90,9 @@ export class Preflight {
     const record = read.value.blueprints.get(blueprint.name)?.record
     const violation = releaseTokenViolation(blueprint, author, limitsOf(record, read.value))
     if (violation !== undefined) return err({ kind: 'forbidden', detail: violation })
+    // Even with the same jars, `args` and `env` can run other code.
+    const risk = author.releases && (await statusReports.whyNoReleaseTokens())
+    if (risk) return err({ kind: 'forbidden', detail: risk, next: WITHOUT_ISOLATION })
     return ok(record?.desired)
   }
 

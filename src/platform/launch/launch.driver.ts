@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { javaInstallAdvice } from '../../base/java-advice.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { errorMessage } from '../../base/text.ts'
+import type { User } from '../isolation/index.ts'
 import { extractAll, extractNested, linkClassPath, linkJar } from './extraction.disk.ts'
 import { inspectJar } from './jar.disk.ts'
 import { findJavas, type Java } from './javas.process.ts'
@@ -54,7 +55,7 @@ export type LaunchOptions = {
   readonly config: Readonly<Record<string, unknown>>
   readonly platform: { readonly url: string; readonly token: string }
   /** User to run the program as. Defaults to the node's user. */
-  readonly user?: { readonly uid: number; readonly gid: number } | undefined
+  readonly user?: User | undefined
 }
 
 export type PreparedLaunch = {
@@ -62,6 +63,8 @@ export type PreparedLaunch = {
   readonly args: readonly string[]
   readonly env: Readonly<Record<string, string>>
   readonly cwd: string
+  /** The directories that the program's user has to own. */
+  readonly directories: readonly string[]
 }
 
 /** Prepares a jar on this machine, and returns the command that starts it. */
@@ -73,7 +76,8 @@ export async function prepareLaunch(
   const program = await inspectJar(jar, { isThin })
   if (!program.ok) return program
   const home = join(directory, isThin ? `${digest}-${classPath.fingerprint}` : digest)
-  const work = await makePrivateDirectory(join(home, `work-${user?.uid ?? 'node'}`), user)
+  const work = join(home, `work-${user?.uid ?? 'node'}`)
+  await makePrivateDirectory(work, user, { isReadByNode: true })
   await chmod(home, 0o755)
   const cwd = data ?? (instance ? await makeWorkingDirectory(home, instance, user) : work)
   const paths: LaunchPaths = { files: join(home, 'files'), home, work, cwd }
@@ -97,6 +101,7 @@ export async function prepareLaunch(
       ...env,
     },
     cwd,
+    directories: [work, cwd, ...(options.temporary ? [options.temporary] : [])],
   })
 }
 

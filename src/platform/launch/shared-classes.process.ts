@@ -8,6 +8,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { writeDurably } from '../../base/durable-file.disk.ts'
 import { Semaphore } from '../../base/semaphore.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
+import type { User } from '../isolation/index.ts'
+import { commandAs, runAs } from '../isolation/user-namespace.process.ts'
 import type { Java } from './javas.process.ts'
 
 export type SharedClasses = {
@@ -18,7 +20,7 @@ export type SharedClasses = {
   readonly home: string
   /** Directory owned by the user that runs the program. */
   readonly work: string
-  readonly user?: { readonly uid: number; readonly gid: number } | undefined
+  readonly user?: User | undefined
 }
 
 /**
@@ -92,7 +94,8 @@ async function makeArchive(
   ]
   const isDone = await archiveBuilds.run(async () => {
     const signal = AbortSignal.timeout(ARCHIVE_TIMEOUT_MS)
-    const child = spawn(java.path, args, { cwd: work, env: {}, stdio: 'ignore', signal, ...user })
+    const dump = await commandAs(user, { command: java.path, args, cwd: work })
+    const child = spawn(dump.command, dump.args, { ...dump.options, stdio: 'ignore', signal })
     child.on('spawn', () => lowerPriority(child.pid ?? 0))
     // A stopping node does not wait for the archive. It is built again after the next start.
     const kill = () => child.kill('SIGKILL')
@@ -104,11 +107,19 @@ async function makeArchive(
   const lists = await findClassLists(work, key)
   await Promise.all(lists.map((name) => rm(join(work, name), { force: true })))
   if (isDone !== true) return false
-  // Java does not sync the archive. The program owns the directory, and could put a symbolic link
-  // or a pipe at this path.
+  await syncArchive(archive, user)
+  return true
+}
+
+/** Syncs the archive, which Java does not do. */
+async function syncArchive(archive: string, user: User | undefined): Promise<void> {
+  if (user?.isInNamespace) {
+    await runAs(user, { command: '/bin/sync', args: [archive] })
+    return
+  }
+  // The program owns the directory, and could put a symbolic link or a pipe at this path.
   await using handle = await open(archive, flags.O_RDONLY | flags.O_NOFOLLOW | flags.O_NONBLOCK)
   await handle.sync()
-  return true
 }
 
 function lowerPriority(pid: number): void {

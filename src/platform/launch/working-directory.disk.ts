@@ -1,5 +1,7 @@
-import { chmod, chown, mkdir, readdir, rm } from 'node:fs/promises'
+import { chmod, chown, mkdir, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { User } from '../isolation/index.ts'
+import { checkOwner, removeSliceFiles } from '../isolation/slice-files.process.ts'
 
 /** The instance that a program is prepared for. */
 export type InstanceIdentity = {
@@ -8,11 +10,22 @@ export type InstanceIdentity = {
   readonly isAssigned: (id: string) => boolean
 }
 
-type User = { readonly uid: number; readonly gid: number }
-
-/** Creates a directory that only `user` can access. */
-export async function makePrivateDirectory(path: string, user: User | undefined): Promise<string> {
+/**
+ * Creates a directory that only `user` can access, and with `isReadByNode` the node too. A user in
+ * the namespace gets the directory from the runner, when the instance starts.
+ */
+export async function makePrivateDirectory(
+  path: string,
+  user: User | undefined,
+  { isReadByNode = false } = {},
+): Promise<string> {
   await mkdir(path, { recursive: true })
+  if (user?.isInNamespace) {
+    const isTransferred = (await stat(path)).uid !== process.getuid?.()
+    if (!isTransferred) await chmod(path, isReadByNode ? 0o770 : 0o700)
+    return path
+  }
+  if (user === undefined) await checkOwner(path)
   await chmod(path, 0o700)
   if (user !== undefined) await chown(path, user.uid, user.gid)
   return path
@@ -32,7 +45,7 @@ export async function makeWorkingDirectory(
     const instance = instanceOfWorkingDirectory(name)
     if (instance === undefined || isAssigned(instance)) continue
     // If this fails, the directory is removed later together with the jar.
-    await rm(join(home, name), { recursive: true, force: true }).catch(() => undefined)
+    await removeSliceFiles(join(home, name)).catch(() => undefined)
   }
   return makePrivateDirectory(join(home, PREFIX + id), user)
 }

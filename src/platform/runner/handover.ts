@@ -20,6 +20,17 @@ export function keptByRetired(
   })
 }
 
+/**
+ * Returns all versions of the listening services that a runner has. They share its sockets, and
+ * would refuse connections while they moved to another runner.
+ */
+export function listeningIn(
+  specs: readonly InstanceSpec[],
+  statuses: readonly InstanceStatus[],
+): InstanceSpec[] {
+  return specs.filter((spec) => spec.listen && statuses.some(({ id }) => conflicts(spec, id)))
+}
+
 /** Returns the instances for the current runner, given the statuses from all retired runners. */
 export function forCurrent(
   specs: readonly InstanceSpec[],

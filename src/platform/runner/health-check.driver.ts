@@ -1,7 +1,7 @@
 import type { Ports } from './placeholders.ts'
 import { PortDiagnosis } from './port-diagnosis.ts'
 import { probe } from './probe.tcp.ts'
-import type { InstanceSpec } from './protocol.ts'
+import { type InstanceSpec, userOf } from './protocol.ts'
 import type { Health } from './supervisor-messages.ts'
 import { listeningPorts } from './system/listening-ports.disk.ts'
 
@@ -33,7 +33,7 @@ export class HealthCheck {
     const isDiagnosisDue = nowMs - this.#diagnosedMs >= DIAGNOSIS_INTERVAL_MS
     if (isDiagnosisDue && !this.#diagnosedHealth?.isHealthy) {
       const { pids, cpuMs } = readActivity()
-      const listening = await listeningPorts(pids)
+      const listening = await listeningPorts(pids, userOf(this.#spec))
       const ageMs = nowMs - this.#startMs
       this.#diagnosedMs = nowMs
       // The program may have opened the port since the probe.

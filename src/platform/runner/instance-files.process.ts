@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process'
+import { commandAs } from '../isolation/user-namespace.process.ts'
 import { type Ports, withPorts } from './placeholders.ts'
-import type { InstanceSpec } from './protocol.ts'
+import { type InstanceSpec, userOf } from './protocol.ts'
 
 /** Writes the instance's files to its working directory, readable only by its user. */
 export function writeFiles(spec: InstanceSpec, ports: Ports): Promise<void> {
@@ -22,12 +23,13 @@ export function removeFiles(spec: InstanceSpec): Promise<void> {
  * Writes or deletes files in a child process that runs as the instance's user. The program owns the
  * directory, and could plant a link to a file that only the runner may write.
  */
-function replaceFiles({ cwd, user }: InstanceSpec, files: readonly object[]): Promise<void> {
-  if (files.length === 0) return Promise.resolve()
+async function replaceFiles(spec: InstanceSpec, files: readonly object[]): Promise<void> {
+  if (files.length === 0) return
+  const args = ['--input-type=commonjs', '--eval', SCRIPT]
+  const writer = await commandAs(userOf(spec), { command: process.execPath, args, cwd: spec.cwd })
   return new Promise((resolve, reject) => {
-    const options = { cwd, env: {}, timeout: TIMEOUT_MS, killSignal: 'SIGKILL', ...user } as const
-    const args = ['--input-type=commonjs', '--eval', SCRIPT]
-    const child = execFile(process.execPath, args, options, (error, _, stderr) => {
+    const options = { ...writer.options, timeout: TIMEOUT_MS, killSignal: 'SIGKILL' } as const
+    const child = execFile(writer.command, writer.args, options, (error, _, stderr) => {
       if (error === null) resolve()
       else reject(new Error(`its files cannot be written: ${stderr || error.signal || error.code}`))
     })

@@ -1,7 +1,9 @@
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess, type StdioOptions, spawn } from 'node:child_process'
 import { existsSync, statSync } from 'node:fs'
 import { finished } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { transferDirectories } from '../isolation/slice-files.process.ts'
+import { commandAs, type Invocation } from '../isolation/user-namespace.process.ts'
 import { HealthCheck } from './health-check.driver.ts'
 import { removeFiles, writeFiles } from './instance-files.process.ts'
 import { LastOutput } from './last-output.ts'
@@ -10,7 +12,7 @@ import type { LogWriter } from './logs/log-writer.disk.ts'
 import { environmentOf, type Ports, withPorts } from './placeholders.ts'
 import { portsFor } from './port-choice.ts'
 import { freePort } from './probe.tcp.ts'
-import type { InstanceSpec } from './protocol.ts'
+import { type InstanceSpec, userOf } from './protocol.ts'
 import type { Health, Usage } from './supervisor-messages.ts'
 import { Cgroup } from './system/cgroup.disk.ts'
 import type { CgroupTree } from './system/cgroup-tree.process.ts'
@@ -79,10 +81,14 @@ export class InstanceProcess {
     if (ports === undefined) return 'cannot start: all ports are in use'
     const reason = reasonNotToStart(spec)
     if (reason !== undefined) return reason
+    if (spec.isolation) await transferDirectories(spec.isolation.directories, spec.isolation)
+    const { command, args, options } = await invocationOf(spec, ports, sockets)
     try {
       await writeFiles(spec, ports)
       if (this.#isStopRequested) return 'was stopped before it started'
-      return await this.#supervise(launch(spec, ports, sockets), ports, onStarted)
+      const stdio: StdioOptions = ['ignore', 'pipe', 'pipe', ...sockets]
+      const child = spawn(command, args, { ...options, detached: true, stdio })
+      return await this.#supervise(child, ports, onStarted)
     } finally {
       // If this fails, the files stay until the next start or the removal of the working directory.
       await removeFiles(spec).catch(() => undefined)
@@ -248,20 +254,18 @@ export async function killFamily(roots: readonly Identity[]): Promise<void> {
   }
 }
 
-function launch(spec: InstanceSpec, ports: Ports, sockets: readonly number[]): ChildProcess {
+function invocationOf(
+  spec: InstanceSpec,
+  ports: Ports,
+  sockets: readonly number[],
+): Promise<Invocation> {
   const withPort = (text: string) => withPorts(text, ports)
   const env = Object.entries(environmentOf(spec, ports))
   if (spec.listen !== undefined) env.push(...socketVariables(spec.listen, sockets))
   setpriv ??= setprivPrefix()
-  const [program = spec.command, ...args] = [...setpriv, spec.command, ...spec.args.map(withPort)]
-  return spawn(program, args, {
-    cwd: spec.cwd,
-    env: Object.fromEntries(env),
-    detached: true,
-    stdio: ['ignore', 'pipe', 'pipe', ...sockets],
-    // Setting uid and gid also clears the supplementary groups, and drops root's capabilities.
-    ...spec.user,
-  })
+  // `setpriv` comes after the change of user, which would clear its parent-death signal.
+  const [command = spec.command, ...args] = [...setpriv, spec.command, ...spec.args.map(withPort)]
+  return commandAs(userOf(spec), { command, args, env: Object.fromEntries(env), cwd: spec.cwd })
 }
 
 /**

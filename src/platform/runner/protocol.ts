@@ -6,6 +6,8 @@
  * field must be optional.
  */
 
+import type { User } from '../isolation/index.ts'
+
 /** A program to keep running. Equal specs describe the same instance. */
 export type InstanceSpec = {
   /** Dot-separated segments of `[a-z0-9-]{1,63}`, such as `shop.web.3`. */
@@ -40,6 +42,13 @@ export type InstanceSpec = {
   /** User to run as, which requires a runner that is root. Defaults to the runner's user. */
   readonly user?: { readonly uid: number; readonly gid: number } | undefined
   /**
+   * User to run as in the runner's user namespace, and the directories that it is given before each
+   * start. Runners before 0.12.0 ignore it, and run the program as their own user.
+   */
+  readonly isolation?:
+    | { readonly uid: number; readonly gid: number; readonly directories: readonly string[] }
+    | undefined
+  /**
    * Address for external connections. The program inherits the sockets as file descriptors from 3
    * up, and `LISTEN_FDS` gives their count.
    */
@@ -70,6 +79,11 @@ export type InstanceSpec = {
    * it already has. Runners of 0.6.0 and earlier ignore this field, and must not get tasks.
    */
   readonly task?: { readonly mayStart: boolean } | undefined
+}
+
+/** Returns the user that an instance runs as, or undefined for the runner's own. */
+export function userOf({ user, isolation }: InstanceSpec): User | undefined {
+  return isolation ? { uid: isolation.uid, gid: isolation.gid, isInNamespace: true } : user
 }
 
 /** A file under `cwd`. Text that is not verbatim supports the same placeholders as `args`. */

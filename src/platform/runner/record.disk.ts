@@ -10,6 +10,8 @@ import type { Identity } from './system/family.ts'
 export type ProcessRecord = {
   readonly runner: Identity | undefined
   readonly instances: readonly Identity[]
+  /** Whether the runner knows `InstanceSpec.isolation`. Runners before 0.12.0 omit it. */
+  readonly canIsolate?: boolean
 }
 
 export function readRecord(data: string): ProcessRecord {
@@ -24,7 +26,11 @@ export function readRecord(data: string): ProcessRecord {
 export function writeRecord(data: string, { runner, instances }: ProcessRecord): boolean {
   const path = recordPath(data)
   const identify = ({ pid, start }: Identity) => ({ pid, start })
-  const record = { runner: runner && identify(runner), instances: instances.map(identify) }
+  const record = {
+    runner: runner && identify(runner),
+    instances: instances.map(identify),
+    canIsolate: true,
+  }
   try {
     writeFileSync(`${path}.part`, JSON.stringify(record), { mode: 0o600 })
     renameSync(`${path}.part`, path)

@@ -9,13 +9,15 @@ export type RunnerHomes = {
   readonly current: string
   /** All other homes. Their runners were started with other unit settings, or have exited. */
   readonly retired: readonly string[]
+  /** The retired homes whose runner only cannot isolate, and so may keep its listening ports. */
+  readonly listening: readonly string[]
 }
 
 /**
  * Chooses the current home: that of a compatible runner, else a home without a runner, else a new
  * home. Rejects if the processes cannot be listed.
  */
-export async function chooseHomes(data: string): Promise<RunnerHomes> {
+export async function chooseHomes(data: string, mustIsolate = false): Promise<RunnerHomes> {
   const homes = usedRunnerHomes(data)
   const pids = await runningPids(homes)
   const ownAttributes = readInheritedAttributes(process.pid)
@@ -24,10 +26,12 @@ export async function chooseHomes(data: string): Promise<RunnerHomes> {
     // A runner that cannot be inspected is assumed to be compatible.
     return attributes === undefined || attributes === ownAttributes
   }
-  const compatible = [...pids].find(([, pid]) => isCompatible(pid))?.[0]
+  const alike = [...pids].flatMap(([home, pid]) => (isCompatible(pid) ? home : []))
+  const listening = alike.filter((home) => mustIsolate && !readRecord(home).canIsolate)
+  const compatible = alike.find((home) => !listening.includes(home))
   const vacant = homes.find((home) => !pids.has(home))
   const current = compatible ?? vacant ?? runnerHome(data, homes.length)
-  return { current, retired: homes.filter((home) => home !== current) }
+  return { current, retired: homes.filter((home) => home !== current), listening }
 }
 
 /** Reports whether no other home has a runner. Returns false if that cannot be determined. */

@@ -1,7 +1,8 @@
 import { ChangeSignal } from '../../base/change-signal.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
+import { isNamespaceOffered } from '../isolation/user-namespace.process.ts'
 import { Runner, type RunnerOptions } from './client.driver.ts'
-import { forCurrent, keptByRetired } from './handover.ts'
+import { forCurrent, keptByRetired, listeningIn } from './handover.ts'
 import type { InstanceSpec, InstanceStatus } from './protocol.ts'
 import { chooseHomes } from './runner-homes.process.ts'
 
@@ -11,6 +12,8 @@ type RunnerSlot = {
   statuses: readonly InstanceStatus[] | undefined
   /** The list of instances last sent to the runner. */
   list: readonly InstanceSpec[] | undefined
+  /** Whether the runner keeps its listening services, although it is retired. */
+  readonly keepsPorts: boolean
 }
 
 /** Time after an instance's grace period within which it is killed and reported. */
@@ -19,7 +22,8 @@ const KILL_MARGIN_MS = 5_000
 /**
  * The runners of a node, usually just one. Instances inherit their user, limits and restrictions
  * from their runner, which outlives a node restart. If the node restarts with different settings,
- * as after a change to its systemd unit, it retires that runner and starts a new one.
+ * as after a change to its systemd unit, it retires that runner and starts a new one. It also
+ * retires a runner that is too old to isolate instances.
  */
 export class Runners {
   readonly #options: RunnerOptions
@@ -30,8 +34,14 @@ export class Runners {
 
   /** Connects to all existing runners, and resolves when they have reported their instances. */
   static async connect(options: RunnerOptions): Promise<Runners> {
-    const { current, retired } = await chooseHomes(options.directory)
-    const runners = new Runners(options, retired.length)
+    const { current, retired, listening } = await chooseHomes(
+      options.directory,
+      isNamespaceOffered(),
+    )
+    const runners = new Runners(
+      options,
+      retired.map((home) => newSlot(listening.includes(home))),
+    )
     const outcomes = await Promise.allSettled([
       runners.#connect(runners.#current, current),
       ...runners.#retired.map((slot, index) => runners.#connect(slot, retired[index])),
@@ -42,9 +52,9 @@ export class Runners {
     throw failed.reason
   }
 
-  private constructor(options: RunnerOptions, retiredCount: number) {
+  private constructor(options: RunnerOptions, retired: readonly RunnerSlot[]) {
     this.#options = options
-    this.#retired = Array.from({ length: retiredCount }, newSlot)
+    this.#retired = retired
   }
 
   /** Whether the current runner would ignore newer spec fields. */
@@ -115,17 +125,18 @@ export class Runners {
     if (specs === undefined || this.#retired.some(({ statuses }) => statuses === undefined)) return
     for (const slot of this.#retired) {
       // Never add an instance back to a retired runner's list, or it would start there again.
-      const { list: previous = specs } = slot
+      const { list: previous = specs, statuses = [] } = slot
       const allowed = specs.filter(({ id }) => previous.some((spec) => spec.id === id))
-      sendIfChanged(slot, keptByRetired(allowed, slot.statuses ?? []))
+      const listening = slot.keepsPorts ? listeningIn(specs, statuses) : []
+      sendIfChanged(slot, [...keptByRetired(allowed, statuses), ...listening])
     }
     const retired = this.#retired.flatMap(({ statuses = [] }) => statuses)
     sendIfChanged(this.#current, forCurrent(specs, retired))
   }
 }
 
-function newSlot(): RunnerSlot {
-  return { runner: undefined, statuses: undefined, list: undefined }
+function newSlot(keepsPorts = false): RunnerSlot {
+  return { runner: undefined, statuses: undefined, list: undefined, keepsPorts }
 }
 
 function sendIfChanged(slot: RunnerSlot, list: readonly InstanceSpec[]): void {

@@ -1,4 +1,4 @@
-import { readdir, rm } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { sha256Hex } from '../../base/hash.ts'
 import type { RequestId } from '../../base/ids.ts'
@@ -9,6 +9,7 @@ import type { Report } from '../../cluster/index.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import { fillTemplate } from '../../slice/service/index.ts'
 import type { SliceMaps } from '../calls/slice-maps.driver.ts'
+import { removeSliceFiles } from '../isolation/slice-files.process.ts'
 import { isLeader } from '../scheduler/leader.ts'
 import type { PlatformPeers } from '../state/peers.driver.ts'
 import { CLEANUPS, type CleanupRecord, type Read } from '../state/records.ts'
@@ -67,7 +68,7 @@ export class DataDeletion {
     const instances = join(this.#options.directory, 'instances')
     for (const id of await readdir(instances).catch(() => [])) {
       const path = this.#directoryOf(blueprint, id)
-      if (path !== undefined) await rm(join(instances, id, 'data', path), RECURSIVELY)
+      if (path !== undefined) await removeSliceFiles(join(instances, id, 'data', path))
     }
   }
 
@@ -165,8 +166,6 @@ export class DataDeletion {
     })
   }
 }
-
-const RECURSIVELY = { recursive: true, force: true }
 
 /** Retry interval. A service that is started only for the cleanup needs about this long. */
 const RETRY_MS = 1_000

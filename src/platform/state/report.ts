@@ -48,6 +48,10 @@ export type HostReport = ReleasedHostFields & {
    * data of the node and of other slices.
    */
   readonly withoutUsers?: string | undefined
+  /** Whether only administrators may release code for this node. Absent before 0.12.0. */
+  readonly refusesReleaseTokens?: boolean | undefined
+  /** The instances that still run as the node's user, although the node isolates new ones. */
+  readonly exposed?: readonly string[] | undefined
   /** One of `RUNNER_LEVELS`. Absent without a runner, and in reports of 0.7.0 and older. */
   readonly runnerLevel?: number | undefined
   /** URL at which other nodes reach this node's HTTP router, if it runs one. */

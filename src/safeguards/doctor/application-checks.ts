@@ -46,3 +46,25 @@ export function checkRunners({ diagnostics }: Facts): Finding[] {
     ),
   )
 }
+
+export function checkIsolation({ diagnostics }: Facts): Finding[] {
+  const isolation = diagnostics.ok ? diagnostics.value.isolation : undefined
+  if (isolation === undefined) return []
+  const byRemedy = Map.groupBy(isolation.exposed, ({ node, blueprint }) =>
+    blueprint === undefined
+      ? `on ${node}, with a short outage: systemctl stop aether && systemctl start aether`
+      : `aether blueprint restart ${shellWord(blueprint)}`,
+  )
+  const exposed = [...byRemedy].map(([remedy, instances]) => {
+    const ids = instances.map(({ id }) => id).join(', ')
+    return warning(
+      `these instances still run as the node's user, and can read its keys: ${ids}`,
+      remedy,
+    )
+  })
+  const advice = 'run only code that you trust like an administrator, or use the Linux package'
+  return orGood(
+    [...isolation.notes.map((note) => warning(note, advice)), ...exposed],
+    "each program runs as a separate user, and cannot read the node's keys or data",
+  )
+}

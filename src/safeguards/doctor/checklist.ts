@@ -1,4 +1,4 @@
-import { checkApplications, checkRunners } from './application-checks.ts'
+import { checkApplications, checkIsolation, checkRunners } from './application-checks.ts'
 import { checkBackup, checkBackupKey } from './backup-checks.ts'
 import { checkRouteCertificates } from './certificate-check.ts'
 import { checkClaims, checkStoppedCopies } from './claim-checks.ts'
@@ -51,6 +51,7 @@ const CHECKLIST: Readonly<Record<string, Check>> = {
   jobs: checkJobs,
   versions: checkVersions,
   runners: checkRunners,
+  isolation: checkIsolation,
   applications: checkApplications,
   certificates: checkRouteCertificates,
 }

@@ -111,6 +111,9 @@ export function checkKeys(facts: Facts): Finding[] {
       ),
     )
   }
+  // `checkIsolation` reports the applications that can read the keys.
+  const { notes = [], exposed = [] } = (diagnostics.ok && diagnostics.value.isolation) || {}
+  if (notes.length + exposed.length > 0) return findings
   return orGood(findings, 'other users cannot read the encryption, TLS, backup and cluster keys')
 }
 

@@ -4,10 +4,11 @@ import { cpSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { logDirectory, taskDirectory } from '../../../src/platform/runner/paths.disk.ts'
 import { openTeamNode } from '../../platform/open-team-node.ts'
 import { moduleJarOf } from '../../support/fixture/jar.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Actor } from './fixture.ts'
 
 const { admin, data, close } = await openTeamNode()
@@ -37,6 +38,30 @@ test('it lists only its blueprint and history, and deploys only to its group', a
   expect((await ci.json('blueprint history shop')).versions).toMatchObject([{ revision: 1 }])
   expect(await ci.status('/api/v1/blueprints/other/history')).toBe(403)
   expect([await ci.deploy('g:lib:1'), await ci.deploy('other:lib:1')]).toEqual([201, 403])
+})
+
+test('a node that cannot isolate lets it roll back, but not apply, and doctor says why', async () => {
+  // Other users cannot pass through a temporary directory.
+  const node = await openTeamNode({ data: join(temporaryDirectory(), 'data'), env: {} })
+  onTestFinished(node.close)
+  const jar = await moduleJarOf('')
+  await node.admin.send('PUT', 'releases/g/web/1/web-1.jar', jar)
+  const isolation = async () => {
+    const { findings } = JSON.parse((await node.admin.run('doctor --json')).stdout)
+    return findings.filter(({ check }) => ['keys', 'isolation'].includes(check))
+  }
+  expect(await isolation()).toMatchObject([{ check: 'keys', status: 'ok' }])
+  await apply(node.admin, 'shop')
+  await apply(node.admin, 'shop', 'args = ["a"]')
+  const ci = await node.admin.createToken('ci --role release --blueprint shop --group g')
+
+  const { exitCode, stderr } = await apply(ci, 'shop', 'args = ["b"]')
+  expect(exitCode).toBe(1)
+  expect(stderr).toMatch(/cannot isolate applications.*trust_release_tokens = true/s)
+  expect(await ci.json('blueprint rollback shop')).toMatchObject({ revision: 3 })
+  expect(await isolation()).toMatchObject([
+    { check: 'isolation', status: 'warning', summary: expect.stringContaining('read the keys') },
+  ])
 })
 
 const TRUST = '--issuer https://127.0.0.1:9 --claim sub=shop'

@@ -23,7 +23,8 @@ export async function openNodeWithPrincipals(settings: string, directory = tempo
   const issuer = await startIssuer()
   const file = join(directory, 'aether.toml')
   writeFileSync(file, `${settings}\nstop_delay_seconds = 0\n${provider.settings}`)
-  const config = readConfig({ data: join(directory, 'data'), port, config: file }, {}).value
+  const env = { AETHER_TRUST_RELEASE_TOKENS: 'true' }
+  const config = readConfig({ data: join(directory, 'data'), port, config: file }, env).value
   // Without a listener for it, a request to stop does nothing.
   const node = await openNode({ config, logger: pino({ level: 'silent' }) })
   const admin = new Actor(node.url, (await node.ready).freshToken)

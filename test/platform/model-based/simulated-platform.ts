@@ -288,7 +288,7 @@ export class SimulatedPlatform {
       state,
       directory: join(this.#directory, self),
       jars: this.#stores.jars,
-      hasUsers: false,
+      isolation: { hasUsers: false, userOf: async () => undefined },
       host: { portsOf: () => ok({}) },
       url: () => 'http://127.0.0.1',
     })

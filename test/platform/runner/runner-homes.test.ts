@@ -15,7 +15,7 @@ test.runIf(process.platform === 'linux')(
     fs.mkdirSync(runnerDirectory(home), { recursive: true })
     const runner = (await listProcesses()).find(({ pid }) => pid === process.pid)
     writeRecord(home, { runner, instances: [] })
-    expect(await chooseHomes(data)).toEqual({ current: home, retired: [data] })
+    expect(await chooseHomes(data)).toEqual({ current: home, retired: [data], listening: [] })
     failReads(fs, 'readdirSync', '/proc')
     expect(await isOnlyRunner(data, data)).toBe(false)
     await expect(chooseHomes(data)).rejects.toMatchObject({ code: 'EMFILE' })

@@ -55,16 +55,17 @@ test.skipIf(spawnSync('systemd-analyze', ['--version']).status !== 0)(
     }
     const unit = readFileSync(join(ROOT, 'deploy/aether.service'), 'utf8')
     place('etc/systemd/system/aether.service', unit)
-    const applications = 'aether-applications.service'
-    place(
-      `etc/systemd/system/${applications}`,
-      readFileSync(join(ROOT, 'deploy', applications), 'utf8'),
+    const others = ['applications.service', 'isolation.socket', 'isolation@.service'].map(
+      (name) => `aether-${name}`,
     )
+    for (const name of others) {
+      place(`etc/systemd/system/${name}`, readFileSync(join(ROOT, 'deploy', name), 'utf8'))
+    }
     for (const program of ['sh', 'chown', 'true']) place(`bin/${program}`, '#!/bin/sh\n', 0o755)
     for (const name of ['sysinit', 'basic', 'shutdown', 'network-online', 'multi-user']) {
       place(`etc/systemd/system/${name}.target`, '[Unit]\n')
     }
-    const args = ['verify', `--root=${root}`, 'aether.service', applications]
+    const args = ['verify', `--root=${root}`, 'aether.service', ...others]
     const { status, stderr } = spawnSync('systemd-analyze', args, { encoding: 'utf8' })
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
     expect(unit).toContain('\n[Install]\n')

@@ -1,7 +1,7 @@
 /**
  * `build-packages.ts DIRECTORY FORMAT NEXT_VERSION`: builds this checkout's package, and a package
- * of the next version, unless they exist. For `deb`, also rebuilds the package of 0.7.0. Deletes the
- * packages of other states of the source.
+ * of the next version, unless they exist. For `deb`, also rebuilds the packages of 0.7.0 and 0.11.0.
+ * Deletes the packages of other states of the source.
  */
 import {
   cpSync,
@@ -34,7 +34,9 @@ if (!existsSync(join(state, format))) {
     turnIntoNextVersion(home)
     await replaceRepository(join(home, 'lib/infra'))
     buildLinuxPackage({ home, platform, format, directory, isQuick: true })
-    if (format === 'deb') buildReleased(home, platform, join(directory, 'released'))
+    for (const version of format === 'deb' ? ['0.11.0', '0.7.0'] : []) {
+      buildReleased(version, home, platform, join(directory, 'released'))
+    }
   })
   renameSync(directory, join(state, format))
 }
@@ -63,13 +65,13 @@ async function replaceRepository(infra: string): Promise<void> {
 }
 
 /** Packs the released program, units and installation script, with this checkout's Node. */
-function buildReleased(home: string, platform: string, directory: string): void {
-  for (const folder of ['dist', 'lib']) rmSync(join(home, folder), { recursive: true })
-  cpSync(builtProgram('0.7.0'), home, {
+function buildReleased(version: string, home: string, platform: string, directory: string): void {
+  for (const folder of ['deploy', 'dist', 'lib']) rmSync(join(home, folder), { recursive: true })
+  cpSync(builtProgram(version), home, {
     recursive: true,
     filter: (path) => basename(path) !== 'node_modules',
   })
   mkdirSync(directory, { recursive: true })
-  const installScript = releasedFile('0.7.0', 'install.sh')
+  const installScript = releasedFile(version, 'install.sh')
   buildLinuxPackage({ home, platform, format, directory, isQuick: true, installScript })
 }

@@ -1,7 +1,7 @@
 /** The Linux packages of this checkout. They are built once for each state of the source. */
 import { hash } from 'node:crypto'
 import { globSync, mkdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { ROOT, VERSION } from '../../../scripts/packages.ts'
 import { run } from '../clients/maven.ts'
 
@@ -10,14 +10,14 @@ const CACHE = join(ROOT, '.aether/test-packages')
 const SOURCES = [
   '{bin,deploy,docs,scripts,src,lib/java/src,lib/slice}/**',
   '{CHANGELOG.md,LICENSE,README.md,SECURITY.md,lib/java/pom.xml,package.json,package-lock.json}',
-  'test/support/fixture/{released-0.7.0/**,service-jar.ts}',
+  'test/support/fixture/{released-0.{7,11}.0/**,service-jar.ts}',
   'test/system/package/build-packages.ts',
 ]
 
 /** The version of the package to which the tests upgrade. */
 export const NEXT_VERSION = VERSION.replace(/\d+$/, (patch) => `${Number(patch) + 1}`)
 
-type PackageName = 'deb' | 'nextDeb' | 'releasedDeb' | 'rpm' | 'nextRpm'
+type PackageName = 'deb' | 'nextDeb' | 'rpm' | 'nextRpm'
 
 /** Resolves with the path of a package for this machine's CPU. */
 export async function testPackage(name: PackageName): Promise<string> {
@@ -28,9 +28,13 @@ export async function testPackage(name: PackageName): Promise<string> {
   const args = [`${CACHE}.lock`, ...build, directory, format, NEXT_VERSION]
   const { code, output } = await run('flock', args, { cwd: ROOT })
   if (code !== 0) throw new Error(`the packages cannot be built:\n${output}`)
-  if (name === 'releasedDeb') return globSync(join(directory, format, 'released/*.deb'))[0]!
   const version = name.startsWith('next') ? NEXT_VERSION : VERSION
   return globSync(join(directory, format, `aether?${version}[_-]*`))[0]!
+}
+
+/** Resolves with the path of a release's .deb. */
+export async function releasedDeb(version: '0.7.0' | '0.11.0'): Promise<string> {
+  return globSync(join(dirname(await testPackage('deb')), `released/aether?${version}[_-]*`))[0]!
 }
 
 function sourceDigest(): string {

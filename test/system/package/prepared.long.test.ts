@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
 import { VERSION } from '../../../scripts/packages.ts'
 import { USER } from './machine.ts'
-import { NEXT_VERSION, testPackage } from './packages.ts'
+import { NEXT_VERSION, releasedDeb, testPackage } from './packages.ts'
 import { machineForSuite, readSettings, SUITE } from './steps.ts'
 
 const SETTINGS = '/etc/aether/aether.toml'
@@ -45,7 +45,7 @@ describe('the .deb on a machine with a history', SUITE, () => {
   }
 
   test('an upgrade from 0.7.0 does not restart a node whose settings have lost the key', async () => {
-    await machine().install(await testPackage('releasedDeb'))
+    await machine().install(await releasedDeb('0.7.0'))
     await machine().run('echo kept >a.txt; aether deploy a.txt --group a --artifact a --version 1')
     await machine().until('aether versions dev.aether.infra:artifact-repo --repository infra')
     const [settings, pid] = [readSettings(machine()), await machine().nodePid()]

@@ -75,9 +75,9 @@ export async function runApplication(machine: SystemdMachine, aether = 'aether')
   return machine.run(ASK_APPLICATION)
 }
 
-/** Prints the PID of each process of the service's user. */
+/** Prints the PID of each process of the service's user, or of a slice's user. */
 export const LIST_PROCESSES = `for process in /proc/[0-9]*; do
-  [ "$(stat -c %U $process 2>/dev/null)" != aether ] || echo $process
+  case $(stat -c %U:%u $process 2>/dev/null) in aether:* | UNKNOWN:6[01]???) echo $process ;; esac
 done`
 
 /** Resolves with the version that the running node reports. */

@@ -3,7 +3,7 @@ import type { Unavailable } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type ControlAccess, ControlTable, type Unconfirmed } from '../control-table.ts'
 
-const PREFIX = 'access/trust/'
+export const TRUST_PREFIX = 'access/trust/'
 
 /** Stores the cluster's trust rules in the control state, one key per rule. */
 export class TrustStore {
@@ -12,7 +12,7 @@ export class TrustStore {
   constructor(access: ControlAccess, onChange: (rules: readonly TrustRule[]) => void) {
     this.#table = new ControlTable<TrustRule>({
       access,
-      prefix: PREFIX,
+      prefix: TRUST_PREFIX,
       parse: (_name, json) => TrustRule.safeParse(json).data,
       onChange: (rows) => onChange(rows.map(({ value }) => value)),
     })
@@ -34,7 +34,7 @@ export class TrustStore {
 
   /** Adds a rule. Returns false if a rule with this name already exists. */
   async add(rule: TrustRule): Promise<Result<boolean, Unconfirmed>> {
-    const key = PREFIX + rule.name
+    const key = TRUST_PREFIX + rule.name
     const written = await this.#table.write(
       [{ kind: 'put', key, value: JSON.stringify(rule) }],
       [{ key, revision: 'absent' }],
@@ -49,7 +49,7 @@ export class TrustStore {
     if (!rules.ok) return rules
     const rule = rules.value.find((each) => each.name === name)
     if (rule === undefined) return ok(undefined)
-    const written = await this.#table.write([{ kind: 'delete', key: PREFIX + name }])
+    const written = await this.#table.write([{ kind: 'delete', key: TRUST_PREFIX + name }])
     // A write without preconditions cannot conflict; the check only narrows the error type.
     if (written.ok || written.error.kind === 'conflict') return ok(rule)
     return err(written.error)

@@ -50,13 +50,16 @@ export function nodeReportRoutes(platform: Platform, control: ControlStore): Rou
     route(getDiagnostics, async () => {
       const { responses, silent } = await platform.askAll<NodeDiagnostics>('diagnostics')
       const nodes = responses.map(({ node, answer }) => ({ node, ...answer }))
-      const { services } = platform.state.records
+      const { services, blueprints } = platform.state.records
+      const { statusReports } = platform
+      const isolation = { notes: statusReports.notes(), exposed: statusReports.exposedInstances() }
       return ok({
         nodes,
         silent,
         oldS3Keys: platform.clientKeys.withPrevious(FILES),
         hasSecrets: await hasSecrets(control),
-        outdatedRunners: outdatedRunners({ services, reports: platform.statusReports.reports }),
+        outdatedRunners: outdatedRunners({ services, reports: statusReports.reports }),
+        isolation: blueprints.size > 0 ? isolation : undefined,
       })
     }),
 

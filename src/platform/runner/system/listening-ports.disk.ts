@@ -1,8 +1,17 @@
 import { readdir, readFile, readlink } from 'node:fs/promises'
+import type { User } from '../../isolation/index.ts'
+import { runAs } from '../../isolation/user-namespace.process.ts'
 
 /** Returns the TCP ports that the processes listen on, ascending. Empty except on Linux. */
-export async function listeningPorts(pids: readonly number[]): Promise<readonly number[]> {
-  const sockets = new Set((await Promise.all(pids.map(listOpenFiles))).flat())
+export async function listeningPorts(
+  pids: readonly number[],
+  user?: User,
+): Promise<readonly number[]> {
+  const sockets = new Set(
+    user?.isInNamespace
+      ? await listSocketsAs(user, pids)
+      : (await Promise.all(pids.map(listOpenFiles))).flat(),
+  )
   const tables = ['tcp', 'tcp6'].map((name) =>
     readFile(`/proc/net/${name}`, 'latin1').catch(() => ''),
   )
@@ -24,6 +33,14 @@ export async function listeningPorts(pids: readonly number[]): Promise<readonly 
 const COLUMNS = { localAddress: 1, state: 3, inode: 9 }
 
 const TCP_STATE_LISTEN = '0A'
+
+/** Lists the sockets of processes whose descriptors only their own user may see. */
+async function listSocketsAs(user: User, pids: readonly number[]): Promise<readonly string[]> {
+  // `ls` fails if one of the processes has exited.
+  const args = ['-c', '/bin/ls -ln "$@" || true', 'sh', ...pids.map((pid) => `/proc/${pid}/fd`)]
+  const listing = await runAs(user, { command: '/bin/sh', args }).catch(() => '')
+  return listing.match(/socket:\[\d+\]/g) ?? []
+}
 
 async function listOpenFiles(pid: number): Promise<readonly string[]> {
   const names = await readdir(`/proc/${pid}/fd`).catch(() => [])

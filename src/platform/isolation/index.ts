@@ -1,0 +1,1 @@
+export { isSliceUser, UID_MAX, UID_MIN, type User } from './users.ts'
