@@ -225,6 +225,7 @@ function defineArtifactCommands(program: Command, run: (work: Work) => Promise<v
       'packaging of the generated POM; required to generate a POM for a file with a classifier',
     )
     .option('--pom <file>', 'use this POM')
+    .option('--allow-missing-parent', "deploy even if the server lacks the POM's parent or a BOM")
     .action((jars: string[], flags: DeployFlags) =>
       run(async (session) =>
         (await import('./commands/deploy/deploy-all.ts')).deployAll(jars, flags, session),
@@ -241,6 +242,7 @@ function defineArtifactCommands(program: Command, run: (work: Work) => Promise<v
       "import all artifacts, with their dates, from another server's directory or URL, or from a local Maven repository; later runs copy only new files",
     )
     .option('--dry-run', 'only show which files would go to which repository')
+    .option('--raw', 'import a directory of plain files, which has no Maven artifacts')
     .option(
       '--as-cached',
       'look up artifacts in the upstreams, and import the files found there into the proxy cache instead of a hosted repository; asks which groupIds may be looked up',

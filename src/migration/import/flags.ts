@@ -1,6 +1,8 @@
 import type { RemoteServer } from './remote-server.ts'
 
 export type ImportFlags = {
+  /** Accepts a directory without artifacts. */
+  readonly raw?: true
   readonly dryRun?: boolean
   readonly asCached?: boolean
   /** The groupIds that `asCached` may look up, separated by commas. */

@@ -65,16 +65,40 @@ function withoutSuffix(
 
 type Pom = { readonly path: readonly string[]; readonly facts: PomFacts }
 
+/** Reports whether the tree has a POM, a version list, an Ivy file or a file in Maven's layout. */
+export async function hasArtifacts<At>(tree: FileTree<At>): Promise<boolean> {
+  for await (const { path, files } of listDirectories(tree)) {
+    const stem =
+      path.length < 2
+        ? undefined
+        : path
+            .slice(-2)
+            .join('-')
+            .replace(/SNAPSHOT$/, '')
+    const isArtifact = (name: string) => DESCRIPTOR.test(name) || (stem && name.startsWith(stem))
+    if (files.some(({ name }) => isArtifact(name))) return true
+  }
+  return false
+}
+
+const DESCRIPTOR = /\.pom$|^maven-metadata.*\.xml$|^ivy(?:-.+)?\.xml$/
+
 async function* findPoms<At>(tree: FileTree<At>): AsyncGenerator<Pom> {
+  for await (const { path, files } of listDirectories(tree)) {
+    const file = files.find(({ name }) => name.endsWith('.pom'))
+    const bytes = file && (await tree.read(file, POM_BYTES_MAX))
+    const pom = bytes && parsePom(bytes)
+    if (file !== undefined && pom?.ok) yield { path: [...path, file.name], facts: pom.value }
+  }
+}
+
+async function* listDirectories<At>(tree: FileTree<At>) {
   const stack = [{ directory: tree.root, path: [] as readonly string[] }]
   for (let count = 0; count < LISTINGS_MAX; count++) {
     const next = stack.pop()
     if (next === undefined) return
     const { directories, files } = await tree.list(next.directory)
-    const file = files.find(({ name }) => name.endsWith('.pom'))
-    const bytes = file && (await tree.read(file, POM_BYTES_MAX))
-    const pom = bytes && parsePom(bytes)
-    if (file !== undefined && pom?.ok) yield { path: [...next.path, file.name], facts: pom.value }
+    yield { path: next.path, files }
     for (const directory of directories.toReversed()) {
       if (isHousekeepingFile(directory.name)) continue
       stack.push({ directory, path: [...next.path, directory.name] })

@@ -12,7 +12,7 @@ import { isIvyCache } from './ivy-cache.ts'
 import { ListingTree } from './listing.ts'
 import { findBlobStores, walkBlobStores } from './nexus.ts'
 import { NexusAssets, supportsAssetsApi } from './nexus-assets.ts'
-import { findRepositoryRoots } from './repository-roots.ts'
+import { findRepositoryRoots, hasArtifacts } from './repository-roots.ts'
 import type { Finding, Source } from './source.ts'
 import { mayBeCopy } from './target.ts'
 import { type Position, walkFiles } from './tree.ts'
@@ -25,7 +25,7 @@ export async function openSource(
   { environment }: Caller,
 ): Promise<Result<Source, Failure>> {
   if (/^https?:/i.test(from)) return openServer(from, flags, environment.env)
-  const found = await openDirectory(from, resolve(environment.cwd, from))
+  const found = await openDirectory(from, resolve(environment.cwd, from), flags)
   return found.ok ? ok({ ...found.value, isLocal: true }) : found
 }
 
@@ -65,7 +65,11 @@ async function openServer(
 const NO_ASSETS_API_WARNING =
   'Nexus does not respond at /service/rest/v1/assets, so files are imported without their publisher and last download time.'
 
-async function openDirectory(from: string, directory: string): Promise<Result<Source, Failure>> {
+async function openDirectory(
+  from: string,
+  directory: string,
+  { raw }: ImportFlags,
+): Promise<Result<Source, Failure>> {
   try {
     if (!(await stat(directory)).isDirectory()) {
       return err(refused(`${from} is a file`, 'Unpack it, and specify the directory.'))
@@ -89,6 +93,10 @@ async function openDirectory(from: string, directory: string): Promise<Result<So
     const next =
       'Run the build through the server instead, so that Aether downloads and caches the dependencies.'
     return err(refused(`${from} is Ivy's cache, which does not have Maven's layout`, next))
+  }
+  if (!raw && !(await hasArtifacts(tree))) {
+    const next = 'Specify the directory of a repository. To import plain files, add --raw.'
+    return err(refused(`${from} is not a Maven repository: no artifact was found in it`, next))
   }
   return ok(await openRepositories(tree, directory))
 }

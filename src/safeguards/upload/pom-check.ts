@@ -23,7 +23,7 @@ export type NewPom = {
 }
 
 /** The reason why builds cannot use a POM, and the suggested fix. */
-type PomWarning = { readonly reason: string; readonly next: string }
+type PomWarning = { readonly reason: string; readonly next: string; readonly isMissing?: true }
 
 /** Reads a file from the server. Returns undefined if the file is missing. */
 export type ReadFile = (
@@ -43,7 +43,7 @@ export async function pomWarning(
   const warning = checkMaven4(pom) ?? (await checkReferences(pom, companions, readFile))
   if (warning === undefined) return undefined
   const message = `builds may be unable to use the POM of ${formatGav(pom.gav)}: ${warning.reason}.`
-  return { message, next: warning.next }
+  return { message, next: warning.next, isMissing: warning.isMissing }
 }
 
 /** Detects a Maven 4 build POM. Maven 4 puts it in the jar, but deploys a separate consumer POM. */
@@ -102,7 +102,7 @@ async function checkReferences(
   }
   if (pomError !== undefined && isAnyMissing) {
     const next = `Deploy the missing POM too (aether deploy <its pom.xml>), unless builds get it from another server. Alternatively, ${alternative}`
-    return { reason: pomError, next }
+    return { reason: pomError, next, isMissing: true }
   }
   const next = `Fix the POM, or ${alternative}`
   if (pomError !== undefined) return { reason: pomError, next }

@@ -17,14 +17,19 @@ import type { Session } from '../../session/session.ts'
  */
 export type NewUpload = Omit<NewPom, 'bytes'> & { readonly bytes: Uint8Array | undefined }
 
+type Confirmation = {
+  readonly siblingPoms: readonly string[]
+  readonly allowMissingParent: boolean
+}
+
 /**
  * Warns about an upload that could break builds. On a terminal it also prompts for confirmation if
  * the upload is a release, which cannot be fixed later. `siblingPoms` are the POM files that the
- * same command deploys.
+ * same command deploys. Without a prompt, a missing parent or BOM needs `allowMissingParent`.
  */
 export async function confirmUpload(
   upload: NewUpload,
-  siblingPoms: readonly string[],
+  { siblingPoms, allowMissingParent }: Confirmation,
   session: Session,
 ): Promise<Result<void, Failure>> {
   const { server, environment } = session
@@ -38,12 +43,17 @@ export async function confirmUpload(
     const siblings = await readPoms(siblingPoms, environment.cwd)
     pomProblem = await pomWarning({ ...upload, bytes }, read, siblings)
   }
+  const prompts = environment.stdin.isTTY === true && !isSnapshot(gav.version)
+  if (pomProblem?.isMissing && !allowMissingParent && !prompts) {
+    const next = `${pomProblem.next}\n  To deploy it anyway, add --allow-missing-parent.`
+    return err(refused(`${file} was not deployed, because ${pomProblem.message}`, next))
+  }
   if (pomProblem !== undefined) {
     warn(session, pomProblem.message)
     environment.stderr.write(`  ${pomProblem.next}\n`)
   }
-  if (shadowing === undefined && pomProblem === undefined) return ok(undefined)
-  if (environment.stdin.isTTY !== true || isSnapshot(gav.version)) return ok(undefined)
+  const isAccepted = pomProblem === undefined || (pomProblem.isMissing && allowMissingParent)
+  if (!prompts || (shadowing === undefined && isAccepted)) return ok(undefined)
   const isConfirmed = await promptYesNo(
     'A release cannot be changed later. Deploy it anyway?',
     environment,

@@ -10,14 +10,15 @@ import { type DeployFlags, deploy, POM } from './deploy.ts'
 /** Implements `aether deploy`. Deploys the files in order, and stops at the first failure. */
 export async function deployAll(
   files: readonly string[],
-  flags: DeployFlags,
+  { allowMissingParent = false, ...flags }: DeployFlags & { readonly allowMissingParent?: boolean },
   session: Session,
 ): CommandOutcome {
   const usageError = checkForCoordinates(files, session.environment.cwd)
   if (usageError !== undefined) return err(usageError)
   const [firstFile = ''] = files
-  const poms = files.filter((file) => POM.test(file))
-  const confirm = (upload: NewUpload) => confirmUpload(upload, poms, session)
+  const siblingPoms = files.filter((file) => POM.test(file))
+  const confirm = (upload: NewUpload) =>
+    confirmUpload(upload, { siblingPoms, allowMissingParent }, session)
   if (files.length === 1) return deploy(firstFile, flags, session, confirm)
   const singleFileFlag = (['artifact', 'classifier', 'pom'] as const).find((name) => flags[name])
   if (singleFileFlag !== undefined) {

@@ -21,6 +21,17 @@ async function prepare(pom: string) {
 test.each([
   [CHILD, 'no repository has the parent g:root:1'],
   [pomOf('g:app:1', { imports: ['g:bom:1'] }), 'no repository has the BOM g:bom:1'],
+])('a script needs a flag for a POM that the server cannot complete (%#)', async (pom, reason) => {
+  const { server, deploy } = await prepare(pom)
+  const { exitCode, stderr } = await deploy()
+  expect([exitCode, server.files.size]).toEqual([1, 0])
+  expect(stderr).toContain(reason)
+  expect(stderr).toContain('--allow-missing-parent')
+  expect((await deploy(['app-1.jar', '--allow-missing-parent'])).exitCode).toBe(0)
+  expect(server.files.has(STORED)).toBe(true)
+})
+
+test.each([
   [pomOf('g:app:1', { parent: `g:root:\${revision}` }), 'flatten-maven-plugin'],
   [pomOf('g:app:1', { dependencies: ['g:lib'] }), 'its dependency g:lib has no version'],
   [pomOf('g:app:1', { dependencies: [`g:lib:\${lib}`] }), `g:lib, \${lib}, uses a property`],

@@ -53,6 +53,19 @@ async function got(path: string, from = 'public'): Promise<string | number> {
   return status === 200 ? body.toString() : status
 }
 
+test('a folder without artifacts is refused, unless it is imported as plain files', async () => {
+  const project = treeOf({ 'pom.xml': pomOf('com.p', 'app', '1'), 'notes/secret.txt': 'x' })
+  for (const folder of [treeOf({}), project]) {
+    const refusal = expect.stringContaining('is not a Maven repository')
+    expect(await run('import', folder)).toMatchObject({ exitCode: 1, stderr: refusal })
+  }
+  expect(await got('notes/secret.txt')).toBe(404)
+  expect((await run('import', project, '--raw')).exitCode).toBe(0)
+  expect(await got('notes/secret.txt')).toBe('x')
+  const withoutPom = treeOf({ 'com/p/bare/1/bare-1.txt': 'x' })
+  expect((await run('import', withoutPom)).exitCode).toBe(0)
+})
+
 test('brings a repository over, and repeats nothing', async () => {
   const pom = pomOf('com.a', 'lib', '1.0')
   const root = treeOf({
