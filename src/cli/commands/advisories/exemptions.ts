@@ -26,6 +26,8 @@ export type ExemptFlags = {
   readonly until: string
 }
 
+const NONE_IN_USE = { components: [], omittedCount: 0 }
+
 /** Runs `aether advisories exempt` for the given versions, plus those selected by `--in-use`. */
 export async function exempt(
   specified: readonly string[],
@@ -41,9 +43,10 @@ export async function exempt(
   if (inUse === undefined && severity !== undefined) {
     return err(badUsage('--severity needs --in-use'))
   }
-  const used = inUse === undefined ? ok([]) : await fetchVersionsInUse(inUse, flags, session)
+  const used =
+    inUse === undefined ? ok(NONE_IN_USE) : await fetchVersionsInUse(inUse, flags, session)
   if (!used.ok) return used
-  const pending = [...new Set([...specified, ...used.value])]
+  const pending = [...new Set([...specified, ...used.value.components])]
   const exemptions: Exemption[] = []
   while (pending.length > 0) {
     const components = pending.splice(0, EXEMPTIONS_PER_REQUEST_MAX)
@@ -59,7 +62,8 @@ export async function exempt(
     for (const warning of response.value.warnings) warn(session, warning)
     exemptions.push(...response.value.exemptions)
   }
-  return ok({ data: { exemptions }, text: plain(describeExempted(exemptions)) })
+  const exitCode = used.value.omittedCount > 0 ? 1 : 0
+  return ok({ data: { exemptions }, text: plain(describeExempted(exemptions)), exitCode })
 }
 
 async function fetchVersionsInUse(
@@ -83,7 +87,7 @@ async function fetchVersionsInUse(
     warn(session, `${component} is malicious, so it was not exempted`)
   }
   const exemptable = versions.filter(({ advisory }) => advisory.severity !== 'malicious')
-  return ok(exemptable.map(({ component }) => component))
+  return ok({ components: exemptable.map(({ component }) => component), omittedCount })
 }
 
 function describeExempted(exemptions: readonly Exemption[]): string {

@@ -69,6 +69,7 @@ export async function clusterRollingRestart(
   return ok({
     data: { restarted: nodes, ...services, ...outdated },
     text: [summary, ...versions].join('\n'),
+    exitCode: run.hasSkippedUpgrades ? 1 : 0,
   })
 }
 
@@ -93,6 +94,7 @@ export class RollingRestart {
   lastWeakness: string | undefined
   /** The cluster status at the end of the last `untilCaughtUp`. */
   lastStatus: ClusterStatus | undefined
+  hasSkippedUpgrades = false
   readonly #checkedNodes = new Set<string>()
 
   constructor(session: Session, { timeout = DEFAULT_TIMEOUT_SECONDS }: RollingRestartFlags = {}) {
@@ -110,6 +112,7 @@ export class RollingRestart {
       // Warn only about transient errors. Other errors are expected from earlier releases, which
       // have no upgradable services to list.
       if (isTransient(services.error)) {
+        this.hasSkippedUpgrades = true
         warn(
           this.#session,
           `no service is upgraded, because the services could not be listed: ${services.error.message}`,

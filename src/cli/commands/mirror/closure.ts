@@ -1,11 +1,19 @@
+import { abbreviateList } from '../../../api-types/advisories-text.ts'
 import { describeSite } from '../../../api-types/mirror.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
 import { showCount } from '../../../base/text.ts'
+import { refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { Server } from '../../../client/server.ts'
-import { fetchClosure, type TransferList } from '../../../maven/index.ts'
+import {
+  fetchClosure,
+  formatEntry,
+  formatGav,
+  type TransferList,
+  type Wanted,
+} from '../../../maven/index.ts'
 import { pluginsOfDistributions } from '../../../mirror/distribution-plugins.ts'
 import { RecordedFiles } from '../../../mirror/recorded-files.ts'
 import { TaskProgress } from '../../output/task-progress.ts'
@@ -16,7 +24,9 @@ import { describeAdditions, settleAdditions } from './additions.ts'
 import { exportHint, withRecording } from './recording.ts'
 import { explainOldServer } from './wanted.ts'
 
-/** Implements `aether mirror fetch --closure`. Skipped files do not fail it. */
+type Skipped = Awaited<ReturnType<typeof fetchClosure>>['skipped'][number]
+
+/** Implements `aether mirror fetch --closure`. A skipped file fails it only if it is listed. */
 export async function recordClosure(
   site: string,
   list: TransferList,
@@ -76,7 +86,20 @@ export async function recordClosure(
       skipped,
       additions: additions.value,
     }
-    return ok({ data, text: lines.map(plain).join('\n') })
+    const lacking = entries.filter((entry) => isLacking(entry, skipped, sizes)).map(formatEntry)
+    if (lacking.length === 0) return ok({ data, text: lines.map(plain).join('\n') })
+    const message = `no repository has these listed artifacts: ${abbreviateList(lacking)}`
+    const next = 'Correct the list, or add a proxy that has them. The rest is ready for export.'
+    return err({ ...refused(plain(message), next), lines: lines.map(plain), data })
   })
   return recorded.ok ? ok(recorded.value.result) : recorded
+}
+
+/** Reports whether nothing was found for an entry. A blocked version is left out on purpose. */
+function isLacking(entry: Wanted, skipped: readonly Skipped[], sizes: ReadonlyMap<string, number>) {
+  const listed = formatGav(entry)
+  const isSkipped = skipped.some(({ name, kind }) => name === listed && kind === 'missing')
+  if (!isSkipped || entry.isOptional) return false
+  const directory = `${entry.groupId.replaceAll('.', '/')}/${entry.artifactId}/${entry.version}/`
+  return !sizes.keys().some((path) => path.startsWith(directory))
 }

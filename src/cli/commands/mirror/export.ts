@@ -72,7 +72,8 @@ export async function exportParts(flags: ExportFlags, session: Session): Command
     sources: sources.value,
   }
   const report = formatReport(flags, parts, files, gone)
-  return ok({ data, text: sources.value ? `${describeSources(sources.value)}\n${report}` : report })
+  const text = sources.value ? `${describeSources(sources.value)}\n${report}` : report
+  return ok({ data, text, exitCode: flags.sources && sources.value?.isIncomplete ? 1 : 0 })
 }
 
 function describeSources({ added, unavailable }: AddedSources): string {

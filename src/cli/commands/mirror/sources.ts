@@ -12,7 +12,12 @@ import { withRecording } from './recording.ts'
 import { explainOldServer } from './wanted.ts'
 
 /** The sources jars that this run has recorded, and those that it could not get. */
-export type AddedSources = { readonly added: number; readonly unavailable: number }
+export type AddedSources = {
+  readonly added: number
+  readonly unavailable: number
+  /** Whether a failure has left some for the next export. */
+  readonly isIncomplete?: true
+}
 
 /**
  * Stores `choice` if there is one, and records the sources jars that the site lacks. Returns
@@ -51,8 +56,8 @@ export async function addSources(
     })
     return failure === undefined ? ok(undefined) : err(failure)
   })
-  if (!recorded.ok) {
-    warn(session, `Some sources are left for the next export: ${recorded.error.message}`)
-  }
-  return ok({ added, unavailable: unrecorded.length - added })
+  const counts = { added, unavailable: unrecorded.length - added }
+  if (recorded.ok) return ok(counts)
+  warn(session, `Some sources are left for the next export: ${recorded.error.message}`)
+  return ok({ ...counts, isIncomplete: true })
 }

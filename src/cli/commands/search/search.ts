@@ -45,7 +45,7 @@ export async function search(
     }
     const { problem, message } = affected.error
     warn(session, `${advisory} was not checked: ${problem?.detail ?? message}`)
-    return ok({ data: found.value, text: '' })
+    return ok({ data: found.value, text: '', exitCode: 1 })
   }
   const rows = hits.map((hit) => [
     formatGav(hit),

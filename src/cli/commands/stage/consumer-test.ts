@@ -7,7 +7,11 @@ import {
 import { element } from '../../../base/build-settings/snippet.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { STAGE_PREFIX, stageView } from '../../../base/stage-marker.ts'
-import { readMavenCommand, withChangedSettings } from '../../../build-tools/maven-command.ts'
+import {
+  isMavenProgram,
+  readMavenCommand,
+  withChangedSettings,
+} from '../../../build-tools/maven-command.ts'
 import { withMavenProperties } from '../../../build-tools/maven-launcher.ts'
 import { withoutProperty } from '../../../build-tools/maven-options.ts'
 import { withEntry, withServer } from '../../../build-tools/maven-settings.ts'
@@ -75,7 +79,11 @@ export async function testStage(
           ...used.map((module) => `  ${module}`),
         ]
       : [`The build ${result}.`]
-    return ok({ data: { id, exitCode, used }, text: lines.map(plain).join('\n'), exitCode })
+    // Other programs may use the stage without leaving a trace in these caches.
+    const [program = ''] = words
+    const isUntested = used?.length === 0 && (isMavenProgram(program) || isGradleProgram(program))
+    const text = lines.map(plain).join('\n')
+    return ok({ data: { id, exitCode, used }, text, exitCode: exitCode || Number(isUntested) })
   })
 }
 

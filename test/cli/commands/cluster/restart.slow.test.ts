@@ -128,11 +128,11 @@ test('a wait that times out names the nodes that stall', async () => {
   expect(stderr).toContain('n3 is still catching up on 7 partitions; n3 has stalled 9 times')
 })
 
-test('a service list that is unavailable causes a warning', async () => {
+test('a service list that is unavailable fails the command', async () => {
   const cluster = new Cluster()
   cluster.servicesStatus = 500
   const { exitCode, stderr } = await cluster.run()
-  expect(exitCode).toBe(0)
+  expect(exitCode).toBe(1)
   expect(stderr).toContain('no service is upgraded, because the services could not be listed')
 })
 

@@ -29,11 +29,14 @@ test('an upstream that fails to send sources does not hold up the bundle', async
   const { jar } = central.artifact('org.a:lib:1')
   const sourcesJar = jar.replace('.jar', '-sources.jar')
   await outside.record('a', jar)
-  const exportSite = (...flags: string[]) =>
-    outside.json('mirror', 'export', '--for', 'a', '-o', temporaryDirectory(), ...flags)
+  const exportSite = () =>
+    outside.json('mirror', 'export', '--for', 'a', '-o', temporaryDirectory())
 
   central.upstream.answer(sourcesJar, { status: 500 })
-  expect(await exportSite('--sources')).toMatchObject({
+  const flags = ['--for', 'a', '-o', temporaryDirectory(), '--sources', '--json']
+  const { exitCode, stdout } = await outside.run(['mirror', 'export', ...flags])
+  expect(exitCode).toBe(1)
+  expect(JSON.parse(stdout)).toMatchObject({
     parts: [{ files: 2 }],
     sources: { added: 0, unavailable: 1 },
   })

@@ -33,10 +33,12 @@ const needs = (...all: string[]) =>
 const manages = (coordinates: string) =>
   `<packaging>pom</packaging><dependencyManagement>${needs(coordinates)}</dependencyManagement>`
 
-function fetchClosure(site: string, list: string | Buffer, ...flags: string[]) {
+async function fetchClosure(site: string, list: string | Buffer, ...flags: string[]) {
   const file = join(temporaryDirectory(), 'wanted.txt')
   writeFileSync(file, list)
-  return outside.json('mirror', 'fetch', '--closure', site, file, ...flags)
+  const args = ['mirror', 'fetch', '--closure', site, file, '--json', ...flags]
+  const { exitCode, stdout } = await outside.run(args)
+  return { ...JSON.parse(stdout), exitCode }
 }
 
 async function transfer(site: string): Promise<string> {
@@ -76,17 +78,28 @@ test('one round brings what a build wanted, and empties the list', async () => {
   ])
 
   const savedOnWindows = Buffer.from(`\uFEFF${list.replaceAll('\n', '\r\n')}`, 'utf16le')
-  expect((await fetchClosure('a', savedOnWindows)).skipped).toMatchObject([
+  const { skipped, exitCode } = await fetchClosure('a', savedOnWindows)
+  expect(exitCode, 'the typo is listed').toBe(1)
+  expect(skipped).toMatchObject([
     { name: 'org.a:bad:1', kind: 'blocked', reason: expect.stringContaining('malware') },
     { name: 'org.a:typo:1', kind: 'missing' },
   ])
   expect(await transfer('a')).toContain('Run Maven once with -U')
   const { stdout: emptied } = await inside.run(['mirror', 'wanted'])
-  expect(await fetchClosure('a', emptied)).toMatchObject({ artifacts: 0 })
+  expect(await fetchClosure('a', emptied)).toMatchObject({ artifacts: 0, exitCode: 0 })
   expect(await inside.get(native)).toBe('native')
   // The parent of a third-party library is no BOM.
   const jars = await Promise.all(deep.map(({ jar }) => inside.get(jar)))
   expect(jars).toEqual(['org.a:deep:1', 'org.a:deep:2', 403])
+})
+
+test('a closure succeeds without blocked versions and missing dependencies', async () => {
+  central.artifact('org.e:lib:1', needs('org.e:gone:1'))
+  central.artifact('org.e:bad:1')
+  central.file('org/e/bare/1/bare-1.jar', 'no POM')
+  await outside.json('block', 'org.e:bad:1', '--reason', 'malware')
+  const fetched = await fetchClosure('e', 'org.e:lib:1\norg.e:bad:1\norg.e:bare:1')
+  expect(fetched).toMatchObject({ exitCode: 0, artifacts: 3 })
 })
 
 test('a misspelt repository does not declare a library nonexistent', async () => {

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { saveToken } from '../../../../src/cli/session/kept-tokens.ts'
 import { chainOf, uploadsOf } from '../../../maven/stages/release.ts'
 import { Actor, pomPath, startCompany } from '../../../node/access/fixture.ts'
-import { startServer } from '../../../support/fixture/server.ts'
+import { startServer, temporaryDirectory } from '../../../support/fixture/server.ts'
 
 let company: Awaited<ReturnType<typeof startCompany>>
 let ci: Actor
@@ -169,11 +169,14 @@ test('a build whose settings cannot be read is not started', async () => {
   expect(stderr).toMatch(/nosuch.xml.*was not started/s)
 })
 
-test('stage test needs an open stage, and warns of a build that does not use it', async () => {
+test('stage test needs an open stage, and a build that uses it', async () => {
   const { id } = JSON.parse((await run(['--hold', '--json'], releaseOf('10'))).stdout)
   const command = `stage test ${id} -- ${process.execPath} -e process.exit(4)`
   const unused = expect.stringContaining('Neither Maven nor Gradle downloaded')
   expect(await ci.run(command)).toMatchObject({ exitCode: 4, stderr: unused })
+  const mvn = join(temporaryDirectory(), 'mvn')
+  writeFileSync(mvn, '#!/bin/sh\n', { mode: 0o755 })
+  expect(await ci.run(`stage test ${id} -- ${mvn}`)).toMatchObject({ exitCode: 1, stderr: unused })
   await ci.ok(`stage drop ${id}`)
   expect((await ci.run(command)).stderr).toContain(`no open stage ${id}`)
 })

@@ -180,9 +180,9 @@ test('blocked versions are marked in the API, and left out where tools choose', 
   expect(await admin.status('/javadoc/org.risky/lib/3/a')).toBe(403)
 })
 
-test('a search for an advisory that cannot be checked warns, also with --json', async () => {
+test('a search for an advisory that cannot be checked fails, also with --json', async () => {
   const { exitCode, stdout, stderr } = await admin.run('search CVE-2021-44228 --json')
-  expect([exitCode, JSON.parse(stdout).hits]).toEqual([0, []])
+  expect([exitCode, JSON.parse(stdout).hits]).toEqual([1, []])
   expect(stderr).toContain('warning: CVE-2021-44228 was not checked')
   expect(stderr).not.toContain('/api/v1/')
 })
