@@ -152,6 +152,12 @@ describe.skipIf(lacksGradle)('a new project for Gradle', { timeout: 600_000 }, (
     appendFileSync(join(cwd, 'orders.toml'), 'classpath = "pom"\n')
     const byPom = await aether(['blueprint', 'apply', 'orders.toml', '--dry-run'], admin)
     expect(byPom.stderr).toMatch(/place-order: .*Gradle/)
+
+    // The node has no proxy, and Central is asked only for JUnit.
+    const library = 'dependencies { implementation("org.apache.commons:commons-lang3:3.17.0") }\n'
+    appendFileSync(join(cwd, 'build.gradle.kts'), library)
+    const { output } = await run('./gradlew', ['classes'], { cwd, env })
+    expect(output).toContain('Could not find org.apache.commons:commons-lang3')
   })
 
   test('can be debugged after each change of its source or its blueprint', async () => {

@@ -44,8 +44,10 @@ fun RepositoryHandler.aether(repository: String) = maven {
 repositories {
     // The first build works without a running node: the library is installed locally, and JUnit comes from Maven Central.
     mavenLocal { content { includeGroup("${groupId}") } }
-    aether("public").content { excludeGroupByRegex("org[.](junit.*|opentest4j|apiguardian)") }
-    mavenCentral()
+    val junit = "org[.](junit.*|opentest4j|apiguardian)"
+    mavenCentral { content { includeGroupByRegex(junit) } }
+    // Everything else comes only from the server. For public libraries: aether repo add central
+    aether("public").content { excludeGroupByRegex(junit) }
 }
 
 dependencies {
