@@ -57,6 +57,8 @@ const PARSED_ELEMENTS = [
   'dependencies',
   'dependencyManagement',
   'distributionManagement',
+  'repositories',
+  'pluginRepositories',
 ]
 
 export function textsAt(parents: readonly XmlElement[], path: string): readonly string[] {

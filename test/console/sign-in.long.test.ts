@@ -67,7 +67,7 @@ test.skipIf(isSlapdMissing)('a person of the directory makes and revokes a token
   const settings = await page.evaluate(() => navigator.clipboard.readText())
   const builds = new Actor(admin.url, /^<settings>.*<password>(.*)<\/password>/s.exec(settings)[1])
   expect(await builds.deploy('com.acme.shop:cart:1.0')).toBe(201)
-  expect(settings).toContain('<mirrorOf>central</mirrorOf>')
+  expect(settings).toContain('<mirrorOf>external:*')
   await page.getByRole('tab', { name: 'Gradle (Groovy)' }).click()
   await page.getByRole('tab', { name: 'aether.gradle' }).waitFor()
   await checkPage(page, 'token-created')

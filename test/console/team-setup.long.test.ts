@@ -179,7 +179,7 @@ test('Home warns a team that cannot read central, until the printed grant is add
 
   await admin.ok(/run: aether (grant .*)/.exec(added)[1])
   await page.reload()
-  await see(page, '<mirrorOf>central</mirrorOf>')
+  await see(page, '<mirrorOf>external:*')
   expect(await page.getByText(BYPASS_WARNING).count()).toBe(0)
 })
 

@@ -1,6 +1,7 @@
 /**
  * Generates Gradle init scripts. They are written in Groovy, regardless of the build's language.
  */
+import { STAGE_PREFIX } from '../stage-marker.ts'
 import { urlLiteral } from './snippet.ts'
 
 export type InitScriptOptions = {
@@ -56,6 +57,7 @@ ${REDIRECT}
 def visit = { repository ->
   def url = repository instanceof MavenArtifactRepository ? repository.url : null
   if (!url?.host || url.authority == address.authority) return
+  if (url.path.contains('/repository/${STAGE_PREFIX}')) return // aether stage test
   def isOther = all && !repository.name.startsWith('Gradle Central Plugin') &&
     !(url.host in ['localhost', '127.0.0.1'])
   if (isOther || proxied.contains(url.toString().replaceAll('/+$', ''))) redirect(repository)

@@ -1,6 +1,6 @@
 /** Settings snippets for Gradle and its wrapper, in Groovy and in Kotlin. */
 import { gradleInitScript } from './gradle-init-script.ts'
-import { ALL_EXTERNAL, type BuildAccess, block, type SetupSnippet, urlLiteral } from './snippet.ts'
+import { type BuildAccess, block, type SetupSnippet, urlLiteral } from './snippet.ts'
 
 export type GradleTool = 'gradle' | 'gradle-kotlin'
 
@@ -128,9 +128,9 @@ function userProperties(id: string, token: string): SetupSnippet {
 }
 
 function initScript({ id, baseUrl, mirrorOf, proxies }: BuildAccess): SetupSnippet {
-  const redirectsAll = mirrorOf === ALL_EXTERNAL
+  const redirectsAll = mirrorOf !== 'central'
   const text = gradleInitScript({ id, baseUrl, urls: proxies.urls, redirectsAll })
-  const purpose = 'to redirect mavenCentral() to this server'
+  const purpose = `to redirect ${redirectsAll ? 'all remote repositories' : 'mavenCentral()'} to this server`
   return { file: `~/.gradle/init.d/${id}.gradle`, purpose, text, kind: 'user' }
 }
 

@@ -45,13 +45,22 @@ export function activeProfileLine(id: string): string {
 /**
  * Returns the `<mirrorOf>` value for the `wanted` repositories, or undefined if no mirror is
  * needed. Since 3.8.1, Maven blocks plain HTTP to remote hosts unless a mirror of that repository
- * allows it, so the value for such a server also covers the server's own id.
+ * allows it, so the value for such a server also covers the server's own id. So does `external:*`
+ * for a server on localhost: if that remains a second repository, Maven 4 takes valid POMs for
+ * invalid, and omits their dependencies.
  */
 export function mirrorOfFor(server: MavenServer, wanted: string | undefined): string | undefined {
-  if (SECURE_FOR_MAVEN.test(server.baseUrl)) return wanted
-  const names = wanted?.split(',') ?? []
-  const isCovered = names.some((name) => ['*', ALL_EXTERNAL, server.id].includes(name.trim()))
-  return isCovered ? wanted : [...names, server.id].join(',')
+  const names = wanted?.split(',').map((name) => name.trim()) ?? []
+  const needsOwnId = names.includes(ALL_EXTERNAL)
+    ? !isExternalUrl(server.baseUrl)
+    : !SECURE_FOR_MAVEN.test(server.baseUrl)
+  const isCovered = names.includes('*') || names.includes(server.id)
+  return needsOwnId && !isCovered ? [...names, server.id].join(',') : wanted
+}
+
+/** Reports whether `external:*` matches a repository with this URL. */
+export function isExternalUrl(url: string): boolean {
+  return !/^(?:file:|\w+:\/\/(?:localhost|127\.0\.0\.1)(?:[:/]|$))/i.test(url)
 }
 
 export function mirrorLines(
@@ -100,9 +109,9 @@ function pomXml(server: MavenServer): SetupSnippet {
 
 function settingsXml(access: BuildAccess): SetupSnippet {
   const { id, mayDeploy, token = TOKEN_FROM_VARIABLE, proxies, isParallel } = access
-  const wanted = access.mirrorOf ?? (proxies.hasCentral ? 'central' : undefined)
+  const wanted = access.mirrorOf ?? (proxies.hasCentral ? ALL_EXTERNAL : undefined)
   const mirrorOf = mirrorOfFor(access, wanted)
-  const hint = wanted === 'central' ? [MIRROR_HINT] : []
+  const hint = wanted === ALL_EXTERNAL ? [MIRROR_HINT] : []
   const parallelProfile = isParallel ? parallelProfileLines() : []
   const activeIds = isParallel ? [id, PARALLEL_PROFILE] : [id]
   const lines = element('settings', [
@@ -115,7 +124,8 @@ function settingsXml(access: BuildAccess): SetupSnippet {
   return { file: '~/.m2/settings.xml', purpose, text: lines.join('\n'), kind: 'user' }
 }
 
-const MIRROR_HINT = `<!-- Remove older mirrors. To use only this server, set mirrorOf to ${ALL_EXTERNAL}. -->`
+const MIRROR_HINT =
+  '<!-- Remove older mirrors. Each repository of a build needs a proxy on this server. -->'
 
 /**
  * Returns the wrapper's variables. They must be set together, because the wrapper sends its

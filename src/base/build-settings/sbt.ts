@@ -9,7 +9,15 @@ export const SBT_CENTRAL = 'maven-central'
 
 export function sbtSnippets(access: BuildAccess): readonly SetupSnippet[] {
   const login = access.mayDeploy ? [] : [credentialsFile(access), credentialsVariable(access)]
-  return [repositoriesFile(access), ...login, buildSbt(access)]
+  const override = access.proxies.hasCentral ? [OVERRIDE_RESOLVERS] : []
+  return [repositoriesFile(access), ...login, ...override, buildSbt(access)]
+}
+
+const OVERRIDE_RESOLVERS: SetupSnippet = {
+  file: 'Shell profile',
+  purpose: "so that a build's own resolvers cannot supply a blocked version (each needs a proxy)",
+  text: 'export SBT_OPTS="$SBT_OPTS -Dsbt.override.build.repos=true"',
+  kind: 'essential',
 }
 
 /** Returns the server's line for `~/.sbt/repositories`. */

@@ -55,13 +55,14 @@ test.each([
 )
 
 test.each([
-  ['https://repo.example', 'central'],
-  ['http://repo.example', 'central,aether'],
+  ['https://repo.example', 'external:*'],
+  ['http://repo.example', 'external:*'],
+  ['http://localhost:8080', 'external:*,aether'],
 ])('with a proxy of Central, %s is the mirror of %s, and Gradle gets a script', (baseUrl, of) => {
   const anonymous = new Authenticator('all').anonymous({})
   const proxies = { hasCentral: true, urls: ['https://upstream.example/"$x'] }
   const text = welcome({ baseUrl, anonymous, proxies })
   expect(text).toContain(`<mirrorOf>${of}</mirrorOf>`)
-  expect(text).toContain('external:*')
+  expect(text).toContain('def all = true')
   expect(text).toContain('"https://upstream.example/%22%24x"]')
 })

@@ -121,9 +121,7 @@ describe.skipIf(isSkipped).each(['3.9.16', '3.10.2', '4.0.0-rc-5'])('Maven %s', 
     onTestFinished(() => airGapped.server.stop())
     const paths = parts.map(({ path }) => path)
     await airGapped.admin.ok(`mirror import --allow-untrusted ${paths.join(' ')}`)
-    // Uses only the mirror. With the repository profile too, Maven 4.0.0-rc-5 never requests the
-    // parent of Jackson's BOM, regardless of the collector and the server.
-    const plain = await build(airGapped.admin, 'maven', `${mvn} -P '!aether'`)
+    const plain = await build(airGapped.admin, 'maven', mvn)
     // Since 3.10, Maven enables the skipper by default, which loses a dependency of grpc-api.
     const lost = version.startsWith('3.9.') ? [] : [GRPC_CONTEXT]
     const conflict = expected.conflict.filter((jar) => !lost.includes(jar))

@@ -32,7 +32,7 @@ export function defineLogin(
     .addOption(
       new Option(
         '--mirror-of <repositories>',
-        'remote repositories that builds should download through this server (default: central, if the server has it)',
+        'remote repositories that builds should download through this server (default: your earlier choice, or else external:* if the server has a proxy of Central)',
       ).choices(['central', 'external:*']),
     )
     .option('--replace-mirror', 'replace an existing mirror in settings.xml without prompting')

@@ -81,7 +81,8 @@ export async function login(flags: LoginFlags, { server, environment }: Session)
   }
   const setUp = await setUpBuildTools(connect(url, token, environment), flags, environment)
   if (!setUp.ok) return err({ ...setUp.error, data })
-  return ok({ data: { ...data, files: setUp.value.files }, text: setUp.value.text })
+  const { files, ...report } = setUp.value
+  return ok({ ...report, data: { ...data, files } })
 }
 
 const SETUP_HINT =

@@ -35,7 +35,7 @@ export function defineSetup(
     .addOption(
       new Option(
         '--mirror-of <repositories>',
-        'remote repositories that builds should download through this server (default: central, if the server has it)',
+        'remote repositories that builds should download through this server (default: your earlier choice, or else external:* if the server has a proxy of Central)',
       ).choices(['central', ALL_EXTERNAL]),
     )
     .option('--replace-mirror', 'replace an existing mirror or server without prompting')

@@ -22,6 +22,7 @@ import {
   type UserFile,
   type WriteRequest,
 } from './user-files.ts'
+import { withSettingsOptions } from './write-command.ts'
 
 export function gradlePropertiesPath(env: Variables): string {
   return join(GRADLE.userHome(env), 'gradle.properties')
@@ -64,8 +65,19 @@ export async function gradleChanges(request: WriteRequest): Promise<Result<Chang
     const changed = withProperties(text, { ...gradleLogin(id, token), ...serverProperty })
     return [{ ...properties.value, text: changed }, ...scripts]
   }
-  const notes = script ? ['Gradle uses this server instead of mavenCentral().'] : []
-  return ok({ files, storesToken: storesToken.value, stored: login, notes })
+  const notes = scripts.map((each) => describeScript(each, request))
+  const isBypassed = script === undefined && request.access.proxies.hasCentral
+  return ok({ files, storesToken: storesToken.value, stored: login, notes, isBypassed })
+}
+
+/** Matches an init script that leaves repositories without a proxy alone. */
+const ONLY_PROXIED = /^def all = false/m
+
+function describeScript({ text }: UserFile, { access, command }: WriteRequest): string {
+  const withMirrorOf = (mirrorOf: string) => withSettingsOptions(command, { ...access, mirrorOf })
+  return ONLY_PROXIED.test(text)
+    ? `Gradle uses this server instead of mavenCentral(), but can get blocked versions from other repositories. To redirect those too, run: ${withMirrorOf(ALL_EXTERNAL)}`
+    : `Gradle uses this server instead of mavenCentral() and all other remote repositories, so each needs a proxy. To redirect only those that have one, run: ${withMirrorOf('central')}`
 }
 
 function parseServerUrl({ text }: UserFile): string | undefined {
@@ -101,8 +113,7 @@ function initScript(
     )
     return undefined
   }
-  const oldScriptRedirectsAll = /^def all = true/m.test(text)
-  const redirectsAll = mirrorOf ? mirrorOf === ALL_EXTERNAL : oldScriptRedirectsAll
+  const redirectsAll = mirrorOf ? mirrorOf === ALL_EXTERNAL : !ONLY_PROXIED.test(text)
   const script = gradleInitScript({ id, baseUrl, urls: proxies.urls, redirectsAll })
   return { path, text: `${script}\n`, encoding: 'latin1' }
 }

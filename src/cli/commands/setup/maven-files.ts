@@ -5,16 +5,17 @@ import { ALL_EXTERNAL } from '../../../base/build-settings/snippet.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { homeOf, type Variables } from '../../../build-tools/installations.ts'
 import { findMavenHome } from '../../../build-tools/maven-central.ts'
+import type { MirroredRepository } from '../../../build-tools/mirror-of.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { promptYesNo } from '../../input/prompt.ts'
 import { warn } from '../../output/warn.ts'
 import type { CliEnvironment } from '../../session/session.ts'
 import {
-  centralMirror,
   conflictingMirrors,
   type Mirror,
   type MirrorPlan,
+  ownMirror,
   REPLACED_NOTE,
   winningMirrors,
   withMirror,
@@ -22,6 +23,7 @@ import {
 } from './maven-mirrors.ts'
 import { describeParallel, withParallelProfile } from './maven-parallel.ts'
 import { foreignProfile, storedPasswordIn, withProfile, withToken } from './maven-settings.ts'
+import { describeUnproxied } from './project-repositories.ts'
 import { SettingsFile } from './settings-file.ts'
 import { ID_IS_TAKEN, mayStoreToken } from './stored-password.ts'
 import { type Changes, readUserFile, type WriteRequest } from './user-files.ts'
@@ -52,7 +54,7 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
   const stored = { path: file.value.path, ...storedPasswordIn(parsed.value, access) }
   const storesToken = await mayStoreToken(stored, request)
   if (!storesToken.ok) return storesToken
-  const mirror = centralMirror(settings, plan)
+  const mirror = ownMirror(settings, plan)
   if (mirror !== undefined && mirror.id !== id) {
     const next = `If downloads require your token, change the mirror ID to ${id}.`
     warn(
@@ -64,15 +66,21 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
   if (mirror) notes.push(plain(`Maven uses this server as the mirror of: ${mirror.mirrorOf}`))
   if (proxies.hasCentral && mirror && !mirror.mirrorOf.includes('*')) {
     const mirrorAll = withSettingsOptions(command, { ...access, mirrorOf: ALL_EXTERNAL })
-    notes.push(`To mirror all other repositories too, run: ${mirrorAll}`)
+    notes.push(
+      `Builds can get blocked versions from other repositories. To mirror those too, run: ${mirrorAll}`,
+    )
   }
+  const isMirrored = (repository: MirroredRepository) =>
+    ownMirror(settings, plan, repository) !== undefined
+  notes.push(...(await describeUnproxied(access, isMirrored, environment)))
   notes.push(...describeParallel(settings, access).map(plain))
+  const isBypassed = winningMirrors(settings, plan).length > 0
   const files = (token: string | undefined) => {
     const needsNoLogin = token === undefined && access.mayDeploy
     const { text } = needsNoLogin ? settings : withToken(settings, id, token)
     return [{ ...file.value, text }]
   }
-  return ok({ files, storesToken: storesToken.value, stored, notes })
+  return ok({ files, storesToken: storesToken.value, stored, notes, isBypassed })
 }
 
 /** Returns Maven's password for this server. `aether login` gives Gradle the same token. */

@@ -2,7 +2,14 @@
  * Edits the mirrors in a `settings.xml`, so that Maven sends its requests to Aether whichever
  * mirrors were configured before. Performs no I/O.
  */
-import { type MavenServer, mirrorLines, mirrorOfFor } from '../../../base/build-settings/maven.ts'
+
+import {
+  isExternalUrl,
+  type MavenServer,
+  mirrorLines,
+  mirrorOfFor,
+} from '../../../base/build-settings/maven.ts'
+import { ALL_EXTERNAL } from '../../../base/build-settings/snippet.ts'
 import {
   isMirrorOf,
   MAVEN_CENTRAL,
@@ -48,9 +55,13 @@ export function winningMirrors(file: SettingsFile, plan: MirrorPlan): readonly M
   return [...winners].filter((mirror) => !pointsToServer(mirror, plan))
 }
 
-/** Returns the mirror that Maven selects for Central, if that mirror points to this server. */
-export function centralMirror(file: SettingsFile, plan: MirrorPlan): Mirror | undefined {
-  const mirror = mirrorFor(mirrorsOf(file, plan), MAVEN_CENTRAL)
+/** Returns the mirror that Maven selects for a repository, if it points to this server. */
+export function ownMirror(
+  file: SettingsFile,
+  plan: MirrorPlan,
+  repository: MirroredRepository = MAVEN_CENTRAL,
+): Mirror | undefined {
+  const mirror = mirrorFor(mirrorsOf(file, plan), repository)
   return mirror && pointsToServer(mirror, plan) ? mirror : undefined
 }
 
@@ -93,7 +104,7 @@ export function withMirror(
       : file.edit((xml) => setChild(xml, own, 'mirrorOf', text))
   }
   const usesDefaults = plan.mirrorOf === undefined && replaced.length === 0
-  if (usesDefaults && centralMirror(file, plan) !== undefined) return file
+  if (usesDefaults && ownMirror(file, plan) !== undefined) return file
   return file.addFirst('mirrors', mirrorLines(plan, text))
 }
 
@@ -113,7 +124,11 @@ function choosePattern(
   )
   if (plan.hasCentral && wildcardMirror !== undefined) return wildcardMirror.mirrorOf
   if (currentPattern && isMirrorOf(currentPattern, MAVEN_CENTRAL)) return currentPattern
-  if (plan.hasCentral) return MAVEN_CENTRAL.id
+  // Maven prefers a mirror of the exact id to any pattern, even a mirror of its installation.
+  const isCentralTaken = plan.global
+    ?.entries('mirrors')
+    .some((each) => textIn(each, 'mirrorOf') === MAVEN_CENTRAL.id)
+  if (plan.hasCentral) return isCentralTaken ? MAVEN_CENTRAL.id : ALL_EXTERNAL
   // A global mirror cannot be edited, so override it with a user mirror for this server's ID.
   return replaced.some(({ isGlobal }) => isGlobal) ? plan.id : undefined
 }
@@ -135,13 +150,12 @@ function isConflicting(mirror: Mirror, plan: MirrorPlan): boolean {
 }
 
 function desiredMirrorOf({ mirrorOf, hasCentral }: MirrorPlan): string | undefined {
-  return mirrorOf ?? (hasCentral ? MAVEN_CENTRAL.id : undefined)
+  return mirrorOf ?? (hasCentral ? ALL_EXTERNAL : undefined)
 }
 
 /** Returns the repositories whose requests should reach this server. */
 function repositoriesToServe(plan: MirrorPlan): readonly MirroredRepository[] {
-  const isExternal = !['localhost', '127.0.0.1'].includes(new URL(plan.baseUrl).hostname)
-  const own = { id: plan.id, isExternal }
+  const own = { id: plan.id, isExternal: isExternalUrl(plan.baseUrl) }
   return isMirrorOf(desiredMirrorOf(plan) ?? '', MAVEN_CENTRAL) ? [own, MAVEN_CENTRAL] : [own]
 }
 

@@ -15,6 +15,7 @@ import { warn } from '../../output/warn.ts'
 import { savedToken } from '../../session/kept-tokens.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { checkMavenVersion, parallelOffer } from './maven-parallel.ts'
+import { describeUnproxied } from './project-repositories.ts'
 import { undoSetup } from './undo/undo.ts'
 import { NEW_CLUSTER_TOKEN, NEW_TOKEN, type WriteRequest } from './user-files.ts'
 import { withSettingsOptions } from './write-command.ts'
@@ -29,6 +30,7 @@ export async function setup(tool: BuildTool, flags: SetupFlags, session: Session
   if (flags.undo) return undoSetup(tool, flags.id, session.environment.env)
   const access = await fetchBuildAccess(session.server, flags)
   if (!access.ok) return access
+  const { environment } = session
   const snippets = setupSnippets(tool, access.value)
   if (flags.parallel) {
     const versionWarning = await checkMavenVersion(session.environment)
@@ -36,7 +38,10 @@ export async function setup(tool: BuildTool, flags: SetupFlags, session: Session
   }
   const command = `aether setup ${shellWord(tool)} --write`
   if (!flags.write) {
+    const mirrorsAll =
+      tool === 'maven' && access.value.proxies.hasCentral && flags.mirrorOf !== 'central'
     const closing = [
+      ...(mirrorsAll ? await describeUnproxied(access.value, () => true, environment) : []),
       ...(access.value.mayDeploy ? [] : [TOKEN_SOURCE_NOTE]),
       `To merge these settings into your existing files, run: ${withSettingsOptions(command, access.value)}`,
       ...(tool === 'maven' && !flags.parallel ? [parallelOffer(access.value)] : []),
@@ -46,7 +51,6 @@ export async function setup(tool: BuildTool, flags: SetupFlags, session: Session
       text: formatSnippets(snippets, closing.join('\n')),
     })
   }
-  const { environment } = session
   const token = await chooseBuildToken(access.value, session)
   if (!token.ok) return token
   const { replaceMirror, replacePassword } = flags
@@ -65,6 +69,7 @@ export async function setup(tool: BuildTool, flags: SetupFlags, session: Session
   return ok({
     data: { tool, files: written.value.files, snippets: remainingSnippets },
     text: `${text}\n\n${formatSnippets(remainingSnippets)}`,
+    exitCode: written.value.exitCode,
   })
 }
 
@@ -83,9 +88,10 @@ function checkFlags(tool: BuildTool, flags: SetupFlags): Failure | undefined {
     return badUsage('--parallel applies only to Maven', next)
   }
   if (flags.mirrorOf && tool === 'sbt') {
-    const next =
-      'To override the repositories that a build defines, run sbt -Dsbt.override.build.repos=true'
-    return badUsage('--mirror-of applies only to Maven and Gradle', next)
+    return badUsage(
+      '--mirror-of applies only to Maven and Gradle',
+      'Omit it, and set the printed SBT_OPTS.',
+    )
   }
   return checkId(flags.id)
 }

@@ -40,6 +40,8 @@ export type Changes = {
   readonly storesToken: boolean
   readonly stored: StoredPassword
   readonly notes: readonly string[]
+  /** Whether a setting of the user's, which stays, still leads the tool past this server. */
+  readonly isBypassed?: boolean
 }
 
 /**

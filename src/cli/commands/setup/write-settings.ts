@@ -32,7 +32,11 @@ export type BuildFlags = {
   readonly replacePassword?: true
 }
 
-type Written = { readonly files: readonly string[]; readonly text: string }
+type Written = {
+  readonly files: readonly string[]
+  readonly text: string
+  readonly exitCode: number
+}
 
 const PLANNERS = {
   maven: mavenChanges,
@@ -117,7 +121,8 @@ export async function writeSettings(
     ...(request.access.proxies.hasCentral ? [] : [NO_CENTRAL]),
     ...tools.map((tool) => `To undo, run: ${undoCommand(tool, request.access.id)}`),
   ]
-  return ok({ files: files.map(({ path }) => path), text: lines.join('\n') })
+  const exitCode = changes.some(({ isBypassed }) => isBypassed) ? 1 : 0
+  return ok({ files: files.map(({ path }) => path), text: lines.join('\n'), exitCode })
 }
 
 function undoCommand(tool: BuildTool, id: string): string {

@@ -9,6 +9,9 @@ import { aether } from '../../fixture.ts'
 const mirror = (id: string, of: string, more = '') =>
   `<mirror><id>${id}</id><mirrorOf>${of}</mirrorOf><url>https://old.test/all</url>${more}</mirror>`
 
+/** The server is on localhost, which `external:*` leaves out. */
+const ALL = 'aether external:*,aether'
+
 const settingsWith = (...mirrors: string[]) =>
   `<settings><mirrors>${mirrors.join('')}</mirrors></settings>`
 
@@ -44,6 +47,7 @@ describe.skipIf(isSlapdMissing)('aether login and mirrors', () => {
       login: (...flags: string[]) =>
         aether(['login', '--user', name, '--write-settings', ...flags], {
           env: { ...env, MAVEN_HOME: join(home, 'maven') },
+          cwd: home,
           stdin: `password of ${name}\n`,
         }),
       mirrors: () =>
@@ -58,30 +62,57 @@ describe.skipIf(isSlapdMissing)('aether login and mirrors', () => {
   test('Central comes from the server for those who may read its proxy', async () => {
     const [alice, bob] = [userWith({}), userWith({}, 'bob')]
     expect((await alice.login()).stdout).toContain(
-      'Maven uses this server as the mirror of: central',
+      'Maven uses this server as the mirror of: external:*',
     )
-    expect(alice.mirrors()).toEqual(['aether central'])
+    expect(alice.mirrors()).toEqual([ALL])
+    expect(alice.read(SCRIPT)).toContain('def all = true')
     expect(alice.read(SCRIPT)).toContain('"https://upstream.test/maven2"]')
     expect((await bob.login()).stdout).toContain('no proxy named central that you can read')
     expect([bob.mirrors(), existsSync(join(bob.home, SCRIPT))]).toEqual([[], false])
   })
 
-  test('external:* is set on request, and a later login keeps it', async () => {
+  test('a later login keeps the choice of central, and says how to change it', async () => {
     const user = userWith({})
-    for (const flags of [[], ['--mirror-of', 'external:*'], []]) await user.login(...flags)
-    expect(user.mirrors()).toEqual(['aether external:*'])
-    expect(user.read(SCRIPT)).toContain('def all = true')
+    for (const flags of [[], ['--mirror-of', 'central']]) await user.login(...flags)
+    expect((await user.login()).stdout).toContain("--mirror-of 'external:*'")
+    expect(user.mirrors()).toEqual(['aether central'])
+    expect(user.read(SCRIPT)).toContain('def all = false')
+    await user.login('--mirror-of', 'external:*')
+    expect(user.mirrors()).toEqual([ALL])
+  })
+
+  test('the repositories of the project that lack a proxy are named, with the command', async () => {
+    const repository = (id, url, tag = 'repository') =>
+      `<${tag}><id>${id}</id><url>${url}</url></${tag}>`
+    const user = userWith({
+      [SETTINGS]: settingsWith(mirror('p', 'partner')),
+      'pom.xml': `<project><artifactId>all</artifactId><modules><module>app</module></modules>
+        <repositories>
+          ${repository('proxied', 'https://upstream.test/maven2/')}
+          ${repository('partner', 'https://partner.test')}
+          ${repository('lib', 'file:///lib')}
+          ${repository('Vendor.Releases', 'https://me:secret@vendor.test/m2/')}
+        </repositories></project>`,
+      'app/pom.xml': `<project><properties><host>tools.test</host></properties><pluginRepositories>
+        ${repository('tools', `https://\${host}`, 'pluginRepository')}</pluginRepositories></project>`,
+    })
+    expect((await user.login()).stdout.match(/aether repo add .*/g)).toEqual([
+      'aether repo add vendor-releases --url https://vendor.test/m2',
+      'aether repo add tools --url https://tools.test',
+    ])
+    expect((await user.login('--mirror-of', 'central')).stdout).not.toContain('repo add')
   })
 
   test.each([
     ['alice', mirror('nexus', '*', '<!-- a comment -->'), ['aether *']],
-    ['alice', mirror('nexus', 'external:*,!partner'), ['aether external:*,!partner']],
-    ['alice', mirror('nexus', '*,!central'), ['aether central']],
-    ['alice', mirror('nexus', 'central'), ['aether central']],
+    ['alice', mirror('nexus', 'external:*,!partner'), ['aether external:*,!partner,aether']],
+    ['alice', mirror('nexus', '*,!central'), [ALL]],
+    ['alice', mirror('nexus', 'central'), [ALL]],
     ['bob', mirror('nexus', '*'), ['nexus !aether,*']],
   ])('%s is told of an older mirror, which goes only on request (%#)', async (name, old, after) => {
     const user = userWith({ [SETTINGS]: settingsWith(old) }, name)
-    expect((await user.login()).stderr).toMatch(/still uses the mirror nexus.*--replace-mirror/)
+    const warning = expect.stringMatching(/still uses the mirror nexus.*--replace-mirror/)
+    expect(await user.login()).toMatchObject({ exitCode: 1, stderr: warning })
     expect(user.read(SETTINGS)).toContain(old)
     expect((await user.login('--replace-mirror')).stderr).not.toContain('mirror')
     expect(user.mirrors()).toEqual(after)
@@ -95,14 +126,23 @@ describe.skipIf(isSlapdMissing)('aether login and mirrors', () => {
     ]
     const user = userWith({ [SETTINGS]: settingsWith(...others) })
     expect((await user.login()).stderr).not.toContain('mirror')
-    expect(user.mirrors()).toEqual(['aether central', 'p partner', 'b external:http:*'])
+    expect(user.mirrors()).toEqual([ALL, 'p partner', 'b external:http:*'])
   })
 
-  test("a mirror in Maven's installation is noticed, and preceded on request", async () => {
-    const user = userWith({ 'maven/conf/settings.xml': settingsWith(mirror('nexus', '*')) })
+  test.each([
+    ['*', ALL],
+    ['central', 'aether central'],
+  ])("a mirror of %s in Maven's installation is preceded", async (of, own) => {
+    const user = userWith({ 'maven/conf/settings.xml': settingsWith(mirror('nexus', of)) })
+    expect((await user.login()).exitCode).toBe(0)
+    expect(user.mirrors()).toEqual([own])
+  })
+
+  test("without Central, a mirror in Maven's installation is preceded on request", async () => {
+    const user = userWith({ 'maven/conf/settings.xml': settingsWith(mirror('nexus', '*')) }, 'bob')
     expect((await user.login()).stderr).toContain("conf/settings.xml of Maven's installation")
     expect((await user.login('--replace-mirror')).stderr).not.toContain('mirror')
-    expect(user.mirrors()).toEqual(['aether *'])
+    expect(user.mirrors()).toEqual(['aether aether'])
   })
 
   test('a mirror on the same host is this server only below its path', async () => {
@@ -124,7 +164,7 @@ describe.skipIf(isSlapdMissing)('aether login and mirrors', () => {
     const utf16 = Buffer.from('\ufeff<settings><!-- Jürgen ✓ --></settings>', 'utf16le')
     const user = userWith({ [SETTINGS]: utf16, [SCRIPT]: 'println 1' })
     expect((await user.login()).stderr).toContain('not created by Aether, so it was not replaced')
-    expect(user.read(SETTINGS, 'utf16le')).toMatch(/^\ufeff.*Jürgen ✓.*<mirrorOf>central</s)
+    expect(user.read(SETTINGS, 'utf16le')).toMatch(/^\ufeff.*Jürgen ✓.*<mirrorOf>external/s)
     expect(user.read(SCRIPT)).toBe('println 1')
   })
 })

@@ -125,7 +125,8 @@ test('the entries of another Aether server stay', async () => {
   const other = userWith({}, await withoutCentral.admin.createToken('cy --role deploy'))
   const both = new Actor(other.url, other.token, user.home)
   for (const tool of BUILD_TOOLS) {
-    await both.ok(`setup ${tool} --write --id second`)
+    const { exitCode } = await both.run(`setup ${tool} --write --id second`)
+    expect(exitCode, "the first server is Maven's mirror of *").toBe(tool === 'maven' ? 1 : 0)
     await both.ok(`setup ${tool} --undo --id second`)
   }
   expect(filesOf(user)).toEqual(before)
