@@ -101,5 +101,5 @@ function isLacking(entry: Wanted, skipped: readonly Skipped[], sizes: ReadonlyMa
   const isSkipped = skipped.some(({ name, kind }) => name === listed && kind === 'missing')
   if (!isSkipped || entry.isOptional) return false
   const directory = `${entry.groupId.replaceAll('.', '/')}/${entry.artifactId}/${entry.version}/`
-  return !sizes.keys().some((path) => path.startsWith(directory))
+  return ![...sizes.keys()].some((path) => path.startsWith(directory))
 }
