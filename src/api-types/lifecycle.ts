@@ -120,7 +120,7 @@ export const purgeTrash = adminSpec({
 export const cleanUp = adminSpec({
   name: 'clean-up',
   description:
-    "Apply a hosted repository's cleanup rules and SNAPSHOT build limit now, or preview what they would remove",
+    "Apply a repository's cleanup rules and SNAPSHOT build limit now, or preview what they would remove",
   right: 'administer',
   audit: { action: 'clean-up' },
   input: z.strictObject({
@@ -153,6 +153,19 @@ export const cleanUp = adminSpec({
      */
     neededVersions: z.optional(z.int()),
     needed: z.optional(z.array(RequiredVersion)),
+    /** For a dry run, the first 1,000 other versions and files that stay, with the reason. */
+    kept: z.optional(z.array(RequiredVersion)),
+    /** The raw files or a proxy's files that expire, if there are rules for files. */
+    expired: z.optional(
+      z.object({
+        ...FileTotals,
+        keptFiles: z.int(),
+        /** True for a proxy, whose files do not go to the trash. */
+        isPermanent: z.boolean(),
+        /** The first 1,000 paths. */
+        listed: z.array(z.object({ artifact: z.string(), bytes: z.int() })),
+      }),
+    ),
     /** The first 1,000 kept versions whose POM is unreadable. What they may need is kept. */
     unreadable: z.optional(z.array(RequiredVersion)),
     warnings: z.optional(z.array(z.string())),

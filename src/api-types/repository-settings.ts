@@ -9,6 +9,7 @@ import {
   type RepositoryType,
   type SettingDeclaration,
   type ValuesByType,
+  VERSION_PATTERNS,
 } from './setting-declaration.ts'
 
 export {
@@ -22,6 +23,8 @@ export {
 export const REFUSABLE = ['malicious', 'critical', 'high', 'moderate', 'low'] as const
 
 const MINUTES_PER_YEAR = 365 * 24 * 60
+
+const SINCE_0_12 = { enforcedSince: '0.12.0', feature: 'retention-settings' } as const
 
 export const REPOSITORY_SETTINGS = {
   url: {
@@ -272,6 +275,13 @@ export const REPOSITORY_SETTINGS = {
     help: 'only administrators may deploy',
     field: { label: 'Only administrators may deploy', form: 'add' },
   },
+  readOnly: {
+    type: 'switch',
+    of: ['hosted'],
+    help: 'nobody may deploy or delete, not even an administrator, and cleanup removes nothing',
+    field: { label: 'Read-only, for administrators too', form: 'edit' },
+    ...SINCE_0_12,
+  },
   raw: {
     type: 'switch',
     of: ['hosted', 'proxy'],
@@ -287,7 +297,7 @@ export const REPOSITORY_SETTINGS = {
   keepVersions: {
     type: 'integer',
     of: ['hosted'],
-    help: 'cleanup keeps this many of the newest versions of each artifact',
+    help: 'cleanup keeps this many of the newest versions of each artifact, counting final releases, pre-releases and SNAPSHOTs separately',
     field: { label: 'Keep the newest versions', form: 'cleanup' },
     enforcedSince: '0.3.0',
   },
@@ -305,12 +315,53 @@ export const REPOSITORY_SETTINGS = {
     field: { label: 'Keep versions downloaded within', form: 'cleanup' },
     enforcedSince: '0.3.0',
   },
+  keepFinalReleases: {
+    type: 'switch',
+    of: ['hosted'],
+    help: 'cleanup keeps all final releases, so the other rules remove only SNAPSHOTs and pre-releases such as 2.0-rc1',
+    field: { label: 'Keep all final releases', form: 'cleanup' },
+    ...SINCE_0_12,
+  },
+  keepMatching: {
+    type: 'list',
+    of: ['hosted'],
+    format: VERSION_PATTERNS,
+    argument: 'patterns',
+    help: 'cleanup keeps the versions and raw files that match, such as *-lts,com.acme:app:1.*,docs/*',
+    field: { label: 'Keep what matches', form: 'cleanup' },
+    ...SINCE_0_12,
+  },
   dropReleasedSnapshots: {
     type: 'switch',
     of: ['hosted'],
     help: 'cleanup removes a SNAPSHOT once its release exists',
     field: { label: 'Remove a SNAPSHOT once its release exists', form: 'cleanup' },
     enforcedSince: '0.3.0',
+  },
+  releasedSnapshotGrace: {
+    type: 'duration',
+    of: ['hosted'],
+    help: 'how long a SNAPSHOT stays after its release is deployed, such as 7d; needs drop-released-snapshots',
+    field: {
+      label: 'Keep a released SNAPSHOT for',
+      form: 'cleanup',
+      hint: 'A grace period after its release is deployed, such as 7d.',
+    },
+    ...SINCE_0_12,
+  },
+  keepFilesAge: {
+    type: 'duration',
+    of: ['hosted', 'proxy'],
+    help: "cleanup keeps raw files, or a proxy's cached files, that were stored within this time, such as 90d",
+    field: { label: 'Keep files stored within', form: 'cleanup' },
+    ...SINCE_0_12,
+  },
+  keepFilesUsed: {
+    type: 'duration',
+    of: ['hosted', 'proxy'],
+    help: "cleanup keeps raw files, or a proxy's cached files, that were downloaded or stored within this time",
+    field: { label: 'Keep files downloaded within', form: 'cleanup' },
+    ...SINCE_0_12,
   },
   cleanupInclude: {
     type: 'list',

@@ -32,6 +32,7 @@ export const SETTING_FEATURES = [
   'exclusive-groups',
   'raw-repositories',
   'pom-prefetch',
+  'retention-settings',
 ] as const
 
 export type SettingDeclaration = {
@@ -69,7 +70,7 @@ export type SettingDeclaration = {
    * First `artifact-repo` version that enforces the setting. While it is set, no older version may
    * run.
    */
-  readonly enforcedSince?: '0.3.0' | '0.4.0' | '0.7.0'
+  readonly enforcedSince?: '0.3.0' | '0.4.0' | '0.7.0' | '0.12.0'
   /** The feature that all nodes must support before the setting can be used. */
   readonly feature?: (typeof SETTING_FEATURES)[number]
 }
@@ -84,4 +85,11 @@ export const ARTIFACT_PATTERNS = {
   pattern: /^[\w-]+(?:\.[\w-]+)*(?::(?:[^\s:*/]+\*?|\*))?$/,
   rule: 'must be a group (includes subgroups) or an artifact pattern: com.acme, com.acme:app, com.acme:shop-*',
   example: 'com.acme:app',
+}
+
+/** Rejects the syntax of regular expressions and ranges, which would match nothing. */
+export const VERSION_PATTERNS = {
+  pattern: /^(?:[\w-]+(?:\.[\w-]+)*:(?:[^\s:*/]+\*?|\*):)?(?!\.\*|\/)[^\s:,[\]()^$\\|?]+$/,
+  rule: 'must be a version or path in which * stands for any text: *-lts, com.acme:app:1.*, docs/*',
+  example: '*-lts',
 }

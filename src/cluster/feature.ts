@@ -236,6 +236,8 @@ export const FEATURES = {
   'stage-gates': 13,
   /** `READ_LEASE_CHANNEL`. Older nodes neither grant leases nor confirm withdrawals. */
   'read-leases': 13,
+  /** Repositories with `readOnly` or the newer cleanup rules, which older nodes would ignore. */
+  'retention-settings': 13,
 } as const
 
 export type Feature = keyof typeof FEATURES

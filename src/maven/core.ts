@@ -174,6 +174,7 @@ function createWrites(stores: Stores, { claims, policy, counter }: Rules) {
   const reservations = new Reservations(store, journal)
   const admission = new Admission({
     store,
+    repositories,
     tree,
     claims,
     locations,
@@ -186,6 +187,7 @@ function createWrites(stores: Stores, { claims, policy, counter }: Rules) {
   })
   const removal = new Removal({
     store,
+    repositories,
     tree,
     hosting,
     claims,

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { onTestFinished } from 'vitest'
 import { FindingWarnings } from '../../src/maven/advisories/findings/warnings.ts'
-import { Cleanup } from '../../src/maven/lifecycle/cleanup/cleanup.ts'
+import { runCleanup as run } from '../../src/maven/lifecycle/cleanup/run-cleanup.ts'
 import { findDependents } from '../../src/maven/lifecycle/deletion/dependents.ts'
 import { findModulesToDelete } from '../../src/maven/lifecycle/modules-to-delete.ts'
 import { promotionMethod } from '../../src/maven/lifecycle/promotion/promotion-admin.ts'
@@ -90,7 +90,7 @@ export async function openLifecycle(settings = {}) {
     { inUse = [], isScheduled = false, isDryRun = false, of = 'r' } = {},
   ) {
     const artifactsInUse = async () => ({ ok: true, value: inUse })
-    const cleanup = new Cleanup(
+    return run(
       { ...opened, pace, artifactsInUse },
       {
         repository: { ...repositoryOf(of), ...rules },
@@ -101,7 +101,6 @@ export async function openLifecycle(settings = {}) {
         isCancelled: () => false,
       },
     )
-    return cleanup.run()
   }
 
   /** Deploys each `g:a:v` with a POM in the short form of `pomOf`. */

@@ -17,7 +17,13 @@ const FILES = `To list the files of a version: aether admin artifact-repo browse
 They are also in the console, and at /repository/<name>/{directory}/ on the server.`
 
 const CLEANUP =
-  'A repository has its own cleanup rules: --keep-age, --keep-used, --keep-versions, and --snapshot-builds-max for the builds of a SNAPSHOT.'
+  'A repository has its own cleanup rules: --keep-age, --keep-used, --keep-versions, --snapshot-builds-max for the builds of a SNAPSHOT, and --keep-files-age or --keep-files-used for raw files and proxies.'
+
+const IMMUTABLE =
+  'No setting lets a release be overwritten, and a SNAPSHOT can always be redeployed. Deploy a new version, since builds that have the old files keep them. To replace a release anyway, delete it first: aether delete <group:artifact:version>'
+
+const NO_RENAME =
+  'A repository cannot be renamed, so keep its name, or set it --read-only and import its URL into a new repository. A group gives it a second name, also for deploys: aether repo add <new> --members <old>'
 
 const RESET = "user reset revokes the user's password and personal tokens, and prints a new link."
 
@@ -63,6 +69,9 @@ export const COMMAND_HINTS: Readonly<Record<string, Hint>> = {
   'remove member, group remove member, member remove': {
     meant: ['repo set {group} --remove-member {names...}'],
   },
+  'repo rename, rename': { note: NO_RENAME },
+  'redeploy, republish, overwrite': { note: IMMUTABLE },
+  'repo freeze, repo lock, repo retire, repo archive': { meant: ['repo set {name} --read-only'] },
   'repo offline, repo disable': { meant: ['repo set {proxy} --offline'] },
   'repo online, repo enable': { meant: ['repo set {proxy} --no-offline'] },
   'list, browse, component, asset, artifact': { meant: ['search {text}'], note: FILES },
@@ -138,9 +147,6 @@ export const COMMAND_HINTS: Readonly<Record<string, Hint>> = {
 /** A hint for options. `on` limits it to the commands that begin with these words. */
 export type OptionHint = { readonly on?: string; readonly meant?: string; readonly note?: string }
 
-const IMMUTABLE =
-  'No setting lets a release be overwritten, and a SNAPSHOT can always be redeployed. To replace a release, delete it first: aether delete <group:artifact:version>'
-
 /**
  * Hints by option. `{}` stands for its value, which becomes an argument unless `meant` is an
  * option. The first hint applies whose replacement the command has.
@@ -149,7 +155,8 @@ export const OPTION_HINTS: readonly (readonly [string, OptionHint])[] = [
   ['--allow-redeploy, --disable-redeploy, --redeploy, --overwrite', { note: IMMUTABLE }],
   ['--files, --assets', { note: FILES }],
   ['--dry-run', { on: 'trash purge', note: 'trash list is the preview of trash purge.' }],
-  ['--write-policy deny, --read-only', { meant: '--admin-only' }],
+  ['--write-policy deny, --readonly', { meant: '--read-only' }],
+  ['--rename {}, --new-name {}', { on: 'repo', note: NO_RENAME }],
   ['--write-policy {}, --deployment-policy {}', { on: 'repo', note: IMMUTABLE }],
   ['--version-policy release, --handle-releases', { meant: '--versions release' }],
   ['--version-policy snapshot, --handle-snapshots', { meant: '--versions snapshot' }],

@@ -1,7 +1,7 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Log } from '../../slice/index.ts'
 import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
-import { warnOfUnmatchedPatterns } from '../lifecycle/cleanup/rule-limits.ts'
+import { warnOfRawFiles, warnOfUnmatchedPatterns } from '../lifecycle/cleanup/rule-limits.ts'
 import type { Refusal } from '../model/refusal.ts'
 import {
   exclusiveProposal,
@@ -89,7 +89,9 @@ function settingsHooks(
     },
     check: async (name) => {
       const repository = findHosted(name)
-      return repository === undefined ? [] : warnOfUnmatchedPatterns(store, tree, repository)
+      if (repository === undefined) return []
+      const unmatched = await warnOfUnmatchedPatterns(store, tree, repository)
+      return [...unmatched, ...(await warnOfRawFiles({ store, tree }, repository))]
     },
     warnings: (settings) => warningsOn(settings, advisories.records.set !== undefined),
     proposedExclusive: async (name) => {

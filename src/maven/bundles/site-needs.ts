@@ -7,8 +7,8 @@ import { memberNamesOf, type Repositories } from '../repositories/repository.ts'
 import { parseName, SiteStore, type SiteStoreParts } from './site-store.ts'
 
 /**
- * Returns the versions and SNAPSHOT builds in a hosted repository that air-gapped sites need, as a
- * map from `g:a:v` to a site name.
+ * Returns the versions and SNAPSHOT builds in a repository that air-gapped sites need, and its
+ * files outside Maven's layout, as a map from `g:a:v` or path to a site name.
  */
 export async function neededBySites(
   parts: SiteStoreParts & { readonly repositories: Repositories },
@@ -34,7 +34,7 @@ export async function neededBySites(
       }
       if (layout.kind === 'artifact') {
         needed.set(versionName(layout.artifactDirectory, layout.fileVersion), name)
-      }
+      } else needed.set(path, name)
     }
   }
   return ok(needed)

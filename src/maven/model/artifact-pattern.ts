@@ -1,4 +1,5 @@
 import { groupIdOfArtifact } from './selector.ts'
+import { matchesWildcard } from './wildcard.ts'
 
 /**
  * Reports whether a pattern matches the artifact in `artifactDirectory`. `com.acme` matches a group
@@ -13,4 +14,11 @@ export function matchesArtifact(pattern: string, artifactDirectory: string): boo
   return artifact.endsWith('*')
     ? artifactId.startsWith(artifact.slice(0, -1))
     : artifactId === artifact
+}
+
+/** Matches a version against a pattern such as `*-lts` or `com.acme:shop-*:1.*`. */
+export function matchesVersion(pattern: string, artifactDirectory: string, version: string) {
+  const colon = pattern.lastIndexOf(':')
+  if (colon >= 0 && !matchesArtifact(pattern.slice(0, colon), artifactDirectory)) return false
+  return matchesWildcard(pattern.slice(colon + 1), version)
 }

@@ -48,18 +48,25 @@ export function baseVersionOf(version: string): string {
 }
 
 /**
- * Reports whether the version has a pre-release qualifier, as in `2.0-rc1`, `2.0.0.M3`, `2.0b1`.
+ * Reports whether the version is neither a SNAPSHOT nor a pre-release such as `2.0-rc1`, `2.0.0.M3`
+ * or `2.0b1`. An unknown qualifier, such as `-jre`, is final.
  */
-export function isPreRelease(version: string): boolean {
-  return parseItems(version).some(
+export function isFinalRelease(version: string): boolean {
+  if (isSnapshot(version)) return false
+  return !parseItems(version.replace(BUILD_IDS, '')).some(
     ({ isNumber, weight, text }) => !isNumber && (weight < 0 || PRE_RELEASE_WORDS.has(text)),
   )
 }
 
+/** SemVer's build metadata, and a commit's hash, in which `a1` or `b2` is no alpha or beta. */
+const BUILD_IDS = /\+.*|(?<=^|[.-])[gv]?[0-9a-f_]{7,}(?=$|[.+-])/g
+
 /** Pre-release qualifiers that Maven does not know, and therefore sorts after the release. */
 const PRE_RELEASE_WORDS: ReadonlySet<string> = new Set([
+  'branch',
   'canary',
   'dev',
+  'develop',
   'ea',
   'eap',
   'experimental',
@@ -69,6 +76,7 @@ const PRE_RELEASE_WORDS: ReadonlySet<string> = new Set([
   'pre',
   'prerelease',
   'preview',
+  'pull',
 ])
 
 const SNAPSHOT = /(?:^|-)SNAPSHOT$/

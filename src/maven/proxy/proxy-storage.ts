@@ -1,19 +1,21 @@
 import { text, utf8 } from '../../base/bytes.ts'
 import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
+import { parseDuration } from '../../base/quantity.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
 import { parseLayout } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
-import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
+import type { Member, ProxyRepository, Repositories } from '../repositories/repository.ts'
 import { describeAmount } from '../store/entry-move.ts'
+import type { FoundFile } from '../store/found-file.ts'
 import { JsonEntry } from '../store/json-entry.ts'
 import { partitionKeyOf, type RecordKey } from '../store/partition-key.ts'
 import { encodeRecord, evictedKey, type FileRecord, isFileKey } from '../store/record.ts'
 import type { ArtifactStore, StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { walkDirectories } from '../store/walk.ts'
-import { serverActor } from '../write/entry-points.ts'
+import { SERVER, serverActor } from '../write/entry-points.ts'
 import { newRemovalCause, type Removal } from '../write/removal.ts'
 import type { ExpectedSums } from './download-validation.ts'
 
@@ -33,7 +35,15 @@ export type Usage = { readonly files: number; readonly bytes: number }
 type StoredUsage = Usage & { readonly tidiedMs: number }
 
 /** Precision of a file's last-use time. It is coarse because each update is a write. */
-export const USE_PERIOD_MS = 6 * 60 * 60_000
+const USE_PERIOD_MS = 6 * 60 * 60_000
+
+/** A short `keepFilesUsed` needs a finer precision: this share of its duration. */
+const USE_PERIOD_SHARE = 0.1
+
+export function usePeriodMsOf({ keepFilesUsed }: Member): number {
+  const keptMs = keepFilesUsed === undefined ? undefined : parseDuration(keepFilesUsed)
+  return Math.min(USE_PERIOD_MS, (keptMs ?? Infinity) * USE_PERIOD_SHARE)
+}
 
 /** Delay before usage changes are written, so that they are batched. */
 const FLUSH_DELAY_MS = 1_000
@@ -100,9 +110,12 @@ export class ProxyStorage {
     this.#job.wake(FLUSH_DELAY_MS)
   }
 
-  /** Queues an update of the file's last-use time, if that time is at least `USE_PERIOD_MS` old. */
-  recordUse(place: RecordKey, { record }: StoredFile): void {
-    if (this.#parts.store.nowMs() - lastUseMs(record) < USE_PERIOD_MS) return
+  /** Queues an update of the file's last-use time, if that time is at least one period old. */
+  recordUse({ repository: name, place, stored }: FoundFile): void {
+    const { store, repositories } = this.#parts
+    const found = repositories.find(name)
+    if (!found.ok || found.value.type === 'group') return
+    if (store.nowMs() - lastUseMs(stored.record) < usePeriodMsOf(found.value)) return
     if (this.#pendingUses.size >= PENDING_USES_MAX) return
     this.#pendingUses.set(`${place.partitionKey} ${place.path}`, place)
     this.#job.wake(FLUSH_DELAY_MS)
@@ -200,19 +213,13 @@ export class ProxyStorage {
       for (const { place, stored } of oldest) {
         if (remaining.bytes <= proxy.storageBytesMax * EVICTION_TARGET_SHARE) break
         const { sizeBytes } = stored.record
-        if (await this.#evict(proxy, place, stored)) {
+        const evicted = await this.evict(proxy, place, stored)
+        if (evicted.ok && evicted.value.files > 0) {
           remaining = { files: remaining.files - 1, bytes: remaining.bytes - sizeBytes }
         }
       }
     }
-    if (remaining.files < files) {
-      const amount = describeAmount({
-        files: files - remaining.files,
-        bytes: bytes - remaining.bytes,
-      })
-      const subject = `copies in ${proxy.name}`
-      this.#parts.audit.enqueue({ by: 'aether', action: 'evict', subject, detail: amount })
-    }
+    this.auditEviction(proxy, { files: files - remaining.files, bytes: bytes - remaining.bytes })
     // Growth that was written during the count is added, since the count may have missed it.
     // Evictions are subtracted later, like any removal.
     const usageBefore = before.value
@@ -250,16 +257,23 @@ export class ProxyStorage {
     return ok({ files, bytes, oldest: leastRecentlyUsed(found) })
   }
 
-  async #evict(
+  auditEviction({ name }: Member, amount: Usage, by = SERVER): void {
+    if (amount.files === 0) return
+    const subject = `copies in ${name}`
+    this.#parts.audit.enqueue({ by, action: 'evict', subject, detail: describeAmount(amount) })
+  }
+
+  /** Permanently deletes a cached file, unless it has been used since it was read. */
+  evict(
     repository: ProxyRepository,
     { path }: RecordKey,
     { record, version }: StoredFile,
-  ): Promise<boolean> {
+  ): Promise<Result<Usage, Refusal>> {
     const { store, removal } = this.#parts
     const layout = parseLayout(path)
     const { sha256, sha1 } = record.sums
     const sums = utf8(JSON.stringify({ sha256, sha1 }))
-    const removed = await removal.remove({
+    return removal.remove({
       cause: newRemovalCause(store, serverActor('eviction')),
       repository,
       artifactDirectory: layout.artifactDirectory,
@@ -270,7 +284,6 @@ export class ProxyStorage {
         ? [{ kind: 'put', sortKey: evictedKey(path), value: sums }]
         : [],
     })
-    return removed.ok && removed.value.files > 0
   }
 
   #usageEntry(name: string): JsonEntry<StoredUsage> {

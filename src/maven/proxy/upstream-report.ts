@@ -1,5 +1,6 @@
 import type { UpstreamStatus } from '../../api-types/repositories.ts'
 import { ok, type Result } from '../../base/result.ts'
+import { parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import type { FoundFile } from '../store/found-file.ts'
@@ -18,11 +19,13 @@ export class UpstreamReport {
   }
 
   /** Records that a file was served to a client. */
-  recordServed({ repository: name, place, stored, isFetched }: FoundFile): void {
-    if (stored.record.origin === undefined) return
+  recordServed(found: FoundFile): void {
+    const { repository: name, place, stored, isFetched } = found
+    const isCopy = stored.record.origin !== undefined
+    if (isCopy || parseLayout(place.path).kind === 'other') this.#storage.recordUse(found)
+    if (!isCopy) return
     if (isFetched) this.recordMiss(name)
     else this.#countsOf(name).hits += 1
-    this.#storage.recordUse(place, stored)
   }
 
   recordMiss(name: string): void {

@@ -1,11 +1,12 @@
-/** Pure rules that decide which versions a cleanup removes. */
+/** Pure rules that decide which versions and files a cleanup removes. */
 
 import { parseDuration } from '../../base/quantity.ts'
-import { compareVersions, sortVersions } from '../model/version.ts'
+import { compareVersions, isFinalRelease, isSnapshot, sortVersions } from '../model/version.ts'
 import type { CleanupRules } from './repository.ts'
 
 /** The facts about a version on which the rules decide. */
-export type Candidate = {
+export type Candidate = FileTimes & {
+  readonly version: string
   /**
    * Whether the version is the newest SNAPSHOT, the newest release, or the newest release that is
    * not a pre-release. A version that builds cannot download does not displace a version that they
@@ -13,50 +14,82 @@ export type Candidate = {
    */
   readonly isNewest: boolean
   /**
-   * Whether the version is among the newest `keepVersions` of its kind (release or SNAPSHOT),
-   * ranked as for `isNewest`.
+   * Whether the version is among the newest `keepVersions` of its kind (final release,
+   * pre-release or SNAPSHOT), ranked as for `isNewest`.
    */
   readonly isAmongNewest: boolean
-  /** Whether a blueprint runs the version, or its deploy is in progress. */
-  readonly isBusy: boolean
-  /** The time when the version's last file was stored. */
+  /** The time at which the release of this SNAPSHOT was deployed, if it exists. */
+  readonly releasedMs: number | undefined
+}
+
+export type FileTimes = {
+  /** The time when the last file was stored. */
   readonly deployedMs: number
   /** The time of the last download, or of a later period in which download counts were lost. */
   readonly downloadedMs: number | undefined
-  /** The time when download counting began. The version may have been used until then. */
+  /** The time when download counting began. The files may have been used until then. */
   readonly countedSinceMs: number
-  /** Whether the version is a SNAPSHOT whose release exists. */
-  readonly isReleased: boolean
 }
 
 export function hasRules(rules: CleanupRules): boolean {
-  return hasKeepRule(rules) || rules.dropReleasedSnapshots === true
+  return hasKeepRule(rules) || hasFileRules(rules) || rules.dropReleasedSnapshots === true
+}
+
+/** Reports whether a rule or the limit on SNAPSHOT builds is set. */
+export function hasCleanup(rules: CleanupRules): boolean {
+  return hasRules(rules) || rules.snapshotBuildsMax !== undefined
+}
+
+export function hasKeepRule({ keepVersions, keepAge, keepUsed }: CleanupRules): boolean {
+  return keepVersions !== undefined || keepAge !== undefined || keepUsed !== undefined
+}
+
+export function hasFileRules({ keepFilesAge, keepFilesUsed }: CleanupRules): boolean {
+  return keepFilesAge !== undefined || keepFilesUsed !== undefined
 }
 
 /**
- * Reports whether a version may be removed: at least one `keep` rule is set, and none keeps it.
- * With `dropReleasedSnapshots`, a released SNAPSHOT is removable regardless of `keepVersions` and
- * `keepAge`. A version with `isNewest` or `isBusy` is always kept.
+ * Returns why a version stays, or undefined if a rule is set and none keeps it. With
+ * `dropReleasedSnapshots`, a released SNAPSHOT goes regardless of `keepVersions` and `keepAge`.
  */
-export function isRemovable(rules: CleanupRules, version: Candidate, nowMs: number): boolean {
-  const { isNewest, isBusy, deployedMs, downloadedMs, countedSinceMs } = version
-  const isWithin = (duration: string | undefined, timeMs: number | undefined) => {
-    if (duration === undefined || timeMs === undefined) return false
-    // A duration that cannot be parsed keeps the version.
-    const durationMs = parseDuration(duration) ?? Number.POSITIVE_INFINITY
-    return nowMs - timeMs < durationMs
+export function reasonToKeep(rules: CleanupRules, candidate: Candidate, nowMs: number) {
+  const { keepVersions, keepAge, keepUsed, releasedSnapshotGrace: grace } = rules
+  const { version, downloadedMs, releasedMs } = candidate
+  if (candidate.isNewest) return `the newest ${kindOf(version)}`
+  if (rules.keepFinalReleases && isFinalRelease(version)) return 'a final release'
+  if (isWithin(keepUsed, downloadedMs, nowMs)) return `downloaded within ${keepUsed}`
+  if (rules.dropReleasedSnapshots && releasedMs !== undefined) {
+    return isWithin(grace, releasedMs, nowMs) ? `released within ${grace}` : undefined
   }
-  if (isNewest || isBusy || isWithin(rules.keepUsed, downloadedMs)) return false
-  if (rules.dropReleasedSnapshots && version.isReleased) return true
-  if (rules.keepVersions !== undefined && version.isAmongNewest) return false
-  if (isWithin(rules.keepAge, deployedMs)) return false
-  const observedSinceMs = Math.max(deployedMs, countedSinceMs)
-  if (isWithin(rules.keepUsed, observedSinceMs)) return false
-  return hasKeepRule(rules)
+  if (keepVersions !== undefined && candidate.isAmongNewest) {
+    return `among the ${keepVersions} newest ${kindOf(version)}s`
+  }
+  if (!hasKeepRule(rules)) return 'no rule removes it'
+  return reasonByTime(keepAge, keepUsed, candidate, nowMs)
 }
 
-function hasKeepRule({ keepVersions, keepAge, keepUsed }: CleanupRules): boolean {
-  return keepVersions !== undefined || keepAge !== undefined || keepUsed !== undefined
+/** Returns why an age limit or a limit on the time since the last use keeps something. */
+export function reasonByTime(
+  age: string | undefined,
+  used: string | undefined,
+  { deployedMs, downloadedMs, countedSinceMs }: FileTimes,
+  nowMs: number,
+): string | undefined {
+  const recent = [age, used].find((duration) => isWithin(duration, deployedMs, nowMs))
+  if (recent !== undefined) return `deployed within ${recent}`
+  if (isWithin(used, downloadedMs, nowMs)) return `downloaded within ${used}`
+  return isWithin(used, countedSinceMs, nowMs) ? `downloads not yet counted for ${used}` : undefined
+}
+
+function isWithin(duration: string | undefined, timeMs: number | undefined, nowMs: number) {
+  if (duration === undefined || timeMs === undefined) return false
+  // A duration that cannot be parsed keeps everything.
+  return nowMs - timeMs < (parseDuration(duration) ?? Number.POSITIVE_INFINITY)
+}
+
+export function kindOf(version: string): 'SNAPSHOT' | 'final release' | 'pre-release' {
+  if (isSnapshot(version)) return 'SNAPSHOT'
+  return isFinalRelease(version) ? 'final release' : 'pre-release'
 }
 
 /** Number of extra versions that are buffered between sorts. Larger batches are no faster. */

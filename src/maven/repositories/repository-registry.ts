@@ -9,7 +9,7 @@ import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { describeRepository, type ListingHooks } from './listed-repository.ts'
 import { isListStored, leavePublic, publicMembers, putPublic } from './public-members.ts'
 import {
-  type HostedRepository,
+  type Member,
   PUBLIC,
   type Repositories,
   type RepositoryChange,
@@ -23,7 +23,6 @@ import {
   putRepository,
   repositoryKey,
   type StoredRepositories,
-  type StoredRepository,
 } from './stored-repository.ts'
 import { type BroadcastHandlers, UpstreamBroadcasts } from './upstream-broadcasts.ts'
 
@@ -170,23 +169,25 @@ export class RepositoryRegistry {
   }
 
   /**
-   * Returns a hosted repository with `changes` applied, without storing them. Unlike `change`, it
-   * accepts a repository that is declared in aether.toml.
+   * Returns a hosted or proxy repository with `changes` applied, without storing them. Unlike
+   * `change`, it accepts a repository that is declared in aether.toml.
    */
-  async preview(name: string, changes: RawSettings): Promise<Result<HostedRepository, Refusal>> {
+  async preview(name: string, changes: RawSettings): Promise<Result<Member, Refusal>> {
     const read = await this.#reload()
     if (!read.ok) return read
     const found = this.#parts.repositories.find(name)
     if (!found.ok) return found
-    if (found.value.type === 'hosted') {
+    if (found.value.type !== 'group') {
       // A declaration overrides what earlier commands have stored.
-      const entry = this.#parts.repositories.isDeclared(name) ? undefined : read.value.get(name)
+      const isDeclared = this.#parts.repositories.isDeclared(name)
+      const entry = isDeclared ? { given: declaredRulesOf(found.value) } : read.value.get(name)
       const merged = this.#mergeChanges(name, entry, changes)
       if (!merged.ok) return merged
       const settings = withDefaultSettings(merged.value)
       if (settings.type === 'hosted') return ok({ name, ...settings })
+      if (settings.type === 'proxy') return ok({ name, ...settings })
     }
-    const detail = `'${name}' is a ${found.value.type} repository. Cleanup applies only to hosted repositories.`
+    const detail = `'${name}' is a group. Cleanup applies to each of its members.`
     return err(refusal('invalid', detail))
   }
 
@@ -232,7 +233,7 @@ export class RepositoryRegistry {
 
   #mergeChanges(
     name: string,
-    entry: StoredRepository | undefined,
+    entry: { readonly given: RawSettings } | undefined,
     changes: RawSettings,
   ): Result<GivenRepository, Refusal> {
     const { settings } = this.#parts.repositories
@@ -366,6 +367,13 @@ export class RepositoryRegistry {
 const CONFLICT = err(
   refusal('exists', 'Someone else has just changed the repository. Review it, and try again.'),
 )
+
+/** Returns the declared settings that matter to a cleanup, as a user would enter them. */
+function declaredRulesOf({ name: _, ...settings }: Member): RawSettings {
+  if (settings.type === 'hosted') return settings
+  const { type, url, keepFilesAge = null, keepFilesUsed = null } = settings
+  return { type, url, keepFilesAge, keepFilesUsed }
+}
 
 function nameTaken(name: string): Refusal {
   return refusal('exists', `A repository '${name}' already exists.`)

@@ -1,5 +1,6 @@
 import { defaultMetadataMinutes, type SettingsOf } from '../../api-types/repository-settings.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import type { Remote } from '../../slice/index.ts'
 import type { LayoutPath } from '../model/layout.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
@@ -12,13 +13,19 @@ export type Repository = Member | GroupRepository
 
 export type Member = HostedRepository | ProxyRepository
 
-/** The settings that decide which versions of each artifact a cleanup keeps. */
+/** The settings that decide which versions and files a cleanup keeps. */
 export type CleanupRules = Pick<
   SettingsOf<'hosted'>,
   | 'keepVersions'
   | 'keepAge'
   | 'keepUsed'
+  | 'keepFinalReleases'
+  | 'keepMatching'
+  | 'keepFilesAge'
+  | 'keepFilesUsed'
   | 'dropReleasedSnapshots'
+  | 'releasedSnapshotGrace'
+  | 'snapshotBuildsMax'
   | 'cleanupInclude'
   | 'cleanupExclude'
 >
@@ -261,6 +268,20 @@ export class Repositories {
     return found?.type === 'hosted'
       ? found
       : { type: 'hosted', name, versions: 'any', adminOnly: false }
+  }
+
+  /**
+   * Returns an error if the repository, or a stage's destination, is read-only. It consults the
+   * current settings, so that an upload that began before the change cannot end after it.
+   */
+  checkChangeable(member: Member): Refusal | undefined {
+    const { name } = accountOf(member)
+    if (!this.hostedOrRemoved(name).readOnly) return undefined
+    const remedy = this.isDeclared(name)
+      ? 'remove read_only from aether.toml'
+      : `run: aether repo set ${shellWord(name)} --no-read-only`
+    const detail = `'${name}' is read-only. To allow changes, an administrator can ${remedy}`
+    return { ...refusal('read-only', detail), summary: 'this repository accepts no changes' }
   }
 
   /**

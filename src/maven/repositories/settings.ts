@@ -23,7 +23,7 @@ import {
 import { invalid, type Refusal } from '../model/refusal.ts'
 import { BUILT_IN, memberNamesOf, proxySettings, type RepositorySettings } from './repository.ts'
 import { listSchema, valueSchema } from './setting-schemas.ts'
-import { warnOfMinutes } from './warnings.ts'
+import { CLEANUP_DURATIONS, findIdleSettings, warnOfMinutes } from './warnings.ts'
 
 const GiB = 1_024 * 1_024 * 1_024
 
@@ -131,9 +131,11 @@ export function checkAdded(
       read.issues.map(({ path = [], message }) => ({ name: path.join('.'), text: message })),
     )
   }
-  const ambiguous = findAmbiguousRules(input, ownValue(others, name))
-  if (ambiguous.length > 0) return invalidSettings(ambiguous)
-  const problem = validate(name, { ...others, [name]: withDefaultSettings(read.value) })
+  const current = ownValue(others, name)
+  const settings = withDefaultSettings(read.value)
+  const mistakes = [...findAmbiguousRules(input, current), ...findNewIdle(settings, current)]
+  if (mistakes.length > 0) return invalidSettings(mistakes)
+  const problem = validate(name, { ...others, [name]: settings })
   return problem === undefined ? ok(read.value) : invalid(`${problem}.`)
 }
 
@@ -142,11 +144,26 @@ function findAmbiguousRules(
   input: Readonly<Record<string, unknown>>,
   current: Readonly<Record<string, unknown>> = {},
 ): readonly InvalidInput[] {
-  return (['keepAge', 'keepUsed'] as const).flatMap((name) => {
+  return CLEANUP_DURATIONS.flatMap((name) => {
     const isNew = input[name] !== undefined && input[name] !== current[name]
     const problem = isNew ? warnOfMinutes(flagOf(name), String(input[name])) : undefined
     return problem === undefined ? [] : { name, text: problem.replace(/\.$/, '') }
   })
+}
+
+/** Scripts set these before the rule, which would remove too much if they had been refused. */
+const SCOPES: readonly string[] = ['cleanupInclude', 'cleanupExclude']
+
+/** Finds the idle settings that a change sets. Those that were set before only cause a warning. */
+function findNewIdle(
+  settings: RepositorySettings[string],
+  current: Readonly<Record<string, unknown>> = {},
+): readonly InvalidInput[] {
+  if (settings.type !== 'hosted') return []
+  const values: Readonly<Record<string, unknown>> = settings
+  return findIdleSettings(settings).filter(
+    ({ name }) => !SCOPES.includes(name) && `${values[name]}` !== `${current[name]}`,
+  )
 }
 
 function invalidSettings(inputs: readonly InvalidInput[]): Result<never, Refusal> {

@@ -32,6 +32,9 @@ export const WITH_STAGE_RUNS = '0.6.0'
 /** The first version that enforces the `exclusive` setting of proxies. */
 const WITH_EXCLUSIVE = '0.7.0'
 
+/** The first version that enforces `read_only`, and the cleanup rules that exempt versions. */
+const WITH_RETENTION = '0.12.0'
+
 /** A minimum version of `artifact-repo`, or undefined if any version is enough. */
 export type MinVersion =
   | typeof WITH_BLOCKS
@@ -39,6 +42,7 @@ export type MinVersion =
   | typeof WITH_STAGES
   | typeof WITH_STAGE_RUNS
   | typeof WITH_EXCLUSIVE
+  | typeof WITH_RETENTION
   | undefined
 
 /** Returns the oldest `artifact-repo` version that enforces these settings. */
@@ -53,6 +57,7 @@ export function minVersionOf(settings: RepositorySettings[string] | undefined): 
 
 export function newestOf(versions: readonly MinVersion[]): MinVersion {
   const newestFirst = [
+    WITH_RETENTION,
     WITH_EXCLUSIVE,
     WITH_STAGE_RUNS,
     WITH_STAGES,

@@ -1,5 +1,6 @@
-import { hasRules } from './cleanup-rules.ts'
-import type { ProxyRepository, RepositorySettings } from './repository.ts'
+import { customSettings, flagOf, type SettingName } from '../../api-types/repository-settings.ts'
+import { hasCleanup, hasFileRules, hasKeepRule } from './cleanup-rules.ts'
+import type { HostedRepository, ProxyRepository, RepositorySettings } from './repository.ts'
 
 /**
  * Returns warnings about settings that are valid, but probably do not do what the user intended.
@@ -16,28 +17,58 @@ export function warningsOn(
       hasUnusedExemptions ? NO_MIN_AGE : warnOfMinutes('min-age', settings.minAge),
       isMissingAdvisories ? NO_ADVISORIES : undefined,
       warnOfUnreachable(settings),
+      settings.offline && hasFileRules(settings) ? OFFLINE : undefined,
       warnOfBytes('storage-bytes-max', settings.storageBytesMax),
     )
   }
-  const { keepAge, keepUsed, cleanupInclude, cleanupExclude, quota } = settings
-  const hasScope = cleanupInclude?.length || cleanupExclude?.length
-  const hasSnapshotRule = settings.snapshotBuildsMax || settings.dropReleasedSnapshots
-  const hasAnyRule = hasRules(settings) || settings.snapshotBuildsMax
-  const hasUnusedScope = hasScope && !hasAnyRule
-  const hasUnusedSnapshotRule = hasSnapshotRule && settings.versions === 'release'
   return definedWarnings(
-    hasUnusedScope ? NO_RULES : undefined,
-    hasUnusedSnapshotRule ? NO_SNAPSHOTS : undefined,
+    ...findIdleSettings(settings).map(({ text }) => `${text}.`),
+    settings.readOnly && hasCleanup(settings) ? READ_ONLY : undefined,
     settings.snapshotBuildsMax === 1 ? ONE_BUILD : undefined,
-    warnOfMinutes('keep-age', keepAge),
-    warnOfMinutes('keep-used', keepUsed),
-    warnOfBytes('quota', quota),
+    ...CLEANUP_DURATIONS.map((name) => warnOfMinutes(flagOf(name), settings[name])),
+    warnOfBytes('quota', settings.quota),
   )
 }
 
-const NO_SNAPSHOTS =
-  'snapshot-builds-max and drop-released-snapshots are for SNAPSHOT versions, ' +
-  'which this repository does not accept.'
+export const CLEANUP_DURATIONS = [
+  'keepAge',
+  'keepUsed',
+  'keepFilesAge',
+  'keepFilesUsed',
+  'releasedSnapshotGrace',
+] as const
+
+export const RAW_FILE_RULES = 'The rules for raw files are keep-files-age and keep-files-used'
+
+/** Finds the settings of a hosted repository that can have no effect, given its other settings. */
+export function findIdleSettings(settings: Omit<HostedRepository, 'name'>) {
+  const { raw, versions } = settings
+  const isSet = (name: SettingName) => customSettings(settings).some((each) => each.name === name)
+  const idleIf = (isIdle: boolean | undefined, reason: string, ...names: SettingName[]) =>
+    (isIdle ? names.filter(isSet) : []).map((name) => ({ name, text: `${flagOf(name)} ${reason}` }))
+  const forSnapshots = ['snapshotBuildsMax', 'dropReleasedSnapshots'] as const
+  const forVersions = ['keepVersions', 'keepAge', 'keepUsed', 'keepFinalReleases'] as const
+  const needsRule = 'has no effect without a rule such as keep-age. Set them together'
+  const notAccepted = (kind: string) => `is for ${kind}, which this repository does not accept`
+  const idle = [
+    ...idleIf(raw, `is for Maven versions. ${RAW_FILE_RULES}`, ...forVersions, ...forSnapshots),
+    ...idleIf(versions === 'release', notAccepted('SNAPSHOT versions'), ...forSnapshots),
+    ...idleIf(versions === 'snapshot', notAccepted('releases'), 'keepFinalReleases'),
+    ...idleIf(!hasKeepRule(settings), needsRule, 'keepFinalReleases'),
+    ...idleIf(!hasCleanup(settings), needsRule, 'keepMatching', 'cleanupInclude', 'cleanupExclude'),
+    ...idleIf(!settings.dropReleasedSnapshots, NEEDS_DROP, 'releasedSnapshotGrace'),
+  ]
+  return settings.quota === 0 ? [...idle, { name: 'quota', text: ZERO_QUOTA } as const] : idle
+}
+
+const NEEDS_DROP = 'has no effect without drop-released-snapshots'
+
+const ZERO_QUOTA =
+  'quota 0 sets no limit. To stop uploads, set read-only. To remove the quota, leave it empty'
+
+const READ_ONLY = 'Cleanup removes nothing while the repository is read-only.'
+
+const OFFLINE = 'No file expires while the proxy is offline.'
 
 const ONE_BUILD =
   'With snapshot-builds-max 1, cleanup can remove the build that running jobs have just resolved, ' +
@@ -47,9 +78,6 @@ const NO_MIN_AGE = 'min-age-exempt has no effect without min-age.'
 
 const NO_ADVISORIES =
   'The "refuse" setting has no effect until advisories are loaded: aether advisories update'
-
-const NO_RULES =
-  'cleanup-include and cleanup-exclude have no effect without a rule such as keep-versions.'
 
 function definedWarnings(...all: readonly (string | undefined)[]): readonly string[] {
   return all.filter((each) => each !== undefined)

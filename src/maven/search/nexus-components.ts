@@ -4,6 +4,7 @@ import { ok, type Result } from '../../base/result.ts'
 import type { VersionSummary } from '../model/metadata/metadata.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { sortVersions } from '../model/version.ts'
+import { matchesWildcard } from '../model/wildcard.ts'
 import type { Scope } from '../policy/access/scope.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import {
@@ -23,7 +24,6 @@ import { type ArtifactKey, partitionKeyOf } from '../store/partition-key.ts'
 import { versionsThatCount } from './newest-version.ts'
 import type { NexusQuery } from './nexus-query.ts'
 import { hasChecksum, type SearchParts } from './search.ts'
-import { matchesWildcard } from './wildcard.ts'
 
 /** A component's files. `matching` has the files that match the query, and is never empty. */
 export type Component = {

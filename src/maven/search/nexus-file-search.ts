@@ -8,12 +8,12 @@ import { parseLayout } from '../model/layout.ts'
 import { checkPath } from '../model/path.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
+import { matchesWildcard } from '../model/wildcard.ts'
 import { Scope } from '../policy/access/scope.ts'
 import { filesStoredUnder, type RepositoryFile, readVisibleFile } from '../read/repository-files.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
 import type { NexusQuery } from './nexus-query.ts'
 import { hasChecksum, type SearchParts } from './search.ts'
-import { matchesWildcard } from './wildcard.ts'
 
 /** A page of results. `next` is the `after` value for the next page. */
 export type FilePage = {

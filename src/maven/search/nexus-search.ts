@@ -6,6 +6,7 @@ import { formatGa } from '../model/coordinates.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
 import { baseVersionOf } from '../model/version.ts'
+import { matchesWildcard } from '../model/wildcard.ts'
 import type { Scope } from '../policy/access/scope.ts'
 import type { RepositoryFile } from '../read/repository-files.ts'
 import { type Candidate, type Component, readComponents } from './nexus-components.ts'
@@ -13,7 +14,6 @@ import { findFiles } from './nexus-file-search.ts'
 import type { NexusQuery } from './nexus-query.ts'
 import { findByChecksum, rankByWords } from './ranking.ts'
 import type { SearchParts } from './search.ts'
-import { matchesWildcard } from './wildcard.ts'
 
 /**
  * The start of a page: the name of a batch (see `batchOf`), and the number of its components to

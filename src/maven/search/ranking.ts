@@ -3,12 +3,12 @@ import type { MapSpace } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { compareText, simpleNameOf } from '../../base/text.ts'
 import type { Refusal } from '../model/refusal.ts'
+import { matchesWildcard } from '../model/wildcard.ts'
 import type { Scope } from '../policy/access/scope.ts'
 import type { Stream } from '../store/walk.ts'
 import type { StoredCatalogEntry } from './catalog.ts'
 import { checksumTerm, classTerm, type Posting, scanPostings } from './index-store.ts'
 import type { WantedArtifact, WantedClass } from './query.ts'
-import { matchesWildcard } from './wildcard.ts'
 
 /** An artifact that matches a query. A lower `rank` is better. */
 export type Match = {

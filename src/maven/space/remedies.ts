@@ -52,11 +52,12 @@ export function artifactName({ artifactDirectory, versions }: CatalogEntry): str
 
 function cleanupRemedy(repositories: Repositories, repository: HostedRepository): string {
   const { name } = repository
+  if (repository.readOnly) return 'none, since it is read-only'
   if (repository.versions === 'snapshot' && keepsAllBuilds(repository)) {
     return settingRemedy(repositories, name, 'snapshot_builds_max')
   }
   if (hasRules(repository)) return `aether repo cleanup ${shellWord(name)} --dry-run`
-  return settingRemedy(repositories, name, 'keep_versions')
+  return settingRemedy(repositories, name, repository.raw ? 'keep_files_used' : 'keep_versions')
 }
 
 function keepsAllBuilds({ snapshotBuildsMax }: HostedRepository): boolean {
@@ -72,6 +73,7 @@ const FLAGS = {
   size: '--size <size>',
   snapshot_builds_max: '--snapshot-builds-max 5 --dry-run',
   keep_versions: '--keep-versions 10 --dry-run',
+  keep_files_used: '--keep-files-used 90d --dry-run',
 }
 
 /**

@@ -142,6 +142,8 @@ export class Stages {
   #findStageable(repository: string, principal: Principal): Result<string, Refusal> {
     const destination = findWritable(this.#parts.repositories, principal, repository, 'deploy')
     if (!destination.ok) return destination
+    const readOnly = this.#parts.repositories.checkChangeable(destination.value)
+    if (readOnly !== undefined) return err(readOnly)
     const { name, versions } = destination.value
     if (versions !== 'snapshot') return ok(name)
     return err(

@@ -71,8 +71,8 @@ export type FileRecord = {
   /** Set if an administrator or a bundle imported this copy of an upstream file. */
   readonly isBrought?: true
   /**
-   * Time of the last download of a proxy's cached file, accurate to a few hours. Absent until a
-   * download is recorded.
+   * Time of the last download of a proxy's cached file or of a file outside Maven's layout,
+   * accurate to a few hours. Absent until a download is recorded.
    */
   readonly usedMs?: number
   /**

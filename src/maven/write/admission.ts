@@ -15,6 +15,7 @@ import {
   type HostedRepository,
   isStage,
   type Member,
+  type Repositories,
 } from '../repositories/repository.ts'
 import type { Source } from '../store/content.ts'
 import { type Amount, addAmounts, NOTHING } from '../store/entry-move.ts'
@@ -34,6 +35,7 @@ import type { ModuleKey, Reservations } from './reservations.ts'
 export type AdmissionParts = {
   readonly store: ArtifactStore
   readonly tree: Tree
+  readonly repositories: Repositories
   readonly claims: Claims
   readonly locations: LocationIndex
   readonly policy: DownloadPolicy
@@ -99,14 +101,15 @@ export class Admission {
   }
 
   /**
-   * Checks permissions, version policy and blocks for one file. `admit` repeats these checks, so
-   * callers use this only to reject early, such as before a body is sent.
+   * Checks permissions, read-only mode, version policy and blocks for one file. `admit` repeats
+   * these checks, so callers use this only to reject early, such as before a body is sent.
    */
   check(
     { actor, repository }: Destination,
     layout: LayoutPath,
     sums?: Partial<Sums>,
   ): Result<void, Refusal> {
+    const { repositories, policy } = this.#parts
     const { needsDeployPermission, obeysBlocks } = ADMISSION_RULES[actor.entryPoint]
     if (needsDeployPermission) {
       const denied = checkDeploy(actor.principal, repository, layout)
@@ -116,10 +119,13 @@ export class Admission {
       return invalid('Coordinates cannot contain U+FFFE or U+FFFF, which XML does not allow.')
     }
     if (repository.type === 'hosted') {
+      // A node cannot run without its own services.
+      const readOnly = actor.entryPoint !== 'server' && repositories.checkChangeable(repository)
+      if (readOnly) return err(readOnly)
       const allowed = checkVersionPolicy(repository, layout)
       if (!allowed.ok) return allowed
     }
-    const blocked = obeysBlocks ? this.#parts.policy.checkBlocks(layout, sums) : undefined
+    const blocked = obeysBlocks ? policy.checkBlocks(layout, sums) : undefined
     return blocked === undefined ? ok(undefined) : err(blocked)
   }
 

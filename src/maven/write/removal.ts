@@ -8,7 +8,7 @@ import { parentOf } from '../model/selector.ts'
 import { isSnapshot } from '../model/version.ts'
 import { causeOf } from '../policy/claims/claim-evidence.ts'
 import type { Claims } from '../policy/claims/claims.ts'
-import type { Member } from '../repositories/repository.ts'
+import type { Member, Repositories } from '../repositories/repository.ts'
 import { isStage } from '../repositories/repository.ts'
 import {
   type Amount,
@@ -52,6 +52,7 @@ import {
 export type RemovalParts = {
   readonly store: ArtifactStore
   readonly tree: Tree
+  readonly repositories: Repositories
   readonly hosting: Hosting | undefined
   readonly claims: Claims
   readonly accounting: Accounting
@@ -137,6 +138,10 @@ export class Removal {
   async remove(request: RemovalRequest): Promise<Result<Removed, Refusal>> {
     const allowed = await checkNotRestoring(this.#parts.hosting)
     if (!allowed.ok) return allowed
+    // What a stage or an interrupted publication leaves was never part of the repository.
+    const isContent = reservableModuleOf(request) !== undefined
+    const readOnly = isContent && this.#parts.repositories.checkChangeable(request.repository)
+    if (readOnly) return err(readOnly)
     await this.#storeClaims(request)
     const listed = await this.#listInTrash(request)
     if (!listed.ok) return listed

@@ -6,7 +6,7 @@ import type { Remote, SourceFile } from './source.ts'
 /** A repository in Aether, as listed by the server. */
 export type KnownRepository = Pick<
   Repository,
-  'name' | 'type' | 'versions' | 'url' | 'keepAge' | 'keepUsed'
+  'name' | 'type' | 'versions' | 'url' | 'keepAge' | 'keepUsed' | 'keepFilesAge' | 'keepFilesUsed'
 >
 
 /**

@@ -11,6 +11,9 @@ import { anyOf, matchOfRegex, ROOT } from './path-patterns.ts'
 
 const VERSIONS = { RELEASE: 'release', SNAPSHOT: 'snapshot' } as const
 
+const FILE_POLICIES_REMARK =
+  'Its cleanup policies are not migrated. To let its files expire, set keep_files_age or keep_files_used.'
+
 const REPLACEABLE_REMARK =
   "Nexus does not allow replacing files. In Aether, anyone with deploy permission can replace files that do not follow Maven's layout, such as Ivy files. To prevent that, set admin_only on this repository."
 
@@ -39,11 +42,7 @@ export function translateRepository(
   }
   const versions = VERSIONS[maven?.versionPolicy as keyof typeof VERSIONS] ?? 'any'
   if (type === 'proxy') {
-    if (cleanup?.policyNames?.length) {
-      remark(
-        'Aether proxies have no cleanup policies. Limit the cache size with storage_bytes_max.',
-      )
-    }
+    if (cleanup?.policyNames?.length) remark(FILE_POLICIES_REMARK)
     const connection = translateConnection(repository, names.get(name) ?? name, remark)
     const routing = translateRoutingRule(repository, nexus, remark)
     return repositoryEntry({ type, versions, ...connection, ...routing })
@@ -51,7 +50,7 @@ export function translateRepository(
   if (format === 'raw') {
     remark(SANDBOXED_REMARK)
     if (storage?.writePolicy === 'ALLOW_ONCE') remark(REPLACEABLE_REMARK)
-    if (cleanup?.policyNames?.length) remark("Aether's cleanup rules remove only Maven versions.")
+    if (cleanup?.policyNames?.length) remark(FILE_POLICIES_REMARK)
     return repositoryEntry({ type, versions, adminOnly: isReadOnly(repository) })
   }
   if (storage?.writePolicy === 'ALLOW' && versions !== 'snapshot') {

@@ -60,7 +60,7 @@ export function checkLimits(facts: Facts): Finding[] {
   })
   const sizeFindings = withResponse(facts.repositories, ({ repositories }) => {
     const unlimitedHosted = repositories.filter(
-      ({ type, adminOnly, quota }) => type === 'hosted' && !adminOnly && !quota,
+      (each) => each.type === 'hosted' && !each.adminOnly && !each.readOnly && !each.quota,
     )
     const unlimitedProxies = repositories.filter(
       ({ type, storageBytesMax }) => type === 'proxy' && !storageBytesMax,

@@ -125,7 +125,8 @@ test.each([
   ['logs', 'journalctl -u aether'],
   ['refresh central', 'aether repo reset central'],
   ['--verbose repo list', 'See aether repo list --help'],
-  ['repo rename a b', 'The commands of repo are: add, set,'],
+  ['repo rename a b', 'aether repo add <new> --members <old>'],
+  ['repo frobnicate a b', 'The commands of repo are: add, set,'],
   ['backup list', 'Example: aether backup list /mnt/backup'],
   ['users add ann --email a@b', 'user add has no option --email. It has: --member-of'],
 ])('%s is told "%s"', async (guess, text) => {

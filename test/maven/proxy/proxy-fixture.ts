@@ -85,6 +85,9 @@ export async function openProxy(settings: RepositorySettings = {}) {
     remotes,
     storage: node.storage,
     admission: node.admission,
+    get core() {
+      return node
+    },
     get blocks() {
       return node.blocks
     },

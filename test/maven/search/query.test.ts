@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { matchesWildcard } from '../../../src/maven/model/wildcard.ts'
 import { parseQuery } from '../../../src/maven/search/query.ts'
-import { matchesWildcard } from '../../../src/maven/search/wildcard.ts'
 
 const XML = `<!-- https://example.com/artifact/com.acme/app -->
 <dependency>

@@ -144,7 +144,7 @@ test.each([
   [REPOSITORY.replace('versions', 'version'), '1: repositories.x.versions: must be'],
   [
     REPOSITORY.replace('versions', 'version'),
-    '3: unknown key version; valid keys in repositories.x are type, versions, admin_only, raw, snapshot_builds_max, keep_versions, keep_age, keep_used, drop_released_snapshots, cleanup_include, cleanup_exclude, quota; did you mean versions?',
+    '3: unknown key version; valid keys in repositories.x are type, versions, admin_only, read_only, raw, snapshot_builds_max, keep_versions, keep_age, keep_used, keep_final_releases, keep_matching, drop_released_snapshots, released_snapshot_grace, keep_files_age, keep_files_used, cleanup_include, cleanup_exclude, quota; did you mean versions?',
   ],
   [`${REPOSITORY}port = 1`, '4: unknown key port; valid keys in repositories.x are'],
   [`${REPOSITORY}port = 1`, 'the setting port belongs above the first [section]'],

@@ -1,5 +1,6 @@
 /** Prepares a configuration plan for display, and adds the side effects of each change. */
 
+import { describeExpired, hasOnlyFiles } from '../../../api-types/cleanup-text.ts'
 import { cleanUp } from '../../../api-types/lifecycle.ts'
 import { ARTIFACT_REPO, previewRepository } from '../../../api-types/repositories.ts'
 import { showBytes } from '../../../base/quantity.ts'
@@ -53,10 +54,18 @@ export async function showChanges(
 async function cleanupPreview(plan: Plan, { name, calls }: Change, session: Session): DetailLines {
   const [call] = calls
   if (call?.kind !== 'set-cleanup') return ok([])
-  const settings = plan.file.repositories.get(name) ?? {}
-  if (!hasRules(settings)) return ok([])
-  const input = { repository: name, dryRun: true, settings: call.settings }
-  const hasFiles = plan.state.nonEmpty.has(name)
+  const settings = plan.file.repositories.get(name)
+  if (settings === undefined || !hasRules(settings)) return ok([])
+  // The rules may depend on other settings that the plan changes first.
+  const changed = plan.changes
+    .filter((change) => change.section === 'repositories' && change.name === name)
+    .flatMap((change) => change.calls)
+    .flatMap((each) =>
+      'settings' in each && each.kind !== 'add-repository' ? [each.settings] : [],
+    )
+  const input = { repository: name, dryRun: true, settings: Object.assign({}, ...changed) }
+  const { nonEmpty, repositories } = plan.state
+  const hasFiles = nonEmpty.has(name) || repositories.get(name)?.type === 'proxy'
   const preview = hasFiles ? await callAdmin(session, ARTIFACT_REPO, cleanUp, input) : undefined
   if (preview?.ok === false) return preview
   const {
@@ -68,11 +77,14 @@ async function cleanupPreview(plan: Plan, { name, calls }: Change, session: Sess
   } = preview?.value ?? {}
   const examples = listed.slice(0, VERSIONS_SHOWN_MAX).map(({ artifact }) => `  ${artifact}`)
   const omittedCount = versions - examples.length
+  const ofFiles = preview ? (describeExpired(preview.value) ?? []) : []
+  const isForFiles = preview ? hasOnlyFiles(preview.value) : settings.type === 'proxy'
+  if (isForFiles) return ok([ofFiles, warnings].flat())
   return ok([
     `The next cleanup would move ${showCount(versions, 'version')} (${showBytes(bytes)}) to the trash, and keep ${keptVersions}.`,
     ...examples,
     ...(omittedCount > 0 ? [`  and ${omittedCount} more`] : []),
-    ...warnings,
+    ...[ofFiles, warnings].flat(),
   ])
 }
 

@@ -131,8 +131,8 @@ export async function importSource(
 
 /** Warns about each repository that received new files and has a cleanup rule based on age. */
 function warnOfAgeRules(repositories: readonly KnownRepository[], report: ImportReport): void {
-  for (const { name, keepAge, keepUsed } of repositories) {
-    const hasAgeRule = Boolean(keepAge ?? keepUsed)
+  for (const { name, type, keepAge, keepUsed, keepFilesAge, keepFilesUsed } of repositories) {
+    const hasAgeRule = type === 'hosted' && (keepAge ?? keepUsed ?? keepFilesAge ?? keepFilesUsed)
     if (hasAgeRule && report.hasNewFilesIn(name)) report.warn(originalDatesWarning(name))
   }
 }

@@ -1,3 +1,4 @@
+import { describeExpired, hasOnlyFiles } from '../../../api-types/cleanup-text.ts'
 import { cleanUp } from '../../../api-types/lifecycle.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { TRASH_DAYS } from '../../../api-types/trash-retention.ts'
@@ -34,32 +35,36 @@ export async function cleanup(request: CleanupRequest, session: Session): Comman
   if (!response.ok) return response
   const { repository, dryRun, versions, files, bytes, keptVersions, listed, deletion } =
     response.value
-  const { needed = [], neededVersions = 0, warnings = [], surplus } = response.value
+  const { needed = [], neededVersions = 0, warnings = [], surplus, expired } = response.value
   for (const warning of warnings) warn(session, warning)
   if (request.settings?.['snapshotBuildsMax'] && surplus === undefined) {
     warn(session, OLDER_SERVER_WARNING)
   }
-  const removedRows = listed.map((entry) => [entry.artifact, showBytes(entry.bytes)])
-  const keptRows = needed.map((entry) => [entry.artifact, entry.reason])
+  const sizeRows = (entries = listed) =>
+    entries.map((each) => [each.artifact, showBytes(each.bytes)])
+  const reasons = [...needed, ...(response.value.kept ?? [])]
+  const keptRows = reasons.map((entry) => [entry.artifact, entry.reason])
+  const keptCount = response.value.kept?.length ? keptVersions + (expired?.keptFiles ?? 0) : 0
   const oldBuildRows = (surplus?.listed ?? []).map((entry) => [
     entry.artifact,
     `${entry.builds}`,
     showBytes(entry.bytes),
   ])
   const lines = [
-    ...truncatedTable(['version', 'size'], removedRows, versions),
+    ...truncatedTable(['version', 'size'], sizeRows(), versions),
+    ...truncatedTable(['file', 'size'], sizeRows(expired?.listed ?? []), expired?.files ?? 0),
     ...truncatedTable(['version', 'old builds', 'size'], oldBuildRows, surplus?.versions ?? 0),
-    ...truncatedTable(['kept', 'reason'], keptRows, neededVersions),
+    ...truncatedTable(['kept', 'reason'], keptRows, Math.max(neededVersions, keptCount)),
   ]
   const versionSummary = `${showCount(versions, 'version')} (${showAmount({ files, bytes })})`
   const builds = surplus && `${showCount(surplus.builds, 'old build')} (${showAmount(surplus)})`
   const removed = builds === undefined ? versionSummary : `${versionSummary} and ${builds}`
   const kept = surplus ? showCount(keptVersions, 'version') : showNumber(keptVersions)
-  lines.push(
-    dryRun
-      ? `Would move ${removed} from ${repository} to the trash, and keep ${kept}. Nothing was changed.`
-      : `Moved ${removed} from ${repository} to the trash, and kept ${kept}.`,
-  )
+  const ofVersions = dryRun
+    ? `Would move ${removed} from ${repository} to the trash, and keep ${kept}.`
+    : `Moved ${removed} from ${repository} to the trash, and kept ${kept}.`
+  const sentences = [!hasOnlyFiles(response.value) && ofVersions, describeExpired(response.value)]
+  lines.push([...sentences, dryRun && 'Nothing was changed.'].filter(Boolean).join(' '))
   if (deletion !== undefined) {
     lines.push(
       `To undo it within ${TRASH_DAYS} days: aether trash restore --deletion ${shellWord(deletion)}`,

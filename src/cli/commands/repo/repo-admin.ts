@@ -112,7 +112,7 @@ export async function repoSet(
   printWarnings([after], session)
   const report = before && reportMembers(name, before, after.members ?? [])
   const lines = [...(report?.lines ?? []), tableOf([after])]
-  if (CLEANUP_RULES.some((rule) => settings.value[rule])) {
+  if (CLEANUP_RULES.some((rule) => settings.value[rule]) && !after.readOnly) {
     lines.push(`Cleanup runs once a day. To run it now: aether repo cleanup ${shellWord(name)}`)
   }
   if (settings.value['snapshotBuildsMax']) {
@@ -123,7 +123,14 @@ export async function repoSet(
   return ok({ data: { ...after, ...report?.data }, text: lines.join('\n') })
 }
 
-const CLEANUP_RULES = ['keepVersions', 'keepAge', 'keepUsed', 'dropReleasedSnapshots']
+const CLEANUP_RULES = [
+  'keepVersions',
+  'keepAge',
+  'keepUsed',
+  'keepFilesAge',
+  'keepFilesUsed',
+  'dropReleasedSnapshots',
+]
 
 /** Implements `aether repo list`. */
 export async function repoList(session: Session): CommandOutcome {

@@ -48,7 +48,7 @@ export function defineRepo(
     .description(
       "apply a repository's cleanup (retention) rules, which also run daily, and its limit of SNAPSHOT builds",
     )
-    .option('--dry-run', 'only show what would go to the trash')
+    .option('--dry-run', 'only show what would be removed, and why the rest stays')
     .action((repository: string, { dryRun }: { dryRun?: true }) =>
       run(async (session) =>
         (await import('../lifecycle/cleanup.ts')).cleanup({ repository, dryRun }, session),

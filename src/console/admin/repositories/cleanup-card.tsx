@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks'
 import { Link } from 'wouter-preact'
+import { describeExpired, hasOnlyFiles } from '../../../api-types/cleanup-text.ts'
 import type { Infer } from '../../../api-types/endpoint.ts'
 import type { cleanUp } from '../../../api-types/lifecycle.ts'
 import type { changeRepository, Repository } from '../../../api-types/repositories.ts'
@@ -16,24 +17,31 @@ import { showBytes, showCount, showNumber } from '../../format.ts'
 import { href } from '../../location.ts'
 import { compareNames } from '../compare-names.ts'
 import { SettingFields } from './setting-fields.tsx'
-import { CLEANUP_RULES, changesOf } from './settings.ts'
+import { changesOf, formSettings } from './settings.ts'
 
 type Report = Infer<typeof cleanUp.output>
 
 /** The report of a cleanup or dry run, and the unsaved rule changes that it used. */
 type CleanupOutcome = { readonly report: Report; readonly changes: Record<string, unknown> }
 
+const VERSIONS_INTRO =
+  'Rules select the versions and raw files to keep. Once you set a number or a time, cleanup moves what no rule selects to the trash. It always keeps the newest version and newest final release of each artifact. It also keeps versions that applications run, and dependencies of kept versions.'
+
+const PROXY_INTRO =
+  'Cached files that no rule keeps are deleted permanently, and fetched again when a build needs them. Imported files stay, and so does everything while the proxy is offline.'
+
 /** Number of rows that each table of a preview shows initially. */
 const PREVIEW_ROWS_MAX = 20
 
 type CleanupProps = { readonly repository: Repository; readonly onChange: () => void }
 
-/** Edits a hosted repository's cleanup rules. Rules can be saved or run only after a preview. */
+/** Edits a repository's cleanup rules. Rules can be saved or run only after a preview. */
 export function CleanupCard({ repository, onChange }: CleanupProps) {
-  const { name, isDeclared } = repository
+  const { name, type, isDeclared, readOnly } = repository
+  const rules = formSettings(type, 'cleanup')
   const [outcome, setOutcome] = useState<CleanupOutcome>()
   const preview = async (values: FormValues) => {
-    const changes = changesOf(CLEANUP_RULES, repository, values.text)
+    const changes = changesOf(rules, repository, values.text)
     const input = { repository: name, dryRun: true, settings: changes }
     setOutcome({ report: await callRepository<typeof cleanUp>('clean-up', input), changes })
   }
@@ -49,6 +57,7 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
     onChange()
   }
   const nextStepButton = ({ report, changes }: CleanupOutcome) => {
+    const expiredFiles = report.expired?.files ?? 0
     const hasUnsavedChanges = Object.keys(changes).length > 0
     if (hasUnsavedChanges) {
       if (isDeclared) return null
@@ -58,18 +67,19 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
           text="Save rules"
           title={`Save the rules of ${name}?`}
           submit="Save"
-          isDangerous={report.versions > 0}
+          isDangerous={report.versions + expiredFiles > 0}
           onSubmit={() => save({ report, changes })}
         >
           <p>
-            The rules run once a day. The first run starts within ten minutes and would currently
-            remove {describeVersions(report)}.
+            The rules run once a day. The first run starts within ten minutes.{' '}
+            {!hasOnlyFiles(report) && `It would currently remove ${describeVersions(report)}. `}
+            {describeExpired(report)}
           </p>
         </DialogButton>
       )
     }
-    const removableCount = report.versions + (report.surplus?.builds ?? 0)
-    if (removableCount === 0) return null
+    const removableCount = report.versions + (report.surplus?.builds ?? 0) + expiredFiles
+    if (removableCount === 0 || readOnly) return null
     return (
       <DialogButton
         key="run"
@@ -80,7 +90,9 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
         onSubmit={run}
       >
         <p>
-          This moves {describeRemoved(report)} to the trash, where they stay for {TRASH_DAYS} days.
+          {!hasOnlyFiles(report) &&
+            `This moves ${describeRemoved(report)} to the trash, where they stay for ${TRASH_DAYS} days. `}
+          {describeExpired(report)}
         </p>
       </DialogButton>
     )
@@ -89,15 +101,10 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
   return (
     <>
       <Card title="Cleanup">
-        <p class="faint">
-          Rules select the versions to keep. Once you set a rule, cleanup moves versions that no
-          rule selects to the trash. It always keeps the newest version and newest final release of
-          each artifact. It also keeps versions that applications run, and dependencies of kept
-          versions.
-        </p>
+        <p class="faint">{type === 'proxy' ? PROXY_INTRO : VERSIONS_INTRO}</p>
         <div onInput={() => setOutcome(undefined)}>
           <Form submit="Preview" onSubmit={preview}>
-            <SettingFields settings={CLEANUP_RULES} repository={repository} />
+            <SettingFields settings={rules} repository={repository} />
           </Form>
         </div>
       </Card>
@@ -117,18 +124,32 @@ export function CleanupPreview({ report }: { readonly report: Report }) {
     <>
       <WarningList warnings={report.warnings} />
       <p role="status">
-        These rules would move <strong>{describeRemoved(report)}</strong> to the trash, and keep{' '}
-        {describeKept(report)}.
+        {!hasOnlyFiles(report) && (
+          <>
+            These rules would move <strong>{describeRemoved(report)}</strong> to the trash, and keep{' '}
+            {describeKept(report)}.{' '}
+          </>
+        )}
+        {describeExpired(report)}
       </p>
       <Table
         label="Versions to remove"
         columns={COLUMNS}
-        rows={report.listed.toSorted((a, b) => compareNames(a.artifact, b.artifact))}
+        rows={[...report.listed, ...(report.expired?.listed ?? [])].toSorted((a, b) =>
+          compareNames(a.artifact, b.artifact),
+        )}
         keyOf={({ artifact }) => artifact}
         rowsMax={PREVIEW_ROWS_MAX}
       />
       <SurplusBuilds report={report} />
       <KeptDependencies report={report} />
+      <Table
+        label="Kept by the rules"
+        columns={KEPT_COLUMNS}
+        rows={report.kept ?? []}
+        keyOf={({ artifact }) => artifact}
+        rowsMax={PREVIEW_ROWS_MAX}
+      />
     </>
   )
 }
@@ -160,7 +181,7 @@ function KeptDependencies({
       <p>Kept because they are needed or were restored: {showCount(neededVersions, 'version')}.</p>
       <Table
         label="Versions kept as dependencies"
-        columns={DEPENDENCY_COLUMNS}
+        columns={KEPT_COLUMNS}
         rows={needed.toSorted((a, b) => compareNames(a.artifact, b.artifact))}
         keyOf={({ artifact }) => artifact}
         rowsMax={PREVIEW_ROWS_MAX}
@@ -174,8 +195,9 @@ function CompletedNotice({ report }: { readonly report: Report }) {
   return (
     <Notice tone="good">
       <p>
-        Moved {describeRemoved(report)} to the trash, and kept {showNumber(keptVersions)}{' '}
-        {keptVersions === 1 ? 'version' : 'versions'}.{' '}
+        {!hasOnlyFiles(report) &&
+          `Moved ${describeRemoved(report)} to the trash, and kept ${showCount(keptVersions, 'version')}. `}
+        {describeExpired(report)}{' '}
         {deletion && <Link href={href`/trash?deletion=${deletion}`}>Review or undo.</Link>}
       </p>
     </Notice>
@@ -184,7 +206,7 @@ function CompletedNotice({ report }: { readonly report: Report }) {
 
 const COLUMNS: readonly Column<Report['listed'][number]>[] = [
   {
-    title: 'Version',
+    title: 'To remove',
     sortBy: (row) => row.artifact,
     cell: ({ artifact }) => <span class="breakable">{artifact}</span>,
   },
@@ -201,8 +223,8 @@ const SURPLUS_COLUMNS: readonly Column<NonNullable<Report['surplus']>['listed'][
   { title: 'Old builds', kind: 'number', cell: (row) => showNumber(row.builds) },
 ]
 
-const DEPENDENCY_COLUMNS: readonly Column<NonNullable<Report['needed']>[number]>[] = [
-  { title: 'Version', cell: ({ artifact }) => <span class="breakable">{artifact}</span> },
+const KEPT_COLUMNS: readonly Column<NonNullable<Report['needed']>[number]>[] = [
+  { title: 'Kept', cell: ({ artifact }) => <span class="breakable">{artifact}</span> },
   { title: 'Reason', cell: ({ reason }) => <span class="breakable">{reason}</span> },
 ]
 

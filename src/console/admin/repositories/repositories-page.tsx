@@ -98,9 +98,10 @@ const HOSTED_COLUMNS: readonly Column<Repository>[] = [
   NAME_COLUMN,
   {
     title: 'Versions',
-    cell: ({ versions, adminOnly }) => (
+    cell: ({ versions, adminOnly, readOnly }) => (
       <div class="row">
         {versions} {adminOnly && <Badge>administrators only</Badge>}
+        {readOnly && <Badge>read-only</Badge>}
       </div>
     ),
   },
@@ -142,15 +143,20 @@ const NO_UPSTREAM = (
 )
 
 function describeCleanup(repository: Repository) {
-  if (CLEANUP_RULES.every((rule) => textOf(rule, repository) === '')) {
+  if (repository.readOnly || CLEANUP_RULES.every((rule) => textOf(rule, repository) === '')) {
     return <span class="faint">keeps everything</span>
   }
   const { keepVersions, keepAge, keepUsed, dropReleasedSnapshots } = repository
+  const { keepFinalReleases, keepMatching = [], keepFilesAge, keepFilesUsed } = repository
   const { cleanupInclude = [], cleanupExclude = [] } = repository
   const keepRules = [
     keepVersions && `the newest ${keepVersions}`,
     keepAge && `deployed within ${keepAge}`,
     keepUsed && `downloaded within ${keepUsed}`,
+    keepFinalReleases && 'final releases',
+    ...keepMatching,
+    keepFilesAge && `files stored within ${keepFilesAge}`,
+    keepFilesUsed && `files downloaded within ${keepFilesUsed}`,
   ].filter(Boolean)
   const rules = [
     keepRules.length > 0 && `keeps ${keepRules.join(', ')}`,

@@ -94,7 +94,7 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
                 <Facts facts={factsOf(repository, publicUrl, allRepositories)} />
               </Card>
               {repository.type === 'cache' && <BuildCacheCards cache={repository} />}
-              {repository.type === 'hosted' && (
+              {(repository.type === 'hosted' || repository.type === 'proxy') && (
                 <CleanupCard key={name} repository={repository} onChange={listing.reload} />
               )}
             </>

@@ -4,12 +4,12 @@ import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { type AdminMethod, defineAdminMethod } from '../../../slice/index.ts'
 import { refusal } from '../../model/refusal.ts'
-import { hasRules } from '../../repositories/cleanup-rules.ts'
-import type { HostedRepository } from '../../repositories/repository.ts'
+import { hasCleanup } from '../../repositories/cleanup-rules.ts'
 import type { RepositoryRegistry } from '../../repositories/repository-registry.ts'
 import { clientActor } from '../../write/entry-points.ts'
 import { newRemovalCause } from '../../write/removal.ts'
-import { Cleanup, type CleanupParts } from './cleanup.ts'
+import type { CleanupParts } from './cleanup.ts'
+import { runCleanup } from './run-cleanup.ts'
 
 export function cleanupMethod(
   parts: () => CleanupParts,
@@ -27,8 +27,14 @@ export function cleanupMethod(
     }
     const repository = await registry().preview(name, settings ?? {})
     if (!repository.ok) return repository
-    if (!hasRules(repository.value) && !hasBuildLimit(repository.value)) {
-      const exampleCommand = `aether repo set ${shellWord(name)} --keep-versions 5 --keep-used 90d --dry-run`
+    const readOnly = dryRun ? undefined : parts().repositories.checkChangeable(repository.value)
+    if (readOnly !== undefined) return err(readOnly)
+    if (!hasCleanup(repository.value)) {
+      const hasOnlyFiles = repository.value.type === 'proxy' || repository.value.raw
+      const quotedRules = hasOnlyFiles
+        ? '--keep-files-used 90d'
+        : '--keep-versions 5 --keep-used 90d'
+      const exampleCommand = `aether repo set ${shellWord(name)} ${quotedRules} --dry-run`
       return err(
         refusal(
           'invalid',
@@ -38,23 +44,19 @@ export function cleanupMethod(
     }
     const actor = clientActor('cleanup', principal, from)
     const cause = dryRun ? undefined : newRemovalCause(parts().store, actor)
-    const cleanup = new Cleanup(parts(), {
+    const ran = await runCleanup(parts(), {
       repository: repository.value,
       cause,
       isScheduled: false,
       isCancelled: () => signal.aborted,
       onProgress: progress,
     })
-    const ran = await cleanup.run()
     const report = cause ? await parts().remover.acknowledge(cause, ran) : ran
     if (!report.ok) return report
-    const { versions, surplus } = report.value
-    const hasRemovals = versions + (surplus?.builds ?? 0) > 0
+    const { versions, surplus, expired } = report.value
+    const trashedFiles = expired?.isPermanent === false ? expired.files : 0
+    const hasRemovals = versions + (surplus?.builds ?? 0) + trashedFiles > 0
     const id = hasRemovals ? cause?.deletion?.id : undefined
     return ok({ repository: name, dryRun, ...report.value, deletion: id })
   })
-}
-
-function hasBuildLimit({ snapshotBuildsMax }: HostedRepository): boolean {
-  return snapshotBuildsMax !== undefined
 }

@@ -3,14 +3,15 @@ import { err, type Result } from '../../../base/result.ts'
 import type { Hosting, Log } from '../../../slice/index.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
 import type { Blocks } from '../../policy/blocks/blocks.ts'
-import type { HostedRepository } from '../../repositories/repository.ts'
+import type { Member } from '../../repositories/repository.ts'
 import { OLD_NODE } from '../../repositories/version-guard.ts'
 import type { SearchIndex } from '../../search/search-index.ts'
 import { serverActor } from '../../write/entry-points.ts'
 import { newRemovalCause } from '../../write/removal.ts'
 import { BuildLimit } from './build-limit.ts'
-import { Cleanup, type CleanupParts, type CleanupReport } from './cleanup.ts'
-import { CleanupSchedule, HOURLY_LIMIT } from './cleanup-schedule.ts'
+import type { CleanupParts, CleanupReport } from './cleanup.ts'
+import { CleanupSchedule, DAILY_RULES, HOURLY_LIMIT } from './cleanup-schedule.ts'
+import { runCleanup } from './run-cleanup.ts'
 import { warnOfUnreadable } from './unreadable-poms.ts'
 
 type Parts = Omit<CleanupParts, 'artifactsInUse'> & {
@@ -42,6 +43,7 @@ export function cleanupFeature(core: Parts, index: SearchIndex) {
     stageStore: core.stageStore,
     reader: core.reader,
     remover: core.remover,
+    storage: core.storage,
     policy: core.policy,
     downloads: core.downloads,
     gaps: core.gaps,
@@ -56,14 +58,13 @@ export function cleanupFeature(core: Parts, index: SearchIndex) {
     }
     return report
   }
-  const run = (repository: HostedRepository, isCancelled: () => boolean) => {
+  const run = (repository: Member, isCancelled: () => boolean) => {
     const cause = newRemovalCause(store, serverActor('cleanup'))
-    return new Cleanup(parts, { repository, cause, isScheduled: true, isCancelled })
-      .run()
+    return runCleanup(parts, { repository, cause, isScheduled: true, isCancelled })
       .then((report) => core.remover.acknowledge(cause, report))
       .then(logUnreadable)
   }
-  const schedule = new CleanupSchedule({ store, repositories, run })
+  const schedule = new CleanupSchedule({ store, repositories, run }, DAILY_RULES)
   const job = jobs.add({
     name: 'clean-up',
     intervalMs: INTERVAL_MS,

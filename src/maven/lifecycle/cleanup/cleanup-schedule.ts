@@ -1,12 +1,12 @@
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { hasRules } from '../../repositories/cleanup-rules.ts'
-import type { HostedRepository, Repositories } from '../../repositories/repository.ts'
+import type { HostedRepository, Member, Repositories } from '../../repositories/repository.ts'
 import { JsonEntry } from '../../store/json-entry.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 
-type CleanupScheduleParts = {
+type CleanupScheduleParts<Kind> = {
   readonly store: ArtifactStore
   readonly repositories: Repositories
   /**
@@ -14,7 +14,7 @@ type CleanupScheduleParts = {
    * start of the last run that has finished.
    */
   readonly run: (
-    repository: HostedRepository,
+    repository: Kind,
     isCancelled: () => boolean,
     sinceMs: number,
   ) => Promise<Result<unknown, Refusal>>
@@ -27,22 +27,29 @@ type LastRun = {
   readonly sinceMs?: number | undefined
 }
 
-type Plan = {
+type Plan<Kind> = {
   readonly sortKey: string
   readonly intervalMs: number
-  readonly appliesTo: (repository: HostedRepository) => boolean
+  readonly select: (repositories: Repositories) => readonly Kind[]
 }
 
-const DAILY_RULES: Plan = {
+export const DAILY_RULES: Plan<Member> = {
   sortKey: 'clean-up:',
   intervalMs: 24 * 60 * 60_000,
-  appliesTo: hasRules,
+  select: (repositories) => {
+    const online = repositories.proxies().filter(({ offline }) => !offline)
+    return [...changeableOf(repositories), ...online].filter(hasRules)
+  },
 }
 
-export const HOURLY_LIMIT: Plan = {
+export const HOURLY_LIMIT: Plan<HostedRepository> = {
   sortKey: 'build-limit:',
   intervalMs: 60 * 60_000,
-  appliesTo: ({ snapshotBuildsMax }) => snapshotBuildsMax !== undefined,
+  select: (repositories) => changeableOf(repositories).filter((each) => each.snapshotBuildsMax),
+}
+
+function changeableOf(repositories: Repositories): readonly HostedRepository[] {
+  return repositories.hosted().filter(({ readOnly }) => !readOnly)
 }
 
 /**
@@ -52,16 +59,16 @@ export const HOURLY_LIMIT: Plan = {
 const RETRY_MS = 60 * 60_000
 
 /** Runs each repository's cleanup at an interval, on the first node that finds it due. */
-export class CleanupSchedule {
-  readonly #parts: CleanupScheduleParts
-  readonly #plan: Plan
+export class CleanupSchedule<Kind extends Member> {
+  readonly #parts: CleanupScheduleParts<Kind>
+  readonly #plan: Plan<Kind>
   /** This node's last failed run, by repository. */
   readonly #lastFailures = new Map<
     string,
     { readonly startedMs: number; readonly detail: string }
   >()
 
-  constructor(parts: CleanupScheduleParts, plan = DAILY_RULES) {
+  constructor(parts: CleanupScheduleParts<Kind>, plan: Plan<Kind>) {
     this.#plan = plan
     this.#parts = parts
   }
@@ -72,9 +79,9 @@ export class CleanupSchedule {
    */
   async poll(isStopping: () => boolean): Promise<Result<void, { readonly reason: string }>> {
     const { store, repositories } = this.#parts
-    const { sortKey, intervalMs, appliesTo } = this.#plan
+    const { sortKey, intervalMs, select } = this.#plan
     const failures: string[] = []
-    for (const repository of repositories.hosted().filter(appliesTo)) {
+    for (const repository of select(repositories)) {
       const { name } = repository
       const lastRunEntry = new JsonEntry<LastRun>(
         store,
@@ -104,7 +111,7 @@ export class CleanupSchedule {
   }
 
   async #run(
-    repository: HostedRepository,
+    repository: Kind,
     lastRunEntry: JsonEntry<LastRun>,
     { startedMs, sinceMs = 0 }: LastRun,
     isStopping: () => boolean,

@@ -1,11 +1,11 @@
 import { err, ok, type Result } from '../../../base/result.ts'
 import { neededBySites } from '../../bundles/site-needs.ts'
-import type { SiteStoreParts } from '../../bundles/site-store.ts'
 import type { Needed } from '../../dependencies/stored-needs.ts'
 import { parseLayout } from '../../model/layout.ts'
-import { type Refusal, refusal } from '../../model/refusal.ts'
+import type { Refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
 import { withCoordinates } from '../../model/version-membership.ts'
+import { hasFileRules } from '../../repositories/cleanup-rules.ts'
 import { warningsOn } from '../../repositories/warnings.ts'
 import { type Amount, addAmounts, NOTHING } from '../../store/entry-move.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
@@ -15,26 +15,17 @@ import type { Stream, VersionFiles } from '../../store/walk.ts'
 import { streamWholeVersions, type WholeVersion } from '../../store/whole-versions.ts'
 import type { RemovalCause } from '../../write/removal.ts'
 import { Candidates, type CandidatesParts } from './candidates.ts'
+import { type ExpiredFiles, FileExpiry, type FileExpiryParts, INTERRUPTED } from './file-expiry.ts'
+import { KeptList } from './kept-list.ts'
 import type { SelectChanged, Selection } from './kept-versions.ts'
 import type { NeededBuilds } from './needed-builds.ts'
 import type { Ranking } from './ranking.ts'
-import {
-  RuleCheck,
-  type RuleCheckOptions,
-  type RuleCheckParts,
-  type VersionSummary,
-} from './rule-check.ts'
-import { RuleLimits } from './rule-limits.ts'
-import {
-  type BuildsReport,
-  LISTED_MAX,
-  RESTORED,
-  SurplusBuilds,
-  type SurplusBuildsParts,
-} from './surplus-builds.ts'
+import { RuleCheck, type RuleCheckOptions, type VersionSummary } from './rule-check.ts'
+import { RuleLimits, warnOfRawFiles } from './rule-limits.ts'
+import { type BuildsReport, LISTED_MAX, RESTORED, SurplusBuilds } from './surplus-builds.ts'
 import { warnOfUnreadable } from './unreadable-poms.ts'
 
-export type CleanupParts = SiteStoreParts & RuleCheckParts & CandidatesParts & SurplusBuildsParts
+export type CleanupParts = FileExpiryParts & CandidatesParts
 
 export type CleanupOptions = RuleCheckOptions & {
   /** The cause recorded for the versions moved to the trash. Undefined for a dry run. */
@@ -62,6 +53,10 @@ export type CleanupReport = Amount & {
   readonly neededVersions: number
   /** The first `LISTED_MAX` needed versions and builds. */
   readonly needed: readonly Needed[]
+  /** For a dry run, the first `LISTED_MAX` other versions and files that stay. */
+  readonly kept: readonly Needed[]
+  /** Present if there are rules for files. */
+  readonly expired: ExpiredFiles | undefined
   /** The first `LISTED_MAX` kept versions whose needs had to be guessed. */
   readonly unreadable: readonly Needed[]
   readonly warnings: readonly string[]
@@ -77,7 +72,8 @@ const BATCH_VERSIONS_MAX = 32
 /** Versions checked between pauses that let requests run, about a millisecond of work. */
 const VERSIONS_PER_STEP = 32
 
-const INTERRUPTED = refusal('unavailable', 'The cleanup was interrupted.')
+/** A version, and why the rules do not apply to it, if they do not. */
+type Summary = VersionSummary & { readonly exemption: string | undefined }
 
 /** An artifact with its version count, and the versions that no rule keeps. */
 type ExaminedArtifact = {
@@ -100,6 +96,7 @@ export class Cleanup {
   readonly #candidates: Candidates
   readonly #listed: { artifact: string; bytes: number }[] = []
   readonly #needed: Needed[] = []
+  readonly #kept: KeptList
   #removedAmount = NOTHING
   #removedVersions = 0
   #examinedVersions = 0
@@ -110,6 +107,7 @@ export class Cleanup {
     this.#options = options
     this.#limits = new RuleLimits(options.repository)
     this.#rules = new RuleCheck(parts, options)
+    this.#kept = new KeptList(options)
     const { repository, limitOnly } = options
     const onNeeded = (needed: Needed) => this.#noteNeeded(needed)
     this.#candidates = new Candidates(parts, repository.name, onNeeded, limitOnly?.builds)
@@ -140,6 +138,9 @@ export class Cleanup {
     if (!removed.ok) return removed
     const surplus = await this.#trimBuilds()
     if (!surplus.ok) return surplus
+    const expired = await this.#expireFiles()
+    if (!expired.ok) return expired
+    const hasNoVersions = !limitOnly && this.#examinedVersions === 0
     return ok({
       ...this.#removedAmount,
       versions: this.#removedVersions,
@@ -148,10 +149,14 @@ export class Cleanup {
       surplus: surplus.value,
       neededVersions: this.#neededVersions,
       needed: this.#needed,
+      kept: this.#kept.listed,
+      expired: expired.value,
       unreadable: this.#candidates.unreadable,
       warnings: [
         ...warningsOn(repository),
         ...this.#limits.warnings,
+        ...this.#limits.exemptionWarnings,
+        ...(hasNoVersions ? await warnOfRawFiles(this.#parts, repository) : []),
         ...this.#rules.warnings,
         ...this.#candidates.warnings,
         ...warnOfUnreadable(this.#candidates.unreadable),
@@ -186,16 +191,19 @@ export class Cleanup {
     if (!summaries.ok) return summaries
     const ranking = this.#rules.rank(summaries.value)
     const removable: VersionSummary[] = []
-    const covered = this.#limits.covers(artifactDirectory) ? summaries.value : []
-    for (const [at, summary] of this.#options.limitOnly ? [] : covered.entries()) {
+    for (const [at, summary] of this.#options.limitOnly ? [] : summaries.value.entries()) {
       if ((at + 1) % VERSIONS_PER_STEP === 0) await this.#parts.pace.pause()
       if (this.#options.isCancelled()) return err(INTERRUPTED)
-      const shouldRemove = await this.#rules.isRemovable(artifactDirectory, summary, ranking)
-      if (!shouldRemove.ok) return shouldRemove
-      if (shouldRemove.value) removable.push(summary)
+      const { version, exemption } = summary
+      const reason = exemption
+        ? ok(exemption)
+        : await this.#rules.reasonToKeep(artifactDirectory, summary, ranking)
+      if (!reason.ok) return reason
+      if (reason.value === undefined) removable.push(summary)
+      else this.#kept.add(versionName(artifactDirectory, version), reason.value, !!exemption)
     }
     const buildsMax = this.#buildsMax ?? Infinity
-    const withSurplus = covered.filter(({ builds }) => builds > buildsMax)
+    const withSurplus = summaries.value.filter((each) => !each.exemption && each.builds > buildsMax)
     return ok({ artifactDirectory, versions: summaries.value.length, removable, withSurplus })
   }
 
@@ -258,6 +266,13 @@ export class Cleanup {
     return ok(surplus.report)
   }
 
+  async #expireFiles(): Promise<Result<ExpiredFiles | undefined, Refusal>> {
+    const { repository, limitOnly } = this.#options
+    if (limitOnly || !hasFileRules(repository)) return ok(undefined)
+    const options = { ...this.#options, limits: this.#limits, kept: this.#kept }
+    return new FileExpiry(this.#parts, options).run()
+  }
+
   #noteNeeded(needed: Needed): void {
     this.#neededVersions += 1
     if (this.#neededVersions <= LISTED_MAX) this.#needed.push(needed)
@@ -310,8 +325,9 @@ export class Cleanup {
     summary: VersionSummary,
     ranking: Ranking,
   ): Promise<Result<boolean, Refusal>> {
-    const shouldRemove = await this.#rules.isRemovable(artifactDirectory, summary, ranking)
-    if (!shouldRemove.ok || (shouldRemove.value && !summary.isRestored)) return shouldRemove
+    const reason = await this.#rules.reasonToKeep(artifactDirectory, summary, ranking)
+    if (!reason.ok) return reason
+    if (reason.value === undefined && !summary.isRestored) return ok(true)
     const kept = await this.#candidates.keep(artifactDirectory, summary.version)
     return kept.ok ? ok(false) : kept
   }
@@ -327,15 +343,17 @@ export class Cleanup {
     return { repository: this.#options.repository.name, artifactDirectory }
   }
 
-  async #summarizeAll(key: Selection): Promise<Result<VersionSummary[], Refusal>> {
-    const summaries: VersionSummary[] = []
+  async #summarizeAll(key: Selection): Promise<Result<Summary[], Refusal>> {
+    const summaries: Summary[] = []
     for await (const found of this.#readVersions(key)) {
       if (!found.ok) return found
       const { version, files } = found.value
       const summary = await this.#rules.summarize(key.artifactDirectory, version, files)
       if (!summary.ok) return summary
       if (summaries.length % VERSIONS_PER_STEP === 0) await this.#parts.pace.pause()
-      summaries.push(summary.value)
+      const paths = this.#options.repository.raw ? files.map(({ sortKey }) => sortKey) : []
+      const exemption = this.#limits.reasonToSkip(key.artifactDirectory, version, paths)
+      summaries.push({ ...summary.value, exemption })
     }
     return ok(summaries)
   }

@@ -1,6 +1,7 @@
 import { ok, type Result } from '../../../base/result.ts'
 import type { StoredVersion } from '../../dependencies/stored-needs.ts'
 import { isComplete } from '../../model/completeness.ts'
+import { newestTimeMs } from '../../model/metadata/metadata.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import type { DownloadPolicy } from '../../policy/download-policy.ts'
 import { hostedOf, type Repositories } from '../../repositories/repository.ts'
@@ -17,15 +18,15 @@ type Parts = {
 }
 
 /**
- * Reports whether builds that resolve a SNAPSHOT can resolve its release instead. The release must
- * be complete, not blocked, and in one of the `siblingRepositories`. That excludes a staging
- * repository outside the SNAPSHOT's groups.
+ * Returns when a SNAPSHOT's release was deployed, if builds that resolve the SNAPSHOT can resolve
+ * the release instead. It must be complete, not blocked, and in one of the `siblingRepositories`.
+ * That excludes a staging repository outside the SNAPSHOT's groups.
  */
-export async function isReleasedSnapshot(
+export async function readReleasedMs(
   { store, tree, repositories, policy }: Parts,
   { repository, artifactDirectory, version }: StoredVersion,
-): Promise<Result<boolean, Refusal>> {
-  if (!version.endsWith('-SNAPSHOT')) return ok(false)
+): Promise<Result<number | undefined, Refusal>> {
+  if (!version.endsWith('-SNAPSHOT')) return ok(undefined)
   const release = version.slice(0, -'-SNAPSHOT'.length)
   for (const name of siblingRepositories(repositories, repository)) {
     const found = await readWholeVersion(
@@ -36,9 +37,9 @@ export async function isReleasedSnapshot(
     if (!found.ok) return found
     const files = decodeFileFacts(found.value)
     const block = policy.blockOnVersion(artifactDirectory, release, files)
-    if (isComplete(files) && block === undefined) return ok(true)
+    if (isComplete(files) && block === undefined) return ok(newestTimeMs(files))
   }
-  return ok(false)
+  return ok(undefined)
 }
 
 /**

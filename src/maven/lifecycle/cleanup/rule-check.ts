@@ -16,7 +16,7 @@ import {
   lastImportMs,
   uncountedUntilMs,
 } from '../../policy/usage/imported-use.ts'
-import { type Candidate, isRemovable } from '../../repositories/cleanup-rules.ts'
+import { type Candidate, reasonToKeep } from '../../repositories/cleanup-rules.ts'
 import type { HostedRepository, Repositories } from '../../repositories/repository.ts'
 import type { Amount } from '../../store/entry-move.ts'
 import { factOf } from '../../store/fact-entry.ts'
@@ -29,7 +29,8 @@ import { isRecent } from '../../write/deploy/replacement.ts'
 import type { Journal } from '../../write/journal.ts'
 import { JarsInUse, type JarsInUseParts } from './jars-in-use.ts'
 import { Ranking } from './ranking.ts'
-import { isReleasedSnapshot } from './released-snapshot.ts'
+import { readReleasedMs } from './released-snapshot.ts'
+import { IN_USE } from './surplus-builds.ts'
 
 export type RuleCheckParts = JarsInUseParts & {
   readonly store: ArtifactStore
@@ -108,7 +109,10 @@ export class RuleCheck {
 
   constructor(parts: RuleCheckParts, options: RuleCheckOptions) {
     this.#parts = parts
-    this.#options = options
+    const { raw, keepFilesAge, keepFilesUsed } = options.repository
+    // A raw file can look like a Maven version by chance, and then has a version's protections.
+    const asVersionRules = raw ? { keepAge: keepFilesAge, keepUsed: keepFilesUsed } : {}
+    this.#options = { ...options, repository: { ...asVersionRules, ...options.repository } }
     this.inUse = new JarsInUse(parts)
   }
 
@@ -184,11 +188,12 @@ export class RuleCheck {
     return ranking
   }
 
-  async isRemovable(
+  /** Returns why the version stays, or undefined if the rules remove it. */
+  async reasonToKeep(
     artifactDirectory: string,
     summary: VersionSummary,
     ranking: Ranking,
-  ): Promise<Result<boolean, Refusal>> {
+  ): Promise<Result<string | undefined, Refusal>> {
     const { repository } = this.#options
     const { name, keepVersions = 1, keepUsed, dropReleasedSnapshots } = repository
     const { version, deploy } = summary
@@ -196,29 +201,29 @@ export class RuleCheck {
     if (!inUse.ok) return inUse
     const isDeploying =
       deploy === 'under-way' || (deploy === 'lacks-files' && ranking.hasUsable(version))
+    if (inUse.value.versions.has(versionName(artifactDirectory, version))) return ok(IN_USE)
     const preliminary: Candidate = {
+      version,
       isNewest: ranking.isNewest(version),
       isAmongNewest: ranking.isInTop(keepVersions, version),
-      isBusy: isDeploying || inUse.value.versions.has(versionName(artifactDirectory, version)),
       deployedMs: summary.deployedMs,
       downloadedMs: laterTime(summary.importedDownloadMs, this.#lastCountGapMs),
       countedSinceMs: summary.countedSinceMs,
       // Assume the value that favours removal until the release is looked up.
-      isReleased: true,
+      releasedMs: 0,
     }
     const nowMs = this.#parts.store.reachedMs()
     // Skip the lookups below if the version is kept anyway. They can only add reasons to keep it.
-    if (!isRemovable(repository, preliminary, nowMs)) return ok(false)
+    const reason = reasonToKeep(repository, preliminary, nowMs)
+    if (reason !== undefined || isDeploying) return ok(reason ?? 'its deploy may be in progress')
     const key = { repository: name, artifactDirectory, version }
     const downloads = keepUsed === undefined ? ok(undefined) : await this.#parts.downloads.of(key)
     if (!downloads.ok) return downloads
-    const isReleased = dropReleasedSnapshots
-      ? await isReleasedSnapshot(this.#parts, key)
-      : ok(false)
-    if (!isReleased.ok) return isReleased
+    const released = dropReleasedSnapshots ? await readReleasedMs(this.#parts, key) : ok(undefined)
+    if (!released.ok) return released
     const downloadedMs = laterTime(downloads.value?.lastMs, preliminary.downloadedMs)
-    const candidate = { ...preliminary, downloadedMs, isReleased: isReleased.value }
-    return ok(isRemovable(repository, candidate, nowMs))
+    const candidate = { ...preliminary, downloadedMs, releasedMs: released.value }
+    return ok(reasonToKeep(repository, candidate, nowMs))
   }
 
   async #readDeployState(

@@ -61,7 +61,7 @@ export const LISTED_MAX = 1_000
 
 export const RESTORED = 'restored by name, and stays until someone deletes it'
 
-const IN_USE = 'needed to run or roll back an application'
+export const IN_USE = 'needed to run or roll back an application'
 
 /**
  * Applies `snapshot_builds_max` to stored versions. It keeps the builds that are running, needed,

@@ -34,12 +34,14 @@ export class DownloadStore {
   readonly #space: MapSpace
   readonly #since: JsonEntry<number>
   readonly #otherFilesSince: JsonEntry<number>
+  readonly #rawFilesSince: JsonEntry<number>
 
   constructor(store: ArtifactStore, map: DistributedMap) {
     this.#store = store
     this.#space = map.space(DOWNLOAD_SPACE)
     this.#since = new JsonEntry(store, this.#space, 'all', 'since')
     this.#otherFilesSince = new JsonEntry(store, this.#space, 'all', 'other-files-since')
+    this.#rawFilesSince = new JsonEntry(store, this.#space, 'all', 'raw-files-since')
   }
 
   /** Returns the time at which counting started, or undefined until `begin` is called. */
@@ -55,12 +57,20 @@ export class DownloadStore {
     return this.#otherFilesSince.read()
   }
 
+  /** Returns the time since which the records of raw files have their last use. */
+  rawFilesSinceMs(): Promise<Result<number | undefined, Refusal>> {
+    return this.#rawFilesSince.read()
+  }
+
   /** Stores `timeMs` as the start of counting, unless a start time is already stored. */
   async begin(timeMs: number): Promise<Result<number | undefined, Refusal>> {
     const unlessSet = (storedMs: number | undefined) =>
       storedMs === undefined ? timeMs : undefined
-    const updated = await this.#otherFilesSince.update(unlessSet)
-    return updated.ok ? this.#since.update(unlessSet) : updated
+    for (const entry of [this.#rawFilesSince, this.#otherFilesSince]) {
+      const updated = await entry.update(unlessSet)
+      if (!updated.ok) return updated
+    }
+    return this.#since.update(unlessSet)
   }
 
   async of(key: VersionKey): Promise<Result<Downloads | undefined, Refusal>> {

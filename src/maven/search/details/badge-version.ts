@@ -1,11 +1,12 @@
 import { ok, type Result } from '../../../base/result.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import type { ArtifactSelector } from '../../model/selector.ts'
+import { isFinalRelease } from '../../model/version.ts'
 import type { Scope } from '../../policy/access/scope.ts'
 import type { Reader } from '../../read/reader.ts'
 import { latestOfSorted } from '../../read/stored-versions.ts'
 
-/** Returns the latest version that builds can resolve, if a hosted repository has the artifact. */
+/** Returns the newest final release that builds can resolve, or else the latest other version. */
 export async function badgeVersion(
   reader: Reader,
   scope: Scope,
@@ -13,5 +14,6 @@ export async function badgeVersion(
 ): Promise<Result<string | undefined, Refusal>> {
   const members = scope.membersFor(artifact.artifactDirectory)
   const versions = await reader.versions({ type: 'group', name: 'all', members }, artifact)
-  return versions.ok ? ok(latestOfSorted(versions.value)) : versions
+  if (!versions.ok) return versions
+  return ok(versions.value.findLast(isFinalRelease) ?? latestOfSorted(versions.value))
 }

@@ -91,7 +91,11 @@ export function findDeletable(
   name: string,
 ): Result<Member, Refusal> {
   const proxy = repositories.proxies().find((each) => each.name === name)
-  if (proxy === undefined) return findWritable(repositories, principal, name, 'delete')
+  if (proxy === undefined) {
+    const hosted = findWritable(repositories, principal, name, 'delete')
+    const readOnly = hosted.ok && repositories.checkChangeable(hosted.value)
+    return readOnly ? err(readOnly) : hosted
+  }
   const isAllowed = maySomewhere(principal, 'delete', { repository: name })
   return isAllowed ? ok(proxy) : err(forbidden({ action: 'delete', repository: name }))
 }

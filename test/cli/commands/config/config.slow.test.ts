@@ -209,7 +209,7 @@ test('shows the rights that a name brings along, limits that delete, and idle se
   const text = `${STAGING}cleanup_include = ["g"]\n${snapshots}snapshot_builds_max = 3`
   const { stdout } = await config('plan', text)
   expect(stdout).toContain('The grant of deploy to group:old still applies')
-  expect(stdout).toContain('have no effect without a rule')
+  expect(stdout).toContain('has no effect without a rule')
   expect(stdout).toContain('all but its newest 3 builds go to the trash')
 })
 

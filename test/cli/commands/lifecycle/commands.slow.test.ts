@@ -76,7 +76,7 @@ test('a dry run of rules changes nothing, and a clean-up can be undone', async (
   await node.get('com/clean/app/1/app-1.jar')
   const rules = ['nightly', '--keep-versions', '2']
   expect(await output('repo', 'set', ...rules, '--dry-run')).toMatch(
-    /com.clean:app:2 +1.0 KB\nWould move 2 versions \(4 files, 2.0 KB\) from nightly .* keep 2\./,
+    /com.clean:app:2 +1.0 KB\nkept +reason\n.*:3 +among the 2 newest .*\n.*\nWould move 2 versions \(4 files, 2.0 KB\) from nightly .* keep 2\./,
   )
   const used = await node.json('repo', 'set', ...rules, '--keep-used', '90d', '--dry-run')
   expect(used).toMatchObject({ versions: 0, keptVersions: 4 })

@@ -1,6 +1,9 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { CleanupSchedule } from '../../../../src/maven/lifecycle/cleanup/cleanup-schedule.ts'
+import {
+  CleanupSchedule,
+  DAILY_RULES,
+} from '../../../../src/maven/lifecycle/cleanup/cleanup-schedule.ts'
 import { parseLayout } from '../../../../src/maven/model/layout.ts'
 import { compareVersions } from '../../../../src/maven/model/version.ts'
 import { CountGaps } from '../../../../src/maven/policy/usage/count-gaps.ts'
@@ -15,16 +18,16 @@ async function openWith(...versions) {
   return opened
 }
 
-test("keeps the newest versions in Maven's order, releases and SNAPSHOTs apart", async () => {
+test("keeps the newest versions in Maven's order, each kind apart", async () => {
   const all = ['1.9', '1.10', '1.10-rc1', '1.2', '1.0-SNAPSHOT', '1.1-SNAPSHOT', '2.0-SNAPSHOT']
   const { cleanUp, versions, admin } = await openWith(...all)
-  const taken = ['1.0-SNAPSHOT', '1.2', '1.9']
+  const taken = ['1.0-SNAPSHOT', '1.2']
   expect(await cleanUp({ keepVersions: 2 }, { isDryRun: true })).toEqual(taken)
   expect(await versions('g:a')).toHaveLength(all.length)
   expect(await cleanUp({ keepVersions: 2 })).toEqual(taken)
-  expect(await versions('g:a')).toEqual(['1.1-SNAPSHOT', '1.10-rc1', '1.10', '2.0-SNAPSHOT'])
+  expect(await versions('g:a')).toEqual(['1.1-SNAPSHOT', '1.9', '1.10-rc1', '1.10', '2.0-SNAPSHOT'])
   const [{ deletion }] = (await admin('trash', {})).items
-  expect(await admin('restore', { deletion })).toMatchObject({ items: 3 })
+  expect(await admin('restore', { deletion })).toMatchObject({ items: 2 })
   expect(await versions('g:a')).toHaveLength(all.length)
 })
 
@@ -95,7 +98,7 @@ test('of several nodes one runs it each day, and again an hour after a failure',
   let runs = 0
   const run = async () => outcomes[runs++] ?? { ok: true }
   const parts = { store, repositories: core.repositories, run, log: { warn() {} } }
-  const nodes = [1, 2, 3].map(() => new CleanupSchedule(parts))
+  const nodes = [1, 2, 3].map(() => new CleanupSchedule(parts, DAILY_RULES))
   const failing = []
   const runsAfter = async (minutes) => {
     pass(minutes)
