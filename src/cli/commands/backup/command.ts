@@ -1,8 +1,9 @@
 import type { Command } from 'commander'
-import { withoutServer } from '../../input/global-options.ts'
+import { repositoryOption, withoutServer } from '../../input/global-options.ts'
 import { numberFlag } from '../../input/number-flag.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { CreateFlags } from './create.ts'
+import type { ExtractFlags } from './extract.ts'
 import type { RestoreFlags } from './restore.ts'
 import type { SetupFlags } from './setup.ts'
 
@@ -55,6 +56,18 @@ export function defineBackup(
     .option('--key <file>', KEY_HELP)
     .action((directory: string, id: string | undefined, { key }: { key?: string }) =>
       run(async (session) => (await import('./inspect.ts')).verify(directory, id, key, session)),
+    )
+  withoutServer(backup.command('extract <directory> <target>'))
+    .description(
+      'copy g:a:v, g:a, a group or a path from a backup into a folder, for aether import; needs no server or key',
+    )
+    .requiredOption('--to <folder>', 'a new or empty folder')
+    .option('--backup <id>', 'the backup to read (default: the newest that has the target)')
+    .addOption(repositoryOption('extract only from this repository'))
+    .action((directory: string, target: string, flags: ExtractFlags) =>
+      run(async (session) =>
+        (await import('./extract.ts')).extract(directory, target, flags, session),
+      ),
     )
   backup
     .command('restore <directory> [id]')
