@@ -11,6 +11,18 @@ const FileTotals = { files: z.int(), bytes: z.int() }
 /** A version that another version requires, with a `reason` such as `parent of g:a:1.0`. */
 const RequiredVersion = z.object({ artifact: z.string(), reason: z.string() })
 
+/** What a request did to the other modules of a release, all as `g:a:v`. */
+const ReleaseOutcome = {
+  /** The modules that `modules` has included. */
+  modules: z.optional(z.array(z.string())),
+  /** The modules that were left as they are. A request for `root` with `modules` covers them. */
+  otherModules: z.optional(z.object({ root: z.string(), artifacts: z.array(z.string()) })),
+}
+export type ReleaseOutcome = Infer<z.ZodMiniObject<typeof ReleaseOutcome>>
+
+/** Includes the modules of the version `target`, and all artifacts that inherit from it. */
+const WithModules = { modules: z.optional(z.boolean()) }
+
 export const deleteArtifacts = adminSpec({
   name: 'delete',
   description: 'Move a version, an artifact, a groupId or a path to the trash',
@@ -95,8 +107,9 @@ export const restoreFromTrash = adminSpec({
     'Restore files from the trash. Set `target` to restore the most recently deleted copy of that target. Set `deletion` to the ID of a delete operation to restore everything that the operation removed',
   right: 'delete:somewhere',
   audit: { action: 'restore' },
-  input: z.strictObject(TrashFilter),
+  input: z.strictObject({ ...TrashFilter, ...WithModules }),
   output: z.object({
+    ...ReleaseOutcome,
     deletion: z.string(),
     ...TrashTotal,
     /** Number of skipped items, which stay in the trash. `skipped` lists the first 100. */
@@ -178,6 +191,8 @@ const Block = z.object({
   reason: z.string(),
   by: z.string(),
   timeMs: z.number(),
+  /** The `g:a:v` that was blocked with its modules, if the block was added that way. */
+  release: z.optional(z.string()),
 })
 
 export const addBlock = adminSpec({
@@ -189,8 +204,9 @@ export const addBlock = adminSpec({
   input: z.strictObject({
     target: Name,
     reason: z.string().check(z.trim(), z.minLength(1), z.maxLength(300)),
+    ...WithModules,
   }),
-  output: Block,
+  output: z.extend(Block, ReleaseOutcome),
 })
 
 export const removeBlock = adminSpec({
@@ -198,8 +214,8 @@ export const removeBlock = adminSpec({
   description: 'Remove a block',
   right: 'administer',
   audit: { action: 'unblock', subject: '{target}' },
-  input: z.strictObject({ target: Name }),
-  output: Block,
+  input: z.strictObject({ target: Name, ...WithModules }),
+  output: z.extend(Block, ReleaseOutcome),
 })
 
 export const listBlocks = adminSpec({

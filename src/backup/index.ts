@@ -1,5 +1,5 @@
 /** The backup format, and the ports through which a server is backed up and restored. */
-export { CHUNK_BYTES_MAX, Reference } from './blob-list.ts'
+export { CHUNK_BYTES_MAX, type ListedBlob, listBlobs, Reference } from './blob-list.ts'
 export {
   BACKUP_ID,
   type Backup,

@@ -267,9 +267,11 @@ function defineArtifactCommands(program: Command, run: (work: Work) => Promise<v
       ),
     )
   program
-    .command('versions <group:artifact>')
-    .addOption(repositoryOption('repository to query (default: public)'))
-    .description("list an artifact's versions in ascending order")
+    .command('versions <group:artifact[:version]>')
+    .addOption(repositoryOption('repository to query (default: public; for files, all)'))
+    .description(
+      "list an artifact's versions in ascending order, or the stored files of one version",
+    )
     .action((artifact: string) =>
       run(async (session) =>
         (await import('./commands/resolve/versions.ts')).versions(artifact, session),

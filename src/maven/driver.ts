@@ -30,6 +30,7 @@ import { cleanupMethod } from './lifecycle/cleanup/cleanup-admin.ts'
 import { findDependents } from './lifecycle/deletion/dependents.ts'
 import { findModulesToDelete } from './lifecycle/modules-to-delete.ts'
 import { promotionMethod } from './lifecycle/promotion/promotion-admin.ts'
+import { findHostedRelease, findTrashedRelease } from './lifecycle/release-modules.ts'
 import { blockMethods } from './policy/blocks/block-admin.ts'
 import { claimMethods } from './policy/claims/claim-admin.ts'
 import { usageMethod } from './policy/usage/usage-admin.ts'
@@ -74,13 +75,14 @@ export const slice = defineSlice({
     ...admin.methods,
     ...trashMethods(core, {
       findModules: findModulesToDelete,
+      findTrashedRelease,
       findDependents: (target, call) => {
         const { search, index } = catalog()
         return findDependents({ ...core(), search, index }, target, call)
       },
     }),
     cleanupMethod(() => active().cleanup.parts, registry),
-    ...blockMethods(core),
+    ...blockMethods(core, findHostedRelease),
     ...claimMethods(core, () => active().claimDerivation),
     promotionMethod(
       () => ({ ...core(), contents: advisories().contents }),

@@ -187,6 +187,45 @@ test('blocks a version, and shows its reason as text', async () => {
   expect(await admin.status(path)).toBe(200)
 })
 
+test('offers to block, unblock and restore the other modules of a release', async () => {
+  const [parent, module] = ['com.acme:suite:1', 'com.acme:suite-api:1']
+  await admin.deploy(parent)
+  await admin.send('PUT', `releases/${pomPath(module)}`, pomOf(module, { parent }))
+  const status = () => admin.status(`releases/${pomPath(module)}`)
+  const page = await open('/blocks')
+  await submit(page, 'Add block', { 'What to block': parent, Reason: 'broken' })
+  await see(page, `are not blocked: ${module}`)
+  await checkPage(page, 'blocks-modules')
+  await press(page, 'Block the whole release')
+  await expect.poll(status).toBe(403)
+  await submit(page, `Unblock ${parent}`)
+  await press(page, 'Unblock the whole release')
+  await see(page, 'Nothing is blocked')
+  await admin.ok(`delete ${parent} --modules`)
+  const trash = await open('/trash')
+  await press(trash, `Restore ${parent}`)
+  await press(trash, 'Restore the whole release')
+  await expect.poll(status).toBe(200)
+})
+
+test('lets raw files expire, and makes a repository read-only', async () => {
+  await admin.ok('repo add nightly --type hosted --raw')
+  await admin.send('PUT', 'nightly/old.txt', 'old')
+  const page = await open('/repositories/nightly')
+  await fill(page, { 'Keep files stored within': '1ms' })
+  await press(page, 'Preview')
+  await see(page, 'Would move 1 raw file')
+  await checkPage(page, 'cleanup-files')
+  await submit(page, 'Save rules')
+  await submit(page, 'Clean up now')
+  await see(page, 'Moved 1 raw file')
+  await press(page, 'Edit settings')
+  await page.getByLabel('Read-only, for administrators too').check()
+  await page.getByRole('dialog').locator('[type=submit]').click()
+  await see(page, 'Cleanup removes nothing while the repository is read-only.')
+  expect((await admin.send('PUT', 'nightly/new.txt', 'new')).status).toBe(405)
+})
+
 test('creates a token, grants it more, explains that, and revokes it', async () => {
   const page = await open('/access/tokens')
   await submit(page, 'Create token', {

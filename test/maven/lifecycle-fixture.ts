@@ -5,6 +5,7 @@ import { runCleanup as run } from '../../src/maven/lifecycle/cleanup/run-cleanup
 import { findDependents } from '../../src/maven/lifecycle/deletion/dependents.ts'
 import { findModulesToDelete } from '../../src/maven/lifecycle/modules-to-delete.ts'
 import { promotionMethod } from '../../src/maven/lifecycle/promotion/promotion-admin.ts'
+import { findHostedRelease, findTrashedRelease } from '../../src/maven/lifecycle/release-modules.ts'
 import { parseLayout } from '../../src/maven/model/layout.ts'
 import { blockMethods } from '../../src/maven/policy/blocks/block-admin.ts'
 import { usageMethod } from '../../src/maven/policy/usage/usage-admin.ts'
@@ -35,10 +36,11 @@ export async function openLifecycle(settings = {}) {
   const methods = [
     ...trashMethods(core, {
       findModules: findModulesToDelete,
+      findTrashedRelease,
       findDependents: (target, call) =>
         findDependents({ ...opened, pace, search, index }, target, call),
     }),
-    ...blockMethods(core),
+    ...blockMethods(core, findHostedRelease),
     promotionMethod(core, (...query) => warnings.ofVersions(...query)),
     usageMethod(core),
   ]

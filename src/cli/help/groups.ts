@@ -15,7 +15,7 @@ export const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> 
     stage: 'stage a release and publish it atomically',
     promote: 'copy a release to another repository',
     resolve: 'download a file',
-    versions: 'list the versions of an artifact',
+    versions: 'list the versions of an artifact, or the files of one',
     search: 'find artifacts by name, checksum or class',
     diff: 'compare two versions of a library',
     why: 'explain where a version comes from',
@@ -51,7 +51,7 @@ export const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> 
   Operate: {
     doctor: 'check a server against the production checklist',
     cluster: 'add, monitor and restart cluster nodes',
-    backup: 'create, verify and restore backups',
+    backup: 'create and restore backups, or extract an artifact',
     verify: 'check and repair all stored data',
     storage: 'show disk and S3 usage',
     salvage: 'recover data from a damaged standalone node',

@@ -12,9 +12,7 @@ export type Hint = { readonly meant?: readonly string[]; readonly note?: string 
 
 const NO_ROLES = 'Aether has no roles to define. Grant permissions to a user group or a user.'
 
-/** `{directory}` is the directory of the coordinates that the user gave. */
-const FILES = `To list the files of a version: aether admin artifact-repo browse path={directory}
-They are also in the console, and at /repository/<name>/{directory}/ on the server.`
+const FILES = 'To list the files of a version: aether versions <group:artifact:version>'
 
 const CLEANUP =
   'A repository has its own cleanup rules: --keep-age, --keep-used, --keep-versions, --snapshot-builds-max for the builds of a SNAPSHOT, and --keep-files-age or --keep-files-used for raw files and proxies.'

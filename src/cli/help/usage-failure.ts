@@ -29,7 +29,7 @@ export function usageFailure(
   )
   const notes = new Set([reading.note ?? [], chosen[0]?.notes ?? []].flat())
   const lines = [
-    ...[...notes].flatMap((it) => it.replaceAll('{directory}', reading.directory).split('\n')),
+    ...[...notes].flatMap((it) => it.split('\n')),
     ...suggestionLines(meant),
     ...chosen.slice(0, 1).flatMap(optionLines),
   ]
@@ -71,15 +71,7 @@ function readArguments(program: Command, args: readonly string[], isOptionError:
   const operands = isGroup(exact.command) ? exact.operands.slice(0, 1) : []
   const isWrong = command !== typed.command || !fits({ command, operands })
   const wrongWord = isWrong ? operands[0] : undefined
-  return { typed, chosen, command, wrongWord, note, directory: directoryIn(words) }
-}
-
-/** Returns the directory of the first coordinates or path among `words`. */
-function directoryIn(words: readonly string[]): string {
-  const target = String(redact(words.find((it) => /^[\w.+-]+([:/][\w.+-]+)+$/.test(it)) ?? ''))
-  if (!target.includes(':')) return target || '<group/artifact/version>'
-  const [group = '', artifact, version = '<version>'] = target.split(':')
-  return [...group.split('.'), artifact, version].join('/')
+  return { typed, chosen, command, wrongWord, note }
 }
 
 function suggestionLines(meant: readonly Correction[]): string[] {

@@ -7,13 +7,14 @@ import { useSession } from '../api/session.ts'
 import { useLoad } from '../api/use-load.ts'
 import { DialogButton } from '../components/dialog.tsx'
 import { Empty, Loaded, Notice } from '../components/feedback.tsx'
-import { Field, type FormValues } from '../components/form.tsx'
+import { Checkbox, Field, type FormValues } from '../components/form.tsx'
 import { Card, Page } from '../components/page.tsx'
 import { type Column, Table } from '../components/table.tsx'
 import { Time } from '../components/time.tsx'
 import { Affected } from '../developer/affected.tsx'
 import { blockedHref } from '../developer/links.ts'
 import { ConfirmButton } from './components/confirm-button.tsx'
+import { type LeftModules, OtherModules } from './components/other-modules.tsx'
 
 type Block = Infer<typeof addBlock.output>
 
@@ -21,16 +22,27 @@ export function BlocksPage() {
   const mayChange = useSession().may('administer')
   const listing = useLoad((signal) => callRepository<typeof listBlocks>('blocks', {}, signal), [])
   const [addedTarget, setAddedTarget] = useState<string>()
-  const add = ({ text }: FormValues) =>
-    callRepository<typeof addBlock>('block', {
-      target: text('target'),
-      reason: text('reason'),
-    }).then(({ target }) => {
-      setAddedTarget(target)
-      listing.reload()
+  const [left, setLeft] = useState<LeftModules>()
+  const block = async (target: string, reason: string, modules?: true) => {
+    const added = await callRepository<typeof addBlock>('block', { target, reason, modules })
+    const include = (root: string) => block(root, reason, true)
+    setLeft({ otherModules: added.otherModules, state: 'not blocked', verb: 'Block', include })
+    setAddedTarget(added.target)
+    listing.reload()
+  }
+  const add = ({ text, isChecked }: FormValues) =>
+    block(text('target'), text('reason'), isChecked('modules') || undefined)
+  const unblock = async (target: string, modules?: true) => {
+    const removed = await callRepository<typeof removeBlock>('unblock', { target, modules })
+    const include = (root: string) => unblock(root, true)
+    setLeft({
+      otherModules: removed.otherModules,
+      state: 'still blocked',
+      verb: 'Unblock',
+      include,
     })
-  const unblock = (target: string) =>
-    callRepository<typeof removeBlock>('unblock', { target }).then(listing.reload)
+    listing.reload()
+  }
   const showsAffected =
     addedTarget !== undefined && listing.value?.blocks.some(({ target }) => target === addedTarget)
   const actions: Column<Block> = {
@@ -66,6 +78,7 @@ export function BlocksPage() {
         maxLength={300}
         hint="Builds that request it fail immediately with this message."
       />
+      <Checkbox name="modules" label="Also the modules of this parent POM" />
     </DialogButton>
   )
   return (
@@ -74,6 +87,7 @@ export function BlocksPage() {
       description="Versions and files that builds cannot download from any repository."
       actions={mayChange && addButton}
     >
+      {left && <OtherModules {...left} />}
       <Loaded from={listing}>
         {({ blocks }) => (
           <Card>

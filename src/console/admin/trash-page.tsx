@@ -19,6 +19,7 @@ import { href, useQueryParameter } from '../location.ts'
 import { compareNames } from './compare-names.ts'
 import { ConfirmButton } from './components/confirm-button.tsx'
 import { FilterBar } from './components/filter-bar.tsx'
+import { type LeftModules, OtherModules } from './components/other-modules.tsx'
 
 type Trash = Infer<typeof listTrash.output>
 type Item = Trash['items'][number]
@@ -37,12 +38,17 @@ export function TrashPage() {
     [filter],
   )
   const [skipped, setSkipped] = useState<Infer<typeof restoreFromTrash.output>['skipped']>([])
-  const restore = useAction(async (selection: Filter) => {
+  const [left, setLeft] = useState<LeftModules>()
+  const restoreItems = async (selection: Filter) => {
     const restored = await callRepository<typeof restoreFromTrash>('restore', selection)
+    const { otherModules } = restored
+    const include = (target: string) => restoreItems({ ...selection, target, modules: true })
+    setLeft({ otherModules, state: 'still in the trash', verb: 'Restore', include })
     setSkipped(restored.skipped)
     toast(`Restored ${showCount(restored.items, 'item')}. ${restored.note ?? ''}`.trim())
     trash.reload()
-  })
+  }
+  const restore = useAction(restoreItems)
   const purge = async (selection: Infer<typeof purgeTrash.input>) => {
     const { items, bytes } = await callRepository<typeof purgeTrash>('purge', selection)
     toast(`Purged ${showCount(items, 'item')} (${showBytes(bytes)}).`)
@@ -83,6 +89,7 @@ export function TrashPage() {
         ]}
       />
       <ProblemNotice problem={restore.problem} />
+      {left && <OtherModules {...left} />}
       {skipped.length > 0 && (
         <Notice tone="warning">
           <strong>These items remain in the trash:</strong>

@@ -134,14 +134,14 @@ test.each([
 })
 
 test.each([
-  ['asset list com.acme:demo:1.0', 'com/acme/demo/1.0'],
-  ['files com.acme:demo:1.0', 'com/acme/demo/1.0'],
-  ['files ls com.acme:demo:1.0', 'com/acme/demo/1.0'],
-  ['versions com.acme:demo --files', 'com/acme/demo/<version>'],
-  ['browse com/acme', 'com/acme'],
-])('%s is first told where the files are listed', async (guess, directory) => {
+  'asset list com.acme:demo:1.0',
+  'files com.acme:demo:1.0',
+  'files ls com.acme:demo:1.0',
+  'versions com.acme:demo --files',
+  'browse com/acme',
+])('%s is first told where the files are listed', async (guess) => {
   expect((await errorFor(guess)).split('\n')[1]).toBe(
-    `  To list the files of a version: aether admin artifact-repo browse path=${directory}`,
+    '  To list the files of a version: aether versions <group:artifact:version>',
   )
 })
 
@@ -245,7 +245,7 @@ test.each([
 describe('every hint', () => {
   const program = defineProgram({}, () => {})
   const below = (command) => command.commands.flatMap((child) => [child, ...below(child)])
-  const startOf = (note = '') => note.split('{')[0]
+  const startOf = (note = '') => note.split('\n')[0]
   const linesFor = (code: string, guess: string) =>
     usageFailure({ code, message: '' }, program, guess.split(' ')).lines.join('\n')
 

@@ -187,11 +187,7 @@ test(
         if (change === 'prune') for (const old of range(1, last - LONG)) await removeBuild(old)
         if (change === 'delete all') await index.remove(`com/acme/app/${VERSION}`)
         if (change === 'restore') {
-          await index.trash.restore(
-            () => true,
-            { entryPoint: 'restore', name },
-            () => {},
-          )
+          await index.trash.restore([() => true], { entryPoint: 'restore', name }, () => {})
         }
         if (change === 'quarantine') {
           const place = {

@@ -1,12 +1,12 @@
 /** `aether backup extract` copies artifacts from a backup into a folder, for `aether import`. */
-import { createHash, randomUUID } from 'node:crypto'
+import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { mkdir, readdir, rename, rm, utimes, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, utimes } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
-import { type ListedBlob, listBlobs } from '../../../backup/blob-list.ts'
 import type { BackupDirectory, Damage } from '../../../backup/directory.driver.ts'
-import type { Backup } from '../../../backup/index.ts'
+import { type Backup, type ListedBlob, listBlobs } from '../../../backup/index.ts'
 import { BackupSelection } from '../../../backup/selection.driver.ts'
+import { writeDurably } from '../../../base/durable-file.disk.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
@@ -115,24 +115,23 @@ class Extraction {
 
   async #write(file: BackupFile, chunks: AsyncIterable<Uint8Array> | readonly Uint8Array[]) {
     const path = join(this.#folder, file.repository, file.path)
-    // An import must never find a part of a file.
-    const partial = join(this.#folder, `.${randomUUID()}`)
-    const hash = createHash('sha256')
-    async function* hashed() {
+    const mismatch = new Error('the content does not match its checksum')
+    async function* verified() {
+      const hash = createHash('sha256')
       for await (const chunk of chunks) {
         hash.update(chunk)
         yield chunk
       }
+      if (hash.digest('hex') !== file.sha256) throw mismatch
     }
     await mkdir(dirname(path), { recursive: true })
     try {
-      await writeFile(partial, hashed())
-      if (hash.digest('hex') !== file.sha256) return void this.lost.push(file)
-      await utimes(partial, new Date(), new Date(file.timeMs))
-      await rename(partial, path)
+      await writeDurably(path, verified())
+      await utimes(path, new Date(), new Date(file.timeMs))
       this.files.push(file)
-    } finally {
-      await rm(partial, { force: true })
+    } catch (error) {
+      if (error !== mismatch) throw error
+      this.lost.push(file)
     }
   }
 }

@@ -4,6 +4,7 @@ import { withCheckOptions } from '../../input/check-options.ts'
 import { repositoryOption } from '../../input/global-options.ts'
 import { numberFlag } from '../../input/number-flag.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
+import type { BlockFlags } from './block.ts'
 import type { PromoteFlags } from './promote.ts'
 import type { DeleteFlags, TrashFlags } from './trash.ts'
 
@@ -20,8 +21,9 @@ export function defineLifecycle(program: Command, run: Run): void {
       "block a library (g:a, g:a:v, 'g:a:[1.0,1.5)') or a file (SHA-256, SHA-1) for all builds",
     )
     .option('--reason <text>', 'reason to show when the block fails a build, such as a CVE ID')
-    .action((target: string | undefined, { reason }: { reason?: string }) =>
-      run(async (session) => (await blocks()).block(target, reason, session)),
+    .option('--modules', modulesHelp('block'))
+    .action((target: string | undefined, flags: BlockFlags) =>
+      run(async (session) => (await blocks()).block(target, flags, session)),
     )
   block
     .command('list')
@@ -30,14 +32,19 @@ export function defineLifecycle(program: Command, run: Run): void {
   block
     .command('add <target>')
     .addOption(repositoryOption())
-    .description('same as aether block <target>; accepts --reason')
+    .description('same as aether block <target>; accepts --reason and --modules')
     .action((target: string) =>
-      run(async (session) => (await blocks()).block(target, block.opts()['reason'], session)),
+      run(async (session) => (await blocks()).block(target, block.opts(), session)),
     )
   for (const command of [block.command('remove <target>'), program.command('unblock <target>')]) {
     command
       .description('remove a block')
-      .action((target: string) => run(async (session) => (await blocks()).unblock(target, session)))
+      .option('--modules', modulesHelp('unblock'))
+      .action((target: string) =>
+        run(async (session) =>
+          (await blocks()).unblock(target, command.optsWithGlobals(), session),
+        ),
+      )
   }
   const promote = program
     .command('promote <group:artifact:version>')
@@ -66,6 +73,10 @@ export function defineLifecycle(program: Command, run: Run): void {
     )
 }
 
+function modulesHelp(verb: string): string {
+  return `also ${verb} the modules of a parent POM (g:a:v), and all artifacts that inherit from the POM`
+}
+
 function defineTrash(program: Command, run: Run): void {
   const commands = () => import('./trash.ts')
   program
@@ -77,10 +88,7 @@ function defineTrash(program: Command, run: Run): void {
     .option('--purge', 'delete permanently')
     .option('--force', 'delete even what releases or applications need, without asking')
     .option('--dry-run', 'only show what would be deleted')
-    .option(
-      '--modules',
-      'also delete the modules of a parent POM (g:a:v), and all artifacts that inherit from the POM',
-    )
+    .option('--modules', modulesHelp('delete'))
     .action((target: string, flags: DeleteFlags) =>
       run(async (session) => (await commands()).remove(target, flags, session)),
     )
@@ -100,7 +108,10 @@ function defineTrash(program: Command, run: Run): void {
     'maximum number of results (default: 100)',
     numberFlag(1, 10_000),
   )
-  subcommand('restore', 'undo the latest deletion of g:a:v, g:a, a group or a path')
+  subcommand('restore', 'undo the latest deletion of g:a:v, g:a, a group or a path').option(
+    '--modules',
+    modulesHelp('restore'),
+  )
   subcommand('purge', 'delete permanently').option('--all', 'everything in the trash')
 }
 

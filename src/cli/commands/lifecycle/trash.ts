@@ -19,12 +19,13 @@ import { plainTable } from '../../output/table.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import { warnUnlessHosted } from '../../session/hosted-repository.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
-import { showAmount } from './format.ts'
+import { moduleLines, showAmount } from './format.ts'
 
 export type TrashFlags = {
   readonly deletion?: string
   readonly limit?: number
   readonly all?: true
+  readonly modules?: true
 }
 
 export type DeleteFlags = {
@@ -111,7 +112,7 @@ export async function list(
 /** Implements `aether trash restore`. Exits with 1 if an item could not be restored. */
 export async function restore(
   target: string | undefined,
-  { deletion }: TrashFlags,
+  { deletion, modules }: TrashFlags,
   session: Session,
 ): CommandOutcome {
   if (target === undefined && deletion === undefined) {
@@ -122,11 +123,16 @@ export async function restore(
       ),
     )
   }
-  const input = { target, deletion, repository: session.repository }
+  const input = { target, deletion, modules, repository: session.repository }
   const restored = await callAdmin(session, ARTIFACT_REPO, restoreFromTrash, input)
   if (!restored.ok) return restored
   const { items, skipped, skippedItems, hasEarlier, note } = restored.value
   const lines = [`Restored ${showCount(items, 'item')}: ${showAmount(restored.value)}.`]
+  const quotedPlace = session.repository ? ` --repository ${shellWord(session.repository)}` : ''
+  const quotedDeletion = deletion ? ` --deletion ${shellWord(deletion)}` : ''
+  const command = (quotedRoot: string) =>
+    `trash restore ${quotedRoot}${quotedPlace}${quotedDeletion}`
+  lines.push(...moduleLines(restored.value, 'still in the trash', command))
   if (note !== undefined) lines.push(note)
   if (skippedItems > 0) lines.push(`Still in the trash: ${showCount(skippedItems, 'item')}.`)
   lines.push(...skipped.map(({ name, reason }) => `  ${name}: ${reason}`))

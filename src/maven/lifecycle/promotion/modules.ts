@@ -11,6 +11,7 @@ import { artifactDirectoryOf, idsOf } from '../../model/artifact-ids.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { isPattern, parentOf, parseArtifactSelector } from '../../model/selector.ts'
 import { isSnapshot } from '../../model/version.ts'
+import type { VersionRef } from '../../model/version-membership.ts'
 import { fileOfKind, type PlacedFile, readVersion } from '../../read/stored-versions.ts'
 import { readContent } from '../../store/content.ts'
 import { type ArtifactKey, partitionKeyOf } from '../../store/partition-key.ts'
@@ -142,11 +143,19 @@ async function readProject(
   artifactDirectory: string,
   version: string,
 ): Promise<Result<Project, Refusal>> {
-  const standalone = ok({ artifactDirectory, parent: undefined, modules: [] })
   const found = await findPom(store, { repository, artifactDirectory }, version)
-  if (!found.ok) return found
-  if (!found.value || found.value.stored.record.sizeBytes > POM_BYTES_MAX) return standalone
-  const source = await store.readSource(found.value.place, found.value.stored)
+  return found.ok ? projectOf(store, { artifactDirectory, version }, found.value) : found
+}
+
+/** Reads the parent and the modules from a version's POM, if it has a readable one. */
+export async function projectOf(
+  store: ArtifactStore,
+  { artifactDirectory, version }: VersionRef,
+  file: Pick<PlacedFile, 'place' | 'stored'> | undefined,
+): Promise<Result<Project, Refusal>> {
+  const standalone = ok({ artifactDirectory, parent: undefined, modules: [] })
+  if (!file || file.stored.record.sizeBytes > POM_BYTES_MAX) return standalone
+  const source = await store.readSource(file.place, file.stored)
   if (!source.ok) return source
   const bytes = await readContent(store.blobs, source.value)
   if (!bytes.ok) return bytes

@@ -1,7 +1,9 @@
 /** The admin methods behind `aether block` and `aether unblock`. */
 import { addBlock, listBlocks, removeBlock } from '../../../api-types/lifecycle.ts'
-import { ok } from '../../../base/result.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
 import { type AdminMethod, defineAdminMethod } from '../../../slice/index.ts'
+import { type Refusal, refusal } from '../../model/refusal.ts'
+import { otherModulesOf, type Release } from '../../model/release.ts'
 import type { Repositories } from '../../repositories/repository.ts'
 import { type VersionGuard, WITH_BLOCKS } from '../../repositories/version-guard.ts'
 import type { ArtifactStore } from '../../store/store.ts'
@@ -9,10 +11,11 @@ import type { Tree } from '../../store/tree.ts'
 import type { Withdrawals } from '../../store/withdrawals.ts'
 import { maySeeBlockOn } from '../access/hidden-blocks.ts'
 import type { BlockStore } from './block-store.ts'
-import { type Block, blockReason, parseBlockTarget } from './blocks.ts'
+import { type Block, type Blocks, blockReason, parseBlockTarget } from './blocks.ts'
 
 type Parts = {
   readonly blockStore: BlockStore
+  readonly blocks: Blocks
   readonly guard: VersionGuard
   readonly store: ArtifactStore
   readonly repositories: Repositories
@@ -20,23 +23,60 @@ type Parts = {
   readonly withdrawals: Withdrawals
 }
 
-export function blockMethods(parts: () => Parts): readonly AdminMethod[] {
+/** It is injected, because reading POMs belongs to a higher layer. */
+type FindRelease = (parts: Parts, target: string) => Promise<Result<Release | undefined, Refusal>>
+
+export function blockMethods(parts: () => Parts, findRelease: FindRelease): readonly AdminMethod[] {
+  /** Without `modules`, the release is only mentioned, so a failed lookup stops nothing. */
+  const releaseOf = async (target: string, modules: boolean | undefined) => {
+    const found = await findRelease(parts(), target)
+    return found.ok || modules ? found : ok(undefined)
+  }
   return [
-    defineAdminMethod(addBlock, ({ target, reason }, { principal }) => {
-      const { blockStore, guard, store } = parts()
+    defineAdminMethod(addBlock, async ({ target, reason, modules }, { principal, audit }) => {
+      const { blockStore, blocks, guard, store } = parts()
+      const found = await releaseOf(target, modules)
+      if (!found.ok) return found
+      const release = found.value
+      if (modules && release === undefined) {
+        const detail = `--modules needs a version (g:a:v) in a hosted repository, and ${target} is not one. Nothing was blocked.`
+        return err(refusal('not-found', detail))
+      }
       const block = {
         target,
         reason: blockReason(reason),
         by: principal.name,
         timeMs: store.nowMs(),
+        release: modules ? target : undefined,
       }
-      return guard.change(WITH_BLOCKS, () => blockStore.add(block))
+      const included = modules ? release?.modules.filter((each) => each !== target) : undefined
+      const added = await guard.change(WITH_BLOCKS, () => blockStore.add(block, included))
+      if (!added.ok) return added
+      await Promise.all((included ?? []).map((each) => audit(`${each} (${reason})`)))
+      const blocked = new Set(blocks.all.map((each) => each.target))
+      const others = release?.all.filter((each) => !blocked.has(each))
+      const otherModules = otherModulesOf(release?.root, others)
+      return ok({ ...added.value, modules: included, otherModules })
     }),
-    defineAdminMethod(removeBlock, async ({ target }) => {
-      const { blockStore, guard, withdrawals } = parts()
-      const removed = await guard.change(undefined, () => blockStore.remove(target))
+    defineAdminMethod(removeBlock, async ({ target, modules }, { audit }) => {
+      const { blockStore, blocks, guard, withdrawals } = parts()
+      const found = await releaseOf(target, modules)
+      if (!found.ok) return found
+      const release = found.value
+      const isModule = (block: Block) =>
+        modules === true && (block.release === target || !!release?.modules.includes(block.target))
+      const removed = await guard.change(undefined, () => blockStore.remove(target, isModule))
       // A write to the blocks waits for all nodes by itself.
-      return removed.ok ? removed : withdrawals.acknowledge(removed, [])
+      if (!removed.ok) return withdrawals.acknowledge<never>(removed, [])
+      const [first, ...rest] = removed.value
+      const included = removed.value.filter((block) => block.target !== target && isModule(block))
+      await Promise.all(included.map((block) => audit(block.target)))
+      const root = release?.root ?? first.release
+      const others = blocks.all
+        .filter((block) => (root && block.release === root) || release?.all.includes(block.target))
+        .map((block) => block.target)
+      const alsoRemoved = modules ? rest.map((block) => block.target) : undefined
+      return ok({ ...first, modules: alsoRemoved, otherModules: otherModulesOf(root, others) })
     }),
     defineAdminMethod(listBlocks, async (_, { principal }) => {
       const all = await parts().blockStore.list()

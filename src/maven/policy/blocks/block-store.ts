@@ -2,7 +2,7 @@ import { ControlFollower } from '../../../base/control-follower.ts'
 import { sha256Hex } from '../../../base/hash.ts'
 import type { RequestId } from '../../../base/ids.ts'
 import { type KeyedEntry, ParsedEntries, type Row } from '../../../base/parsed-entries.ts'
-import type { ControlOperation, ControlStore } from '../../../base/port.ts'
+import { type ControlOperation, type ControlStore, OPERATIONS_MAX } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import { type Block, type Blocks, parseBlockTarget } from './blocks.ts'
@@ -56,42 +56,57 @@ export class BlockStore {
     return blocks.all
   }
 
-  /** Adds a block, or replaces the block with the same target. */
-  async add(requested: Block): Promise<Result<Block, Refusal>> {
+  /** Adds a block, and the same for each of `modules`. It replaces a block with the same target. */
+  async add(requested: Block, modules: readonly string[] = []): Promise<Result<Block, Refusal>> {
     const target = parseBlockTarget(requested.target)
     if (!target.ok) return target
+    const targets = [...new Set([target.value.text, ...modules])]
     const { all } = this.#parts.blocks
-    if (all.length >= BLOCKS_MAX && !all.some((block) => block.target === target.value.text)) {
+    const newTargets = targets.filter((each) => !all.some((block) => block.target === each))
+    if (newTargets.length > 0 && all.length + newTargets.length > BLOCKS_MAX) {
       const detail =
         `The limit of ${BLOCKS_MAX} blocks has been reached. Remove some blocks, ` +
         'or merge them into version ranges.'
       return err(refusal('policy', detail))
     }
-    const block = { ...requested, target: target.value.text }
-    const value = JSON.stringify(block)
-    const written = await this.#write({ kind: 'put', key: keyOf(block.target), value })
-    return written.ok ? ok(block) : written
+    const written = await this.#write(
+      targets.map((each) => {
+        const value = JSON.stringify({ ...requested, target: each })
+        return { kind: 'put', key: keyOf(each), value }
+      }),
+    )
+    return written.ok ? ok({ ...requested, target: target.value.text }) : written
   }
 
-  /** Removes the block with exactly this target. */
-  async remove(text: string): Promise<Result<Block, Refusal>> {
+  /** Removes the block with exactly this target and those that `isModule` selects, in that order. */
+  async remove(
+    text: string,
+    isModule: (block: Block) => boolean = () => false,
+  ): Promise<Result<readonly [Block, ...Block[]], Refusal>> {
     const target = parseBlockTarget(text)
     if (!target.ok) return target
     const all = await this.list()
     if (!all.ok) return all
-    const block = all.value.find((each) => each.target === target.value.text)
-    if (block === undefined) {
+    const named = all.value.filter((each) => each.target === target.value.text)
+    const [first, ...others] = new Set([...named, ...all.value.filter(isModule)])
+    if (first === undefined) {
       const detail = `No block matches ${text} exactly. List the blocks: aether block list`
       return err(refusal('not-found', detail))
     }
-    const written = await this.#write({ kind: 'delete', key: keyOf(block.target) })
-    return written.ok ? ok(block) : written
+    const written = await this.#write(
+      [first, ...others].map((each) => ({ kind: 'delete', key: keyOf(each.target) })),
+    )
+    return written.ok ? ok([first, ...others]) : written
   }
 
-  async #write(operation: ControlOperation): Promise<Result<unknown, Refusal>> {
+  async #write(operations: readonly ControlOperation[]): Promise<Result<unknown, Refusal>> {
     const { control, newRequestId } = this.#parts
-    const written = await control.write([operation], { requestId: newRequestId() })
-    return written.ok ? this.list() : err(storeRefusal(written.error))
+    for (let at = 0; at < operations.length; at += OPERATIONS_MAX) {
+      const batch = operations.slice(at, at + OPERATIONS_MAX)
+      const written = await control.write(batch, { requestId: newRequestId() })
+      if (!written.ok) return err(storeRefusal(written.error))
+    }
+    return this.list()
   }
 }
 

@@ -15,6 +15,8 @@ export type Block = {
   readonly reason: string
   readonly by: string
   readonly timeMs: number
+  /** The `g:a:v` that was blocked with its modules, whose POMs may be deleted before an unblock. */
+  readonly release?: string | undefined
 }
 
 type Algorithm = 'sha1' | 'sha256'

@@ -19,6 +19,7 @@ import {
   type Target,
 } from '../../../slice/index.ts'
 import { forbidden, type Refusal, refusal } from '../../model/refusal.ts'
+import { otherModulesOf, type Release } from '../../model/release.ts'
 import { isPattern, parseSelector } from '../../model/selector.ts'
 import { artifactAt, groupIdOfDirectory } from '../../policy/access/group-id.ts'
 import { describeAmount } from '../../store/entry-move.ts'
@@ -54,6 +55,11 @@ export type Dependents = {
 type PomReaders = {
   /** Resolves a request with a pattern or `--modules`. */
   readonly findModules: typeof findTarget
+  readonly findTrashedRelease: (
+    parts: DeleteParts,
+    target: string,
+    visible: ItemFilter,
+  ) => Promise<Result<Release | undefined, Refusal>>
   readonly findDependents: (
     target: DeleteTarget,
     call: AdminCall,
@@ -69,7 +75,7 @@ export function trashMethods(
   return [
     defineAdminMethod(deleteArtifacts, (input, call) => remove(parts(), poms, input, call)),
     defineAdminMethod(listTrash, (input, call) => list(parts(), input, call)),
-    defineAdminMethod(restoreFromTrash, (input, call) => restore(parts(), input, call)),
+    defineAdminMethod(restoreFromTrash, (input, call) => restore(parts(), poms, input, call)),
     defineAdminMethod(purgeTrash, (input, call) => purge(parts(), input, call)),
   ]
 }
@@ -173,16 +179,31 @@ async function list(
 
 async function restore(
   parts: TrashAdminParts,
+  poms: PomReaders,
   input: Filter,
   { principal, progress, from }: AdminCall,
 ) {
   if (!hasSelection(input)) {
     return err(refusal('invalid', 'Specify what to restore, or a deletion ID. See aether trash.'))
   }
-  const matches = buildItemFilter(parts, input, principal, 'delete')
-  if (!matches.ok) return matches
+  const visible = buildItemFilter(parts, { ...input, target: undefined }, principal, 'delete')
+  if (!visible.ok) return visible
+  const found = await poms.findTrashedRelease(parts, input.target ?? '', visible.value)
+  if (!found.ok && input.modules) return found
+  const release = found.ok ? found.value : undefined
+  if (input.modules && release === undefined) {
+    return err(refusal('invalid', '--modules needs a version, such as com.acme:parent:1.0.'))
+  }
+  const modules = input.modules ? release?.modules : undefined
+  const targets = [...new Set([input.target, ...(modules ?? [])])]
+  const filters: ItemFilter[] = []
+  for (const target of targets) {
+    const matches = buildItemFilter(parts, { ...input, target }, principal, 'delete')
+    if (!matches.ok) return matches
+    filters.push(matches.value)
+  }
   const restored = await parts.trash.restore(
-    matches.value,
+    filters,
     clientActor('restore', principal, from),
     progressCounter(progress, 'restoring'),
     (item) => isRestoredByName(item, input.target),
@@ -200,7 +221,11 @@ async function restore(
   })
   const afterCleanup = input.target === undefined ? RULES_STILL_APPLY : KEPT_BY_NAME
   const note = cause === 'clean-up' ? afterCleanup : undefined
-  return ok({ deletion: deletionId, ...rest, skipped: listed, note })
+  const otherModules = otherModulesOf(
+    release?.root,
+    release?.all.filter((each) => !targets.includes(each)),
+  )
+  return ok({ deletion: deletionId, ...rest, skipped: listed, note, modules, otherModules })
 }
 
 const RULES_STILL_APPLY =

@@ -20,6 +20,7 @@ import {
   releaseRemoved,
 } from '../../store/entry-move.ts'
 import { type PartitionKey, partitionKeyOf } from '../../store/partition-key.ts'
+import { flatMapAhead } from '../../store/read-ahead.ts'
 import { encodeRecord } from '../../store/record.ts'
 import { checkNotRestoring } from '../../store/restore-state.ts'
 import type { ArtifactStore, Entry } from '../../store/store.ts'
@@ -109,49 +110,53 @@ export class Trash {
   }
 
   /**
-   * Restores the matching items of the latest deletion that has any. Earlier deletions stay in the
-   * trash, since they may have been intentional. Returns undefined if nothing matches. Cleanup
-   * will keep the items that `isNamed` selects.
+   * Restores, for each of the `filters`, the matching items of the latest deletion that has any.
+   * Earlier deletions stay in the trash, since they may have been intentional. Returns undefined if
+   * nothing matches. Cleanup will keep the items that `isNamed` selects.
    */
   async restore(
-    matches: ItemFilter,
+    filters: readonly ItemFilter[],
     actor: Actor<'restore'>,
     onRestored: () => void,
     isNamed: ItemFilter = () => false,
   ): Promise<Result<Restored | undefined, Refusal>> {
     const allowed = await checkNotRestoring(this.#parts.hosting)
     if (!allowed.ok) return allowed
+    const latestIds = new Map<ItemFilter, string>()
     let latest: Deletion | undefined
     let hasEarlier = false
-    for await (const found of this.#matchingItems(matches)) {
+    for await (const found of streamTrashItems(this.#parts.store)) {
       if (!found.ok) return found
-      const { deletion } = found.value.item
-      if (latest !== undefined && latest.id !== deletion.id) hasEarlier = true
-      latest = deletion
+      const { item } = found.value
+      for (const filter of filters.filter((matches) => matches(item))) {
+        hasEarlier ||= (latestIds.get(filter) ?? item.deletion.id) !== item.deletion.id
+        latestIds.set(filter, item.deletion.id)
+        latest = item.deletion
+      }
     }
     if (latest === undefined) return ok(undefined)
     const { id: deletionId, cause } = latest
+    const selected = flatMapAhead([...new Set(latestIds.values())].map(ok), (id) =>
+      this.#matchingItems((item) => filters.some((it) => latestIds.get(it) === id && it(item)), id),
+    )
     let total = NO_ITEMS
     let skippedItems = 0
     const skipped: { item: TrashItem; reason: string }[] = []
-    const done = await forEachConcurrently(
-      this.#matchingItems(matches, deletionId),
-      async (indexed) => {
-        const { item } = indexed
-        const restored = await this.#restoreItem(indexed, actor, isNamed(item))
-        if (restored.ok) {
-          if (restored.value.files > 0) {
-            total = addItem(total, restored.value)
-            onRestored()
-          }
-          return restored
+    const done = await forEachConcurrently(selected, async (indexed) => {
+      const { item } = indexed
+      const restored = await this.#restoreItem(indexed, actor, isNamed(item))
+      if (restored.ok) {
+        if (restored.value.files > 0) {
+          total = addItem(total, restored.value)
+          onRestored()
         }
-        if (!PER_ITEM_ERRORS.has(restored.error.kind)) return restored
-        skippedItems++
-        if (skippedItems <= SKIPPED_MAX) skipped.push({ item, reason: restored.error.detail })
-        return ok(undefined)
-      },
-    )
+        return restored
+      }
+      if (!PER_ITEM_ERRORS.has(restored.error.kind)) return restored
+      skippedItems++
+      if (skippedItems <= SKIPPED_MAX) skipped.push({ item, reason: restored.error.detail })
+      return ok(undefined)
+    })
     return done.ok ? ok({ ...total, deletionId, cause, skipped, skippedItems, hasEarlier }) : done
   }
 

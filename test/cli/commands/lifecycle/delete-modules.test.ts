@@ -64,6 +64,45 @@ test('a star names the modules of a build without a parent', async () => {
   expect(await statuses()).toEqual([200, 404, 200, 200])
 })
 
+test('a block names the other modules, and the command that it prints blocks them', async () => {
+  const { parent, statuses } = await deployHalf('4.0')
+  const said = await admin.ok('block com.shop:api:4.0 --reason broken')
+  expect(said).toContain(`are not blocked:\n  ${parent}\n  com.shop.db:core:4.0\n`)
+  expect(await admin.ok(/aether (block .*)/.exec(said)[1])).toContain('and 2 modules')
+  expect(await statuses()).toEqual([403, 403, 403, 200])
+  expect(await admin.audit()).toContain('admin block com.shop.db:core:4.0 (broken)')
+  const rest = await admin.ok('block remove com.shop:api:4.0')
+  await admin.ok(/aether (unblock .*)/.exec(rest)[1])
+  expect(await statuses()).toEqual([200, 200, 200, 200])
+})
+
+test('a release can be unblocked as a whole after it was deleted', async () => {
+  const { parent } = await deployHalf('4.1')
+  await admin.ok(`block add ${parent} --modules --reason broken`)
+  await admin.ok(`delete ${parent} --modules --purge`)
+  expect((await admin.json(`block remove ${parent} --modules`)).modules).toHaveLength(2)
+  expect((await admin.json('block list')).blocks).toEqual([])
+  expect((await admin.run(`block ${parent} --modules --reason x`)).stderr).toContain('Nothing was')
+})
+
+test('a restore names the modules in the trash, and finds them in several deletions', async () => {
+  const { parent, statuses } = await deployHalf('5.0')
+  for (const target of ['com.shop.db:core:5.0', 'com.shop:*:5.0 --repository releases']) {
+    await admin.ok(`delete ${target}`)
+  }
+  const said = await admin.ok(`trash restore ${parent}`)
+  expect(said).toContain('are still in the trash:\n  com.shop.db:core:5.0\n  com.shop:api:5.0\n')
+  expect(await statuses()).toEqual([200, 404, 404, 404])
+  expect(await admin.ok(/aether (trash restore .*)/.exec(said)[1])).not.toContain('still in')
+  expect(await statuses()).toEqual([200, 200, 200, 404])
+})
+
+test('versions lists the files of a version', async () => {
+  const { parent } = await deployHalf('6.0')
+  expect(await admin.ok(`versions ${parent}`)).toMatch(/\nparent-6.0.pom +releases .* admin$/)
+  expect((await admin.run('versions com.shop:parent:6.1')).exitCode).toBe(1)
+})
+
 test.each([
   ['com.shop:parent --modules --repository releases', 'Specify a version'],
   ['com.shop:parent:9 --modules --repository releases', "'releases' has no com.shop:parent:9"],

@@ -41,11 +41,7 @@ describe('a repository that keeps two builds of a SNAPSHOT', () => {
     const cause = newRemovalCause(store, { entryPoint: 'delete', name: 'alice' })
     await remover.removeBuild(repository, parseLayout(`${DIRECTORY}/${all[0]}`), { cause })
     expect(await files()).toEqual(all.slice(2))
-    await trash.restore(
-      () => true,
-      { entryPoint: 'restore', name: 'alice' },
-      () => {},
-    )
+    await trash.restore([() => true], { entryPoint: 'restore', name: 'alice' }, () => {})
     expect(await files()).toEqual(all)
   })
 
