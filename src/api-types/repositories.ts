@@ -92,6 +92,9 @@ export const listRepositories = adminSpec({
   aliases: [{ method: 'GET', path: '/repositories' }],
 })
 
+/** The settings that a new public proxy takes from the proxy of Central, unless they are null. */
+export const RULES_FROM_CENTRAL = ['minAge', 'refuse'] as const
+
 export const addRepository = adminSpec({
   name: 'add-repository',
   description: 'Add a repository; pass its settings as additional fields in the request body',

@@ -1,6 +1,11 @@
 import { addGrant, type JoinedWarnings, removeGrant } from '../api-types/grants.ts'
 import { addBlock, removeBlock } from '../api-types/lifecycle.ts'
-import { addRepository, changeRepository, removeRepository } from '../api-types/repositories.ts'
+import {
+  addRepository,
+  changeRepository,
+  RULES_FROM_CENTRAL,
+  removeRepository,
+} from '../api-types/repositories.ts'
 import { addTrustRule, removeTrustRule } from '../api-types/trust.ts'
 import { addWebhook, removeWebhook } from '../api-types/webhooks.ts'
 import { isReleasedNoMatchWarning, splitReleasedWarning } from '../base/released-wording.ts'
@@ -94,6 +99,16 @@ function interruptionFailure(change: Change, cause: Failure): Failure {
   }
 }
 
+/** Adds a repository without the rules that it would take from Central: the file decides. */
+async function addExactly(name: string, settings: SettingChanges, { server }: Caller) {
+  const added = await callRepository(server, addRepository, { name, ...settings })
+  if (!added.ok) return added
+  const taken = RULES_FROM_CENTRAL.filter((rule) => added.value[rule] && !settings[rule])
+  if (taken.length === 0) return added
+  const removals = Object.fromEntries(taken.map((rule) => [rule, null]))
+  return callRepository(server, changeRepository, { name, settings: removals })
+}
+
 function send(name: string, call: Call, caller: Caller): Promise<Result<CallResponse, Failure>> {
   const { server, environment } = caller
   const withPassword = (settings: SettingChanges) => {
@@ -103,7 +118,7 @@ function send(name: string, call: Call, caller: Caller): Promise<Result<CallResp
   }
   switch (call.kind) {
     case 'add-repository':
-      return callRepository(server, addRepository, { name, ...withPassword(call.settings) })
+      return addExactly(name, withPassword(call.settings), caller)
     case 'set-repository':
     case 'set-cleanup':
       return callRepository(server, changeRepository, {

@@ -12,6 +12,7 @@ import {
 } from '../proxy/index.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import type { RepositoryRegistry } from '../repositories/repository-registry.ts'
+import { withCentralRules } from './central-rules.ts'
 import { type EvictionParts, type EvictionRequest, evictLeftovers } from './leftover-eviction.ts'
 import { type PreviewParts, type PreviewRequest, previewRepository } from './repository-preview.ts'
 
@@ -53,7 +54,7 @@ export function createBackend(parts: BackendParts, { registry, catalog, mirror }
   return {
     repositories: () => registry.list(),
     async addRepository({ name, settings }: SettingsRequest) {
-      const added = await registry.add(name, settings)
+      const added = await registry.add(name, await withCentralRules(parts, name, settings))
       if (!added.ok || added.value.type !== 'proxy') return added
       const deployed = await sources.deployed()
       return deployed.ok ? ok({ ...added.value, deployed: deployed.value }) : added

@@ -5,6 +5,7 @@ import {
   evictCopies,
   listRepositories,
   type Repository,
+  RULES_FROM_CENTRAL,
   removeRepository,
   setOffline,
 } from '../../../api-types/repositories.ts'
@@ -60,7 +61,9 @@ export async function repoAdd(
   const { mirroredIn, ...url } = found.value
   const settings = await readSettingFlags({ ...flags, ...url }, name, environment)
   if (!settings.ok) return settings
-  const explicitSettings = Object.entries(settings.value).filter(([, value]) => value !== null)
+  const explicitSettings = Object.entries(settings.value).filter(
+    ([key, value]) => value !== null || RULES_FROM_CENTRAL.some((rule) => rule === key),
+  )
   const typeSetting = type === 'proxy' ? {} : { type }
   const membership = joinsPublic ? {} : { joinsPublic }
   const body = { name, ...Object.fromEntries(explicitSettings), ...typeSetting, ...membership }
@@ -71,7 +74,14 @@ export async function repoAdd(
   const upstreamTest = type === 'proxy' ? await testNewUpstream(name, session) : undefined
   if (mirroredIn !== undefined) warn(session, mirrorWarning(mirroredIn))
   const data = { ...added.value, upstreamTest, mirroredIn }
-  return ok({ data, text: describeAdded(data, await fetchPublicUrl(server), joinsPublic) })
+  const text = describeAdded(data, await fetchPublicUrl(server), joinsPublic)
+  const taken = RULES_FROM_CENTRAL.filter((rule) => data[rule] && !(rule in body))
+  return ok({ data, text: [text, ...taken.map((rule) => describeTaken(data, rule))].join('\n') })
+}
+
+function describeTaken(repository: Repository, rule: (typeof RULES_FROM_CENTRAL)[number]): string {
+  const flag = `--${flagOf(rule)}`
+  return `It has ${flag} ${repository[rule]}, like Central. To remove that: aether repo set ${shellWord(repository.name)} ${flag} ''`
 }
 
 function mirrorWarning(file: string): string {

@@ -38,6 +38,30 @@ async function run(line: string, stdin?: string) {
   expect(exitCode, stderr).toBe(0)
 }
 
+test("a new public proxy takes Central's rules, unless a flag or a file decides", async () => {
+  await reset()
+  const url = '--url http://127.0.0.1:9/m2 --offline'
+  await run(`repo add central ${url} --min-age 7d --refuse critical`)
+  const add = async (line: string, ...more: string[]) => {
+    const { minAge, refuse } = await node.json(...`repo add ${line} ${url}`.split(' '), ...more)
+    return [minAge, refuse]
+  }
+  expect(await add('central-mirror')).toEqual(['7d', ['critical']])
+  expect(await add('portal', '--exclusive', '', '--min-age', '1d')).toEqual(['1d', ['critical']])
+  expect(await add('loose', '--exclusive', '', '--refuse', '')).toEqual(['7d', undefined])
+  for (const line of [
+    'in-house',
+    'partner --exclusive com.partner',
+    'paid-central --username me --password-variable PAID',
+  ]) {
+    expect(await add(line), line).toEqual([undefined, undefined])
+  }
+  const file = '[repositories.far-central]\ntype = "proxy"\nurl = "http://127.0.0.1:9/far"\n'
+  expect(await config('apply', file)).toMatchObject({ exitCode: 0 })
+  const { repositories } = await node.json('repo', 'list')
+  expect(repositories.find(({ name }) => name === 'far-central')).not.toHaveProperty('minAge')
+})
+
 const TRUST =
   'trust add shop --issuer https://ci.example.com --claim project_path=acme/shop --role deploy'
 
