@@ -20,7 +20,6 @@ if (missing !== undefined) console.log(`skipped: ${missing}, so no build meets a
 const OUTAGE_MS = 3_000
 const TLS = join(import.meta.dirname, '../../support/fixture/tls/localhost')
 const FLAGS = {
-  central: ' --min-age 7d',
   snapshots: ' --versions snapshot',
   vendor: ' --versions any',
 }
@@ -99,6 +98,7 @@ async function expectSurvival(fault: string, build) {
   for (const name of SERVERS) {
     await admin.ok(`repo add ${name}-proxy --url ${urlOf(name)} ${route}${FLAGS[name] ?? ''}`)
   }
+  await admin.ok('repo set central-proxy --min-age 7d')
   const target = temporaryDirectory()
   const maven = new Maven(temporaryDirectory(), server.url)
   const { code, output } = await build(maven, `${server.url}/repository/public`, target)
