@@ -1,8 +1,7 @@
 /** Gives a new public proxy the rules of Central, whose libraries it may supply too. */
 import { RULES_FROM_CENTRAL } from '../../api-types/repositories.ts'
 import { hasCredentials } from '../../api-types/repository-settings.ts'
-import type { Remotes } from '../../slice/index.ts'
-import { isSameName } from '../../slice/settings.ts'
+import { isSameName, type Remotes } from '../../slice/index.ts'
 import { isNamedCentral } from '../repositories/public-proxies.ts'
 import type { Repositories } from '../repositories/repository.ts'
 

@@ -88,6 +88,6 @@ export function blockedRollback(
   return {
     kind: 'blocked',
     detail: `${name} was not rolled back to revision ${revision}: ${reasons.join(' ')}`,
-    next: `Choose another revision, or run it anyway: aether blueprint rollback ${shellWord(name)} --revision ${revision} --allow-blocked`,
+    next: `Choose another revision, or run it anyway: aether blueprint rollback ${shellWord(name)} --revision ${shellWord(revision)} --allow-blocked`,
   }
 }

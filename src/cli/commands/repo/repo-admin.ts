@@ -81,7 +81,7 @@ export async function repoAdd(
 
 function describeTaken(repository: Repository, rule: (typeof RULES_FROM_CENTRAL)[number]): string {
   const flag = `--${flagOf(rule)}`
-  return `It has ${flag} ${repository[rule]}, like Central. To remove that: aether repo set ${shellWord(repository.name)} ${flag} ''`
+  return `It has ${flag} ${repository[rule]}, like Central. To remove that: aether repo set ${shellWord(repository.name)} ${shellWord(flag)} ''`
 }
 
 function mirrorWarning(file: string): string {

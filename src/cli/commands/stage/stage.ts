@@ -125,7 +125,9 @@ export async function reportStage(
   const details = [
     `URL: ${url}`,
     `It can be used by ${[openedBy, ...shown.with].join(', ')}, and expires on ${formatUtcMinute(expiresMs)} UTC.`,
-    ...(shown.failOn ? [`It is published with --fail-on ${shown.failOn} by default.`] : []),
+    ...(shown.failOn
+      ? [`It is published with --fail-on ${shellWord(shown.failOn)} by default.`]
+      : []),
     ...artifactLines(shown),
     `To build a project against it: aether stage test ${shellWord(id)} -- mvn verify`,
     ...verdict,
