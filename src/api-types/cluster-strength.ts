@@ -95,6 +95,7 @@ export function describeUnreadiness(
   const [conflict] = describeConflicts(status)
   if (conflict !== undefined) return conflict
   if (!hasQuorum) return `${self} cannot reach enough voters`
+  if (status.barrier !== undefined) return status.barrier
   const unavailable = describeUnavailable(status)
   if (unavailable !== undefined) return unavailable
   const notUp = members.find(({ state }) => state !== 'up')

@@ -137,6 +137,8 @@ export const ClusterStatus = z.object({
   serviceOutages: z.optional(z.array(z.extend(Outage, { service: z.string() }))),
   /** The links between processes on different nodes. Absent from servers up to 0.4.0. */
   links: z.optional(z.array(Link)),
+  /** What the start of a new or upgraded cluster is waiting for. Absent once it has served. */
+  barrier: z.optional(z.string()),
 })
 export type ClusterStatus = Infer<typeof ClusterStatus>
 

@@ -30,6 +30,7 @@ export type FaultCode =
   | 'drained'
   | 'join-refused'
   | 'listen-refused'
+  | 'member-too-old'
   | 'membership-lost'
   | 'no-space'
   | 'not-enrolled'

@@ -80,7 +80,7 @@ export type Cluster = {
   readonly verifier: Verifier
   /** The control store. It responds once this node has started and reaches a quorum. */
   readonly control: ControlStore &
-    Pick<ClusterMember['control'], 'applied' | 'revision' | 'writesAfter'>
+    Pick<ClusterMember['control'], 'applied' | 'revision' | 'writesAfter' | 'hasReachedFloor'>
   /** Decides whether this node may answer from memory, and takes withdrawals to all nodes. */
   readonly lease: Omit<ReadLease, 'start' | 'close'>
   readonly members: ClusterAdmin
@@ -139,6 +139,11 @@ export type Cluster = {
    * undefined once they are ready.
    */
   catchUpReason(): string | undefined
+  /**
+   * Returns a message that explains why the cluster has not reached `FLOOR_LEVEL`, or undefined
+   * once it has. Until then, the node must not serve.
+   */
+  barrierReason(): string | undefined
   readonly readiness: ClusterMember['readiness']
   /**
    * Connects to the other nodes. Rejects with `listen-refused` if this node cannot listen on its
@@ -269,6 +274,7 @@ async function openOnStorage(
         vitals.set({ ...current, keys: keys.vitals(), slot: member.appliedSlot }),
       unavailableReason: () => member.unavailableReason(),
       catchUpReason: () => member.roles.catchUpReason(),
+      barrierReason: () => member.barrierReason(),
       readiness: member.readiness,
       start: async () => {
         clock.start()

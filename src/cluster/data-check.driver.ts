@@ -13,6 +13,12 @@ import { NO_METER } from './recovery.driver.ts'
 /** The control state as a node has stored it. */
 export type StoredControl = Pick<ReplicatedControlStore, 'applied' | 'isKnownByAll'>
 
+/** A `StoredControl`, and where its cluster stands. */
+export type CheckedControl = StoredControl & {
+  readonly hasPeers: boolean
+  readonly hasReachedFloor: boolean
+}
+
 type DataCheck = {
   readonly data: string
   /** An empty, private directory, which the caller removes. */
@@ -26,7 +32,7 @@ type DataCheck = {
  * key, another node's data or a newer format. The copy of a running node's state may seem damaged.
  * Returns undefined if there is no state yet.
  */
-export async function checkControlState(check: DataCheck): Promise<StoredControl | undefined> {
+export async function checkControlState(check: DataCheck): Promise<CheckedControl | undefined> {
   const { data, scratch, peering, encryptionKeys } = check
   if (!(await localDisk.exists(`${data}/consensus/identity`))) return undefined
   const location = { disk: localDisk, directory: scratch }
@@ -43,7 +49,15 @@ export async function checkControlState(check: DataCheck): Promise<StoredControl
       keyring: new Keyring(encryptionKeys),
     })
     await consensus.close()
-    if (consensus.stalled === undefined) return consensus.control
+    const { control, machine } = consensus
+    if (consensus.stalled === undefined) {
+      return {
+        applied: control.applied,
+        isKnownByAll: (feature) => control.isKnownByAll(feature),
+        hasPeers: machine.membership.members.length > 1,
+        hasReachedFloor: control.hasReachedFloor,
+      }
+    }
     const next = 'Use the Aether version that this node last ran.'
     throw new AetherError('data-format-newer', consensus.stalled, next)
   } finally {

@@ -96,6 +96,7 @@ export class BringUp {
     const { slices } = loaded
     this.#offerSavedToken()
     readiness.awaitsAdminToken = renewsAdminToken || !this.#hasAdministrator
+    await this.#passBarrier()
     if (!wait.isStopped) {
       this.#slicesStart = slices.start(slicePlatform, (slice) =>
         this.#versions.start(slice, slicePlatform),
@@ -158,13 +159,32 @@ export class BringUp {
     await wait.untilAvailable()
   }
 
+  /** Resolves when neither the cluster nor a bundled service is older than the previous release. */
+  async #passBarrier(): Promise<void> {
+    const { cluster, wait, log } = this.#parts
+    const startMs = performance.now()
+    let logged: string | undefined
+    await wait.until(() => {
+      const reason = cluster.barrierReason()
+      const isLate = performance.now() - startMs > BARRIER_QUIET_MS
+      if (reason !== undefined && reason !== logged && isLate) {
+        logged = reason
+        log.warn({ reason }, 'this node is not serving yet')
+      }
+      return reason === undefined
+    })
+    this.#slicesStart = this.#versions.replaceTooOld()
+    await this.#slicesStart
+  }
+
   /**
    * Starts the repository version that ran last, without a quorum. Returns false without
    * `serve_isolated`, if the local state is too old, or if the node is stopping.
    */
   async #startRepository(): Promise<boolean> {
     const { cluster, wait, survivor, loaded, slicePlatform, servesIsolated } = this.#parts
-    if (!servesIsolated || wait.isStopped || !(await cluster.lastQuorum.useForReads())) return false
+    if (!servesIsolated || wait.isStopped || !cluster.control.hasReachedFloor) return false
+    if (!(await cluster.lastQuorum.useForReads())) return false
     const { control } = survivor
     await loaded.repository.start({
       mountsOf: slicePlatform.mountsOf,
@@ -224,6 +244,9 @@ const NO_QUORUM =
 const NO_QUORUM_NO_RELEASES =
   'this node has no quorum: it serves its status and metrics, but no releases. ' +
   'Serving releases requires cluster.serve_isolated, and a quorum within the last day'
+
+/** Time before the barrier is logged. Members that start together are up by then. */
+const BARRIER_QUIET_MS = 5_000
 
 /**
  * Time for which a stopping cluster member waits while it stores the bundled services. If the other

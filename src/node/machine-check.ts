@@ -5,7 +5,7 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { AetherError, type FaultCode, isDamage } from '../base/fault.ts'
 import { errorMessage } from '../base/text.ts'
-import { checkControlState, type StoredControl } from '../cluster/data-check.driver.ts'
+import { type CheckedControl, checkControlState } from '../cluster/data-check.driver.ts'
 import { isRunning, readNode } from '../platform/agent/shutdown.process.ts'
 import { HTTP_PORT, httpsAddressOf } from './config/automatic-https.ts'
 import type { Config } from './config/config.ts'
@@ -26,7 +26,7 @@ const COPY_ATTEMPTS = 3
 export async function checkData(
   config: Config,
   temporary: string,
-): Promise<{ readonly control?: StoredControl | undefined; readonly warnings: string[] }> {
+): Promise<{ readonly control?: CheckedControl | undefined; readonly warnings: string[] }> {
   const { data, cluster: peering, encryptionKeys } = config
   for (let attempt = 1; ; attempt++) {
     try {

@@ -101,6 +101,7 @@ export function mountApi(
     verifier: cluster.verifier,
     clockStatus: cluster.clockStatus,
     keyStatus: cluster.keyStatus,
+    barrierReason: cluster.barrierReason,
     invitations,
     auditor,
     access: parts.access,

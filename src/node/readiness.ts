@@ -34,7 +34,10 @@ export class NodeReadiness {
       return 'the disk of this node has stalled: fsync calls or reads are not completing'
     }
     const reason =
-      cluster.unavailableReason() ?? cluster.catchUpReason() ?? this.#slices.notReadyReason()
+      cluster.unavailableReason() ??
+      cluster.barrierReason() ??
+      cluster.catchUpReason() ??
+      this.#slices.notReadyReason()
     if (reason !== undefined) return reason
     if (this.isOutdated || cluster.lease.hasFailed) return 'catching up with the other nodes'
     if (!this.areVersionsStored) return 'the node is starting its services'

@@ -18,7 +18,7 @@ export type SliceVersionsParts = {
   /** Whether this is the only node. */
   readonly isAlone: boolean
   readonly loaded: LoadedSlices
-  readonly platform: Pick<Platform, 'jars' | 'services'>
+  readonly platform: Pick<Platform, 'jars' | 'services' | 'tooOldServices'>
   /** Reports whether this process was started by an administrator's restart request. */
   readonly isRequested: () => Promise<boolean>
   /** Reports whether all members support service records. */
@@ -85,6 +85,17 @@ export class SliceVersions {
         lastError = stored.error
       }
       await this.#pause(lastError === '' ? POLL_INTERVAL_MS : RETRY_MS)
+    }
+  }
+
+  /** Replaces the services that are too old, and retries until that succeeds or the node closes. */
+  async replaceTooOld(): Promise<void> {
+    const { platform, log } = this.#parts
+    for (let attempt = 1; !this.#closing.signal.aborted; attempt++) {
+      const replaced = await platform.tooOldServices.replace()
+      if (replaced.ok) return
+      if (attempt === QUIET_ATTEMPTS) log.warn(replaced.error, NOT_REPLACED_MESSAGE)
+      await this.#pause(POLL_INTERVAL_MS)
     }
   }
 
@@ -208,6 +219,7 @@ const ROLLED_BACK_MESSAGE =
   'the new version of a service failed to start on this node; reverting to the previous version'
 const REFUSED_MESSAGE = 'the repository keeps its version instead of moving to the bundled one'
 const JAR_MISSING_MESSAGE = 'a service jar is not available on this node yet'
+const NOT_REPLACED_MESSAGE = 'the start is waiting to move old services to the installed version'
 const NOT_STORED_MESSAGE = 'the bundled services could not be stored in the repository'
 
 /**
@@ -215,6 +227,9 @@ const NOT_STORED_MESSAGE = 'the bundled services could not be stored in the repo
  * first exit is tolerated, since the node may have been killed for an unrelated reason.
  */
 const TRIALS_MAX = 2
+
+/** Attempts before a warning. The first ones fail while the partitions are catching up. */
+const QUIET_ATTEMPTS = 10
 
 /** Timeout for fetching a jar. Nodes that start together find each other within seconds. */
 const FETCH_TIMEOUT_MS = 30_000

@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url'
 import type { Logger } from 'pino'
 import { writeDurably } from '../base/durable-file.disk.ts'
 import { AetherError } from '../base/fault.ts'
+import { isTooOld } from '../base/previous-release.ts'
 import { HostedSlice, type SliceSources } from '../bootstrap/hosted-slice.driver.ts'
 import { HostedSlices } from '../bootstrap/hosted-slices.driver.ts'
 import { REPOSITORY_SERVICE } from '../bootstrap/index.ts'
@@ -128,12 +129,12 @@ export class LoadedSlices {
     return join(this.#sources.modules, `${name}.json`)
   }
 
-  /** Loads the jar that last reached ACTIVE, or the bundled jar if that fails. */
+  /** Loads the jar that last reached ACTIVE, or the bundled jar if that fails or is too old. */
   async #loadLastGood(slice: HostedSlice): Promise<void> {
     const { good } = this.readHistory(slice.name)
     if (good === undefined || this.isPinned) return slice.load()
     await slice.load(join(this.#config.data, 'jars', `${good}.jar`)).catch(() => {})
-    if (slice.digest !== good) await slice.load()
+    if (slice.digest !== good || isTooOld(slice.origin?.version ?? '')) await slice.load()
   }
 }
 

@@ -27,6 +27,7 @@ import { VERSION } from './program-version.ts'
 import { NodeServices } from './services/node-services.ts'
 import { findPortConflict } from './services/port-conflict.ts'
 import { LoadedSlices, linkLastVersions } from './slices.ts'
+import { checkUpgrade, type UpgradeCheck } from './upgrade-check.ts'
 import { upgradeSteps } from './upgrade-steps.ts'
 
 const NEEDS_BUNDLED =
@@ -73,7 +74,7 @@ export function identityOf({ data, cluster, encryptionKeys }: Config): NodeIdent
 export async function checkStart(
   config: Config,
   slices: string | undefined,
-): Promise<{ readonly warnings: string[]; readonly steps: string[] }> {
+): Promise<{ readonly warnings: string[] } & UpgradeCheck> {
   const report = () => {}
   const accessError = dataAccessError(config.data)
   if (accessError !== undefined) throw accessError
@@ -99,7 +100,9 @@ export async function checkStart(
       ...(await checkAddress(config)),
       ...(await checkHttpsAddress(config)),
     ]
-    return { warnings, steps: upgradeSteps(config, stored.control, bundled) }
+    const { steps, refusal } = await checkUpgrade(config.data, stored.control, bundled)
+    steps.push(...upgradeSteps(config, stored.control, bundled))
+    return { warnings, steps, refusal }
   } finally {
     rmSync(data, { recursive: true, force: true })
   }

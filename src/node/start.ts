@@ -27,6 +27,7 @@ import { awaitsEnrollment, waitUntilEnrolled } from './joining/await-enrollment.
 import { type NodeLog, openLog } from './log.ts'
 import { type AetherNode, openNode } from './node.ts'
 import type { NodeOptions } from './node-parts.ts'
+import { VERSION } from './program-version.ts'
 import type { Restart } from './restart-check.ts'
 import { backupWarnings, checkStart, identityOf, settingsWarnings } from './start-check.ts'
 import {
@@ -208,10 +209,11 @@ async function check(
 ): Promise<number> {
   const { json, stdout, stderr } = options
   try {
-    const { warnings, steps } = await checkStart(config, slices)
+    const { warnings, steps, refusal } = await checkStart(config, slices)
     warnings.push(...settingsWarnings(config), ...backupWarnings(config))
     for (const text of warnings) warn(text, options)
     for (const step of steps) stderr.write(`aether: action required: ${step}\n`)
+    if (refusal !== undefined) throw refusal
     const path = resolve(config.given.path)
     const message = existsSync(path)
       ? `the settings in ${path}, and the files that they refer to, are valid`
@@ -230,6 +232,7 @@ async function recordProcess({ node, data, config, stop }: Running): Promise<voi
   const identity = {
     ...(await ownIdentity()),
     url: node.url,
+    version: VERSION,
     httpsPort: httpsAddressOf(config)?.port,
   }
   recordNode(data, { ...identity, isStopping: false })

@@ -54,6 +54,7 @@ export class Platform {
   readonly operations: Operations
   readonly tasks: Tasks
   readonly services: Services
+  readonly tooOldServices: ServiceParts['tooOld']
   readonly jars: JarFiles
   readonly secrets: Secrets
   readonly directories: DataDirectories
@@ -145,6 +146,7 @@ export class Platform {
       isKnown: () => this.isKnown,
     })
     this.services = services.registry
+    this.tooOldServices = services.tooOld
     this.feed = services.feed
     this.#serviceParts = services
     this.#reconciler = this.#createReconciler()

@@ -10,7 +10,7 @@ import type {
   Unavailable,
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { FEATURES, type Feature } from '../feature.ts'
+import { FEATURES, type Feature, FLOOR_LEVEL } from '../feature.ts'
 import type { Effect, Input, RequestOutcome } from '../rabia/index.ts'
 import { assertCommand } from './command.ts'
 import { needsEncryption, type ValueCipher } from './encrypted-value.ts'
@@ -106,6 +106,11 @@ export class ReplicatedControlStore implements ControlStore {
    */
   isKnownByAll(feature: Feature): boolean {
     return this.#options.machine.level >= FEATURES[feature]
+  }
+
+  /** Whether the cluster has reached `FLOOR_LEVEL`. New clusters and old data start below it. */
+  get hasReachedFloor(): boolean {
+    return this.#options.machine.level >= FLOOR_LEVEL
   }
 
   /** Proposes a command to the log, and returns its result. */

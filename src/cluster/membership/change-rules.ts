@@ -6,7 +6,7 @@
 import { VOTERS_MAX } from '../../base/cluster-limits.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { Member, MembershipChange, MembershipSnapshot } from '../control/index.ts'
-import { FIRST_LEVEL, LEVEL } from '../feature.ts'
+import { FIRST_LEVEL, FLOOR_LEVEL, LEVEL } from '../feature.ts'
 import { contains, type PartitionTable } from '../partition/index.ts'
 import { majority, quorum } from '../rabia/index.ts'
 import type { RemoveRefusal } from './admin.ts'
@@ -56,11 +56,31 @@ export function ownChange(
 
 /**
  * Returns the feature level that all members have reached. A member that is not up counts as
- * `FIRST_LEVEL`, because it may return with an older release.
+ * `FIRST_LEVEL`, because it may return with an older release, unless it is in `absentFounders`.
  */
-export function commonLevel(health: readonly MemberHealth[]): number {
-  const levels = health.map(({ state, vitals }) => (state === 'up' ? vitals?.level : undefined))
+export function commonLevel(
+  health: readonly MemberHealth[],
+  founders: readonly NodeId[] = [],
+): number {
+  const levels = health.map(({ id, state, vitals }) => {
+    if (founders.includes(id)) return FLOOR_LEVEL
+    return state === 'up' ? vitals?.level : undefined
+  })
   return Math.min(LEVEL, ...levels.map((level) => level ?? FIRST_LEVEL))
+}
+
+/**
+ * Returns the founders that the cluster was formed without. They have no data that an old release
+ * could have written, so they count as `FLOOR_LEVEL`, and the cluster serves without them.
+ */
+export function absentFounders(
+  committed: MembershipSnapshot,
+  health: readonly MemberHealth[],
+): NodeId[] {
+  const isDown = (id: NodeId) => health.some((it) => it.id === id && it.state === 'down')
+  return committed.members.flatMap(({ id, incarnation }) =>
+    incarnation === undefined && isDown(id) ? id : [],
+  )
 }
 
 /** Returns the reason why the member `id` cannot be removed now, if any. */

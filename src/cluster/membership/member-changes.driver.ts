@@ -13,11 +13,12 @@ import type {
   MembershipRefusal,
   ProposedCommand,
 } from '../control/index.ts'
-import { FEATURES, FIRST_LEVEL, LEVEL } from '../feature.ts'
+import { FEATURES, FIRST_LEVEL, FLOOR_LEVEL, LEVEL } from '../feature.ts'
 import { isDraining, type PartitionTable } from '../partition/index.ts'
 import type { Report } from '../report.ts'
 import type { AddRefusal, ClusterStatus, RemoveRefusal } from './admin.ts'
 import {
+  absentFounders,
   commonLevel,
   endangeredPartitions,
   missingQuorum,
@@ -164,8 +165,14 @@ export class MemberChanges {
    * been downgraded since its announcement.
    */
   #upgrade(): ProposedCommand | undefined {
-    const upTo = commonLevel(this.#options.health())
-    return upTo > this.#options.consensus.machine.level ? { kind: 'enable', upTo } : undefined
+    const { machine } = this.#options.consensus
+    const health = this.#options.health()
+    const founders = absentFounders(this.#members, health)
+    const upTo = commonLevel(health, founders)
+    if (upTo <= machine.level) return undefined
+    // The log enables only what every voter has announced.
+    const node = founders.find((id) => machine.levelOf(id) < upTo)
+    return node ? { kind: 'announce', node, knows: FLOOR_LEVEL } : { kind: 'enable', upTo }
   }
 
   /**

@@ -35,6 +35,7 @@ import {
   openConsensusDirectory,
 } from './consensus-directory.driver.ts'
 import { Eviction } from './eviction.driver.ts'
+import { explainBarrier, tooOldMemberError } from './floor.ts'
 import { Gate } from './gate.driver.ts'
 import { MemberChanges } from './member-changes.driver.ts'
 import { MemberReadiness } from './member-readiness.ts'
@@ -259,6 +260,11 @@ export class ClusterMember implements ClusterAdmin {
     })
   }
 
+  /** Implements `Cluster.barrierReason`. */
+  barrierReason(): string | undefined {
+    return this.control.hasReachedFloor ? undefined : explainBarrier(this.roles.liveness.health())
+  }
+
   add(id: NodeId): Promise<Result<ClusterStatus, AddRefusal>> {
     return this.#changes.add(id)
   }
@@ -306,6 +312,7 @@ export class ClusterMember implements ClusterAdmin {
       founders: isForming ? votersOf(this.#members).filter((id) => id !== self) : [],
       liveness: this.roles.liveness,
       guard: this.guard,
+      stopIfMemberTooOld: () => this.#stopIfMemberTooOld(),
       connect,
       report,
       hello: () => this.#gate.hello(),
@@ -313,6 +320,13 @@ export class ClusterMember implements ClusterAdmin {
       requiresTls: () => this.control.isKnownByAll('node-tls'),
       onRefused: (peer, reason, epoch) => this.#eviction.refusedBy(peer, reason, epoch),
     })
+  }
+
+  #stopIfMemberTooOld(): boolean {
+    if (this.control.hasReachedFloor) return false
+    const error = tooOldMemberError(this.roles.liveness.health())
+    if (error !== undefined) this.#fail(error)
+    return error !== undefined
   }
 
   #listen(): void {

@@ -35,6 +35,8 @@ export class PeerLinks {
   readonly #reachability: Reachability
   readonly #formation: Formation
   #isClosing = false
+  /** Whether the node is stopping because a member is too old. It then accepts no frame. */
+  #isRefused = false
 
   constructor(options: PeerLinksOptions) {
     const { disk, directory, founders, report } = options
@@ -147,6 +149,7 @@ export class PeerLinks {
     this.network.listen(HEARTBEAT_CHANNEL, {
       receive: (from, payload) => {
         const isHeartbeat = this.#options.liveness.receive(from, payload)
+        this.#isRefused = this.#options.stopIfMemberTooOld()
         this.review()
         return isHeartbeat
       },
@@ -190,6 +193,7 @@ export class PeerLinks {
    */
   #receive(from: NodeId, channel: Channel, payload: Uint8Array): void {
     const { guard, liveness } = this.#options
+    if (this.#isRefused) return
     if (channel !== DISK_CLOCK_CHANNEL) {
       if (!guard.accepts(from, channel)) return
       liveness.take({ kind: 'heard', from })
@@ -229,6 +233,8 @@ export type PeerLinksOptions = Pick<
   Pick<FormationOptions, 'disk' | 'directory' | 'founders'> & {
     readonly liveness: Liveness
     readonly guard: RollbackGuard
+    /** Returns whether it has stopped the node. */
+    readonly stopIfMemberTooOld: () => boolean
     /** Creates the transport; undefined for a single node. */
     readonly connect: ((callbacks: TransportCallbacks) => Transport) | undefined
     readonly report: Report

@@ -4,6 +4,7 @@ import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { ClockStatus } from '../../cluster/time/index.ts'
 import type { Verifier } from '../../cluster/verify/index.ts'
 import type { PlatformCalls } from '../../platform/calls/calls.driver.ts'
+import { waitForFeature } from '../../platform/state/wait-for-feature.driver.ts'
 import type { Authenticator } from '../access/authenticator.ts'
 import type { RouteCertificates } from '../acme/route-certificates.ts'
 import type { Auditor } from '../audit/auditor.ts'
@@ -52,6 +53,7 @@ export type ApiParts = NodeRouteParts &
     readonly invitations: Inviter
     readonly clockStatus: () => ClockStatus
     readonly keyStatus: () => KeyStatus
+    readonly barrierReason: () => string | undefined
     readonly verifier: Verifier
     readonly restarts: RestartRequests
     /**
@@ -69,11 +71,18 @@ export function routeTable(parts: ApiParts): Route[] {
   return [
     ...nodeRoutes(parts),
     ...clusterRoutes(parts.members, parts.restarts, parts, parts.platform.services),
+    ...accessRoutes(parts),
+    ...auditRoutes(parts.auditor),
+    ...behindBarrier(servingRoutes(parts), parts),
+  ]
+}
+
+/** Returns the routes that an operator does not need while the start waits for members. */
+function servingRoutes(parts: ApiParts): Route[] {
+  return [
     ...invitationRoutes(parts.invitations),
     ...nodeReportRoutes(parts.platform, parts.control),
     ...verifyRoutes(parts.verifier),
-    ...accessRoutes(parts),
-    ...auditRoutes(parts.auditor),
     ...webhookRoutes(parts.auditor.webhooks),
     ...backupRoutes(parts),
     ...requireBlueprints(blueprintRoutes(parts.platform, parts.access), parts),
@@ -96,6 +105,18 @@ export function routeTable(parts: ApiParts): Route[] {
 
 /** Time that a read waits for the blueprints to load. Startup usually finishes within it. */
 const START_WAIT_MS = 2_000
+
+/** Wraps routes so that they return 503 until the cluster has reached the previous release. */
+function behindBarrier(routes: readonly Route[], { barrierReason }: ApiParts): Route[] {
+  return routes.map(({ endpoint, serve }) => ({
+    endpoint,
+    async serve(request) {
+      if (await waitForFeature(() => barrierReason() === undefined)) return serve(request)
+      const reason = `This node is not serving yet: ${barrierReason()}`
+      return clusterFailure({ kind: 'unavailable', reason }, 'See aether cluster status.')
+    },
+  }))
+}
 
 const STARTING = clusterFailure(
   { kind: 'unavailable', reason: 'This node is starting, and has not loaded the blueprints yet' },

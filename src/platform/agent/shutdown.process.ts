@@ -15,6 +15,8 @@ export type { ProcessIdentity }
 
 export type NodeProcess = ProcessIdentity & {
   readonly url: string
+  /** The program's version. Absent up to 0.11.0. */
+  readonly version?: string | undefined
   /** The port of `auto_https`. */
   readonly httpsPort?: number | undefined
   /**

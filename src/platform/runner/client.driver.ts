@@ -159,6 +159,11 @@ export class Runner {
       })
       receiveMessages(socket, (message) => {
         const { kind, instances, level = RUNNER_LEVELS.unannounced } = message as RunnerMessage
+        if (level < RUNNER_LEVEL_MIN) {
+          // Its instances start again in a new runner, once this connection has closed.
+          this.#renewal.disconnected()
+          return sendMessage(socket, { kind: 'quit' })
+        }
         this.#silentMs = 0
         if (kind === 'state' && !this.#isClosed) {
           this.#level = level
@@ -228,6 +233,9 @@ export class Runner {
     }
   }
 }
+
+/** The oldest protocol that this node works with. An older runner is replaced. */
+const RUNNER_LEVEL_MIN = 3
 
 /** Delay between connection attempts. A runner starts listening after about 100 ms. */
 const RETRY_MS = 20

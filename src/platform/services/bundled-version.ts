@@ -1,26 +1,27 @@
-/** Decides whether the repository of a standalone node follows the installed program. */
+/** Decides whether a service follows the installed program. */
+import { isTooOld } from '../../base/previous-release.ts'
 import type { ServiceRecord } from '../state/records.ts'
 
-type Compare = (a: string, b: string) => number
-
-/** The versions that were bundled with the releases that did not record `isPinned`. */
-const EARLIER_RELEASE = /^0\.[1-7]\.0(\+[0-9a-f]{8})?$/
-
 /** Reports whether an administrator has chosen the version that runs, or that is about to. */
-export function isPinned(record: ServiceRecord, compare: Compare): boolean {
-  const { current, next = current, left = [], failure } = record
-  if (next.isPinned !== undefined) return next.isPinned
-  const wasDowngraded = [current.version, ...left].some(
-    (version) => version !== failure?.version && compare(version, next.version) > 0,
-  )
-  return wasDowngraded || !EARLIER_RELEASE.test(next.version)
+export function isPinned({ current, next }: ServiceRecord): boolean {
+  return (next ?? current).isPinned !== false
 }
 
 /**
  * Reports whether the node should select the `bundled` version at its start. A version that has
  * failed its trial is tried again only on request.
  */
-export function shouldSelect(bundled: string, record: ServiceRecord, compare: Compare): boolean {
+export function shouldSelect(bundled: string, record: ServiceRecord): boolean {
   const { current, next = current, failure } = record
-  return next.version !== bundled && failure?.version !== bundled && !isPinned(record, compare)
+  return next.version !== bundled && failure?.version !== bundled && !isPinned(record)
+}
+
+/** Returns the bundled jar that must run instead of `version`, if that version is too old. */
+export function replacementFor<Jar extends { readonly name: string; readonly version: string }>(
+  name: string,
+  version: string,
+  bundled: readonly Jar[],
+): Jar | undefined {
+  if (!isTooOld(version)) return undefined
+  return bundled.findLast((jar) => jar.name === name && !isTooOld(jar.version))
 }

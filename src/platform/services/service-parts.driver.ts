@@ -19,6 +19,7 @@ import type { ServiceHost } from './service-host.ts'
 import { ServiceLinks } from './service-links.ts'
 import { ServiceStore } from './service-store.driver.ts'
 import { Services } from './services.driver.ts'
+import { TooOldServices } from './too-old-services.driver.ts'
 
 /** The node's dependencies for running services. */
 export type ServiceOptions = {
@@ -56,6 +57,7 @@ type Shared = {
 
 export type ServiceParts = {
   readonly registry: Services
+  readonly tooOld: TooOldServices
   readonly feed: ServiceFeed
   readonly dataDeletion: DataDeletion
   close(): Promise<unknown>
@@ -69,6 +71,7 @@ export function createServices(options: ServiceOptions, shared: Shared): Service
   const store = new ServiceStore({ control, blobs, newRequestId })
   const catalog = new ServiceCatalog(sources, blobs, jars)
   const upgrades = new ServiceChanges({ store, state, statusReports, jars, members, jobs })
+  const tooOld = new TooOldServices({ store, catalog, state, jobs, report })
   const placements = new PlacementController({
     control,
     members,
@@ -125,8 +128,10 @@ export function createServices(options: ServiceOptions, shared: Shared): Service
       members,
       isKnownByAll,
     }),
+    tooOld,
     feed,
     dataDeletion,
-    close: () => Promise.all([upgrades, placements, dataDeletion, feed].map((it) => it.close())),
+    close: () =>
+      Promise.all([upgrades, tooOld, placements, dataDeletion, feed].map((it) => it.close())),
   }
 }

@@ -1,6 +1,7 @@
 import type { Link } from '../../api-types/links.ts'
 import type { Outage, Service } from '../../api-types/services.ts'
 import type { NodeId } from '../../base/ids.ts'
+import { isTooOld, PREVIOUS_RELEASE } from '../../base/previous-release.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
@@ -21,7 +22,7 @@ import {
 } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { waitForFeature } from '../state/wait-for-feature.driver.ts'
-import { isPinned, shouldSelect } from './bundled-version.ts'
+import { isPinned, replacementFor, shouldSelect } from './bundled-version.ts'
 import type { Bundled, ServiceCatalog } from './catalog.driver.ts'
 import { descriptorOf } from './descriptors.ts'
 import { inProcessOutages, outagesOf } from './outages.ts'
@@ -229,7 +230,7 @@ export class Services {
     const bundled = (await catalog.bundled()).findLast(({ name }) => name === inside)
     const record = await this.store.read(inside)
     if (bundled === undefined || !record.ok || record.value === undefined) return undefined
-    if (!shouldSelect(bundled.version, record.value, catalog.compare)) return undefined
+    if (!shouldSelect(bundled.version, record.value)) return undefined
     const selected = await this.#selectVersion(inside, bundled.version, false)
     if (selected.ok) return undefined
     this.#standalone = { refusal: { reason: selected.error.detail, next: selected.error.next } }
@@ -263,7 +264,7 @@ export class Services {
       const isSelected = this.#standalone && jar.name === inside && jar.version === version
       const isStored = isSelected
         ? storedVersions.some((it) => catalog.compare(it, version) === 0)
-        : storedVersions.length > 0
+        : storedVersions.some((it) => it === jar.version || !isTooOld(it))
       if (isStored) continue
       const done = await catalog.store(jar)
       if (!done.ok) return err(done.error.detail)
@@ -300,11 +301,10 @@ export class Services {
     const { next, failure } = record ?? {}
     const lifecycle = this.lifecycleOf(name)
     const outages = this.#outagesOf(name)
-    const { compare } = this.#options.catalog
     const version = record?.current.version ?? this.#firstVersion(stored, bundled)
     const descriptor = record?.current.descriptor ?? bundledJars[0]?.descriptor
     const isInside = name === this.#options.inside
-    const pinned = record && isInside && this.#standalone ? isPinned(record, compare) : undefined
+    const pinned = record && isInside && this.#standalone ? isPinned(record) : undefined
     // A version that went away with its program is not offered again.
     const isWithdrawn = (it: string) =>
       pinned === false && record?.left?.includes(it) && it !== failure?.version
@@ -391,6 +391,11 @@ export class Services {
     left?: ServiceRecord['left'],
   ): Promise<Result<ServiceVersion, PlatformRefusal>> {
     const { catalog, state, inside, isKnownByAll } = this.#options
+    if (replacementFor(name, version, await catalog.bundled())) {
+      const detail = `${name} ${version} is too old: these nodes run ${PREVIOUS_RELEASE} or later`
+      const next = 'Choose a newer version, also in "requires". To see them: aether infra list'
+      return err({ kind: 'invalid', detail, next })
+    }
     const min = await this.#options.store.minVersion(name)
     if (!min.ok) return err(unavailable(min.error.reason))
     if (min.value !== undefined && catalog.compare(version, min.value) < 0) {

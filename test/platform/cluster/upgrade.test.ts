@@ -20,9 +20,8 @@ const BLUEPRINT = `[blueprint]
   [routing]
   "/shop/*" = "hello"`
 
-const VERSIONS = ['0.2.0', '0.6.0', PREVIOUS_RELEASE]
-
-test.each(VERSIONS)('nodes and services of %s are upgraded under load', async (release) => {
+test('nodes and services of the previous release are upgraded under load', async () => {
+  const release = PREVIOUS_RELEASE
   const programs = temporaryDirectory()
   chmodSync(programs, 0o755)
   const install = (id: string, version: string) => {
@@ -61,10 +60,6 @@ test.each(VERSIONS)('nodes and services of %s are upgraded under load', async (r
     await site.arena.node('n1').stop()
     await site.restore()
     await expectUnchanged()
-    if (release === '0.2.0') {
-      const thin = await site.apply('thin', '[slices."com.acme:thin:1"]\nclasspath = "pom"')
-      expect(thin.stderr).toMatch(/support thin jars/)
-    }
 
     for (const id of NODES) install(id, THIS_VERSION)
     await run('cluster', 'rolling-restart')
@@ -79,7 +74,7 @@ test.each(VERSIONS)('nodes and services of %s are upgraded under load', async (r
   expect(await underLoad(site, 'shop', () => {})).toEqual(['two'])
 })
 
-test('applications of 0.5.0 run through the upgrade of a cluster', () =>
+test('applications of the previous release run through the upgrade of a cluster', () =>
   expectSeamlessUpgrade(NODES))
 
 function cacheOf(site: Site, id: string): Redis {

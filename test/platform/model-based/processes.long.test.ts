@@ -14,4 +14,5 @@ test('a failed rollout changes nothing, and a rename fails no request', async ()
   await sequence.take(['rollBack', 1])
 })
 
-test('applications of 0.5.0 run through the upgrade of a node', () => expectSeamlessUpgrade(['n1']))
+test('applications of the previous release run through the upgrade of a node', () =>
+  expectSeamlessUpgrade(['n1']))

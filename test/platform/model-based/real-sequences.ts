@@ -2,7 +2,7 @@ import { chmodSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
 import { freePort } from '../../support/fixture/port.ts'
-import { unpackReleasedProgram } from '../../support/fixture/released.ts'
+import { PREVIOUS_RELEASE, unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Site } from '../cluster/site.ts'
 import { RealPlatform } from './real-platform.ts'
@@ -25,14 +25,14 @@ export async function begin(nodes, launcher) {
   return { site, platform, sequence }
 }
 
-/** Upgrades these nodes from 0.5.0 under load. Processes, secrets and data have to stay. */
+/** Upgrades these nodes from the previous release under load. Processes, secrets and data stay. */
 export async function expectSeamlessUpgrade(nodes) {
   const programs = temporaryDirectory()
   chmodSync(programs, 0o755)
   const installed = join(programs, 'installed')
-  symlinkSync(unpackReleasedProgram('0.5.0', programs), installed)
+  symlinkSync(unpackReleasedProgram(PREVIOUS_RELEASE, programs), installed)
   const { site, platform, sequence } = await begin(nodes, () => join(installed, 'bin/aether.mjs'))
-  // 0.5.0 leaves the second directory on the disk, and forgets it.
+  // This detaches the second data directory.
   await sequence.take(['apply', { back: { instances: 1 } }])
   const processes = await site.processes('shop')
 

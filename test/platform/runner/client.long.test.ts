@@ -2,13 +2,13 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { readlink } from 'node:fs/promises'
-import { connect } from 'node:net'
-import { join } from 'node:path'
+import { connect, createServer } from 'node:net'
+import { dirname, join } from 'node:path'
 import { Level } from 'level'
 import { aroundEach, expect, test } from 'vitest'
 import type { InstanceSpec, LogLine } from '../../../src/platform/runner/index.ts'
 import { readLog } from '../../../src/platform/runner/logs/log-file.disk.ts'
-import { sendMessage } from '../../../src/platform/runner/messages.tcp.ts'
+import { receiveMessages, sendMessage } from '../../../src/platform/runner/messages.tcp.ts'
 import { logDirectory, socketPath } from '../../../src/platform/runner/paths.disk.ts'
 import { killRunner, startRunner } from '../../../src/platform/runner/start.process.ts'
 import type { Identity } from '../../../src/platform/runner/system/family.ts'
@@ -38,6 +38,25 @@ test.concurrent('runs what is in the list on a port of its own, and ends it when
   expect(isRunning(first.pid)).toBe(false)
   expect(seen('shop.web.1').at(-1)?.state).toBe('stopping')
   expect(isRunning(second.pid)).toBe(true)
+})
+
+test.concurrent('tells a runner with an older protocol to quit, and starts a new one', async () => {
+  const directory = dataDirectory()
+  const received: string[] = []
+  const old = createServer((socket) => {
+    socket.write(`${JSON.stringify({ kind: 'state', instances: [{ id: 'a.b.1', pid: 1 }] })}\n`)
+    receiveMessages(socket, ({ kind }) => {
+      received.push(kind)
+      old.close()
+      socket.end()
+    })
+  })
+  mkdirSync(dirname(socketPath(directory)), { recursive: true })
+  await once(old.listen(socketPath(directory)), 'listening')
+  const { runner, until, seen } = await connectNode(directory)
+  expect([received, seen('a.b.1')]).toEqual([['quit'], []])
+  runner.run([script('a.b.1', SERVER)])
+  await until('a.b.1', { state: 'healthy' })
 })
 
 test.concurrent('keeps to other ports than another node on the machine, whose instance may just be restarting', async () => {

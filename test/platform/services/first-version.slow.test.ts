@@ -1,5 +1,6 @@
 /** The version in which a service starts that has never run. */
 import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { PREVIOUS_RELEASE } from '../../../src/base/previous-release.ts'
 import { writeServiceJar } from '../../support/fixture/service-jar.ts'
 import { openTeamNode } from '../open-team-node.ts'
 
@@ -20,12 +21,21 @@ test('it is the newest of the stored and bundled versions, also after a refused 
 })
 
 test.each([
-  ['messaging', '0.7.0'],
+  ['messaging', PREVIOUS_RELEASE],
   ['files', '98.0.0'],
 ])('%s keeps the version %s that an administrator has named', async (name, version) => {
   await store(name, version)
   await admin.ok(`infra upgrade ${name} ${version}`)
   expect(await store(name, '99.0.0')).toMatchObject({ version, newer: '99.0.0' })
+})
+
+test('a bundled service cannot go back behind the previous release', async () => {
+  await store('caching', '0.8.0')
+  const change = JSON.stringify({ version: '0.8.0' })
+  expect(await admin.send('PUT', '/api/v1/services/caching', change)).toMatchObject({
+    status: 422,
+    text: expect.stringContaining('caching 0.8.0 is too old'),
+  })
 })
 
 test('a range selects the newest matching version, which then stays', async () => {

@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import manifest from '../../../package.json' with { type: 'json' }
 import { ALL_TESTS, HEAVY_TIER } from '../../../scripts/testing/suites.ts'
+import { PREVIOUS_RELEASE } from '../../../src/base/previous-release.ts'
+import { FLOOR_LEVEL } from '../../../src/cluster/feature.ts'
 import { RELEASES } from '../../support/fixture/released.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
@@ -13,6 +15,10 @@ test('test/support/fixture/released.ts names every earlier release of the change
   const dated = changelog.match(/(?<=^## )\S+(?= - \d)/gm) ?? []
   const earlier = dated.filter((version) => version !== manifest.version).reverse()
   expect(RELEASES.map(({ version }) => version)).toEqual(earlier)
+})
+
+test('the floor is the previous release', () => {
+  expect(RELEASES.at(-1)).toMatchObject({ version: PREVIOUS_RELEASE, level: FLOOR_LEVEL })
 })
 
 test('the samples of releases include no program', () => {

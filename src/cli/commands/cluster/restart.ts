@@ -27,7 +27,7 @@ import {
 } from '../infra/service-versions.ts'
 import { fetchClusterStatus } from './admin.ts'
 import { MissingBefore } from './missing-before.ts'
-import { warnOfOutdated } from './node-versions.ts'
+import { tooOldRefusal, warnOfOutdated } from './node-versions.ts'
 
 export type RollingRestartFlags = {
   /** Timeout for each wait, in seconds. */
@@ -45,6 +45,8 @@ export async function clusterRollingRestart(
 ): CommandOutcome {
   const initialStatus = await fetchClusterStatus(session)
   if (!initialStatus.ok) return initialStatus
+  const tooOld = tooOldRefusal(initialStatus.value)
+  if (tooOld !== undefined) return err(tooOld)
   const run = new RollingRestart(session, flags)
   const checked = await run.checkAll(initialStatus.value)
   if (!checked.ok) return checked

@@ -30,7 +30,7 @@ import { type Route, route } from '../route.ts'
 export function clusterRoutes(
   admin: ClusterAdmin,
   restarts: RestartRequests,
-  { clockStatus, keyStatus }: Pick<Cluster, 'clockStatus' | 'keyStatus'>,
+  cluster: Pick<Cluster, 'clockStatus' | 'keyStatus' | 'barrierReason'>,
   services: Pick<Services, 'serving'>,
 ): Route[] {
   const statusResponse = (status: ClusterStatus) => {
@@ -39,7 +39,8 @@ export function clusterRoutes(
       outages.map((outage) => ({ service, ...outage })),
     )
     const links = [...admin.links(), ...serving.flatMap((service) => service.links)]
-    return ok({ ...status, clocks: clockStatus(), keys: keyStatus(), serviceOutages, links })
+    const [clocks, keys] = [cluster.clockStatus(), cluster.keyStatus()]
+    return ok({ ...status, clocks, keys, serviceOutages, links, barrier: cluster.barrierReason() })
   }
   const reject = (refusal: ApiRefusal) => err(withQuorumAdvice(refusal, admin.status().hasQuorum))
   const setDraining = async (id: NodeId, isDraining: boolean) => {

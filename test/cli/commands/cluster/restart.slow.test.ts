@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { PREVIOUS_RELEASE } from '../../../../src/base/previous-release.ts'
 import { aether, problem, startServer } from '../../fixture.ts'
 
 const IDS = ['n1', 'n2', 'n3']
@@ -23,6 +24,7 @@ class Cluster {
     replicasBehind: 0,
     vitals: {
       boot: `${id}-0`,
+      version: PREVIOUS_RELEASE,
       isReady: true,
       missingChunks: 0,
       hasAllChunks: true,
@@ -107,6 +109,7 @@ n2 is back after T s
 n3 is restarting
 n3 is back after T s
 3 nodes restarted; all are healthy, and every partition has all its replicas
+${IDS.map((id) => `${id} runs ${PREVIOUS_RELEASE}`).join('\n')}
 `)
   expect(cluster.asked).toEqual(['n1 n1-0', 'n2 n2-0', 'n3 n3-0'])
 })
@@ -115,7 +118,11 @@ test('with --json there is one document, and the steps are on stderr', async () 
   const { exitCode, stdout, stderr } = await new Cluster().run('--json')
   expect(exitCode).toBe(0)
   expect(JSON.parse(stdout)).toEqual({
-    restarted: IDS.map((node) => ({ node, seconds: expect.any(Number) })),
+    restarted: IDS.map((node) => ({
+      node,
+      seconds: expect.any(Number),
+      version: PREVIOUS_RELEASE,
+    })),
   })
   expect(stderr).toMatch(/^n1 is restarting\n/)
 })
@@ -143,6 +150,17 @@ test('no node restarts when the last one would not come back', async () => {
   expect([exitCode, cluster.asked]).toEqual([1, []])
   expect(stderr).toContain('n3 would not start again')
 })
+
+test.each(['0.8.0', undefined])(
+  'no node restarts while one runs the version %s',
+  async (version) => {
+    const cluster = new Cluster()
+    cluster.members[1].vitals.version = version
+    const { exitCode, stderr } = await cluster.run()
+    expect([exitCode, cluster.asked]).toEqual([1, []])
+    expect(stderr).toMatch(/an older release runs on n2.*Stop all nodes/s)
+  },
+)
 
 test('the version of each node is printed, and a forgotten host is named', async () => {
   const cluster = new Cluster()

@@ -22,7 +22,7 @@ const NODES = ['n1', 'n2', 'n3']
 const THIS_VERSION = join(import.meta.dirname, '../../../..')
 const ALL_UPGRADED = 'all members are upgraded'
 
-/** Counts the log lines that announce new features. A new cluster of 0.6.0 writes one too. */
+/** Counts the log lines that announce new features. */
 function countUpgrades({ cluster }: Arena): number {
   const logs = NODES.map((id) => cluster.node(id).logTail(Number.POSITIVE_INFINITY))
   return logs.join('').split(ALL_UPGRADED).length - 1
@@ -47,22 +47,10 @@ const timeout = 10 * 60_000
 test(
   `an upgrade from ${PREVIOUS_RELEASE} may stop half-way and go back, and loses nothing`,
   { tags: ['ci'], timeout },
-  () => upgradeFrom(PREVIOUS_RELEASE, { status: 422 }),
+  () => upgradeFrom(PREVIOUS_RELEASE),
 )
 
-test.each(['0.6.0', '0.7.0', '0.8.0'])(
-  'an upgrade from %s may stop half-way and go back, and loses nothing',
-  { timeout },
-  (version) => upgradeFrom(version, { status: 422 }),
-)
-
-test('an upgrade from 0.1.0 may stop half-way and go back, and loses nothing', () =>
-  upgradeFrom('0.1.0', {
-    status: 503,
-    body: expect.stringContaining('some nodes are down, or run a version'),
-  }))
-
-async function upgradeFrom(release: string, blueprintWhileMixed: object) {
+async function upgradeFrom(release: string) {
   const directory = temporaryDirectory()
   const released = unpackReleasedProgram(release, directory)
   /** Where the version of a node is installed, as a link that leads to another one after an upgrade. */
@@ -102,7 +90,7 @@ async function upgradeFrom(release: string, blueprintWhileMixed: object) {
     expect(countUpgrades(arena)).toBe(upgradesBefore)
     // What a node does not know it drops as that.
     expect(await arena.metric('aether_cluster_frames_dropped_total{reason="malformed"}')).toBe(0)
-    expect(await applyBlueprint(arena)).toMatchObject(blueprintWhileMixed)
+    expect(await applyBlueprint(arena)).toMatchObject({ status: 422 })
     install('n1', THIS_VERSION)
     const { Authorization = '' } = arena.cluster.credentials
     const access = ['--server', arena.node('n1').origin, '--token', Authorization.slice(7)]
@@ -120,6 +108,5 @@ async function upgradeFrom(release: string, blueprintWhileMixed: object) {
     expect(files).toBeGreaterThan(100)
   }
   const launcher = (id: string) => join(directory, id, 'bin/aether.mjs')
-  // 0.1.0 accepts no other loopback address as its own.
-  await trial(NODES, scenario, { launcher, host: '127.0.0.1' })
+  await trial(NODES, scenario, { launcher })
 }
