@@ -53,7 +53,8 @@ export async function removeSliceFiles(path: string): Promise<void> {
 }
 
 function chownCommand(path: string): string {
-  return `chown -R ${process.getuid?.()}:${process.getgid?.()} ${shellWord(path)}`
+  const owner = `${process.getuid?.()}:${process.getgid?.()}`
+  return `chown -R ${shellWord(owner)} ${shellWord(path)}`
 }
 
 /** The path works both in the source tree and in the build. */

@@ -80,12 +80,10 @@ function commandInNamespace(namespace: string, user: User, command: Command): In
   const { env = {}, cwd = '/' } = command
   const variables = Object.entries(env).map(([name, value], i) => [`V${i}`, `${name}=${value}`])
   const assignments = variables.map(([name]) => `\${${name}}`).join(' ')
-  const args = [
-    ...[`--user=${namespace}`, `--setuid=${user.uid}`, `--setgid=${user.gid}`, '--'],
-    ...['/bin/sh', '-c', FIRST_OOM_VICTIM, 'sh'],
-    ...['/usr/bin/env', '-C', cwd, '-S', `-i -- ${assignments}`],
-    ...[command.command, ...command.args],
-  ]
+  const enter = [`--user=${namespace}`, `--setuid=${user.uid}`, `--setgid=${user.gid}`, '--']
+  const deprioritize = ['/bin/sh', '-c', FIRST_OOM_VICTIM, 'sh']
+  const setVariables = ['/usr/bin/env', '-C', cwd, '-S', `-i -- ${assignments}`]
+  const args = [...enter, ...deprioritize, ...setVariables, command.command, ...command.args]
   const options = { env: Object.fromEntries(variables), cwd: '/' }
   return { command: '/usr/bin/nsenter', args, options }
 }

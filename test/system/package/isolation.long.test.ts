@@ -53,6 +53,7 @@ instances = 1
 data = true
 memory = "256MB"
 env = { PASSWORD = "secret:password", ODD = "a 'b' \\"c\\" \${HOME}\\n#d" }
+files = { "key.txt" = "secret:password" }
 [routing]
 "/ledger/*" = "ledger"
 `
@@ -157,6 +158,7 @@ describe('isolation under the package', SUITE, () => {
     const env = JSON.parse(await run(`${WRITE}env`))
     expect(env).toMatchObject({ PASSWORD: 'swordfish', ODD: `a 'b' "c" \${HOME}\n#d` })
     expect(env).not.toHaveProperty('V0')
+    expect(await run(`cat ${DATA}/key.txt`)).toBe('swordfish')
   })
 
   test("a program reads neither the node's files nor another's data or secrets", async () => {
