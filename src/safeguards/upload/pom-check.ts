@@ -8,7 +8,9 @@ import {
   formatGa,
   formatGav,
   type Gav,
+  isPublicEverywhere,
   METADATA_FILE,
+  organisationOf,
   parseMetadataHint,
   parseXml,
   textOf,
@@ -23,7 +25,7 @@ export type NewPom = {
 }
 
 /** The reason why builds cannot use a POM, and the suggested fix. */
-type PomWarning = { readonly reason: string; readonly next: string; readonly isMissing?: true }
+type PomWarning = { readonly reason: string; readonly next: string; readonly isMissing?: boolean }
 
 /** Reads a file from the server. Returns undefined if the file is missing. */
 export type ReadFile = (
@@ -75,21 +77,29 @@ async function checkReferences(
 ): Promise<PomWarning | undefined> {
   const uploadedPoms = new Map(companions).set(formatGav(pom.gav), pom.bytes)
   let readFailure: { readonly message: string } | undefined
-  let isAnyMissing = false
+  const missing: Pick<Gav, 'groupId' | 'artifactId'>[] = []
   const read = async (path: string) => {
     for (const repository of new Set([pom.repository, 'public'])) {
       const found = await readFile(repository, path)
       if (!found.ok) readFailure ??= found.error
       else if (found.value !== undefined) return found.value
     }
-    isAnyMissing = true
     return undefined
   }
+  const readVersions = async (groupId: string, artifactId: string) =>
+    parseVersions(await read(`${groupId.replaceAll('.', '/')}/${artifactId}/${METADATA_FILE}`))
   const effective = await new EffectivePoms({
-    pom: async (gav) =>
-      uploadedPoms.get(formatGav(gav)) ?? read(artifactPath({ ...gav, extension: 'pom' })),
-    versions: async (groupId, artifactId) =>
-      parseVersions(await read(`${groupId.replaceAll('.', '/')}/${artifactId}/${METADATA_FILE}`)),
+    async pom(gav) {
+      const path = artifactPath({ ...gav, extension: 'pom' })
+      const bytes = uploadedPoms.get(formatGav(gav)) ?? (await read(path))
+      if (bytes === undefined) missing.push(gav)
+      return bytes
+    },
+    async versions(groupId, artifactId) {
+      const versions = await readVersions(groupId, artifactId)
+      if (versions.length === 0) missing.push({ groupId, artifactId })
+      return versions
+    },
   }).of(pom.gav)
   const pomError = effective?.faults[0]?.detail
   const alternative = `specify a self-contained POM: aether deploy ${shellWord(pom.file)} --pom <file>`
@@ -100,9 +110,17 @@ async function checkReferences(
       next: `Make sure that the parent POMs and BOMs are deployed. Alternatively, ${alternative}`,
     }
   }
-  if (pomError !== undefined && isAnyMissing) {
+  if (pomError !== undefined && missing.length > 0) {
+    // A server that lists no version of a large publisher's POM has no proxy of Central.
+    const isOnCentral = await Promise.all(
+      missing.map(
+        async ({ groupId, artifactId }) =>
+          isPublicEverywhere(organisationOf(groupId)) &&
+          (await readVersions(groupId, artifactId)).length === 0,
+      ),
+    )
     const next = `Deploy the missing POM too (aether deploy <its pom.xml>), unless builds get it from another server. Alternatively, ${alternative}`
-    return { reason: pomError, next, isMissing: true }
+    return { reason: pomError, next, isMissing: isOnCentral.includes(false) }
   }
   const next = `Fix the POM, or ${alternative}`
   if (pomError !== undefined) return { reason: pomError, next }

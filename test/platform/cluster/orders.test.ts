@@ -149,7 +149,7 @@ test.skipIf(missing !== undefined && !isRequired)(
     const follow = example('shipping')
     await follow('mvn package')
     await follow('aether slice build')
-    const jars = 'aether deploy target/shipping-1.0.0.jar parcels-1.0.0.jar --allow-missing-parent'
+    const jars = 'aether deploy target/shipping-1.0.0.jar parcels-1.0.0.jar'
     await follow(jars)
     await follow('aether blueprint apply shipping.toml')
     const parcel = { to: 'Ann', grams: 500 }

@@ -35,7 +35,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Spring Boot with caches',
     const coordinates = ['--group', 'com.example', '--artifact', 'prices', '--version', '1.0']
     for (const command of [
       ['infra', 'install', 'caching'],
-      ['deploy', jar, ...coordinates, '--allow-missing-parent'],
+      ['deploy', jar, ...coordinates],
       ['blueprint', 'apply', 'prices.toml'],
     ]) {
       const { exitCode, stderr } = await site.run(command)

@@ -26,7 +26,7 @@ describe.skipIf(missingMaven() !== undefined && !isRequired)('Spring Boot with K
     const coordinates = ['--group', 'com.example', '--artifact', 'orders', '--version', '1.0']
     for (const { exitCode, stderr } of [
       await site.run(['infra', 'install', 'messaging']),
-      await site.run(['deploy', jar, ...coordinates, '--allow-missing-parent']),
+      await site.run(['deploy', jar, ...coordinates]),
       await site.apply('orders', BLUEPRINT),
     ]) {
       expect(exitCode, stderr).toBe(0)

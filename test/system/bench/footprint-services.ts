@@ -54,7 +54,7 @@ export async function measureServices(
   const node = await startAether({ directory, program, core: 'any', flags: ['--config', config] })
   const aether = (...args: string[]) => runCommand({ node, nodeFlags: [] }, ...args)
   try {
-    await aether('deploy', jar, '--allow-missing-parent')
+    await aether('deploy', jar)
     for (const name of ['caching', 'messaging', 'files']) await aether('infra', 'install', name)
     await aether('blueprint', 'apply', blueprint)
     for (let book = 0; book < BOOKS; book++) await order(`http://127.0.0.1:${routerPort}`, book)

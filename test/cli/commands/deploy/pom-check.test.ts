@@ -31,6 +31,16 @@ test.each([
   expect(server.files.has(STORED)).toBe(true)
 })
 
+test("a large publisher's parent needs the flag only if the server lists its other versions", async () => {
+  const { server, deploy } = await prepare(pomOf('g:app:1', { parent: 'org.apache:apache:999' }))
+  const list = '/repository/public/org/apache/apache/maven-metadata.xml'
+  const versions = '<versioning><versions><version>1</version></versions></versioning>'
+  server.files.set(list, Buffer.from(`<metadata>${versions}</metadata>`))
+  expect((await deploy()).exitCode).toBe(1)
+  server.files.delete(list)
+  expect(await deploy()).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('parent') })
+})
+
 test.each([
   [pomOf('g:app:1', { parent: `g:root:\${revision}` }), 'flatten-maven-plugin'],
   [pomOf('g:app:1', { dependencies: ['g:lib'] }), 'its dependency g:lib has no version'],
