@@ -3,7 +3,7 @@ import { bytesToFree } from '../base/disk-shortage.ts'
 import { sha256 } from '../base/hash.ts'
 import type { Jobs } from '../base/jobs.ts'
 import type { Pace } from '../base/pace.ts'
-import type { ArtifactLocations, AuditRecorder, InlineContext } from '../slice/index.ts'
+import type { ArtifactLocations, InlineContext } from '../slice/index.ts'
 import { AdvisoryPolicy } from './advisories/osv/advisory-policy.ts'
 import { AdvisoryStore } from './advisories/osv/advisory-store.ts'
 import { sharedResults } from './dependencies/shared-results.ts'
@@ -62,9 +62,6 @@ export type Runtime = {
  */
 export type Core = ReturnType<typeof createCore>
 
-/** Fallback for 0.2.0 nodes, which do not provide an audit log to their services. */
-const NO_AUDIT: AuditRecorder = { record: async () => {}, enqueue: () => {} }
-
 /** Creates the stores, the download policy, admission and removal, and the reader. */
 export function createCore(context: InlineContext, runtime: Runtime) {
   sharedResults.open({ digestOf: (bytes) => hex(sha256(bytes)), sleep: runtime.sleep })
@@ -82,7 +79,7 @@ type Writes = ReturnType<typeof createWrites>
 type Reads = ReturnType<typeof createReads>
 
 function createStores(context: InlineContext, runtime: Runtime) {
-  const { control, map, blobs, log, metrics, hosting, remotes, audit = NO_AUDIT } = context
+  const { control, map, blobs, log, metrics, hosting, remotes, audit } = context
   const { repositories, offline, uploadBytesMax, privateGroups } =
     context.configuration as ArtifactSettings
   const store = new ArtifactStore(context)

@@ -62,7 +62,7 @@ type RemoteRequest = {
 }
 
 /** The node's HTTP client for remote repositories. Each remote has its own connection pool. */
-export class HttpRemotes implements Remotes {
+export class HttpRemotes implements Omit<Remotes, 'credentialsId'> {
   readonly #version: string
   readonly #env: NodeJS.ProcessEnv
   readonly #connections = new Map<string, Connections>()

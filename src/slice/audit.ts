@@ -14,11 +14,11 @@ export type AuditRecorder = {
   enqueue(event: AuditEvent, stamp?: EventStamp): void
   /**
    * Tries to store all queued events. Returns `dropped` if an event queued since the previous call
-   * will never be stored. Absent on nodes up to 0.4.0, which also ignore stamps.
+   * will never be stored.
    */
-  confirm?(): Promise<'stored' | 'pending' | 'dropped'>
-  /** Reads the events of all nodes in pages, newest first. Absent on nodes up to 0.5.0. */
-  eventsSince?(sinceMs: number): AsyncIterable<Result<readonly AuditEvent[], Unavailable>>
+  confirm(): Promise<'stored' | 'pending' | 'dropped'>
+  /** Reads the events of all nodes in pages, newest first. */
+  eventsSince(sinceMs: number): AsyncIterable<Result<readonly AuditEvent[], Unavailable>>
 }
 
 /** The identity of an event. An event enqueued twice gets one log entry and one `webhook-id`. */

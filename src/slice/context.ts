@@ -26,11 +26,9 @@ export type InlineContext = Pick<
     readonly blobs: Omit<ServiceBlobs, 'newReference'>
     readonly http: HttpMounts
     readonly remotes: Remotes
-    /** `audit` and `hosting` are absent on 0.2.0 nodes. */
-    readonly audit?: AuditRecorder
-    readonly hosting?: Hosting
-    /** Absent on 0.2.0 nodes. */
-    readonly javaLibrary?: JavaLibrary
+    readonly audit: AuditRecorder
+    readonly hosting: Hosting
+    readonly javaLibrary: JavaLibrary
   }
 
 /** A structured logger. Fields are logged verbatim, so never pass a secret. */
@@ -49,17 +47,17 @@ export type Metrics = {
     help: string,
     labels: readonly Label[],
   ): (labels: Readonly<Record<Label, string>>, by?: number) => void
-  /** Registers a gauge. `collect` is called on each scrape. Absent on 0.2.0 nodes. */
-  gauge?<Label extends string>(
+  /** Registers a gauge. `collect` is called on each scrape. */
+  gauge<Label extends string>(
     name: string,
     help: string,
     labels: readonly Label[],
     collect: () => Promise<readonly { labels: Record<Label, string>; value: number }[]>,
   ): void
-  /** Like `gauge`, but for a value that only increases. Absent on nodes up to 0.3.0. */
-  readonly total?: Metrics['gauge']
-  /** Publishes the status of the slice's background jobs. Absent on nodes up to 0.3.0. */
-  jobs?(statuses: () => readonly JobStatus[]): void
+  /** Like `gauge`, but for a value that only increases. */
+  readonly total: Metrics['gauge']
+  /** Publishes the status of the slice's background jobs. */
+  jobs(statuses: () => readonly JobStatus[]): void
 }
 
 export type HttpMounts = {
@@ -82,8 +80,8 @@ export type Exchange = {
   readonly response: ServerResponse
   readonly principal: Principal
   readonly requestId: string
-  /** The client's address, resolved through trusted proxies. Absent on nodes up to 0.4.0. */
-  readonly clientAddress?: string
+  /** The client's address, resolved through trusted proxies. */
+  readonly clientAddress: string
   /**
    * Responds to `Expect: 100-continue`, after which the client sends the body. Call it after all
    * checks that do not need the body, and before reading the body.

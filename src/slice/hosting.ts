@@ -7,31 +7,30 @@ import type { Result } from '../base/result.ts'
 export type Hosting = {
   /**
    * Returns the disk space on which to base deletions that free space. A majority of the members is
-   * at least this short of space. Nodes up to 0.3.0 return their own disk space.
+   * at least this short of space.
    */
   freeSpace(): Promise<DiskSpace>
-  /** Returns each member's disk space as of its last heartbeat. Absent on nodes up to 0.6.0. */
-  readonly disks?: () => Promise<readonly MemberDisk[]>
-  /** Absent on nodes up to 0.3.0. */
-  readonly reclaim?: Reclaim
+  /** Returns each member's disk space as of its last heartbeat. */
+  readonly disks: () => Promise<readonly MemberDisk[]>
+  readonly reclaim: Reclaim
   /** Returns the coordinates of the jars that blueprints and services run. */
   artifactsInUse(): Promise<Result<readonly string[], Unavailable>>
   /** Returns the jars that blueprints and services run, each with its blueprint or service. */
   runningJars(): Promise<Result<readonly RunningJar[], Unavailable>>
-  /** Returns the running builds with their pinned class paths. Absent on nodes up to 0.3.0. */
-  readonly runningBuilds?: () => Promise<Result<readonly RunningBuild[], Unavailable>>
+  /** Returns the running builds with their pinned class paths. */
+  readonly runningBuilds: () => Promise<Result<readonly RunningBuild[], Unavailable>>
   /** Returns a value that changes when a restore begins or ends, or undefined if none has run. */
   restoreState(): Promise<Result<string | undefined, Unavailable>>
-  /** Returns `restoreState` without contacting other nodes. Absent on nodes up to 0.7.0. */
-  readonly localRestoreState?: () => string | undefined
+  /** Returns `restoreState` without contacting other nodes. */
+  readonly localRestoreState: () => string | undefined
   /**
    * Returns an id for the period in which only this service, at `version` or later, has written the
    * stored data. A restore or an older version starts a new period. Returns undefined while either
-   * may still write. Does not contact other nodes. Absent on nodes up to 0.4.0.
+   * may still write. Does not contact other nodes.
    */
-  readonly generation?: (version: string) => string | undefined
-  /** Reports whether a backup is running, or true if unknown. Absent on nodes up to 0.4.0. */
-  readonly isBackupRunning?: () => Promise<boolean>
+  readonly generation: (version: string) => string | undefined
+  /** Reports whether a backup is running, or true if unknown. */
+  readonly isBackupRunning: () => Promise<boolean>
   /**
    * Prevents older versions of this service from running, until it is called with undefined. Fails
    * while an older version is running, or while any node cannot enforce the restriction.

@@ -19,9 +19,8 @@ export type Target = {
 export type Permission = Pick<Target, 'repository'> & {
   readonly action: Action
   /**
-   * A groupId with its subgroups, or one artifact as `groupId:artifactId`. The artifact is not a
-   * separate field, because 0.3.0 nodes and services would ignore it and allow the whole group. For
-   * them, a groupId with a colon matches nothing.
+   * A groupId with its subgroups, or one artifact as `groupId:artifactId`. Grants are stored in
+   * this form.
    */
   readonly groupId?: string | undefined
 }
@@ -52,9 +51,7 @@ export type Principal = {
    * code that is unaware of targets denies a principal with limited permissions.
    */
   may(action: Action, target?: Target): boolean
-  /**
-   * The permissions that `may` checks. Absent on 0.2.0 nodes, whose permissions have no targets.
-   */
+  /** The permissions that `may` checks. */
   readonly permissions?: readonly Permission[] | undefined
   /** The user and the token name, if the token was issued directly by a sign-in. */
   readonly login?: { readonly user: string; readonly token: string } | undefined

@@ -12,11 +12,8 @@ export interface Remotes {
     path: string,
     headers?: Readonly<Record<string, string>>,
   ): Promise<Result<RemoteResponse, RemoteFailure>>
-  /**
-   * Returns a value that changes with the credentials, such as when a password file is edited.
-   * Absent on nodes up to 0.8.0.
-   */
-  credentialsId?(remote: Remote): Promise<string>
+  /** Returns a value that changes with the credentials, such as when a password file is edited. */
+  credentialsId(remote: Remote): Promise<string>
   /**
    * Reports whether the remote is on a private address, without contacting it. A name that does not
    * resolve counts as private, unless an HTTP proxy resolves it. Absent on nodes up to 0.11.0.
@@ -71,7 +68,6 @@ export type RemoteFailure = {
   readonly kind: 'no-answer'
   /** A sentence fragment for error messages. It contains no secrets. */
   readonly reason: string
-  /** Nodes up to 0.6.0 report no cause. */
   readonly cause?: RemoteCause | undefined
 }
 

@@ -49,11 +49,11 @@ export type AdvisoryQuery = {
 export type RepositoryMethods = {
   /** Opens an artifact. Without a repository, it searches all hosted repositories. */
   resolve(input: { repository: string | undefined; artifact: string }): OpenResult
-  /** Resolves the runtime dependencies of a thin jar. Absent in version 0.2.0. */
+  /** Resolves the runtime dependencies of a thin jar. */
   classPath(input: ClassPathQuery): MethodResult<ResolvedClassPath>
-  /** Resolves a query that has a `list`, which `classPath` in version 0.3.0 would ignore. */
+  /** Resolves a query that has a `list`. */
   listedClassPath(input: ClassPathQuery): MethodResult<ResolvedClassPath>
-  /** Returns advisory warnings for the user who applies the jars. Absent before version 0.4.0. */
+  /** Returns advisory warnings for the user who applies the jars. */
   advisoryWarnings(input: AdvisoryQuery): MethodResult<readonly string[]>
   deploy(input: {
     repository: string
@@ -63,7 +63,6 @@ export type RepositoryMethods = {
   }): MethodResult<unknown>
   /**
    * Lists the classifiers of the jars that hosted repositories have for the version of `artifact`.
-   * Absent before version 0.7.0.
    */
   classifiers(input: { artifact: string }): MethodResult<readonly string[]>
   artifacts(input: { repository: string; groupId: string }): MethodResult<readonly string[]>
@@ -80,9 +79,9 @@ export type RepositoryMethods = {
    * Indexes this node's latest deploys for a search, and returns its report for `indexerReports`.
    */
   indexer(input: object): MethodResult<IndexerReport>
-  /** Receives the locations sent by `announceLocations`. Absent before version 0.5.0. */
+  /** Receives the locations sent by `announceLocations`. */
   learnLocations(input: ArtifactLocations): MethodResult<unknown>
-  /** Returns the public proxies, without a permission check. Absent before version 0.4.0. */
+  /** Returns the public proxies, without a permission check. */
   publicProxies(input: object): MethodResult<PublicProxies>
 }
 
@@ -97,7 +96,7 @@ export type IndexerReport = { readonly serverId: string; readonly isIndexing: bo
 
 /**
  * The responses of all nodes to `remotes`. `told` has the nodes that responded, and `silent` has
- * the nodes that are down, too slow or too old.
+ * the nodes that are down or too slow.
  */
 export type UpstreamReports = {
   readonly told: readonly { readonly node: string; readonly remotes: unknown }[]
@@ -107,7 +106,7 @@ export type UpstreamReports = {
 /** A permission that names a repository, such as the `grant of read to anonymous`. */
 export type RepositoryRight = { readonly description: string; readonly revokeCommand: string }
 
-/** The part of the context that the repository's admin methods use. Absent on 0.2.0 nodes. */
+/** The part of the context that the repository's admin methods use. */
 export type RepositoryHost = {
   readonly cluster: {
     /** Reports whether all nodes support a feature of `cluster/feature.ts`, after a brief wait. */
@@ -118,8 +117,8 @@ export type RepositoryHost = {
       readonly reports: readonly IndexerReport[]
       readonly hasSilentNodes: boolean
     }>
-    /** Sends the locations to all reachable nodes, and waits for them. Absent up to 0.4.0. */
-    readonly announceLocations?: (locations: ArtifactLocations) => Promise<void>
+    /** Sends the locations to all reachable nodes, and waits for them. */
+    readonly announceLocations: (locations: ArtifactLocations) => Promise<void>
     /**
      * Resolves once no node answers from a state before the committed writes to these partition
      * keys, or to any, or before a control write that this node has seen. Absent on 0.11.0 nodes.
@@ -130,9 +129,9 @@ export type RepositoryHost = {
     ) => Promise<Result<void, OutcomeUnknown>>
   }
   /** Returns the server's root URL as the request's sender sees it, without a trailing slash. */
-  readonly rootUrlOf?: (request: IncomingMessage) => string
-  /** Returns the permissions that name a repository. Absent on nodes before 0.5.0. */
-  readonly rightsOn?: (repository: string) => MethodResult<readonly RepositoryRight[]>
+  readonly rootUrlOf: (request: IncomingMessage) => string
+  /** Returns the permissions that name a repository. */
+  readonly rightsOn: (repository: string) => MethodResult<readonly RepositoryRight[]>
   /**
    * Manages the read-only tokens that record downloads for a site. It cannot affect other tokens.
    */

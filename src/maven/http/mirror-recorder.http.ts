@@ -62,13 +62,14 @@ async function runDeferringError(
   handler: HttpHandler,
   exchange: Exchange,
 ): Promise<ErrorResponse | undefined> {
-  const { request, response, principal, requestId } = exchange
+  const { request, response, principal, requestId, clientAddress } = exchange
   let errorResponse: ErrorResponse | undefined
   await handler({
     request,
     response,
     principal,
     requestId,
+    clientAddress,
     acceptBody: () => exchange.acceptBody(),
     refuse: (...args) => {
       errorResponse = args

@@ -65,7 +65,6 @@ export type Replies = {
 export type FeedUpdate = {
   readonly fields: readonly string[]
   readonly changed: Readonly<Record<string, unknown>>
-  /** Not sent by nodes up to 0.3.0. */
   readonly time?: TimeReading
 }
 

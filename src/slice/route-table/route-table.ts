@@ -4,10 +4,7 @@ export type RouteTable = {
   readonly routes: readonly Route[]
   /** The shared secret with which the cluster's routers authenticate each other. */
   readonly hop: string
-  /**
-   * The host of the internal routes that each blueprint can call, by blueprint name. Not sent by
-   * nodes before 0.7.0.
-   */
+  /** The host of the internal routes that each blueprint can call, by blueprint name. */
   readonly internalHosts?: Readonly<Record<string, string>> | undefined
   /** Older routers ignore this field. */
   readonly hostBlueprints?: HostBlueprints | undefined
@@ -44,7 +41,7 @@ export type Route = {
   readonly call?: RoutedCall | undefined
   /**
    * Where the route is declared. Instances add `registered` routes at run time, and receive their
-   * full paths. Not sent by 0.2.0 nodes.
+   * full paths.
    */
   readonly source?: 'blueprint' | 'registered' | undefined
   /** The program receives the full path, including the prefix before `/*`. */

@@ -1,6 +1,6 @@
 /**
  * The router's loopback listener for internal routes. A router declares it through the setting
- * `internal_port`, because nodes before 0.7.0 reject a descriptor with a new kind of listener.
+ * `internal_port`, so the descriptor needs no further kind of listener.
  */
 import type { Listener, ServiceDescriptor } from './descriptor.ts'
 
