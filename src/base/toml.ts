@@ -4,13 +4,10 @@ import { decodeUserText } from './user-text.ts'
 
 export type TomlRefusal = { readonly line: number; readonly detail: string }
 
-/**
- * A leniently parsed TOML file. It may be in UTF-8 or UTF-16, have any line endings, and contain
- * the typographic quotes and spaces of a word processor.
- */
+/** A parsed TOML file. It may be in UTF-8 or UTF-16, and have any line endings. */
 export class TomlFile {
   readonly table: Readonly<Record<string, unknown>>
-  /** The file's text, normalized to standard TOML. */
+  /** The file's text, with Unix line endings. */
   readonly text: string
 
   private constructor(text: string) {
@@ -20,19 +17,23 @@ export class TomlFile {
 
   static read(bytes: Uint8Array): Result<TomlFile, TomlRefusal> {
     const text = decodeUserText(bytes).replace(/\r\n?/g, '\n')
-    const garbledIndex = withoutComments(text).indexOf('\ufffd')
+    const garbledIndex = withoutComments(text).search(/[\ufffd\0]/)
     if (garbledIndex >= 0) {
       const line = text.slice(0, garbledIndex).split('\n').length
       return err({
         line,
-        detail: 'the file encoding is neither UTF-8 nor UTF-16: save the file as UTF-8',
+        detail: 'the file encoding is neither UTF-8 nor UTF-16 with a BOM: save the file as UTF-8',
       })
     }
-    const file = TomlFile.#parse(text)
-    // Only a file that fails to parse is repaired: valid TOML is never reinterpreted.
-    if (file.ok) return file
-    const normalized = normalizeSyntax(text)
-    return normalized === text ? file : TomlFile.#parse(normalized)
+    try {
+      return ok(new TomlFile(text))
+    } catch (cause) {
+      if (!(cause instanceof TomlError)) throw cause
+      const [summary = '', ...rest] = cause.message.trimEnd().split('\n')
+      const syntax = text.split('\n')[cause.line - 1]?.replace(STRING_OR_COMMENT, '')
+      const [, hint = ''] = HINTS.find(([cue]) => cue.test(`${syntax}\n${summary}`)) ?? []
+      return err({ line: cause.line, detail: [summary + hint, ...rest].join('\n') })
+    }
   }
 
   /**
@@ -75,17 +76,6 @@ export class TomlFile {
       .filter((_, index) => !droppedLines.has(index + 1))
       .join('\n')
   }
-
-  static #parse(text: string): Result<TomlFile, TomlRefusal> {
-    try {
-      return ok(new TomlFile(text))
-    } catch (cause) {
-      if (!(cause instanceof TomlError)) throw cause
-      const [summary = '', ...rest] = cause.message.trimEnd().split('\n')
-      const [, hint = ''] = HINTS.find(([suffix]) => summary.endsWith(suffix)) ?? []
-      return err({ line: cause.line, detail: [summary + hint, ...rest].join('\n') })
-    }
-  }
 }
 
 /** Returns the reason without the parser's excerpt of nearby lines, which may contain a secret. */
@@ -98,26 +88,16 @@ export function formatToml(table: Readonly<Record<string, unknown>>): string {
   return stringify(table).trim()
 }
 
-/** Hints for the usual cause of an error from the TOML library, by the ending of its message. */
+/** Hints for the usual causes of an error, by the faulty line or the library's message. */
 const HINTS = [
-  ['invalid value', ': put text in quotes'],
-  [
-    'unrecognised escape sequence',
-    ": put a path that contains \\ in single quotes, such as 'C:\\data'",
-  ],
+  [/[“”„‟‘’‚‛]/, ': replace the typographic quotes with straight ones'],
+  [/[^\S\n\t ]|\u200b/, ': replace the non-breaking or invisible space with an ordinary one'],
+  [/[=,[]\s*(?:True|False|TRUE|FALSE)\b/, ': write true and false in lowercase'],
+  [/invalid value$/, ': put text in quotes'],
+  [/escape sequence$/, ": put a path that contains \\ in single quotes, such as 'C:\\data'"],
 ] as const
 
-const COMMENT = '#[^\\n]*'
-const STRING = `"""[^]*?"""|'''[^]*?'''|"(?:\\\\.|[^"\\\\\\n])*"|'[^'\\n]*'`
-const DOUBLE_QUOTES = '"“”„‟'
-const SINGLE_QUOTES = "'‘’‚‛"
-
-const DOUBLE_QUOTED = `[${DOUBLE_QUOTES}]([^${DOUBLE_QUOTES}\\n]*)[${DOUBLE_QUOTES}]`
-const SINGLE_QUOTED = `[${SINGLE_QUOTES}]([^${SINGLE_QUOTES}\\n]*)[${SINGLE_QUOTES}]`
-const ZERO_WIDTH_SPACE = '\u200b'
-const NONSTANDARD_SPACE = `[^\\S\\n\\t ]|${ZERO_WIDTH_SPACE}`
-const CAPITALIZED_BOOLEAN = '\\b(?:True|False|TRUE|FALSE)\\b'
-const STRING_OR_COMMENT = new RegExp(`${STRING}|${COMMENT}`, 'g')
+const STRING_OR_COMMENT = /"""[\s\S]*?"""|'''[\s\S]*?'''|"(?:\\.|[^"\\\n])*"|'[^'\n]*'|#[^\n]*/g
 
 /**
  * Replaces comments with spaces, so that offsets are preserved. A comment may be in any code page,
@@ -127,26 +107,6 @@ function withoutComments(text: string): string {
   return text.replace(STRING_OR_COMMENT, (part) =>
     part.startsWith('#') ? ' '.repeat(part.length) : part,
   )
-}
-
-/**
- * Matches typographic quotes, nonstandard whitespace and capitalized booleans. It also matches
- * valid strings and comments, so that their content is skipped.
- */
-const NONSTANDARD_SYNTAX = new RegExp(
-  [STRING, COMMENT, DOUBLE_QUOTED, SINGLE_QUOTED, NONSTANDARD_SPACE, CAPITALIZED_BOOLEAN].join('|'),
-  'g',
-)
-
-function normalizeSyntax(text: string): string {
-  return text.replace(NONSTANDARD_SYNTAX, (part, inDouble?: string, inSingle?: string) => {
-    if (inDouble !== undefined) return `"${inDouble}"`
-    if (inSingle !== undefined) return `'${inSingle}'`
-    const isBoolean = /^[a-z]/i.test(part)
-    if (isBoolean) return part.toLowerCase()
-    const isSpace = part.trim() === '' || part === ZERO_WIDTH_SPACE
-    return isSpace ? ' ' : part
-  })
 }
 
 type Statement = { readonly line: number; readonly text: string }

@@ -40,7 +40,7 @@ export async function readSettingsFile(file: string): Promise<Result<MavenSettin
   }
   const root = parseXml(bytes, { root: 'settings', bytesMax: SETTINGS_BYTES_MAX })
   if (!root.ok) return err(refused(`${file} cannot be read: ${root.error.detail}`))
-  const text = (decodeXml(bytes) ?? '')
+  const text = decodeXml(bytes)
     .replace(SPECIAL_MARKUP, (_, cdata = '') => escapeXml(cdata))
     .replace(SELF_CLOSING_SECTION, '<$1$2></$1>')
     .replace(/<\/settings\s+>/, '</settings>')

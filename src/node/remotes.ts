@@ -5,6 +5,7 @@ import got, { type Got, type Request, RequestError, type Response } from 'got'
 import { sha256Hex } from '../base/hash.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { errorMessage } from '../base/text.ts'
+import { decodeUserText } from '../base/user-text.ts'
 import { isUnknownAuthority, trustAuthority } from '../outbound/authority.ts'
 import { resolvesInternally } from '../outbound/inside-address.ts'
 import { listProxyHosts, selectProxy } from '../outbound/proxy-selection.ts'
@@ -326,8 +327,7 @@ async function readPassword(
       : noResponse(`the password variable ${variable} is empty or not set`, 'password')
   }
   try {
-    // Strip the trailing newline and the byte order mark that editors may add.
-    return ok((await readFile(file, 'utf8')).replace(/^\uFEFF|[\r\n]+$/g, ''))
+    return ok(decodeUserText(await readFile(file)).replace(/[\r\n]+$/, ''))
   } catch (cause) {
     return noResponse(
       `the configured upstream password cannot be read: ${errorMessage(cause)}`,

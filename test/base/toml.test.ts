@@ -28,15 +28,9 @@ test.each<[string, string | Uint8Array]>([
   ['as it should be', CLEAN],
   ['with a byte-order mark', `\ufeff${CLEAN}`],
   ['in UTF-16', Buffer.from(`\ufeff${CLEAN}`, 'utf16le')],
-  ['in UTF-16 without a mark', Buffer.from(CLEAN, 'utf16le')],
   ['in UTF-16 with the high byte first', bigEndian(`\ufeff${CLEAN}`)],
-  ['in UTF-16 with the high byte first and no mark', bigEndian(CLEAN)],
   ['with the line ends of Windows', CLEAN.replaceAll('\n', '\r\n')],
   ['with the line ends of an old Mac', CLEAN.replaceAll('\n', '\r')],
-  ['with non-breaking spaces', CLEAN.replaceAll(' = ', '\u00a0=\u202f')],
-  ['with typographic quotes', CLEAN.replace('"b"', '“b”').replace("'C:\\data'", '‘C:\\data’')],
-  ['with one quote of each kind', CLEAN.replace('"b"', '"b”')],
-  ['with the words of Python', CLEAN.replace('true', 'True')],
   [
     'with a comment in another code page',
     Buffer.concat([Buffer.from('# Gr\xf6\xdfe\n', 'latin1'), Buffer.from(CLEAN)]),
@@ -49,6 +43,12 @@ test.each<[string, string | Uint8Array, RegExp]>([
   ['text without quotes', 'a = 1\nhost = localhost', /^2: .*invalid value: put text in quotes/],
   ['a path of Windows', 'data = "C:\\data"', /^1: .*escape sequence.*single quotes/],
   ['a value in a code page', Buffer.from('a = 1\nb = "\xf6"', 'latin1'), /^2: .*save .* as UTF-8/],
+  ['UTF-16 without a mark', Buffer.from('a = 1', 'utf16le'), /^1: .*save .* as UTF-8/],
+  ['a non-breaking space', 'a = 1\nb\u00a0= 2', /^2: .*replace the non-breaking/],
+  ['typographic quotes', 'a = 1\nb = “x”', /^2: .*replace the typographic quotes/],
+  ['one quote of each kind', 'a = "x”\nb = 1', /^1: .*replace the typographic quotes/],
+  ['a capitalized boolean', 'a = True', /^1: .*true and false in lowercase/],
+  ['another error beside valid quotes', 'a = ["“x”", y] # it’s', /^1: .*put text in quotes/],
 ])('refuses %s with its line and the remedy', (_, content, message) => {
   expect(() => read(content)).toThrow(message)
 })

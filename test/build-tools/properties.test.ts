@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { parseProperties } from '../../src/base/properties.ts'
+import { logicalLines, parseProperties } from '../../src/base/properties.ts'
 import { readEmbeddedProjects } from '../../src/build-tools/jar.ts'
 import { temporaryDirectory, writeJar } from '../cli/fixture.ts'
 
@@ -16,6 +16,12 @@ test.each([
     const bytes = Buffer.from(text.replaceAll('\n', lineEnd))
     expect(Object.fromEntries(parseProperties(bytes))).toEqual(entries)
   }
+})
+
+test.each(['\n', '\r\n'])('splits lines that end with %j, and loses no character', (lineEnd) => {
+  const lines = ['  a=1,\\\n  2\n', '\n', '# in C:\\\n', 'long\\\n  key=C:\\\\\n', 'b']
+  const expected = lines.map((line) => line.replaceAll('\n', lineEnd))
+  expect(logicalLines(expected.join(''))).toEqual(expected)
 })
 
 test('the pom.properties of a jar may have a byte order mark, spaces and empty values', async () => {

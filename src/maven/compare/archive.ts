@@ -93,10 +93,7 @@ function inflate(stored: Uint8Array, sizeBytes: number, unpack = inflateRawSync)
 export async function readEntryText(zip: ZipSource, entry: ZipEntry): Promise<EntryText> {
   const bytes = await unpackEntry(zip, entry)
   if (!bytes.ok) return { kind: bytes.error }
-  let text = decodeUserText(bytes.value)
-  if (text.includes('\ufffd') && !isUtf8(bytes.value)) {
-    text = new TextDecoder('windows-1252').decode(bytes.value)
-  }
+  const text = decodeUserText(bytes.value, isUtf8(bytes.value) ? 'utf-8' : 'windows-1252')
   if (text.includes('\0')) return { kind: 'binary' }
   return { kind: 'text', text: text.replace(/\r\n?/g, '\n') }
 }

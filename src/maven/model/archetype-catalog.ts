@@ -44,7 +44,7 @@ export class CatalogParser {
   #entry: Partial<Record<Field, string>> = {}
   #text = ''
   #completed: Archetype[] = []
-  #decoder: ReturnType<typeof xmlDecoder>
+  #decoder: TextDecoder | undefined
   #hasFailed = false
 
   constructor() {
@@ -69,7 +69,7 @@ export class CatalogParser {
     if (this.#hasFailed) return []
     this.#completed = []
     try {
-      this.#decoder ??= xmlDecoder(piece) ?? new TextDecoder('utf-8')
+      this.#decoder ??= xmlDecoder(piece)
       this.#parser.write(this.#decoder.decode(piece, { stream: true }))
     } catch {
       this.#hasFailed = true

@@ -3,8 +3,11 @@
  * size and depth are checked and its DOCTYPE is removed. As in Maven, entities declared there are
  * ignored, so they are never expanded (CVE-2020-29436).
  */
+
+import sniffEncoding from 'html-encoding-sniffer'
 import sax from 'sax'
 import { err, ok, type Result } from '../../base/result.ts'
+import { decodeUserText } from '../../base/user-text.ts'
 
 /**
  * Parses a document, and returns its root element, which must have the name `root`. A POM may
@@ -21,7 +24,7 @@ export function parseXml(
     )
   }
   const source = decodeXml(bytes)
-  if (source === undefined) return malformed('declares UTF-16 but uses another encoding')
+  if (isFalselyUtf16(bytes, source)) return malformed('declares UTF-16 but uses another encoding')
   const isPom = root === 'project'
   const repaired = isPom ? source.replace(ILLEGAL_CHARACTERS, '\ufffd') : source
   const pruned = prune(repaired, elementsMax, children, isPom)
@@ -303,50 +306,21 @@ const CLOSING = new Map([
 
 /**
  * Decodes a document. As in Maven, the encoding comes from the first bytes or the XML declaration,
- * and defaults to UTF-8. Invalid bytes become replacement characters. Returns undefined if the
- * document declares UTF-16 but uses another encoding.
+ * and defaults to UTF-8. Invalid bytes become replacement characters.
  */
-export function decodeXml(bytes: Uint8Array): string | undefined {
-  return xmlDecoder(bytes)?.decode(bytes)
+export function decodeXml(bytes: Uint8Array): string {
+  return decodeUserText(bytes, sniffEncoding(bytes, { xml: true }))
 }
 
-/**
- * Creates the decoder for a document that begins with these bytes. Returns undefined if the
- * document declares UTF-16 but uses another encoding.
- */
-export function xmlDecoder(bytes: Uint8Array): TextDecoder | undefined {
-  const [first, second] = bytes
-  const utf16 = UTF_16_STARTS.find(({ start }) => start[0] === first && start[1] === second)
-  if (utf16 !== undefined) return new TextDecoder(utf16.encoding)
-  if (first === 0xef && second === 0xbb) return new TextDecoder('utf-8')
-  const start = UTF_8.decode(bytes.subarray(0, DECLARATION_BYTES_MAX))
-  const declared = /^<\?xml[^>]*?\sencoding\s*=\s*["']([\w.-]+)["']/.exec(start)?.[1]
-  const decoder = decoderOf(declared ?? 'utf-8')
-  return decoder.encoding.startsWith('utf-16') ? undefined : decoder
+/** Creates a streaming decoder for a document that begins with these bytes. */
+export function xmlDecoder(bytes: Uint8Array): TextDecoder {
+  return new TextDecoder(sniffEncoding(bytes, { xml: true }))
 }
 
-const UTF_8 = new TextDecoder('utf-8')
-
-/** Bytes searched for the encoding. The XML declaration comes first, and is much shorter. */
-const DECLARATION_BYTES_MAX = 200
-
-/** The first two bytes of a UTF-16 document: a byte order mark or `<`. */
-const UTF_16_STARTS = [
-  { encoding: 'utf-16le', start: [0xff, 0xfe] },
-  { encoding: 'utf-16be', start: [0xfe, 0xff] },
-  { encoding: 'utf-16le', start: [0x3c, 0] },
-  { encoding: 'utf-16be', start: [0, 0x3c] },
-]
-
-/**
- * Returns a decoder for the encoding, or UTF-8 if unknown. Accepts Java's spelling `ISO8859_15`.
- */
-function decoderOf(encoding: string): TextDecoder {
-  try {
-    return new TextDecoder(encoding.replace(/^(iso8859)_/i, '$1-'))
-  } catch {
-    return new TextDecoder('utf-8')
-  }
+/** Maven cannot read a document that declares UTF-16 in single bytes, as .NET often writes it. */
+function isFalselyUtf16(bytes: Uint8Array, source: string): boolean {
+  const isSingleByte = bytes[1] === source.charCodeAt(1)
+  return isSingleByte && /^<\?xml[^>]*\sencoding\s*=\s*["']utf-16/i.test(source)
 }
 
 function malformed(problem: string): { readonly ok: false; readonly error: XmlRefusal } {

@@ -2,7 +2,7 @@
 import { text } from '../../base/bytes.ts'
 import { parseChecksumFile } from '../model/checksum.ts'
 import type { Sums } from '../store/record.ts'
-import { decodeLatin1, decodeText, isErrorPage, START_BYTES } from './error-page.ts'
+import { decodeText, isErrorPage, START_BYTES } from './error-page.ts'
 
 /** The checksums that an upstream publishes for a file. Empty if it publishes none. */
 export type ExpectedSums = Partial<Pick<Sums, 'sha256' | 'sha1'>>
@@ -108,8 +108,10 @@ export function formatError(path: string, start: Uint8Array, end: Uint8Array): s
   return undefined
 }
 
+const LATIN_1 = new TextDecoder('latin1')
+
 function startsAsXml(start: Uint8Array): boolean {
-  return /^\W*</.test(decodeLatin1(start))
+  return /^\W*</.test(LATIN_1.decode(start))
 }
 
 /** Reports whether the file ends like complete XML. */
@@ -123,7 +125,7 @@ function endsAsXml(path: string, end: Uint8Array): boolean {
  * in UTF-16 as in the other encodings that POMs use.
  */
 function decodeEnding(end: Uint8Array): string {
-  return decodeLatin1(end.subarray(-START_BYTES)).replaceAll('\0', '')
+  return LATIN_1.decode(end.subarray(-START_BYTES)).replaceAll('\0', '')
 }
 
 /**

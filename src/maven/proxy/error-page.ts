@@ -2,7 +2,9 @@
  * Recognises error pages. Many servers and proxies send them with status 200, and Maven would cache
  * such a page as a jar permanently.
  */
+
 import { parseJsonObject } from '../../base/json.ts'
+import { decodeUserText } from '../../base/user-text.ts'
 
 /** Bytes examined at the start of a file. Pages may begin with long comments. */
 export const START_BYTES = 4_096
@@ -34,21 +36,11 @@ export function isHtmlName(path: string): boolean {
  * Decodes the ASCII characters of a text in any common encoding. Returns undefined for binary data.
  */
 export function decodeText(bytes: Uint8Array): string | undefined {
-  const latin1 = decodeLatin1(bytes.subarray(0, START_BYTES))
-  const text = UTF_16_BOM.test(latin1)
-    ? latin1.replace(UTF_16_BOM, '').replaceAll('\0', '')
-    : latin1.replace(UTF_8_BOM, '')
+  const text = decodeUserText(bytes.subarray(0, START_BYTES), 'latin1')
   return CONTROL_CHARACTER.test(text) ? undefined : text
 }
 
-const UTF_16_BOM = /^(?:\xff\xfe|\xfe\xff)/
-const UTF_8_BOM = /^\xef\xbb\xbf/
-const CONTROL_CHARACTER = /[^\t\n\f\r\x20-\xff]/
-
-/** Decodes at most a few KB as Latin-1. Spread syntax would be ten times slower than `apply`. */
-export function decodeLatin1(bytes: Uint8Array): string {
-  return Reflect.apply(String.fromCharCode, undefined, bytes)
-}
+const CONTROL_CHARACTER = /[^\t\n\f\r\x20-\uffff]/
 
 const XML_PROLOG = /^(?:(?:<\?xml[^>]*>|<!--.*?-->)\s*)+/s
 

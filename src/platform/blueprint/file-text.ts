@@ -1,5 +1,6 @@
 import { utf8 } from '../../base/bytes.ts'
 import { TomlFile, type TomlRefusal } from '../../base/toml.ts'
+import { decodeUserText } from '../../base/user-text.ts'
 
 /**
  * The syntax errors of a file, and its content without the faulty lines. `file` is undefined if the
@@ -23,7 +24,7 @@ export function readLeniently(
     const file = read(rest)
     if (file.ok) return { errors, file: file.value }
     errors.push(file.error)
-    const lines = new TextDecoder('utf-8').decode(rest).split(/\r\n?|\n/)
+    const lines = decodeUserText(rest).split(/\r\n?|\n/)
     const lineIndex = file.error.line - 1
     if (!isCompleteSetting(lines[lineIndex] ?? '')) break
     rest = utf8(lines.with(lineIndex, '').join('\n'))
@@ -39,7 +40,7 @@ const ERRORS_MAX = 20
 
 /**
  * Reports whether a line is a complete setting, which can be removed without changing the meaning
- * of other lines. Rejects a line with a NUL character, which suggests a UTF-16 file.
+ * of other lines. Rejects a line with a NUL character, since its file is not decoded.
  */
 function isCompleteSetting(line: string): boolean {
   const count = (pattern: RegExp) => line.match(pattern)?.length ?? 0

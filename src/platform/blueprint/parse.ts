@@ -1,6 +1,7 @@
 import { utf8 } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { TomlFile, type TomlRefusal } from '../../base/toml.ts'
+import { decodeUserText } from '../../base/user-text.ts'
 import { readSettings } from '../../slice/index.ts'
 import { type Blueprint, BlueprintFile, readBlueprint } from './blueprint.ts'
 import type { Fault } from './fault.ts'
@@ -110,7 +111,7 @@ function remove(table: Table, path: readonly string[], options: { removesTable: 
 export function readBlueprintTable(file: Uint8Array): Result<TomlFile, TomlRefusal> {
   const read = TomlFile.read(file)
   if (read.ok) return read
-  const text = new TextDecoder('utf-8').decode(file)
+  const text = decodeUserText(file)
   const quoted = text.replace(ARROW_ROUTE, '"$1" = "$2"')
   return quoted === text ? read : TomlFile.read(utf8(quoted))
 }

@@ -40,12 +40,12 @@ describe('parseXml', () => {
   it.each([
     ['ISO-8859-1', 'Gr\u00fc\u00dfe', 'Gr\xfc\xdfe'],
     ['iso-8859-15', '5 \u20ac', '5 \xa4'],
-    ['ISO8859_15', '5 \u20ac', '5 \xa4'],
     ['windows-1252', '5 \u20ac', '5 \x80'],
     ['Cp1250', '\u0158eka', '\xd8eka'],
     ['KOI8-R', '\u0434\u0430', '\xc4\xc1'],
     ['Shift_JIS', '\u65e5\u672c', '\x93\xfa\x96\x7b'],
-    // Of these only ASCII is known: a code page of DOS, bytes that are not UTF-8 after all.
+    // Of these only ASCII is known: a name of Java's, a code page of DOS, and invalid UTF-8.
+    ['ISO8859_15', '5 \ufffd', '5 \xa4'],
     ['IBM850', 'Gr\ufffd\ufffde', 'Gr\x81\xe1e'],
     ['UTF-8', 'Gr\ufffd\ufffde', 'Gr\xfc\xdfe'],
   ])('reads %s where it is declared', (encoding, expected, written) => {
@@ -55,7 +55,8 @@ describe('parseXml', () => {
 
   it.each(['', 'UTF-8', 'UTF-16', 'utf-16le'])('reads UTF-16 declared as "%s"', (encoding) => {
     const declaration = encoding === '' ? '' : `<?xml version="1.0" encoding="${encoding}"?>`
-    for (const mark of ['', '\ufeff']) {
+    // XML requires a byte order mark if there is no declaration.
+    for (const mark of encoding === '' ? ['\ufeff'] : ['', '\ufeff']) {
       const little = Buffer.from(`${mark}${declaration}<a><b>\u20ac</b></a>`, 'utf16le')
       const big = Buffer.from(little).swap16()
       expect([little, big].map((bytes) => textOf(parsed(bytes), 'b'))).toEqual(['\u20ac', '\u20ac'])

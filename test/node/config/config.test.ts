@@ -52,6 +52,11 @@ test('a syntax error names its line, and quotes no secret from it or from those 
   expect(error.detail).not.toContain('hunter')
 })
 
+test('a file from a word processor is refused with its name, the line and the fix', () => {
+  const { error } = readConfig({ config: fileWith('port = 1\nhost = “::1”') }, {})
+  expect(error.detail).toMatch(/test\.toml:2: .*replace the typographic quotes/)
+})
+
 test('a variable overrides the file, and a flag overrides the variable', () => {
   const config = fileWith('port = 1\nhost = "127.0.0.2"\nlog_level = "warn"')
   const env = { AETHER_PORT: '2', AETHER_HOST: '127.0.0.3' }

@@ -50,7 +50,6 @@ test.each([
   ['UTF-16', Buffer.from(`\ufeff${SHOP}`, 'utf16le')],
   ['a byte order mark', Buffer.from(`\ufeff${SHOP}`)],
   ['the line ends of Windows', Buffer.from(SHOP.replaceAll('\n', '\r\n'))],
-  ['typographic quotes', Buffer.from(SHOP.replace('"shop"', '“shop”'))],
 ])('a file with %s is the same blueprint', (_, file) => {
   expect(read(file)).toEqual(read(SHOP))
 })
@@ -201,6 +200,7 @@ test.each([
 
 test('a fault beside routes without quotes is told as it is', () => {
   const text = `${SHOP}/jobs => job\n"/mail" = "job:mail"\n`
+  expect(read(Buffer.from(`\ufeff${text}`, 'utf16le'))).toEqual(read(text))
   expect(read(text)).toEqual([
     { line: 14, detail: expect.stringContaining('"job:mail" is not a valid method call') },
   ])

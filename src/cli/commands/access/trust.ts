@@ -9,6 +9,7 @@ import {
   TrustRule,
 } from '../../../api-types/trust.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { decodeUserText } from '../../../base/user-text.ts'
 import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure, fileFailure } from '../../../client/failure.ts'
 import { plainTable } from '../../output/table.ts'
@@ -94,8 +95,8 @@ async function readKeys(file: string, { environment }: Session): Promise<Result<
     'The expected format is {"keys":[…]}.',
   )
   try {
-    const text = await readFile(resolve(environment.cwd, file), 'utf8')
-    const keys: unknown = JSON.parse(text.replace(/^\uFEFF/, ''))?.keys
+    const text = decodeUserText(await readFile(resolve(environment.cwd, file)))
+    const keys: unknown = JSON.parse(text)?.keys
     return Array.isArray(keys) ? ok(keys) : err(invalidKeySet)
   } catch (cause) {
     return err(cause instanceof SyntaxError ? invalidKeySet : fileFailure(file, cause))

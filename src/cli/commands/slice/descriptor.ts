@@ -7,6 +7,7 @@ import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { stringify } from 'smol-toml'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { decodeUserText } from '../../../base/user-text.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { SERVICE_GROUP } from '../../../slice/index.ts'
 import { DESCRIPTOR_PATH, parseDescriptor } from '../../../slice/service/index.ts'
@@ -51,7 +52,7 @@ export async function buildDescriptor(
       ),
     )
   }
-  const serviceToml = existsSync(path) ? await readFile(path, 'utf8') : ''
+  const serviceToml = existsSync(path) ? decodeUserText(await readFile(path)) : ''
   const admin = await readAdminTables(project, entries)
   if (!admin.ok) return admin
   const contents = Buffer.from(serviceToml + admin.value)

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join, normalize, relative } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { decodeUserText } from '../../../base/user-text.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import { SLICE_NAME } from '../../../platform/blueprint/index.ts'
 
@@ -93,7 +94,7 @@ function readManifest(folder: string): Result<Manifest | undefined, Failure> {
   const path = join(folder, 'package.json')
   if (!existsSync(path)) return ok(undefined)
   try {
-    return ok(JSON.parse(readFileSync(path, 'utf8').replace(/^\ufeff/, '')))
+    return ok(JSON.parse(decodeUserText(readFileSync(path))))
   } catch (error) {
     if (!(error instanceof SyntaxError)) return err(fileFailure(path, error))
     return err(refused(`${relative('', path)} is not valid JSON: ${error.message}`))

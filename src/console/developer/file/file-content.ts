@@ -25,7 +25,7 @@ export async function loadFile(path: string, signal: AbortSignal): Promise<FileC
     if (bytes === undefined) return { sizeBytes }
     // `decodeXml` also suits other text, since it defaults to UTF-8.
     const text = decodeXml(bytes)
-    const isBinary = text?.includes('\0')
+    const isBinary = text.includes('\0')
     return { sizeBytes: bytes.length, text: isBinary ? undefined : text }
   }
   await response.body?.cancel()

@@ -2,6 +2,7 @@
 
 import type { Inventory } from '../../../api-types/contents.ts'
 import { text, utf8 } from '../../../base/bytes.ts'
+import { parseProperties } from '../../../base/properties.ts'
 import { showCount } from '../../../base/text.ts'
 import { decodeUserText } from '../../../base/user-text.ts'
 import { parseSbom, unlistedComponentsOf } from '../../dependencies/lists/sbom-list.ts'
@@ -210,13 +211,19 @@ function findArtifactIds(pom: string): string[] {
   return pom.match(/(?<=<artifactId>)[\w.-]+/g) ?? []
 }
 
-/** Parses the coordinates in a `pom.properties` file. Maven writes these keys without escapes. */
+/** Size limit of `pom.properties`, which has three short lines. Each line costs memory. */
+const PROPERTIES_BYTES_MAX = 64 * 1_024
+
+/** Parses the coordinates in a `pom.properties` file. */
 function parsePomProperties(properties: Uint8Array): Gav {
-  const content = decodeUserText(properties)
-  const [groupId = '', artifactId = '', version = ''] = ['groupId', 'artifactId', 'version'].map(
-    (key) => new RegExp(`^[ \\t]*${key}[ \\t]*[=:](.*)$`, 'm').exec(content)?.[1]?.trim(),
-  )
-  const gav = { groupId, artifactId, version }
+  if (properties.length > PROPERTIES_BYTES_MAX) throw new Unreadable('is too large')
+  const values = parseProperties(properties)
+  const field = (key: string) => values.get(key)?.trim() ?? ''
+  const gav = {
+    groupId: field('groupId'),
+    artifactId: field('artifactId'),
+    version: field('version'),
+  }
   if (!isIndexable(gav)) throw new Unreadable('does not specify a library version')
   return gav
 }

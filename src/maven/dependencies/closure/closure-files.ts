@@ -84,7 +84,7 @@ export class ClosureFiles implements PomSource {
         return pom
       }
       if (hasGradleMarker(pom)) await this.#readModule(gav)
-      if (decodeXml(pom)?.includes('<os>')) this.#withOsProfiles.add(formatGav(gav))
+      if (decodeXml(pom).includes('<os>')) this.#withOsProfiles.add(formatGav(gav))
       return withPrerequisite(pom)
     })
   }
@@ -220,7 +220,7 @@ const PREREQUISITE = /\$\{(?:project\.|pom\.)?prerequisites\.maven\}/g
  * version of dependencies. `EffectivePoms` does not read that element, since no library has it.
  */
 function withPrerequisite(pom: Uint8Array): Uint8Array {
-  const xml = decodeXml(pom) ?? ''
+  const xml = decodeXml(pom)
   if (xml.search(PREREQUISITE) < 0) return pom
   const parsed = parseXml(pom, {
     root: 'project',

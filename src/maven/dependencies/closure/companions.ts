@@ -86,7 +86,7 @@ export async function enginesOf(node: Gav, { files }: GraphParts): Promise<reado
 export async function pluginsBoundBy(plugin: Gav, { files }: GraphParts): Promise<string[]> {
   if (plugin.groupId === PLUGIN_GROUP || !isValidGav(plugin)) return []
   const components = await files.readInJar(plugin, /^META-INF\/plexus\/components\.xml$/)
-  return decodeXml(components)?.match(/(?<=[>,\s])[\w.-]+:[\w.-]+(?=:)/g) ?? []
+  return decodeXml(components).match(/(?<=[>,\s])[\w.-]+:[\w.-]+(?=:)/g) ?? []
 }
 
 export class Companions {

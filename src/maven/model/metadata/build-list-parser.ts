@@ -47,7 +47,7 @@ export class BuildListParser {
   readonly #openElements = [this.#document]
   /** Entries by file kind, newest first. */
   readonly #entries = new Map<string, Entry[]>()
-  #decoder: ReturnType<typeof xmlDecoder>
+  #decoder: TextDecoder | undefined
   #elementCount = 0
   #lastTagPosition = 0
   #error: string | undefined
@@ -66,8 +66,6 @@ export class BuildListParser {
   write(piece: Uint8Array): void {
     this.#runUnlessFailed(() => {
       this.#decoder ??= xmlDecoder(piece)
-      if (this.#decoder === undefined)
-        throw new Error('The metadata does not use the encoding in its XML declaration')
       this.#parser.write(this.#decoder.decode(piece, { stream: true }))
       const lengthSinceTag = this.#parser.position - this.#lastTagPosition
       if (lengthSinceTag > TEXT_SINCE_TAG_LENGTH_MAX)

@@ -26,7 +26,7 @@ export async function readUploadedPom(
   if (!bytes.ok) return bytes
   const pom = parsePom(bytes.value)
   if (!pom.ok) return ok(undefined)
-  return ok({ ...pom.value, isProject: PROJECT_ELEMENT.test(decodeXml(bytes.value) ?? '') })
+  return ok({ ...pom.value, isProject: PROJECT_ELEMENT.test(decodeXml(bytes.value)) })
 }
 
 const ZIP_START = [0x50, 0x4b, 0x03, 0x04]

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import type { Result } from '../../../base/result.ts'
+import { decodeUserText } from '../../../base/user-text.ts'
 
 export type Membership = {
   readonly groups: readonly string[]
@@ -67,7 +68,7 @@ export function isPrintableName(name: string): boolean {
  * file again, so that a rotated secret needs no restart.
  */
 export async function readSecretFile(path: string): Promise<string> {
-  const secret = (await readFile(path, 'utf8')).replace(/^\uFEFF|\r?\n$/g, '')
+  const secret = decodeUserText(await readFile(path)).replace(/\r?\n$/, '')
   if (secret === '') throw new Error(`${path} is empty`)
   return secret
 }

@@ -57,6 +57,12 @@ test("takes the jar's own POM, the packages of its classes and its SBOM", async 
   })
 })
 
+test('names a pom.properties that is too large to parse', async () => {
+  const jar = await zipOf({ 'META-INF/maven/a/b/pom.properties': 'a=1\n'.repeat(20_000) })
+  const { gaps } = await inventoryOf(jar)
+  expect(gaps).toEqual(['app.jar → META-INF/maven/a/b/pom.properties is too large'])
+})
+
 test('names what it cannot read, and reads the rest', async () => {
   let deep = await libraryOf('a:deepest:1')
   for (let level = 0; level < 8; level++) deep = await zipOf({ 'a.jar': deep })
