@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { parseProperties } from '../base/properties.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { describeFileError, type Failure, refused } from '../client/failure.ts'
-import { childrenOf, parseXml, textOf, type XmlElement } from '../maven/index.ts'
+import { childOf, itemsOf, parseXml, textOf, tryReadPom, type XmlElement } from '../maven/index.ts'
 import { findInstallation, GRADLE, homeOf, MAVEN, type Variables } from './installations.ts'
 import { readFromJar } from './jar.ts'
 import { SETTINGS_BYTES_MAX } from './maven-settings.ts'
@@ -133,7 +133,7 @@ function activeProfilesOf(root: XmlElement): readonly XmlElement[] {
   const activeIds = itemsOf(root, 'activeProfiles', 'activeProfile').map(({ text }) => text.trim())
   const isActive = (profile: XmlElement) =>
     activeIds.includes(textOf(profile, 'id') ?? 'default') ||
-    textOf(childrenOf(profile, 'activation')[0], 'activeByDefault') === 'true'
+    textOf(childOf(profile, 'activation'), 'activeByDefault') === 'true'
   return itemsOf(root, 'profiles', 'profile').filter(isActive).reverse()
 }
 
@@ -148,7 +148,7 @@ function unblockedMirrors(root: XmlElement): readonly XmlElement[] {
   return itemsOf(root, 'mirrors', 'mirror').filter((each) => textOf(each, 'blocked') !== 'true')
 }
 
-function centralRepositories(parent: XmlElement): readonly XmlElement[] {
+function centralRepositories(parent: XmlElement | undefined): readonly XmlElement[] {
   const repositories = itemsOf(parent, 'repositories', 'repository')
   return repositories.filter((repository) => textOf(repository, 'id') === CENTRAL)
 }
@@ -158,8 +158,7 @@ function loginFlagsFor(id: string, settings: readonly Settings[]): string | unde
   const servers = settings.flatMap(({ root }) => itemsOf(root, 'servers', 'server'))
   const server = servers.find((each) => textOf(each, 'id') === id)
   if (textOf(server, 'username') !== undefined) return '--username <name> --password'
-  const [configuration] = childrenOf(server, 'configuration')
-  const headers = configuration ? itemsOf(configuration, 'httpHeaders', 'property') : []
+  const headers = itemsOf(childOf(server, 'configuration'), 'httpHeaders', 'property')
   const names = headers.flatMap((header) => textOf(header, 'name') ?? [])
   const name = names.find((each) => /^[\w-]*(?:authorization|token|key)$/i.test(each))
   return name && `--header ${name}`
@@ -227,11 +226,7 @@ async function readGradleUrl(lib: string): Promise<string | undefined> {
 async function readSuperPomUrl(lib: string): Promise<string | undefined> {
   for (const jar of await findFiles(lib, /^maven-(?:model-builder|.*impl)\b.*\.jar$/)) {
     const pom = await readFromJar(jar, /^org\/apache\/maven\/model\/pom-4[\d.]*\.xml$/)
-    if (pom === undefined) continue
-    const bytesMax = SETTINGS_BYTES_MAX
-    const parsed = parseXml(pom, { root: 'project', bytesMax, children: ['repositories'] })
-    if (!parsed.ok) continue
-    const [central] = centralRepositories(parsed.value)
+    const [central] = centralRepositories(tryReadPom(pom, ['repositories']))
     const url = textOf(central, 'url')
     if (url !== undefined) return url
   }
@@ -241,8 +236,4 @@ async function readSuperPomUrl(lib: string): Promise<string | undefined> {
 async function findFiles(directory: string, name: RegExp): Promise<readonly string[]> {
   const files = await readdir(directory).catch(() => [])
   return files.filter((file) => name.test(file)).map((file) => join(directory, file))
-}
-
-function itemsOf(root: XmlElement, list: string, item: string): readonly XmlElement[] {
-  return childrenOf(childrenOf(root, list)[0], item)
 }

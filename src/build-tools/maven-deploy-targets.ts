@@ -2,9 +2,9 @@
  * Determines where a module may deploy, without I/O. Profile activation is not evaluated, so each
  * result is a list of possible values.
  */
-import { elementsAt, textOf, type XmlElement } from '../maven/index.ts'
+import { elementsAt, gavOf, textOf, type XmlElement } from '../maven/index.ts'
 import type { MavenCommand } from './maven-command.ts'
-import { gavOf, type ProjectModule, textsAt } from './maven-project.ts'
+import { type ProjectModule, textsAt } from './maven-project.ts'
 
 /** A plugin that uploads artifacts itself, regardless of the deploy plugin's configuration. */
 export type PublishingPlugin = { readonly name: string; readonly url: string | undefined }

@@ -2,16 +2,20 @@
 import { existsSync } from 'node:fs'
 import { readdir, readFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
-import { POM_BYTES_MAX } from '../base/pom-limit.ts'
 import {
   artifactPath,
+  childOf,
   childrenOf,
   elementsAt,
-  type Gav,
+  GAV_ELEMENTS,
+  gavOf,
   isSameOrganisation,
   isValidGav,
-  parseXml,
+  MODULE_ELEMENTS,
+  modulesOf,
+  propertiesOf,
   textOf,
+  tryReadPom,
   type XmlElement,
 } from '../maven/index.ts'
 import { type MavenCommand, resolvePomFile } from './maven-command.ts'
@@ -31,6 +35,11 @@ export type ProjectModule = {
 /** Fetches a file by its path in a repository. */
 export type FetchPom = (path: string) => Promise<Uint8Array | undefined>
 
+type Build = Pick<
+  MavenCommand,
+  'isMaven' | 'flags' | 'properties' | 'userSettings' | 'globalSettings'
+>
+
 type LoadedPom = { readonly pom: XmlElement; readonly file?: string }
 
 /** Limit on modules read, well above the size of the largest builds. */
@@ -39,18 +48,12 @@ const MODULES_MAX = 5_000
 /** Limit on the parent chain, since parents can inherit from each other in a cycle. */
 const PARENTS_MAX = 20
 
-/** Limit on elements per POM, which the largest BOMs stay below. */
-const ELEMENTS_MAX = 100_000
-
 const PARSED_ELEMENTS = [
+  ...GAV_ELEMENTS,
+  ...MODULE_ELEMENTS,
   'modelVersion',
-  'parent',
-  'groupId',
-  'artifactId',
-  'version',
+  'prerequisites',
   'properties',
-  'modules',
-  'subprojects',
   'profiles',
   'build',
   'packaging',
@@ -69,12 +72,12 @@ export function textsAt(parents: readonly XmlElement[], path: string): readonly 
 export class MavenProject {
   /** The POMs that `modules` has not found. */
   readonly missingFiles: string[] = []
-  readonly #command: MavenCommand
+  readonly #command: Build
   readonly #fetch: FetchPom
   readonly #settings: readonly XmlElement[]
   readonly #parents = new Map<string, XmlElement | undefined>()
 
-  constructor(command: MavenCommand, fetch: FetchPom) {
+  constructor(command: Build, fetch: FetchPom) {
     this.#command = command
     this.#fetch = fetch
     this.#settings = [command.userSettings.root, command.globalSettings.root]
@@ -99,15 +102,12 @@ export class MavenProject {
       modules.push(module)
       const sections = module.layers.slice(0, 1).flatMap(({ pom, profiles }) => [pom, ...profiles])
       const names = [
-        ...textsAt(sections, 'modules/module'),
-        ...textsAt(sections, 'subprojects/subproject'),
+        ...sections.flatMap(modulesOf),
         ...(await discoverSubprojects(file, module.layers[0]?.pom)),
       ]
+      const properties = propertiesOf(sections)
       for (const name of names.slice(0, MODULES_MAX - files.size)) {
-        const path = name.replace(
-          /\$\{([^}]+)\}/g,
-          (whole, key) => textsAt(sections, `properties/${key}`)[0] ?? whole,
-        )
+        const path = name.replace(/\$\{([^}]+)\}/g, (whole, key) => properties.get(key) || whole)
         files.add(resolvePomFile(resolve(file, '..', path.replaceAll('\\', '/'))))
       }
     }
@@ -117,12 +117,12 @@ export class MavenProject {
   async #read(file: string): Promise<ProjectModule | undefined> {
     const bytes = await tryReadFile(file)
     if (bytes === undefined) return undefined
-    const modulePom = parsePom(bytes)
+    const modulePom = tryReadPom(bytes, PARSED_ELEMENTS)
     const layers: PomLayer[] = []
     let current: LoadedPom | undefined = modulePom && { pom: modulePom, file }
     while (current !== undefined && layers.length < PARENTS_MAX) {
       layers.push({ ...current, profiles: this.#profilesOf(current.pom) })
-      const [parent] = childrenOf(current.pom, 'parent')
+      const parent = childOf(current.pom, 'parent')
       if (parent === undefined) return { file, layers, isComplete: true }
       const isThirdParty = !isSameOrganisation(gavOf(parent).groupId, gavOf(current.pom).groupId)
       current =
@@ -134,7 +134,7 @@ export class MavenProject {
   }
 
   async #readLocalParent(parent: XmlElement, childFile?: string): Promise<LoadedPom | undefined> {
-    const relativePath = childrenOf(parent, 'relativePath')[0]?.text.trim() ?? '..'
+    const relativePath = childOf(parent, 'relativePath')?.text.trim() ?? '..'
     if (childFile === undefined || relativePath === '') return undefined
     const file = resolvePomFile(resolve(childFile, '..', relativePath))
     const pom = await this.#loadCached(file, () => tryReadFile(file))
@@ -163,7 +163,7 @@ export class MavenProject {
   }
 
   async #loadCached(key: string, load: () => Promise<Uint8Array | undefined>) {
-    if (!this.#parents.has(key)) this.#parents.set(key, parsePom(await load()))
+    if (!this.#parents.has(key)) this.#parents.set(key, tryReadPom(await load(), PARSED_ELEMENTS))
     return this.#parents.get(key)
   }
 
@@ -190,7 +190,7 @@ export class MavenProject {
 
 /** Applies Maven 4's rule: an aggregator without a list has every child folder with a POM. */
 async function discoverSubprojects(file: string, pom?: XmlElement): Promise<readonly string[]> {
-  const hasList = ['modules', 'subprojects'].some((name) => childrenOf(pom, name).length > 0)
+  const hasList = MODULE_ELEMENTS.some((name) => childOf(pom, name))
   const namespaceVersion = /POM\/([\d.]+)$/.exec(pom?.attributes?.['xmlns'] ?? '')?.[1]
   const modelVersion = textOf(pom, 'modelVersion') ?? namespaceVersion ?? '4.0.0'
   if (hasList || modelVersion === '4.0.0' || textOf(pom, 'packaging') !== 'pom') return []
@@ -198,25 +198,6 @@ async function discoverSubprojects(file: string, pom?: XmlElement): Promise<read
   return names.filter((name) => existsSync(join(dirname(file), name, 'pom.xml'))).sort()
 }
 
-/** Returns the coordinates of a `<project>` or `<parent>`, without expanding properties. */
-export function gavOf(element: XmlElement): Gav {
-  const [parent] = childrenOf(element, 'parent')
-  const inherited = (name: string) => textOf(element, name) ?? textOf(parent, name) ?? ''
-  const artifactId = textOf(element, 'artifactId') ?? ''
-  return { groupId: inherited('groupId'), artifactId, version: inherited('version') }
-}
-
 function tryReadFile(file: string): Promise<Uint8Array | undefined> {
   return readFile(file).catch(() => undefined)
-}
-
-function parsePom(bytes: Uint8Array | undefined): XmlElement | undefined {
-  if (bytes === undefined) return undefined
-  const pom = parseXml(bytes, {
-    root: 'project',
-    bytesMax: POM_BYTES_MAX,
-    elementsMax: ELEMENTS_MAX,
-    children: PARSED_ELEMENTS,
-  })
-  return pom.ok ? pom.value : undefined
 }

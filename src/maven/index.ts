@@ -19,7 +19,7 @@ export {
   type Wanted,
 } from './dependencies/lists/wanted.ts'
 export { isValidGav, type PomSource } from './dependencies/pom-source.ts'
-export { artifactIn, declarationsOf, elementsAt } from './dependencies/project/declarations.ts'
+export { artifactIn, declarationsOf } from './dependencies/project/declarations.ts'
 export {
   type DefaultVersions,
   defaultPluginsOf,
@@ -48,12 +48,33 @@ export { parseMetadataHint } from './model/metadata/metadata-hint.ts'
 export { renderMetadata } from './model/metadata/metadata-xml.ts'
 export { isSameOrganisation, organisationOf } from './model/organisation.ts'
 export { checkPath, encodePath } from './model/path.ts'
-export { escapeXml, type PomFacts, parsePom, synthesizePom } from './model/pom.ts'
+export {
+  escapeXml,
+  GAV_ELEMENTS,
+  gavOf,
+  MODULE_ELEMENTS,
+  modulesOf,
+  type PomFacts,
+  parsePom,
+  propertiesOf,
+  synthesizePom,
+  tryReadPom,
+} from './model/pom.ts'
 export { repositoryNameFor } from './model/repository-name.ts'
 export { parseSelector } from './model/selector.ts'
 export { baseVersionOf, isSnapshot, sortVersions } from './model/version.ts'
 export { parseVersionRange, type VersionRange } from './model/version-range.ts'
-export { childrenOf, decodeXml, parseXml, textOf, textsOf, type XmlElement } from './model/xml.ts'
+export {
+  childOf,
+  childrenOf,
+  decodeXml,
+  elementsAt,
+  itemsOf,
+  parseXml,
+  textOf,
+  textsOf,
+  type XmlElement,
+} from './model/xml.ts'
 export { groupIdOfDirectory, groupIdOfFile } from './policy/access/group-id.ts'
 export { blockReason, parseBlockTarget } from './policy/blocks/blocks.ts'
 export {

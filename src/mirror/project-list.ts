@@ -9,7 +9,7 @@ import { readMavenCommand, resolvePomFile } from '../build-tools/maven-command.t
 import { defaultsOfInstallation } from '../build-tools/maven-defaults.ts'
 import { findDirectoryWith, findLauncher } from '../build-tools/maven-launcher.ts'
 import { parseDefinitions } from '../build-tools/maven-options.ts'
-import { gavOf, MavenProject } from '../build-tools/maven-project.ts'
+import { MavenProject } from '../build-tools/maven-project.ts'
 import type { Environment } from '../client/caller.ts'
 import { type Failure, refused } from '../client/failure.ts'
 import type { SitePoms } from '../client/site-poms.ts'
@@ -18,6 +18,7 @@ import {
   childrenOf,
   declarationsOf,
   formatGa,
+  gavOf,
   organisationOf,
   type ProjectContext,
   ProjectNeeds,

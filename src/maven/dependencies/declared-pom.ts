@@ -1,7 +1,17 @@
-import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { Gav } from '../model/coordinates.ts'
-import { childrenOf, parseXml, textOf, type XmlElement, type XmlRefusal } from '../model/xml.ts'
+import {
+  GAV_ELEMENTS,
+  gavIn,
+  licencesOf,
+  MODULE_ELEMENTS,
+  modulesOf,
+  parentOf,
+  propertiesOf,
+  readPom,
+  relocationOf,
+} from '../model/pom.ts'
+import { childOf, itemsOf, textOf, type XmlElement, type XmlRefusal } from '../model/xml.ts'
 import type { Dependency } from './dependency.ts'
 import type { Withheld } from './pom-source.ts'
 import type { Activation } from './profile-activation.ts'
@@ -16,6 +26,8 @@ export type DeclaredPom = Sections & {
   readonly description: string | undefined
   readonly url: string | undefined
   readonly scmUrl: string | undefined
+  /** The required Maven version, which plugins such as JaCoCo's use for their dependencies. */
+  readonly mavenVersion?: string | undefined
   /**
    * True if child POMs append their artifactId to the inherited URL. Undefined inherits the
    * setting.
@@ -68,35 +80,28 @@ export function parseDeclaredPom(
   bytes: Uint8Array,
   needsPlugins = false,
 ): Result<DeclaredPom, XmlRefusal> {
-  const limits = { bytesMax: POM_BYTES_MAX, elementsMax: ELEMENTS_MAX }
-  const document = parseXml(bytes, { root: 'project', children: PARSED_ELEMENTS, ...limits })
+  const document = readPom(bytes, PARSED_ELEMENTS)
   if (!document.ok) return document
   const project = document.value
-  const parent = childAt(project, 'parent')
-  const relocation = childAt(project, 'distributionManagement', 'relocation')
+  const relocation = relocationOf(project)
   // Parse the plugins separately, so that a malformed configuration does not invalidate the rest.
   const canBeParent = textOf(project, 'packaging') === 'pom'
-  const build =
-    needsPlugins || canBeParent
-      ? parseXml(bytes, { root: 'project', children: ['build', 'reporting'], ...limits })
-      : undefined
+  const build = needsPlugins || canBeParent ? readPom(bytes, ['build', 'reporting']) : undefined
   return ok({
-    coordinates: parseGavElement(project),
-    parent: parent && parseGavElement(parent),
+    coordinates: gavIn(project),
+    parent: parentOf(project),
     packaging: textOf(project, 'packaging'),
     name: textOf(project, 'name'),
     description: textOf(project, 'description'),
     url: textOf(project, 'url'),
-    scmUrl: textOf(childAt(project, 'scm'), 'url'),
+    scmUrl: textOf(childOf(project, 'scm'), 'url'),
+    mavenVersion: textOf(childOf(project, 'prerequisites'), 'maven'),
     appendsToUrl: parseFlag(project, 'child.project.url.inherit.append.path'),
-    appendsToScmUrl: parseFlag(childAt(project, 'scm'), 'child.scm.url.inherit.append.path'),
-    licences: childrenOf(childAt(project, 'licenses'), 'license').map((licence) => ({
-      name: textOf(licence, 'name'),
-      url: textOf(licence, 'url'),
-    })),
-    relocation: relocation && parseGavElement(relocation),
-    profiles: childrenOf(childAt(project, 'profiles'), 'profile').map((profile) => ({
-      activation: parseActivation(childAt(profile, 'activation')),
+    appendsToScmUrl: parseFlag(childOf(project, 'scm'), 'child.scm.url.inherit.append.path'),
+    licences: licencesOf(project),
+    relocation: relocation && gavIn(relocation),
+    profiles: itemsOf(project, 'profiles', 'profile').map((profile) => ({
+      activation: parseActivation(childOf(profile, 'activation')),
       ...parseSections(profile),
     })),
     ...parseSections(project),
@@ -105,14 +110,9 @@ export function parseDeclaredPom(
   })
 }
 
-/** Limit on elements per POM: about as many as a BOM of `POM_BYTES_MAX` bytes has. */
-const ELEMENTS_MAX = 60_000
-
 const PARSED_ELEMENTS = [
-  'parent',
-  'groupId',
-  'artifactId',
-  'version',
+  ...GAV_ELEMENTS,
+  ...MODULE_ELEMENTS,
   'packaging',
   'name',
   'description',
@@ -124,21 +124,16 @@ const PARSED_ELEMENTS = [
   'dependencyManagement',
   'distributionManagement',
   'profiles',
-  'modules',
-  'subprojects',
+  'prerequisites',
 ]
 
 function parseSections(element: XmlElement): Sections {
-  const properties = childAt(element, 'properties')?.children ?? []
   return {
-    properties: new Map(properties.map(({ name, text }) => [name, text.trim()])),
+    properties: propertiesOf([element]),
     dependencies: parseDependencies(element),
-    managed: parseDependencies(childAt(element, 'dependencyManagement')),
+    managed: parseDependencies(childOf(element, 'dependencyManagement')),
     plugins: parsePlugins(element),
-    modules: [
-      ...childrenOf(childAt(element, 'modules'), 'module'),
-      ...childrenOf(childAt(element, 'subprojects'), 'subproject'),
-    ].map(({ text }) => text.trim()),
+    modules: modulesOf(element),
   }
 }
 
@@ -146,12 +141,12 @@ function parseSections(element: XmlElement): Sections {
 export const PLUGIN_GROUP = 'org.apache.maven.plugins'
 
 function parsePlugins(element: XmlElement): readonly Gav[] {
-  const build = childAt(element, 'build')
-  const sections = [build, childAt(build, 'pluginManagement'), childAt(element, 'reporting')]
-  const plugins = sections.flatMap((section) => childrenOf(childAt(section, 'plugins'), 'plugin'))
-  const extensions = childrenOf(childAt(build, 'extensions'), 'extension')
+  const build = childOf(element, 'build')
+  const sections = [build, childOf(build, 'pluginManagement'), childOf(element, 'reporting')]
+  const plugins = sections.flatMap((section) => itemsOf(section, 'plugins', 'plugin'))
+  const extensions = itemsOf(build, 'extensions', 'extension')
   return [...plugins, ...extensions].flatMap((each) => [
-    { ...parseGavElement(each), groupId: textOf(each, 'groupId') ?? PLUGIN_GROUP },
+    { ...gavIn(each), groupId: textOf(each, 'groupId') ?? PLUGIN_GROUP },
     ...parseDependencies(each),
   ])
 }
@@ -162,19 +157,19 @@ function parseFlag(element: XmlElement | undefined, attribute: string): boolean 
 }
 
 function parseDependencies(element: XmlElement | undefined): readonly DeclaredDependency[] {
-  return childrenOf(childAt(element, 'dependencies'), 'dependency').map((dependency) => ({
-    ...parseGavElement(dependency),
+  return itemsOf(element, 'dependencies', 'dependency').map((dependency) => ({
+    ...gavIn(dependency),
     type: textOf(dependency, 'type') ?? 'jar',
     classifier: textOf(dependency, 'classifier') ?? '',
     scope: textOf(dependency, 'scope') ?? '',
     optional: textOf(dependency, 'optional') ?? '',
     systemPath: textOf(dependency, 'systemPath') ?? '',
-    exclusions: childrenOf(childAt(dependency, 'exclusions'), 'exclusion').map(parseGavElement),
+    exclusions: itemsOf(dependency, 'exclusions', 'exclusion').map(gavIn),
   }))
 }
 
 function parseActivation(element: XmlElement | undefined): Activation {
-  const [os, property, file] = ['os', 'property', 'file'].map((name) => childAt(element, name))
+  const [os, property, file] = ['os', 'property', 'file'].map((name) => childOf(element, name))
   return {
     isDefault: textOf(element, 'activeByDefault')?.toLowerCase() === 'true',
     jdk: textOf(element, 'jdk'),
@@ -190,18 +185,6 @@ function parseActivation(element: XmlElement | undefined): Activation {
     },
     file: file && { exists: textOf(file, 'exists'), missing: textOf(file, 'missing') },
   }
-}
-
-function parseGavElement(element: XmlElement): Gav {
-  return {
-    groupId: textOf(element, 'groupId') ?? '',
-    artifactId: textOf(element, 'artifactId') ?? '',
-    version: textOf(element, 'version') ?? '',
-  }
-}
-
-function childAt(element: XmlElement | undefined, ...path: string[]): XmlElement | undefined {
-  return path.reduce((found, name) => childrenOf(found, name)[0], element)
 }
 
 /** Placeholder for a POM that cannot be read. */

@@ -6,7 +6,7 @@ import type { SystemProperties } from './profile-activation.ts'
 import { sharedResults } from './shared-results.ts'
 
 type Model = Pick<DeclaredPom, 'coordinates' | 'parent' | 'properties'> &
-  Partial<Pick<DeclaredPom, 'packaging' | 'name' | 'description' | 'url'>>
+  Partial<Pick<DeclaredPom, 'packaging' | 'name' | 'description' | 'url' | 'mavenVersion'>>
 
 /**
  * Length limit of an interpolated text, which stops exponential property expansion. Coordinates and
@@ -52,6 +52,7 @@ export class Interpolation {
         name,
         description,
         url,
+        'prerequisites.maven': pom.mavenVersion,
       }),
     )
   }

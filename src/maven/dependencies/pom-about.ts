@@ -1,13 +1,11 @@
-import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import type { Licence, PomMetadata } from '../../bundle-format/index.ts'
-import { formatGav } from '../model/coordinates.ts'
+import { formatGav, type Gav } from '../model/coordinates.ts'
+import { licencesOf, parentOf, tryReadPom } from '../model/pom.ts'
 import { spdxOf } from '../model/spdx.ts'
-import { childrenOf, parseXml, textOf } from '../model/xml.ts'
+import { textOf } from '../model/xml.ts'
 
 /** Depth limit that stops parent cycles. Real parent chains are shorter. */
 const PARENTS_MAX = 20
-
-type Gav = { readonly groupId: string; readonly artifactId: string; readonly version: string }
 
 type PomInfo = PomMetadata & { readonly parent: Gav | undefined }
 
@@ -49,23 +47,15 @@ export class PomAbout {
 const TEXT_LENGTH_MAX = 300
 
 function parsePomInfo(bytes: Uint8Array): PomInfo | undefined {
-  const children = ['parent', 'description', 'licenses']
-  const pom = parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX, children })
-  if (!pom.ok) return undefined
-  const [list] = childrenOf(pom.value, 'licenses')
-  const licences = childrenOf(list, 'license').map((each): Licence => {
-    const [name, url] = [normalizeText(textOf(each, 'name')), normalizeText(textOf(each, 'url'))]
+  const pom = tryReadPom(bytes, ['parent', 'description', 'licenses'])
+  if (pom === undefined) return undefined
+  const licences = licencesOf(pom).map((each): Licence => {
+    const [name, url] = [normalizeText(each.name), normalizeText(each.url)]
     return { name, url, spdx: spdxOf(name, url) }
   })
-  const [parent] = childrenOf(pom.value, 'parent')
-  const [groupId, artifactId, version] = ['groupId', 'artifactId', 'version'].map((name) =>
-    textOf(parent, name),
-  )
-  return {
-    description: normalizeText(textOf(pom.value, 'description')),
-    licences,
-    parent: groupId && artifactId && version ? { groupId, artifactId, version } : undefined,
-  }
+  const declared = parentOf(pom)
+  const parent = declared?.groupId && declared.artifactId && declared.version ? declared : undefined
+  return { description: normalizeText(textOf(pom, 'description')), licences, parent }
 }
 
 function normalizeText(text: string | undefined): string | undefined {

@@ -3,6 +3,6 @@ export { artifactPath, formatGa, formatGav, type Gav, parseCoordinates } from '.
 export { METADATA_FILE, readLayout } from './layout.ts'
 export { parseMetadataHint } from './metadata/metadata-hint.ts'
 export { isPublicEverywhere, organisationOf } from './organisation.ts'
-export { parsePom } from './pom.ts'
+export { parentOf, parsePom, tryReadPom } from './pom.ts'
 export { baseVersionOf, isSnapshot, sortVersions } from './version.ts'
-export { childrenOf, decodeXml, parseXml, textOf } from './xml.ts'
+export { decodeXml, textOf } from './xml.ts'

@@ -1,27 +1,98 @@
 import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import { ok, type Result } from '../../base/result.ts'
-import type { Coordinates } from './coordinates.ts'
-import { childrenOf, parseXml, textOf, type XmlElement, type XmlRefusal } from './xml.ts'
+import type { Coordinates, Gav } from './coordinates.ts'
+import {
+  childOf,
+  itemsOf,
+  parseXml,
+  textOf,
+  textsOf,
+  type XmlElement,
+  type XmlRefusal,
+} from './xml.ts'
+
+/**
+ * Parses a POM. Only the top-level elements named in `children` are read, by default all. The
+ * others, such as thousands of dependencies, are skipped, and may be malformed.
+ */
+export function readPom(bytes: Uint8Array, children?: readonly string[]) {
+  const limits = { bytesMax: POM_BYTES_MAX, elementsMax: ELEMENTS_MAX }
+  return parseXml(bytes, { root: 'project', children, ...limits })
+}
+
+/** Limit on elements per POM: about as many as a BOM of `POM_BYTES_MAX` bytes has. */
+const ELEMENTS_MAX = 60_000
+
+/** Parses a POM as `readPom` does. Returns undefined if it is missing or cannot be parsed. */
+export function tryReadPom(bytes: Uint8Array | undefined, children: readonly string[]) {
+  const pom = bytes && readPom(bytes, children)
+  return pom?.ok ? pom.value : undefined
+}
+
+/** The top-level elements that `gavOf` reads. */
+export const GAV_ELEMENTS = ['parent', 'groupId', 'artifactId', 'version']
+
+/** Returns the coordinates that an element itself has, as written. Missing ones are empty. */
+export function gavIn(element: XmlElement | undefined): Gav {
+  const field = (name: string) => textOf(element, name) ?? ''
+  return { groupId: field('groupId'), artifactId: field('artifactId'), version: field('version') }
+}
+
+/** Returns a POM's coordinates, including the inherited ones, without expanding properties. */
+export function gavOf(pom: XmlElement): Gav {
+  const { groupId, artifactId, version } = gavIn(pom)
+  const parent = gavIn(childOf(pom, 'parent'))
+  return { groupId: groupId || parent.groupId, artifactId, version: version || parent.version }
+}
+
+export function parentOf(pom: XmlElement | undefined): Gav | undefined {
+  const parent = childOf(pom, 'parent')
+  return parent && gavIn(parent)
+}
+
+export function relocationOf(pom: XmlElement | undefined): XmlElement | undefined {
+  return childOf(childOf(pom, 'distributionManagement'), 'relocation')
+}
+
+export function licencesOf(pom: XmlElement) {
+  const licences = itemsOf(pom, 'licenses', 'license')
+  return licences.map((each) => ({ name: textOf(each, 'name'), url: textOf(each, 'url') }))
+}
+
+/** Returns the properties of POMs or profiles, of which the earlier ones take precedence. */
+export function propertiesOf(sections: readonly XmlElement[]): Map<string, string> {
+  const all = sections.toReversed().flatMap((each) => childOf(each, 'properties')?.children ?? [])
+  return new Map(all.map(({ name, text }) => [name, text.trim()]))
+}
+
+/** The top-level elements that `modulesOf` reads. Maven 4 calls modules subprojects. */
+export const MODULE_ELEMENTS = ['modules', 'subprojects']
+
+/** Returns the module directories that a POM or profile lists. */
+export function modulesOf(section: XmlElement): readonly string[] {
+  return [
+    ...textsOf(childOf(section, 'modules'), 'module'),
+    ...textsOf(childOf(section, 'subprojects'), 'subproject'),
+  ]
+}
 
 /** Parses the POM fields that the server needs. It fetches no parent and replaces no property. */
 export function parsePom(bytes: Uint8Array): Result<PomFacts, XmlRefusal> {
-  const document = parseXml(bytes, {
-    root: 'project',
-    bytesMax: POM_BYTES_MAX,
-    children: PARSED_ELEMENTS,
-  })
+  const document = readPom(bytes, FACT_ELEMENTS)
   if (!document.ok) return document
   const project = document.value
-  const [parent] = childrenOf(project, 'parent')
+  const relocation = relocationOf(project)
+  const { groupId, artifactId, version } = literal(gavIn(childOf(project, 'parent')))
   return ok({
-    groupId: ifLiteral(textOf(project, 'groupId') ?? textOf(parent, 'groupId')),
-    artifactId: ifLiteral(textOf(project, 'artifactId')),
-    version: ifLiteral(textOf(project, 'version') ?? textOf(parent, 'version')),
+    ...literal(gavOf(project)),
     packaging: clip(textOf(project, 'packaging')) ?? 'jar',
     name: clip(textOf(project, 'name')),
     description: clip(textOf(project, 'description')),
-    relocation: parseRelocation(project),
-    parent: parseParent(parent),
+    relocation: relocation && {
+      ...literal(gavIn(relocation)),
+      message: clip(textOf(relocation, 'message')),
+    },
+    parent: groupId && artifactId ? { groupId, artifactId, version } : undefined,
   })
 }
 
@@ -78,12 +149,8 @@ export type Relocation = {
   readonly message: string | undefined
 }
 
-/** The top-level elements to parse. The rest, such as thousands of dependencies, is skipped. */
-const PARSED_ELEMENTS = [
-  'parent',
-  'groupId',
-  'artifactId',
-  'version',
+const FACT_ELEMENTS = [
+  ...GAV_ELEMENTS,
   'packaging',
   'name',
   'description',
@@ -93,27 +160,10 @@ const PARSED_ELEMENTS = [
 /** Limit on names and descriptions, which are shown on pages and stored in small records. */
 const PROSE_LENGTH_MAX = 1_024
 
-function parseParent(parent: XmlElement | undefined): Parent | undefined {
-  const groupId = ifLiteral(textOf(parent, 'groupId'))
-  const artifactId = ifLiteral(textOf(parent, 'artifactId'))
-  if (groupId === undefined || artifactId === undefined) return undefined
-  return { groupId, artifactId, version: ifLiteral(textOf(parent, 'version')) }
-}
-
-function parseRelocation(project: XmlElement): Relocation | undefined {
-  const [distribution] = childrenOf(project, 'distributionManagement')
-  const [relocation] = childrenOf(distribution, 'relocation')
-  if (relocation === undefined) return undefined
-  return {
-    groupId: ifLiteral(textOf(relocation, 'groupId')),
-    artifactId: ifLiteral(textOf(relocation, 'artifactId')),
-    version: ifLiteral(textOf(relocation, 'version')),
-    message: clip(textOf(relocation, 'message')),
-  }
-}
-
-function ifLiteral(text: string | undefined): string | undefined {
-  return text?.includes('${') ? undefined : text
+/** Omits the coordinates that are empty or contain a property. */
+function literal({ groupId, artifactId, version }: Gav) {
+  const known = (text: string) => (text === '' || text.includes('${') ? undefined : text)
+  return { groupId: known(groupId), artifactId: known(artifactId), version: known(version) }
 }
 
 function clip(text: string | undefined): string | undefined {

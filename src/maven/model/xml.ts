@@ -41,10 +41,26 @@ export function childrenOf(element: XmlElement | undefined, name: string): reado
   return element?.children.filter((child) => child.name === name) ?? []
 }
 
+/** Returns the first child with this name. */
+export function childOf(element: XmlElement | undefined, name: string): XmlElement | undefined {
+  return element?.children.find((child) => child.name === name)
+}
+
+/** Returns the items of a list, such as each `<plugin>` of `<plugins>`. */
+export function itemsOf(element: XmlElement | undefined, list: string, item: string) {
+  return childrenOf(childOf(element, list), item)
+}
+
+/** Returns the elements at a path such as `build/plugins/plugin`. */
+export function elementsAt(parents: readonly XmlElement[], path: string): readonly XmlElement[] {
+  return path
+    .split('/')
+    .reduce((found, name) => found.flatMap((each) => childrenOf(each, name)), parents)
+}
+
 /** Returns the trimmed text of the first child with this name, or undefined if missing or empty. */
 export function textOf(element: XmlElement | undefined, name: string): string | undefined {
-  const child = element?.children.find((each) => each.name === name)
-  return child?.text.trim() || undefined
+  return childOf(element, name)?.text.trim() || undefined
 }
 
 /** Returns the trimmed, non-empty texts of all children with this name. */
@@ -57,7 +73,7 @@ export type XmlOptions = {
   readonly bytesMax: number
   readonly elementsMax?: number
   /** The root's children to parse, by default all. Skipped children may be malformed inside. */
-  readonly children?: readonly string[]
+  readonly children?: readonly string[] | undefined
 }
 
 /** A parsed element. `text` excludes the text of its children. */

@@ -1,13 +1,13 @@
 /** Checks that consumers can use a staged version: its POM, its main file and its coordinates. */
 
-import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { readDescriptor } from '../dependencies/stored-poms.ts'
 import { moduleName, type SourceModule } from '../lifecycle/publication/module-plan.ts'
 import { idsOf } from '../model/artifact-ids.ts'
 import { isMainFile } from '../model/file-fact.ts'
+import { parentOf, propertiesOf, relocationOf, tryReadPom } from '../model/pom.ts'
 import type { Refusal } from '../model/refusal.ts'
-import { childrenOf, parseXml, textOf, type XmlElement } from '../model/xml.ts'
+import { textOf, type XmlElement } from '../model/xml.ts'
 import { contentOf, fileOfKind, type VersionFile } from '../read/stored-versions.ts'
 import { isQuarantined } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
@@ -37,7 +37,7 @@ export async function checkVersion(
   const pomFile = fileOfKind(files, 'pom')
   const bytes = pomFile && (await readDescriptor(store, pomFile))
   if (bytes?.ok === false) return bytes
-  const pom = bytes?.value && parseProject(bytes.value)
+  const pom = tryReadPom(bytes?.value, POM_ELEMENTS)
   const name = moduleName(module)
   const faults = pom === undefined ? [] : checkDeclaredVersion(module, pom)
   const gap = findDamage(store, module) ?? findGap(module, files, pom)
@@ -49,13 +49,6 @@ export async function checkVersion(
     return ok({ faults: [...faults, fault], warnings: [] })
   }
   return ok({ faults, warnings: [`${name} may be incomplete: ${gap.clause}.`] })
-}
-
-/** Parses the elements of a POM that the checks need. Returns undefined if that fails. */
-function parseProject(bytes: Uint8Array): XmlElement | undefined {
-  const options = { root: 'project', bytesMax: POM_BYTES_MAX, children: POM_ELEMENTS }
-  const parsed = parseXml(bytes, options)
-  return parsed.ok ? parsed.value : undefined
 }
 
 function findDamage(store: ArtifactStore, { files }: SourceModule): Gap | undefined {
@@ -74,9 +67,7 @@ function findGap(
     return { clause: `its POM ${baseNameOf(module)}.pom is missing`, isFatal: false }
   const kinds = files.map(({ layout }) => layout.coordinates)
   const packaging = textOf(pom, 'packaging') ?? 'jar'
-  const [distribution] = childrenOf(pom, 'distributionManagement')
-  const isRelocated = childrenOf(distribution, 'relocation').length > 0
-  if (packaging === 'pom' || isRelocated || kinds.some(isMainFile)) return undefined
+  if (packaging === 'pom' || relocationOf(pom) || kinds.some(isMainFile)) return undefined
   const extension = JAR_PACKAGINGS.includes(packaging) ? 'jar' : packaging
   // Native libraries often have only files with classifiers.
   const hasVariants = kinds.some(
@@ -93,21 +84,17 @@ function findGap(
  */
 function checkDeclaredVersion(module: SourceModule, pom: XmlElement): readonly string[] {
   const name = moduleName(module)
-  const [parent] = childrenOf(pom, 'parent')
-  const parentVersion = textOf(parent, 'version')
-  if (parentVersion?.includes('${')) {
+  const parent = parentOf(pom)
+  if (parent?.version.includes('${')) {
     return [
-      `${name} declares its parent's version as ${parentVersion}, which consumers cannot resolve. ` +
+      `${name} declares its parent's version as ${parent.version}, which consumers cannot resolve. ` +
         `${FLATTEN_ADVICE}`,
     ]
   }
   const declared = textOf(pom, 'version')
   if (!declared?.includes('${')) return []
-  const [properties] = childrenOf(pom, 'properties')
-  const resolved = declared.replace(
-    /\$\{([^}]+)\}/g,
-    (whole, key: string) => childrenOf(properties, key)[0]?.text.trim() ?? whole,
-  )
+  const properties = propertiesOf([pom])
+  const resolved = declared.replace(/\$\{([^}]+)\}/g, (whole, key) => properties.get(key) ?? whole)
   if (resolved === module.version) return []
   // A remaining property may be defined in the parent, or be nested in a property of this POM.
   const mayResolveFurther = parent !== undefined || resolved !== declared

@@ -1,19 +1,18 @@
-import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import type { Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { EffectivePoms, isUnknown } from '../../maven/dependencies/index.ts'
 import {
   artifactPath,
-  childrenOf,
   formatGa,
   formatGav,
   type Gav,
   isPublicEverywhere,
   METADATA_FILE,
   organisationOf,
+  parentOf,
   parseMetadataHint,
-  parseXml,
   textOf,
+  tryReadPom,
 } from '../../maven/model/index.ts'
 
 /** A POM that is about to be stored. */
@@ -50,19 +49,16 @@ export async function pomWarning(
 
 /** Detects a Maven 4 build POM. Maven 4 puts it in the jar, but deploys a separate consumer POM. */
 function checkMaven4({ bytes }: NewPom): PomWarning | undefined {
-  const children = ['modelVersion', 'parent']
-  const project = parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX, children })
-  if (!project.ok) return undefined
+  const project = tryReadPom(bytes, ['modelVersion', 'parent'])
   const next =
     'Deploy it with mvn deploy, or use --pom to specify the consumer POM that Maven 4 writes to target/.'
-  const [parent] = childrenOf(project.value, 'parent')
-  if (parent && ['groupId', 'artifactId', 'version'].some((name) => !textOf(parent, name))) {
+  if (Object.values(parentOf(project) ?? {}).includes('')) {
     return {
       reason: 'its <parent> is missing coordinates, so other builds cannot find the parent POM',
       next,
     }
   }
-  const model = textOf(project.value, 'modelVersion') ?? '4.0.0'
+  const model = textOf(project, 'modelVersion') ?? '4.0.0'
   if (model === '4.0.0') return undefined
   return { reason: `Maven 3 cannot read its modelVersion ${model}`, next }
 }

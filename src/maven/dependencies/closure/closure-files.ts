@@ -1,5 +1,3 @@
-import { utf8 } from '../../../base/bytes.ts'
-import { POM_BYTES_MAX } from '../../../base/pom-limit.ts'
 import {
   artifactPath,
   type Coordinates,
@@ -11,7 +9,7 @@ import {
 import { METADATA_FILE } from '../../model/layout.ts'
 import { parseMetadataHint } from '../../model/metadata/metadata-hint.ts'
 import { sortVersions } from '../../model/version.ts'
-import { childrenOf, decodeXml, parseXml, textOf } from '../../model/xml.ts'
+import { decodeXml } from '../../model/xml.ts'
 import { type Dependency, dependencyOn, fileOf } from '../dependency.ts'
 import type { Descriptor } from '../descriptors.ts'
 import { hasGradleMarker } from '../gradle-metadata.ts'
@@ -85,7 +83,7 @@ export class ClosureFiles implements PomSource {
       }
       if (hasGradleMarker(pom)) await this.#readModule(gav)
       if (decodeXml(pom).includes('<os>')) this.#withOsProfiles.add(formatGav(gav))
-      return withPrerequisite(pom)
+      return pom
     })
   }
 
@@ -208,29 +206,6 @@ export class ClosureFiles implements PomSource {
     if (withheld === undefined) this.skip(name, 'missing', `no repository has ${what}`)
     else this.skip(name, 'blocked', withheld.reason)
   }
-}
-
-/** Enough for a version or a property, and too little to inflate a POM. */
-const PREREQUISITE_LENGTH_MAX = 64
-
-const PREREQUISITE = /\$\{(?:project\.|pom\.)?prerequisites\.maven\}/g
-
-/**
- * Replaces references to the required Maven version, which plugins such as JaCoCo's use as the
- * version of dependencies. `EffectivePoms` does not read that element, since no library has it.
- */
-function withPrerequisite(pom: Uint8Array): Uint8Array {
-  const xml = decodeXml(pom)
-  if (xml.search(PREREQUISITE) < 0) return pom
-  const parsed = parseXml(pom, {
-    root: 'project',
-    children: ['prerequisites'],
-    bytesMax: POM_BYTES_MAX,
-  })
-  const version = parsed.ok && textOf(childrenOf(parsed.value, 'prerequisites')[0], 'maven')
-  if (!version || version.length > PREREQUISITE_LENGTH_MAX) return pom
-  // The declaration may name another encoding.
-  return utf8(xml.replace(/^<\?xml.*?\?>/s, '').replace(PREREQUISITE, () => version))
 }
 
 export function once<T>(results: Map<string, T>, key: string, compute: () => T): T {

@@ -3,9 +3,9 @@
  * a library need, and so omits the configuration of plugins and most profiles.
  */
 
-import { POM_BYTES_MAX } from '../../../base/pom-limit.ts'
 import { formatGa, type Gav } from '../../model/coordinates.ts'
-import { childrenOf, parseXml, textOf, type XmlElement } from '../../model/xml.ts'
+import { propertiesOf, readPom } from '../../model/pom.ts'
+import { childOf, childrenOf, elementsAt, textOf, type XmlElement } from '../../model/xml.ts'
 import { Budget, OverBudget } from '../budget.ts'
 import { PLUGIN_GROUP } from '../declared-pom.ts'
 import { type Dependency, dependencyOn, managementKey } from '../dependency.ts'
@@ -74,11 +74,10 @@ export async function readLayers(
   for (let gav = first; isValidGav(gav) && layers.length < layersMax; ) {
     const bytes = await source.pom(gav)
     if (!(bytes instanceof Uint8Array)) break
-    const parse = () => parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX })
-    const pom = sharedResults.parsed('xml', bytes, parse)
+    const pom = sharedResults.parsed('xml', bytes, () => readPom(bytes))
     if (!pom.ok) break
     layers.push({ pom: pom.value })
-    gav = artifactIn(childrenOf(pom.value, 'parent')[0])
+    gav = artifactIn(childOf(pom.value, 'parent'))
   }
   return layers
 }
@@ -112,7 +111,7 @@ export function declarationsOf(
 }
 
 function isDefault(profile: XmlElement): boolean {
-  return textOf(childrenOf(profile, 'activation')[0], 'activeByDefault') === 'true'
+  return textOf(childOf(profile, 'activation'), 'activeByDefault') === 'true'
 }
 
 function mayActivateItself(profile: XmlElement): boolean {
@@ -134,15 +133,15 @@ function declare(
 ): Declarations {
   const all = sections.map(({ pom }) => pom)
   const own = sections.filter(({ file }) => file !== undefined).map(({ pom }) => pom)
-  const defined = elementsAt(all.toReversed(), 'properties').flatMap(({ children }) => children)
-  const properties = new Map(defined.map(({ name, text }) => [name, text.trim()]))
+  const properties = propertiesOf(all)
   for (const [name, value] of userProperties) properties.set(name, value)
   const coordinates = artifactIn(project)
   // Maven 4 infers the coordinates that a module omits.
   const ancestors = [...childrenOf(project, 'parent'), ...all.filter((it) => it !== project)]
   const parent = ancestors.map((it) => artifactIn(it)).find(({ version }) => version !== '')
+  const mavenVersion = textOf(childOf(project, 'prerequisites'), 'maven')
   const interpolation = new Interpolation(
-    { coordinates, parent, properties },
+    { coordinates, parent, properties, mavenVersion },
     DETECTED_PROPERTIES,
     budget,
   )
@@ -259,11 +258,4 @@ export function withManagedVersion(own: Dependency, managed: readonly Dependency
     scope: own.scope || rule?.scope || 'compile',
     exclusions: own.exclusions.length > 0 ? own.exclusions : (rule?.exclusions ?? []),
   }
-}
-
-/** Returns the elements at a path such as `build/plugins/plugin`. */
-export function elementsAt(parents: readonly XmlElement[], path: string): readonly XmlElement[] {
-  return path
-    .split('/')
-    .reduce((found, name) => found.flatMap((each) => childrenOf(each, name)), parents)
 }

@@ -1,4 +1,3 @@
-import { text } from '../../../base/bytes.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import type { Needed, StoredVersion, Unreadable } from '../../dependencies/stored-needs.ts'
 import { readDescriptor } from '../../dependencies/stored-poms.ts'
@@ -50,7 +49,7 @@ export class UnreadablePoms {
     for (const file of files) {
       const bytes = await readDescriptor(store, file, SEARCHED_BYTES_MAX)
       if (!bytes.ok) return bytes
-      const source = bytes.value ? (decodeXml(bytes.value) ?? text(bytes.value)) : ''
+      const source = bytes.value ? decodeXml(bytes.value) : ''
       // A copy of the word does not keep the whole text in memory.
       for (const word of new Set(source.match(/[\w.-]+/g))) {
         this.addArtifactId(structuredClone(word), reason)

@@ -1,6 +1,14 @@
 import { ok, type Result } from '../../../base/result.ts'
 import type { PluginPrefix } from '../file-fact.ts'
-import { childrenOf, parseXml, textOf, textsOf, type XmlElement, type XmlRefusal } from '../xml.ts'
+import {
+  childOf,
+  itemsOf,
+  parseXml,
+  textOf,
+  textsOf,
+  type XmlElement,
+  type XmlRefusal,
+} from '../xml.ts'
 import type { Metadata, SnapshotBuild, SnapshotVersion } from './metadata.ts'
 
 /** Parses an untrusted `maven-metadata.xml`, from a client's upload or another repository. */
@@ -11,8 +19,8 @@ export function parseMetadataHint(bytes: Uint8Array): Result<MetadataHint, XmlRe
 
 /** Extracts the metadata from the root element of a `maven-metadata.xml`. */
 export function extractMetadata(metadata: XmlElement): MetadataHint {
-  const [versioning] = childrenOf(metadata, 'versioning')
-  const [versions] = childrenOf(versioning, 'versions')
+  const versioning = childOf(metadata, 'versioning')
+  const versions = childOf(versioning, 'versions')
   return {
     ...pick(metadata, ['groupId', 'artifactId', 'version']),
     ...pick(versioning, ['latest', 'release', 'lastUpdated']),
@@ -46,20 +54,11 @@ function pick<Name extends string>(
   return picked
 }
 
-function itemsOf(
-  element: XmlElement | undefined,
-  list: string,
-  item: string,
-): readonly XmlElement[] {
-  const [items] = childrenOf(element, list)
-  return childrenOf(items, item)
-}
-
 /**
  * Parses `<snapshot>`. Ignores a build without a timestamp, which comes from a local repository.
  */
 function parseSnapshot(versioning: XmlElement | undefined): { readonly snapshot?: SnapshotBuild } {
-  const [snapshot] = childrenOf(versioning, 'snapshot')
+  const snapshot = childOf(versioning, 'snapshot')
   const timestamp = textOf(snapshot, 'timestamp')
   const buildNumber = textOf(snapshot, 'buildNumber') ?? '0'
   if (timestamp === undefined || !/^[0-9]{1,15}$/.test(buildNumber)) return {}
