@@ -19,8 +19,8 @@ type Answer = { status: number; body: string }
 const TIMEOUT_MS = 12_000
 
 /** Reads of each node after a withdrawal, and the time between them. */
-const READS = 5
-const READ_PAUSE_MS = 10
+const READS = 10
+const READ_PAUSE_MS = 5
 
 /** Answers that may be others a moment later, or at another node. 0 stands for no answer. */
 const PASSING = new Set([0, 503, 507])
