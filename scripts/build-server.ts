@@ -50,6 +50,12 @@ export const SALVAGE_COPY: Executable = {
   directory: 'dist/node',
 }
 
+/** A node starts this as the owner of a data directory. */
+export const SNAPSHOT: Executable = {
+  entry: 'src/platform/data/snapshot.process.ts',
+  directory: 'dist/data',
+}
+
 /** Code splitting defers loading the request code, because most instances are usually idle. */
 export const MODULE_HOST: Executable = {
   entry: 'src/platform/launch/module-host.driver.ts',

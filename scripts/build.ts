@@ -26,6 +26,7 @@ import {
   SALVAGE_COPY,
   SERVICES,
   type Service,
+  SNAPSHOT,
   TRANSFER,
 } from './build-server.ts'
 import { buildManual } from './manual/build.ts'
@@ -61,6 +62,9 @@ await writeOutput(RUNNER.directory, runnerEntryPoint)
 for (const program of [TRANSFER, SALVAGE_COPY]) {
   await writeOutput(program.directory, (await bundleWithLicences(program)).slice(-1))
 }
+
+const snapshot = await bundleWithLicences(SNAPSHOT)
+await writeOutput(SNAPSHOT.directory, snapshot.slice(-1))
 
 const host = await bundleWithLicences(MODULE_HOST)
 await writeOutput(MODULE_HOST.directory, [packRetainedModules(host), ...host])

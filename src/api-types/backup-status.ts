@@ -37,6 +37,8 @@ export const getBackupStatus = endpoint({
   response: z.object({
     /** Start time of the last complete backup, whether scheduled or manual. */
     lastMs: z.optional(z.number()),
+    /** The data of applications that the latest backup could not copy. */
+    excluded: z.optional(z.array(z.string())),
     /** Whether the server was restored, and has not taken over yet. */
     isHeld: z.optional(z.boolean()),
     schedules: z.array(z.extend(ScheduleStatus, { node: z.string() })),

@@ -32,6 +32,16 @@ const EmptyObject = z.object({})
  */
 const STEP = { right: 'administer', audit: false } as const
 
+export const copyData = endpoint({
+  ...STEP,
+  method: 'PUT',
+  path: '/backup/data',
+  summary:
+    'Copy the data directories and persistent caches for a backup. Repeat the request with the same `run` until it is done',
+  query: z.object({ run: z.uuid() }),
+  response: z.object({ isDone: z.boolean(), excluded: z.optional(z.array(z.string())) }),
+})
+
 export const beginBackup = endpoint({
   ...STEP,
   method: 'POST',

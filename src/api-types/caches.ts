@@ -36,9 +36,19 @@ export const listCaches = adminSpec({
 
 export const listPersistentCaches = adminSpec({
   name: 'persistent',
-  description: 'List the persistent caches, which are excluded from backups',
+  description: 'List the persistent caches',
   right: 'administer',
   readOnly: true,
+  input: z.object({}),
+  output: z.object({ items: z.array(z.string()) }),
+})
+
+export const backUpCaches = adminSpec({
+  name: 'back-up',
+  description:
+    'Copy the persistent caches that this node leads for a backup, and list the failures',
+  right: 'administer',
+  audit: { action: 'backup', subject: 'persistent caches' },
   input: z.object({}),
   output: z.object({ items: z.array(z.string()) }),
 })

@@ -87,3 +87,6 @@ export const upgradeService = endpoint({
   status: 202,
   response: Service,
 })
+
+/** The response of a service's `data_method`. */
+export const DataMethodOutput = z.object({ items: z.array(z.string()) })

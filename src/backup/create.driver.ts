@@ -3,6 +3,7 @@
  * writes the table of contents last. Objects that are already in the directory are reused, so
  * backups are incremental and an interrupted backup can be resumed.
  */
+import { randomUUID } from 'node:crypto'
 import { shellWord } from '../base/shell-word.ts'
 import type { ObjectStore } from '../storage/s3-client/index.ts'
 import {
@@ -79,14 +80,17 @@ export async function createBackup(options: CreateOptions): Promise<CreatedBacku
       `Specify a file outside ${directory.path}.`,
     )
   }
-  const start = await source.begin()
+  // The lease would keep the replaced parts of the copies, and bring them into this backup.
+  const { excluded, durationMs } = await copyData(options)
+  const begun = await source.begin()
+  const start = { ...begun, excluded: excluded ?? begun.excluded }
   let lock: DirectoryLock | undefined
   let created: CreatedBackup | undefined
   // Failed renewals are ignored here. Only the final renewal, before completion, must succeed.
   const renew = () => Promise.allSettled([source.renew(start.lease), lock?.refresh()])
   const timer = setInterval(renew, RENEW_MS).unref()
   try {
-    const createdMs = start.nowMs ?? Date.now()
+    const createdMs = (start.nowMs ?? Date.now()) - durationMs
     const control = await source.control()
     const read = async (key: string) => control.find((record) => record.key === key)?.value
     if (directory.store !== undefined) await options.requireOutside(directory.store, read)
@@ -110,6 +114,17 @@ export async function createBackup(options: CreateOptions): Promise<CreatedBacku
     const endingLease = source.end(start.lease, isComplete ? backup.createdMs : undefined)
     // Failures are ignored: the lease and the lock both expire on their own.
     await Promise.allSettled([endingLease, lock?.release()])
+  }
+}
+
+async function copyData({ source, signal, onProgress }: CreateOptions) {
+  const run = randomUUID()
+  const startMs = performance.now()
+  for (;;) {
+    const { isDone, excluded } = await source.copyData(run)
+    if (isDone) return { excluded, durationMs: Math.floor(performance.now() - startMs) }
+    signal?.throwIfAborted()
+    onProgress?.('data of applications', 0)
   }
 }
 

@@ -6,6 +6,11 @@ import type { BlobReference, Digest } from '../base/ids.ts'
 import type { ControlRecord, Group } from './contents.ts'
 
 export interface BackupSource {
+  /**
+   * Makes the nodes copy their data directories and persistent caches into the stores that a backup
+   * reads. Call it with the same `run` until it is done.
+   */
+  copyData(run: string): Promise<DataCopyProgress>
   /** Starts a backup. Blob deletion is paused until the returned lease is released or expires. */
   begin(): Promise<BackupStart>
   /**
@@ -28,6 +33,12 @@ export interface BackupSource {
   page(query: PageQuery): Promise<SourcePage | undefined>
   /** Fills `into` with a blob's bytes from offset `start`. Returns false if they are unreadable. */
   readBlob(digest: Digest, start: number, into: Uint8Array): Promise<boolean>
+}
+
+export type DataCopyProgress = {
+  readonly isDone: boolean
+  /** What could not be copied. It replaces `BackupStart.excluded`. */
+  readonly excluded?: readonly string[] | undefined
 }
 
 export type BackupStart = {

@@ -57,6 +57,12 @@ export const BUNDLE_SIGNING_KEY = 'mirror/signing-key'
  */
 export const COUNT_GAP_PREFIX = 'downloads/unwritten/'
 
+/**
+ * Control key that a restore sets for each service with a `data_method`, within the service's own
+ * keys. Its value is the backup's id.
+ */
+export const SERVICE_RESTORE_KEY = 'nodes/restore'
+
 /** Prefix of each token's key. */
 export const TOKEN_PREFIX = 'tokens/'
 

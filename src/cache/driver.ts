@@ -15,6 +15,7 @@ import { adminMethods } from './control/admin-methods.ts'
 import { Administration } from './control/administration.driver.ts'
 import { reportOf } from './control/administration.ts'
 import { type ClusterView, configOf, statusOf } from './control/service-config.ts'
+import { CacheBackups } from './persistent/cache-backups.disk.ts'
 import { CacheFiles } from './persistent/cache-files.disk.ts'
 import { type ProcessUsage, Service } from './redis/index.ts'
 import type { ConnectionParts } from './redis/server/client-connection.tcp.ts'
@@ -62,6 +63,9 @@ export const slice: Slice = {
       seed: [randomBytes(4).readInt32LE(), randomBytes(4).readInt32LE()],
     })
     files.restore(caches)
+    const backups = new CacheBackups(context, caches, files)
+    await backups.open()
+    const load = backups.loadPatiently.bind(backups)
     const tokens = new TokenCheck({ feed, clock: { nowMs: Date.now }, timers: systemClock })
     const password = randomBytes(32).toString('hex')
     const users = new Users(environment.isLocal, tokens, password)
@@ -95,17 +99,18 @@ export const slice: Slice = {
         for (const cache of caches.list()) caches.applySettings(cache)
         return
       }
-      group ??= joinGroup(cluster, service, { boot: listener.boot, caches, links, changed })
+      group ??= joinGroup(cluster, service, { boot: listener.boot, caches, links, changed, load })
       group.use(cluster)
       changed()
     })
+    if (group === undefined) for (const name of backups.unloaded) await backups.load(name)
     await listener.listen(bind)
     const create = (cache: string) => {
       // In a cluster, the primary creates a cache on first use.
       if (group === undefined) caches.open(cache)
     }
     loopback = new LoopbackClients({ port, password, create })
-    administration = new Administration(caches, () => group)
+    administration = new Administration(caches, () => group, backups)
     startJobs(context, caches)
   },
 

@@ -232,6 +232,8 @@ export const FEATURES = {
   'restore-hold': 13,
   /** Claims on `<organisation>.*`, and `isBuilt` in records. Ungated: older nodes ignore both. */
   'organisation-claims': 13,
+  /** The request `copy-data`, the `copy` of a data directory, and slices with `backup`. */
+  'data-copies': 13,
   /** `failOn` in stage records. Ungated: older nodes keep it, and check what the request names. */
   'stage-gates': 13,
   /** `READ_LEASE_CHANNEL`. Older nodes neither grant leases nor confirm withdrawals. */

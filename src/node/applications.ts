@@ -22,7 +22,6 @@ import { VERSION } from './program-version.ts'
 import { readRemotesReport, refreshIndexerReport } from './repository-reports.ts'
 import { serveContexts } from './service-contexts.ts'
 import { bundledServices, compareVersions, outdatedService } from './services/bundled.ts'
-import { listLocalData } from './services/local-data.ts'
 import type { NodeServices } from './services/node-services.ts'
 import { routerPublicHostOf } from './services/router-address.ts'
 import { platformCall, ServiceAdmin } from './services/service-admin.ts'
@@ -61,8 +60,6 @@ export type Applications = {
   setQueryHandlers(handlers: QueryHandlers): void
   /** Returns all services with their admin methods. Services inside the node come first. */
   adminServices(): readonly AdminService[]
-  /** Describes the application and service data that backups do not include. */
-  readonly localData: () => Promise<readonly string[]>
   /** Closes the connections of instances and services, which reconnect to the next node process. */
   disconnect(): Promise<void>
   /**
@@ -164,7 +161,6 @@ export function createApplications(
       })),
       ...admin.services(),
     ],
-    localData: () => listLocalData(platform, connections),
     clusterFailed: cluster.failed.then(async (cause) => {
       if (cause instanceof AetherError && ['membership-lost', 'drained'].includes(cause.code)) {
         // Stop the runner too. Otherwise a service without a lease would run forever, and keep its

@@ -8,7 +8,7 @@ import { newRequestId } from './request-id.ts'
 
 export function backupPartsOf(
   { control, map, transfer, deletionClock, isKnownByAll }: Cluster,
-  localData: BackupParts['localData'],
+  dataCopies: BackupParts['dataCopies'],
 ): BackupParts {
   return {
     control,
@@ -18,7 +18,7 @@ export function backupPartsOf(
     map,
     version: VERSION,
     newRequestId,
-    localData,
+    dataCopies,
     auditPartitions: recentAuditPartitions,
   }
 }

@@ -112,7 +112,7 @@ export function mountApi(
     version: backupParts.version,
     newRequestId: backupParts.newRequestId,
     auditPartitions: backupParts.auditPartitions,
-    localData: applications.localData,
+    dataCopies: backupParts.dataCopies,
     platform: applications.platform,
     calls: applications.calls,
     certificates: applications.certificates,

@@ -188,7 +188,7 @@ function wireNode(parts: NodeParts, options: NodeOptions): WiredParts {
   authenticator.useInstances(platform.credentials)
   accessChanges.listen(() => platform.changes.notify())
 
-  const backupParts = backupPartsOf(cluster, applications.localData)
+  const backupParts = backupPartsOf(cluster, applications.platform.dataCopies)
   const backups = createBackups(parts, options, backupParts)
   applications.setQueryHandlers(createQueryHandlers(parts, options, { backups, access }))
 

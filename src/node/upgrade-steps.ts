@@ -3,13 +3,7 @@ import { parseJsonObject } from '../base/json.ts'
 import { TOKEN_PREFIX } from '../base/stored-names.ts'
 import type { StoredControl } from '../cluster/data-check.driver.ts'
 import { reasonForNoUsers } from '../platform/agent/os-users.process.ts'
-import {
-  BLUEPRINTS,
-  decodeBlueprintRecord,
-  decodeRecords,
-  describeCutOffRoutes,
-  PLATFORM,
-} from '../platform/index.ts'
+import { decodeRecords, describeCutOffRoutes, PLATFORM } from '../platform/index.ts'
 import type { Bundled } from '../platform/services/catalog.driver.ts'
 import { GRANT_PREFIX } from './access/grant-store.ts'
 import { isLoopback } from './access/guard.ts'
@@ -22,6 +16,8 @@ import type { Config } from './config/config.ts'
 import { containsData } from './config/data-directory.ts'
 import { trustsLoopback } from './local-only.ts'
 import { findServiceTable, selectKeys } from './services/service-settings.ts'
+
+type Records = ReturnType<typeof decodeRecords>
 
 /**
  * Returns the steps, until all members have started with this release. Without `control`, which
@@ -36,18 +32,18 @@ export function upgradeSteps(
     ? control.applied.list(TOKEN_PREFIX).length === 0
     : !containsData(config.data)
   if (isNew || control?.isKnownByAll('sign-in-links')) return []
+  const records = decodeRecords(control?.applied.list(PLATFORM) ?? [])
   const oidc = config.signIn?.oidc
   return [
     loopbackStep(config, control),
     metricsStep(config, control),
-    evictionStep(control),
+    evictionStep(records),
+    backupStep(config, records),
     aliasStep(config),
     releaseTokenStep(config, control),
     oidc && whyOpenToAnyone(oidc),
     ...services.map((service) => plainPortStep(config, service)),
-    ...describeCutOffRoutes(decodeRecords(control?.applied.list(PLATFORM) ?? [])).map(
-      (effect) => `after aether infra upgrade, ${effect}`,
-    ),
+    ...describeCutOffRoutes(records).map((effect) => `after aether infra upgrade, ${effect}`),
   ].flatMap((step) => step ?? [])
 }
 
@@ -76,13 +72,17 @@ function metricsStep(config: Config, control: StoredControl | undefined): string
   )
 }
 
-function evictionStep(control: StoredControl | undefined): string | undefined {
-  const blueprints = (control?.applied.list(BLUEPRINTS) ?? []).map(
-    ({ key, value }) =>
-      [key.slice(BLUEPRINTS.length), { record: decodeBlueprintRecord(value) }] as const,
-  )
-  const change = describeEvictionChange(new Map(blueprints))
+function evictionStep({ blueprints }: Records): string | undefined {
+  const change = describeEvictionChange(blueprints)
   return change && `${change.detail}. ${change.next}`
+}
+
+function backupStep(config: Config, { directories }: Records): string | undefined {
+  if (config.backup === undefined || directories.size === 0) return undefined
+  return (
+    'backups now copy the data directories of applications, and keep the latest copy on the nodes too. ' +
+    'Check that both have the disk space, or set backup = false for a slice after the upgrade'
+  )
 }
 
 function aliasStep(config: Config): string | undefined {

@@ -1,4 +1,5 @@
 import type { Job } from '../base/jobs.ts'
+import type { PieceStore } from '../base/piece-store.ts'
 import { Agent } from './agent/agent.driver.ts'
 import { InstalledJavas } from './agent/installed-javas.driver.ts'
 import { InstanceCredentials } from './agent/instance-credentials.tcp.ts'
@@ -28,6 +29,7 @@ type Parts = {
   readonly peers: PlatformPeers
   readonly statusReports: StatusReports
   readonly jars: JarFiles
+  readonly pieces: PieceStore
   readonly routes: RouteTables
   readonly load: LoadMeter
   /** Reports whether this node has learned about the cluster's instances since it started. */
@@ -52,7 +54,7 @@ export class LocalInstances {
 
   constructor(options: Options, parts: Parts) {
     const { self, directory, host, url, jobs, report } = options
-    const { state, statusReports, jars, load, isKnown, taskConnection } = parts
+    const { state, statusReports, jars, pieces, load, isKnown, taskConnection } = parts
     this.#options = options
     this.#parts = parts
     const isolation = new Isolation(directory)
@@ -75,7 +77,16 @@ export class LocalInstances {
         return this.connection.mayHaveInstances || taskConnection().mayHaveInstances
       },
     })
-    this.preparation = new Preparation({ self, directory, state, jars, isolation, host, url })
+    this.preparation = new Preparation({
+      self,
+      directory,
+      state,
+      jars,
+      pieces,
+      isolation,
+      host,
+      url,
+    })
     this.agent = this.#createAgent()
     this.javas = new InstalledJavas({
       state,

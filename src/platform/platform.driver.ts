@@ -3,6 +3,7 @@ import type { BlueprintStatus, Instance } from '../api-types/blueprints.ts'
 import { ChangeSignal } from '../base/change-signal.ts'
 import type { NodeId } from '../base/ids.ts'
 import type { Job } from '../base/jobs.ts'
+import { PieceStore } from '../base/piece-store.ts'
 import { ok, type Result } from '../base/result.ts'
 import { systemClock } from '../base/system-clock.driver.ts'
 import { releasedHostFields } from '../compat/index.ts'
@@ -16,6 +17,7 @@ import { SERVICE_OWNER } from './agent/workloads.ts'
 import { Autoscaler } from './autoscaler/autoscaler.driver.ts'
 import { LoadMeter } from './autoscaler/load-meter.ts'
 import { SliceMaps } from './calls/slice-maps.driver.ts'
+import { DataCopies } from './data/data-copies.driver.ts'
 import { DataDirectories } from './data/data-directories.driver.ts'
 import { directoryDisk } from './data/directories.disk.ts'
 import { ClientKeys } from './deployments/client-keys.driver.ts'
@@ -58,6 +60,7 @@ export class Platform {
   readonly jars: JarFiles
   readonly secrets: Secrets
   readonly directories: DataDirectories
+  readonly dataCopies: DataCopies
   readonly clientKeys: ClientKeys
   readonly history: PlatformHistory
   readonly logs: InstanceLogs
@@ -113,7 +116,9 @@ export class Platform {
     this.clientKeys = new ClientKeys({ control, state, newRequestId, isKnownByAll })
     this.registered = new RouteRegistry({ control, state, newRequestId, isKnownByAll })
     this.routes = new RouteTables({ self, state, statusReports })
+    const pieces = new PieceStore(options)
     this.#local = new LocalInstances(options, {
+      pieces,
       state,
       peers,
       statusReports,
@@ -134,6 +139,14 @@ export class Platform {
       state,
       disk: directoryDisk(directory),
       isRunning: (id) => this.own().some((it) => it.id === id),
+    })
+    this.dataCopies = new DataCopies(options, {
+      state,
+      peers,
+      store: pieces,
+      directories: this.directories,
+      pidOf: (id) => this.own().find((it) => it.id === id)?.pid,
+      stopping: this.stopping,
     })
     const services = createServices(options, {
       state,
@@ -421,6 +434,8 @@ export class Platform {
         return this.#options.learnLocations(request.locations)
       case 'delete-data':
         return this.#serviceParts.dataDeletion.deleteDirectories(request.blueprint)
+      case 'copy-data':
+        return this.dataCopies.pollLocal(request.run)
       case 'task-log':
         return this.#taskParts.readLocalLog(request.id, request.from)
       case 'log': {

@@ -55,6 +55,7 @@ const UNSUPPORTED = {
   'class-paths': 'does not support thin jars yet',
   'config-secrets': 'does not support secrets in config yet',
   'data-directories': 'does not support managing the data directories of slices yet',
+  'data-copies': 'does not support the backup setting of slices yet',
   'java-versions': 'does not keep the Java version of a revision yet',
   'client-keys': 'cannot yet rotate the keys that blueprints use to access services',
   'service-descriptors': 'does not support services defined by a service.toml file yet',

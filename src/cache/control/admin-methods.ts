@@ -1,4 +1,5 @@
 import {
+  backUpCaches,
   clearCache,
   getCache,
   listCaches,
@@ -12,6 +13,7 @@ import type { CacheList, CacheLookup } from './administration.ts'
 export type CacheAdministration = {
   readonly memory: { readonly usedBytes: number; readonly bytesMax: number }
   list(): Promise<CacheList>
+  backUp(): Promise<readonly string[]>
   stats(name: string): Promise<CacheLookup>
   clear(name: string): Promise<CacheLookup>
   purge(blueprint: string): Promise<Result<Record<string, never>, AdminRefusal>>
@@ -38,6 +40,11 @@ export function adminMethods(current: () => CacheAdministration | undefined): Ad
         ...list.silent.map((node) => `any persistent caches on ${node}, which did not respond`),
       ]
       return ok({ items })
+    }),
+
+    defineAdminMethod(backUpCaches, async () => {
+      const items = await current()?.backUp()
+      return items === undefined ? STARTING : ok({ items })
     }),
 
     defineAdminMethod(getCache, async ({ name }) => (await current()?.stats(name)) ?? STARTING),

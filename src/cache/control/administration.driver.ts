@@ -1,6 +1,7 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import type { AdminRefusal } from '../../slice/index.ts'
 import type { Caches } from '../caches.ts'
+import type { CacheBackups } from '../persistent/cache-backups.disk.ts'
 import type { Group } from '../replication/group.driver.ts'
 import {
   type CacheList,
@@ -15,8 +16,10 @@ import {
 export class Administration {
   readonly #caches: Caches
   readonly #group: () => Group | undefined
+  readonly #backups: CacheBackups | undefined
 
-  constructor(caches: Caches, group: () => Group | undefined) {
+  constructor(caches: Caches, group: () => Group | undefined, backups?: CacheBackups) {
+    this.#backups = backups
     this.#caches = caches
     this.#group = group
   }
@@ -43,6 +46,10 @@ export class Administration {
     return findCache(await this.list(), name)
   }
 
+  async backUp(): Promise<readonly string[]> {
+    return (await this.#backups?.backUp(this.#group())) ?? []
+  }
+
   /** Deletes the caches of a deleted blueprint in all processes. */
   async purge(blueprint: string): Promise<Result<Record<string, never>, AdminRefusal>> {
     // `isOrphaned` takes a cache name, but uses only its blueprint part.
@@ -50,6 +57,7 @@ export class Administration {
       const detail = `${blueprint} still requires caching`
       return err({ kind: 'conflict', detail, next: 'aether cache clear <cache>' })
     }
+    await this.#backups?.purge(blueprint)
     this.#caches.purge(blueprint)
     const { silent = [] } = (await this.#group()?.askAll('aether.purge', blueprint)) ?? {}
     if (silent.length === 0) return ok({})

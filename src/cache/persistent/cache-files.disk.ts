@@ -31,9 +31,18 @@ export class CacheFiles implements Journals {
     const existing = this.#journals.get(name)
     if (existing !== undefined) return existing
     const warn = (reason: string) => this.#warn(`${name}: ${reason}`)
-    const journal = new CacheJournal({ path: join(this.#directory, fileOf(name)), cache, warn })
+    const journal = new CacheJournal({ path: this.pathOf(name), cache, warn })
     this.#journals.set(name, journal)
     return journal
+  }
+
+  pathOf(name: string): string {
+    return join(this.#directory, fileOf(name))
+  }
+
+  /** Resolves when the cache's changes so far are durable. */
+  async sync(name: string): Promise<void> {
+    await this.#journals.get(name)?.sync()
   }
 
   delete(name: string): void {

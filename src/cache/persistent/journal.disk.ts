@@ -140,6 +140,12 @@ export class CacheJournal implements Journal {
     })
   }
 
+  async sync(): Promise<void> {
+    this.write()
+    if (this.#isIncomplete) throw new Error('its journal cannot be written')
+    await this.#file?.sync()
+  }
+
   /** Stops recording changes, then syncs and closes the file. */
   async close(): Promise<void> {
     this.write()

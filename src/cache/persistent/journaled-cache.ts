@@ -11,9 +11,11 @@ export type Journal = Omit<Changes, 'configured' | 'claim'> & {
 /** An in-memory cache that also writes its changes to a journal, if it has one. */
 export class JournaledCache extends MemoryCache {
   journal: Journal | undefined
+  /** Number of entries and items that did not fit. */
+  refusedCount = 0
 
   override put(key: Span, value: Span, kind: Kind, expiryMs: number): boolean {
-    if (!super.put(key, value, kind, expiryMs)) return false
+    if (!super.put(key, value, kind, expiryMs)) return this.#refuse()
     // A small cache may already have evicted the new entry.
     if (this.journal !== undefined && this.peek(key) !== 0) {
       this.journal.put(key, value, kind, expiryMs)
@@ -34,7 +36,7 @@ export class JournaledCache extends MemoryCache {
   }
 
   override putItem(entry: Entry, key: Span, value: Span): boolean {
-    if (!super.putItem(entry, key, value)) return false
+    if (!super.putItem(entry, key, value)) return this.#refuse()
     this.journal?.putItem(this.#keySpanOf(entry), key, value)
     return true
   }
@@ -58,6 +60,11 @@ export class JournaledCache extends MemoryCache {
   protected override beforeRemoval(reason: Removal, entry: Entry): void {
     this.journal?.delete(this.#keySpanOf(entry))
     super.beforeRemoval(reason, entry)
+  }
+
+  #refuse(): false {
+    this.refusedCount++
+    return false
   }
 
   #keySpanOf(entry: Entry): Span {

@@ -30,6 +30,8 @@ export type GroupOptions = {
   /** Called when the result of `report` changes. */
   readonly changed: () => void
   readonly scripts: ScriptCache
+  /** Fills a cache from a restored backup, if that is still due, before its takeover. */
+  readonly load?: (name: string, epoch: number, isCurrent: () => boolean) => Promise<void>
 }
 
 /**
@@ -260,6 +262,8 @@ export class Group implements Locations {
     const names = cachesInUnit.filter((name) => !this.#ledCaches.has(name))
     const peers = members.flatMap(({ node }) => this.#peers.get(node) ?? [])
     const context = { caches, self: this.#view.self, epoch, peers }
+    for (const name of names)
+      await this.#options.load?.(name, epoch, () => this.table?.epoch === epoch)
     await Promise.all(names.map((name) => adoptLatest(name, context)))
     this.#takingOver.delete(unit)
     // The table changed during the takeover, so another process may have led the caches.

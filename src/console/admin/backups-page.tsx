@@ -52,10 +52,13 @@ export function BackupsPage() {
       }
     >
       <Loaded from={status}>
-        {({ schedules, silent, isHeld }) => (
+        {({ schedules, silent, isHeld, excluded = [] }) => (
           <>
             <SilentNodes nodes={silent} />
             {isHeld && <Notice tone="bad">{`For now, ${HOLD_TEXT}; ${TAKE_OVER_ADVICE}`}</Notice>}
+            {excluded.map((item) => (
+              <Notice key={item} tone="bad">{`The last backup lacks ${item}`}</Notice>
+            ))}
             {schedules.map((schedule) => (
               <ScheduleCard key={schedule.node} schedule={schedule} onStarted={status.reload} />
             ))}

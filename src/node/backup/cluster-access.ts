@@ -11,6 +11,7 @@ import {
   SEARCH_SPACE,
 } from '../../base/stored-names.ts'
 import type { Cluster } from '../../cluster/cluster.driver.ts'
+import type { Platform } from '../../platform/platform.driver.ts'
 import { RESTORE } from './control-keys.ts'
 
 export type BackupParts = Pick<
@@ -18,7 +19,7 @@ export type BackupParts = Pick<
   'control' | 'map' | 'transfer' | 'deletionClock' | 'isKnownByAll'
 > & {
   readonly version: string
-  readonly localData: () => Promise<readonly string[]>
+  readonly dataCopies: Platform['dataCopies']
   /** Returns the partitions that receive new audit log entries at `nowMs`. */
   readonly auditPartitions: (nowMs: number) => readonly number[]
   readonly newRequestId: () => RequestId

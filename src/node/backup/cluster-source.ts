@@ -3,6 +3,7 @@ import {
   type BackupSource,
   type BackupStart,
   type ControlRecord,
+  type DataCopyProgress,
   deletionOf,
   type Entry,
   encodePage,
@@ -21,8 +22,16 @@ import {
   spacesOf,
   unwrap,
 } from './cluster-access.ts'
-import { isBackedUp, LAST_BACKUP, ORIGIN } from './control-keys.ts'
+import { isBackedUp, LAST_BACKUP, OMISSIONS, ORIGIN } from './control-keys.ts'
 import { recordName } from './record-name.ts'
+
+/** What a backup lacks unless it has called `copyData`. */
+const OUTDATED_COPIES =
+  'the current data directories and persistent caches, which need the CLI of 0.12.0 or newer'
+
+/** Limits that keep the omissions within one value of the control state. */
+const OMISSIONS_MAX = 30
+const OMISSION_LENGTH_MAX = 300
 
 /** A backup source that reads from this node's cluster. Methods reject with `BackupRefusal`. */
 export class ClusterSource implements BackupSource {
@@ -32,12 +41,25 @@ export class ClusterSource implements BackupSource {
     this.#parts = parts
   }
 
+  async copyData(run: string): Promise<DataCopyProgress> {
+    const { dataCopies, control, newRequestId } = this.#parts
+    const excluded = await dataCopies.poll(run)
+    if (excluded === null) return { isDone: false }
+    const listed = excluded.slice(0, OMISSIONS_MAX).map((it) => it.slice(0, OMISSION_LENGTH_MAX))
+    const value = JSON.stringify(listed)
+    if (value !== (control.applied.get(OMISSIONS)?.value ?? '[]')) {
+      // A failure is ignored, since a node with a full disk must still be backed up.
+      await control.write([{ kind: 'put', key: OMISSIONS, value }], { requestId: newRequestId() })
+    }
+    return { isDone: true, excluded }
+  }
+
   async begin(): Promise<BackupStart> {
     const { transfer, deletionClock, version } = this.#parts
     requireFeature(this.#parts)
     requireFinished(await readRestore(this.#parts))
     const origin = await this.#readOrCreateOrigin()
-    const excluded = await this.#parts.localData()
+    const excluded = this.#parts.dataCopies.hasData ? [OUTDATED_COPIES] : []
     const lease = unwrap(await transfer.pause.acquire())
     const nowMs = deletionClock.stampMs()
     // Audit events are first stored with their artifact, and then moved to the audit log. Read the

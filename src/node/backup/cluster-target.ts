@@ -113,7 +113,7 @@ export class ClusterTarget implements RestoreTarget {
       return { renamedTokens: [], isSchedulePaused: true, isHeld }
     }
     await this.#requireRunning(backup)
-    const { writes, renamedTokens } = planControl(saved, unwrap(await control.list('')))
+    const { writes, renamedTokens } = planControl(saved, unwrap(await control.list('')), backup)
     const markFinished = [
       { kind: 'put', key: RESTORE, value: `${backup} finished` },
       { kind: 'put', key: WRITER, value: `${backup} ${randomUUID()}` },

@@ -8,12 +8,14 @@ import {
   BUNDLE_SIGNING_KEY,
   COUNT_GAP_PREFIX,
   REPOSITORY_PREFIX,
+  SERVICE_RESTORE_KEY,
   TICKET_KEY,
   TOKEN_PREFIX,
 } from '../../base/stored-names.ts'
 import {
   BLUEPRINTS,
   decodeBlueprintRecord,
+  descriptorOf,
   HOLD,
   OLD_SECRETS,
   pinsIn,
@@ -22,6 +24,7 @@ import {
   TASKS,
   taskKeysOf,
   versionKey,
+  withRestoredDirectories,
 } from '../../platform/index.ts'
 import { SIGN_IN_LINK_PREFIX } from '../access/sign-in-links.ts'
 import { TOKENS_REQUIRED } from '../access/token-requirement.ts'
@@ -35,6 +38,8 @@ export const BACKUP_KEYS = 'backup/'
 export const ORIGIN = 'backup/origin'
 /** Key of the last complete backup's start time, in milliseconds since the Unix epoch. */
 export const LAST_BACKUP = 'backup/last'
+/** Key of the JSON list of the application data that the latest backup could not copy. */
+export const OMISSIONS = 'backup/omissions'
 /** Key of the restore state, `<backup id> <running|finished>`. Absent if no restore was started. */
 export const RESTORE = 'backup/restore'
 
@@ -47,8 +52,7 @@ const PUBLIC = `${REPOSITORY_PREFIX}public`
  * Keys for members, partitions and placement. They are recomputed after a restore, because the new
  * cluster may have a different size.
  */
-const BOUND_TO_NODES =
-  /^(cluster\/|platform\/(assignment\/|directories\/|placement\/|route\/|routes$|caches$))/
+const BOUND_TO_NODES = /^(cluster\/|platform\/(assignment\/|placement\/|route\/|routes$|caches$))/
 
 /** Keys under which services store node-specific state, such as owners and leases. */
 const SERVICE_NODES = /^service\/[^/]+\/nodes\//
@@ -56,7 +60,7 @@ const SERVICE_NODES = /^service\/[^/]+\/nodes\//
 export function isBackedUp(key: string): boolean {
   if (BOUND_TO_NODES.test(key) || SERVICE_NODES.test(key)) return false
   if (key.startsWith(SIGN_IN_LINK_PREFIX)) return false
-  return ![TICKET_KEY, LAST_BACKUP, RESTORE, HOLD].includes(key)
+  return ![TICKET_KEY, LAST_BACKUP, OMISSIONS, RESTORE, HOLD].includes(key)
 }
 
 /** Reports whether a cluster that has this key can still count as empty. */
@@ -79,13 +83,15 @@ export type ControlPlan = RestoreEnd & {
 export function planControl(
   saved: readonly ControlRecord[],
   present: readonly ControlRecord[],
+  backup = '',
 ): ControlPlan {
   const presentValues = new Map(present.map(({ key, value }) => [key, value]))
   const takenKeys = new Set([...saved, ...present].map(({ key }) => key))
   const writes: ControlOperation[][] = []
   const renamedTokens: { from: string; to: string }[] = []
   const publicGroup = saved.find(({ key }) => key === PUBLIC)
-  for (const record of saved.filter(({ key }) => isBackedUp(key)).sort(compareWriteOrder)) {
+  const records = withRestoredDirectories(saved).filter(({ key }) => isBackedUp(key))
+  for (const record of records.sort(compareWriteOrder)) {
     const { key } = record
     const value = restoredValue(record)
     if (value === undefined || key.startsWith(OLD_SECRETS)) continue
@@ -99,6 +105,7 @@ export function planControl(
     if (key.startsWith(BLUEPRINTS)) {
       write.push(...oldSecretWrites(value, saved), ...taskWrites(value, saved))
     }
+    if (key.startsWith(SERVICES)) write.push(...serviceWrites(record, backup))
     const replaced = presentValues.get(key)
     // Orders pause after a restore, so an older certificate could leave the server without HTTPS.
     if (key.startsWith(ACME_HOST_PREFIX) && certificateEndMs(replaced) > certificateEndMs(value))
@@ -117,6 +124,14 @@ export function planControl(
     writes.push(write)
   }
   return { writes, renamedTokens }
+}
+
+/** Tells a service that copies its own data for backups that it has been restored. */
+function serviceWrites({ key, value }: ControlRecord, backup: string): ControlOperation[] {
+  const name = key.slice(SERVICES.length)
+  const { dataMethod } = descriptorOf(name, parseFields(value)['current'] ?? {})
+  if (dataMethod === undefined) return []
+  return [{ kind: 'put', key: `service/${name}/${SERVICE_RESTORE_KEY}`, value: backup }]
 }
 
 function certificateEndMs(record = '{}'): number {

@@ -157,12 +157,13 @@ async function backUpIfDue(
       },
     })
   await options.lastDestination.set(backups.path)
-  const { id, keyId, sizeBytes, unreadableBlobs, unreadableRecords } = backup
+  const { id, keyId, sizeBytes, unreadableBlobs, unreadableRecords, excluded = [] } = backup
   if (isNewKey) log.warn({ keyFile, keyId }, NEW_KEY_MESSAGE)
   log.info({ directory, id, sizeBytes, addedBytes, removed, keyFile }, 'a backup is complete')
   if (foreign.length > 0) log.info({ directory, foreign }, FOREIGN_MESSAGE)
   if (damage !== undefined) log.warn({ directory, ...damage }, OLD_DAMAGE_MESSAGE)
   if (archivedCount > 0) log.warn({ directory, archivedCount }, ARCHIVED_MESSAGE)
+  if (excluded.length > 0) log.warn({ id, excluded }, 'the backup lacks data of applications')
   const isComplete = countUnreadable(backup) === 0
   if (!isComplete) log.error({ id, unreadableBlobs, unreadableRecords }, SKIPPED_FILES_MESSAGE)
   options.onOutcome(isComplete ? undefined : SKIPPED_FILES_MESSAGE)

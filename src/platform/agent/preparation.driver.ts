@@ -1,11 +1,14 @@
 import { chmodSync, existsSync, mkdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { NodeId } from '../../base/ids.ts'
+import type { Digest, NodeId } from '../../base/ids.ts'
+import { Mutex } from '../../base/mutex.ts'
+import type { PieceStore } from '../../base/piece-store.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { releasedConfiguration } from '../../compat/index.ts'
 import { dataPath } from '../data/directories.disk.ts'
 import { directoriesOf, isSamePlace } from '../data/directories.ts'
+import { restoreDirectory } from '../data/directory-copy.process.ts'
 import { usesProgramSettings } from '../deployments/checks.ts'
 import { resolveInstanceSettings, resolveSliceConfig } from '../deployments/instance-settings.ts'
 import { secretsFor } from '../deployments/secret-versions.ts'
@@ -31,6 +34,7 @@ export type PreparationOptions = {
   readonly directory: string
   readonly state: PlatformState
   readonly jars: JarFiles
+  readonly pieces: PieceStore
   readonly isolation: Isolation
   readonly host: ServiceHost
   /** Returns the URL at which instances reach this node. */
@@ -51,6 +55,7 @@ type Setup = {
 /** Prepares slices for launch on this node: their jars, OS users, directories and environment. */
 export class Preparation {
   readonly #options: PreparationOptions
+  readonly #restores = new Mutex()
 
   constructor(options: PreparationOptions) {
     this.#options = options
@@ -97,7 +102,9 @@ export class Preparation {
     const user = await this.#options.isolation.userOf(`${owner}.${slice.name}`)
     const data = slice.hasData ? dataPath(directory, id) : undefined
     if (data !== undefined) {
-      if (this.#hadDataDirectory(workload) && !existsSync(data))
+      const { onDisk, isRestored, copy } = this.#directoryOf(workload) ?? {}
+      if (isRestored && copy) await this.#restores.run(() => this.#restore(id, copy.digest, data))
+      if (onDisk !== undefined && !existsSync(data))
         return err(this.#handleMissingDirectory(id, data))
       await makeDataDirectory(data, user)
     }
@@ -183,11 +190,17 @@ export class Preparation {
     return ok({ env, config: settings, listen, extraBytes })
   }
 
-  #hadDataDirectory({ id, blueprint }: Workload): boolean {
-    const { self, state } = this.#options
-    return directoriesOf(blueprint, state.records).some(
-      (directory) => isSamePlace(directory, { id, node: self }) && directory.onDisk !== undefined,
-    )
+  async #restore(id: string, copy: Digest, path: string): Promise<void> {
+    if (existsSync(path)) return
+    await restoreDirectory(this.#options.pieces, copy, path).catch((cause: Error) => {
+      const { detail } = this.#handleMissingDirectory(id, path)
+      throw new Error(`its backup cannot be unpacked (${cause.message}), so ${detail}`)
+    })
+  }
+
+  #directoryOf({ id, blueprint }: Workload) {
+    const { self: node, state } = this.#options
+    return directoriesOf(blueprint, state.records).find((it) => isSamePlace(it, { id, node }))
   }
 
   /**

@@ -45,6 +45,7 @@ function settingsOf(slice: SliceSpec): object {
     ports: slice.ports,
     singleton: slice.isSingleton,
     data: slice.hasData,
+    backup: slice.hasData ? !slice.skipsBackup : undefined,
     sticky: slice.isSticky === true,
     args: unlessEmpty(args),
     env: unlessEmpty(env),

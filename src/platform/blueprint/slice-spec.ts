@@ -66,6 +66,8 @@ export type SliceSpec = {
   readonly isSingleton: boolean
   /** Whether each instance gets a persistent directory on its node. */
   readonly hasData: boolean
+  /** Whether backups leave those directories out. Not part of the build digest. */
+  readonly skipsBackup?: true | undefined
   /**
    * Sticky sessions: the router keeps each client on one instance. Not part of the build digest.
    */

@@ -131,6 +131,8 @@ const Settings = z.strictObject({
   singleton: Flag.default(false),
   /** Gives each instance a persistent directory, in `DATA_DIR`. */
   data: Flag.default(false),
+  /** Set to `false` to leave the data directories out of backups. They are empty after a restore. */
+  backup: Flag.default(true),
   /** Keeps each client on one instance, by the cookie `aether_<blueprint>_<slice>`. */
   sticky: Flag.default(false),
 })
@@ -207,6 +209,7 @@ export function sliceOf(
     stopTimeoutMs: stopTimeout === DEFAULT_STOP_TIMEOUT_MS ? undefined : stopTimeout,
     routeHost,
     metrics: metricsPath === undefined ? undefined : { path: metricsPath, port: metricsPort },
+    skipsBackup: trueOrUndefined(!settings.backup),
   }
 }
 
@@ -245,6 +248,7 @@ export function contradictionsIn(slice: SliceSpec): readonly Fault[] {
     const sliceKind = slice.isSingleton ? 'a singleton' : 'a slice with data = true'
     addFault(`${sliceKind} needs a fixed number of instances, not a range`, 'instances')
   }
+  if (slice.skipsBackup && !slice.hasData) addFault('backup = false needs data = true', 'backup')
   if (healthPort !== undefined) checkPort(healthPort, 'health')
   else if (slice.isWorker && health !== undefined) {
     addFault(`the health check ${health} needs a port, but port = false is set`, 'health')

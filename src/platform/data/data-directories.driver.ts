@@ -123,6 +123,21 @@ export class DataDirectories {
     })
   }
 
+  /** Records a directory's latest copy. Rejects if that may have failed. */
+  async recordCopy(directory: DataDirectory, copy: DataDirectory['copy']): Promise<void> {
+    const blueprint = blueprintOf(directory.id)
+    const recorded = await retryOnConflict(err(CONTENDED), async () => {
+      const read = await this.#read()
+      if (!read.ok) return read
+      const all = directoriesOf(blueprint, read.value)
+      const next = all.map((it) => (isSamePlace(it, directory) ? { ...it, copy } : it))
+      const change = directoriesChange(blueprint, read.value, next)
+      const written = await this.#write(blueprint, read.value, change)
+      return written.ok ? ok(undefined) : writeFailure(written.error)
+    })
+    if (!recorded.ok) throw new Error(recorded.error.detail)
+  }
+
   /**
    * Returns the control write that deletes the `chosen` directories of a blueprint, by default all
    * of them.

@@ -21,6 +21,9 @@ const INSTANCE_ID = /^([^.]+)\.([^.]+)\.(\d+)$/
  */
 const DISCOVERY_TOTAL_MAX = 100
 
+/** The node of a restored directory until its instance is placed. No node can have this id. */
+export const UNPLACED = '(backup)' as NodeId
+
 export function parseInstanceId(id: string) {
   const [, blueprint, slice = '', number] = INSTANCE_ID.exec(id) ?? []
   return blueprint === undefined ? undefined : { blueprint, slice, number: Number(number) }
@@ -73,6 +76,7 @@ export function withAttached(
   let all = directories
   for (const instance of instances) {
     const { id, slice, node, isLeaving } = instance
+    all = all.map((it) => (it.id === id && it.node === UNPLACED ? { ...it, node } : it))
     const existing = all.find((it) => isSamePlace(it, instance))
     const hasOrdinal = existing?.ordinal !== undefined
     if (isLeaving || existing?.isDeleted || hasOrdinal) continue
@@ -96,8 +100,10 @@ export function withDiskContents(
 ): readonly DataDirectory[] {
   const isAttached = (place: DirectoryLocation) => instances.some((it) => isSamePlace(it, place))
   const kept = directories.flatMap((it): DataDirectory[] => {
+    if (ids.includes(it.id) && (it.node === node || it.node === UNPLACED)) {
+      return [{ ...it, node, onDisk: 'present', isRestored: undefined }]
+    }
     if (it.node !== node) return [it]
-    if (ids.includes(it.id)) return [{ ...it, onDisk: 'present' }]
     const hasExisted = it.onDisk !== undefined
     if (hasExisted && !it.isDeleted) return [{ ...it, onDisk: 'missing' }]
     return isAttached(it) ? [it] : []

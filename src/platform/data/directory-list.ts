@@ -8,7 +8,13 @@ import {
   type Records,
   sliceOf,
 } from '../state/records.ts'
-import { directoriesFor, directoriesOf, isSamePlace, withAttached } from './directories.ts'
+import {
+  directoriesFor,
+  directoriesOf,
+  isSamePlace,
+  UNPLACED,
+  withAttached,
+} from './directories.ts'
 
 type DataRecords = Pick<Records, 'blueprints' | 'assignments' | 'directories'>
 
@@ -18,11 +24,16 @@ export function listDirectories(
   records: Omit<DataRecords, 'blueprints'>,
 ): readonly ListedDirectory[] {
   const instances = records.assignments.get(blueprint)?.record.instances ?? []
-  return directoriesOf(blueprint, records).map(({ isDeleted, onDisk, ...directory }) => {
-    const attachment = instances.some((it) => isSamePlace(it, directory)) ? 'attached' : 'detached'
-    const missing = onDisk === 'missing' && { isMissing: true }
-    return { ...directory, ...missing, blueprint, state: isDeleted ? 'deleting' : attachment }
-  })
+  return directoriesOf(blueprint, records).map(
+    ({ isDeleted, onDisk, copy, isRestored, ...directory }) => {
+      const attachment = instances.some((it) => isSamePlace(it, directory))
+        ? 'attached'
+        : 'detached'
+      const isInBackup = directory.node === UNPLACED && copy !== undefined
+      const missing = onDisk === 'missing' && !isInBackup && { isMissing: true }
+      return { ...directory, ...missing, blueprint, state: isDeleted ? 'deleting' : attachment }
+    },
+  )
 }
 
 /** Decodes directory records from control state entries, and skips deleted directories. */

@@ -115,8 +115,9 @@ function fingerprintOf(deployment: Deployment): string {
   const slices = deployment.slices.map((slice) => {
     const { build, instances } = slice.applied ?? slice
     // The build digest covers all other settings.
-    const { autoscaling, isSingleton, isSticky, metrics } = slice
-    return { build, instances: autoscaling ?? instances, isSingleton, isSticky, metrics }
+    const { autoscaling, isSingleton, isSticky, metrics, skipsBackup } = slice
+    const count = autoscaling ?? instances
+    return { build, instances: count, isSingleton, isSticky, metrics, skipsBackup }
   })
   return JSON.stringify({ slices, routes, requires, environment, beforeRollout, caches, services })
 }

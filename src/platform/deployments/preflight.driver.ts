@@ -188,6 +188,7 @@ function featuresUsedBy(blueprint: Blueprint): readonly PlatformFeature[] {
   if (slices.some((slice) => slice.autoscaling)) features.push('autoscaling')
   if (slices.some((slice) => slice.classpath)) features.push('class-paths')
   if (slices.some((slice) => slice.hasConfigSecrets)) features.push('config-secrets')
+  if (slices.some((slice) => slice.skipsBackup)) features.push('data-copies')
   if (caches !== undefined) features.push('cache-settings')
   if (services !== undefined) features.push('service-descriptors')
   if (environment || routeHost) features.push('environments')

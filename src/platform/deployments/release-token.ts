@@ -45,6 +45,7 @@ export const SLICE_RULES: Rules<SliceSpec> = {
   // Every `read` token can fetch the metrics path.
   metrics: { fixed: 'the "metrics" setting' },
   routeHost: { fixed: 'the route_host' },
+  skipsBackup: { fixed: 'the "backup" setting' },
   isNamed: 'free',
   instances: 'free',
   autoscaling: 'free',

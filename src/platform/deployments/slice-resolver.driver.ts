@@ -134,7 +134,7 @@ function needsPort(
  * each with the salt of its secret.
  */
 export function buildOf(
-  { instances, autoscaling, isSingleton, isSticky, metrics, ...slice }: SliceSpec,
+  { instances, autoscaling, isSingleton, isSticky, metrics, skipsBackup, ...slice }: SliceSpec,
   digest: string,
   secrets: Records['secrets'],
   providers: readonly string[],

@@ -5,4 +5,4 @@ export {
   type InstanceStatus,
   RUNNER_LEVELS,
 } from './protocol.ts'
-export type { Identity as ProcessIdentity } from './system/family.ts'
+export { familyOf, type Identity as ProcessIdentity } from './system/family.ts'

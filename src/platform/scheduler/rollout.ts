@@ -1,6 +1,6 @@
 import { shellWord } from '../../base/shell-word.ts'
 import type { Instance, InstanceHealth, Wanted } from '../blueprint/index.ts'
-import { directoriesFor, isSamePlace } from '../data/directories.ts'
+import { directoriesFor, isSamePlace, UNPLACED } from '../data/directories.ts'
 import type { DataDirectory } from '../state/records.ts'
 import type { Placer } from './placer.ts'
 
@@ -98,6 +98,10 @@ function nextWithData(
   if (mustWait(wanted, kept)) return replaceInPlace(wanted, remaining, context)
   const reattached: Instance[] = []
   for (const directory of awaitedDirectories(wanted, kept, context)) {
+    if (directory.node === UNPLACED) {
+      reattached.push(...placeInstances(wanted, 1, { ...context, newId: () => directory.id }))
+      continue
+    }
     if (context.isLost(directory)) continue
     const { id, node } = directory
     const isReserved = context.placer.reserveOn(node, wanted)
@@ -305,6 +309,7 @@ function whyUnattached(
   context: SchedulingContext,
 ): string {
   const { id, node } = directory
+  if (node === UNPLACED) return context.placer.explain(wanted)
   const obstacle = context.isLost(directory)
     ? `is down or was removed. To discard the data and start the instance with an empty data directory: aether blueprint delete-data ${shellWord(id)}`
     : context.placer.obstacleOn(node, wanted)

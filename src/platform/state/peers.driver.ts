@@ -25,6 +25,8 @@ export type PeerRequest =
   | { readonly kind: 'load' }
   /** Tells the receiver to remove the directories of a blueprint that was deleted with its data. */
   | { readonly kind: 'delete-data'; readonly blueprint: string }
+  /** Starts or polls the copy of the receiver's data for a backup. */
+  | { readonly kind: 'copy-data'; readonly run: string }
   /** Requests a page of the log of one of the receiver's tasks. */
   | { readonly kind: 'task-log'; readonly id: string; readonly from: LogPosition }
   /** Requests the log lines of the receiver's instances. */

@@ -237,6 +237,10 @@ export type DataDirectory = {
    * only once.
    */
   readonly onDisk?: 'present' | 'missing' | undefined
+  /** The latest copy for backups. `digest` is the piece that lists its files. */
+  readonly copy?: { readonly digest: Digest; readonly startMs: number } | undefined
+  /** Set from a restore until the directory exists. Only then is it created from its copy. */
+  readonly isRestored?: true | undefined
 }
 
 /** A blueprint's data directories. The record outlives instances, revisions and the blueprint. */

@@ -28,17 +28,22 @@ const OVERDUE_AFTER_INTERVALS = 2
 
 const SET_UP_BACKUPS = 'aether backup setup <directory on another disk, or s3://bucket>'
 
+const OMISSION_ADVICE =
+  'fix the cause and back up again. To leave out a data directory, set backup = false for its slice'
+
 export const NO_BACKUP = problem('no backup has been created', SET_UP_BACKUPS)
 
 export function checkBackup(facts: Facts): Finding[] {
   const create = 'aether backup create <directory on another machine>'
-  return withResponse(facts.backup, ({ lastMs, schedules, silent, isHeld }) => {
+  return withResponse(facts.backup, ({ lastMs, schedules, silent, isHeld, excluded = [] }) => {
     const findings = schedules.flatMap(({ node, directory, failure, advice }) =>
       failure === undefined
         ? []
         : problem(`${node}: ${failure}`, advice ?? `aether backup verify ${shellWord(directory)}`),
     )
     if (isHeld) findings.push(problem(HOLD_TEXT, TAKE_OVER_ADVICE))
+    for (const item of excluded)
+      findings.push(warning(`the last backup lacks ${item}`, OMISSION_ADVICE))
     const diagnosed = facts.diagnostics.ok ? facts.diagnostics.value.nodes : []
     for (const { node, backup } of diagnosed) {
       if (!backup?.isOnDataDisk) continue

@@ -73,7 +73,10 @@ const File = z.strictObject({
    * The service's working directory outlives the process. It is neither replicated nor in backups.
    */
   dataDirectory: z._default(z.boolean(), false),
-  /** An admin method whose `items` describe the contents of the data directory on all nodes. */
+  /**
+   * An admin method that each node calls before a backup. It may copy the data directory's contents
+   * into the service's maps and blobs. Its `items` describe what the backup will lack.
+   */
   dataMethod: z.optional(z.string()),
   /**
    * With `replace`, the old version stops first. With `overlap`, both versions share their sockets

@@ -29,7 +29,6 @@ test('leaves out what names the nodes of the old cluster', () => {
   const saved = {
     'cluster/partitions/3': '',
     'platform/assignment/shop': '',
-    'platform/directories/shop': '',
     'platform/caches': '',
     'platform/route/shop/web/1': '',
     'backup/restore': '',
@@ -39,12 +38,26 @@ test('leaves out what names the nodes of the old cluster', () => {
   expect(written(saved)).toEqual([['platform/service/caching={"current":1}']])
 })
 
+test('restores data directories without their nodes, unless they are deleted or never existed', () => {
+  const directory = (id, more) => ({ id, slice: 'db', node: 'n1', onDisk: 'present', ...more })
+  const directories = [
+    directory('shop.db.1', { ordinal: 0 }),
+    directory('shop.db.1', { node: 'n2' }),
+    directory('shop.db.2', { isDeleted: true }),
+    directory('shop.db.3', { onDisk: undefined }),
+  ]
+  const [[write]] = written({ 'platform/directories/shop': { format: 1, directories } })
+  expect(JSON.parse(write.split('=')[1]).directories).toEqual([
+    directory('shop.db.1', { ordinal: 0, node: '(backup)', onDisk: 'missing', isRestored: true }),
+  ])
+})
+
 test('writes repositories in the order in which they were added, and blueprints last', () => {
-  const saved = { 'platform/blueprint/a': '', 'repository/b': {}, 'repository/c': { since: 1 } }
+  const saved = { 'platform/blueprint/a': {}, 'repository/b': {}, 'repository/c': { since: 1 } }
   expect(written(saved).flat()).toEqual([
     'repository/c={}',
     'repository/b={}',
-    'platform/blueprint/a=',
+    'platform/blueprint/a={}',
   ])
 })
 

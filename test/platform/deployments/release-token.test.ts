@@ -64,6 +64,7 @@ const WIDENINGS = {
   files: toggle({ 'a.yml': '' }),
   ports: toggle(['debug']),
   metrics: toggle({ path: '/env' }),
+  skipsBackup: toggle(true),
 }
 
 const ROUTE_CHANGES = {

@@ -261,6 +261,19 @@ describe('isolation under the package', SUITE, () => {
     await machine().until(WRITE)
   })
 
+  test('a backup loses no request, and a new server gets the data', async () => {
+    const rows = await write()
+    const backup = '/root/backups --key /root/backup.key'
+    const create = async () =>
+      expect(JSON.parse(await run(`aether backup create ${backup} --json`)).excluded).toEqual([])
+    expectNoGaps(await whileWriting(create))
+    await run(`systemctl stop aether; rm -rf /var/lib/aether; systemctl start aether
+      aether backup restore ${backup} --take-over`)
+    await machine().until(WRITE)
+    expect(await write()).toBeGreaterThanOrEqual(rows + 2)
+    expect(await run(`find ${DATA} -user aether`)).toBe('')
+  })
+
   test('a deletion removes the data, and a plain repository asks for no namespace', async () => {
     await run('aether blueprint delete shop --data')
     await machine().until(`! ls -d ${DATA}`)

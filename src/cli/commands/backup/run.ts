@@ -111,9 +111,9 @@ export function unreadableLines({ unreadableBlobs, unreadableRecords }: Unreadab
   return truncateLines([...unreadableRecords, ...blobs].map((name) => `  ${plain(name)}`))
 }
 
-export function excludedLines({ excluded }: Backup): string[] {
+export function excludedLines({ excluded }: Pick<Backup, 'excluded'>): string[] {
   if (excluded === undefined) {
-    return ['Persistent caches and data directories are not included in backups.']
+    return ['Persistent caches and data directories are not in this backup.']
   }
   if (excluded.length === 0) return []
   return ['Not in this backup:', ...truncateLines(excluded.map((item) => `  ${plain(item)}`))]

@@ -20,12 +20,12 @@ import { warn } from '../../output/warn.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { localFailure } from '../cluster/local-failure.ts'
 import { findSettings } from './configured.ts'
-import { findKeyFile } from './run.ts'
+import { excludedLines, findKeyFile } from './run.ts'
 import { requestTakeOver, TAKEN_OVER } from './take-over.ts'
 
 export type SetupFlags = { readonly config?: string; readonly key?: string }
 
-type Schedule = Immutable<BackupStatus['schedules'][number]>
+type Schedule = Immutable<BackupStatus['schedules'][number] & Pick<BackupStatus, 'excluded'>>
 
 /**
  * How long to watch the first backup. An unusable destination usually fails within this time, while
@@ -154,7 +154,7 @@ async function findSchedule(server: Server, directory: string): Promise<Result<S
   const status = await callApi(server, getBackupStatus)
   if (!status.ok) return status
   const schedule = status.value.schedules.find((each) => each.directory === directory)
-  if (schedule !== undefined) return ok(schedule)
+  if (schedule !== undefined) return ok({ ...schedule, excluded: status.value.excluded })
   return err(refused(`${server.url} uses another settings file, or still runs an older version`))
 }
 
@@ -166,8 +166,10 @@ function describeStart(watched: Result<Schedule, Failure>, config: string): stri
   if (!watched.ok) {
     return `No node has confirmed the schedule: ${watched.error.message}\nBackups begin within ten seconds once a node runs with ${config} and has data. After a restore, run this again while the node is running.`
   }
-  const { node, backups } = watched.value
+  const { node, backups, excluded = [] } = watched.value
   return isFinished(watched.value)
-    ? `${node} has completed the backup ${backups[0]?.id}.`
+    ? [`${node} has completed the backup ${backups[0]?.id}.`, ...excludedLines({ excluded })].join(
+        '\n',
+      )
     : `${node} is taking a backup. The console's Backups page shows the result.`
 }

@@ -41,6 +41,8 @@ export function backupRoutes(parts: BackupParts): Route[] {
 
 function sourceRoutes(source: ClusterSource, partitionCount: number): Route[] {
   return [
+    route(backup.copyData, async ({ query }) => ok(await source.copyData(query.run))),
+
     route(backup.beginBackup, async () => ok(await source.begin())),
 
     route(backup.renewBackup, async ({ query }) => ok({ isHeld: await source.renew(query.lease) })),

@@ -13,7 +13,7 @@ import type { ControlStore } from '../../../base/port.ts'
 import { err, ok } from '../../../base/result.ts'
 import { outdatedRunners } from '../../../platform/index.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
-import { LAST_BACKUP } from '../../backup/control-keys.ts'
+import { LAST_BACKUP, OMISSIONS } from '../../backup/control-keys.ts'
 import { HISTORY_STEP_MS, HISTORY_WINDOW_MS } from '../../metrics/request-history.ts'
 import { clusterFailure, conflict } from '../api-refusal.ts'
 import { type Route, route } from '../route.ts'
@@ -82,7 +82,16 @@ export function nodeReportRoutes(platform: Platform, control: ControlStore): Rou
         answer.map((schedule) => ({ node, ...schedule })),
       )
       const lastMs = last.value === undefined ? undefined : Number(last.value.value)
-      return ok({ lastMs, schedules, silent, isHeld: platform.state.records.isHeld || undefined })
+      const omissions = await control.get(OMISSIONS)
+      if (!omissions.ok) return err(clusterFailure(omissions.error, 'Try again.'))
+      const excluded: string[] | undefined = omissions.value && JSON.parse(omissions.value.value)
+      return ok({
+        lastMs,
+        excluded,
+        schedules,
+        silent,
+        isHeld: platform.state.records.isHeld || undefined,
+      })
     }),
   ]
 }
