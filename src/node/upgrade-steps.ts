@@ -1,4 +1,6 @@
 /** The changelog's required actions that apply to a server which an older release has run. */
+
+import { describeEvictionChange } from '../api-types/cache-upgrade.ts'
 import { parseJsonObject } from '../base/json.ts'
 import { TOKEN_PREFIX } from '../base/stored-names.ts'
 import type { StoredControl } from '../cluster/data-check.driver.ts'
@@ -10,7 +12,6 @@ import { isLoopback } from './access/guard.ts'
 import { TOKENS_REQUIRED } from './access/token-requirement.ts'
 import { TRUST_PREFIX } from './access/trust/trust-store.ts'
 import { whyOpenToAnyone } from './access/users/open-issuers.ts'
-import { describeEvictionChange } from './api/cache-upgrade.ts'
 import { aliasesOf } from './config/automatic-https.ts'
 import type { Config } from './config/config.ts'
 import { containsData } from './config/data-directory.ts'

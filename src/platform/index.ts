@@ -29,7 +29,6 @@ export type { ServiceHost, ServiceSetup } from './services/service-host.ts'
 export { serviceSecretOf } from './services/service-view.ts'
 export {
   BLUEPRINTS,
-  type BlueprintRecord,
   CLIENT_KEYS,
   type ClientKeyRecord,
   DIRECTORIES,
