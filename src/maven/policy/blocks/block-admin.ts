@@ -21,16 +21,22 @@ type Parts = {
   readonly repositories: Repositories
   readonly tree: Tree
   readonly withdrawals: Withdrawals
+  readonly sleep: (ms: number) => Promise<void>
 }
+
+/** A block is urgent, and the search for its other modules reads every artifact nearby. */
+const MENTION_WAIT_MS = 2_000
 
 /** It is injected, because reading POMs belongs to a higher layer. */
 type FindRelease = (parts: Parts, target: string) => Promise<Result<Release | undefined, Refusal>>
 
 export function blockMethods(parts: () => Parts, findRelease: FindRelease): readonly AdminMethod[] {
-  /** Without `modules`, the release is only mentioned, so a failed lookup stops nothing. */
+  /** Without `modules`, the release is only mentioned, so a failed or slow lookup is left out. */
   const releaseOf = async (target: string, modules: boolean | undefined) => {
-    const found = await findRelease(parts(), target)
-    return found.ok || modules ? found : ok(undefined)
+    const finding = findRelease(parts(), target)
+    if (modules) return finding
+    const found = await Promise.race([finding, parts().sleep(MENTION_WAIT_MS)])
+    return found?.ok ? found : ok(undefined)
   }
   return [
     defineAdminMethod(addBlock, async ({ target, reason, modules }, { principal, audit }) => {
