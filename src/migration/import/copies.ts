@@ -1,4 +1,4 @@
-import { removeClaim } from '../../api-types/claims.ts'
+import { listClaims, removeClaim } from '../../api-types/claims.ts'
 import { LOOKUP_FILES_MAX } from '../../api-types/import.ts'
 import { concurrently } from '../../base/concurrently.ts'
 import { ok, type Result } from '../../base/result.ts'
@@ -55,8 +55,8 @@ export type Hidden = {
  * not. Reposilite stores both in one directory, and Gradle's cache records no origins.
  *
  * Deploying a cached copy would claim its artifact and hide all other upstream versions. Upstreams
- * are queried only with `--as-cached` or for files that a build has fetched, because any other name
- * may be confidential.
+ * are queried only for the groupIds that the user allows, because any other name may be
+ * confidential.
  */
 export class Copies {
   readonly #parts: CopiesParts
@@ -65,7 +65,7 @@ export class Copies {
   readonly #proxyByVersion = new Map<string, Map<string, Promise<string | undefined>>>()
   /** Proxy repository whose upstream has some version of the artifact, by `group:name`. */
   readonly #proxyByArtifact = new Map<string, string>()
-  /** Directory of each deployed artifact, by `group:name`. */
+  /** Directory of each deployed artifact that an upstream may also have, by `group:name`. */
   readonly #deployed = new Map<string, string>()
   /** Directory of each artifact and groupId from which a duplicate was deleted, by claim target. */
   readonly #claimCandidates = new Map<string, string>()
@@ -98,7 +98,10 @@ export class Copies {
       const open = async () => ({ ...(await file.open()), sum })
       return ok({ file: { ...file, origin: { remote }, open }, earlier })
     }
-    this.#deployed.set(formatGa(coordinates), layout.artifactDirectory)
+    const isOwn = await this.#isOwnGroup(coordinates)
+    if (!isOwn.ok) return isOwn
+    // No upstream supplies an own groupId, so its files hide nothing.
+    if (!isOwn.value) this.#deployed.set(formatGa(coordinates), layout.artifactDirectory)
     return ok({ file })
   }
 
@@ -172,7 +175,7 @@ export class Copies {
     const { proxies } = this.#parts
     const [firstProxy] = proxies
     if (firstProxy === undefined) return ok({ ...file, origin: 'deployed' })
-    const isOwn = await this.#isOwnGroup(coordinates.groupId)
+    const isOwn = await this.#isOwnGroup(coordinates)
     if (!isOwn.ok) return isOwn
     if (isOwn.value) return ok({ ...file, origin: 'deployed' })
     const remote = proxies.length === 1 ? firstProxy : await this.#findProxy(coordinates)
@@ -180,24 +183,29 @@ export class Copies {
   }
 
   /**
-   * Reports whether a groupId exists only in hosted repositories. Caching a file under such a
-   * groupId would allow upstream requests for it.
+   * Reports whether a groupId is the user's own, and no proxy has files of it. Caching a file under
+   * such a groupId would allow upstream requests for it. The first answer is kept, so the import's
+   * own claims do not count.
    */
-  #isOwnGroup(groupId: string): Promise<Result<boolean, Failure>> {
-    const result = this.#ownGroups.get(groupId) ?? this.#lookUpOwnGroup(groupId)
-    this.#ownGroups.set(groupId, result)
+  #isOwnGroup(coordinates: Coordinates): Promise<Result<boolean, Failure>> {
+    const result = this.#ownGroups.get(coordinates.groupId) ?? this.#lookUpOwnGroup(coordinates)
+    this.#ownGroups.set(coordinates.groupId, result)
     return result
   }
 
-  async #lookUpOwnGroup(groupId: string): Promise<Result<boolean, Failure>> {
-    const { stored, targets, proxies } = this.#parts
-    if (stored === undefined) return ok(false)
-    const directory = groupId.replaceAll('.', '/')
-    const hosted = await stored.findRepositoriesWith(directory, targets.hosted())
-    if (!hosted.ok) return hosted
-    if (hosted.value.length === 0) return ok(false)
-    const cached = await stored.findRepositoriesWith(directory, proxies)
-    return cached.ok ? ok(cached.value.length === 0) : cached
+  async #lookUpOwnGroup(coordinates: Coordinates): Promise<Result<boolean, Failure>> {
+    const { server, stored, proxies, mayLookUp } = this.#parts
+    const { groupId } = coordinates
+    if (stored === undefined || proxies.length === 0) return ok(false)
+    const cached = await stored.findRepositoriesWith(groupId.replaceAll('.', '/'), proxies)
+    if (!cached.ok) return cached
+    if (cached.value.length > 0) return ok(false)
+    if (!mayLookUp(groupId)) return ok(true)
+    const listed = await callRepository(server, listClaims, { target: formatGa(coordinates) })
+    if (!listed.ok) return listed
+    const { claims } = listed.value
+    const isShared = claims.some(({ sharedWith }) => sharedWith.length > 0)
+    return ok(!isShared && claims.some(({ kind, isClaimed }) => kind === 'group' && isClaimed))
   }
 
   /** Returns the proxy repository whose upstream has this version. The result is cached. */

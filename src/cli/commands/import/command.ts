@@ -77,7 +77,9 @@ export async function importSource(
   }
   const { publicGroups } = flags
   const listed = publicGroups === undefined ? undefined : listedGroups(publicGroups)
-  const mayLookUp = asCached ? (listed ?? (await confirmedGroups(source, session))) : ok(() => true)
+  // Gradle's cache does not say which of several upstreams a file came from.
+  const looksUp = asCached || (importsCachedFiles && proxies.length > 1)
+  const mayLookUp = looksUp ? (listed ?? (await confirmedGroups(source, session))) : ok(() => true)
   if (!mayLookUp.ok) return mayLookUp
   const targets = new Targets(serverRepositories.value, {
     requestedName: repository,

@@ -1,4 +1,4 @@
-/** Decides which names `import --as-cached` may send to upstreams. */
+/** Decides which names an import may send to upstreams. */
 import { GROUP_IDS } from '../../../api-types/repository-settings.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { splitList } from '../../../base/text.ts'
@@ -30,13 +30,13 @@ export async function confirmedGroups(source: Source, session: Session): Promise
     if (isClaimed && target.endsWith('.*')) organisations.delete(target.slice(0, -2))
   }
   const names = plain([...organisations].sort().join(','))
-  const question = `--as-cached sends the names in these groupIds to the upstreams, except those in private_groups:\n${names}\nMay they be sent?`
+  const question = `The import sends the names in these groupIds to the upstreams, except those in private_groups:\n${names}\nMay they be sent?`
   if (organisations.size === 0 || (await promptYesNo(question, session.environment))) {
     return ok((groupId) => organisations.has(organisationOf(groupId)))
   }
   return err(
     refused(
-      `nothing was imported, because --as-cached would send the names in these groupIds to the upstreams: ${names}`,
+      `nothing was imported, because the import would send the names in these groupIds to the upstreams: ${names}`,
       'Repeat the command with those that are not your own: --public-groups <groupIds>',
     ),
   )

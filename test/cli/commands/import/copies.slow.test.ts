@@ -43,6 +43,7 @@ function below(directoryOf: (content: string) => string, files: Files): Files {
 
 describe("Gradle's cache", () => {
   const FILES = '.gradle/caches/modules-2/files-2.1'
+  const PUBLIC = ['--public-groups', 'org']
   const cached = (coordinates: string, files = filesOf(coordinates)) =>
     below((text) => {
       const sha1 = hash('sha1', text).replace(/^0+/, '')
@@ -55,7 +56,7 @@ describe("Gradle's cache", () => {
       const coordinates = `org.deep${depth}:lib:1.0`
       const way = `${FILES}/${coordinates.replaceAll(':', '/')}`.split('/').slice(0, depth)
       const root = treeOf({ ...cached(coordinates), '.gradle/gradle.properties': 'password=1' })
-      const { kind, repositories } = await side.json('import', join(root, ...way))
+      const { kind, repositories } = await side.json('import', join(root, ...way), ...PUBLIC)
       expect(kind).toBe("Gradle's cache")
       expect(repositories).toEqual({ central: expect.objectContaining({ files: 2 }) })
       expect(await side.get(`org/deep${depth}/lib/1.0/lib-1.0.jar`)).toBe(coordinates)
@@ -80,7 +81,7 @@ describe("Gradle's cache", () => {
       ...cached('org.named:ivy:1', { 'descriptor.xml': '', 'node-v20.tar.gz': 'node' }),
       ...cached('org.named:snap:1-SNAPSHOT'),
     })
-    const { skipped } = await side.json('import', root)
+    const { skipped } = await side.json('import', root, ...PUBLIC)
     expect(skipped.map(({ files }) => files)).toEqual([2, 2])
     expect(await side.get('org/named/ui/1-jre/ui-1-jre.aar')).toBe(aar)
     expect(await side.get('org/named/ui/1-android/ui-1-android.jar')).toBe('android')
@@ -89,14 +90,36 @@ describe("Gradle's cache", () => {
   test('goes to where it came from, and does not open an own group to upstreams', async () => {
     const plugin = portal.artifact('org.plugin:plugin:1')
     await side.client.put('releases/com/ours/app/1/app-1.pom', pomOf('com.ours', 'app', '1'))
-    await side.json(
-      'import',
-      treeOf({ ...cached('org.plugin:plugin:1'), ...cached('com.ours:lib:1') }),
-    )
+    const root = treeOf({ ...cached('org.plugin:plugin:1'), ...cached('com.ours:lib:1') })
+    expect((await side.run(['import', root], { stdin: 'y\n', isTyped: true })).exitCode).toBe(0)
     expect(await side.get('com/ours/lib/1/lib-1.jar', 'releases')).toBe('com.ours:lib:1')
     expect(await side.get(central.artifact('com.ours:foreign:9').pom)).toBe(404)
     expect(await side.get(portal.artifact('org.plugin:plugin:2').jar)).toBe('org.plugin:plugin:2')
     expect(portal.upstream.requests.map(({ path }) => path)).not.toContain(plugin.jar)
+  })
+
+  test('sends no name to several upstreams unless it is allowed', async () => {
+    const root = treeOf({ ...cached('org.open:lib:1'), ...cached('com.quiet:lib:1') })
+    const asked = () => central.upstream.requests.map(({ path }) => path).join()
+    expect(await side.run(['import', root])).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining('upstreams: com.quiet,org.open'),
+    })
+    expect(asked()).not.toContain('org/open')
+    await side.json('import', root, ...PUBLIC)
+    expect(await side.get('com/quiet/lib/1/lib-1.jar', 'releases')).toBe('com.quiet:lib:1')
+    expect(await side.get(central.artifact('com.quiet:lib:9').jar)).toBe(404)
+    expect(asked()).not.toContain('com/quiet')
+  })
+
+  test('does not open a new subgroup of a claimed organisation to the only proxy', async () => {
+    const one = await Side.start()
+    await one.json('repo', 'add', 'central', '--url', central.upstream.url)
+    await one.json('claim', 'add', 'com.wide')
+    await one.json('import', treeOf(cached('com.wide.billing:lib:1')))
+    expect(await one.get(central.artifact('com.wide.billing:lib:9').jar)).toBe(404)
+    expect(await one.get('com/wide/billing/lib/1/lib-1.jar')).toBe('com.wide.billing:lib:1')
+    await one.stop()
   })
 
   test('is deployed on a server without proxies, until that has one', async () => {
@@ -112,7 +135,7 @@ describe("Gradle's cache", () => {
 
   test('is checked by the names of its directories', async () => {
     const path = `${FILES}/org.bad/lib/1/${hash('sha1', 'sound')}/lib-1.jar`
-    const ran = await side.run(['import', treeOf({ [path]: 'damaged' })])
+    const ran = await side.run(['import', treeOf({ [path]: 'damaged' }), ...PUBLIC])
     expect(ran).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('checksum') })
   })
 
@@ -184,6 +207,12 @@ describe('copies among deployed files', () => {
     expect((await answer('y\n')).exitCode).toBe(0)
     expect(asked()).not.toContain('com/mine')
     expect(await side.get(jar, 'releases')).toBe(404)
+  })
+
+  test('are not warned of in a groupId that was claimed before, as after a restore', async () => {
+    await side.client.put('releases/com/back/app/1/app-1.pom', pomOf('com.back', 'app', '1'))
+    const root = treeOf({ ...deployed('com.back:app:2'), ...deployed('com.fresh:app:1') })
+    expect(await side.json('import', root)).toMatchObject({ unchecked: { groups: ['com.fresh'] } })
   })
 
   test('are named where a proxy has copies of the artifact', async () => {
