@@ -241,7 +241,6 @@ function createReads(
     storage,
     count,
     remotes: stores.remotes,
-    privateGroups: stores.privateGroups,
     uploadBytesMax: stores.uploadBytesMax,
     serverId: stores.serverId,
     decompress: stores.decompress,

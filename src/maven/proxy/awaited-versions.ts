@@ -2,19 +2,16 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { formatGav } from '../model/coordinates.ts'
 import type { ArtifactPath } from '../model/layout.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
-import { parentOf } from '../model/selector.ts'
-import { coveringGroup } from '../policy/private-groups.ts'
-import { hostedOf, membersOf, type Repository } from '../repositories/repository.ts'
+import { membersOf, type Repository } from '../repositories/repository.ts'
 import { partitionKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import type { Tree } from '../store/tree.ts'
 import { wasRemovedDeliberately } from '../write/removal-note.ts'
 import { isDeclaredAbsent } from './offline-answers.ts'
+import type { Ownership } from './ownership.ts'
 
 export type AwaitedVersionsParts = {
   readonly store: ArtifactStore
-  readonly tree: Tree
-  readonly privateGroups: readonly string[]
+  readonly ownership: Ownership
 }
 
 /** The partition key in which `ImportedBundles` has an entry for each site. */
@@ -49,9 +46,10 @@ export class AwaitedVersions {
     if (!isImporter.ok) return isImporter.error
     if (!isImporter.value) return undefined
     if (offlineError === undefined) {
-      const isOwnGroup = await this.#isOwnGroup(repository, layout)
-      if (!isOwnGroup.ok) return isOwnGroup.error
-      if (!isOwnGroup.value) return undefined
+      // Other names keep their 404, so that a build continues with its next repository.
+      const isOwn = await this.#parts.ownership.isOwn(layout)
+      if (!isOwn.ok) return isOwn.error
+      if (!isOwn.value) return undefined
     }
     const state = await this.#classifyMissing(repository, layout)
     if (!state.ok) return state.error
@@ -74,22 +72,6 @@ export class AwaitedVersions {
     if (!page.ok) return err(storeRefusal(page.error))
     this.#isBundleImporter = page.value.entries.length > 0
     return ok(this.#isBundleImporter)
-  }
-
-  /**
-   * Reports whether the artifact's groupId is ours. Other groupIds keep their 404, so that a build
-   * continues with its next repository.
-   */
-  async #isOwnGroup(
-    repository: Repository,
-    { artifactDirectory }: ArtifactPath,
-  ): Promise<Result<boolean, Refusal>> {
-    const { tree, privateGroups } = this.#parts
-    for (const { name } of hostedOf(repository)) {
-      const has = await tree.has(name, parentOf(artifactDirectory))
-      if (!has.ok || has.value) return has
-    }
-    return ok(coveringGroup(privateGroups, artifactDirectory) !== undefined)
   }
 
   /**

@@ -118,6 +118,16 @@ export class Ownership {
     return isArtifact ? ok(undefined) : this.judge(proxies, anyPlugin)
   }
 
+  /** Reports whether `private_groups` or a claim covers the file. */
+  async isOwn(layout: ArtifactPath): Promise<Result<boolean, Refusal>> {
+    const { privateGroups, claims } = this.#parts
+    if (coveringGroup(privateGroups, layout.artifactDirectory) !== undefined) return ok(true)
+    const found = await claims.find(targetsCovering(layout))
+    return found.ok
+      ? ok(found.value.some(({ target, entry }) => claimsTarget(target, entry)))
+      : found
+  }
+
   /**
    * Reports whether the groupId is at, below or above one of ours. Not every deploy claims its
    * organisation, but the name of an unreleased `com.acme.radar` must not be passed on either.

@@ -128,4 +128,7 @@ test('inside a closed network, an own version that may still arrive is no 404', 
     expect(await other.get(path), path).toBe(404)
   }
   expect(await node.get('com/acme/lib/2/lib-2.pom')).toBe(404)
+
+  await other.json('claim', 'add', 'com.awaited')
+  expect(await other.get('com/awaited/billing/lib/1/lib-1.pom')).toBe(403)
 })
