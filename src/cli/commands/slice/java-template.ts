@@ -117,6 +117,10 @@ function pom({ name, version, serverUrl }: JavaTemplate, className: string): str
     </plugins>
   </build>
 
+  <!--
+    Maven asks Central for whatever this server does not supply, even after a 401. Before you add an
+    internal dependency, make the server Central's mirror with aether setup maven.
+  -->
   <repositories>
     <repository>
       <id>aether</id>
