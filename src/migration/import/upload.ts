@@ -222,7 +222,6 @@ export class ImportUpload {
     const isCopy = origin !== undefined
     if (sizeBytes === 0 && sum === undefined) return ok({ missing: 'it is empty' })
     const headers = {
-      [IMPORT_HEADER]: 'true',
       ...headersOf(sum),
       ...(history && historyHeaders(history, { modifiedMs, isCopy })),
       ...(isCopy && { 'aether-origin': origin }),
@@ -246,10 +245,12 @@ export class ImportUpload {
       if (!isIdentical.ok) return isIdentical
       if (isIdentical.value) return ok({ repository, isNew: false, sizeBytes })
     }
+    // Only a PUT needs this header. A batch skips the files that have it.
+    const putHeaders = { ...headers, [IMPORT_HEADER]: 'true' }
     const put = async () =>
       isLarge
-        ? this.#stream(url, path, opened, headers)
-        : this.#smallUploads.put(url, bytes ?? (await readAll(opened)), headers)
+        ? this.#stream(url, path, opened, putHeaders)
+        : this.#smallUploads.put(url, bytes ?? (await readAll(opened)), putHeaders)
     const limit = isLarge ? this.#limitLarge : this.#limitSingle
     const sent = await limit(() => this.#unlessFailed(put))
     if (sent.ok) return ok({ repository, isNew: sent.value, sizeBytes })
