@@ -58,7 +58,8 @@ async function importInto(repository: string, from: string) {
 
 async function wouldGo(repository: string, rule: string) {
   const preview = await admin.ok(`repo set ${repository} ${rule} --dry-run`)
-  return preview.match(/\bcom\.\w+:\w+:\d+/g) ?? []
+  const [removed] = preview.split(/^kept +reason$/m)
+  return removed.match(/\bcom\.\w+:\w+:\d+/g) ?? []
 }
 
 test('files of a directory keep their dates, and count as used until the import', async () => {
