@@ -47,16 +47,6 @@ export function mayBreak({ api, isFromUsed }: Pick<Comparison, 'api' | 'isFromUs
   return isFromUsed || api === undefined || countBreaking(api) + api.totalUncertain > 0
 }
 
-/** Returns a dependent's answer, which servers up to 0.9.0 do not send. */
-export function answerOf(release: CheckedDependent, all: CheckedDependents): Answer {
-  const { answer, status, dependent } = release
-  if (answer !== undefined) return answer
-  if (status === 'affected') return 'would-break'
-  if (all.thirdParty?.some((it) => it.dependents.includes(dependent))) return 'may-break'
-  const hasGap = all.uncheckedLibraries?.some((it) => it.dependents.includes(dependent))
-  return hasGap || status === 'not-checked' ? 'not-checked' : 'links'
-}
-
 /** Each answer as a predicate for one dependent, and for several. */
 const PREDICATES: Readonly<Record<Answer, readonly [string, string]>> = {
   'would-break': ['would break', 'would break'],
@@ -96,7 +86,7 @@ export function verdictOf(comparison: Comparison): Verdict {
   const { dependents, isFromUsed } = comparison
   if (dependents === undefined) return libraryVerdict(comparison)
   const { releases, isComplete, neededGrant } = dependents
-  const byAnswer = Object.groupBy(releases, (it) => answerOf(it, dependents))
+  const byAnswer = Object.groupBy(releases, ({ answer }) => answer)
   const isGood = isComplete && releases.length === (byAnswer.links?.length ?? 0)
   const unbroken = isGood ? 'good' : 'warning'
   const tone = byAnswer['would-break'] ? 'bad' : unbroken
@@ -129,7 +119,7 @@ export function verdictOf(comparison: Comparison): Verdict {
 /** Writes a clause such as `2 of 3 applications would break, and 1 links`, or nothing. */
 function describeAnswers(dependents: CheckedDependents, noun: string): string {
   const total = dependents.releases.length
-  const byAnswer = Object.groupBy(dependents.releases, (it) => answerOf(it, dependents))
+  const byAnswer = Object.groupBy(dependents.releases, ({ answer }) => answer)
   const clauses = ANSWERS.filter((answer) => byAnswer[answer]).map((answer, index) => {
     const count = byAnswer[answer]?.length ?? 0
     const [singular, plural] = PREDICATES[answer]

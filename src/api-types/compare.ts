@@ -76,8 +76,8 @@ export const CheckedDependent = z.object({
   via: z.optional(Texts),
   /** Covers its own classes and the company's libraries, but no third-party libraries. */
   status: z.enum(['affected', 'not-checked', 'unaffected']),
-  /** Covers the whole class path. Absent up to 0.9.0. */
-  answer: z.optional(Answer),
+  /** Covers the whole class path. */
+  answer: Answer,
   advice: z.optional(Advice),
   /** Set if the library's dependencies have changed, and the resulting class path is unknown. */
   hasUnknownDependencies: z.optional(z.boolean()),

@@ -61,9 +61,9 @@ export const listFindings = adminSpec({
   input: z.strictObject({
     /** Limits the findings to running applications. */
     running: z.optional(z.boolean()),
-    /** Limits the hosted versions to each artifact's latest. Rejected up to 0.7.0. */
+    /** Limits the hosted versions to each artifact's latest. */
     latest: z.optional(z.boolean()),
-    /** The lowest severity to list. Rejected up to 0.9.0, like `application`. */
+    /** The lowest severity to list. */
     severity: z.optional(Severity),
     /** Limits the findings to a blueprint, or to an artifact, given as `g:a` or its artifactId. */
     application: z.optional(Name),
@@ -73,7 +73,7 @@ export const listFindings = adminSpec({
   output: z.object({
     findings: z.array(ListedFinding),
     total: z.int(),
-    /** The same findings, grouped by library. `limit` applies to each list. Absent before 0.7.0. */
+    /** The same findings, grouped by library. `limit` applies to each list. */
     libraries: z.optional(z.array(ListedLibrary)),
     totalLibraries: z.optional(z.int()),
     /** Number of findings that are dismissed everywhere they occur. */
@@ -89,7 +89,7 @@ export const FindingSummary = z.object({
   /** Number of libraries with open findings, and the severity of the worst finding. */
   libraries: z.int(),
   severity: z.optional(Severity),
-  /** The libraries by their worst finding, most severe first. Absent up to 0.10.0. */
+  /** The libraries by their worst finding, most severe first. */
   bySeverity: z.optional(z.array(z.object({ severity: Severity, libraries: z.int() }))),
   /** Whether everything was checked. The method `findings` describes what was not. */
   isComplete: z.boolean(),
@@ -123,7 +123,7 @@ export const AdvisoryCheck = z.object({
    * on `findings`.
    */
   probable: z.optional(z.array(LocatedFinding)),
-  /** One upgrade for each component with an open finding. Absent before 0.7.0. */
+  /** One upgrade for each component with an open finding. */
   upgrades: z.optional(z.array(Upgrade)),
   components: z.int(),
   /** Descriptions of what could not be checked, worst first. */

@@ -2,7 +2,7 @@
 import { showCount } from '../base/text.ts'
 import type { Finding } from './advisories.ts'
 import { abbreviateList } from './advisories-text.ts'
-import type { ListedFinding, ListedLibrary, Upgrade } from './findings.ts'
+import type { Upgrade } from './findings.ts'
 
 /** Returns the `g:a` of `g:a:v`. */
 export function libraryOf(component: string): string {
@@ -55,31 +55,4 @@ export function describeUpgrades(upgrades: readonly Upgrade[]): string {
     return caveat === undefined ? versions : `${versions} (${caveat})`
   }
   return upgradeSteps(upgrades).map(describe).join('; ')
-}
-
-/**
- * Returns the libraries in a listing. Servers before 0.7.0 send only findings, which each become a
- * row.
- */
-export function librariesIn(listing: {
-  readonly findings: readonly ListedFinding[]
-  readonly total: number
-  readonly libraries?: readonly ListedLibrary[] | undefined
-  readonly totalLibraries?: number | undefined
-}): { readonly libraries: readonly ListedLibrary[]; readonly total: number } {
-  return {
-    libraries: listing.libraries ?? listing.findings.map(asLibrary),
-    total: listing.totalLibraries ?? listing.total,
-  }
-}
-
-function asLibrary(finding: ListedFinding): ListedLibrary {
-  const { advisory, component, fixedIn, ...affected } = finding
-  return {
-    ...affected,
-    library: libraryOf(component),
-    severity: advisory.severity,
-    advisories: [advisory],
-    upgrades: [{ component, to: fixedIn, unfixed: fixedIn === undefined ? 1 : 0 }],
-  }
 }

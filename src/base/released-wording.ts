@@ -65,18 +65,6 @@ export function releasedScalingKind(reason: string): 'lack-of-memory' | 'unrepor
   return reason.includes('the nodes lack memory') ? 'lack-of-memory' : undefined
 }
 
-/**
- * Splits the validation error `path: message; path: message.` into its invalid inputs. An error
- * may begin with the value instead: `"My repo" is not valid`.
- */
-export function releasedInvalidInputs(detail: string) {
-  return detail.split(/; (?=[\w.]+: )/).map((text) => {
-    const [, name = ''] = /^([\w.]+): /.exec(text) ?? []
-    const [, , value] = /^(["'])(.+?)\1(?!\w)/.exec(text) ?? []
-    return { name, value, text }
-  })
-}
-
 /** Splits a `warning` field into the warnings that it joins. */
 export function splitReleasedWarning(warning: string): string[] {
   return warning.split(/(?<=[.?]) Also, /)
@@ -95,11 +83,6 @@ export function isReleasedPermissionWarning(warning: string, command: string): b
 /** Rewrites the error about a missing read permission as one about the deploy permission. */
 export function withReleasedDeployPermission(message: string): string {
   return message.replace(/needs (?:permission|the right) to read /, 'needs permission to deploy ')
-}
-
-/** Reports whether `artifact-repo` rejected a deletion because it does not support dry runs. */
-export function isReleasedDryRunRejection(detail: string): boolean {
-  return detail.includes('dryRun')
 }
 
 /** Reports whether a cache node's error reply means that it does not have the command. */

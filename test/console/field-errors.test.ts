@@ -9,22 +9,12 @@ const FIELDS = [
 
 test.each([
   [
-    'keepAge: must be a duration, not "long".',
-    { keepAge: '“Keep for”: must be a duration, not "long".' },
-    '',
-  ],
-  [
-    'settings.keep_age: Invalid input; groupIds.1: must be a groupId; other: must be set.',
-    { keepAge: '“Keep for”: Invalid input.', groupIds: '“Maven groups”: must be a groupId.' },
-    'other: must be set.',
-  ],
-  [
     '"My repo" is not a valid name: no spaces.',
     { name: '"My repo" is not a valid name: no spaces.' },
     '',
   ],
   ['The name needs keep_age; see "keepAge".', {}, 'The name needs “Keep for”; see "keepAge".'],
-])('places the error of an older server: %s', (detail, byField, rest) => {
+])('places an error that lists no inputs: %s', (detail, byField, rest) => {
   expect(placeErrors({ detail }, FIELDS)).toEqual({
     byField: new Map(Object.entries(byField)),
     rest,

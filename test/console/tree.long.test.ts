@@ -2,16 +2,14 @@ import { expect, test } from 'vitest'
 import { concurrently } from '../../src/base/concurrently.ts'
 import { libraryOf } from '../maven/advisories/contents/fixture.ts'
 import { startCompany } from '../node/access/fixture.ts'
-import { freePort } from '../support/fixture/port.ts'
-import { builtProgram } from '../support/fixture/released.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 import { deploy, pomOf } from './sample.ts'
 
 const APP = 'com.acme:app:1'
 const range = (length) => Array.from({ length }, (_, at) => at)
 
-async function openApp(admin, tab, refusals = []) {
-  const options = { token: admin.token, refusals }
+async function openApp(admin, tab) {
+  const options = { token: admin.token }
   const page = await openConsole(admin.url, `/artifacts/com.acme/app/1?tab=${tab}`, options)
   return { page, lines: page.locator('.dependency-tree li') }
 }
@@ -66,18 +64,4 @@ test('Contents links into the tree, and locates what the tree lacks', async () =
   await checkPage(page, 'contents-bundled')
   await link.click()
   await lines.and(page.locator('.match')).getByText('jackson-datatype-jsr310').waitFor()
-})
-
-test('the tree and Home say how to upgrade a repository service of 0.9.0', async () => {
-  const { admin } = await startCompany('', { port: await freePort() })
-  await deploy(admin, APP, { '.pom': pomOf(APP, '', ['org.lib:text:1']) })
-  await admin.ok(`infra install ${builtProgram('0.9.0')}/lib/infra/artifact-repo-0.9.0.jar`)
-  await admin.ok('infra upgrade artifact-repo 0.9.0')
-  const { page, lines } = await openApp(admin, 'dependencies', [400, 404])
-  await see(page, /Only direct dependencies.*aether infra upgrade artifact-repo/)
-  expect(await lines.count()).toBe(1)
-  await page.goto(`${admin.url}/console/`)
-  await see(page, /Downloads could not be counted.*aether infra upgrade artifact-repo/)
-  await page.goto(`${admin.url}/console/findings?severity=high`)
-  await see(page, 'aether infra upgrade artifact-repo')
 })

@@ -1,6 +1,5 @@
 /** Maps the parts of an error message to form fields, and replaces field names with labels. */
 
-import { releasedInvalidInputs } from '../../base/released-wording.ts'
 import { normalizeName } from '../../base/text.ts'
 import type { InvalidInput } from '../../slice/index.ts'
 import type { Problem } from '../api/api-error.ts'
@@ -35,8 +34,7 @@ export function placeErrors(
   const fullMessage = problem.issues ?? problem.detail
   const byField = new Map<string, string>()
   const rest: string[] = []
-  // If `inputs` is missing, as it is up to 0.6.0, parse the inputs from the message.
-  for (const input of problem.inputs ?? releasedInvalidInputs(fullMessage)) {
+  for (const input of problem.inputs ?? [asInput(fullMessage)]) {
     const placed = placeByName(input, fields) ?? placeByValue(input, fields)
     if (placed === undefined) rest.push(input.text)
     else if (!byField.has(placed.name)) byField.set(placed.name, withLabels(placed.text, fields))
@@ -44,6 +42,11 @@ export function placeErrors(
   if (rest.length === 0) return { byField, rest: '' }
   const unplaced = byField.size === 0 ? fullMessage : asSentence(rest.join('; '))
   return { byField, rest: withLabels(unplaced, fields) }
+}
+
+/** Makes an input of an error that lists none. It may begin with the value: `"a b" is not valid`. */
+function asInput(message: string): InvalidInput {
+  return { name: '', value: /^(["'])(.+?)\1(?!\w)/.exec(message)?.[2], text: message }
 }
 
 function placeByName({ name: path, text }: InvalidInput, fields: readonly FormField[]) {

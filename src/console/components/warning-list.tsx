@@ -1,6 +1,5 @@
 import { useState } from 'preact/hooks'
 import type { JoinedWarnings } from '../../api-types/grants.ts'
-import { splitReleasedWarning } from '../../base/released-wording.ts'
 import { Advice } from './advice.tsx'
 import { Button } from './button.tsx'
 import { Notice } from './feedback.tsx'
@@ -20,10 +19,8 @@ export function WarningList({ warnings = [] }: { readonly warnings: Warnings | u
 }
 
 /** Returns the separate warnings of a response, so that each gets its own line and button. */
-export function warningsOf({ warning, warningParts }: JoinedWarnings): Warnings {
-  if (warning === undefined) return []
-  // Releases up to 0.6.0 send no `warningParts`.
-  return warningParts?.map(({ text }) => text) ?? splitReleasedWarning(warning)
+export function warningsOf({ warningParts = [] }: JoinedWarnings): Warnings {
+  return warningParts.map(({ text }) => text)
 }
 
 /** The announced warnings. They are module state, since signing in remounts the layout. */

@@ -12,7 +12,6 @@ import {
 import { setupSnippets } from '../../base/build-setup.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { NO_CENTRAL } from '../../safeguards/bypass.ts'
-import { problemOf } from '../api/api-error.ts'
 import { call, callRepository } from '../api/client.ts'
 import { loadSession, useSession } from '../api/session.ts'
 import { useLoad } from '../api/use-load.ts'
@@ -34,7 +33,9 @@ export function BuildSetup({ token }: { readonly token?: string }) {
     const [{ may }, { realm }, proxies] = await Promise.all([
       loadSession(null),
       call<typeof signInMethod>('GET', '/sign-in', { signal }),
-      maySomewhere('read') ? loadProxies(signal) : NO_PROXIES,
+      maySomewhere('read')
+        ? callRepository<typeof listPublicProxies>('public-proxies', {}, signal)
+        : NO_PROXIES,
     ])
     const allowsAnonymous = (action: 'read' | 'deploy') => token === undefined && may(action)
     const permissions = { mayRead: allowsAnonymous('read'), mayDeploy: allowsAnonymous('deploy') }
@@ -42,15 +43,6 @@ export function BuildSetup({ token }: { readonly token?: string }) {
   }
   const loading = useLoad(load, [name, token])
   return <Loaded from={loading}>{(access) => <BuildFiles access={access} />}</Loaded>
-}
-
-/** Loads the proxies that this user's builds can reach through the `public` group. */
-function loadProxies(signal: AbortSignal) {
-  return callRepository<typeof listPublicProxies>('public-proxies', {}, signal).catch((cause) => {
-    // `callRepository` reports 501 if `artifact-repo` is too old to have this method.
-    if (problemOf(cause).status === 501) return NO_PROXIES
-    throw cause
-  })
 }
 
 /**

@@ -5,7 +5,6 @@ import type { Infer } from '../../api-types/endpoint.ts'
 import type { deleteArtifacts } from '../../api-types/lifecycle.ts'
 import { TRASH_DAYS } from '../../api-types/trash-retention.ts'
 import { showBytes } from '../../base/quantity.ts'
-import { isReleasedDryRunRejection } from '../../base/released-wording.ts'
 import { showCount } from '../../base/text.ts'
 import { problemOf } from '../api/api-error.ts'
 import { callRepository } from '../api/client.ts'
@@ -83,15 +82,12 @@ function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
     onClose()
     onDeleted(scope, repository)
   }
-  // `artifact-repo` before 0.6.0 rejects dry runs, but can still delete the narrowest scope.
-  const isDryRunUnsupported =
-    isReleasedDryRunRejection(preview.problem?.detail ?? '') && scope === scopes[0]
   return (
     <Dialog title={`Delete ${title}?`} onClose={onClose}>
       <Form
         submit="Delete"
         isDangerous
-        isDisabled={preview.value === undefined && !isDryRunUnsupported}
+        isDisabled={preview.value === undefined}
         onSubmit={remove}
         onCancel={onClose}
       >

@@ -1,7 +1,6 @@
 import { useState } from 'preact/hooks'
 import { Link } from 'wouter-preact'
 import type { findArtifacts } from '../../api-types/catalog.ts'
-import { problemOf } from '../api/api-error.ts'
 import { callRepository } from '../api/client.ts'
 import { useSession } from '../api/session.ts'
 import { useLoad } from '../api/use-load.ts'
@@ -82,13 +81,8 @@ function CopyUrl({ name }: { readonly name: string }) {
 
 /** Finds the most recently updated artifacts in hosted repositories. */
 function findDeployed(signal: AbortSignal) {
-  const find = (filter: { readonly hostedOnly?: true } = {}) =>
-    callRepository<typeof findArtifacts>('find', { q: '', limit: RECENT_COUNT, ...filter }, signal)
-  return find({ hostedOnly: true }).catch((cause) => {
-    // Older versions of `artifact-repo` reject the `hostedOnly` filter.
-    if (problemOf(cause).status === 400) return find()
-    throw cause
-  })
+  const input = { q: '', limit: RECENT_COUNT, hostedOnly: true }
+  return callRepository<typeof findArtifacts>('find', input, signal)
 }
 
 function RecentlyDeployed() {

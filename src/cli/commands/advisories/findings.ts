@@ -19,7 +19,7 @@ import {
   type SentInventory,
 } from '../../../api-types/findings.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
-import { describeUpgrades, librariesIn, libraryOf } from '../../../api-types/upgrades-text.ts'
+import { describeUpgrades, libraryOf } from '../../../api-types/upgrades-text.ts'
 import { utf8 } from '../../../base/bytes.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
@@ -68,12 +68,14 @@ const UNREAD =
   'To accept an incomplete check, add --allow-unchecked'
 
 /** Runs `aether advisories list`. */
-export async function list(flags: ListFlags, session: Session): CommandOutcome {
-  const { listed, isLatestOnly } = await requestList(flags, session)
+export async function list({ all, latest, ...flags }: ListFlags, session: Session): CommandOutcome {
+  const isLatestOnly = latest || (!all && !flags.running && !session.json)
+  const input = { ...flags, latest: isLatestOnly || undefined, repository: session.repository }
+  const listed = await callAdmin(session, ARTIFACT_REPO, listFindings, input)
   if (!listed.ok) return listed
   const { findings, total, dismissed, doubts, advisories } = listed.value
   if (advisories === undefined) return err(refused(NO_ADVISORIES))
-  const { libraries, total: totalRows } = librariesIn(listed.value)
+  const { libraries = [], totalLibraries: totalRows = 0 } = listed.value
   const rows = libraries.map(libraryCells)
   const headings = [...LIBRARY_HEADINGS, ...(flags.running ? [] : ['hosted'])]
   const [worst] = findings
@@ -93,19 +95,6 @@ export async function list(flags: ListFlags, session: Session): CommandOutcome {
   }
   lines.push(...comparisonHint(libraries.flatMap(({ upgrades }) => upgrades)))
   return ok({ data: listed.value, text: lines.join('\n') })
-}
-
-async function requestList({ all, latest, ...filters }: ListFlags, session: Session) {
-  const input = { ...filters, repository: session.repository }
-  const isLatestByDefault = !all && !filters.running && !session.json
-  if (latest || isLatestByDefault) {
-    const listed = await callAdmin(session, ARTIFACT_REPO, listFindings, { ...input, latest: true })
-    // `artifact-repo` up to 0.7.0 rejects the filter.
-    const isRejected = !listed.ok && listed.error.statusCode === 400
-    if (latest || !isRejected) return { listed, isLatestOnly: true }
-  }
-  const listed = await callAdmin(session, ARTIFACT_REPO, listFindings, input)
-  return { listed, isLatestOnly: false }
 }
 
 /** Runs `aether advisories check` on a stored version or a local archive. */
@@ -178,16 +167,7 @@ async function checkLocalFile(path: string, { as, fetchMissing }: CheckRequest, 
   const inventory = await readLocalJar(path)
   if (!inventory.ok) return inventory
   const body = utf8(JSON.stringify({ ...inventory.value, as, fetchMissing }))
-  const checked = await callRepository(server, checkJar, {}, body)
-  if (!checked.ok || checked.value.probable !== undefined) return checked
-  // A 0.4.0 node, recognized by the missing `probable`, ignores `as` and does not report
-  // `worstGap`.
-  if (as !== undefined && checked.value.advisories) {
-    warn(session, 'this server is too old to support --as')
-  }
-  return inventory.value.isAborted
-    ? ok({ ...checked.value, worstGap: 'aborted' as const })
-    : checked
+  return callRepository(server, checkJar, {}, body)
 }
 
 async function checkStoredVersion(

@@ -33,7 +33,6 @@ function findGap({ isComplete, neededGrant }: CheckedDependents): string | undef
 
 function findRisk({ releases }: CheckedDependents): string | undefined {
   const answers = new Set(releases.map(({ answer }) => answer))
-  if (answers.has(undefined)) return "this server is too old to check the library's own calls"
   if (answers.has('may-break')) return 'a dependent may break in a library'
   if (answers.has('already-broken')) return 'a dependent is already broken'
   return answers.has('not-checked') ? 'not all jars of the dependents were checked' : undefined

@@ -12,7 +12,6 @@ import type {
 } from '../../../api-types/compare.ts'
 import {
   adviceIn,
-  answerOf,
   describeChange,
   describeDetail,
   describeKind,
@@ -105,7 +104,7 @@ function rowsOf(dependents: CheckedDependents): Row[] {
       const names = own.map(({ library }) => shortNameOf(library))
       return names.length > 0 ? `${label} ${abbreviateList(names)}` : []
     })
-    return { ...release, answer: answerOf(release, dependents), notes }
+    return { ...release, notes }
   })
   const placeOf = ({ answer, dependent }: Row) =>
     answer === 'may-break' ? thirdParty.findIndex((it) => it.dependents.includes(dependent)) : 0

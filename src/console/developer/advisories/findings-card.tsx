@@ -60,10 +60,7 @@ function groupByLibrary(checked: AdvisoryCheck): LibraryFindings[] {
     const [worst] = findings
     if (worst === undefined) return []
     const components = new Set(findings.map(({ component }) => component))
-    // `artifact-repo` before 0.7.0 reports no upgrades, only each advisory's fixed version.
-    const upgrades =
-      checked.upgrades?.filter(({ component }) => components.has(component)) ??
-      findings.map(({ component, fixedIn }) => ({ component, to: fixedIn, unfixed: 0 }))
+    const upgrades = (checked.upgrades ?? []).filter(({ component }) => components.has(component))
     const advisoriesById = new Map(findings.map(({ advisory }) => [advisory.id, advisory]))
     return {
       library: libraryOf(worst.component),

@@ -4,11 +4,9 @@ import type { Dismissal, Severity } from '../../../api-types/advisories.ts'
 import { SEVERITIES } from '../../../api-types/advisories-text.ts'
 import type { listDismissals, undismissFinding } from '../../../api-types/advisory-methods.ts'
 import type { ListedLibrary, listFindings } from '../../../api-types/findings.ts'
-import { librariesIn } from '../../../api-types/upgrades-text.ts'
 import { showCount } from '../../../base/text.ts'
 import { ConfirmButton } from '../../admin/components/confirm-button.tsx'
 import { type Filter, FilterBar } from '../../admin/components/filter-bar.tsx'
-import { problemOf } from '../../api/api-error.ts'
 import { callRepository, queryOf } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
@@ -83,35 +81,23 @@ function useSelection(): Selection {
   }
 }
 
-/** Lists the findings, and returns them with the scope that the server applied. */
-async function loadFindings(scope: Scope, selection: Selection, signal: AbortSignal) {
-  const list = async (scope: Scope) => {
-    const filters = { running: scope === 'running', latest: scope === 'open' || undefined }
-    const input = { ...filters, ...selection, limit: FINDINGS_MAX }
-    return { scope, ...(await callRepository<typeof listFindings>('findings', input, signal)) }
-  }
-  return list(scope).catch((cause) => {
-    // `artifact-repo` up to 0.7.0 rejects the filter `latest`.
-    if (scope === 'open' && problemOf(cause).status === 400) return list('all')
-    throw cause
-  })
+function loadFindings(scope: Scope, selection: Selection, signal: AbortSignal) {
+  const filters = { running: scope === 'running', latest: scope === 'open' || undefined }
+  const input = { ...filters, ...selection, limit: FINDINGS_MAX }
+  return callRepository<typeof listFindings>('findings', input, signal)
 }
 
-function Findings({ scope: requested }: { readonly scope: Scope }) {
+function Findings({ scope }: { readonly scope: Scope }) {
   const selection = useSelection()
   const { severity, application } = selection
-  const loading = useLoad(
-    (signal) => loadFindings(requested, selection, signal),
-    [requested, selection],
-  )
+  const loading = useLoad((signal) => loadFindings(scope, selection, signal), [scope, selection])
   const hasNoAdvisories = loading.value !== undefined && loading.value.advisories === undefined
   return (
     <>
       {!hasNoAdvisories && <FilterBar filters={FILTERS} />}
       <Loaded from={loading}>
-        {({ scope, doubts, advisories, ...listing }) => {
+        {({ doubts, advisories, libraries = [], totalLibraries: total = 0 }) => {
           if (advisories === undefined) return <NoAdvisories />
-          const { libraries, total } = librariesIn(listing)
           return (
             <>
               <div>
@@ -131,7 +117,9 @@ function Findings({ scope: requested }: { readonly scope: Scope }) {
   )
 }
 
-function Libraries({ libraries, total }: ReturnType<typeof librariesIn>) {
+type LibrariesProps = { readonly libraries: readonly ListedLibrary[]; readonly total: number }
+
+function Libraries({ libraries, total }: LibrariesProps) {
   return (
     <>
       <Card>

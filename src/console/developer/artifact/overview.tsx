@@ -35,7 +35,7 @@ export function Overview({ shown }: Props) {
         <About shown={shown} />
         <Deployments deployments={(isOneVersion ? version : artifact).deployments} />
         <NewestVersions shown={shown} />
-        {artifact.hasBadge !== false && <VersionBadge artifact={artifact} />}
+        {artifact.hasBadge && <VersionBadge artifact={artifact} />}
       </div>
     </div>
   )

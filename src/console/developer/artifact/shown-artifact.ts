@@ -62,8 +62,6 @@ export async function loadArtifact(
  * proxied libraries, whose effective dependencies depend on the project that uses them.
  */
 export function checksOwnFilesOnly({ artifact, version }: ShownArtifact): true | undefined {
-  // `artifact-repo` before 0.7.0 has no `isProxied`, and does not support `ownOnly`.
-  if (artifact.isProxied === undefined) return undefined
   const isFetched = version.upstream !== undefined
   return artifact.isProxied || isFetched ? true : undefined
 }

@@ -21,8 +21,7 @@ export function VersionBadge({ artifact }: { readonly artifact: ArtifactDetails 
     },
     [badgePath, latest],
   )
-  // `artifact-repo` up to 0.3.0 has no `hasBadge`, so a missing badge shows only as a 404.
-  if (badge.isPending || badge.value === null || badge.problem?.status === 404) return null
+  if (badge.isPending || badge.value === null) return null
   const imageUrl = `${publicUrl}/${badgePath}`
   const pageUrl = `${publicUrl}/console${artifactHref(artifact)}`
   const markdown = `[![Latest version](<${imageUrl}>)](<${pageUrl}>)`
