@@ -4,17 +4,16 @@ import { endpoint, type Infer } from './endpoint.ts'
 /** A node's `[backup]` settings, and the state of its scheduled backups. */
 const ScheduleStatus = z.object({
   directory: z.string(),
-  /** Absent from nodes up to 0.6.0. */
   keyFile: z.optional(z.string()),
   everyMs: z.number(),
   keep: z.int(),
   /** The backups in the directory, newest first. */
   backups: z.array(z.object({ id: z.string(), createdMs: z.number(), sizeBytes: z.number() })),
-  /** Id of the newest backup's key. Absent from nodes up to 0.3.0. */
+  /** Id of the newest backup's key. */
   keyId: z.optional(z.string()),
   /** Why the latest attempt failed, or why the directory cannot be read. */
   failure: z.optional(z.string()),
-  /** Whether the directory's earlier backups are gone. Absent from nodes up to 0.8.0. */
+  /** Whether the directory's earlier backups are gone. */
   hasLostBackups: z.optional(z.boolean()),
   /** What to do about the failure, if that is known. */
   advice: z.optional(z.string()),

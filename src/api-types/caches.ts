@@ -27,7 +27,7 @@ export const listCaches = adminSpec({
   input: z.object({}),
   output: z.object({
     caches: z.array(CacheSummary),
-    /** Nodes that did not respond, so their caches are missing. Absent up to 0.4.0. */
+    /** Nodes that did not respond, so their caches are missing. */
     silent: z.optional(z.array(z.string())),
     memory: z.object({ usedBytes: z.int(), bytesMax: z.int() }),
   }),

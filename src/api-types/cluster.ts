@@ -7,22 +7,22 @@ import { Outage } from './services.ts'
 const Vitals = z.object({
   /** A random id that changes each time the process starts. */
   boot: z.string(),
-  /** The member's Aether version. Absent if the member or the server is 0.3.0 or older. */
+  /** The member's Aether version. Absent if it is too old to report one. */
   version: z.optional(z.string()),
   startedMs: z.number(),
   isReady: z.boolean(),
   diskTotalBytes: z.number(),
   diskFreeBytes: z.number(),
   isFull: z.boolean(),
-  /** The longest recent or pending disk sync. Absent up to 0.3.0. */
+  /** The longest recent or pending disk sync. */
   diskWaitMs: z.optional(z.number()),
-  /** Stalls of the process during the last minute. Absent if there are none, and up to 0.6.0. */
+  /** Stalls of the process during the last minute. Absent if there are none. */
   stalls: z.optional(z.object({ count: z.number(), totalMs: z.number(), longestMs: z.number() })),
-  /** Whether reads from the object store fail. Absent without a store, and up to 0.7.0. */
+  /** Whether reads from the object store fail. Absent without a store. */
   isStoreUnreadable: z.optional(z.boolean()),
   missingChunks: z.number(),
   hasAllChunks: z.boolean(),
-  /** Storage status. Absent if the member or the server is 0.2.0 or older. */
+  /** Storage status. */
   storage: z.optional(z.object({ isCatchingUp: z.boolean(), lostChunks: z.number() })),
 })
 
@@ -44,7 +44,7 @@ const Member = z.object({
   role: z.enum(['voter', 'learner']),
   state: z.enum(['up', 'suspected', 'leaving', 'down']),
   isConnected: z.boolean(),
-  /** Why a running member is unreachable, such as a different secret. Absent up to 0.4.0. */
+  /** Why a running member is unreachable, such as a different secret. */
   cause: z.optional(z.string()),
   /** Why this node exchanges no data with the member. */
   conflict: z.optional(z.enum(['rolled-back', 'diverged'])),
@@ -123,7 +123,7 @@ export const ClusterStatus = z.object({
   members: z.array(Member),
   waiting: z.array(z.object({ id: z.string(), address: z.string() })),
   partitions: z.optional(Partitions),
-  /** The effect of losing each zone. Absent without zones, and from servers up to 0.7.0. */
+  /** The effect of losing each zone. Absent without zones. */
   zones: z.optional(z.array(Zone)),
   copies: z.optional(Copies),
   clocks: z.optional(Clocks),
@@ -131,11 +131,11 @@ export const ClusterStatus = z.object({
   settingDifferences: z.optional(
     z.array(z.object({ setting: z.string(), groups: z.array(z.array(z.string())) })),
   ),
-  /** Status of the encryption key and the cluster secret. Absent from servers up to 0.3.0. */
+  /** Status of the encryption key and the cluster secret. */
   keys: z.optional(Keys),
-  /** Required services that are unavailable on a node. Absent from servers up to 0.3.0. */
+  /** Required services that are unavailable on a node. */
   serviceOutages: z.optional(z.array(z.extend(Outage, { service: z.string() }))),
-  /** The links between processes on different nodes. Absent from servers up to 0.4.0. */
+  /** The links between processes on different nodes. */
   links: z.optional(z.array(Link)),
   /** What the start of a new or upgraded cluster is waiting for. Absent once it has served. */
   barrier: z.optional(z.string()),
@@ -226,10 +226,6 @@ export const checkMemberRestart = endpoint({
   path: '/cluster/members/{id}/restart-check',
   summary: 'Check that a node can restart, and get the version that it would run after the restart',
   right: 'administer',
-  /**
-   * Nodes up to 0.5.0 report no version. While any member runs 0.4.0 or older, a node can check
-   * only itself.
-   */
   response: z.object({ isChecked: z.boolean(), version: z.optional(z.string()) }),
 })
 

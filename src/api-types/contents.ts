@@ -86,9 +86,7 @@ const Sha1 = z.optional(z.string().check(z.regex(/^[0-9a-f]{40}$/)))
 /** The raw result of scanning a file, before its libraries are looked up. */
 export const Inventory = z.object({
   name: Name,
-  /**
-   * Version of the inventory format. Absent from 0.4.0, which skips entries based on their names.
-   */
+  /** Version of the inventory format. Absent in inventories that 0.4.0 stored. */
   format: z.optional(z.int()),
   sha1: Sha1,
   /** The file itself, followed by its nested archives. Empty if the file is not an archive. */
@@ -108,9 +106,7 @@ export const Inventory = z.object({
       startClass: z.optional(Name),
     }),
   ),
-  /**
-   * The organisation packages of the file's own classes. Nodes of version 0.4.0 require this field.
-   */
+  /** The organisation packages of the file's own classes. */
   packages: z.array(Name),
   /** The jar's own embedded POM. */
   pom: z.optional(z.object({ artifact: Name, text: z.string() })),

@@ -79,7 +79,7 @@ export type ExplainedPermission = Infer<typeof ExplainedPermission>
 
 /**
  * Splits permissions into groupId permissions and single-artifact permissions. Responses list them
- * separately, because 0.3.0 clients reject a response that has an artifact in place of a groupId.
+ * separately, so that a script never takes an artifact for a groupId.
  */
 export function splitByArtifact<P extends Infer<typeof Permission>>(
   permissions: readonly P[],
@@ -97,7 +97,7 @@ export const listGrants = endpoint({
   response: z.object({
     grants: z.array(Grant),
     artifactGrants: z.optional(z.array(Grant)),
-    /** Listed separately, because clients up to 0.7.0 reject an unknown action. */
+    /** Listed separately, so that `grants` has only the actions on repositories. */
     viewGrants: z.optional(z.array(AnyGrant)),
   }),
 })

@@ -66,9 +66,9 @@ export const lookUpFiles = adminSpec({
      * The SHA-1 of each entry of `files`, in order. Null if the repository does not have the file.
      */
     sha1s: z.array(z.nullable(z.string())),
-    /** The details of each entry of `files`, in order. Absent from servers before 0.5.0. */
+    /** The details of each entry of `files`, in order. */
     details: z.optional(z.array(PathDetails)),
-    /** False while some nodes are too old to support the history headers. */
+    /** Always true. The command line of 0.11.0 reads it. */
     keepsHistory: z.boolean(),
   }),
   // The alias uses PUT, because clients retry a PUT when a node cannot respond.

@@ -76,7 +76,7 @@ export const listDestinations = adminSpec({
     destinations: z.array(DestinationSummary),
     /** The blueprints whose owning node did not respond. */
     unavailable: z.array(z.string()),
-    /** Warnings about quotas that are nearly exhausted. Absent up to 0.3.0. */
+    /** Warnings about quotas that are nearly exhausted. */
     warnings: z.optional(z.array(z.string())),
     total: z.object({ sizeBytes: z.int(), lag: z.int(), deadLetters: z.int() }),
   }),

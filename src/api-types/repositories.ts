@@ -344,7 +344,7 @@ export const UpstreamStatus = z.object({
   /** Number of files served from the cache. `misses` counts the files that had to be fetched. */
   hits: z.number(),
   misses: z.number(),
-  /** Absent before 0.10.0. `requests` counts a prefetch only when it is used. */
+  /** `requests` counts a prefetch only when it is used. */
   guesses: z.optional(GuessStatus),
   /** Cached files, summed over all nodes. */
   stored: z.object({ files: z.number(), bytes: z.number() }),

@@ -55,7 +55,7 @@ export const ClassHolder = z.object({
   version: z.string(),
   /** Whether the request's `jar` names this version. */
   isNamed: z.boolean(),
-  /** Whether a hosted repository has this version. Absent before 0.9.0, like `source`. */
+  /** Whether a hosted repository has this version. */
   isHosted: z.optional(z.boolean()),
   /** Whether a stored sources jar has the class. With `not-fetched`, an upstream may have one. */
   source: z.optional(z.enum(['stored', 'not-fetched', 'none'])),

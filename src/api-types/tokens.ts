@@ -59,7 +59,7 @@ export const Token = z.extend(ScopedRole, {
   blueprint: z.optional(z.string()),
   /** Creation time, by the clock of the creating node. Unknown for old tokens. */
   createdMs: z.optional(z.number()),
-  /** Creator of a cluster token: `user:<name>` or a token name. Unknown before 0.6.0. */
+  /** Creator of a cluster token: `user:<name>` or a token name. Not stored before 0.6.0. */
   createdBy: z.optional(z.string()),
   /** Absent for a token that never expires. */
   expiresMs: z.optional(z.number()),

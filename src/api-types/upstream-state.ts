@@ -4,7 +4,7 @@ export type ShownState = UpstreamSummary['state'] | 'failing' | 'not asked' | 'n
 
 /**
  * Returns the upstream state to display, which is `ok` only if responses have confirmed it. The
- * API's `state` cannot have these extra values, because older clients and nodes would reject them.
+ * API's `state` lacks these extra values, because scripts rely on its documented ones.
  */
 export function shownState({ state, isFailing, requests, stored }: UpstreamSummary): ShownState {
   if (state !== 'ok') return state

@@ -58,7 +58,7 @@ export const signInMethod = endpoint({
     method: z.enum(['oidc', 'ldap', 'none']),
     /** Whether local users exist. They sign in with a password regardless of `method`. */
     hasLocalUsers: z.optional(z.boolean()),
-    /** The realm that Ivy and sbt credentials must specify. Nodes before 0.5.0 use `aether`. */
+    /** The realm that Ivy and sbt credentials must specify. */
     realm: z.optional(z.string()),
   }),
 })

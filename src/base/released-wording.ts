@@ -23,11 +23,6 @@ export function isReleasedTokenDenial(detail: string): boolean {
   return detail.startsWith("The token '")
 }
 
-/** Returns the kind of an error in a submitted blueprint. */
-export function releasedFaultKind(detail: string): 'not-deployed' | undefined {
-  return detail.includes('store it with') ? 'not-deployed' : undefined
-}
-
 /** Returns the kind of an error in the settings of a service. */
 export function releasedIssueKind(message: string): 'unknown-key' | undefined {
   return message.startsWith('unknown key') ? 'unknown-key' : undefined
@@ -63,26 +58,6 @@ export function releasedUpstreamCause(reason: string) {
 export function releasedScalingKind(reason: string): 'lack-of-memory' | 'unreported' | undefined {
   if (reason.startsWith('no service reports')) return 'unreported'
   return reason.includes('the nodes lack memory') ? 'lack-of-memory' : undefined
-}
-
-/** Splits a `warning` field into the warnings that it joins. */
-export function splitReleasedWarning(warning: string): string[] {
-  return warning.split(/(?<=[.?]) Also, /)
-}
-
-/** Reports whether a grant's warning says that nobody belongs to its subject. */
-export function isReleasedNoMatchWarning(warning: string, subject: string): boolean {
-  return warning.startsWith(`${subject} matches nobody`)
-}
-
-/** Reports whether a repository's warning is about the permission that `command` revokes. */
-export function isReleasedPermissionWarning(warning: string, command: string): boolean {
-  return warning.endsWith(command)
-}
-
-/** Rewrites the error about a missing read permission as one about the deploy permission. */
-export function withReleasedDeployPermission(message: string): string {
-  return message.replace(/needs (?:permission|the right) to read /, 'needs permission to deploy ')
 }
 
 /** Reports whether a cache node's error reply means that it does not have the command. */

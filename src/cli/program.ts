@@ -42,6 +42,7 @@ import { warnOfUnusedOptions } from './input/unused-options.ts'
 import { collectFiles } from './input/wildcards.ts'
 import { NeedsLinux, rejectNodeCommandsOnWindows } from './input/windows.ts'
 import { warn } from './output/warn.ts'
+import { withVersionCheck } from './session/old-server.ts'
 import { type GlobalFlags, openSession } from './session/open-session.ts'
 import type {
   CliEnvironment,
@@ -109,7 +110,7 @@ export function defineProgram(environment: CliEnvironment, exit: (code: number) 
   const finish = (result: Result<Report, Failure>) => exit(print(result, isJson(), environment))
   const run = async (work: Work) => {
     const session = await openSession(program.opts<GlobalFlags>(), environment)
-    finish(session.ok ? await work(session.value) : session)
+    finish(session.ok ? await withVersionCheck(session.value, work) : session)
   }
   defineStartAndStop(program, environment, { exit, finish })
   defineCluster(program, run, async (flags) => {

@@ -87,10 +87,7 @@ export function repositoryUrl(server: Server, spec: AdminSpec, input: Fields = {
   return server.url + buildRequest(ARTIFACT_REPO, spec, input).path
 }
 
-/**
- * Builds the request for an admin method. Uses its alias if it has one, because older servers
- * support only the alias.
- */
+/** Builds the request for an admin method. Prefers its alias, whose GET or PUT can be retried. */
 function buildRequest(service: string, spec: Pick<AdminSpec, 'name' | 'aliases'>, input: Fields) {
   const defaultRoute: AdminAlias = { method: 'POST', path: adminMethodPath(service, spec.name) }
   const { method, path, bodyField } = spec.aliases?.[0] ?? defaultRoute

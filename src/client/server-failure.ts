@@ -1,7 +1,6 @@
 import type { RequestError, Response } from 'got'
 import * as z from 'zod/mini'
 import { parseJson } from '../base/json.ts'
-import { releasedFaultKind, releasedProblemKind } from '../base/released-wording.ts'
 import { readServiceState } from '../node/access/local-access.ts'
 import { describeRoute } from '../outbound/transport.ts'
 import { ACTIONS } from '../slice/index.ts'
@@ -24,11 +23,11 @@ export function responseFailure(response: ErrorResponse, token: string | undefin
   const isAetherApi = response.url.includes('/api/v1/')
   const [firstLine = '', ...otherLines] = isAetherApi ? serverMessage.split('\n') : [serverMessage]
   const faults = problem.faults.map(({ kind, line, detail }) => {
-    return { kind: kind ?? releasedFaultKind(detail), line, detail: clean(detail) }
+    return { kind, line, detail: clean(detail) }
   })
   const lines = [...otherLines.map(clean), ...faults.map(faultText)]
   const request = `${statusCode} for ${response.request.options.method} ${response.url}`
-  const cause = problem.kind ?? releasedProblemKind(problem)
+  const cause = problem.kind
   return {
     kind: 'refused',
     message: lines.length > 0 ? clean(firstLine) : `${clean(firstLine)} (${request})`,

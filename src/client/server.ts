@@ -4,6 +4,8 @@ import type { Readable } from 'node:stream'
 import { text as readText } from 'node:stream/consumers'
 import got, { type Got, HTTPError, type Request, RequestError, type Response } from 'got'
 import { AdminEvent } from '../api-types/admin.ts'
+import { API_ROOT } from '../api-types/endpoint.ts'
+import { getStatus } from '../api-types/node.ts'
 import { backOffMs } from '../base/back-off.ts'
 import { JSON_LINES } from '../base/json.ts'
 import { err, ok, type Result } from '../base/result.ts'
@@ -52,6 +54,9 @@ const IDLE_TIMEOUT_MS = 120_000
 
 const CONNECT_TIMEOUT_MS = 10_000
 
+/** The version serves only a warning, which must not hold up a finished command. */
+const VERSION_TIMEOUT_MS = 2_000
+
 /**
  * Keep-alive time, as in Node's global agent. Servers and proxies usually keep idle connections at
  * least this long.
@@ -69,6 +74,8 @@ export class Server {
   readonly transport = serverTransport({ timeout: KEEP_ALIVE_MS })
   readonly #client: Got
   readonly token: string | undefined
+  /** Whether `request` or `requestWithProgress` was called. */
+  hasCalledApi = false
 
   /**
    * Creates a client. `url` is the server root without a trailing slash. `notice` prints a message
@@ -244,6 +251,7 @@ export class Server {
     path: string,
     content?: object | Uint8Array,
   ): Promise<Result<unknown, Failure>> {
+    this.hasCalledApi = true
     const url = `${this.url}${path}`
     try {
       const response = await this.#client(url, { method, ...bodyOptions(content) })
@@ -264,6 +272,7 @@ export class Server {
     content: object | undefined,
     onProgress: (event: AdminProgress) => void,
   ): Promise<Result<unknown, Failure>> {
+    this.hasCalledApi = true
     const headers = { accept: `application/json, ${JSON_LINES}` }
     // Without a body, got would wait for one to be written to the stream.
     const payload = content ? bodyOptions(content) : { body: '' }
@@ -296,6 +305,13 @@ export class Server {
       if (error instanceof SyntaxError) return ok(undefined)
       return err(this.#failure(error))
     }
+  }
+
+  /** Asks once for the server's version. Returns undefined on any failure. */
+  async version(): Promise<string | undefined> {
+    const options = { retry: { limit: 0 }, timeout: { request: VERSION_TIMEOUT_MS } }
+    const asked = this.#client(this.url + API_ROOT + getStatus.path, options)
+    return getStatus.response.safeParse(await asked.json().catch(() => undefined)).data?.version
   }
 
   async #awaitBody(request: Promise<Response<string>>): Promise<Result<string, Failure>> {

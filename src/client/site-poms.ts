@@ -8,7 +8,7 @@ import {
   parseMetadataHint,
 } from '../maven/index.ts'
 import { callRepository } from './api.ts'
-import { type Failure, refused } from './failure.ts'
+import type { Failure } from './failure.ts'
 import type { Server } from './server.ts'
 
 /** Concurrent reads, few enough to leave the server to builds. */
@@ -18,7 +18,6 @@ const READS_MAX = 4
 export class SitePoms implements PomSource {
   /** The first failed request. After it, all results are meaningless. */
   failure: Failure | undefined
-  knowsBundled = true
   readonly #server: Server
   readonly #repository: string
   readonly #onRead: (files: number) => void
@@ -40,19 +39,15 @@ export class SitePoms implements PomSource {
       const project = { repository: this.#repository, lines, groups }
       const checked = await callRepository(this.#server, listWanted, { project })
       if (!checked.ok) this.failure ??= checked.error
-      else if (checked.value.heldBack === undefined) this.failure ??= OLD_SERVER
       else {
         wanted.push(...checked.value.wanted)
-        heldBack.push(...checked.value.heldBack)
+        heldBack.push(...(checked.value.heldBack ?? []))
       }
     }
     return { wanted, heldBack }
   }
 
-  /**
-   * Returns the unblocked versions that a bundle has brought through a proxy. A server before
-   * 0.11.0 cannot tell, and sets `knowsBundled` to false.
-   */
+  /** Returns the unblocked versions that a bundle has brought through a proxy. */
   async bundled(all: readonly string[]): Promise<readonly string[]> {
     const bundled: string[] = []
     for (let at = 0; at < all.length && this.failure === undefined; at += PROJECT_LINES_MAX) {
@@ -60,8 +55,7 @@ export class SitePoms implements PomSource {
       const project = { repository: this.#repository, lines: [], groups: [], present }
       const checked = await callRepository(this.#server, listWanted, { project })
       if (!checked.ok) this.failure ??= checked.error
-      else if (checked.value.bundled === undefined) this.knowsBundled = false
-      else bundled.push(...checked.value.bundled)
+      else bundled.push(...(checked.value.bundled ?? []))
     }
     return bundled
   }
@@ -89,8 +83,3 @@ export class SitePoms implements PomSource {
     return undefined
   }
 }
-
-const OLD_SERVER = refused(
-  'reading a project requires server version 0.10.0 or later',
-  'To check the version: aether status',
-)

@@ -8,7 +8,6 @@ import {
 } from '../api-types/repositories.ts'
 import { addTrustRule, removeTrustRule } from '../api-types/trust.ts'
 import { addWebhook, removeWebhook } from '../api-types/webhooks.ts'
-import { isReleasedNoMatchWarning, splitReleasedWarning } from '../base/released-wording.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { callApi, callRepository } from '../client/api.ts'
 import type { Caller } from '../client/caller.ts'
@@ -62,7 +61,7 @@ export async function applyChanges(
       if ('secret' in body) onSecret(name, String(body.secret))
       const subject = call.kind === 'grant' ? call.grant.subject : ''
       if (futureSubjects.includes(subject)) {
-        for (const { kind, text } of partsOf(body, subject)) {
+        for (const { kind, text } of body.warningParts ?? []) {
           warnings.add(text)
           if (kind === 'subject') prematureWarnings.add(text)
         }
@@ -72,18 +71,6 @@ export async function applyChanges(
   }
   const remaining = [...warnings].filter((warning) => !prematureWarnings.has(warning))
   return ok({ warnings: remaining })
-}
-
-/** Returns a grant's warnings separately. Releases up to 0.6.0 send no `warningParts`. */
-function partsOf(
-  { warning, warningParts }: JoinedWarnings,
-  subject: string,
-): readonly { readonly kind: string; readonly text: string }[] {
-  if (warning === undefined) return []
-  if (warningParts !== undefined) return warningParts
-  return splitReleasedWarning(warning).map((text) => {
-    return { kind: isReleasedNoMatchWarning(text, subject) ? 'subject' : 'other', text }
-  })
 }
 
 export function signingSecretLine(webhook: string, secret: string): string {

@@ -49,7 +49,7 @@ export type ServerState = Configuration & {
   /** The hosted repositories that contain files. */
   readonly nonEmpty: ReadonlySet<string>
   readonly tokens: ReadonlySet<string>
-  /** The SHA-256 of each webhook's URL. Servers before 0.4.0 do not report it. */
+  /** The SHA-256 of each webhook's URL. */
   readonly webhookDigests: ReadonlyMap<string, string | undefined>
 }
 

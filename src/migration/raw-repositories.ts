@@ -1,18 +1,9 @@
 /** Handles the repositories that are migrated from raw repositories of Nexus. */
 
-import { getMigrationRecord } from '../api-types/import.ts'
 import { showCount } from '../base/text.ts'
-import { callRepository } from '../client/api.ts'
-import type { Server } from '../client/server.ts'
 import type { Inventory } from './inventory.ts'
 import { someLines } from './some-lines.ts'
 import type { Translation } from './translation.ts'
-
-/** Reports whether the server accepts the setting `raw`. An older server is migrated without it. */
-export async function acceptsRaw(server: Server, source: string): Promise<boolean> {
-  const record = await callRepository(server, getMigrationRecord, { source })
-  return record.ok && record.value.supportsRaw === true
-}
 
 /** Names the raw files that Nexus lets users replace, and that Aether takes for releases. */
 export function remarksOnRawPaths(

@@ -20,15 +20,13 @@ export type MigrationRecord = ReadonlyMap<string, string>
  */
 const REQUEST_LENGTH_MAX = 24 * 1_024
 
-/**
- * Reads the record for a source server. Returns undefined if Aether is too old to store records.
- */
+/** Reads the record for a source server. */
 export async function readRecord(
   server: Server,
   source: string,
-): Promise<Result<MigrationRecord | undefined, Failure>> {
+): Promise<Result<MigrationRecord, Failure>> {
   const response = await callRepository(server, getMigrationRecord, { source })
-  if (!response.ok) return response.error.statusCode === 404 ? ok(undefined) : response
+  if (!response.ok) return response
   return ok(new Map(response.value.entries.map(([key, value]) => [`${key}`, `${value}`])))
 }
 

@@ -25,10 +25,7 @@ export type Translation = Pick<Configuration, 'repositories' | 'grants'> & {
 export type NamedEntry = RepositoryEntry & { readonly name: string }
 
 /** Aether's existing repositories, whose names may conflict with migrated names. */
-export type Target = Pick<ServerState, 'repositories' | 'declared'> & {
-  /** Whether all nodes know the setting `raw`. */
-  readonly supportsRaw?: boolean
-}
+export type Target = Pick<ServerState, 'repositories' | 'declared'>
 
 /** Maximum name length before a numeric suffix is added. */
 const STEM_LENGTH_MAX = 60

@@ -94,7 +94,7 @@ export class ProjectList {
     ])
     const context = { under, uses: uses.filter((name) => !lacking.wanted.includes(name)) }
     return ok({
-      context: this.#site.knowsBundled ? context : undefined,
+      context,
       wanted: foreign([...lacking.wanted, ...requested.wanted]).filter((it) => !heldBack.has(it)),
       heldBack: foreign([...heldBack]),
       unresolved: foreign(among(inexact.wanted)),

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { Readable, Writable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { ZipFile } from 'yazl'
+import { PREVIOUS_RELEASE } from '../../src/base/previous-release.ts'
 import { runCli } from '../../src/cli/program.ts'
 import type { CliEnvironment } from '../../src/cli/session/session.ts'
 import { renderListing } from '../../src/maven/read/listing.ts'
@@ -53,12 +54,17 @@ export function temporaryDirectory(): string {
  * An HTTP server that stores what is put and gives it back with `X-Checksum-SHA256`. `intercept` sees each request
  * first, before 100-continue is answered, with the number of requests to the same URL before it.
  */
-export async function startServer(intercept: Interception = () => undefined): Promise<TestServer> {
+export async function startServer(
+  intercept: Interception = () => undefined,
+  version = PREVIOUS_RELEASE,
+): Promise<TestServer> {
   const requests: Recorded[] = []
   const files = new Map<string, Buffer>()
   const counts = new Map<string, number>()
   const answer = (request: IncomingMessage, response: ServerResponse) => {
     const { method = '', url = '', headers } = request
+    // Most commands end by asking for the version, which is not recorded.
+    if (url === '/api/v1/status') return void response.end(JSON.stringify({ version, ready: true }))
     const recorded = { line: `${method} ${url}`, headers, body: Buffer.alloc(0) }
     requests.push(recorded)
     const count = counts.get(recorded.line) ?? 0

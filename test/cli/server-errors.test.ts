@@ -30,13 +30,17 @@ test.each([
 })
 
 test.each([
-  [403, 'Forbidden', "The token 'ci' is not allowed to make this request.", 'forbidden'],
-  [403, 'Blocked: leaks', 'Blocked: leaks. The block on g:a covers g/a/1/a-1.jar.', 'blocked'],
-  [403, 'Not available here', 'The upstream denied access. Check its token.', undefined],
-  [507, 'Disk full', "The server's disk is full; nothing was stored.", 'no-space'],
-  [507, 'Quota exceeded', "'releases' would exceed its quota.", 'quota'],
-])('the %d "%s" of a 0.6.0 server has a cause too', async (status, title, detail, cause) => {
-  expect((await errorOf(['route', 'list'], { status, title, detail })).cause).toBe(cause)
+  ['0.8.0', 200, 1],
+  ['0.8.0', 404, 1],
+  ['0.11.0', 404, 0],
+])('a server of %s that responds with %d causes %d warnings', async (version, status, count) => {
+  const server = await startServer((_, response) => {
+    response.writeHead(status).end('{"entries":[]}')
+    return true
+  }, version)
+  const { exitCode, stderr } = await aether(['audit', '--server', server.url])
+  expect(exitCode).toBe(status === 200 ? 0 : 1)
+  expect(stderr.match(/runs Aether 0.*Stop all nodes/g) ?? []).toHaveLength(count)
 })
 
 test('malformed fields of a problem are ignored', async () => {
@@ -49,18 +53,17 @@ test('malformed fields of a problem are ignored', async () => {
   })
 })
 
-test.each([
-  ['any', { detail: 'Missing: read org.acme', needed: { action: 'read', groupId: 'org.acme' } }],
-  ['0.6.0', { detail: 'It needs permission to read org.acme in releases.' }],
-])('a deploy names the deploy permission in %s wording', async (_, fields) => {
+test('a deploy names the deploy permission, whatever the wording', async () => {
+  const fields = {
+    detail: 'Missing: read org.acme',
+    needed: { action: 'read', groupId: 'org.acme' },
+  }
   const error = await errorOf(['deploy', await appJar()], { status: 403, ...fields })
   expect(error.message).toContain('deploy org.acme')
 })
 
-test.each([
-  ['any', { kind: 'not-deployed', detail: 'it is absent' }],
-  ['0.6.0', { detail: 'no repository has g:app:1; store it with: aether deploy <jar>' }],
-])('run says how to fetch a program that is not deployed, in %s wording', async (_, fault) => {
+test('run says how to fetch a program that is not deployed, whatever the wording', async () => {
+  const fault = { kind: 'not-deployed', detail: 'it is absent' }
   const problem = { ...REWORDED, status: 422, faults: [{ line: 4, ...fault }] }
   const error = await errorOf(['run', 'g:app:1', '--no-port'], problem)
   expect(error.lines).toEqual([`  ${fault.detail}`])

@@ -1,6 +1,6 @@
 /**
- * Warns about options that a command accepts but ignores. They are not errors, because scripts
- * written for earlier releases may pass them.
+ * Warns about options that a command accepts but ignores. They are not errors, because a script
+ * may pass the same global options to every command.
  */
 import type { Command } from 'commander'
 import { repositoryArity, usesServer } from './global-options.ts'

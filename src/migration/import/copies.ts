@@ -135,7 +135,7 @@ export class Copies {
       const isDirectoryGone = found.every((stat) => stat.ok && stat.value === undefined)
       if (!isDirectoryGone) continue
       const removed = await callRepository(server, removeClaim, { target })
-      // A 404 means that there is no claim, or that the server is too old to store claims.
+      // A 404 means that there is no claim.
       if (!removed.ok && removed.error.statusCode !== 404) return removed.error
     }
     return undefined

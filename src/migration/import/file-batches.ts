@@ -40,7 +40,7 @@ export class FileBatches {
         return outcome === 'created'
       })
     }
-    // An older node, or a proxy with a lower body size limit, would reject every batch.
+    // A proxy with a lower body size limit would reject every batch.
     const { statusCode } = response.error
     if (statusCode !== undefined && statusCode < 500) this.#isDisabled = true
     return uploads.map(() => undefined)

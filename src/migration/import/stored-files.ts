@@ -31,15 +31,12 @@ export class StoredFiles {
   }
 
   /**
-   * Returns an instance, or a message that explains why this server cannot preserve timestamps. In
+   * Returns an instance, or a message that explains why this caller cannot preserve timestamps. In
    * that case the import cannot compare files either.
    */
   static async open(server: Server): Promise<Result<StoredFiles | string, Failure>> {
     const response = await callRepository(server, lookUpFiles, { files: [] })
-    if (response.ok && response.value.keepsHistory) return ok(new StoredFiles(server))
-    if (response.ok || response.error.statusCode === 404) {
-      return ok('To preserve file timestamps, first upgrade Aether on all nodes.')
-    }
+    if (response.ok) return ok(new StoredFiles(server))
     const isDenied = response.error.statusCode === 401 || response.error.statusCode === 403
     return isDenied ? ok('Only an administrator can preserve file timestamps.') : response
   }

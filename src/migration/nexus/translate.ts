@@ -57,7 +57,7 @@ export function translateNexus(
   const repositories = new Map(
     migrated.map((each) => {
       const settings = translateRepository(each, nexus, names, remarks)
-      const isRaw = each.format === 'raw' && each.type !== 'group' && target.supportsRaw
+      const isRaw = each.format === 'raw' && each.type !== 'group'
       const entry = isRaw ? { ...settings, raw: true } : settings
       const deniesAnonymous = each.type === 'group' && !accounts.anonymousReads(each.name)
       return [

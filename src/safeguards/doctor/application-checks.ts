@@ -2,7 +2,7 @@
 import { RUNNER_UPDATE_ADVICE } from '../../base/runner-advice.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { Facts } from './facts.ts'
-import { type Finding, OLD_SERVER, orGood, warning, withResponse } from './finding.ts'
+import { type Finding, orGood, warning, withResponse } from './finding.ts'
 
 /** Rollouts normally take a few minutes. The alert `AetherRolloutSlow` has the same threshold. */
 const LONG_ROLLOUT_MINUTES = 15
@@ -11,7 +11,6 @@ export function checkApplications({ blueprints: listed, nowMs }: Facts): Finding
   return withResponse(listed, ({ blueprints }) => {
     if (blueprints.length === 0) return []
     const findings = blueprints.flatMap(({ name, state, slices, rolloutStartedMs }) => {
-      if (state === 'changing' && rolloutStartedMs === undefined) return OLD_SERVER
       const minutes = Math.floor((nowMs - (rolloutStartedMs ?? nowMs)) / 60_000)
       const summaries = slices
         .filter(({ healthy, wanted }) => state !== 'healthy' && healthy < wanted)

@@ -14,11 +14,6 @@ const LIST_COMMAND = 'aether claim list'
 
 export function checkClaims(facts: Facts): Finding[] {
   if (!hasProxies(facts)) return []
-  if (isServiceOld(facts)) {
-    return [
-      notChecked('artifact-repo is too old for this check', 'aether infra upgrade artifact-repo'),
-    ]
-  }
   return withResponse(facts.claims, ({ claims, isComplete }) => {
     // Skip a groupId that has a deliberately shared artifact, whose cached files are expected.
     const sharedGroups = new Set(
@@ -77,14 +72,6 @@ export function checkStoppedCopies(facts: Facts): Finding[] {
     const summary = `the private_groups setting denies access to previously downloaded files, such as ${first.path} from ${first.repository}`
     return [warning(summary, 'aether claim copies')]
   })
-}
-
-/**
- * Reports whether the repository service is too old to list claims. Services are upgraded after
- * nodes.
- */
-function isServiceOld({ claims }: Facts): boolean {
-  return !claims.ok && claims.error.statusCode === 404
 }
 
 function hasProxies({ repositories }: Facts): boolean {

@@ -4,7 +4,6 @@ import {
   addGrant,
   checkAccess,
   type ExplainedPermission,
-  type Grant,
   listGrants,
   removeGrant,
   requireTokens,
@@ -17,7 +16,7 @@ import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { formatGa, groupIdOfDirectory, groupIdOfFile, parseLayout } from '../../../maven/index.ts'
-import { describePermission, isForArtifact, type Permission } from '../../../slice/index.ts'
+import { describePermission, type Permission } from '../../../slice/index.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
@@ -153,7 +152,7 @@ export async function check(
   const requested = parseGrant(who, action, flags, session)
   if (!requested.ok) return requested
   if (!isRepositoryGrant(requested.value)) return checkView(requested.value, session)
-  const query = await compatibleQuery(requested.value, session)
+  const query = requested.value
   const checked = await callApi(session.server, checkAccess, { query })
   if (!checked.ok) return checked
   const { decisions, note, warning, artifactPermissions = [] } = checked.value
@@ -195,18 +194,6 @@ async function checkView(requested: AnyGrant, session: Session): CommandOutcome 
     : `no: ${subject} may not ${what}`
   const data = { isAllowed: by !== undefined, decisions: [{ by }], ...access }
   return ok({ data, text: plain(text), exitCode: by ? 0 : 1 })
-}
-
-/**
- * Replaces an artifact by its groupId unless a grant names that artifact. The result is the same,
- * and 0.3.0 servers support only groupId queries.
- */
-async function compatibleQuery(requested: Grant, { server }: Session): Promise<Grant> {
-  if (!isForArtifact(requested)) return requested
-  const listed = await callApi(server, listGrants)
-  const grants = listed.ok ? (listed.value.artifactGrants ?? []) : []
-  const hasArtifactGrant = grants.some(({ groupId }) => groupId === requested.groupId)
-  return hasArtifactGrant ? requested : { ...requested, groupId: requested.groupId?.split(':')[0] }
 }
 
 function describeSource(permission: ExplainedPermission): string {

@@ -1,9 +1,4 @@
-import {
-  AUDIT_COUNT_MAX,
-  type AuditEntry,
-  concernsRepository,
-  listAudit,
-} from '../../../api-types/audit.ts'
+import { AUDIT_COUNT_MAX, type AuditEntry, listAudit } from '../../../api-types/audit.ts'
 import { ok } from '../../../base/result.ts'
 import { formatUtcSecond } from '../../../base/timestamp.ts'
 import { callApi } from '../../../client/api.ts'
@@ -35,10 +30,7 @@ export async function audit(
     const query = { ...fields, repository, sinceMs, untilMs, after, count: pageSize }
     const page = await callApi(server, listAudit, { query })
     if (!page.ok) return page
-    // Filter again here, because nodes up to 0.3.0 ignore the repository filter.
-    entries.push(
-      ...page.value.entries.filter((it) => !repository || concernsRepository(it, repository)),
-    )
+    entries.push(...page.value.entries)
     after = page.value.next
   } while (after !== undefined && entries.length < count)
   if (entries.length > 0) return ok({ data: { entries }, text: formatEntries(entries) })

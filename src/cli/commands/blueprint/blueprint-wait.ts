@@ -104,7 +104,7 @@ function stallTimeoutMs(status: BlueprintStatus): number {
 
 /** Number of restarts after which a new version is rolled back. */
 const RESTARTS_MAX = 2
-/** Start timeout assumed for older nodes, which do not report theirs. */
+/** Start timeout assumed if the status has none. */
 const DEFAULT_START_TIMEOUT_MS = 2 * 60_000
 /** Time allowed for fetching and unpacking a large jar, or for draining an old instance. */
 const PREPARATION_MS = 2 * 60_000

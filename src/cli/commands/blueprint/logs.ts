@@ -40,8 +40,6 @@ export async function logs(
   try {
     for await (const text of readLogLines(download.value.stream)) {
       const line = JSON.parse(text) as LogLine
-      // Servers up to 0.5.0 ignore `sinceMs`.
-      if (line.timeMs < (since ?? 0)) continue
       count++
       stdout.write(json ? `${text}\n` : `${formatLogLine(line)}\n`)
     }

@@ -23,12 +23,6 @@ export class MissingBefore {
   toleranceFor(status: ClusterStatus): Tolerance {
     this.#firstStatus ??= status
     for (const member of status.members) this.#recordBaseline(member)
-    // Releases up to 0.2.0 do not count copies. After the last restart of an upgrade from such a
-    // release, the nodes may therefore report copies that had been missing all along.
-    const hasStartedCounting =
-      this.#firstStatus.members.some(predatesCopyCounts) &&
-      status.copies?.isCounted === true &&
-      status.members.every((member) => this.#hasRestarted(member))
     // A restart cannot bring back the replicas of a removed member.
     const { removed = [], underReplicated = 0 } = this.#firstStatus.partitions ?? {}
     // If no member reports missing chunks, the missing copies are in transit, and worth waiting
@@ -36,18 +30,12 @@ export class MissingBefore {
     const hasMissingChunks = status.members.some(({ vitals }) => (vitals?.missingChunks ?? 0) > 0)
     const firstStatus = this.#firstStatus
     return {
-      allowsUnderReplicatedChunks: hasStartedCounting || removed.length > 0 || hasMissingChunks,
-      outage: (outage) => mayHaveOutage(firstStatus, outage),
-      link: (link) => mayHaveFailingLink(firstStatus, link),
-      allowsMissingChunks: (member) =>
-        hasStartedCounting || this.#hasOnlyTolerableMissingChunks(member),
+      allowsUnderReplicatedChunks: removed.length > 0 || hasMissingChunks,
+      outage: (outage) => hasOutage(firstStatus, outage),
+      link: (link) => hasFailingLink(firstStatus, link),
+      allowsMissingChunks: (member) => this.#hasOnlyTolerableMissingChunks(member),
       underReplicated: removed.length > 0 ? underReplicated : 0,
     }
-  }
-
-  /** Reports whether the first status included service outages. */
-  get hasServiceBaseline(): boolean {
-    return this.#firstStatus?.serviceOutages !== undefined
   }
 
   #recordBaseline(member: Member): void {
@@ -77,30 +65,12 @@ export class MissingBefore {
   }
 }
 
-/**
- * Reports whether the status lists the outage. Always returns true for servers up to 0.3.0, which
- * list no outages.
- */
-function mayHaveOutage({ serviceOutages }: ClusterStatus, { service, node }: Outage): boolean {
-  if (serviceOutages === undefined) return true
+function hasOutage({ serviceOutages = [] }: ClusterStatus, { service, node }: Outage): boolean {
   return serviceOutages.some((outage) => outage.service === service && outage.node === node)
 }
 
-/**
- * Reports whether the status lists the link as failing. Always returns true for servers up to
- * 0.4.0, which list no links.
- */
-function mayHaveFailingLink({ links }: ClusterStatus, { service, from, to }: Link): boolean {
-  if (links === undefined) return true
+function hasFailingLink({ links = [] }: ClusterStatus, { service, from, to }: Link): boolean {
   return links
     .filter(({ state }) => state === 'failing')
     .some((link) => link.service === service && link.from === from && link.to === to)
-}
-
-/**
- * Reports whether the member runs 0.2.0 or earlier. `isCounted` cannot be used for this, because it
- * is also false in a new cluster.
- */
-function predatesCopyCounts({ vitals }: Member): boolean {
-  return vitals !== undefined && vitals.storage === undefined
 }

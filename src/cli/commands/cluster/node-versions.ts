@@ -21,7 +21,7 @@ export function warnOfOutdated(
   const newest = sortVersions(versions).at(-1)
   const outdated = members.filter(({ vitals }) => vitals !== undefined && vitals.version !== newest)
   for (const { id, address, vitals } of outdated) {
-    const problem = `${id} at ${address} still runs ${vitals?.version ?? '0.3.0 or older'}`
+    const problem = `${id} at ${address} still runs ${vitals?.version ?? 'an older release'}`
     warn(
       session,
       `${problem}: install ${newest} on that node, then run: aether cluster rolling-restart`,

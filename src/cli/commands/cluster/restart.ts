@@ -6,7 +6,6 @@ import {
 } from '../../../api-types/cluster.ts'
 import {
   describeMemberUnreadiness,
-  describeOutage,
   describeUnreadiness,
   describeWeakness,
   type Tolerance,
@@ -162,23 +161,14 @@ export class RollingRestart {
    * are not ready yet are checked by a later call, before the first restart.
    */
   async checkAll({ members }: ClusterStatus): Promise<Result<void, Failure>> {
-    const unchecked: string[] = []
     for (const { id, isConnected, vitals } of members) {
       if (this.#checkedNodes.has(id) || !isConnected || !vitals?.isReady) continue
       const checked = await this.#checkRestart(id)
       if (!checked.ok && !isRouteMissing(checked.error)) return checked
       this.#checkedNodes.add(id)
-      if (!checked.ok || checked.value.isChecked === false) {
-        unchecked.push(id)
-      } else if (checked.value.version && checked.value.version !== vitals.version) {
+      if (checked.ok && checked.value.version && checked.value.version !== vitals.version) {
         this.print(`${id}: ${vitals.version} → ${checked.value.version}`)
       }
-    }
-    if (unchecked.length > 0 && members.length > 1) {
-      warn(
-        this.#session,
-        `skipped the pre-restart check of ${unchecked.join(', ')}, because the running version does not support it`,
-      )
     }
     return ok(undefined)
   }
@@ -261,17 +251,14 @@ export class RollingRestart {
     }
     this.lastStatus = ready.value
     this.lastWeakness = describeWeakness(ready.value)
-    if (this.lastWeakness !== undefined) this.#warn(this.lastWeakness, ready.value)
+    if (this.lastWeakness !== undefined) this.#warn(this.lastWeakness)
     return ready
   }
 
-  #warn(reason: string, { serviceOutages = [] }: ClusterStatus): void {
+  #warn(reason: string): void {
     if (this.#printedWarnings.has(withoutNumbers(reason))) return
     this.#printedWarnings.add(withoutNumbers(reason))
-    const isOutage = serviceOutages.some((outage) => describeOutage(outage) === reason)
-    const existed =
-      isOutage && !this.#missingBefore.hasServiceBaseline ? 'may have existed' : 'existed'
-    this.print(`warning: ${reason}; continuing, because this problem ${existed} before the restart`)
+    this.print(`warning: ${reason}; continuing, because this problem existed before the restart`)
   }
 
   #printWaiting(reason: string): void {
@@ -350,10 +337,7 @@ function isTransient({ kind, statusCode = 0 }: Failure): boolean {
   return kind === 'no-connection' || statusCode === 409 || statusCode >= 500
 }
 
-/**
- * Reports whether the server is too old for the restart check. Servers up to 0.5.0 have no such
- * route, and servers up to 0.2.0 mistake it for a member route.
- */
+/** Reports whether the server has no restart check. A standalone server may be of any release. */
 function isRouteMissing({ statusCode }: Failure): boolean {
   return statusCode === 404 || statusCode === 405
 }

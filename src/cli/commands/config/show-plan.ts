@@ -4,7 +4,6 @@ import { describeExpired, hasOnlyFiles } from '../../../api-types/cleanup-text.t
 import { cleanUp } from '../../../api-types/lifecycle.ts'
 import { ARTIFACT_REPO, previewRepository } from '../../../api-types/repositories.ts'
 import { showBytes } from '../../../base/quantity.ts'
-import { isReleasedPermissionWarning } from '../../../base/released-wording.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
@@ -88,9 +87,6 @@ async function cleanupPreview(plan: Plan, { name, calls }: Change, session: Sess
   ])
 }
 
-const NOT_PREVIEWED =
-  'If an earlier repository had this name, its cached files, trash items and permissions may still exist. This server cannot list them in the plan.'
-
 /**
  * Returns the server's warnings about a repository change: data and permissions that the repository
  * inherits or leaves behind, and settings that have no effect.
@@ -110,18 +106,15 @@ async function serverWarnings(
   }
   const previewed = await callRepository(server, previewRepository, { name, settings })
   if (!previewed.ok) {
-    if (previewed.error.statusCode === 404) return ok([NOT_PREVIEWED])
     const message = `cannot ${headingOf(change)}: ${previewed.error.message}`
     return err({ ...previewed.error, message })
   }
   const revocations = plan.changes.flatMap(revokeCommandsOf)
-  const { warnings, permissions, inherited = [] } = previewed.value
-  const isResolvedBy = (warning: string, command: string) => {
-    if (permissions === undefined) return isReleasedPermissionWarning(warning, command)
-    return permissions.some(
+  const { warnings, permissions = [], inherited = [] } = previewed.value
+  const isResolvedBy = (warning: string, command: string) =>
+    permissions.some(
       (permission) => permission.warning === warning && permission.revokeCommand === command,
     )
-  }
   const isResolved = (warning: string) =>
     revocations.some((command) => isResolvedBy(warning, command))
   const leftovers = inherited.filter((warning) => !isResolved(warning))

@@ -3,7 +3,6 @@ import { basename, join, resolve as resolvePath } from 'node:path'
 import { COMPLETE_HEADER } from '../../../api-types/import.ts'
 import { utf8 } from '../../../base/bytes.ts'
 import { INFRA_REPOSITORY } from '../../../base/names.ts'
-import { withReleasedDeployPermission } from '../../../base/released-wording.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { stageView } from '../../../base/stage-marker.ts'
@@ -170,10 +169,7 @@ function destinationOf(
  */
 function withDeployPermission(failure: Failure): Failure {
   const needed = failure.problem?.needed
-  if (needed === undefined) {
-    return { ...failure, message: withReleasedDeployPermission(failure.message) }
-  }
-  if (needed.action !== 'read') return failure
+  if (needed?.action !== 'read') return failure
   const deployPermission = describePermission({ ...needed, action: 'deploy' })
   return {
     ...failure,

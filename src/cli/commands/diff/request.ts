@@ -13,7 +13,7 @@ import { libraryOf } from '../../../api-types/upgrades-text.ts'
 import { utf8 } from '../../../base/bytes.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
-import { badUsage, type Failure, refused } from '../../../client/failure.ts'
+import { badUsage, type Failure } from '../../../client/failure.ts'
 import type { Archive } from '../../../maven/index.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { Session } from '../../session/session.ts'
@@ -34,30 +34,7 @@ type Compared = {
 
 const FIRST_RELEASE_HINT = 'If this is its first release, add --allow-first.'
 
-const ONLY_HINT = 'Note that --only needs a server with Aether 0.11.0 or newer.'
-
-const TOO_OLD = refused(
-  'this server is too old for several jars, --allow-first, --from-used and --ignore',
-  'They need Aether 0.9.0 or newer.',
-)
-
 export async function requestComparisons(
-  operands: Operands,
-  flags: RequestFlags,
-  session: Session,
-): Promise<Result<Compared, Failure>> {
-  const compared = await send(operands, flags, session)
-  if (flags.only && !compared.ok && compared.error.statusCode === 400) {
-    return err({ ...compared.error, next: compared.error.next ?? ONLY_HINT })
-  }
-  const isNew = operands.kind === 'release' || flags.allowFirst || flags.fromUsed || flags.ignore
-  if (compared.ok || !isNew || compared.error.statusCode === undefined) return compared
-  // A server that has this method rejects the empty release with 400.
-  const probe = await callAdmin(session, ARTIFACT_REPO, compareJars, {}, new Uint8Array())
-  return !probe.ok && probe.error.statusCode === 404 ? err(TOO_OLD) : compared
-}
-
-async function send(
   operands: Operands,
   { fromUsed, ignore, only, allowFirst }: RequestFlags,
   session: Session,
@@ -76,7 +53,7 @@ async function send(
   const described = await describeJars(operands.jars, { ...options, allowFirst }, session)
   if (!described.ok) return described
   const { body, localSources } = described.value
-  // Servers before 0.9.0 have only the method for one jar.
+  // The method for several jars puts the artifact's name before its messages.
   const compared =
     localSources.size > 1 || allowFirst
       ? await callAdmin(session, ARTIFACT_REPO, compareJars, {}, body)

@@ -33,7 +33,7 @@ export async function changeVersion(
   isNamed = false,
   stopEviction?: boolean,
 ): Promise<Result<VersionChange, Failure>> {
-  // Servers up to 0.7.0 reject `pin`, and do not report `isPinned`.
+  // Only a service that reports `isPinned` can be pinned.
   const pin = isPinned === undefined ? undefined : isNamed
   const args = { params: { name }, body: { version: to, pin, stopEviction } }
   const requested = await callApi(session.server, upgradeService, args)

@@ -53,8 +53,7 @@ export async function block(
   const command = (quotedRoot: string) => `block ${quotedRoot} --reason ${shellWord(reason)}`
   const ofModules = moduleLines(added.value, 'not blocked', command)
   const blocked = plain(`Blocked ${withModules(added.value)} in every repository.`)
-  // The block stays in effect even if this lookup fails, as it does on an older server or for an
-  // unknown checksum.
+  // The block stays in effect even if this lookup fails, as it does for an unknown checksum.
   const found = await callAdmin(session, ARTIFACT_REPO, getAffected, { target: added.value.target })
   const existingCopies = found.ok
     ? `Existing copies${modules ? ` of ${plain(target)}` : ''} are not removed:\n\n${describeAffected(found.value)}`

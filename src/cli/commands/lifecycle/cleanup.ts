@@ -22,10 +22,6 @@ type CleanupRequest = {
 /** Maximum rows per table, a screen or two. `--json` lists up to 1,000. */
 const ROWS_MAX = 50
 
-const OLDER_SERVER_WARNING =
-  'This preview omits the builds that the limit would delete, because the server runs an older ' +
-  'version of artifact-repo. Run aether infra upgrade.'
-
 /**
  * Implements `aether repo cleanup`, and the cleanup preview of `aether repo set --dry-run`. Exits
  * with 1 if a kept POM is unreadable.
@@ -37,9 +33,6 @@ export async function cleanup(request: CleanupRequest, session: Session): Comman
     response.value
   const { needed = [], neededVersions = 0, warnings = [], surplus, expired } = response.value
   for (const warning of warnings) warn(session, warning)
-  if (request.settings?.['snapshotBuildsMax'] && surplus === undefined) {
-    warn(session, OLDER_SERVER_WARNING)
-  }
   const sizeRows = (entries = listed) =>
     entries.map((each) => [each.artifact, showBytes(each.bytes)])
   const reasons = [...needed, ...(response.value.kept ?? [])]

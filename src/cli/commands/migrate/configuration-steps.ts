@@ -49,9 +49,6 @@ const TEXTS = {
   },
 } as const satisfies Record<Confirmable, object>
 
-const NO_RECORD_WARNING =
-  'This server is too old to track migrations, so each run reapplies the whole source configuration. Users are not migrated.'
-
 const NO_USERS: UserPlan = { changes: [], lines: [], remarks: [], record: new Map() }
 
 /** Prefix of user keys in the migration record. */
@@ -64,7 +61,6 @@ type StepsOptions = {
   readonly url: string
   readonly input: RunInput
   readonly users: UserPlan
-  readonly hasRecord: boolean
 }
 
 /**
@@ -79,22 +75,16 @@ export class ConfigurationSteps {
   readonly #url: string
   readonly #session: Session
   readonly #input: RunInput
-  readonly #hasRecord: boolean
   #record: MigrationRecord
 
-  private constructor({ url, input, users, hasRecord }: StepsOptions, session: Session) {
+  private constructor({ url, input, users }: StepsOptions, session: Session) {
     this.wanted = input.wanted
     this.first = planRun(input)
     this.users = users
-    this.remarks = [
-      ...this.first.remarks,
-      ...users.remarks,
-      ...(hasRecord ? [] : [NO_RECORD_WARNING]),
-    ]
+    this.remarks = [...this.first.remarks, ...users.remarks]
     this.#url = url
     this.#session = session
     this.#input = input
-    this.#hasRecord = hasRecord
     this.#record = input.record
   }
 
@@ -108,17 +98,15 @@ export class ConfigurationSteps {
     const record = await readRecord(session.server, url)
     if (!record.ok) return record
     const variables = session.environment.env
-    const input = { wanted, state: state.value, record: record.value ?? new Map(), variables }
-    const hasRecord = record.value !== undefined
+    const input = { wanted, state: state.value, record: record.value, variables }
     const recordedUsers = [...input.record]
       .filter(([key]) => key.startsWith(USER_KEY_PREFIX))
       .map(([key, groups]) => [key.slice(USER_KEY_PREFIX.length), groups] as const)
-    const planned =
-      users && hasRecord
-        ? await planUsers(users, new Map(recordedUsers), session.server)
-        : ok(NO_USERS)
+    const planned = users
+      ? await planUsers(users, new Map(recordedUsers), session.server)
+      : ok(NO_USERS)
     if (!planned.ok) return planned
-    return ok(new ConfigurationSteps({ url, input, users: planned.value, hasRecord }, session))
+    return ok(new ConfigurationSteps({ url, input, users: planned.value }, session))
   }
 
   waitingLines(): readonly string[] {
@@ -188,7 +176,6 @@ export class ConfigurationSteps {
   async #saveRecord(record: MigrationRecord): Promise<Result<void, Failure>> {
     const before = this.#record
     this.#record = record
-    if (!this.#hasRecord) return ok(undefined)
     return updateRecord(this.#session.server, this.#url, before, record)
   }
 }

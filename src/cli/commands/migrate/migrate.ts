@@ -27,7 +27,6 @@ import { readNexus } from '../../../migration/nexus/api.ts'
 import { listOtherFormats } from '../../../migration/nexus/other-formats.ts'
 import { translateNexus } from '../../../migration/nexus/translate.ts'
 import { OtherServer } from '../../../migration/other-server.ts'
-import { acceptsRaw } from '../../../migration/raw-repositories.ts'
 import { relaxVersionPolicies } from '../../../migration/stricter.ts'
 import type { Translation } from '../../../migration/translation.ts'
 import { remarksOnUpstreams } from '../../../migration/upstream-remarks.ts'
@@ -86,12 +85,7 @@ async function translate(
   }
   const nexus = await readNexus(sourceServer)
   if (!nexus.ok) return nexus
-  const supportsRaw = await acceptsRaw(session.server, sourceServer.url)
-  const translation = translateNexus(
-    nexus.value,
-    { ...target.value, supportsRaw },
-    sourceServer.user,
-  )
+  const translation = translateNexus(nexus.value, target.value, sourceServer.user)
   if (!translation.ok) return translation
   if (translation.value.repositories.size > 0) {
     return ok({ product: 'Nexus', translation: translation.value })

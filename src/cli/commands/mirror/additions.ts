@@ -2,7 +2,6 @@
 import { listUnsent, PROJECT_LINES_MAX, resendFiles } from '../../../api-types/mirror.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { ok, type Result } from '../../../base/result.ts'
-import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { callRepository } from '../../../client/api.ts'
 import type { Failure } from '../../../client/failure.ts'
@@ -14,7 +13,6 @@ import {
 } from '../../../maven/index.ts'
 import { contentsOf, sizeOf } from '../../../mirror/contents.ts'
 import { table } from '../../output/table.ts'
-import { warn } from '../../output/warn.ts'
 import type { Session } from '../../session/session.ts'
 
 type Fetched = {
@@ -54,11 +52,11 @@ export async function settleAdditions(
   list: TransferList,
   { sizes, origins }: Fetched,
   session: Session,
-): Promise<Result<Additions | undefined, Failure>> {
+): Promise<Result<Additions, Failure>> {
   const resent = await resend(site, list, session)
   if (!resent.ok) return resent
   const unsent = await callRepository(session.server, listUnsent, { site })
-  if (!unsent.ok) return unsent.error.statusCode === 404 ? ok(undefined) : unsent
+  if (!unsent.ok) return unsent
   const files = unsent.value.paths.flatMap((path) => {
     const sizeBytes = sizes.get(path)
     // The site generates its own metadata.
@@ -92,22 +90,13 @@ async function resend(
   for (let at = 0; at < all.length; at += PROJECT_LINES_MAX) {
     const lines = all.slice(at, at + PROJECT_LINES_MAX)
     const resent = await callRepository(session.server, resendFiles, { site, lines })
-    if (!resent.ok && resent.error.statusCode === 404) {
-      const again = `aether mirror export --for ${shellWord(site)} --again -o <directory>`
-      warn(
-        session,
-        `A server before 0.11.0 sends no file twice. If the site has lost one: ${again}`,
-      )
-      break
-    }
     if (!resent.ok) return resent
     files += resent.value.files
   }
   return ok(files)
 }
 
-export function describeAdditions(site: string, additions?: Additions): readonly string[] {
-  if (additions === undefined) return []
+export function describeAdditions(site: string, additions: Additions): readonly string[] {
   const { files, sizeBytes, resent, alreadySent, largest } = additions
   const again = `Sent before, and due again since the list names them: ${showCount(resent, 'file')}.`
   const omitted = `Sent before: ${showCount(alreadySent, 'artifact')}. Only a list with the #list= line of aether mirror wanted resends files.`

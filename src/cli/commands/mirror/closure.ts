@@ -22,7 +22,6 @@ import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { describeAdditions, settleAdditions } from './additions.ts'
 import { exportHint, withRecording } from './recording.ts'
-import { explainOldServer } from './wanted.ts'
 
 type Skipped = Awaited<ReturnType<typeof fetchClosure>>['skipped'][number]
 
@@ -42,7 +41,7 @@ export async function recordClosure(
       site,
       isForProjects: list.kind === 'projects',
     })
-    if (!contents.ok) return err(explainOldServer(contents.error, '--closure'))
+    if (!contents.ok) return contents
     if (contents.value.isEmpty ?? contents.value.libraries.length === 0) {
       warn(session, `${site} has no recorded libraries. Check its name: aether mirror list`)
     }

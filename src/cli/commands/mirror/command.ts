@@ -124,10 +124,7 @@ function defineExportCommands(
     .option('--again', 'export everything, including content already sent to the site')
     .option('--sources', "add the sources jars of the site's libraries, now and in later bundles")
     .option('--no-sources', 'stop adding sources jars for the site')
-    .option(
-      '--no-advisories',
-      'leave the advisories out of the bundle; Aether versions before 0.4.0 reject them',
-    )
+    .option('--no-advisories', 'leave the advisories out of the bundle')
     .action((flags: ExportFlags) =>
       run(async (session) => (await import('./export.ts')).exportParts(flags, session)),
     )

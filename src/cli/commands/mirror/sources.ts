@@ -9,7 +9,6 @@ import { TaskProgress } from '../../output/task-progress.ts'
 import { warn } from '../../output/warn.ts'
 import type { Session } from '../../session/session.ts'
 import { withRecording } from './recording.ts'
-import { explainOldServer } from './wanted.ts'
 
 /** The sources jars that this run has recorded, and those that it could not get. */
 export type AddedSources = {
@@ -31,11 +30,10 @@ export async function addSources(
   const { server } = session
   if (choice !== undefined) {
     const stored = await callRepository(server, setSiteSources, { site, sources: choice })
-    if (!stored.ok) return err(explainOldServer(stored.error, 'exporting sources'))
+    if (!stored.ok) return stored
   }
   const listed = await callRepository(server, listSiteSources, { site })
-  // A server before 0.9.0 has no such method.
-  if (!listed.ok) return listed.error.statusCode === 404 && !choice ? ok(undefined) : listed
+  if (!listed.ok) return listed
   const { sources, unrecorded } = listed.value
   if (!sources) return ok(undefined)
   if (unrecorded.length === 0) return ok({ added: 0, unavailable: 0 })

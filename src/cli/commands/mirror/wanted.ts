@@ -1,5 +1,5 @@
 import { listWanted } from '../../../api-types/mirror.ts'
-import { err, ok, type Result } from '../../../base/result.ts'
+import { ok, type Result } from '../../../base/result.ts'
 import { callRepository } from '../../../client/api.ts'
 import type { Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
@@ -31,7 +31,7 @@ const UNRESOLVED =
 /** Implements `aether mirror wanted`. Its output is a list that `aether mirror fetch` reads. */
 export async function wanted(projects: readonly string[], session: Session): CommandOutcome {
   const requested = await callRepository(session.server, listWanted, {})
-  if (!requested.ok) return err(explainOldServer(requested.error, 'this command'))
+  if (!requested.ok) return requested
   const listed = await withProjects(requested.value, projects, session)
   if (!listed.ok) return listed
   const { isFull } = requested.value
@@ -67,11 +67,4 @@ async function withProjects(
 function warnAbout(names: readonly string[], heading: string, session: Session): void {
   if (names.length > 0) warn(session, heading)
   for (const name of names) session.environment.stderr.write(`  ${plain(name)}\n`)
-}
-
-/** Explains the 404 of a server that lacks the admin method behind `subject`. */
-export function explainOldServer(failure: Failure, subject: string): Failure {
-  if (failure.statusCode !== 404) return failure
-  const message = `${subject} requires server version 0.9.0 or later`
-  return { ...failure, message, next: 'To check the version: aether status' }
 }

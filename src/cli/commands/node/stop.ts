@@ -166,4 +166,4 @@ const RUN_AS_OWNER_HINT =
   "Specify a node's data directory, and run this as the user who runs that node."
 const STOP_LOCALLY_HINT =
   'To stop a node and any instances that it left running, run aether stop --data <directory> on its machine.'
-const OLDER_RELEASE_HINT = 'Nodes on 0.2.0 or earlier do not support aether stop: use kill -INT.'
+const OLDER_RELEASE_HINT = 'If a node is too old to support aether stop, use kill -INT.'

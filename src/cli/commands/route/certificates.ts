@@ -11,16 +11,16 @@ import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 
-/** Fetches the certificates of all hosts, or of one blueprint's. Undefined for an older server. */
+/** Fetches the certificates of all hosts, or of one blueprint's. */
 export async function fetchCertificates({ server }: Session, blueprint?: string) {
   const listed = await callApi(server, listCertificates)
-  if (!listed.ok) return listed.error.statusCode === 404 ? ok(undefined) : listed
+  if (!listed.ok) return listed
   const { certificates } = listed.value
   return ok(certificates.filter((it) => !blueprint || it.blueprints.includes(blueprint)))
 }
 
 /** Formats the hosts as a table after an empty line, followed by what to do about them. */
-export function certificateLines(certificates: readonly HostCertificate[] = []): string[] {
+export function certificateLines(certificates: readonly HostCertificate[]): string[] {
   if (certificates.length === 0) return []
   const nowMs = Date.now()
   const rows = certificates.map((it) => [

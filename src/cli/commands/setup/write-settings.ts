@@ -158,13 +158,8 @@ export async function fetchBuildAccess(
   })
 }
 
-/**
- * Returns the public proxies, or none if the user has no read permission or the server is too old
- * to list them.
- */
+/** Returns the public proxies, or none if the user has no read permission. */
 async function fetchPublicProxies(server: Server): Promise<Result<PublicProxies, Failure>> {
   const found = await callRepository(server, listPublicProxies, {})
-  if (found.ok) return found
-  const { statusCode } = found.error
-  return statusCode === 403 || statusCode === 404 ? ok(NO_PROXIES) : found
+  return !found.ok && found.error.statusCode === 403 ? ok(NO_PROXIES) : found
 }

@@ -22,11 +22,7 @@ import type { Failure } from '../../../client/failure.ts'
 import type { Session } from '../../session/session.ts'
 import { stagedMavenBuild } from './maven-build.ts'
 
-export type RunTarget = StageTarget & {
-  readonly id: string
-  /** False for servers before 0.6.0, which reject a token that has a stage marker. */
-  readonly readsMarkers: boolean
-}
+export type RunTarget = StageTarget & { readonly id: string }
 
 const AES_KEY_BYTES = 16
 
@@ -71,9 +67,9 @@ export async function stagedBuild(
  * Returns the build's environment. Adds the stage marker to `AETHER_TOKEN` if it holds this
  * server's token. If the variable is unset, it stays unset.
  */
-function variablesFor({ id, url, token, readsMarkers }: RunTarget, baseEnv: Variables): Variables {
+function variablesFor({ id, url, token }: RunTarget, baseEnv: Variables): Variables {
   const env = { ...baseEnv, AETHER_STAGE_URL: url }
   const hasServerToken = token !== undefined && baseEnv['AETHER_TOKEN']?.trim() === token
-  if (!readsMarkers || !hasServerToken) return env
+  if (!hasServerToken) return env
   return { ...env, AETHER_TOKEN: withStageMarker(token, id) }
 }

@@ -55,12 +55,7 @@ export async function testStage(
     const message = plain(
       `there is no open stage ${id}, or the server cannot combine its files with those of the repository '${repository}'`,
     )
-    return err(
-      refused(
-        message,
-        'This command requires server version 0.6.0 or later. To check the stage: aether stage list --all',
-      ),
-    )
+    return err(refused(message, 'To check the stage: aether stage list --all'))
   }
   const onLeftover = (text: string) => warn(session, text)
   return inPrivateDirectory('aether-stage-', onLeftover, async (directory) => {

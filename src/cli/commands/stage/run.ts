@@ -18,7 +18,7 @@ import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { type RunTarget, stagedBuild } from './build.ts'
 import { findBypassing } from './bypassing.ts'
-import { drop, type OpenFlags, open, openInput, publish, readStage, reportStage } from './stage.ts'
+import { drop, type OpenFlags, openInput, publish, readStage, reportStage } from './stage.ts'
 
 export type RunFlags = OpenFlags & StageChecks & { readonly hold?: true }
 
@@ -40,8 +40,7 @@ export async function runStaged(
     const build = await stagedBuild(target, words, session, directory)
     return build.ok ? runWithoutSbtServer(build.value, session, onLeftover) : build
   })
-  const canListReleases = buildResult.ok && target.readsMarkers
-  const releasedOutside = canListReleases ? await reportOutsideReleases(stage, session) : undefined
+  const releasedOutside = buildResult.ok ? await reportOutsideReleases(stage, session) : undefined
   const outcome =
     buildResult.ok && buildResult.value === 0
       ? await finish(stage, flags, session)
@@ -53,13 +52,6 @@ export async function runStaged(
 
 type OpenedRun = { readonly stage: Stage; readonly target: RunTarget }
 
-const OLD_SERVER_WARNING =
-  'A node is older than 0.6.0, so a plugin that configures its own deploy URL bypasses the stage, possibly without a warning.'
-
-/**
- * Opens the stage for a build. If the server does not support stage markers, opens it as `aether
- * stage open` does, so that only uploads to the stage's own URL reach it.
- */
 async function openRun(flags: RunFlags, session: Session): Promise<Result<OpenedRun, Failure>> {
   const input = await openInput(flags, session)
   let run = await callAdmin(session, ARTIFACT_REPO, openStageRun, {
@@ -70,37 +62,16 @@ async function openRun(flags: RunFlags, session: Session): Promise<Result<Opened
   if (!run.ok && run.error.statusCode === 400 && flags.failOn) {
     run = await callAdmin(session, ARTIFACT_REPO, openStageRun, input)
   }
-  if (!run.ok) {
-    const { statusCode } = run.error
-    const isUnsupported = statusCode === 404 || statusCode === 501
-    return isUnsupported ? openPlainStage(flags, session) : run
-  }
+  if (!run.ok) return run
   const stage = run.value
-  const common = commonTargetFields(stage, session)
-  const repository = common.isExplicit ? stage.repository : undefined
-  const target = { ...common, repository, destinations: stage.destinations, readsMarkers: true }
-  return ok({ stage, target })
-}
-
-async function openPlainStage(
-  flags: RunFlags,
-  session: Session,
-): Promise<Result<OpenedRun, Failure>> {
-  const opened = await open(flags, session)
-  if (!opened.ok) return opened
-  warn(session, OLD_SERVER_WARNING)
-  const stage = opened.value.data
-  const { repository } = stage
-  const common = commonTargetFields(stage, session)
-  const target = { ...common, repository, destinations: [repository], readsMarkers: false }
-  return ok({ stage, target })
-}
-
-/** Returns the fields of a `RunTarget` that do not depend on the server's version. */
-function commonTargetFields({ id, path }: Stage, { server, repository }: Session) {
+  const { id, path, destinations } = stage
+  const { server } = session
+  const isExplicit = session.repository !== undefined
+  const repository = isExplicit ? stage.repository : undefined
   // The build runs on this machine, which may be unable to reach `public_url`.
   const url = server.url + path
-  return { id, url, token: server.token, isExplicit: repository !== undefined }
+  const target = { id, url, token: server.token, isExplicit, repository, destinations }
+  return ok({ stage, target })
 }
 
 /**

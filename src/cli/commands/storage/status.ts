@@ -14,10 +14,7 @@ import { describeSpace } from './space.ts'
 const NO_OBJECT_STORE =
   'No node has an object store. To use one, set s3 = "s3://bucket/prefix" in [storage].'
 
-const UNCHECKED_REASON =
-  'Either the store is slow or unresponsive, or those nodes run an older Aether version.'
-
-const OLDER_SERVER = 'the server runs an older version of artifact-repo. See aether infra list.'
+const UNCHECKED_REASON = 'The store is slow or unresponsive.'
 
 const COUNTING = 'The nodes are still calculating sizes.'
 
@@ -33,14 +30,9 @@ export async function status(session: Session): CommandOutcome {
     const text = [...describeSpace(space.value), objectStore].join('\n\n')
     return ok({ data: { ...response.value, space: space.value }, text, exitCode })
   }
-  const isOlderServer = space.error.statusCode === 404
-  const spaceFailure = isOlderServer ? OLDER_SERVER : space.error.message
+  const spaceFailure = space.error.message
   const text = `${plain(`The used space was not measured: ${spaceFailure}`)}\n\n${objectStore}`
-  return ok({
-    data: { ...response.value, spaceFailure },
-    text,
-    exitCode: isOlderServer ? exitCode : 1,
-  })
+  return ok({ data: { ...response.value, spaceFailure }, text, exitCode: 1 })
 }
 
 /**

@@ -224,19 +224,15 @@ test('chunks that were missing before only cause a warning', async () => {
   expect(stdout).not.toContain('all are healthy')
 })
 
-test.each([
-  ['a new cluster waits for them', STORAGE, 1],
-  ['an upgrade from 0.2.0 warns of them', undefined, 0],
-])('when chunks lack copies after the last restart, %s', async (_, storage, expected) => {
+test('chunks that lack copies after the last restart are waited for', async () => {
   const cluster = Object.assign(new Cluster(), { isCounted: false })
-  for (const { vitals } of cluster.members) Object.assign(vitals, { storage })
   const { restart } = cluster
   cluster.restart = (member) => {
     restart(member)
     if (member.id === 'n3') Object.assign(cluster, { isCounted: true, lackingChunks: 2 })
   }
   const { exitCode, stdout } = await cluster.run('--timeout', '1')
-  expect([exitCode, cluster.asked.length]).toEqual([expected, 3])
+  expect([exitCode, cluster.asked.length]).toEqual([1, 3])
   expect(stdout).toContain('2 chunks are under-replicated')
 })
 
@@ -275,20 +271,6 @@ test('a link that fails after a restart ends it, and one that failed before does
   const { exitCode, stdout } = await cluster.run('--timeout', '1')
   expect(exitCode).toBe(0)
   expect(stdout).toContain('warning: caching on n2 cannot reach n1 at n1:18080; continuing')
-})
-
-test('an upgrade from a release that names no outages is not ended by one', async () => {
-  const cluster = Object.assign(new Cluster(), { serviceOutages: undefined })
-  const { restart } = cluster
-  cluster.restart = (member) => {
-    restart(member)
-    cluster.serviceOutages = [OUTAGE]
-  }
-  const { exitCode, stdout } = await cluster.run('--timeout', '1')
-  expect([exitCode, cluster.asked.length]).toEqual([0, 3])
-  expect(stdout).toContain(
-    'it keeps failing; continuing, because this problem may have existed before the restart',
-  )
 })
 
 test('the replicas of a removed member only cause a warning', async () => {

@@ -3,11 +3,9 @@ import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { Admin, startNode } from '../../../backup/fixture.ts'
-import { freePort } from '../../../support/fixture/port.ts'
-import { unpackReleasedProgram } from '../../../support/fixture/released.ts'
-import { startServer, temporaryDirectory } from '../../../support/fixture/server.ts'
+import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { Arena } from '../../../system/nemesis/arena.ts'
-import { aether, writeJar } from '../../fixture.ts'
+import { aether } from '../../fixture.ts'
 
 const KEY = 'c3'.repeat(32)
 
@@ -102,43 +100,4 @@ test('a node that is down is not checked, and the others are', async () => {
   // On a busy machine, a report may also name n2 as too slow.
   await expect.poll(report, SLOW).toMatch(/^not checked +tls +n3: /m)
   expect(await report()).not.toMatch(/^ok +(keys|versions|disks|anonymous-access)/m)
-})
-
-test('after an upgrade, doctor and the commands that need a newer service name infra upgrade', async () => {
-  const home = temporaryDirectory()
-  const launcher = join(unpackReleasedProgram('0.3.0', home), 'bin/aether.mjs')
-  const old = await startNode(home, { launcher })
-  const manifest = 'Slice-Artifact: com.acme:idle:1.0\nSlice-Main: main.mjs\n'
-  const jar = await writeJar(home, 'idle-1.0.jar', {
-    'META-INF/MANIFEST.MF': `Manifest-Version: 1.0\n${manifest}\n`,
-    'main.mjs': 'export const fetch = () => new Response()',
-  })
-  await old.json('deploy', jar, '--group', 'com.acme', '--artifact', 'idle', '--version', '1.0')
-  await old.json('infra', 'install', 'files')
-  const blueprint =
-    '[blueprint]\nname = "shop"\nrequires = ["files"]\n[slices]\n"com.acme:idle:1.0" = 1'
-  expect((await old.send('POST', '/api/v1/blueprints', blueprint)).ok).toBe(true)
-  expect(await findingsOf(old)).toEqual(
-    expect.arrayContaining(['tls: not-checked', 'encryption: not-checked']),
-  )
-  await old.server.stop()
-
-  const server = await startServer({ data: old.server.data, port: await freePort() })
-  const admin = new Admin(server.url, old.token, home)
-  await admin.json('infra', 'upgrade', 'artifact-repo', '0.3.0')
-  expect((await admin.run('doctor')).stdout).toContain('→ aether infra upgrade artifact-repo')
-  for (const [service, command] of [
-    ['artifact-repo', 'affected com.acme:lib'],
-    ['artifact-repo', 'sbom com.acme:lib:1.0'],
-    ['artifact-repo', 'advisories dismissals'],
-    ['artifact-repo', 'repo set releases --refuse malicious'],
-    ['files', 'files publish shop box'],
-    ['files', 'files rotate-key shop'],
-  ]) {
-    const { exitCode, stderr } = await admin.run(...command.split(' '))
-    expect([exitCode, stderr]).toEqual([
-      1,
-      expect.stringContaining(`aether infra upgrade ${service}`),
-    ])
-  }
 })

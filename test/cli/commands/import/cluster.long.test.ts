@@ -3,8 +3,7 @@ import { dirname, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { Actor } from '../../../node/access/fixture.ts'
 import { ClusterFixture } from '../../../support/fixture/cluster.ts'
-import { unpackReleasedProgram } from '../../../support/fixture/released.ts'
-import { startServer, temporaryDirectory } from '../../../support/fixture/server.ts'
+import { temporaryDirectory } from '../../../support/fixture/server.ts'
 
 /** More than a batch. Each file has its own path as its content. */
 const PATHS = Array.from({ length: 300 }, (_, at) => {
@@ -37,12 +36,4 @@ test('what is imported through one of three nodes is read through another', asyn
   const token = cluster.credentials['Authorization']?.replace('Bearer ', '')
   const [first, second] = nodes.map(({ origin }) => new Actor(origin, token))
   await importAndRead(first, second)
-})
-
-test('a node of 0.3.0, which knows no batches, gets each file by itself', async () => {
-  const launcher = join(unpackReleasedProgram('0.3.0', temporaryDirectory()), 'bin/aether.mjs')
-  const server = await startServer({ launcher })
-  onTestFinished(async () => void (await server.stop()))
-  const admin = new Actor(server.url, server.token)
-  await importAndRead(admin, admin)
 })

@@ -1,12 +1,8 @@
-/** Advisories on three real nodes, in their backups, and in their bundles. */
-import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { Publisher } from '../../../cli/commands/mirror/sides.ts'
 import { aether } from '../../../cli/fixture.ts'
 import { startReceiver } from '../../../node/audit/receiver.ts'
-import { unpackReleasedProgram } from '../../../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../../../support/fixture/server.ts'
 import { NODES, sharedCluster } from '../../../support/fixture/shared-cluster.ts'
 import { blueprintOf, clientOf, deploySlice, fileOf, indexed } from './fixture.ts'
@@ -176,20 +172,4 @@ test('a site gets the advisories in a signed part, which older programs refuse b
     checkedMs: outside.checkedMs,
     attribution: outside.attribution,
   })
-
-  const launcher = join(unpackReleasedProgram('0.3.0', temporaryDirectory()), 'bin/aether.mjs')
-  const oldSite = await singleNode({ launcher })
-  const oldCli = (url, token, ...args) => {
-    const env = { PATH: process.env.PATH, AETHER_SERVER: url, AETHER_TOKEN: token }
-    return spawnSync(process.execPath, [launcher, 'mirror', ...args], { env, encoding: 'utf8' })
-  }
-  const imported = oldCli(oldSite.url, oldSite.token, 'import', '--allow-untrusted', newer, files)
-  // The bundle has the recorded jar and its POM.
-  expect(imported.stderr).toMatch(/format 2, which a newer Aether writes.*2 files, 2 of them new/s)
-  expect((await oldSite.run('mirror', 'import', '--allow-untrusted', newer)).stderr).toMatch(
-    /format 2/,
-  )
-  const again = ['export', '--for', 'a', '--again', '-o', temporaryDirectory(), '--json']
-  const { parts } = JSON.parse(oldCli(cluster.node('n1').origin, n1.token, ...again).stdout)
-  expect(parts).toMatchObject([{ files: 2 }])
 })
