@@ -64,7 +64,6 @@ export const REPOSITORY_SETTINGS = {
     of: ['group'],
     help: 'require a token for every request, even if some members allow anonymous reads',
     field: { label: 'Require a token for every request', form: 'edit' },
-    feature: 'group-challenges',
   },
   allow: {
     type: 'list',
@@ -105,8 +104,6 @@ export const REPOSITORY_SETTINGS = {
       section: 'policy',
       hint: 'No other proxy fetches these Maven groups. Enter "none" for an empty list.',
     },
-    enforcedSince: '0.7.0',
-    feature: 'exclusive-groups',
   },
   storageBytesMax: {
     type: 'size',
@@ -139,7 +136,6 @@ export const REPOSITORY_SETTINGS = {
       section: 'connection',
       hint: 'Speeds up first builds. If not set, it is on for upstreams without credentials.',
     },
-    feature: 'pom-prefetch',
   },
   username: {
     type: 'text',
@@ -157,7 +153,6 @@ export const REPOSITORY_SETTINGS = {
     type: 'switch',
     of: ['proxy'],
     help: 'send the password as a Bearer token, without a user name',
-    feature: 'upstream-settings',
   },
   header: {
     type: 'text',
@@ -169,7 +164,6 @@ export const REPOSITORY_SETTINGS = {
     mayBeSecret: true,
     argument: 'name',
     help: 'the HTTP header in which to send the password or token, such as Private-Token; no user name is sent',
-    feature: 'upstream-settings',
   },
   passwordFile: {
     type: 'text',
@@ -212,7 +206,6 @@ export const REPOSITORY_SETTINGS = {
     type: 'statuses',
     of: ['proxy'],
     help: 'treat this status (401 or 403) as "not found", for upstreams that return it for missing files',
-    feature: 'upstream-settings',
   },
   checksumOverrides: {
     type: 'list',
@@ -224,14 +217,12 @@ export const REPOSITORY_SETTINGS = {
     },
     argument: 'path=sha256',
     help: 'accept a file that has the given checksum, even if the upstream publishes a different one; the command-line option keeps earlier entries',
-    feature: 'upstream-settings',
   },
   minAge: {
     type: 'duration',
     of: ['proxy'],
     help: 'serve only releases published at least this long ago, such as 7d',
     field: { label: 'Minimum age', form: 'edit', section: 'policy' },
-    enforcedSince: '0.3.0',
   },
   minAgeExempt: {
     type: 'list',
@@ -249,7 +240,6 @@ export const REPOSITORY_SETTINGS = {
       section: 'policy',
       hint: 'Versions to serve without waiting for the minimum age, such as urgent fixes. Example: org.lib:*:1.0.1.',
     },
-    enforcedSince: '0.4.0',
   },
   refuse: {
     type: 'list',
@@ -267,7 +257,6 @@ export const REPOSITORY_SETTINGS = {
       section: 'policy',
       hint: 'Builds that need a rejected jar will fail.',
     },
-    enforcedSince: '0.4.0',
   },
   adminOnly: {
     type: 'switch',
@@ -286,7 +275,6 @@ export const REPOSITORY_SETTINGS = {
     type: 'switch',
     of: ['hosted', 'proxy'],
     help: "list each file as a component in Nexus's API, as a raw repository of Nexus does",
-    feature: 'raw-repositories',
   },
   snapshotBuildsMax: {
     type: 'integer',
@@ -299,21 +287,18 @@ export const REPOSITORY_SETTINGS = {
     of: ['hosted'],
     help: 'cleanup keeps this many of the newest versions of each artifact, counting final releases, pre-releases and SNAPSHOTs separately',
     field: { label: 'Keep the newest versions', form: 'cleanup' },
-    enforcedSince: '0.3.0',
   },
   keepAge: {
     type: 'duration',
     of: ['hosted'],
     help: 'cleanup keeps versions deployed within this time, such as 30d or 4w',
     field: { label: 'Keep versions deployed within', form: 'cleanup' },
-    enforcedSince: '0.3.0',
   },
   keepUsed: {
     type: 'duration',
     of: ['hosted'],
     help: 'cleanup keeps versions downloaded or deployed within this time, such as 1y',
     field: { label: 'Keep versions downloaded within', form: 'cleanup' },
-    enforcedSince: '0.3.0',
   },
   keepFinalReleases: {
     type: 'switch',
@@ -336,7 +321,6 @@ export const REPOSITORY_SETTINGS = {
     of: ['hosted'],
     help: 'cleanup removes a SNAPSHOT once its release exists',
     field: { label: 'Remove a SNAPSHOT once its release exists', form: 'cleanup' },
-    enforcedSince: '0.3.0',
   },
   releasedSnapshotGrace: {
     type: 'duration',
@@ -370,7 +354,6 @@ export const REPOSITORY_SETTINGS = {
     argument: 'names',
     help: 'clean up only these groupIds and artifacts, such as com.acme,org.lib:test-*; empty means all',
     field: { label: 'Only for', form: 'cleanup' },
-    enforcedSince: '0.4.0',
   },
   cleanupExclude: {
     type: 'list',
@@ -379,14 +362,12 @@ export const REPOSITORY_SETTINGS = {
     argument: 'names',
     help: 'never clean up these groupIds and artifacts',
     field: { label: 'Never for', form: 'cleanup' },
-    enforcedSince: '0.4.0',
   },
   quota: {
     type: 'size',
     of: ['hosted'],
     help: 'reject uploads once the repository would exceed this size, such as 50GB',
     field: { label: 'Quota', form: 'add' },
-    enforcedSince: '0.3.0',
   },
   size: {
     type: 'size',
@@ -394,8 +375,6 @@ export const REPOSITORY_SETTINGS = {
     requiredOf: 'cache',
     help: 'build cache size limit, such as 50GB; least recently used entries are evicted first',
     field: { label: 'Size', form: 'add' },
-    enforcedSince: '0.4.0',
-    feature: 'build-caches',
   },
 } as const satisfies Readonly<Record<string, SettingDeclaration>>
 

@@ -24,17 +24,6 @@ export type ValuesByType = {
   statuses: readonly number[]
 }
 
-/** Cluster features that some settings require, oldest first. */
-export const SETTING_FEATURES = [
-  'upstream-settings',
-  'build-caches',
-  'group-challenges',
-  'exclusive-groups',
-  'raw-repositories',
-  'pom-prefetch',
-  'retention-settings',
-] as const
-
 export type SettingDeclaration = {
   readonly type: keyof ValuesByType
   /** The repository types that support the setting. */
@@ -70,9 +59,9 @@ export type SettingDeclaration = {
    * First `artifact-repo` version that enforces the setting. While it is set, no older version may
    * run.
    */
-  readonly enforcedSince?: '0.3.0' | '0.4.0' | '0.7.0' | '0.12.0'
+  readonly enforcedSince?: '0.12.0'
   /** The feature that all nodes must support before the setting can be used. */
-  readonly feature?: (typeof SETTING_FEATURES)[number]
+  readonly feature?: 'retention-settings'
 }
 
 export const GROUP_IDS = {

@@ -28,32 +28,6 @@ export function releasedIssueKind(message: string): 'unknown-key' | undefined {
   return message.startsWith('unknown key') ? 'unknown-key' : undefined
 }
 
-/** The causes of upstream errors, by their reason. The first match wins. */
-const UPSTREAM_CAUSES = [
-  // These timeouts come first, because their reasons also name the HTTP proxy that was used.
-  [/Timeout awaiting '(?:response|socket)'/, 'slow'],
-  [/did not open a tunnel/, 'slow-proxy'],
-  [/waiting for a free connection/, 'timeout'],
-  [/wrong version number|packet length too long/, 'not-tls'],
-  [/certificate/i, 'certificate'],
-  [/\bTLS\b|SSL|EPROTO|'secureConnect'/, 'tls'],
-  [/answers 407|HTTP proxy answers 403|tunnel with status 403|\(407\)/, 'denied'],
-  [/tunnel with status 50[234]/, 'unreachable'],
-  [/answers 40[13]|\(403\)|password|upstream token/, 'password'],
-  [/HTTP proxy|https?_proxy /i, 'proxy'],
-  [/ENOTFOUND|EAI_|'lookup'/, 'dns'],
-  [/ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|awaiting 'connect'/, 'unreachable'],
-  [/time(?:d ?)?out/i, 'timeout'],
-] as const
-
-/** Returns the cause of a failed request to an upstream. */
-export function releasedUpstreamCause(reason: string) {
-  for (const [pattern, cause] of UPSTREAM_CAUSES) {
-    if (pattern.test(reason)) return cause
-  }
-  return 'other'
-}
-
 /** Returns the kind of a stored autoscaler decision that left the instance count unchanged. */
 export function releasedScalingKind(reason: string): 'lack-of-memory' | 'unreported' | undefined {
   if (reason.startsWith('no service reports')) return 'unreported'

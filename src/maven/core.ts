@@ -15,7 +15,6 @@ import { ClaimStore } from './policy/claims/claim-store.ts'
 import { Claims } from './policy/claims/claims.ts'
 import { DownloadPolicy } from './policy/download-policy.ts'
 import { MinimumAge } from './policy/minimum-age.ts'
-import { neededVersion } from './policy/needed-version.ts'
 import { CountGaps } from './policy/usage/count-gaps.ts'
 import { DownloadCounter } from './policy/usage/download-counter.ts'
 import { DownloadStore } from './policy/usage/download-store.ts'
@@ -31,7 +30,6 @@ import { Quotas } from './repositories/quotas.ts'
 import { type ProxyRepository, Repositories } from './repositories/repository.ts'
 import type { ArtifactSettings } from './repositories/settings.ts'
 import { StageStore } from './repositories/stage-store.ts'
-import { VersionGuard } from './repositories/version-guard.ts'
 import { FactSource } from './store/facts.ts'
 import { LocationIndex } from './store/location-index.ts'
 import { ArtifactStore } from './store/store.ts'
@@ -103,8 +101,6 @@ function createStores(context: InlineContext, runtime: Runtime) {
     privateGroups,
     serverId: context.newRequestId(),
     newRequestId: () => context.newRequestId(),
-    // `cluster` is undefined on a 0.2.0 node.
-    keepsHistory: async () => (await context.cluster?.supports('file-history')) === true,
     repositories: new Repositories(repositories, offline),
     store,
     withdrawals: new Withdrawals(context.cluster),
@@ -141,10 +137,6 @@ function createPolicy(
     counter,
     firstDownloads,
     flushDownloads: () => counter.flush(),
-    guard: new VersionGuard({
-      hosting,
-      neededVersion: () => neededVersion(blockStore, repositories, stores.stageStore),
-    }),
     ownership: new Ownership({ ...stores, claims, claimStore }),
     policy: new DownloadPolicy({
       privateGroups,

@@ -16,7 +16,6 @@ import {
   type RepositoryMethods,
 } from '../slice/index.ts'
 import { RepositoryAdmin } from './admin/admin.driver.ts'
-import { methodsForOlderNodes } from './admin/backend.ts'
 import { fileBatchMethod } from './admin/file-batch.ts'
 import { fileLookupMethod } from './admin/file-lookup.ts'
 import { UNPACKERS } from './advisories/archive/unpackers.driver.ts'
@@ -116,7 +115,6 @@ export const slice = defineSlice({
   ],
 
   methods: {
-    ...methodsForOlderNodes(() => admin.backend),
     deploy: defineMethod(
       z.object({
         repository: z.string(),

@@ -26,8 +26,7 @@ type Features = {
 export function mountAll(core: Core, { catalog, mirror, caches }: Features): void {
   const { repositories, store, tree, facts, reader, policy, deployer, remover, context } = core
   const { search, jars, details, archetypes } = catalog
-  // A 0.2.0 node does not provide `rootUrlOf`.
-  const rootUrlOf = context.rootUrlOf ?? (({ headers }) => `http://${headers.host}`)
+  const { rootUrlOf } = context
   const maven = new MavenHttp({
     repositories,
     store,
@@ -41,7 +40,6 @@ export function mountAll(core: Core, { catalog, mirror, caches }: Features): voi
     guesser: core.guesser,
     wanted: mirror.wanted,
     cacheImport: core.cacheImport,
-    keepsHistory: core.keepsHistory,
     serverId: core.serverId,
   })
   const repository = chain(

@@ -1,7 +1,7 @@
 import type { SearchResult } from '../../api-types/repositories.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { Frame, Manifest } from '../../bundle-format/index.ts'
-import type { Principal, Slice } from '../../slice/index.ts'
+import type { Principal } from '../../slice/index.ts'
 import type { FrameContents, Mirror, ProjectLines, Task } from '../bundles/index.ts'
 import { invalid, type Refusal } from '../model/refusal.ts'
 import {
@@ -26,7 +26,7 @@ type BackendParts = EvictionParts &
 type BackendFeatures = {
   readonly registry: RepositoryRegistry
   readonly catalog: {
-    searchPlainly(text: string, caller?: Principal): Promise<Result<SearchResult, Refusal>>
+    searchPlainly(text: string, caller: Principal): Promise<Result<SearchResult, Refusal>>
   }
   readonly mirror: Mirror
 }
@@ -45,10 +45,7 @@ type DescribeRequest = SiteRequest & {
 type PartRequest = { manifest: Manifest }
 type ImportRequest = PartRequest & FrameContents & { frame: Frame }
 
-/**
- * Creates the operations behind the admin methods. An operation that release 0.2.0 had as a slice
- * method keeps its name and input, so that the same admin code can also call a jar of that release.
- */
+/** Creates the operations behind the admin methods. */
 export function createBackend(parts: BackendParts, { registry, catalog, mirror }: BackendFeatures) {
   const { repositories, sources, proxies } = parts
   return {
@@ -74,7 +71,7 @@ export function createBackend(parts: BackendParts, { registry, catalog, mirror }
       const proxy = await findProxy(registry, repositories, name)
       return proxy.ok ? registry.broadcasts.resetUpstream(name) : proxy
     },
-    search: ({ text, caller }: { text: string; caller?: Principal }) =>
+    search: ({ text, caller }: { text: string; caller: Principal }) =>
       catalog.searchPlainly(text, caller),
     explain: ({ repository, artifact, caller }: ExplainRequest) =>
       caller === undefined
@@ -131,33 +128,3 @@ async function findProxy(
 }
 
 export type Backend = ReturnType<typeof createBackend>
-
-const CALLED_BY_OLDER_NODES = [
-  'repositories',
-  'addRepository',
-  'changeRepository',
-  'removeRepository',
-  'switchRemotes',
-  'search',
-  'explain',
-  'refresh',
-  'mirrorSites',
-  'mirrorOpen',
-  'mirrorNext',
-  'mirrorAgain',
-  'mirrorSent',
-  'mirrorExamine',
-  'mirrorTake',
-  'mirrorMissing',
-] as const satisfies (keyof Backend)[]
-
-/**
- * Returns the slice methods for a 0.2.0 node that runs this jar. Such a node serves the admin
- * routes itself, and calls these methods.
- */
-export function methodsForOlderNodes(backend: () => Backend): Slice['methods'] {
-  const methods = CALLED_BY_OLDER_NODES.map((name) => {
-    return [name, { invoke: async (input: never) => backend()[name](input) }]
-  })
-  return Object.fromEntries(methods)
-}

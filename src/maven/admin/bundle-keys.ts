@@ -27,15 +27,13 @@ export class BundleKeys {
 
   /**
    * Returns the key from the configured key file, or otherwise the cluster's own key, which is
-   * generated on first use. Returns undefined if there is no key yet, and not all nodes are known
-   * to support storing one.
+   * generated on first use.
    */
-  async signingKey(): Promise<Result<SigningKey | undefined, AdminRefusal>> {
-    const { bundleKeys, cluster, control, newRequestId } = this.#parts.context
+  async signingKey(): Promise<Result<SigningKey, AdminRefusal>> {
+    const { bundleKeys, control, newRequestId } = this.#parts.context
     if (bundleKeys.signingKey !== undefined) return this.#readKeyFile(bundleKeys.signingKey)
     let stored = await control.get(BUNDLE_SIGNING_KEY)
     if (stored.ok && stored.value === undefined) {
-      if (!(await cluster.supports('mirror-keys'))) return ok(undefined)
       const value = this.#parts.generateKey()
       const written = await control.write([{ kind: 'put', key: BUNDLE_SIGNING_KEY, value }], {
         preconditions: [{ key: BUNDLE_SIGNING_KEY, revision: 'absent' }],
@@ -62,7 +60,6 @@ export class BundleKeys {
 
   /** Adds a trusted public key. The key is in effect on all nodes when the promise resolves. */
   async trust(publicKey: string): Promise<Result<void, AdminRefusal>> {
-    if (!(await this.#parts.context.cluster.supports('mirror-keys'))) return err(NO_CLUSTER_KEYS)
     return this.#write({ kind: 'put', key: TRUSTED_PREFIX + publicKey, value: '' })
   }
 
@@ -98,13 +95,6 @@ export class BundleKeys {
     if (written.ok || written.error.kind === 'conflict') return ok(undefined)
     return err(controlStateError(written.error))
   }
-}
-
-/** Error for a cluster that cannot store keys yet, because not all nodes support them. */
-export const NO_CLUSTER_KEYS: AdminRefusal = {
-  kind: 'unavailable',
-  detail: 'Some nodes are down or have not been upgraded yet.',
-  next: 'Until all nodes are up and upgraded, set signing_key and trusted_keys in the [mirror] section of aether.toml.',
 }
 
 function controlStateError({ kind, reason }: Unavailable | OutcomeUnknown): AdminRefusal {

@@ -31,7 +31,6 @@ export type FileBatchParts = {
   readonly deployer: Deployer
   readonly outbox: Outbox
   readonly repositories: Repositories
-  readonly keepsHistory: () => Promise<boolean>
   readonly sleep: (ms: number) => Promise<void>
 }
 
@@ -96,8 +95,7 @@ async function receive({ body }: AdminCall): Promise<Result<ReceivedFile[], Refu
 }
 
 async function deployAll(parts: FileBatchParts, call: AdminCall, files: readonly ReceivedFile[]) {
-  const { store, outbox, keepsHistory, sleep } = parts
-  if (!(await keepsHistory())) return files.map(() => 'skipped' as const)
+  const { store, outbox, sleep } = parts
   const writer = new CombinedWrites(store, () => sleep(0))
   const outcomes = await Promise.all(files.map((each) => deploy(parts, writer, call, each)))
   await outbox.confirm()

@@ -27,7 +27,6 @@ export type FileLookupParts = {
   readonly tree: Tree
   readonly reader: Reader
   readonly downloads: DownloadStore
-  readonly keepsHistory: () => Promise<boolean>
 }
 
 type RequestedFile = z.output<typeof lookUpFiles.input>['files'][number]
@@ -65,7 +64,7 @@ async function lookUp(parts: FileLookupParts, files: readonly RequestedFile[]) {
   const sha1s = records.map((record) => record?.sums.sha1 ?? null)
   const details = await readAllDetails(parts, files, records)
   if (!details.ok) return details
-  return ok({ sha1s, details: details.value, keepsHistory: await parts.keepsHistory() })
+  return ok({ sha1s, details: details.value, keepsHistory: true })
 }
 
 async function readAllDetails(

@@ -21,8 +21,8 @@ export function migrationRecordMethods(parts: () => AdminParts): readonly AdminM
         sortKey,
         text(value),
       ])
-      const supportsRaw = await parts().context.cluster.supports('raw-repositories')
-      return ok({ entries, supportsRaw })
+      // The command line of 0.11.0 migrates raw repositories only with `supportsRaw`.
+      return ok({ entries, supportsRaw: true })
     }),
     defineAdminMethod(updateMigrationRecord, async ({ source, entries }) => {
       const operations = [...new Map(entries)].map(

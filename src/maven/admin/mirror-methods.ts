@@ -3,8 +3,7 @@ import { err, ok } from '../../base/result.ts'
 import { readPublicKey } from '../../bundle-format/index.ts'
 import { type AdminMethod, defineAdminMethod } from '../../slice/index.ts'
 import { recordingName } from '../bundles/index.ts'
-import { NO_CLUSTER_KEYS } from './bundle-keys.ts'
-import { type AdminParts, MIXED_CLUSTER, withNextStep } from './parts.ts'
+import { type AdminParts, withNextStep } from './parts.ts'
 
 /**
  * Defines the admin methods that manage air-gapped sites and record the files their builds need.
@@ -18,8 +17,6 @@ export function siteMethods(parts: () => AdminParts): AdminMethod[] {
 
     defineAdminMethod(api.startRecording, async ({ site }) => {
       const { backend, context } = parts()
-      // An older node would serve the build without recording its files.
-      if (!(await context.cluster.supports('mirrors'))) return MIXED_CLUSTER
       const opened = await backend.mirrorOpen({ site })
       if (!opened.ok) return withNextStep(opened)
       const name = recordingName(site, context.clock.nowMs(), context.newRequestId())
@@ -80,8 +77,7 @@ export function keyMethods(parts: () => AdminParts): AdminMethod[] {
   return [
     defineAdminMethod(api.getSigningKey, async () => {
       const key = await parts().keys.signingKey()
-      if (!key.ok) return key
-      return key.value ? ok({ publicKey: key.value.publicKey }) : err(NO_CLUSTER_KEYS)
+      return key.ok ? ok({ publicKey: key.value.publicKey }) : key
     }),
 
     defineAdminMethod(api.listTrustedKeys, listTrusted),

@@ -49,8 +49,8 @@ export function partMethods(parts: () => AdminParts): AdminMethod[] {
       if (!next.ok) return withNextStep(next)
       if (next.value === undefined) return ok({ isComplete: true } as const)
       const { bytes, sizeBytes, ...documents } = next.value
-      const signature = key.value && signManifest(utf8(documents.manifest), key.value)
-      const head = frameHead({ ...documents, sizeBytes, signature, signer: key.value?.publicKey })
+      const signature = signManifest(utf8(documents.manifest), key.value)
+      const head = frameHead({ ...documents, sizeBytes, signature, signer: key.value.publicKey })
       return ok({ sizeBytes: head.length + sizeBytes, bytes: withHead(head, bytes) })
     }),
 

@@ -37,10 +37,7 @@ export function withNextStep<T>(result: Result<T, BackendError>): Result<T, Admi
   }
 }
 
-/**
- * Error for an operation that not all nodes are known to support. An older node would ignore the
- * stored change, and for example respond with "no such file" for a new repository.
- */
+/** Error for a change that not all nodes are known to support. */
 export const MIXED_CLUSTER = err({
   kind: 'unavailable',
   detail: 'Some nodes are down, or run an Aether version that does not support this.',

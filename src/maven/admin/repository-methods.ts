@@ -1,6 +1,5 @@
 import * as api from '../../api-types/repositories.ts'
 import { ALL_SETTINGS } from '../../api-types/repository-settings.ts'
-import { SETTING_FEATURES } from '../../api-types/setting-declaration.ts'
 import { ok } from '../../base/result.ts'
 import { type AdminMethod, defineAdminMethod, isSameName } from '../../slice/index.ts'
 import { type Amount, addAmounts, describeAmount, NOTHING } from '../store/entry-move.ts'
@@ -13,7 +12,6 @@ import { errorsFor, summariseUpstreams } from './upstream-summary.ts'
  * node's configuration is listed, but cannot be changed.
  */
 export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
-  const supports = (feature: string) => parts().context.cluster.supports(feature)
   return [
     defineAdminMethod(api.listRepositories, async () => {
       const listed = await parts().backend.repositories()
@@ -21,9 +19,7 @@ export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
     }),
 
     defineAdminMethod(api.addRepository, async ({ name, inherit, ...settings }) => {
-      const hasOnlyUrl = Object.keys(settings).every((key) => key === 'url')
-      const feature = hasOnlyUrl ? 'repositories' : requiredFeature(settings)
-      if (!(await supports(feature))) return MIXED_CLUSTER
+      if (!(await isSupported(parts(), settings))) return MIXED_CLUSTER
       return withNextStep(
         await parts().backend.addRepository({
           name,
@@ -33,7 +29,7 @@ export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
     }),
 
     defineAdminMethod(api.changeRepository, async (change) => {
-      if (!(await supports(requiredFeature(change.settings)))) return MIXED_CLUSTER
+      if (!(await isSupported(parts(), change.settings))) return MIXED_CLUSTER
       return withNextStep(await parts().backend.changeRepository(change))
     }),
 
@@ -57,8 +53,7 @@ export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
     defineAdminMethod(api.removeRepository, async (input) => {
       const removed = await parts().backend.removeRepository(input)
       if (!removed.ok) return withNextStep(removed)
-      // A jar of release 0.2.0 returns no value.
-      const { value: warnings = [] } = removed
+      const warnings = removed.value
       return ok({ ...input, ...(warnings.length > 0 && { warnings }) })
     }),
 
@@ -81,13 +76,11 @@ export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
     ),
 
     defineAdminMethod(api.resetUpstream, async (input) => {
-      if (!(await supports('upstream-reset'))) return MIXED_CLUSTER
       const reset = await parts().backend.resetUpstream(input)
       return reset.ok ? ok(input) : withNextStep(reset)
     }),
 
     defineAdminMethod(api.setOffline, async (input, { audit }) => {
-      if (!(await supports('repository-settings'))) return MIXED_CLUSTER
       const switched = await parts().backend.switchRemotes(input)
       if (!switched.ok) return withNextStep(switched)
       await audit('repository *', { action: input.offline ? 'disconnect' : 'connect' })
@@ -116,9 +109,7 @@ export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
     }),
 
     defineAdminMethod(api.refreshArtifact, async (input) => {
-      const { backend, context } = parts()
-      if (!(await context.cluster.supports('repository-settings'))) return MIXED_CLUSTER
-      const refreshed = await backend.refresh(input)
+      const refreshed = await parts().backend.refresh(input)
       return refreshed.ok ? ok(input) : withNextStep(refreshed)
     }),
 
@@ -142,15 +133,12 @@ export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
   ]
 }
 
-/**
- * Returns the newest cluster feature that the settings require. An older node would ignore newer
- * settings, and for example query an upstream without its token.
- */
-function requiredFeature(settings: object): string {
+/** Reports whether all nodes know the settings. A node of the previous release ignores new ones. */
+async function isSupported({ context }: AdminParts, settings: object): Promise<boolean> {
   const specified = Object.entries(settings).filter(([, value]) => value !== null)
-  const isSpecified = (name: string) => specified.some(([key]) => isSameName(name, key))
-  const features = ALL_SETTINGS.filter(({ name }) => isSpecified(name)).map(
-    ({ feature }) => feature,
-  )
-  return SETTING_FEATURES.findLast((each) => features.includes(each)) ?? 'repository-settings'
+  for (const { name, feature } of ALL_SETTINGS) {
+    if (feature === undefined || !specified.some(([key]) => isSameName(name, key))) continue
+    if (!(await context.cluster.supports(feature))) return false
+  }
+  return true
 }

@@ -6,7 +6,6 @@ import {
   type UpstreamSummaries,
   type UpstreamSummary,
 } from '../../api-types/repositories.ts'
-import { releasedUpstreamCause } from '../../base/released-wording.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { RemoteCause, UpstreamReports } from '../../slice/index.ts'
 import { METADATA_FILE } from '../model/layout.ts'
@@ -98,13 +97,7 @@ function merge(
   const hits = sum(statuses.map((status) => status.hits))
   const misses = sum(statuses.map((status) => status.misses))
   const errors = statuses
-    .flatMap(({ node, errors }) =>
-      errors.map((error) => ({
-        ...error,
-        cause: error.cause ?? releasedUpstreamCause(error.reason),
-        node,
-      })),
-    )
+    .flatMap(({ node, errors }) => errors.map((error) => ({ ...error, node })))
     .sort((a, b) => b.timeMs - a.timeMs)
     .slice(0, ERRORS_MAX)
   const outcomes = new Set(statuses.flatMap(({ requests }) => Object.keys(requests)))

@@ -47,7 +47,6 @@ type MirrorParts = Pick<InlineContext, 'map' | 'blobs' | 'newRequestId'> &
     readonly deployer: Deployer
     readonly cacheImport: CacheImport
     readonly store: ArtifactStore
-    readonly keepsHistory: () => Promise<boolean>
     readonly advisories: AdvisoryStore
   }
 
@@ -120,7 +119,6 @@ export class Mirror {
       deployer: parts.deployer,
       cacheImport: parts.cacheImport,
       wanted: this.wanted,
-      keepsHistory: parts.keepsHistory,
       advisories,
       importedBundles: this.#importedBundles,
       withdrawals: new WithdrawalImport({

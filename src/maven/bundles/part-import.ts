@@ -39,7 +39,6 @@ type PartImportParts = SharedClaimsParts & {
    * Reports whether the cluster can store original deploy dates. Until it can, hosted files get
    * their import date.
    */
-  readonly keepsHistory: () => Promise<boolean>
 }
 
 /** The changes that importing a part would make on this server. */
@@ -172,7 +171,6 @@ export class PartImport {
     const actor = serverActor('withdrawal', BUNDLE_PUBLISHER + manifest.site)
     const withdrawn = await this.#parts.withdrawals.importFrom(manifest, actor)
     if (!withdrawn.ok) return withdrawn
-    const keepsDates = await this.#parts.keepsHistory()
     if (contents.hasAdvisories) {
       const result = await this.#parts.advisories.importFrom(manifest, frame)
       if (!result.ok) return result
@@ -181,7 +179,7 @@ export class PartImport {
       const file = manifest.files[index]
       if (file === undefined || failure !== undefined) break
       const body = await nextBody(frame, file.sizeBytes)
-      const write = this.#store(manifest, file, body.bytes, keepsDates).then((stored) => {
+      const write = this.#store(manifest, file, body.bytes).then((stored) => {
         inFlight.delete(write)
         if (!stored.ok && !PER_FILE_ERRORS.has(stored.error.kind)) failure = stored.error
       })
@@ -265,7 +263,6 @@ export class PartImport {
     { site }: Manifest,
     file: PartFile,
     body: AsyncIterableIterator<Uint8Array, undefined>,
-    keepsDates: boolean,
   ): Promise<Result<unknown, Refusal>> {
     const { repositories, deployer, cacheImport, store } = this.#parts
     const { repository, path, sha256, origin } = file
@@ -292,7 +289,7 @@ export class PartImport {
       return refuse('mismatch', `${path} was damaged in transit.`)
     }
     const actor = serverActor('bundle', BUNDLE_PUBLISHER + site)
-    const history = keepsDates ? { deployedMs: file.timeMs } : undefined
+    const history = { deployedMs: file.timeMs }
     const request = { repository: hosted.value, path, actor, history }
     return deployer.storeAll([{ request, content: content.value }])
   }

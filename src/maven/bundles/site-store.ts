@@ -284,7 +284,7 @@ const NAME_HASH_DIGITS = 6
 
 /**
  * Returns the name of a recording, which is also the name of its token. The time comes last, where
- * older nodes read it.
+ * `startMsOf` reads it.
  */
 export function recordingName(site: string, startMs: number, requestId: RequestId): string {
   const hash = sha256Hex(requestId).slice(0, NAME_HASH_DIGITS)

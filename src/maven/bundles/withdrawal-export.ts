@@ -74,8 +74,8 @@ async function mustWithdraw(
 }
 
 /**
- * Returns the files that a user deleted, according to the trash. An `artifact-repo` before 0.5.0
- * does not record the cause with the file, but the trash keeps it for some days.
+ * Returns the files that a user deleted, according to the trash. In data stored before 0.5.0, the
+ * cause is not recorded with the file, but the trash keeps it for some days.
  */
 async function findDeletedInTrash(
   store: ArtifactStore,

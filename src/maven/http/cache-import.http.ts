@@ -6,7 +6,6 @@ import { parseAnnouncedSums } from '../write/deploy/announced-sums.ts'
 import { parseHistoryHeaders } from '../write/deploy/history-headers.ts'
 import { clientActor } from '../write/entry-points.ts'
 import { bodyOf } from './body.http.ts'
-import { clientAddressOf } from './client-address.http.ts'
 
 /**
  * Header that marks an upload as a copy of an upstream file. Its value is the upstream repository's
@@ -36,7 +35,7 @@ export async function importCopy(
   if (!history.ok) return history.error
   const url = String(request.headers[ORIGIN_HEADER])
   const origin = url === '' ? {} : { url }
-  const actor = clientActor('copy', principal, clientAddressOf(exchange))
+  const actor = clientActor('copy', principal, exchange.clientAddress)
   const file = { actor, repository, path, sums: sums.value, origin, history: history.value }
   const imported = await cacheImport.take(file, () => {
     exchange.acceptBody()

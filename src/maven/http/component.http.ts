@@ -11,7 +11,6 @@ import { CheckedBody, parseAnnouncedSums } from '../write/deploy/announced-sums.
 import { type ComponentParts, ComponentUpload } from '../write/deploy/component-upload.ts'
 import { interrupted } from '../write/deploy/request-body.ts'
 import { bodyOf } from './body.http.ts'
-import { clientAddressOf } from './client-address.http.ts'
 import { handleNexusRead, type NexusReadParts } from './component-read.http.ts'
 import { findFormTarget } from './form-target.http.ts'
 import { refuse } from './problem.http.ts'
@@ -88,7 +87,7 @@ export class ComponentHttp {
       )
     }
     this.#activeForms += 1
-    const clientAddress = clientAddressOf(exchange)
+    const { clientAddress } = exchange
     const upload = new ComponentUpload(this.#parts, destination.value, principal, clientAddress)
     try {
       exchange.acceptBody()

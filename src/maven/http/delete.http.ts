@@ -9,7 +9,6 @@ import { clientActor } from '../write/entry-points.ts'
 import { newRemovalCause } from '../write/removal.ts'
 import { findDeletable } from '../write/trash/delete-target.ts'
 import type { RemoveOptions, Remover } from '../write/trash/remover.ts'
-import { clientAddressOf } from './client-address.http.ts'
 
 export type DeleteRequestParts = {
   readonly repositories: Repositories
@@ -57,7 +56,7 @@ export async function handleDelete(
 export function newRemoveOptions(store: ArtifactStore, exchange: Exchange): RemoveOptions {
   const { request, principal } = exchange
   return {
-    cause: newRemovalCause(store, clientActor('delete', principal, clientAddressOf(exchange))),
+    cause: newRemovalCause(store, clientActor('delete', principal, exchange.clientAddress)),
     precondition: preconditionOf(request.headers),
   }
 }

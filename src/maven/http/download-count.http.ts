@@ -1,7 +1,6 @@
 import { UNCOUNTED_HEADER } from '../../api-types/import.ts'
 import type { Exchange } from '../../slice/index.ts'
 import type { Use } from '../policy/download-policy.ts'
-import { clientAddressOf } from './client-address.http.ts'
 import { isConditional } from './response.http.ts'
 
 /**
@@ -26,7 +25,7 @@ const anonymousNames = new WeakMap<object, { readonly address: string; readonly 
 
 function anonymousName(exchange: Exchange): string {
   const { socket } = exchange.request
-  const address = clientAddressOf(exchange)
+  const address = exchange.clientAddress
   const cached = anonymousNames.get(socket)
   if (cached?.address === address) return cached.name
   const name = `anonymous (${address.replace(/^::ffff:/, '') || 'unknown address'})`

@@ -43,7 +43,6 @@ import { clientActor } from '../write/entry-points.ts'
 import { describeUpload, isArtifactoryRequest } from './artifactory.http.ts'
 import { bodyOf } from './body.http.ts'
 import { importCopy, isCacheImport } from './cache-import.http.ts'
-import { clientAddressOf } from './client-address.http.ts'
 import { type DeleteRequestParts, handleDelete } from './delete.http.ts'
 import { DirectoryHttp, redirectToListing } from './directory.http.ts'
 import { useOf } from './download-count.http.ts'
@@ -64,7 +63,6 @@ export type MavenHttpParts = DeleteRequestParts & {
   readonly tree: Tree
   readonly policy: DownloadPolicy
   /** Reports whether all nodes can store the original dates of imported files. */
-  readonly keepsHistory: () => Promise<boolean>
   /** The id of this server in `Via` headers. See `via.ts`. */
   readonly serverId: string
 }
@@ -306,7 +304,6 @@ export class MavenHttp {
     }
     const announced = parseUploadHeaders(exchange)
     if (!announced.ok) return announced.error
-    if (announced.value.history && !(await this.#parts.keepsHistory())) return NO_HISTORY_YET
     if (this.#activeUploads >= UPLOADS_MAX) {
       return refusal('unavailable', `${UPLOADS_MAX} uploads are already in progress. Try again.`)
     }
@@ -341,7 +338,7 @@ export class MavenHttp {
     const upload = await this.#parts.deployer.begin({
       repository,
       path,
-      actor: clientActor('deploy', principal, clientAddressOf(exchange)),
+      actor: clientActor('deploy', principal, exchange.clientAddress),
       mayBeBuild: announced.history === undefined && !(IMPORT_HEADER in request.headers),
       isAbandoned: () => exchange.response.destroyed,
       ...announced,
@@ -374,11 +371,6 @@ const ROOT = /^\/repository\/+(?:\?|$)/
 
 /** Error for a write with a query string, which must not be silently ignored. */
 const NO_QUERY = 'A query string is not allowed here: remove "?" and everything after it.'
-
-const NO_HISTORY_YET = refusal(
-  'unavailable',
-  'Some nodes must be upgraded before the dates of imported files can be preserved.',
-)
 
 /** Translates a Nexus repository name, which builds may still use, to the name in Aether. */
 function withCurrentName(target: RequestPath): RequestPath {

@@ -3,7 +3,6 @@
  */
 
 import type { UpstreamTest } from '../../api-types/repositories.ts'
-import { releasedUpstreamCause } from '../../base/released-wording.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { RemoteCause } from '../../slice/index.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
@@ -102,7 +101,7 @@ async function sendTest(
 ): Promise<UpstreamTest> {
   const sent = await remotes.get(proxy, IMPOSSIBLE_PATH, viaHeader(proxy, serverId))
   if (!sent.ok) {
-    const { reason, cause = releasedUpstreamCause(reason) } = sent.error
+    const { reason, cause } = sent.error
     const detail = cause === 'not-tls' ? 'the port does not use TLS' : reason
     return failedTest(proxy, CAUSE_BY_REMOTE_CAUSE[cause], detail)
   }

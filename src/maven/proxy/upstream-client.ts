@@ -1,5 +1,4 @@
 import type { Clock } from '../../base/clock.ts'
-import { releasedUpstreamCause } from '../../base/released-wording.ts'
 import { Semaphore } from '../../base/semaphore.ts'
 import type { RemoteCause, RemoteResponse, Remotes } from '../../slice/index.ts'
 import { type RedirectTarget, redirectTarget } from '../repositories/redirect-target.ts'
@@ -235,15 +234,12 @@ export class UpstreamClient {
     }
     const sent = await remotes.get({ ...this.#proxy, mayRedirect }, path, headers)
     if (!sent.ok) {
-      const { reason, cause = releasedUpstreamCause(reason) } = sent.error
+      const { reason, cause } = sent.error
       const isDenied = cause === 'denied'
       route.admission?.breaker.fail(route.admission.ticket, clock.nowMs(), { isDenied })
       return route.stop ?? { kind: 'no-response', reason, cause, redirect: route.redirect }
     }
     const response = sent.value
-    // Nodes before 0.6.0 follow redirects without calling `mayRedirect`, so the target is checked
-    // here.
-    if (response.redirectedTo && !route.redirect) mayRedirect(response.redirectedTo)
     route.admission?.breaker.recordResponse()
     if (route.stop !== undefined) {
       response.discard()

@@ -1,8 +1,7 @@
 /**
  * Maintains the member list of the group `public`. The list is stored, and changes in the same
- * write that adds or removes a repository. Aether versions before 0.5.0 add a repository without
- * updating the list, and treat every repository that is newer than the list as a member. Such
- * repositories count as members here too, and the next write adds them to the list.
+ * write that adds or removes a repository. In data stored before 0.5.0, every repository that is
+ * newer than the list is a member too. The next write adds those to the list.
  */
 
 import type { ControlOperation } from '../../base/port.ts'
@@ -14,22 +13,18 @@ import {
   type StoredRepositories,
 } from './stored-repository.ts'
 
-/**
- * Returns the members of `public`. `listedAt` is the revision up to which the stored list accounts
- * for all repositories. It defaults to the list's own revision.
- */
+/** Returns the members of `public`. */
 export function publicMembers(
   stored: StoredRepositories,
   repositories: Repositories,
-  listedAt?: number,
 ): readonly string[] {
   const entry = stored.get(PUBLIC)
   const isDeclared = repositories.isDeclared(PUBLIC)
-  // If aether.toml declares the group, older Aether versions ignore the stored list. It then counts
-  // only if a newer version has written it, which sets `since` to `DECIDED`.
+  // If aether.toml declares the group, a list stored before 0.5.0 was never in effect. Later
+  // lists have `since` set to `DECIDED`.
   const list = entry?.since === DECIDED || !isDeclared ? entry : undefined
   const listed = list?.given.type === 'group' ? list.given.members : BUILT_IN_MEMBERS
-  const listRevision = listedAt ?? list?.revision ?? 0
+  const listRevision = list?.revision ?? 0
   const unlisted = [...stored]
     .filter(([, { since }]) => since > listRevision)
     .map(([name]) => name)

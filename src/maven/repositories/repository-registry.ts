@@ -327,22 +327,8 @@ export class RepositoryRegistry {
       if (!written.ok) {
         return written.error.kind === 'conflict' ? 'conflict' : err(storeRefusal(written.error))
       }
-      const readRevision = Math.max(0, ...revisions.values())
-      await this.#addMissedMembers(readRevision, written.value)
       return ok(undefined)
     })
-  }
-
-  /**
-   * Adds to `public` any repository that a node with an older Aether version created between this
-   * node's read and write. No precondition can detect such a repository.
-   */
-  async #addMissedMembers(readRevision: number, writtenRevision: Revision): Promise<void> {
-    const stored = await this.#reload()
-    if (!stored.ok || stored.value.get(PUBLIC)?.revision !== writtenRevision) return
-    const members = publicMembers(stored.value, this.#parts.repositories, readRevision)
-    if (isListStored(members, stored.value)) return
-    await this.#write(putPublic(members, stored.value), writtenRevision)
   }
 
   /** Reads the stored repositories, and applies them to this node's `Repositories`. */

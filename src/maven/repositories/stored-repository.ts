@@ -1,5 +1,5 @@
 /**
- * The format of repositories in the control state. Aether versions before 0.5.0 use the same keys.
+ * The format of repositories in the control state.
  */
 
 import type { ControlOperation, Revision } from '../../base/port.ts'

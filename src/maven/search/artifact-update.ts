@@ -110,8 +110,8 @@ class ArtifactUpdate {
   readonly #summaries = new Map<string, VersionSummary>()
   /**
    * The versions that have file entries. It is filled only when all versions are compared. An
-   * interrupted update or a 0.6.0 node may leave such entries behind for a version that is not
-   * indexed as a long SNAPSHOT.
+   * interrupted update may leave such entries behind for a version that is not indexed
+   * as a long SNAPSHOT.
    */
   #withFileEntries: ReadonlySet<string> = new Set()
   /** The most recently read version. It is usually the latest version, which `#finish` needs. */

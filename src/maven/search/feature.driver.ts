@@ -10,7 +10,6 @@ import { ok, type Result } from '../../base/result.ts'
 import { SEARCH_SPACE } from '../../base/stored-names.ts'
 import {
   type AdminMethod,
-  createPrincipal,
   defineAdminMethod,
   type InlineContext,
   type Principal,
@@ -62,7 +61,7 @@ type IndexFollower = Pick<SearchIndexParts, 'onIndexed' | 'onSwept'> & {
   rebuild(isCancelled: () => boolean): Promise<Result<unknown, Refusal>>
 }
 
-/** Maximum number of hits that the method `search` returns. It is fixed for compatibility. */
+/** Maximum number of hits that the method `search` returns. The method has no `limit`. */
 const PLAIN_HITS_MAX = 30
 
 /** Size of the secret that signs tickets, which is the output size of its HMAC-SHA256. */
@@ -140,13 +139,10 @@ export class ArtifactCatalog {
     return { summary: scan && (await summarizeScan(this.#parts, scan, scope)) }
   }
 
-  /** Implements the method `search`, which omits blocked versions. Older nodes pass no `caller`. */
-  async searchPlainly(text: string, caller?: Principal): Promise<Result<SearchResult, Refusal>> {
+  /** Implements the method `search`, which omits blocked versions. */
+  async searchPlainly(text: string, principal: Principal): Promise<Result<SearchResult, Refusal>> {
     if (text.trim() === '') return ok({ artifacts: [], isComplete: true })
     const request = { text: text.slice(0, api.QUERY_LENGTH_MAX), limit: PLAIN_HITS_MAX }
-    const principal =
-      caller ??
-      createPrincipal({ name: 'node', isAnonymous: false, permissions: [{ action: 'read' }] })
     const found = await this.withScope(principal, undefined, (scope) =>
       search(this.search, scope, request),
     )

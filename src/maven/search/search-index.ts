@@ -111,7 +111,7 @@ export class SearchIndex {
       this.#searchCheck = this.#waitBriefly(Promise.race([checked, repeatStarted]))
     }
     await this.#searchCheck
-    const { reports } = await this.#catchUpAllNodes()
+    const { reports } = await this.#parts.context.cluster.indexerReports()
     return reports
   }
 
@@ -229,7 +229,7 @@ export class SearchIndex {
     const restore = (await context.hosting?.restoreState()) ?? ok(undefined)
     if (!before.ok) return before
     if (!restore.ok) return err(refusal('unavailable', restore.error.reason))
-    const { reports, hasSilentNodes } = await this.#catchUpAllNodes()
+    const { reports, hasSilentNodes } = await this.#parts.context.cluster.indexerReports()
     const claimed = claimSweep(before.value ?? NO_STATE, {
       self,
       nowMs: store.nowMs(),
@@ -256,13 +256,6 @@ export class SearchIndex {
       if (state.writers.includes(serverId)) return undefined
       return { ...state, writers: [...state.writers, serverId] }
     })
-  }
-
-  async #catchUpAllNodes() {
-    const { cluster, hosting } = this.#parts.context
-    // A 0.2.0 node has neither `hosting` nor `indexerReports`.
-    if (hosting === undefined) return { reports: [await this.catchUp()], hasSilentNodes: true }
-    return cluster.indexerReports()
   }
 
   async #waitBriefly(work: Promise<unknown>): Promise<void> {

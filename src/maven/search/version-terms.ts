@@ -48,7 +48,7 @@ const INDEXABLE = /^(?=.{0,200}$)[\w.-]+:[\w.-]+:[\w.,+()[\] -]*$/
  */
 export function fingerprintOf(records: readonly FileRecord[]): string {
   const parts = records.map(({ sums, timeMs }) => `${sums.sha256}${timeMs}`)
-  // Release 0.6.0 did not index the archetype term, so its archetypes must count as changed.
+  // Entries stored by 0.6.0 lack the archetype term, so their archetypes must count as changed.
   if (isArchetype(records)) parts.push(ARCHETYPE_TERM)
   return hash('sha1', parts.join(), 'hex').slice(0, FINGERPRINT_DIGITS)
 }

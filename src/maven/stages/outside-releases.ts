@@ -8,7 +8,6 @@ import { parentOf } from '../model/selector.ts'
 import { isSnapshot } from '../model/version.ts'
 import { versionOfFile } from '../model/version-membership.ts'
 import type { StageRecord } from '../repositories/stage-store.ts'
-import { OLD_NODE } from '../repositories/version-guard.ts'
 
 type Release = OutsideReleases['releases'][number]
 
@@ -20,7 +19,6 @@ export async function findOutsideReleases(
   stage: StageRecord,
   principal: Principal,
 ): Promise<Result<OutsideReleases, Refusal>> {
-  if (audit.eventsSince === undefined) return err(OLD_NODE)
   const releases = new Map<string, Release>()
   const oldestFirst = () => [...releases.values()].reverse()
   for await (const page of audit.eventsSince(stage.openedMs)) {

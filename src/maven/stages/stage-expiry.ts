@@ -9,12 +9,10 @@ import {
   stageName,
   stageRepository,
 } from '../repositories/stage-store.ts'
-import type { VersionGuard } from '../repositories/version-guard.ts'
 import { SERVER } from '../write/entry-points.ts'
 import { deleteDirectories, deleteFiles, type StageFileParts } from './stage-files.ts'
 
-export type ExpiryParts = CompletionParts &
-  StageFileParts & { readonly guard: VersionGuard; readonly audit: AuditRecorder }
+export type ExpiryParts = CompletionParts & StageFileParts & { readonly audit: AuditRecorder }
 
 /** Lifetime of an open stage: long enough to test a release candidate by hand. */
 const OPEN_DAYS = 14
@@ -41,7 +39,7 @@ export class StageExpiry {
   }
 
   async run(signal: AbortSignal): Promise<Result<unknown, Refusal>> {
-    const { stageStore, guard } = this.#parts
+    const { stageStore } = this.#parts
     const all = await stageStore.all()
     if (!all.ok || all.value.length === 0) return all
     const stages = await this.dropOutdated(all.value)
@@ -52,9 +50,7 @@ export class StageExpiry {
       const done = isPastRetention ? await this.#deleteStage(stage) : await this.empty(stage)
       if (!done.ok) return done
     }
-    // This empty change updates the minimum version of `artifact-repo`. An older version may run
-    // again once no stage is in progress.
-    return guard.change(undefined, async () => ok(undefined))
+    return ok(undefined)
   }
 
   /**

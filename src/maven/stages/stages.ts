@@ -28,7 +28,6 @@ import {
   stageName,
   stageRepository,
 } from '../repositories/stage-store.ts'
-import { WITH_STAGE_RUNS, WITH_STAGES } from '../repositories/version-guard.ts'
 import { firstOf } from '../store/walk.ts'
 import { clientActor } from '../write/entry-points.ts'
 import { findOutsideReleases } from './outside-releases.ts'
@@ -66,19 +65,6 @@ type StageResult<T> = Promise<Result<T, AdminRefusal>>
  * job that opens stages without finishing them.
  */
 const UNFINISHED_STAGES_MAX = 1_000
-
-const OLDER_NODES = refusal(
-  'policy',
-  'Stages require Aether 0.5.0 or later on all nodes. Some nodes are down or run an older version. See aether cluster status.',
-)
-
-/** Response when stage runs are unsupported. The command line then falls back to a plain stage. */
-const RUNS_UNSUPPORTED = {
-  status: 501,
-  title: 'Not supported yet',
-  detail:
-    'All nodes and the artifact-repo service must run version 0.6.0 or later. See aether cluster status.',
-}
 
 const CONTENDED = err(
   refusal(
@@ -118,7 +104,7 @@ export class Stages {
     opening: Opening,
     call: Call,
   ): StageResult<StageRun> {
-    const { repositories, context } = this.#parts
+    const { repositories } = this.#parts
     const destinations = repositories
       .names()
       .filter((name) => this.#findStageable(name, call.principal).ok)
@@ -126,7 +112,6 @@ export class Stages {
     const found = this.#findStageable(repository ?? DEFAULT_DESTINATION, call.principal)
     const canChooseLater = isUnbound && destinations.length > 0
     if (!found.ok && !canChooseLater) return found
-    if ((await context.cluster?.supports('stage-runs')) !== true) return err(RUNS_UNSUPPORTED)
     const name = found.ok ? found.value : DEFAULT_DESTINATION
     const added = await this.#add({ repository: name, isRun: true, isUnbound }, opening, call)
     return added.ok ? ok({ ...added.value, destinations }) : added
@@ -156,8 +141,7 @@ export class Stages {
     opening: Opening,
     call: Call,
   ): StageResult<Stage> {
-    const { store, stageStore, guard, context } = this.#parts
-    if ((await context.cluster?.supports('stages')) !== true) return err(OLDER_NODES)
+    const { store, stageStore } = this.#parts
     const all = await stageStore.all()
     if (!all.ok) return all
     if (all.value.filter(isActiveStage).length >= UNFINISHED_STAGES_MAX) {
@@ -181,12 +165,8 @@ export class Stages {
       openedMs: store.nowMs(),
       restoreState: restoreState.value,
     }
-    const version = stage.isRun ? WITH_STAGE_RUNS : WITH_STAGES
-    const added = await guard.change(version, () => stageStore.add(stage))
-    if (!added.ok) {
-      const isUnsupportedRun = stage.isRun && added.error.kind === 'policy'
-      return isUnsupportedRun ? err(RUNS_UNSUPPORTED) : added
-    }
+    const added = await stageStore.add(stage)
+    if (!added.ok) return added
     const detail = `for ${stage.isUnbound ? 'the repository that the build deploys to' : stage.repository}`
     await call.audit(stageName(stage.id), { detail })
     return ok(viewOf(stage))

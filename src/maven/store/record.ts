@@ -218,10 +218,7 @@ export function reservedVersion(artifactDirectory: string, sortKey: string): str
   return sortKey.startsWith(RESERVED, start) ? sortKey.slice(start + RESERVED.length) : undefined
 }
 
-/**
- * Encodes a reservation. It includes `format`, so that releases before 0.5.0 can decode it as the
- * record of a file outside the layout.
- */
+/** Encodes a reservation. With `format`, it also decodes as the record of a file. */
 export function encodeReservation(reservation: Reservation): Uint8Array {
   return utf8(JSON.stringify({ format: FORMAT, ...reservation }))
 }

@@ -137,12 +137,9 @@ export class OutboxRecovery {
     if (!listed.ok) return err(storeRefusal(listed.error))
     const sources = listed.value.map(({ sortKey }) => sortKey)
     const others = sources.filter((source) => source !== outbox.source)
-    // List this source again if it is missing: an older node may have mistaken this node for dead.
+    // List this source again if it is missing: another node may have mistaken this node for dead.
     if (!sources.includes(outbox.source)) await this.#addToSources(outbox.source)
-    // A node of release 0.2.0 cannot query other nodes.
-    if (others.length === 0 || context.hosting === undefined) {
-      return ok({ ...NO_SOURCES, stopped: others })
-    }
+    if (others.length === 0) return ok({ ...NO_SOURCES, stopped: others })
     const restore = await context.hosting.restoreState()
     if (!restore.ok) return err(storeRefusal(restore.error))
     // The stored state is `<backup id> running` or `<backup id> finished`.

@@ -6,7 +6,6 @@ import { expect, onTestFinished, test } from 'vitest'
 import { MiB, startNode } from '../../backup/fixture.ts'
 import { Actor } from '../../node/access/fixture.ts'
 import { ClusterFixture } from '../../support/fixture/cluster.ts'
-import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { noise } from '../protocol/client.ts'
 
@@ -87,27 +86,4 @@ test('without a quorum reads miss and uploads are discarded, until the lease has
   await expect.poll(() => first.status(entry('a')), SOON).toBe(503)
   await cluster.node('n2').start()
   await expect.poll(() => first.status(entry('a')), SOON).toBe(200)
-})
-
-test('no cache is added while a node of 0.3.0 is a member', async () => {
-  const old = join(unpackReleasedProgram('0.3.0', temporaryDirectory()), 'bin/aether.mjs')
-  const { admins } = await startCluster((id) => (id === 'n3' ? old : LAUNCHER))
-  expect((await admins[0].run(ADD)).stderr).toContain('does not support this')
-  expect((await admins[2].run(ADD)).exitCode).not.toBe(0)
-  expect(await admins[0].ok('repo list')).not.toContain('outputs')
-})
-
-test('a cache excludes the artifact-repo 0.3.0, and the other way round', async () => {
-  const infra = join(unpackReleasedProgram('0.3.0', temporaryDirectory()), 'lib/infra')
-  const old = readdirSync(infra).find((name) => name.startsWith('artifact-repo-'))
-  const admin = await startNode()
-  await admin.json('infra', 'install', join(infra, old))
-  const version = old.slice('artifact-repo-'.length, -'.jar'.length)
-  const goBack = () =>
-    admin.send('PUT', '/api/v1/services/artifact-repo', JSON.stringify({ version }))
-  await admin.json(...ADD.split(' '))
-  expect(await (await goBack()).text()).toContain('older than 0.4.0')
-  await admin.json('repo', 'remove', 'outputs')
-  expect((await goBack()).status).toBe(202)
-  expect((await admin.run(...ADD.split(' '))).exitCode).not.toBe(0)
 })

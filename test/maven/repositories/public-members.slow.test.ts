@@ -185,17 +185,6 @@ test('repositories that are added at the same time all join', async () => {
   expect(await storedList()).toEqual(expect.arrayContaining(NAMES))
 })
 
-test('a repository that 0.4.0 adds just before the list is written joins too', async () => {
-  const { released, start, storedList } = newCluster()
-  const waiting = ['p1']
-  const node = await start({}, () => {
-    for (const name of waiting.splice(0)) void released.add(name, PROXY)
-    return randomUUID()
-  })
-  await node.add('h1', HOSTED)
-  expect(await storedList()).toEqual(['releases', 'snapshots', 'h1', 'p1'])
-})
-
 test('a server whose only repository was removed is empty again', async () => {
   const { start, records } = newCluster()
   const node = await start()

@@ -102,7 +102,7 @@ type WrittenPart = {
   readonly advisories: number | undefined
   readonly sizeBytes: number
   readonly isSigned: boolean
-  /** The signer's public key. Undefined if the part is not signed. */
+  /** The signer's public key. */
   readonly signer: string | undefined
   /** Recorded files that could not be exported, because they are missing or blocked. */
   readonly gone: readonly string[]

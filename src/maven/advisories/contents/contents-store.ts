@@ -20,8 +20,7 @@
  * An unidentified jar has a `holds` posting with an empty groupId. A package of unidentified
  * classes has a `holds` posting for `*:<classesKeyOf>:<package>`.
  *
- * A 0.4.0 node can read all of this, and ignores the newer fields. Its own entries have no
- * `format`, so those versions are analysed again.
+ * Entries stored by 0.4.0 have no `format`, so those versions are analysed again.
  */
 
 import { hash } from 'node:crypto'

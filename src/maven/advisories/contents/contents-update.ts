@@ -142,10 +142,7 @@ class ContentsUpdate {
     return this.#entries.size > 0
   }
 
-  /**
-   * Reports whether the summary has an older format. An older node may have rewritten the summary
-   * without changing any version.
-   */
+  /** Reports whether the stored summary has an older format, even if no version has changed. */
   async #hasOlderSummary(): Promise<boolean> {
     const summary = this.#writer.isNew ? undefined : await this.#parts.index.summary(this.#key)
     return summary !== undefined && summary.format !== CONTENTS_FORMAT

@@ -8,8 +8,6 @@ export const PREFIX = 'advisories/'
 export const SET_KEY = `${PREFIX}set`
 export const DOWNLOAD_KEY = `${PREFIX}download`
 const DISMISSAL_PREFIX = `${PREFIX}dismissal/`
-
-/** Key prefix of exemptions. A 0.4.0 node ignores these keys, and keeps denying the downloads. */
 const EXEMPTION_PREFIX = `${PREFIX}exemption/`
 
 /** Hex digits of the hash in the key of a dismissal or exemption. Stored keys depend on it. */

@@ -15,7 +15,7 @@ import { declarationsOf, readLayers } from '../project/declarations.ts'
 import { each, firstUsesOf, QUARKUS_EXTENSION, SUREFIRE } from './first-uses.ts'
 import type { GraphParts } from './gradle-graph.ts'
 
-/** What was recorded for the site so far. Servers before 0.10.0 report no attachments. */
+/** What was recorded for the site so far. */
 export type SiteContents = {
   readonly boms: readonly Gav[]
   readonly libraries: readonly Gav[]

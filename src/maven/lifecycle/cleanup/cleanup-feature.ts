@@ -4,7 +4,6 @@ import type { Hosting, Log } from '../../../slice/index.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
 import type { Blocks } from '../../policy/blocks/blocks.ts'
 import type { Member } from '../../repositories/repository.ts'
-import { OLD_NODE } from '../../repositories/version-guard.ts'
 import type { SearchIndex } from '../../search/search-index.ts'
 import { serverActor } from '../../write/entry-points.ts'
 import { newRemovalCause } from '../../write/removal.ts'
@@ -95,6 +94,5 @@ async function artifactsInUse(
   hosting: Hosting | undefined,
 ): Promise<Result<readonly string[], Refusal>> {
   const found = await hosting?.artifactsInUse()
-  if (found === undefined) return err(OLD_NODE)
   return found.ok ? found : err(storeRefusal(found.error))
 }

@@ -5,7 +5,6 @@ import { type AdminMethod, defineAdminMethod } from '../../../slice/index.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { otherModulesOf, type Release } from '../../model/release.ts'
 import type { Repositories } from '../../repositories/repository.ts'
-import { type VersionGuard, WITH_BLOCKS } from '../../repositories/version-guard.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
 import type { Withdrawals } from '../../store/withdrawals.ts'
@@ -16,7 +15,6 @@ import { type Block, type Blocks, blockReason, parseBlockTarget } from './blocks
 type Parts = {
   readonly blockStore: BlockStore
   readonly blocks: Blocks
-  readonly guard: VersionGuard
   readonly store: ArtifactStore
   readonly repositories: Repositories
   readonly tree: Tree
@@ -40,7 +38,7 @@ export function blockMethods(parts: () => Parts, findRelease: FindRelease): read
   }
   return [
     defineAdminMethod(addBlock, async ({ target, reason, modules }, { principal, audit }) => {
-      const { blockStore, blocks, guard, store } = parts()
+      const { blockStore, blocks, store } = parts()
       const found = await releaseOf(target, modules)
       if (!found.ok) return found
       const release = found.value
@@ -56,7 +54,7 @@ export function blockMethods(parts: () => Parts, findRelease: FindRelease): read
         release: modules ? target : undefined,
       }
       const included = modules ? release?.modules.filter((each) => each !== target) : undefined
-      const added = await guard.change(WITH_BLOCKS, () => blockStore.add(block, included))
+      const added = await blockStore.add(block, included)
       if (!added.ok) return added
       await Promise.all((included ?? []).map((each) => audit(`${each} (${reason})`)))
       const blocked = new Set(blocks.all.map((each) => each.target))
@@ -65,13 +63,13 @@ export function blockMethods(parts: () => Parts, findRelease: FindRelease): read
       return ok({ ...added.value, modules: included, otherModules })
     }),
     defineAdminMethod(removeBlock, async ({ target, modules }, { audit }) => {
-      const { blockStore, blocks, guard, withdrawals } = parts()
+      const { blockStore, blocks, withdrawals } = parts()
       const found = await releaseOf(target, modules)
       if (!found.ok) return found
       const release = found.value
       const isModule = (block: Block) =>
         modules === true && (block.release === target || !!release?.modules.includes(block.target))
-      const removed = await guard.change(undefined, () => blockStore.remove(target, isModule))
+      const removed = await blockStore.remove(target, isModule)
       // A write to the blocks waits for all nodes by itself.
       if (!removed.ok) return withdrawals.acknowledge<never>(removed, [])
       const [first, ...rest] = removed.value

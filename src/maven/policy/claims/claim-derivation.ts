@@ -39,7 +39,6 @@ const WAIT_MS_MAX = 3_000
  * Stores claims for files that were deployed under Aether 0.4.0, so that the claims are listed and
  * outlast their files. An upgrade or a restore starts a new `Hosting.generation`. A node then walks
  * the hosted repositories, unless another node has already finished its walk for that generation.
- * While a 0.4.0 node may still store files, there is no generation, and each node walks at startup.
  */
 export class ClaimDerivation {
   readonly #parts: DerivationParts

@@ -104,11 +104,7 @@ export class TrashExpiry {
       )
     }
     this.#failures.delete('space')
-    // Purge for space only if the node provides `reclaim`. Older nodes do not, and report only
-    // their own disk.
-    if (hosting?.reclaim !== undefined) {
-      await this.#makeRoom(await hosting.freeSpace(), hosting.reclaim, isStopping)
-    }
+    await this.#makeRoom(await hosting.freeSpace(), hosting.reclaim, isStopping)
     return this.#failures.get('space') ?? this.#failures.get('age')
   }
 

@@ -3,12 +3,11 @@
 import { chmodSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { PREVIOUS_RELEASE } from '../../../../src/base/previous-release.ts'
 import { Admin, bytesOf, jarPath, sha256, startNode } from '../../../backup/fixture.ts'
-import { ClusterFixture } from '../../../support/fixture/cluster.ts'
 import { freePort } from '../../../support/fixture/port.ts'
 import { unpackReleasedProgram } from '../../../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../../../support/fixture/server.ts'
-import { LAUNCHER } from '../../../system/bench/aether.ts'
 import { SmallDisk } from '../../../system/nemesis/small-disk.ts'
 import { writeJar } from '../../fixture.ts'
 import { Publisher, Side } from '../mirror/sides.ts'
@@ -101,141 +100,25 @@ test('a clean-up spares what a blueprint runs', async () => {
   expect(listed).toMatchObject([{ artifact: 'com.acme:hello:2' }])
 })
 
-test('blocks and quotas exclude an older artifact-repo, and the other way round', async () => {
+test('read_only excludes the previous artifact-repo, and the other way round', async () => {
   const home = temporaryDirectory()
-  const infra = join(unpackReleasedProgram('0.2.0', home), 'lib/infra')
+  const infra = join(unpackReleasedProgram(PREVIOUS_RELEASE, home), 'lib/infra')
   const old = readdirSync(infra).find((name) => name.startsWith('artifact-repo-'))!
   const node = await startNode(home)
   await node.json('infra', 'install', join(infra, old))
-  const version = old.slice('artifact-repo-'.length, -'.jar'.length)
-  const change = (to: string) =>
-    node.send('PUT', '/api/v1/services/artifact-repo', JSON.stringify({ version: to }))
-  await node.json('block', 'g:a', '--reason', 'CVE-1')
-  await node.json('repo', 'set', 'releases', '--quota', '1GB')
-  for (const lift of [
-    ['unblock', 'g:a'],
-    ['repo', 'set', 'releases', '--quota', ''],
-  ]) {
-    expect(await (await change(version)).text()).toContain('older than 0.3.0')
-    await node.json(...lift)
-  }
-  expect((await change(version)).status).toBe(202)
-  for (const set of [
-    ['block', 'g:a', '--reason', 'CVE-1'],
-    ['repo', 'set', 'releases', '--quota', '1GB'],
-  ]) {
-    expect((await node.run(...set)).stderr).toContain('would ignore this')
-  }
-})
-
-test('limits of rules, weeks and exemptions exclude the artifact-repo 0.3.0, and the other way round', async () => {
-  const home = temporaryDirectory()
-  const infra = join(unpackReleasedProgram('0.3.0', home), 'lib/infra')
-  const old = readdirSync(infra).find((name) => name.startsWith('artifact-repo-'))!
-  const node = await startNode(home)
-  await node.json('infra', 'install', join(infra, old))
-  const version = old.slice('artifact-repo-'.length, -'.jar'.length)
   const goBack = () =>
-    node.send('PUT', '/api/v1/services/artifact-repo', JSON.stringify({ version }))
-  await node.json('repo', 'add', 'central', '--url', 'http://127.0.0.1:1', '--min-age', '7d')
-  const settings = [
-    ['releases', '--cleanup-exclude', 'com.acme:bom'],
-    ['releases', '--cleanup-include', 'com.acme'],
-    ['releases', '--keep-used', '1y'],
-    ['central', '--min-age-exempt', 'org.lib:lib:1.0.1'],
-  ]
-  for (const [name, flag, value] of settings) {
-    await node.json('repo', 'set', name, flag, value)
-    await node.json('repo', 'set', 'snapshots', '--quota', '1GB')
-    expect(await (await goBack()).text()).toContain('older than 0.4.0')
-    await node.json('repo', 'set', name, flag, '')
-  }
-  expect((await goBack()).status).toBe(202)
-  for (const setting of settings) {
-    expect((await node.run('repo', 'set', ...setting)).stderr).toMatch(
-      /would ignore this|unknown|not a setting|must be a (time|duration)/,
+    node.send(
+      'PUT',
+      '/api/v1/services/artifact-repo',
+      JSON.stringify({ version: PREVIOUS_RELEASE }),
     )
-  }
-})
-
-test('exclusive, even an empty list, excludes the artifact-repo 0.6.0', async () => {
-  const home = temporaryDirectory()
-  const infra = join(unpackReleasedProgram('0.6.0', home), 'lib/infra')
-  const old = readdirSync(infra).find((name) => name.startsWith('artifact-repo-'))!
-  const node = await startNode(home)
-  await node.json('infra', 'install', join(infra, old))
-  const goBack = () =>
-    node.send('PUT', '/api/v1/services/artifact-repo', JSON.stringify({ version: '0.6.0' }))
-  await node.json('repo', 'add', 'partner', '--url', 'http://127.0.0.1:1')
-  for (const groupIds of ['com.partner', '']) {
-    await node.json('repo', 'set', 'partner', '--exclusive', groupIds)
-    expect(await (await goBack()).text()).toContain('would ignore')
-  }
-  await node.json('repo', 'remove', 'partner')
+  await node.json('repo', 'add', 'archive')
+  await node.json('repo', 'set', 'archive', '--read-only')
+  expect(await (await goBack()).text()).toContain('would ignore')
+  await node.json('repo', 'remove', 'archive')
   expect((await goBack()).status).toBe(202)
-  const add = [
-    'repo',
-    'add',
-    'partner',
-    '--url',
-    'http://127.0.0.1:1',
-    '--exclusive',
-    'com.partner',
-  ]
-  expect((await node.run(...add)).stderr).toMatch(/would ignore this|unknown key exclusive/)
-})
-
-test('a preview says that 0.6.0 omits the limit of builds', async () => {
-  const launcher = join(unpackReleasedProgram('0.6.0', temporaryDirectory()), 'bin/aether.mjs')
-  const old = await startNode(temporaryDirectory(), { launcher })
-  const limits = ['--keep-versions', '5', '--snapshot-builds-max', '2']
-  const preview = await old.run('repo', 'set', 'snapshots', ...limits, '--dry-run')
-  expect(preview).toMatchObject({
-    exitCode: 0,
-    stderr: expect.stringContaining('omits the builds'),
-  })
-})
-
-test('no rule is limited while a node of 0.3.0 would run it without the limit', async () => {
-  const directory = temporaryDirectory()
-  const released = `${unpackReleasedProgram('0.3.0', temporaryDirectory())}/bin/aether.mjs`
-  let isUpgraded = false
-  const launcher = (id: string) => (id === 'n1' && isUpgraded ? LAUNCHER : released)
-  const cluster = await ClusterFixture.found(['n1', 'n2', 'n3'], { directory, launcher })
-  onTestFinished(() => cluster.close())
-  const start = (node) => node.start().then(() => node.ready())
-  await Promise.all([...cluster.nodes.values()].map(start))
-  await cluster.authorize()
-  await cluster.node('n1').stop()
-  isUpgraded = true
-  await start(cluster.node('n1'))
-  const token = cluster.credentials['Authorization']!.replace('Bearer ', '')
-  const [fresh, old] = ['n1', 'n3'].map((id) => new Admin(cluster.node(id).origin, token, ''))
-  const limited = ['repo', 'set', 'releases', '--keep-versions', '1', '--cleanup-exclude', 'g']
-  expect((await fresh!.run(...limited)).exitCode).not.toBe(0)
-  expect((await old!.run('repo', 'cleanup', 'releases')).stderr).toContain('no clean-up rules')
-})
-
-test('nothing is blocked while a node of 0.2.0 runs', async () => {
-  const directory = temporaryDirectory()
-  const released = `${unpackReleasedProgram('0.2.0', temporaryDirectory())}/bin/aether.mjs`
-  const launcher = (id: string) => (id === 'n3' ? released : LAUNCHER)
-  const cluster = await ClusterFixture.found(['n1', 'n2', 'n3'], { directory, launcher })
-  onTestFinished(() => cluster.close())
-  await Promise.all(
-    [...cluster.nodes.values()].map((node) => node.start().then(() => node.ready())),
-  )
-  await cluster.authorize()
-  const token = cluster.credentials['Authorization']!.replace('Bearer ', '')
-  const [fresh, old] = ['n1', 'n3'].map((id) => new Admin(cluster.node(id).origin, token, ''))
-  expect((await fresh!.run('block', 'g:a', '--reason', 'CVE-1')).stderr).toContain('older Aether')
-
-  // The older node is not confused by the trash.
-  await old!.deploy(jarPath('app'), Buffer.from('jar'))
-  await fresh!.json('delete', 'com.acme:app:1')
-  await expect.poll(() => old!.digest(jarPath('app'))).toBe(404)
-  await fresh!.json('trash', 'restore', 'com.acme:app:1')
-  expect(await old!.digest(jarPath('app'))).toBe(sha256(Buffer.from('jar')))
+  const { stderr } = await node.run('repo', 'add', 'archive', '--read-only')
+  expect(stderr).toMatch(/would ignore this|unknown key/)
 })
 
 test('the trash gives way when the disk runs short', async ({ skip }) => {
