@@ -82,7 +82,7 @@ function createStores(context: InlineContext, runtime: Runtime) {
     context.configuration as ArtifactSettings
   const store = new ArtifactStore(context)
   const announce = async (locations: ArtifactLocations) =>
-    context.cluster?.announceLocations?.(locations)
+    context.cluster.announceLocations(locations)
   return {
     jobs: runtime.jobs,
     sleep: runtime.sleep,
@@ -157,8 +157,7 @@ function createWrites(stores: Stores, { claims, policy, counter }: Rules) {
   // The callback breaks a dependency cycle: `storage` needs `removal`, which needs `accounting`.
   const accounting = new Accounting(quotas, (proxy, change) => storage.add(proxy, change))
   const outbox = new Outbox(stores)
-  const isShortOfSpace = async () =>
-    hosting === undefined || bytesToFree(await hosting.freeSpace()) > 0
+  const isShortOfSpace = async () => bytesToFree(await hosting.freeSpace()) > 0
   const journal = new Journal(store)
   const reservations = new Reservations(store, journal)
   const admission = new Admission({

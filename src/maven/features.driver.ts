@@ -33,7 +33,7 @@ export type Features = ReturnType<typeof createFeatures>
  */
 export function createFeatures(context: InlineContext) {
   const jobs = systemJobs((fields, message) => context.log.warn(fields, message))
-  context.metrics.jobs?.(() => jobs.statuses())
+  context.metrics.jobs(() => jobs.statuses())
   const core = createCore(context, { jobs, sleep, decompress, pace: new Pace(systemEventLoop) })
   const features: Feature[] = [core.blockStore, core.advisories, core.quotas, core.storage]
   const add = <Added extends Feature>(feature: Added) => {

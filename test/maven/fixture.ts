@@ -3,6 +3,7 @@ import { utf8 } from '../../src/base/bytes.ts'
 import type { NodeId, RequestId } from '../../src/base/ids.ts'
 import { Jobs } from '../../src/base/jobs.ts'
 import type { BlobStore } from '../../src/base/port.ts'
+import { ok } from '../../src/base/result.ts'
 import { sleep } from '../../src/base/system-clock.driver.ts'
 import { createBlobStore } from '../../src/cluster/blob/blob-store.driver.ts'
 import { openReplicatedMap } from '../../src/cluster/map/map.driver.ts'
@@ -27,6 +28,20 @@ export const DEPLOYER = createPrincipal({
   isAnonymous: false,
   permissions: [{ action: 'deploy' }],
 })
+
+/** A node with an empty disk that runs nothing, and was never restored. */
+const IDLE_HOST = {
+  freeSpace: async () => ({ freeBytes: 2 ** 40, totalBytes: 2 ** 40 }),
+  reclaim: { isAllowed: async () => true, freesDisk: async () => true },
+  artifactsInUse: async () => ok([]),
+  runningJars: async () => ok([]),
+  runningBuilds: async () => ok([]),
+  restoreState: async () => ok(undefined),
+  localRestoreState: () => undefined,
+  generation: () => undefined,
+  isBackupRunning: async () => false,
+  requireVersion: async () => ok(undefined),
+}
 
 export function deployerNamed(name: string) {
   return { ...clientActor('deploy', DEPLOYER, '127.0.0.1'), name }
@@ -53,7 +68,11 @@ export async function openRepository(
   let passedMs = 0
   const clock = { nowMs: () => Date.UTC(2024, 0, 2, 3, 4, 5 + count) + passedMs }
   const events = []
-  const audit = { record: async (it) => void events.push(it), enqueue: (it) => events.push(it) }
+  const audit = {
+    record: async (it) => void events.push(it),
+    enqueue: (it) => events.push(it),
+    confirm: async () => 'stored',
+  }
   const repository: HostedRepository = {
     type: 'hosted',
     name: 'r',
@@ -63,7 +82,13 @@ export async function openRepository(
   }
   const consensus = hostReplicated(1)
   /** Another node, or this one after a restart. Its jobs run only when a test calls them. */
-  const startCore = ({ configuration = {}, runtime = {}, ...context } = {}) =>
+  const startCore = ({
+    configuration = {},
+    runtime = {},
+    hosting = {},
+    cluster = {},
+    ...context
+  } = {}) =>
     createCore(
       {
         map,
@@ -73,7 +98,10 @@ export async function openRepository(
         audit,
         control: consensus.tenant,
         log: { info() {}, warn() {}, error() {} },
-        metrics: { counter: () => () => {} },
+        metrics: { counter: () => () => {}, gauge() {} },
+        hosting: { ...IDLE_HOST, ...hosting },
+        cluster: { announceLocations: async () => {}, ...cluster },
+        rightsOn: async () => ok([]),
         configuration: {
           repositories: { r: repository },
           uploadBytesMax: 1_000_000_000,

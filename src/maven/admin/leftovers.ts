@@ -182,7 +182,7 @@ async function permissionWarnings(
   { context }: LeftoverParts,
   { name, after }: RepositoryChange,
 ): Promise<Warnings> {
-  const permissions = (await context.rightsOn?.(name)) ?? ok([])
+  const permissions = await context.rightsOn(name)
   if (!permissions.ok) return err(refusal('unavailable', permissions.error.detail))
   const effect =
     after === undefined

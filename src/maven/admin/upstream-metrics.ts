@@ -57,11 +57,11 @@ export function registerUpstreamMetrics(
   const collectorOf = (measure: Gauge['measure']) => async () =>
     (await upstreams()).map((it) => ({ labels: { repository: it.name }, value: measure(it) }))
   for (const { name, help, measure } of COUNTERS) {
-    metrics.total?.(name, help, ['repository'], collectorOf(measure))
+    metrics.total(name, help, ['repository'], collectorOf(measure))
   }
   for (const { name, help, isTotal, measure } of GAUGES) {
     const collect = collectorOf(measure)
-    metrics.gauge?.(name, help, ['repository'], collect)
-    if (isTotal) metrics.total?.(`${name}_total`, help, ['repository'], collect)
+    metrics.gauge(name, help, ['repository'], collect)
+    if (isTotal) metrics.total(`${name}_total`, help, ['repository'], collect)
   }
 }

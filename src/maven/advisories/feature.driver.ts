@@ -12,7 +12,7 @@ import { AdvisoryUpdates } from './osv/advisory-updates.ts'
 type Parts = CatalogParts &
   Pick<ContentsParts, 'blocks' | 'locations'> &
   Pick<InlineContext, 'log' | 'metrics'> & {
-    readonly hosting: Hosting | undefined
+    readonly hosting: Hosting
     readonly advisories: AdvisoryStore
     readonly audit: AuditRecorder
   }

@@ -66,7 +66,7 @@ export class BuildCaches {
     this.#entries = entries
     this.counts = counts
     this.eviction = new Eviction({ entries, counts, repositories, clock: store, hosting, metrics })
-    metrics.gauge?.(
+    metrics.gauge(
       'aether_build_cache_stored_bytes',
       'Cluster-wide size of the entries in a build cache, excluding replicas.',
       ['repository'],

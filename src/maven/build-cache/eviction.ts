@@ -19,7 +19,7 @@ export type EvictionParts = {
   readonly counts: RequestCounts
   readonly repositories: Repositories
   readonly clock: Pick<ArtifactStore, 'nowMs'>
-  readonly hosting: Pick<Hosting, 'freeSpace' | 'reclaim'> | undefined
+  readonly hosting: Pick<Hosting, 'freeSpace' | 'reclaim'>
   readonly metrics: Metrics
 }
 
@@ -99,11 +99,11 @@ export class Eviction {
     const configured = repositories.caches
     const hasNoCaches = configured.size === 0 && this.#usedBytes?.size === 0
     if (hasNoCaches && !counts.hasUnwritten) return ok(undefined)
-    this.#isDiskLow = hosting !== undefined && bytesToFree(await hosting.freeSpace()) > 0
+    this.#isDiskLow = bytesToFree(await hosting.freeSpace()) > 0
     await Promise.all([counts.flush(), this.#writeUses(signal)])
     const countedCaches = await counts.caches()
     if (!countedCaches.ok) return countedCaches
-    const isEvictor = (await hosting?.reclaim?.isAllowed()) ?? true
+    const isEvictor = await hosting.reclaim.isAllowed()
     const usedBytes = new Map<string, number>()
     for (const name of new Set([...configured.keys(), ...countedCaches.value])) {
       const usage = await entries.usage(name)

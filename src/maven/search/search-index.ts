@@ -121,7 +121,7 @@ export class SearchIndex {
     const reports = await this.#refreshAllNodes()
     if (reports.some(({ isIndexing }) => isIndexing)) return false
     const state = await this.#state.read()
-    const restore = (await context.hosting?.restoreState()) ?? ok(undefined)
+    const restore = await context.hosting.restoreState()
     if (!state.ok || !restore.ok || this.#indexer.pending.hasOverflowed) return false
     const { sweep, writers } = state.value ?? NO_STATE
     if (!sweep?.isDone || sweep.restore !== restore.value) return false
@@ -226,7 +226,7 @@ export class SearchIndex {
     if (this.#isWriter) await this.#register()
     // Read before querying the nodes, so that a node that starts meanwhile is not presumed dead.
     const before = await this.#state.read()
-    const restore = (await context.hosting?.restoreState()) ?? ok(undefined)
+    const restore = await context.hosting.restoreState()
     if (!before.ok) return before
     if (!restore.ok) return err(refusal('unavailable', restore.error.reason))
     const { reports, hasSilentNodes } = await this.#parts.context.cluster.indexerReports()

@@ -9,7 +9,7 @@ export function registerSpaceMetrics(
   latest: () => SpaceReport | undefined,
 ): void {
   const consumers = () => latest()?.consumers ?? []
-  metrics.gauge?.(
+  metrics.gauge(
     'aether_stored_bytes',
     'Cluster-wide size of a repository, the open stages or the trash, excluding replicas.',
     ['kind', 'repository'],
@@ -19,7 +19,7 @@ export function registerSpaceMetrics(
         value: bytes,
       })),
   )
-  metrics.gauge?.(
+  metrics.gauge(
     'aether_stored_growth_bytes_per_second',
     'Average change of aether_stored_bytes over the last week, or at least the last six hours.',
     ['kind', 'repository'],
@@ -28,7 +28,7 @@ export function registerSpaceMetrics(
         growth ? { labels: { kind, repository }, value: growth.bytesPerDay / DAY_SECONDS } : [],
       ),
   )
-  metrics.gauge?.(
+  metrics.gauge(
     'aether_largest_artifact_bytes',
     'Size of all versions of an artifact, for the ten largest artifacts.',
     ['repository', 'artifact'],
@@ -38,7 +38,7 @@ export function registerSpaceMetrics(
         value: bytes,
       })),
   )
-  metrics.gauge?.(
+  metrics.gauge(
     'aether_disk_time_to_full_seconds',
     "Time until a member rejects uploads, at its disk's average growth over the last week. Absent if the growth is unknown or not positive.",
     ['member'],

@@ -16,7 +16,7 @@ import { registerSpaceMetrics } from './space-metrics.ts'
 import { reportOf, sampleOf } from './space-report.ts'
 
 type Parts = Omit<InventoryParts, 'searchSpace' | 'caches'> & {
-  readonly hosting: Pick<Hosting, 'disks'> | undefined
+  readonly hosting: Pick<Hosting, 'disks'>
   readonly metrics: Metrics
   readonly jobs: Jobs
 }
@@ -106,7 +106,7 @@ export class SpaceMonitor {
     if (!inventory.ok) return inventory
     const history = await this.#history.read()
     if (!history.ok) return history
-    const disks = (await hosting?.disks?.()) ?? []
+    const disks = await hosting.disks()
     const measurement = { ...inventory.value, timeMs: store.nowMs(), isIndexing, disks }
     await this.#history.add(sampleOf(measurement), history.value)
     const report = reportOf(measurement, history.value, repositories)

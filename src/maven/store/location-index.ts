@@ -25,7 +25,7 @@ import type { ArtifactStore } from './store.ts'
 export type LocationIndexParts = {
   readonly store: ArtifactStore
   readonly map: DistributedMap
-  readonly hosting: Pick<Hosting, 'generation'> | undefined
+  readonly hosting: Pick<Hosting, 'generation'>
   /** Calls `learn` on all reachable nodes. */
   readonly announce: (locations: ArtifactLocations) => Promise<void>
 }
@@ -63,7 +63,7 @@ export class LocationIndex {
 
   /** Current generation. Undefined while files may be written without updating the index. */
   get generation(): string | undefined {
-    return this.#parts.hosting?.generation?.(WITH_LOCATIONS)
+    return this.#parts.hosting.generation(WITH_LOCATIONS)
   }
 
   /**

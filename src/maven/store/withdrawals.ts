@@ -9,9 +9,9 @@ import type { PartitionKey } from './partition-key.ts'
  * answer. The node's `ReadLease` owns that promise.
  */
 export class Withdrawals {
-  readonly #cluster: RepositoryHost['cluster'] | undefined
+  readonly #cluster: RepositoryHost['cluster']
 
-  constructor(cluster: RepositoryHost['cluster'] | undefined) {
+  constructor(cluster: RepositoryHost['cluster']) {
     this.#cluster = cluster
   }
 
@@ -23,7 +23,7 @@ export class Withdrawals {
     result: Result<T, Refusal>,
     artifacts: Iterable<PartitionKey> | 'all',
   ): Promise<Result<T, Refusal>> {
-    const waiting = this.#cluster?.withdraw?.(
+    const waiting = this.#cluster.withdraw?.(
       FILE_SPACE,
       artifacts === 'all' ? undefined : artifacts,
     )

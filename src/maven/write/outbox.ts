@@ -110,7 +110,7 @@ export class Outbox {
    * operations await this periodically, so that the log keeps up with them.
    */
   async confirm(): Promise<boolean> {
-    const state = (await this.#parts.audit.confirm?.()) ?? 'stored'
+    const state = await this.#parts.audit.confirm()
     if (state === 'dropped') {
       this.needsRecovery = true
       this.#published = []

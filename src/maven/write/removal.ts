@@ -53,7 +53,7 @@ export type RemovalParts = {
   readonly store: ArtifactStore
   readonly tree: Tree
   readonly repositories: Repositories
-  readonly hosting: Hosting | undefined
+  readonly hosting: Hosting
   readonly claims: Claims
   readonly accounting: Accounting
   readonly outbox: Outbox
@@ -136,7 +136,7 @@ export class Removal {
    * so that the removal frees space.
    */
   async remove(request: RemovalRequest): Promise<Result<Removed, Refusal>> {
-    const allowed = await checkNotRestoring(this.#parts.hosting)
+    const allowed = checkNotRestoring(this.#parts.hosting)
     if (!allowed.ok) return allowed
     // What a stage or an interrupted publication leaves was never part of the repository.
     const isContent = reservableModuleOf(request) !== undefined

@@ -34,7 +34,7 @@ async function open() {
   const caches = new BuildCaches({
     map,
     blobs: store.blobs,
-    metrics: { counter: () => () => {} },
+    metrics: { counter: () => () => {}, gauge() {} },
     hosting,
     store,
     repositories,

@@ -21,7 +21,6 @@ async function openGroup() {
   const node = opened.startCore({
     hosting: { generation: () => state.generation },
     cluster: {
-      supports: async () => true,
       announceLocations: async (locations) => {
         state.announced.push(locations)
         await expect.poll(() => state.isAcknowledged).toBe(true)

@@ -25,8 +25,8 @@ export async function openNodes({ restoreState = undefined } = {}) {
   const world = { nowMs: Date.UTC(2026, 0, 1), isBackupRunning: false, writes: [] }
   const hosting = {
     restoreState: async () => ok(restoreState),
+    localRestoreState: () => restoreState,
     isBackupRunning: async () => world.isBackupRunning,
-    requireVersion: async () => ok(undefined),
   }
 
   function startNode() {
@@ -49,7 +49,6 @@ export async function openNodes({ restoreState = undefined } = {}) {
     const core = opened.startCore({
       map: { space },
       hosting,
-      cluster: { supports: async () => true },
       clock: { nowMs: () => world.nowMs },
     })
     core.repositories.use([{ name: 'candidates', settings: candidates }])

@@ -47,7 +47,7 @@ import { type LibraryView, StoredLibraries } from './stored-libraries.ts'
 import { buildSubject } from './version-subject.ts'
 
 export type ContentsParts = ContentsIndexParts & {
-  readonly hosting: Hosting | undefined
+  readonly hosting: Hosting
   /** Updates the search index on all nodes. Returns true if any node has not finished yet. */
   readonly refresh: () => Promise<boolean>
 }
@@ -190,8 +190,7 @@ export class ContentsService {
   /** Returns the running builds that the caller may see. Their analyses are not filtered yet. */
   async runningAnalyses({ principal }: Scope, blueprint?: string) {
     const analyses: { build: RunningBuild; analysis: Analysis }[] = []
-    const builds = await this.#parts.hosting?.runningBuilds?.()
-    if (builds === undefined) return ok({ analyses, isHidden: true })
+    const builds = await this.#parts.hosting.runningBuilds()
     if (!builds.ok) return err(storeRefusal(builds.error))
     const all = builds.value.filter((it) => blueprint === undefined || it.blueprint === blueprint)
     const visible = all.filter((build) => this.#maySee(principal, build))

@@ -84,7 +84,7 @@ export class Alerts {
         'Only one node counts each advisory, so sum the values of all nodes.',
       ['severity'],
     )
-    metrics.gauge?.(
+    metrics.gauge(
       'aether_advisory_running_findings',
       'Advisory findings in running applications, excluding dismissed findings. Absent if no advisories are loaded.',
       ['severity'],

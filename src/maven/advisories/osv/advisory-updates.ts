@@ -52,7 +52,7 @@ export class AdvisoryUpdates {
     }
     advisories.onChange(startIfDaily)
     startIfDaily()
-    this.#options.context.metrics.gauge?.(
+    this.#options.context.metrics.gauge(
       'aether_advisories_age_seconds',
       'Time since the advisories were last updated or confirmed to be up to date. Absent if no advisories are loaded.',
       [],

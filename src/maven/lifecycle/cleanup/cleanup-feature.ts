@@ -16,7 +16,7 @@ import { warnOfUnreadable } from './unreadable-poms.ts'
 type Parts = Omit<CleanupParts, 'artifactsInUse'> & {
   readonly blocks: Blocks
   readonly sleep: (ms: number) => Promise<void>
-  readonly hosting: Hosting | undefined
+  readonly hosting: Hosting
   readonly jobs: Jobs
   readonly log: Log
 }
@@ -90,9 +90,7 @@ export function cleanupFeature(core: Parts, index: SearchIndex) {
   return { parts, open }
 }
 
-async function artifactsInUse(
-  hosting: Hosting | undefined,
-): Promise<Result<readonly string[], Refusal>> {
-  const found = await hosting?.artifactsInUse()
+async function artifactsInUse(hosting: Hosting): Promise<Result<readonly string[], Refusal>> {
+  const found = await hosting.artifactsInUse()
   return found.ok ? found : err(storeRefusal(found.error))
 }

@@ -122,7 +122,7 @@ export class Cleanup {
   async run(): Promise<Result<CleanupReport, Refusal>> {
     const { repository, cause, limitOnly } = this.#options
     // `Removal` checks this too, but the restore may finish after the candidates are chosen.
-    const allowed = await checkNotRestoring(this.#parts.hosting)
+    const allowed = checkNotRestoring(this.#parts.hosting)
     if (!allowed.ok) return allowed
     const sites = await neededBySites(this.#parts, repository.name)
     if (!sites.ok) return sites

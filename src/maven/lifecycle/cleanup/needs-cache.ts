@@ -30,7 +30,7 @@ export type NeedsCacheParts = {
   readonly store: ArtifactStore
   readonly map: DistributedMap
   readonly context: Partial<Pick<InlineContext, 'identity'>>
-  readonly hosting: Hosting | undefined
+  readonly hosting: Hosting
 }
 
 /** The stored form of a need. */
@@ -184,8 +184,7 @@ export class NeedsCache {
    * the cleanup's removals.
    */
   async #hasDiskSpace(): Promise<boolean> {
-    const space = await this.#parts.hosting?.freeSpace()
-    return space === undefined || bytesToFree(space) === 0
+    return bytesToFree(await this.#parts.hosting.freeSpace()) === 0
   }
 }
 

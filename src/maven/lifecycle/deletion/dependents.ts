@@ -20,7 +20,7 @@ import { allReleasesIn, indexedReleases, type Release } from './possible-depende
 
 export type DependentsParts = ResolverParts & {
   readonly stageStore: StageStore
-  readonly hosting: Hosting | undefined
+  readonly hosting: Hosting
   readonly pace: Pace
   readonly search: Pick<SearchParts, 'space' | 'catalog'>
   readonly index: Pick<SearchIndex, 'isComplete'>
@@ -123,9 +123,9 @@ class DependentSearch {
   async #addApplications(): Promise<Result<void, Refusal>> {
     const { hosting } = this.#parts
     const { deleted, call } = this.#search
-    const jars = (await hosting?.runningJars()) ?? ok([])
+    const jars = await hosting.runningJars()
     if (!jars.ok) return err(storeRefusal(jars.error))
-    const builds = (await hosting?.runningBuilds?.()) ?? ok([])
+    const builds = await hosting.runningBuilds()
     if (!builds.ok) return err(storeRefusal(builds.error))
     const uses = [
       ...jars.value.map((jar) => ({ ...jar, used: jar.artifact })),

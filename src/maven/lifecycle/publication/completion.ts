@@ -13,7 +13,7 @@ export type CompletionParts = ModuleStepsParts & {
   readonly journal: Journal
   readonly stageStore: StageStore
   readonly outbox: Outbox
-  readonly hosting: Hosting | undefined
+  readonly hosting: Hosting
 }
 
 type Done = Promise<Result<unknown, Refusal>>
@@ -86,7 +86,7 @@ export class Completion {
    * running. A publication that has recorded a different value was restored from a backup.
    */
   async restoreState(): Promise<Result<string | undefined, Refusal>> {
-    const state = (await this.#parts.hosting?.restoreState()) ?? ok(undefined)
+    const state = await this.#parts.hosting.restoreState()
     if (!state.ok) return err(storeRefusal(state.error))
     return isRestoreRunning(state.value) ? err(RESTORING) : state
   }
@@ -188,6 +188,6 @@ export class Completion {
    */
   async #removeRecord(id: string): Promise<void> {
     const { hosting, journal } = this.#parts
-    if (!(await hosting?.isBackupRunning?.())) await journal.remove(id)
+    if (!(await hosting.isBackupRunning())) await journal.remove(id)
   }
 }

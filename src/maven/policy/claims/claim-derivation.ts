@@ -16,7 +16,7 @@ import type { Claims } from './claims.ts'
 type DerivationParts = EvidenceParts & {
   readonly claims: Claims
   readonly map: DistributedMap
-  readonly hosting: Hosting | undefined
+  readonly hosting: Hosting
   readonly jobs: Jobs
   readonly pace: Pace
   readonly sleep: (ms: number) => Promise<void>
@@ -127,7 +127,7 @@ export class ClaimDerivation {
   }
 
   get #generation(): string | undefined {
-    return this.#parts.hosting?.generation?.(WITH_CLAIMS)
+    return this.#parts.hosting.generation(WITH_CLAIMS)
   }
 
   /**
@@ -137,7 +137,7 @@ export class ClaimDerivation {
   async #readState(): Promise<Result<string, Refusal>> {
     const generation = this.#generation
     if (generation !== undefined) return ok(generation)
-    const state = (await this.#parts.hosting?.restoreState()) ?? ok(undefined)
+    const state = await this.#parts.hosting.restoreState()
     return state.ok ? ok(state.value ?? 'none') : err(storeRefusal(state.error))
   }
 }

@@ -13,7 +13,7 @@ import { type ClaimTarget, targetAt, targetsClaimedBy } from './claim-target.ts'
 
 type ClaimsParts = EvidenceParts & {
   readonly claimStore: ClaimStore
-  readonly hosting: Hosting | undefined
+  readonly hosting: Hosting
 }
 
 export type FoundClaim = { readonly target: ClaimTarget; readonly entry: ClaimEntry }
@@ -167,7 +167,7 @@ export class Claims {
    * that make a group foreign.
    */
   async #mayBeRestoring(): Promise<boolean> {
-    const state = (await this.#parts.hosting?.restoreState()) ?? ok(undefined)
+    const state = await this.#parts.hosting.restoreState()
     return !state.ok || isRestoreRunning(state.value)
   }
 

@@ -34,7 +34,7 @@ export type DetailsParts = {
   readonly reader: Reader
   readonly policy: DownloadPolicy
   readonly tickets: Tickets
-  readonly hosting: Hosting | undefined
+  readonly hosting: Hosting
 }
 
 /** A version and its files. `files` is never empty. */
@@ -230,8 +230,8 @@ async function findDeployments(
   const maySee = repositories.some((repository) =>
     principal.may('deploy', { repository, groupId, artifactId }),
   )
-  const running = maySee ? await hosting?.runningJars() : undefined
-  if (running === undefined) return ok([])
+  if (!maySee) return ok([])
+  const running = await hosting.runningJars()
   if (!running.ok) return err(storeRefusal(running.error))
   const deployments = running.value
     .filter(({ artifact }) => artifact.startsWith(`${groupId}:${artifactId}:`))

@@ -39,7 +39,7 @@ type TrashAdminParts = DeleteParts & {
   readonly withdrawals: Withdrawals
   readonly trash: Trash
   readonly outbox: Outbox
-  readonly hosting: Hosting | undefined
+  readonly hosting: Hosting
 }
 
 type Filter = z.output<typeof restoreFromTrash.input>
@@ -94,7 +94,7 @@ async function remove(
   if (!found.ok) return acknowledgeMissing(parts, found)
   const { repository, selectors, artifacts, remainingParent } = found.value
   // Nobody should be asked to confirm a delete that cannot run.
-  const allowed = input.dryRun ? ok(undefined) : await checkNotRestoring(parts.hosting)
+  const allowed = input.dryRun ? ok(undefined) : checkNotRestoring(parts.hosting)
   if (!allowed.ok) return allowed
   const checked = await findDependents(found.value, call)
   const { needed, unchecked, warnings }: Dependents = checked.ok
@@ -102,7 +102,7 @@ async function remove(
     : { needed: [], unchecked: checked.error.detail, warnings: [] }
   const objections = describeDependents({ needed, unchecked })
   if (objections.length > 0 && !input.force && !input.dryRun) return err(stillNeeded(objections))
-  const space = input.purge ? undefined : await parts.hosting?.freeSpace()
+  const space = input.purge ? undefined : await parts.hosting.freeSpace()
   const isTrashAtRisk = space !== undefined && bytesToFree(space) > 0
   const allWarnings = isTrashAtRisk ? [...warnings, LOW_SPACE] : warnings
   const target = {

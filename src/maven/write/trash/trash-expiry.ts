@@ -28,7 +28,7 @@ export type TrashExpiryParts = {
       }
     | undefined
   readonly clock: Pick<ArtifactStore, 'nowMs' | 'reachedMs'>
-  readonly hosting: Pick<Hosting, 'freeSpace' | 'reclaim'> | undefined
+  readonly hosting: Pick<Hosting, 'freeSpace' | 'reclaim'>
   readonly audit: WriteAudit
   readonly log: Log
 }

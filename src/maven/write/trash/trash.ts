@@ -42,7 +42,7 @@ import {
 
 export type TrashParts = {
   readonly store: ArtifactStore
-  readonly hosting: Hosting | undefined
+  readonly hosting: Hosting
   readonly admission: Admission
   readonly tree: Tree
   readonly repositories: Repositories
@@ -120,7 +120,7 @@ export class Trash {
     onRestored: () => void,
     isNamed: ItemFilter = () => false,
   ): Promise<Result<Restored | undefined, Refusal>> {
-    const allowed = await checkNotRestoring(this.#parts.hosting)
+    const allowed = checkNotRestoring(this.#parts.hosting)
     if (!allowed.ok) return allowed
     const latestIds = new Map<ItemFilter, string>()
     let latest: Deletion | undefined
@@ -240,7 +240,7 @@ export class Trash {
   ): Promise<Result<TrashTotal, Refusal>> {
     let total = NO_ITEMS
     const done = await forEachConcurrently(items, async (indexed) => {
-      const allowed = await checkNotRestoring(this.#parts.hosting)
+      const allowed = checkNotRestoring(this.#parts.hosting)
       if (!allowed.ok) return allowed
       const entries = await this.#readEntries(indexed.item)
       if (!entries.ok) return entries
