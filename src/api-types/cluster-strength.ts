@@ -67,7 +67,7 @@ export function describeWeakness(status: ClusterStatus): string | undefined {
   const holdsOnlySomePartitions = ({ replicas }: Member) =>
     replicas > 0 && replicas < (partitions?.total ?? 0)
   if (copies?.isCounted || !members.some(holdsOnlySomePartitions)) return undefined
-  return 'chunk copies have not been counted yet; counting starts once all members are upgraded'
+  return 'chunk copies have not been counted yet'
 }
 
 /**

@@ -150,14 +150,7 @@ export class PartExport {
     for (const file of files) sent.set(nameOf(file), { sha256: file.sha256, round })
     const marked = await this.#parts.sites.markSent(site, sent)
     if (!marked.ok) return marked
-    if (manifest.absent !== undefined) return this.#parts.answers.noteSent(site, round, manifest)
-    // A manifest without `absent` has passed through an older node, which drops the fields that it
-    // does not know. Compute them again.
-    const inventory = await new SiteInventory(this.#parts).take(site, read.value)
-    if (!inventory.ok) return inventory
-    const answers = await this.#readAnswers(site, inventory.value)
-    if (!answers.ok) return answers
-    return this.#parts.answers.noteSent(site, round, answers.value)
+    return this.#parts.answers.noteSent(site, round, manifest)
   }
 
   /** Returns the 404s, version lists and plugin prefixes that a part carries besides its files. */

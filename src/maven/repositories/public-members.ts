@@ -33,7 +33,7 @@ export function publicMembers(
     if (repositories.isAdded(name)) return stored.get(name)?.given.type
     return repositories.settings[name]?.type
   }
-  // Older Aether versions do not update the list of a declared group. If such a version has removed
+  // Before 0.5.0, a declared group's list was not updated. If such a version has removed
   // a listed repository and added it again, the list entry no longer applies: the repository joins
   // like a new one, or stays out if it is marked `DECIDED`.
   const isOutdated = (name: string) =>

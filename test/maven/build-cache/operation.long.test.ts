@@ -1,4 +1,4 @@
-/** Build caches in backups, on damaged disks, without a quorum, and beside older nodes. */
+/** Build caches in backups, on damaged disks, and without a quorum. */
 import { hash } from 'node:crypto'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

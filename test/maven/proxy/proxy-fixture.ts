@@ -31,6 +31,7 @@ export async function openProxy(settings: RepositorySettings = {}) {
     parts.startCore({
       remotes,
       metrics: {
+        gauge() {},
         counter:
           () =>
           ({ outcome }) =>

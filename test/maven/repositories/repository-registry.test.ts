@@ -48,7 +48,7 @@ async function stored(name: string): Promise<unknown> {
   return found.ok && found.value && JSON.parse(found.value.value)
 }
 
-test('keeps plain remotes as older nodes read them, and reads theirs', async () => {
+test('stores a plain remote as its URL alone, and reads such a record', async () => {
   const { registry, repositories } = await open()
   expect(await registry.add('central', { url: `${URL}/` })).toMatchObject({ ok: true })
   expect(await stored('central')).toEqual({ url: URL })

@@ -11,6 +11,7 @@ import {
   type Move,
   moveOperations,
   NOTHING,
+  readEntries,
   releaseRemoved,
 } from '../../store/entry-move.ts'
 import { completeKey, decodeRecord, encodeMark, reservationKey } from '../../store/record.ts'
@@ -58,15 +59,25 @@ export class ModuleSteps {
    * `list` runs.
    */
   serve(module: Module): Done {
-    const { reservations } = this.#parts
+    const { store, reservations } = this.#parts
     const key = this.#keyOf(module)
     const prefix = preparedPrefix(this.#publication.id, key)
     const pathOf = ({ sortKey }: Entry) => sortKey.slice(prefix.length)
-    return retryOnConflict(FILE_CONTENDED, async () => {
+    return retryOnConflict(FILE_CONTENDED, async (conflicts) => {
       const prepared = await reservations.readPrepared(this.#publication.id, key)
       if (!prepared.ok) return prepared
+      // After a conflict, keep any file that is already at its path, so that the step can finish.
+      const paths = conflicts === 0 ? [] : prepared.value.map(pathOf)
+      const taken = await readEntries(store, partitionKeyOfModule(key), paths)
+      if (!taken.ok) return taken
+      const takenPaths = new Set(taken.value.map(({ sortKey }) => sortKey))
       const writes = essentialsFirst(prepared.value, pathOf, MOVES_PER_WRITE)
-        .map((batch) => batch.map((entry) => ({ entry, to: pathOf(entry) })))
+        .map((batch) =>
+          batch.map((entry) => ({
+            entry,
+            to: takenPaths.has(pathOf(entry)) ? undefined : pathOf(entry),
+          })),
+        )
         .map((moves) => this.#moveWrite(key, moves))
       // The batch with the POM and the main file is written last. `list` adds the audit event.
       return this.#admit({ ...module, audited: NOTHING }, writes.reverse())
