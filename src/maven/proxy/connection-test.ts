@@ -101,7 +101,7 @@ async function sendTest(
 ): Promise<UpstreamTest> {
   const sent = await remotes.get(proxy, IMPOSSIBLE_PATH, viaHeader(proxy, serverId))
   if (!sent.ok) {
-    const { reason, cause } = sent.error
+    const { reason, cause = 'other' } = sent.error
     const detail = cause === 'not-tls' ? 'the port does not use TLS' : reason
     return failedTest(proxy, CAUSE_BY_REMOTE_CAUSE[cause], detail)
   }

@@ -234,7 +234,7 @@ export class UpstreamClient {
     }
     const sent = await remotes.get({ ...this.#proxy, mayRedirect }, path, headers)
     if (!sent.ok) {
-      const { reason, cause } = sent.error
+      const { reason, cause = 'other' } = sent.error
       const isDenied = cause === 'denied'
       route.admission?.breaker.fail(route.admission.ticket, clock.nowMs(), { isDenied })
       return route.stop ?? { kind: 'no-response', reason, cause, redirect: route.redirect }

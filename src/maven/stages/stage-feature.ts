@@ -61,7 +61,6 @@ export function stageFeature(parts: Parts, contents: StagesParts['contents']) {
     claims: parts.claims,
     ownership: parts.ownership,
     advisories: parts.advisories,
-    guard: parts.guard,
     audit: parts.audit,
     sleep: parts.sleep,
     contents,

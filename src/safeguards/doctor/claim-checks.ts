@@ -66,7 +66,7 @@ export function checkOrganisations(claims: readonly Claim[]): Finding | undefine
 }
 
 export function checkStoppedCopies(facts: Facts): Finding[] {
-  if (!hasProxies(facts) || isServiceOld(facts)) return []
+  if (!hasProxies(facts)) return []
   return withResponse(facts.stoppedCopies, ({ copies: [first] }) => {
     if (first === undefined) return []
     const summary = `the private_groups setting denies access to previously downloaded files, such as ${first.path} from ${first.repository}`

@@ -4,15 +4,13 @@ import { errorsFor, summariseUpstreams } from '../../../src/maven/admin/upstream
 
 const NOW_MS = 1_800_000_000_000
 
-const VIA_PROXY = 'The request used the HTTP proxy proxy.example:3128'
-
 const OK = {
   ...{ name: 'central', url: 'https://repo.example/maven', state: 'ok', hits: 6, misses: 2 },
   ...{ requests: { taken: 2 }, stored: { files: 2, bytes: 20 }, errors: [] },
 }
 
-function blockedBy(reason: string) {
-  const errors = [{ timeMs: NOW_MS - 1_000, reason }]
+function blockedBy(reason: string, cause = 'unreachable') {
+  const errors = [{ timeMs: NOW_MS - 1_000, reason, cause }]
   return { ...OK, state: 'blocked', waitMs: 9_000, hits: 0, requests: { failed: 3 }, errors }
 }
 
@@ -39,29 +37,6 @@ test('counts a node that tells something else among the silent ones', () => {
 })
 
 test.each([
-  [
-    'nobody known here has signed its certificate; name its certificate_authority',
-    '--certificate-authority',
-  ],
-  ['a.pom: it answers 401', '--username'],
-  ['a.pom: it answers 407', '--http-proxy'],
-  ["a.pom: Timeout awaiting 'response' for 10000ms", '--timeout-seconds'],
-  [`a.pom: Timeout awaiting 'response' for 10000ms. ${VIA_PROXY}`, '--timeout-seconds'],
-  [`a.pom: the HTTP proxy did not open a tunnel within the timeout of 10 s`, '--timeout-seconds'],
-  [
-    `a.pom: timeout after 130 s while waiting for a free connection or a response. ${VIA_PROXY}`,
-    '--timeout-seconds',
-  ],
-  [`a.pom: Timeout awaiting 'connect' for 5000ms. ${VIA_PROXY}`, '--http-proxy'],
-  ["a.pom: Timeout awaiting 'connect' for 5000ms", '--url'],
-  ["a.pom: Timeout awaiting 'secureConnect' for 5000ms", '--http-proxy'],
-  ['a.pom: it answers 502', '--offline'],
-])('names what mends a remote that fails like this: %s', (reason, setting) => {
-  const told = [{ node: 'n1', remotes: [blockedBy(reason)] }]
-  expect(summariseUpstreams({ told, silent: [] }, NOW_MS).remotes[0]?.advice).toContain(setting)
-})
-
-test.each([
   ['certificate', '--certificate-authority'],
   ['password', '--username'],
   ['denied', '--http-proxy'],
@@ -69,6 +44,9 @@ test.each([
   ['tls', '--http-proxy'],
   ['not-tls', '--url'],
   ['slow', '--timeout-seconds'],
+  ['slow-proxy', '--timeout-seconds'],
+  ['timeout', '--timeout-seconds'],
+  ['proxy', '--http-proxy'],
   ['other', '--offline'],
 ])('chooses the advice by the cause %s, and not by the words in a path', (cause, setting) => {
   const errors = [{ timeMs: NOW_MS, reason: 'org/acme/certificate/1/a.pom: it failed', cause }]

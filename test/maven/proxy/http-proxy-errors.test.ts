@@ -32,16 +32,15 @@ test.each([
 
 test('a tunnel to an unreachable upstream is a connection failure', async () => {
   const reason = 'the HTTP proxy rejected the tunnel with status 503'
-  expect(await testWith(err({ reason }))).toMatchObject({ cause: 'connection' })
+  expect(await testWith(err({ reason, cause: 'unreachable' }))).toMatchObject({
+    cause: 'connection',
+  })
 })
 
-test.each([
-  failureOf(squidError(403, 'ERR_ACCESS_DENIED', '')).reason,
-  'the HTTP proxy rejected the tunnel with status 403',
-  'the HTTP proxy requires a valid user name and password (407)',
-])('the status points to the HTTP proxy after "%s"', (reason) => {
+test('the status points to the HTTP proxy after Squid has denied a request', () => {
+  const { reason, cause } = failureOf(squidError(403, 'ERR_ACCESS_DENIED', ''))
   const counts = { hits: 0, misses: 1, requests: {}, stored: { files: 0, bytes: 0 } }
-  const upstream = { ...PROXY, ...counts, state: 'ok', errors: [{ timeMs: 0, reason }] }
+  const upstream = { ...PROXY, ...counts, state: 'ok', errors: [{ timeMs: 0, reason, cause }] }
   const { remotes } = summariseUpstreams(
     { told: [{ node: 'a', remotes: [upstream] }], silent: [] },
     0,
