@@ -67,11 +67,11 @@ test('so are a promotion, a delete and a restore', async () => {
 
 test('another node publishes the events of one that has crashed', async () => {
   const opened = await open()
-  const { put, startCore, loseAnswer, audited, pending } = opened
+  const { put, loseAnswer, audited, pending } = opened
   await new OutboxRecovery(opened).recover(signal)
   loseAnswer('at once')
   await put(JAR, 'jar')
-  const other = new OutboxRecovery(startCore())
+  const other = startPeer(opened)
   await other.recover(signal)
   await other.recover(signal)
   expect([audited(), await pending()]).toEqual([[`deploy r/${JAR}`], 0])
@@ -79,11 +79,7 @@ test('another node publishes the events of one that has crashed', async () => {
 
 /** Starts another node. Its question to all nodes gets the result of `answers`. */
 function startPeer({ startCore }, answers = () => ({ reports: [], hasSilentNodes: false })) {
-  const core = startCore({
-    hosting: { restoreState: async () => ({ ok: true, value: undefined }) },
-    cluster: { indexerReports: async () => answers() },
-  })
-  return new OutboxRecovery(core)
+  return new OutboxRecovery(startCore({ cluster: { indexerReports: async () => answers() } }))
 }
 
 test('the events of a node that was presumed dead are published when it really crashes', async () => {

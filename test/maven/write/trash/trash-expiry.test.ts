@@ -134,7 +134,8 @@ describe('when disk space is short', () => {
     ['purge', undefined, 'not-found'],
     ['cleanup', undefined, 'not-found'],
   ])('on a full disk, a removal by %s has the error %s', async (entryPoint, kind, served) => {
-    const { deploy, store, disk, repository, jar, remover } = await openLifecycle()
+    const { deploy, store, disk, repository, jar, startCore } = await openLifecycle()
+    const { remover } = startCore({ hosting: { freeSpace: () => disk.freeSpace() } })
     // A full disk still takes small values.
     await deploy('g:a:1', { pom: `<description>${'x'.repeat(2_000)}</description>` })
     const cause = newRemovalCause(store, { entryPoint, name: 'alice' })
@@ -178,7 +179,7 @@ describe('when disk space is short', () => {
     const { deploy, store, disk, repository, jar, startCore } = await openLifecycle()
     await deploy('g:a:1')
     const freeSpace = async () => ({ freeBytes: 50 * GiB, totalBytes: 100 * GiB })
-    const { remover } = startCore({ hosting: { freeSpace, localRestoreState: () => undefined } })
+    const { remover } = startCore({ hosting: { freeSpace } })
     const cause = newRemovalCause(store, { entryPoint: 'delete', name: 'alice' })
     disk.capacityBytes = 1
     const removed = await remover.remove(repository, 'g/a/1', { cause })
