@@ -2,12 +2,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished } from 'vitest'
 import { ok } from '../../src/base/result.ts'
 import { BuildLimit } from '../../src/maven/lifecycle/cleanup/build-limit.ts'
-import { ArtifactCatalog } from '../../src/maven/search/feature.driver.ts'
 import { pace } from './idle-pace.ts'
+import { singleNodeCatalog } from './search/single-node.ts'
 
 /** The hourly job of a node, with a search index that follows its deploys. */
 export function buildLimitOf(core, { indexPace = pace, inUse = [] } = {}) {
-  const { index } = new ArtifactCatalog({ ...core, pace: indexPace })
+  const { index } = singleNodeCatalog({ ...core, pace: indexPace })
   index.open()
   onTestFinished(() => index.close())
   const artifactsInUse = async () => ok([...inUse])

@@ -9,7 +9,6 @@ import { findHostedRelease, findTrashedRelease } from '../../src/maven/lifecycle
 import { parseLayout } from '../../src/maven/model/layout.ts'
 import { blockMethods } from '../../src/maven/policy/blocks/block-admin.ts'
 import { usageMethod } from '../../src/maven/policy/usage/usage-admin.ts'
-import { ArtifactCatalog } from '../../src/maven/search/feature.driver.ts'
 import { readContent } from '../../src/maven/store/content.ts'
 import { newRemovalCause } from '../../src/maven/write/removal.ts'
 import { trashMethods } from '../../src/maven/write/trash/trash-admin.ts'
@@ -17,6 +16,7 @@ import { createPrincipal } from '../../src/slice/index.ts'
 import { pomOf } from './dependencies/poms.ts'
 import { deployerNamed, openRepository } from './fixture.ts'
 import { pace } from './idle-pace.ts'
+import { singleNodeCatalog } from './search/single-node.ts'
 
 export const DAY_MINUTES = 24 * 60
 
@@ -32,7 +32,7 @@ export async function openLifecycle(settings = {}) {
   const repositoryOf = (name) => unwrap(opened.repositories.find(name))
   const warnings = new FindingWarnings({ advisories: opened.advisories })
   const core = () => opened
-  const { search, index } = new ArtifactCatalog({ ...opened, pace })
+  const { search, index } = singleNodeCatalog({ ...opened, pace })
   const methods = [
     ...trashMethods(core, {
       findModules: findModulesToDelete,

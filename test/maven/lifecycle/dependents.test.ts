@@ -2,10 +2,10 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { err, ok } from '../../../src/base/result.ts'
 import { findDependents } from '../../../src/maven/lifecycle/deletion/dependents.ts'
 import { parseSelector } from '../../../src/maven/model/selector.ts'
-import { ArtifactCatalog } from '../../../src/maven/search/feature.driver.ts'
 import { createPrincipal } from '../../../src/slice/index.ts'
 import { profilesOf } from '../dependencies/poms.ts'
 import { openLifecycle, unwrap } from '../lifecycle-fixture.ts'
+import { singleNodeCatalog } from '../search/single-node.ts'
 
 const LIB = 'g:lib:1.5'
 const USER = 'h:user:1'
@@ -26,7 +26,7 @@ async function open(projects, staged = {}) {
     permissions = [{ action: 'administer' }],
     ...parts
   }) {
-    const catalog = new ArtifactCatalog(opened)
+    const catalog = singleNodeCatalog(opened)
     onTestFinished(() => catalog.close())
     if (versionsMax !== undefined) await expect.poll(() => catalog.index.isComplete()).toBe(true)
     const found = await findDependents(

@@ -13,12 +13,12 @@ import {
   listVersionsIn,
 } from '../../../src/maven/search/details/artifact-details.ts'
 import { browse } from '../../../src/maven/search/details/browse.ts'
-import { ArtifactCatalog } from '../../../src/maven/search/feature.driver.ts'
 import { readComponents } from '../../../src/maven/search/nexus-components.ts'
 import { parseNexusQuery } from '../../../src/maven/search/nexus-query.ts'
 import { findPage } from '../../../src/maven/search/nexus-search.ts'
 import { createPrincipal } from '../../../src/slice/index.ts'
 import { openLifecycle, unwrap } from '../lifecycle-fixture.ts'
+import { singleNodeCatalog } from './single-node.ts'
 
 const READER = createPrincipal({
   name: 'ci',
@@ -31,7 +31,7 @@ const POM = '<project><packaging>pom</packaging></project>'
 async function open() {
   const opened = await openLifecycle()
   const scope = unwrap(scopeOf(opened.repositories, READER, undefined))
-  const { search, details } = new ArtifactCatalog(opened)
+  const { search, details } = singleNodeCatalog(opened)
   const members = REPOSITORIES.map((name) => unwrap(opened.repositories.find(name)))
   const group = { type: 'group', name: 'all', members }
   const list = async (core = opened) => unwrap(await listDirectory(core, group, 'g/app', READER))

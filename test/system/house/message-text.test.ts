@@ -32,8 +32,6 @@ const FOREIGN_TEXT = {
 const PUBLIC_NAMES = {
   // A blueprint setting, which is shown as an option.
   'src/cli/commands/run/run.ts': 1,
-  // A rejected value, whose error is shown at its field.
-  'src/console/components/field-errors.ts': 1,
   // Commands, which are shown as code or as buttons.
   'src/console/components/remedy.ts': 5,
   // The upload form's fields, which are shown as file names.
