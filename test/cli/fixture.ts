@@ -129,7 +129,8 @@ export function problem(
   headers: Record<string, string> = {},
 ): true {
   response.writeHead(status, title, { 'content-type': 'application/problem+json', ...headers })
-  response.end(JSON.stringify({ type: 'about:blank', status, title, detail }))
+  const kind = title === 'Forbidden' ? 'forbidden' : undefined
+  response.end(JSON.stringify({ type: 'about:blank', status, title, detail, kind }))
   return true
 }
 

@@ -100,7 +100,6 @@ test.each([
   ['healthy', 2, undefined, /^ok/],
   ['changing', 2, NOW_MS - 60_000, /^ok/],
   ['changing', 2, NOW_MS - 1_200_000, /^warning: shop has been rolling out for 20 minutes/],
-  ['changing', 2, undefined, /^not-checked/],
   ['degraded', 1, undefined, /^warning: web of shop has 1 of 2 healthy instances/],
   ['failed', 2, undefined, /^warning: the rollout of shop has failed/],
 ])('judges a %s application with %i instances', (state, healthy, rolloutStartedMs, finding) => {

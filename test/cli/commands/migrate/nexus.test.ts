@@ -39,7 +39,7 @@ test('repositories keep their names, order and policies', () => {
     },
     public: { type: 'group', members: ['snapshots', 'releases', 'vendor'] },
     releases: { type: 'hosted', versions: 'release' },
-    sites: { type: 'hosted', versions: 'any' },
+    sites: { type: 'hosted', versions: 'any', raw: true },
     snapshots: { type: 'hosted', versions: 'snapshot', keepAge: '30d', keepUsed: '90d' },
     vendor: { ...proxy, url: 'http://127.0.0.1:9/m2', deny: ['com.example', 'com.acme'] },
   })

@@ -21,14 +21,15 @@ test.each([
 ])('an object store with %j is summarized as: %s', async (changes, sentence) => {
   const server = await startServer((request, response) => {
     if (request.url !== '/api/v1/storage')
-      return problem(response, 404, 'Not found', 'No such method.')
+      return problem(response, 500, 'Failed', 'No space report.')
     const nodes = [{ node: 'n1', storage: { ...SETTLED, ...changes } }]
     response.writeHead(200, { 'Content-Type': 'application/json' })
     response.end(JSON.stringify({ nodes, silent: [] }))
     return true
   })
   expect(await aether(['storage', '--server', server.url])).toMatchObject({
-    exitCode: 0,
+    // The used space was not measured.
+    exitCode: 1,
     stdout: expect.stringContaining(sentence),
   })
 })
