@@ -112,12 +112,12 @@ test('read_only excludes the previous artifact-repo, and the other way round', a
       '/api/v1/services/artifact-repo',
       JSON.stringify({ version: PREVIOUS_RELEASE }),
     )
-  await node.json('repo', 'add', 'archive')
+  await node.json('repo', 'add', 'archive', '--type', 'hosted')
   await node.json('repo', 'set', 'archive', '--read-only')
   expect(await (await goBack()).text()).toContain('would ignore')
   await node.json('repo', 'remove', 'archive')
   expect((await goBack()).status).toBe(202)
-  const { stderr } = await node.run('repo', 'add', 'archive', '--read-only')
+  const { stderr } = await node.run('repo', 'add', 'archive', '--type', 'hosted', '--read-only')
   expect(stderr).toMatch(/would ignore this|unknown key/)
 })
 
