@@ -286,9 +286,9 @@ test.each([
 test('access check explains the decision for each member of a group', async () => {
   const check = await admin.run('access check token:shop read public/org.lib:lib:1.0')
   expect(check.stdout.split('\n')).toEqual([
-    'no: token:shop may not read org.lib in releases',
-    'no: token:shop may not read org.lib in snapshots',
-    'yes: token:shop may read org.lib in central, via the grant to token:shop (read everything in central)',
+    'no: token:shop may not read org.lib:lib in releases',
+    'no: token:shop may not read org.lib:lib in snapshots',
+    'yes: token:shop may read org.lib:lib in central, via the grant to token:shop (read everything in central)',
     '',
   ])
   const refused = await admin.run(`access check token:shop deploy releases/${SECRET}`)
