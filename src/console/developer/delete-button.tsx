@@ -108,7 +108,7 @@ function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
           />
         )}
         {repository === '' && <p>This item is in {repositories.join(' and ')}: choose one.</p>}
-        {repository !== '' && !isDryRunUnsupported && (
+        {repository !== '' && (
           <Loaded from={preview}>{(planned) => planned && <Preview planned={planned} />}</Loaded>
         )}
         {isDiskFull && <Checkbox name="purge" label="Delete permanently, without the trash" />}
