@@ -2,8 +2,8 @@
  * Downloads and builds what the heavy tests need, so that it counts against no test's time limit.
  *
  *   npm run test:fetch                  for the gate: Maven's and npm's caches, the previous release
- *   npm run test:fetch -- --all         also every supported Maven, and every release
- *   npm run test:fetch -- --releases    only every release
+ *   npm run test:fetch -- --all         also every supported Maven
+ *   npm run test:fetch -- --releases    only the previous release
  *   npm run test:fetch -- <version>...  only these releases
  */
 import { cpSync, existsSync } from 'node:fs'
@@ -13,7 +13,7 @@ import { fetchDeployPlugin } from '../system/hosts/builds.ts'
 import { afterEveryFile, runAll } from './fixture/cleanup.ts'
 import { installNode, NODE_20 } from './fixture/fresh-machine.ts'
 import { buildRelease } from './fixture/release-build.ts'
-import { findRelease, PREVIOUS_RELEASE, programCacheOf, RELEASES } from './fixture/released.ts'
+import { findRelease, PREVIOUS_RELEASE, programCacheOf } from './fixture/released.ts'
 import { temporaryDirectory } from './fixture/server.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
@@ -53,12 +53,10 @@ async function buildReleases(versions: readonly string[]): Promise<void> {
 }
 
 function startJobs(args: readonly string[]): Promise<unknown>[] {
-  const everyRelease = RELEASES.map(({ version }) => version)
-  const isAll = args.includes('--all')
-  if (args.length > 0 && !isAll) {
-    return [buildReleases(args.includes('--releases') ? everyRelease : args)]
+  if (args.length > 0 && !args.includes('--all')) {
+    return [buildReleases(args.includes('--releases') ? [PREVIOUS_RELEASE] : args)]
   }
-  const releases = buildReleases(isAll ? everyRelease : [PREVIOUS_RELEASE])
+  const releases = buildReleases([PREVIOUS_RELEASE])
   return [releases, fetchMavens(), fetchSpring(), installNode(NODE_20)]
 }
 

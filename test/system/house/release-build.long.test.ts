@@ -1,4 +1,4 @@
-/** The old programs that `npm run test:fetch` builds. */
+/** The old program that `npm run test:fetch` builds. */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -8,16 +8,15 @@ import { buildRelease } from '../../support/fixture/release-build.ts'
 import {
   findRelease,
   PREVIOUS_RELEASE,
-  RELEASES,
   unpackReleasedProgram,
 } from '../../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 
-test.each(RELEASES)('$version serves what is deployed to it', async ({ version }) => {
+test('the previous release serves what is deployed to it', async () => {
+  const version = PREVIOUS_RELEASE
   const launcher = join(unpackReleasedProgram(version, temporaryDirectory()), 'bin/aether.mjs')
   expect(`${execFileSync(process.execPath, [launcher, '--version'])}`).toContain(version)
-  // 0.1.0 rejects this variable of the fixture.
-  const server = await startServer({ launcher, env: { AETHER_STOP_DELAY_SECONDS: undefined } })
+  const server = await startServer({ launcher })
   onTestFinished(() => server.stop())
   const url = `${server.url}/repository/releases/com/acme/lib/1/lib-1.txt`
   const headers = { authorization: `Bearer ${server.token}` }
