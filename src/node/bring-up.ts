@@ -161,13 +161,13 @@ export class BringUp {
 
   /** Resolves when neither the cluster nor a bundled service is older than the previous release. */
   async #passBarrier(): Promise<void> {
-    const { cluster, wait, log } = this.#parts
+    const { cluster, wait, readiness, log } = this.#parts
     const startMs = performance.now()
     let logged: string | undefined
     await wait.until(() => {
       const reason = cluster.barrierReason()
       const isLate = performance.now() - startMs > BARRIER_QUIET_MS
-      if (reason !== undefined && reason !== logged && isLate) {
+      if (reason !== undefined && reason !== logged && isLate && !readiness.isStopping) {
         logged = reason
         log.warn({ reason }, 'this node is not serving yet')
       }

@@ -23,12 +23,12 @@ export async function checkUpgrade(
   const node = readNode(data)
   if (obstacle === undefined || node?.version === VERSION) return { steps: [] }
   if (node !== undefined && (await isRunning(node))) return { steps: [], refusal: obstacle }
-  return { steps: [`${obstacle.message}. ${obstacle.next}`] }
+  return { steps: [`${obstacle.message} ${obstacle.next}`] }
 }
 
 function findObstacle(control: CheckedControl, bundled: readonly Bundled[]) {
   if (!control.hasReachedFloor) {
-    const problem = `a rolling upgrade to ${VERSION} needs ${PREVIOUS_RELEASE} on all members, and this cluster has not run it on all of them`
+    const problem = `a rolling upgrade to ${VERSION} needs ${PREVIOUS_RELEASE} on all members, and this cluster has not run it on all of them.`
     return new AetherError('member-too-old', problem, STOP_ALL_NODES)
   }
   const records = decodeRecords(control.applied.list(PLATFORM))
@@ -39,7 +39,7 @@ function findObstacle(control: CheckedControl, bundled: readonly Bundled[]) {
   if (tooOld.length === 0) return undefined
   return new AetherError(
     'member-too-old',
-    `${VERSION} would replace ${tooOld.join(', ')} on all nodes at once, which interrupts them and empties memory caches`,
+    `${VERSION} would replace ${tooOld.join(', ')} on all nodes at once, which interrupts them and empties memory caches.`,
     `To avoid that, first upgrade them while the nodes run ${PREVIOUS_RELEASE}: aether infra upgrade <service>`,
   )
 }

@@ -73,6 +73,8 @@ export function routeTable(parts: ApiParts): Route[] {
     ...clusterRoutes(parts.members, parts.restarts, parts, parts.platform.services),
     ...accessRoutes(parts),
     ...auditRoutes(parts.auditor),
+    // `cluster remove` warns of the node's data directories.
+    ...dataDirectoryRoutes(parts.platform),
     ...behindBarrier(servingRoutes(parts), parts),
   ]
 }
@@ -93,7 +95,6 @@ function servingRoutes(parts: ApiParts): Route[] {
     ...requireBlueprints(routeRoutes(parts.platform), parts),
     ...requireBlueprints(certificateRoutes(parts.certificates), parts),
     ...requireBlueprints(secretRoutes(parts.platform), parts),
-    ...dataDirectoryRoutes(parts.platform),
     ...s3KeyRoutes(parts.platform),
     ...selfRoutes(parts),
     ...callRoutes(parts.calls, parts.isInline),

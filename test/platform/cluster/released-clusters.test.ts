@@ -65,7 +65,9 @@ test('an old cluster names the member that it waits for, and serves once that is
     expect(status, path).toBe(503)
   }
 
-  await json('cluster', 'remove', 'n3')
+  // The removal first warns of the node's data directories.
+  expect((await sendRequest(`${n1.origin}/api/v1/data-directories`, { headers })).status).toBe(200)
+  await expect.poll(() => json('cluster', 'remove', 'n3'), PATIENT).toBeDefined()
   await sample.start(['n1', 'n2'])
   await expectWhole(['n1', 'n2'])
   expect(await barrier()).toBeUndefined()
