@@ -22,7 +22,6 @@ async function unpack(version: string) {
     for (const id of nodes) {
       await expect.poll(() => sample.read(LAUNCHER, id), PATIENT).toEqual(sample.content)
     }
-    await expect.poll(async () => (await json('verify')).isIntact, PATIENT).toBe(true)
   }
   return { sample, json, expectWhole }
 }
@@ -35,6 +34,7 @@ test.each([
   const { sample, json, expectWhole } = await unpack(release)
   await sample.start()
   await expectWhole(NODES)
+  await expect.poll(async () => (await json('verify')).isIntact, PATIENT).toBe(true)
   const { services } = await json('infra', 'list')
   const versions = services.map(({ version }) => version.split('+')[0])
   expect(new Set(versions)).toEqual(new Set([expected]))
