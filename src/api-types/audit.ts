@@ -62,3 +62,11 @@ export const listAudit = endpoint({
   }),
   response: z.object({ entries: z.array(AuditEntry), next: Text }),
 })
+
+export const listAuditActions = endpoint({
+  method: 'GET',
+  path: '/audit/actions',
+  summary: 'List the actions that audit log entries can have',
+  right: 'administer',
+  response: z.object({ actions: z.array(z.string()) }),
+})

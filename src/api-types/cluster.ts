@@ -198,7 +198,7 @@ export const setReplicas = endpoint({
   path: '/cluster/replicas',
   summary: 'Set the replica count for all data',
   right: 'administer',
-  audit: { action: 'set', subject: 'replica count {count}' },
+  audit: { action: 'set' },
   body: z.strictObject({ count: z.literal([3, 5]) }),
   usage: 'The request body must specify the number of copies: {"count":3} or {"count":5}.',
   response: ClusterStatus,

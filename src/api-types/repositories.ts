@@ -99,7 +99,7 @@ export const addRepository = adminSpec({
   name: 'add-repository',
   description: 'Add a repository; pass its settings as additional fields in the request body',
   right: 'administer',
-  audit: { action: 'add', subject: 'repository {name}' },
+  audit: { action: 'add' },
   input: z
     .looseObject({
       name: z.string(),
@@ -124,7 +124,7 @@ export const changeRepository = adminSpec({
   name: 'change-repository',
   description: 'Change settings of a repository; null restores a default',
   right: 'administer',
-  audit: { action: 'set', subject: 'repository {name}' },
+  audit: { action: 'set' },
   input: z
     .strictObject({
       name: z.string(),

@@ -11,7 +11,7 @@ import {
   testConnection,
 } from '../proxy/index.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
-import type { RepositoryRegistry } from '../repositories/repository-registry.ts'
+import type { OnStored, RepositoryRegistry } from '../repositories/repository-registry.ts'
 import { withCentralRules } from './central-rules.ts'
 import { type EvictionParts, type EvictionRequest, evictLeftovers } from './leftover-eviction.ts'
 import { type PreviewParts, type PreviewRequest, previewRepository } from './repository-preview.ts'
@@ -50,14 +50,18 @@ export function createBackend(parts: BackendParts, { registry, catalog, mirror }
   const { repositories, sources, proxies } = parts
   return {
     repositories: () => registry.list(),
-    async addRepository({ name, settings }: SettingsRequest) {
-      const added = await registry.add(name, await withCentralRules(parts, name, settings))
+    async addRepository({ name, settings }: SettingsRequest, onStored?: OnStored) {
+      const added = await registry.add(
+        name,
+        await withCentralRules(parts, name, settings),
+        onStored,
+      )
       if (!added.ok || added.value.type !== 'proxy') return added
       const deployed = await sources.deployed()
       return deployed.ok ? ok({ ...added.value, deployed: deployed.value }) : added
     },
-    changeRepository: ({ name, settings, expected }: ChangeRequest) =>
-      registry.change(name, settings, expected),
+    changeRepository: ({ name, settings, expected }: ChangeRequest, onStored?: OnStored) =>
+      registry.change(name, settings, expected, onStored),
     removeRepository: ({ name }: { name: string }) => registry.remove(name),
     previewRepository: (request: PreviewRequest) => previewRepository(parts, request),
     evictCopies: (request: EvictionRequest) => evictLeftovers(parts, request),

@@ -2,6 +2,7 @@ import * as api from '../../api-types/repositories.ts'
 import { ALL_SETTINGS } from '../../api-types/repository-settings.ts'
 import { ok } from '../../base/result.ts'
 import { type AdminMethod, defineAdminMethod, isSameName } from '../../slice/index.ts'
+import type { OnStored } from '../repositories/repository-registry.ts'
 import { type Amount, addAmounts, describeAmount, NOTHING } from '../store/entry-move.ts'
 import { isInTrouble, withExclusiveAdvice } from './exclusive-advice.ts'
 import { type AdminParts, MIXED_CLUSTER, withNextStep } from './parts.ts'
@@ -18,19 +19,17 @@ export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
       return listed.ok ? ok({ repositories: listed.value }) : withNextStep(listed)
     }),
 
-    defineAdminMethod(api.addRepository, async ({ name, inherit, ...settings }) => {
+    defineAdminMethod(api.addRepository, async ({ name, inherit, ...settings }, { audit }) => {
       if (!(await isSupported(parts(), settings))) return MIXED_CLUSTER
-      return withNextStep(
-        await parts().backend.addRepository({
-          name,
-          settings: { ...settings, ...(inherit && { inherit }) },
-        }),
-      )
+      const request = { name, settings: { ...settings, ...(inherit && { inherit }) } }
+      const onStored: OnStored = (detail) => audit(`repository ${name}`, { detail })
+      return withNextStep(await parts().backend.addRepository(request, onStored))
     }),
 
-    defineAdminMethod(api.changeRepository, async (change) => {
+    defineAdminMethod(api.changeRepository, async (change, { audit }) => {
       if (!(await isSupported(parts(), change.settings))) return MIXED_CLUSTER
-      return withNextStep(await parts().backend.changeRepository(change))
+      const onStored: OnStored = (detail) => audit(`repository ${change.name}`, { detail })
+      return withNextStep(await parts().backend.changeRepository(change, onStored))
     }),
 
     defineAdminMethod(api.previewRepository, async (input) => {

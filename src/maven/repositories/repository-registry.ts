@@ -16,7 +16,12 @@ import {
   type RepositorySettings,
   withJoined,
 } from './repository.ts'
-import { checkAdded, type GivenRepository, withDefaultSettings } from './settings.ts'
+import {
+  checkAdded,
+  describeSettingChanges,
+  type GivenRepository,
+  withDefaultSettings,
+} from './settings.ts'
 import {
   DECIDED,
   decodeRepositories,
@@ -59,6 +64,9 @@ export type SettingsHooks = ListingHooks & {
 
 /** Unvalidated repository settings as a user entered them, possibly partial. */
 type RawSettings = Readonly<Record<string, unknown>>
+
+/** Receives the old and new values of a stored change, for the audit log. */
+export type OnStored = (detail: string | undefined) => Promise<void>
 
 /** Control key that exists while all upstream requests are disabled. */
 const OFFLINE_KEY = 'repository-offline'
@@ -116,6 +124,7 @@ export class RepositoryRegistry {
   async add(
     name: string,
     { joinsPublic, inherit, ...input }: RawSettings,
+    onStored?: OnStored,
   ): Promise<Result<Listed, Refusal>> {
     const { repositories } = this.#parts
     const read = await this.#reload()
@@ -142,7 +151,9 @@ export class RepositoryRegistry {
       write,
       inherit === true,
     )
-    return written.ok ? this.#describeWithWarnings(name, written.value) : written
+    if (!written.ok) return written
+    await onStored?.(describeSettingChanges({}, checked.value))
+    return this.#describeWithWarnings(name, written.value)
   }
 
   /** Changes settings, unless the `expected` lists have changed. A null value restores the default. */
@@ -150,6 +161,7 @@ export class RepositoryRegistry {
     name: string,
     changes: RawSettings,
     expected?: string,
+    onStored?: OnStored,
   ): Promise<Result<Listed, Refusal>> {
     const read = await this.#reload()
     if (!read.ok) return read
@@ -159,11 +171,13 @@ export class RepositoryRegistry {
     const entry = read.value.get(name)
     const merged = this.#mergeChanges(name, entry, changes)
     if (!merged.ok) return merged
+    const before = entry?.given ?? this.#parts.repositories.settings[name] ?? {}
     const since = name === PUBLIC ? DECIDED : entry?.since
     const written = await this.#apply(name, withDefaultSettings(merged.value), () =>
       this.#write(putRepository(name, merged.value, since), entry?.revision ?? 'absent'),
     )
     if (!written.ok) return written
+    await onStored?.(describeSettingChanges(before, merged.value))
     const contentWarnings = await this.#parts.hooks.check(name)
     return this.#describeWithWarnings(name, [...written.value, ...contentWarnings])
   }

@@ -8,6 +8,7 @@ import {
   type SettingsOf,
   settingsOfType,
 } from '../../api-types/repository-settings.ts'
+import { describeChanges } from '../../base/field-changes.ts'
 import { RESOURCE_NAME } from '../../base/names.ts'
 import { ownValue } from '../../base/own-value.ts'
 import { parseBytes } from '../../base/quantity.ts'
@@ -261,4 +262,17 @@ function validateCredentials(
   const usesToken = loginMethods.length === 1 && username === undefined
   const needed = usesToken ? 'a token' : 'a username and a password'
   return `the repository ${name} needs ${needed}; supply the secret with either password_file or password_variable`
+}
+
+/** The settings whose values the audit log shows. A certificate is too long. */
+const AUDITED = ['type', ...ALL_SETTINGS.map(({ name }) => name)].filter(
+  (name) => name !== 'certificateAuthority',
+)
+
+/** Describes a change of settings for the audit log, with their names in aether.toml. */
+export function describeSettingChanges(before: object, after: object): string | undefined {
+  const keyOf = (name: string) => flagOf(name).replaceAll('-', '_')
+  const renamed = (settings: object) =>
+    Object.fromEntries(Object.entries(settings).map(([name, value]) => [keyOf(name), value]))
+  return describeChanges(renamed(before), renamed(after), AUDITED.map(keyOf))
 }

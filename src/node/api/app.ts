@@ -8,6 +8,7 @@ import { pathOf } from './request.ts'
 import { type Route, route } from './route.ts'
 import { type ApiParts, routeTable } from './route-table.ts'
 import { type AuditLog, createRouter } from './router.ts'
+import { auditActionsRoute } from './routes/audit.ts'
 import { createExplainer } from './unmatched.ts'
 
 /**
@@ -18,6 +19,7 @@ export function createApi(parts: ApiParts): (exchange: Exchange) => Promise<void
   const audit: AuditLog = (entry) => parts.auditor.record(entry)
   const routes: Route[] = [
     ...routeTable(parts),
+    auditActionsRoute(() => serviceApi().endpoints),
     route(getOpenApi, () => ok(openApiDocument(serviceApi().endpoints, parts.version))),
   ]
   const nodeEndpoints = routes.map(({ endpoint }) => endpoint)

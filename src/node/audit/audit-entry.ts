@@ -18,8 +18,9 @@ export type AuditEntry = AuditEvent & {
 
 /** Filter for audit entries. All given fields must match. */
 export type AuditFilter = {
-  /** A token or user name. The prefix `user:` is optional, and excludes a token of that name. */
+  /** A token or user name. The prefix `token:` or `user:` is optional, and excludes the other. */
   readonly by?: string | undefined
+  /** Also matches a longer action with these first words, such as `apply as a canary`. */
   readonly action?: string | undefined
   /** Case-insensitive substring of the subject, the detail or the artifact's coordinates. */
   readonly subject?: string | undefined
@@ -55,7 +56,7 @@ export function matches(entry: AuditEntry, filter: AuditFilter): boolean {
   const { by, action, subject, repository } = filter
   if (repository !== undefined && !concernsRepository(entry, repository)) return false
   if (by !== undefined && !isBy(entry, by)) return false
-  if (action !== undefined && entry.action !== action) return false
+  if (action !== undefined && !`${entry.action} `.startsWith(`${action} `)) return false
   if (subject === undefined) return true
   const { groupId, artifactId, version } = entry.artifact ?? {}
   const coordinates = [groupId, artifactId, version].filter((part) => part !== undefined).join(':')
@@ -65,7 +66,11 @@ export function matches(entry: AuditEntry, filter: AuditFilter): boolean {
 }
 
 function isBy({ by }: AuditEntry, name: string): boolean {
-  return by === name || by === `user:${normalizeUserName(name.replace(/^user:/, ''))}`
+  return (
+    by === name ||
+    `token:${by}` === name ||
+    by === `user:${normalizeUserName(name.replace(/^user:/, ''))}`
+  )
 }
 
 /** Returns a key that sorts older entries first. */

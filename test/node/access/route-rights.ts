@@ -41,6 +41,7 @@ export const ROUTES = {
   'GET /search': READ_PART,
   'POST /search/reindex': ADMIN,
   'GET /audit': ADMIN,
+  'GET /audit/actions': ADMIN,
   'GET /backup': ADMIN,
   'POST /backup': ADMIN,
   'GET /backup/blob': ADMIN,

@@ -57,7 +57,8 @@ async function filterHints(server: Server, filters: NameFilters): Promise<readon
     const value = filters[flag]
     const names = [...new Set(recentValues[flag])]
     if (value === undefined || names.length === 0 || names.includes(value)) return []
-    if (flag === 'by' && names.includes(`user:${value.toLowerCase()}`)) return []
+    const aliases = [`user:${value.toLowerCase()}`, value.replace(/^token:/, '')]
+    if (flag === 'by' && aliases.some((alias) => names.includes(alias))) return []
     return `No recent entry matches --${flag} ${value}. ${alternatives(value, names)}`
   })
 }

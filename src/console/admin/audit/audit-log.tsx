@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { AuditEntry, listAudit } from '../../../api-types/audit.ts'
+import type { AuditEntry, listAudit, listAuditActions } from '../../../api-types/audit.ts'
 import type { Sent } from '../../../api-types/endpoint.ts'
 import { parseTimestamp } from '../../../base/timestamp.ts'
 import { type ApiResponse, call } from '../../api/client.ts'
@@ -15,10 +15,14 @@ import { type Filter, FilterBar } from '../components/filter-bar.tsx'
 
 type Query = Sent<typeof listAudit, 'query'>
 
-const FILTERS: readonly Filter[] = [
+const filtersOf = (actions: readonly string[]): readonly Filter[] => [
   { name: 'subject', label: 'What', placeholder: 'Contains text' },
   { name: 'by', label: 'Who', placeholder: 'User or token' },
-  { name: 'action', label: 'Action', placeholder: 'deploy' },
+  {
+    name: 'action',
+    label: 'Action',
+    options: [...new Set(['', ...actions])].map((value) => ({ value, label: value || 'Any' })),
+  },
   { name: 'since', label: 'From', type: 'date' },
   { name: 'until', label: 'To', type: 'date' },
 ]
@@ -39,9 +43,10 @@ export function AuditLog() {
     untilMs: parseLocalTime(untilDate, '23:59:59.999'),
   }
   const first = useLoad((signal) => loadPage(query, signal), [query])
+  const known = useLoad(() => call<typeof listAuditActions>('GET', '/audit/actions'), [])
   return (
     <>
-      <FilterBar filters={FILTERS} />
+      <FilterBar filters={filtersOf([...(known.value?.actions ?? []), action])} />
       <Loaded from={first}>{(page) => <Entries first={page} query={query} />}</Loaded>
     </>
   )

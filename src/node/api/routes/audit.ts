@@ -1,5 +1,6 @@
-import { AUDIT_COUNT_MAX, listAudit } from '../../../api-types/audit.ts'
-import { err } from '../../../base/result.ts'
+import { AUDIT_COUNT_MAX, listAudit, listAuditActions } from '../../../api-types/audit.ts'
+import type { Endpoint } from '../../../api-types/endpoint.ts'
+import { err, ok } from '../../../base/result.ts'
 import type { Auditor } from '../../audit/auditor.ts'
 import { clusterFailure } from '../api-refusal.ts'
 import { type Route, route } from '../route.ts'
@@ -15,4 +16,14 @@ export function auditRoutes(auditor: Pick<Auditor, 'log' | 'nowMs'>): Route[] {
       return page.ok ? page : err(clusterFailure(page.error, 'aether cluster status'))
     }),
   ]
+}
+
+/** The actions of builds and of the server itself, which no endpoint declares. */
+const OTHER_ACTIONS = 'connect deploy give lock publish reinstate replace suspend'.split(' ')
+
+export function auditActionsRoute(endpoints: () => readonly Endpoint[]): Route {
+  return route(listAuditActions, () => {
+    const declared = endpoints().flatMap(({ audit }) => (audit ? audit.action : []))
+    return ok({ actions: [...new Set([...declared, ...OTHER_ACTIONS])].sort() })
+  })
 }

@@ -68,8 +68,10 @@ export function clusterRoutes(
 
     route(cancelDrain, ({ params }) => setDraining(params.id as NodeId, false)),
 
-    route(setReplicas, async ({ body }) => {
+    route(setReplicas, async ({ body, audit }) => {
+      const before = admin.status().partitions?.replicas ?? 'the default'
       const refusal = await admin.data.setReplicas(body.count)
+      if (!refusal) await audit(`replica count ${body.count}`, { detail: `from ${before}` })
       return refusal ? err(moveRefusal(refusal)) : statusResponse(admin.status())
     }),
 

@@ -4,6 +4,7 @@ import {
   changeUser,
   resetUser,
 } from '../../../../api-types/local-users.ts'
+import { describeChanges } from '../../../../base/field-changes.ts'
 import { suggestNear } from '../../../../base/nearest.ts'
 import { err, ok } from '../../../../base/result.ts'
 import { shellWord } from '../../../../base/shell-word.ts'
@@ -49,10 +50,13 @@ export function localUserRoutes({ access, publicUrlFor }: AccessRouteParts): Rou
 
     route(changeUser, async ({ params, body, audit }) => {
       const name = normalizeUserName(params.name)
+      const before = await users.get(userIdOf(name))
+      if (!before.ok) return err(clusterFailure(before.error, 'Try again.'))
       const changed = await localAccounts.setGroups(name, body.groups)
       if (!changed.ok) return err(await refusalFor(name, changed.error))
       const user = showUser(changed.value)
-      await audit(`groups of user:${name} to [${user.groups.join(', ')}]`)
+      const detail = describeChanges({ groups: before.value?.groups }, { groups: user.groups })
+      await audit(`groups of user:${name} to [${user.groups.join(', ')}]`, { detail })
       return ok({ user, warning: await ungrantedGroupsWarning(access, user.groups) })
     }),
 
