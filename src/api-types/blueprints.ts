@@ -1,7 +1,7 @@
 import * as z from 'zod/mini'
 import { JSON_LINES } from '../base/json.ts'
 import { ListedDirectory } from './data-directories.ts'
-import { endpoint, type Infer } from './endpoint.ts'
+import { endpoint, type Infer, WithPlan } from './endpoint.ts'
 import { Task } from './tasks.ts'
 
 /** The lifecycle states of slices and services. */
@@ -202,6 +202,7 @@ export const SliceChange = z.object({
 export type SliceChange = Infer<typeof SliceChange>
 
 export const AppliedRevision = z.extend(Revision, {
+  ...WithPlan,
   changes: z.optional(z.array(SliceChange)),
   superfluous: z.optional(Texts),
   /** Routes that will take requests from other blueprints, or lose some. */
@@ -252,6 +253,7 @@ export const applyBlueprint = endpoint({
   audit: { action: 'apply' },
   query: z.object({
     'dry-run': BooleanParameter,
+    ...WithPlan,
     /** Lets a new blueprint take over the data and permissions of a deleted one of its name. */
     inherit: BooleanParameter,
     canary: z.optional(z.coerce.number().check(z.multipleOf(1), z.gte(1), z.lte(100))),
@@ -346,11 +348,18 @@ export const rollBackBlueprint = endpoint({
     revision: z.optional(z.int().check(z.gte(1))),
     /** Accepts a revision that has a blocked jar. */
     allowBlocked: z.optional(z.boolean()),
+    /** Only returns the version that the rollback would return to. */
+    dryRun: z.optional(z.boolean()),
+    ...WithPlan,
   }),
   usage:
     'The request body must specify "revision" to choose a revision, or be {} to roll back to the previous revision.',
   status: 202,
+  otherStatuses: { 200: 'The dry run found no errors' },
   response: z.extend(Revision, {
+    ...WithPlan,
+    /** Set if the rollback only stops the canary. */
+    stopsCanary: z.optional(z.boolean()),
     /** The history's number of the version that the rollback returns to. */
     targetRevision: z.optional(z.number()),
     /** Warnings, such as changed secrets and blocked versions. */

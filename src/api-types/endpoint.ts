@@ -107,6 +107,9 @@ export type Infer<Of extends Schema> = Immutable<z.output<Of>>
 /** A name or token. It is limited to visible ASCII, so the command line can print it unescaped. */
 export const Word = z.string().check(z.regex(/^[\x21-\x7e]+$/))
 
+/** A preview returns a `plan`. An action that is sent with it fails if the plan is outdated. */
+export const WithPlan = { plan: z.optional(z.string()) }
+
 /** The body of every error response (RFC 9457). */
 export const ProblemBody = z.object({
   type: z.string(),

@@ -1,7 +1,7 @@
 /** The admin methods of `artifact-repo` for the trash, clean-ups, blocks, promotion and usage. */
 import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
-import type { Infer } from './endpoint.ts'
+import { type Infer, WithPlan } from './endpoint.ts'
 import { ReleaseChecks } from './stages.ts'
 
 /** Coordinates or a path. A path has at most 1,024 bytes. */
@@ -41,8 +41,10 @@ export const deleteArtifacts = adminSpec({
     force: z.optional(z.boolean()),
     /** Only reports what would be deleted. */
     dryRun: z.optional(z.boolean()),
+    ...WithPlan,
   }),
   output: z.object({
+    ...WithPlan,
     repository: z.string(),
     /**
      * The deleted versions as `g:a:v`. Set if `modules` was given or the artifactId ends in `*`.
@@ -98,6 +100,7 @@ export const listTrash = adminSpec({
       }),
     ),
     total: z.object(TrashTotal),
+    ...WithPlan,
   }),
 })
 
@@ -126,7 +129,7 @@ export const purgeTrash = adminSpec({
   description: 'Permanently delete items from the trash',
   right: 'delete:somewhere',
   audit: { action: 'purge' },
-  input: z.strictObject({ ...TrashFilter, all: z.optional(z.boolean()) }),
+  input: z.strictObject({ ...TrashFilter, all: z.optional(z.boolean()), ...WithPlan }),
   output: z.object(TrashTotal),
 })
 
@@ -141,8 +144,10 @@ export const cleanUp = adminSpec({
     dryRun: z.optional(z.boolean()),
     /** Changes to the repository's settings to try in a dry run. */
     settings: z.optional(z.record(z.string(), z.unknown())),
+    ...WithPlan,
   }),
   output: z.object({
+    ...WithPlan,
     repository: z.string(),
     dryRun: z.boolean(),
     versions: z.int(),

@@ -1,7 +1,7 @@
 /** The admin methods of `artifact-repo` for staged releases. */
 import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
-import type { Infer } from './endpoint.ts'
+import { type Infer, WithPlan } from './endpoint.ts'
 import { REFUSABLE } from './repository-settings.ts'
 
 /** Limit on the principals that share a stage: enough for a few jobs and the release approvers. */
@@ -130,7 +130,7 @@ export const showStage = adminSpec({
   right: 'deploy:somewhere',
   readOnly: true,
   input: z.strictObject({ id: Id, ...ReleaseChecks }),
-  output: z.extend(Stage, { ...Contents, faults: z.array(StageFault) }),
+  output: z.extend(Stage, { ...Contents, faults: z.array(StageFault), ...WithPlan }),
   aliases: [{ method: 'GET', path: '/stages/{id}' }],
 })
 export type ShownStage = Infer<typeof showStage.output>
@@ -140,7 +140,7 @@ export const publishStage = adminSpec({
   description: 'Validate a stage and publish all its files to its repository; safe to retry',
   right: 'deploy:somewhere',
   audit: { action: 'publish-stage' },
-  input: z.strictObject({ id: Id, ...ReleaseChecks }),
+  input: z.strictObject({ id: Id, ...ReleaseChecks, ...WithPlan }),
   output: z.extend(Stage, Contents),
   aliases: [{ method: 'POST', path: '/stages/{id}/publish' }],
 })

@@ -240,6 +240,8 @@ export const FEATURES = {
   'read-leases': 13,
   /** Repositories with `readOnly` or the newer cleanup rules, which older nodes would ignore. */
   'retention-settings': 13,
+  /** The `plan` of an apply, which an older node would ignore. */
+  plans: 13,
 } as const
 
 export type Feature = keyof typeof FEATURES

@@ -11,6 +11,7 @@ export type PlatformRefusal = {
     | 'outcome-unknown'
     | 'conflict'
     | 'blocked'
+    | 'outdated-plan'
   readonly detail: string
   /** All errors in a blueprint, with their line numbers. */
   readonly faults?: readonly { readonly line?: number | undefined; readonly detail: string }[]
@@ -60,6 +61,7 @@ const UNSUPPORTED = {
   'client-keys': 'cannot yet rotate the keys that blueprints use to access services',
   'service-descriptors': 'does not support services defined by a service.toml file yet',
   approvals: 'does not remember what an administrator has approved yet',
+  plans: 'does not check the plan of an apply yet',
   tasks: 'does not support tasks yet',
   'task-settings': 'supports neither variables nor a timeout for tasks yet',
 }

@@ -142,7 +142,7 @@ export type RunOptions = {
   readonly env?: Record<string, string>
   readonly isTTY?: boolean
   readonly isStdoutTTY?: boolean
-  readonly stdin?: string
+  readonly stdin?: string | Readable
   /** Whether `stdin` is typed on a terminal. */
   readonly isTyped?: boolean
   readonly startNode?: CliEnvironment['startNode']
@@ -152,7 +152,7 @@ export type RunOptions = {
 export async function aether(args: readonly string[], options: RunOptions = {}): Promise<Ran> {
   const [stdout, stderr] = [collector(), collector(options.onStderr)]
   const exitCode = await runCli(args, {
-    stdin: Object.assign(Readable.from(options.stdin === undefined ? [] : [options.stdin]), {
+    stdin: Object.assign(streamOf(options.stdin), {
       isTTY: options.isTyped,
     }),
     stdout: Object.assign(stdout.stream, { isTTY: options.isStdoutTTY }),
@@ -162,6 +162,10 @@ export async function aether(args: readonly string[], options: RunOptions = {}):
     startNode: options.startNode ?? (() => Promise.reject(new Error('no node in this test'))),
   })
   return { exitCode, stdout: stdout.text(), stderr: stderr.text() }
+}
+
+function streamOf(stdin: RunOptions['stdin']): Readable {
+  return typeof stdin === 'object' ? stdin : Readable.from(stdin === undefined ? [] : [stdin])
 }
 
 function collector(onText?: (text: string) => void): { stream: Writable; text(): string } {

@@ -8,7 +8,6 @@ import { useSession } from '../api/session.ts'
 import { useAction } from '../api/use-action.ts'
 import { useLoad } from '../api/use-load.ts'
 import { Button } from '../components/button.tsx'
-import { DialogButton } from '../components/dialog.tsx'
 import { Badge, Empty, Loaded, Notice, ProblemNotice } from '../components/feedback.tsx'
 import { Card, Page } from '../components/page.tsx'
 import { type Column, Table } from '../components/table.tsx'
@@ -17,9 +16,9 @@ import { toast } from '../components/toast.tsx'
 import { showBytes, showCount, showNumber } from '../format.ts'
 import { href, useQueryParameter } from '../location.ts'
 import { compareNames } from './compare-names.ts'
-import { ConfirmButton } from './components/confirm-button.tsx'
 import { FilterBar } from './components/filter-bar.tsx'
 import { type LeftModules, OtherModules } from './components/other-modules.tsx'
+import { PlanButton } from './components/plan-button.tsx'
 
 type Trash = Infer<typeof listTrash.output>
 type Item = Trash['items'][number]
@@ -27,6 +26,9 @@ type Filter = Infer<typeof restoreFromTrash.input>
 
 /** Maximum number of items listed, newest first. Older items can be found with the filter. */
 const ITEMS_MAX = 1_000
+
+/** Number of items that the confirmation of a purge names, newest first. */
+const NAMED_MAX = 10
 
 export function TrashPage() {
   const [target] = useQueryParameter('target')
@@ -49,11 +51,6 @@ export function TrashPage() {
     trash.reload()
   }
   const restore = useAction(restoreItems)
-  const purge = async (selection: Infer<typeof purgeTrash.input>) => {
-    const { items, bytes } = await callRepository<typeof purgeTrash>('purge', selection)
-    toast(`Purged ${showCount(items, 'item')} (${showBytes(bytes)}).`)
-    trash.reload()
-  }
   const total = trash.value?.total
   const actions = total !== undefined && total.items > 0 && (
     <>
@@ -62,18 +59,11 @@ export function TrashPage() {
           Restore all of these
         </Button>
       )}
-      <DialogButton
+      <PurgeButton
         text={isFiltered ? 'Purge all of these' : 'Empty the trash'}
-        title={`Purge ${showCount(total.items, 'item')}?`}
-        submit="Purge"
-        isDangerous
-        onSubmit={() => purge(isFiltered ? filter : { all: true })}
-      >
-        <p>
-          The items are deleted permanently. This cannot be undone. Items that you do not have
-          permission to delete are skipped.
-        </p>
-      </DialogButton>
+        selection={filter}
+        onPurged={trash.reload}
+      />
     </>
   )
   return (
@@ -102,10 +92,52 @@ export function TrashPage() {
       )}
       <Loaded from={trash}>
         {(listing) => (
-          <Items trash={listing} isFiltered={isFiltered} onRestore={restore.run} onPurge={purge} />
+          <Items
+            trash={listing}
+            isFiltered={isFiltered}
+            onRestore={restore.run}
+            onPurged={trash.reload}
+          />
         )}
       </Loaded>
     </Page>
+  )
+}
+
+type PurgeProps = {
+  readonly text: string
+  /** The item's name, if the button is for one item. */
+  readonly name?: string
+  readonly selection: Filter
+  readonly onPurged: () => void
+}
+
+function PurgeButton({ text, name, selection, onPurged }: PurgeProps) {
+  const all = (selection.target ?? selection.deletion) === undefined || undefined
+  const purge = async (plan: string | undefined) => {
+    const purging = callRepository<typeof purgeTrash>('purge', { ...selection, all, plan })
+    const { items, bytes } = await purging.finally(onPurged)
+    toast(`Purged ${showCount(items, 'item')} (${showBytes(bytes)}).`)
+  }
+  return (
+    <PlanButton
+      text={text}
+      kind={name ? 'quiet' : undefined}
+      label={name && `Purge ${name}`}
+      title={name ? `Purge ${name}?` : `${text}?`}
+      submit="Purge"
+      preview={() => callRepository<typeof listTrash>('trash', { ...selection, limit: NAMED_MAX })}
+      onConfirm={purge}
+    >
+      {({ items, total }) => (
+        <p class="breakable">
+          This permanently deletes {showCount(total.items, 'item')} ({showBytes(total.bytes)}):{' '}
+          {items.map((item) => item.name).join(', ')}
+          {total.items > items.length && ' and older ones'}. It cannot be undone. Items that you may
+          not delete are skipped.
+        </p>
+      )}
+    </PlanButton>
   )
 }
 
@@ -113,10 +145,10 @@ type ItemsProps = {
   readonly trash: Trash
   readonly isFiltered: boolean
   readonly onRestore: (selection: Filter) => unknown
-  readonly onPurge: (selection: Filter) => Promise<unknown>
+  readonly onPurged: () => void
 }
 
-function Items({ trash: { items, total }, isFiltered, onRestore, onPurge }: ItemsProps) {
+function Items({ trash: { items, total }, isFiltered, onRestore, onPurged }: ItemsProps) {
   const { may, maySomewhere } = useSession()
   const actionsOf = ({ name, repository, deletion }: Item) => {
     // A name without a colon is a file path, whose groupId only the node can determine.
@@ -130,9 +162,7 @@ function Items({ trash: { items, total }, isFiltered, onRestore, onPurge }: Item
           <Button kind="quiet" label={`Restore ${name}`} onClick={() => onRestore(selection)}>
             Restore
           </Button>
-          <ConfirmButton verb="Purge" subject={name} onConfirm={() => onPurge(selection)}>
-            The item is deleted permanently. This cannot be undone.
-          </ConfirmButton>
+          <PurgeButton text="Purge" name={name} selection={selection} onPurged={onPurged} />
         </>
       )
     )

@@ -48,11 +48,12 @@ export function Dialog({ title, isWide, onClose, children }: DialogProps) {
   )
 }
 
-type DialogButtonProps = Omit<FormProps, 'onCancel' | 'isDisabled'> &
+export type DialogButtonProps = Omit<FormProps, 'onCancel'> &
   Pick<DialogProps, 'title' | 'isWide'> &
   Pick<ButtonProps, 'kind' | 'icon' | 'label' | 'disabled'> & {
     /** The text of the button that opens the dialog. */
     readonly text: string
+    readonly onOpen?: () => void
   }
 
 /** Renders a button that opens a form or confirmation dialog. The dialog closes on success. */
@@ -72,7 +73,10 @@ export function DialogButton(props: DialogButtonProps) {
         icon={icon}
         label={label}
         disabled={disabled}
-        onClick={() => setOpen(true)}
+        onClick={() => {
+          props.onOpen?.()
+          setOpen(true)
+        }}
       >
         {text}
       </Button>
@@ -81,6 +85,7 @@ export function DialogButton(props: DialogButtonProps) {
           <Form
             submit={submit}
             isDangerous={isDangerous}
+            isDisabled={props.isDisabled ?? false}
             review={props.review}
             onSubmit={submitAndClose}
             onCancel={close}

@@ -8,6 +8,7 @@ import { showBytes } from '../../base/quantity.ts'
 import { showCount } from '../../base/text.ts'
 import { problemOf } from '../api/api-error.ts'
 import { callRepository } from '../api/client.ts'
+import { confirmPlan } from '../api/confirm-plan.ts'
 import { useLoad } from '../api/use-load.ts'
 import { Button } from '../components/button.tsx'
 import { Dialog } from '../components/dialog.tsx'
@@ -59,19 +60,20 @@ function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
   const [label, setLabel] = useState(scopes[0].label)
   const scope = scopes.find((candidate) => candidate.label === label) ?? scopes[0]
   const input = { target: scope.target, modules: scope.modules, repository }
-  const preview = useLoad(
-    async (signal) => {
-      if (repository === '') return undefined
-      return callRepository<typeof deleteArtifacts>('delete', { ...input, dryRun: true }, signal)
-    },
-    [input],
-  )
+  const dryRun = (signal?: AbortSignal) =>
+    callRepository<typeof deleteArtifacts>('delete', { ...input, dryRun: true }, signal)
+  const preview = useLoad(async (signal) => (repository ? dryRun(signal) : undefined), [input])
   const [isDiskFull, setDiskFull] = useState(false)
   const remove = async (values: FormValues) => {
     const force = values.isChecked('force') || undefined
     const purge = values.isChecked('purge') || undefined
     try {
-      await callRepository<typeof deleteArtifacts>('delete', { ...input, force, purge })
+      await confirmPlan(preview.value ?? {}, {
+        preview: dryRun,
+        act: (plan) =>
+          callRepository<typeof deleteArtifacts>('delete', { ...input, force, purge, plan }),
+        refresh: preview.reload,
+      })
     } catch (cause) {
       const { kind } = problemOf(cause)
       if (kind === 'no-space') setDiskFull(true)
@@ -142,7 +144,7 @@ function Preview({ planned }: { readonly planned: Infer<typeof deleteArtifacts.o
           {dependents.map((line) => (
             <p key={line}>{line}</p>
           ))}
-          <Checkbox name="force" label="Delete it anyway" required />
+          <Checkbox key={dependents.join()} name="force" label="Delete it anyway" required />
         </div>
       )}
       <p role="status">

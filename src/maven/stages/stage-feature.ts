@@ -92,8 +92,8 @@ export function stageMethods(stages: () => Stages): AdminMethod[] {
       return listed.ok ? ok({ stages: listed.value }) : listed
     }),
     defineAdminMethod(showStage, ({ id, ...checks }, call) => stages().show(id, checks, call)),
-    defineAdminMethod(publishStage, ({ id, ...checks }, call) =>
-      stages().publish(id, checks, call),
+    defineAdminMethod(publishStage, ({ id, plan, ...checks }, call) =>
+      stages().publish(id, checks, call, plan),
     ),
     defineAdminMethod(dropStage, ({ id }, call) => stages().drop(id, call)),
   ]

@@ -9,6 +9,7 @@ import {
 } from '../../api-types/stages.ts'
 import { stageCommand } from '../../api-types/stages-text.ts'
 import { sha256Hex } from '../../base/hash.ts'
+import { Plan } from '../../base/plan.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { shellWord } from '../../base/shell-word.ts'
@@ -200,10 +201,11 @@ export class Stages {
     if (stage.isUnbound) return ok({ ...summaryViewOf(stage), faults: [EMPTY_STAGE_FAULT] })
     const checked = await this.#check(stage, checks, call)
     if (!checked.ok) return checked
-    return ok({ ...contentsOf(stage, checked.value), faults: checked.value.faults })
+    const { faults, plan } = checked.value
+    return ok({ ...contentsOf(stage, checked.value), faults, plan: plan.id })
   }
 
-  publish(id: string, checks: StageChecks, call: Call): StageResult<PublishedStage> {
+  publish(id: string, checks: StageChecks, call: Call, plan?: string): StageResult<PublishedStage> {
     const attempt = async () => {
       const found = await this.#findSettled(id, call.principal)
       if (!found.ok) return found
@@ -211,7 +213,7 @@ export class Stages {
       if (stage.state === 'published') return ok(summaryViewOf(stage))
       if (stage.state !== 'open')
         return err(refusal('policy', `The ${describeClosedStage(stage)}.`))
-      return this.#publish(found.value, checks, call)
+      return this.#publish(found.value, checks, call, plan)
     }
     return retryOnConflict(CONTENDED, attempt, ATTEMPTS_MAX)
   }
@@ -239,7 +241,7 @@ export class Stages {
     })
   }
 
-  async #publish({ stage, version }: StoredStage, checks: StageChecks, call: Call) {
+  async #publish({ stage, version }: StoredStage, checks: StageChecks, call: Call, plan?: string) {
     const { store, stageStore, onEnded } = this.#parts
     const checked = await this.#check(stage, checks, call)
     if (!checked.ok) return checked
@@ -255,6 +257,8 @@ export class Stages {
       if (reread.value?.state !== 'open') return 'conflict'
       return err(faultsProblem(stage, faults, checks))
     }
+    const confirmed = checked.value.plan.confirm(plan)
+    if (!confirmed.ok) return confirmed
     const contents = contentsOf(stage, checked.value)
     const { files, bytes, artifact = '' } = contents
     const published = await new Publisher(this.#parts).publish({
@@ -305,7 +309,9 @@ export class Stages {
       modules: sources.value,
       onProgress: progress,
     })
-    return checked.ok ? ok({ ...checked.value, sources: sources.value, actor }) : checked
+    if (!checked.ok) return checked
+    const plan = Plan.of(stage.repository, fingerprintOf(this.#parts.store, sources.value))
+    return ok({ ...checked.value, sources: sources.value, actor, plan })
   }
 
   async #find(id: string, principal: Principal): Promise<Result<StoredStage, Refusal>> {

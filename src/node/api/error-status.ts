@@ -12,6 +12,7 @@ export const STATUS_BY_KIND = {
   blocked: CONFLICT,
   conflict: CONFLICT,
   exists: CONFLICT,
+  'outdated-plan': CONFLICT,
   policy: CONFLICT,
   'read-only': CONFLICT,
   'too-large': { status: 413, title: 'Too large' },

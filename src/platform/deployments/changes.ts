@@ -1,4 +1,5 @@
 import type { SliceChange } from '../../api-types/blueprints.ts'
+import { describeChanges } from '../../base/field-changes.ts'
 import { type Deployment, javaOf } from '../state/records.ts'
 
 /** Returns how each slice changes from the current deployment to `next`. */
@@ -29,4 +30,16 @@ export function changesOf(
       return { slice: name, kind: 'removed', instances: 0, from: artifact }
     })
   return [...changes, ...removed]
+}
+
+/** Describes a revision for the audit log, with the artifacts and counts that it has replaced. */
+export function auditDetail(
+  before: Deployment | undefined,
+  after: Deployment,
+  summary = after.slices.map(({ artifact }) => artifact).join(', '),
+): string {
+  const fieldsOf = ({ slices }: Deployment) =>
+    Object.fromEntries(slices.map((it) => [it.name, `${it.instances} x ${it.artifact}`]))
+  const changes = before && describeChanges(fieldsOf(before), fieldsOf(after))
+  return changes === undefined ? summary : `${summary}; ${changes}`
 }

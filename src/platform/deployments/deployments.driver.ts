@@ -1,5 +1,6 @@
 import type { rollBackBlueprint } from '../../api-types/blueprints.ts'
 import type { Infer } from '../../api-types/endpoint.ts'
+import type { Preview } from '../../base/confirm-plan.ts'
 import type { BlobStore, ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
@@ -16,6 +17,7 @@ import { waitForFeature } from '../state/wait-for-feature.driver.ts'
 import { auditEventOf, putTask } from '../tasks/new-task.ts'
 import { BlueprintStore } from './blueprint-store.driver.ts'
 import { canaryNotes, withoutCanary } from './canary.ts'
+import { auditDetail } from './changes.ts'
 import type { Author } from './checks.ts'
 import type { PastVersion, PlatformHistory } from './history.driver.ts'
 import { entryWithAlias, expiredVersions, missingHistoryEntry } from './history-rules.ts'
@@ -33,7 +35,7 @@ import { CANNOT_BE_APPLIED, Preflight, type PreflightOptions } from './preflight
 import { releaseTokenViolation } from './release-token.ts'
 import { blockedRollback, rollbackTarget } from './rollback-target.ts'
 import { withCurrentSecrets } from './secret-versions.ts'
-import { isAddedTo, type Submission, withPromotion, withSubmission } from './submission.ts'
+import { isAddedTo, planOf, type Submission, withPromotion, withSubmission } from './submission.ts'
 
 export type DeploymentsOptions = PreflightOptions & {
   readonly control: ControlStore
@@ -52,9 +54,15 @@ export type DeploymentsOptions = PreflightOptions & {
 type ApplyOptions = {
   readonly isDryRun?: boolean
   readonly percent?: number | undefined
+  readonly plan?: string | undefined
 } & Inheritance
 
+type Committed = { version: Deployment; before: Deployment | undefined; isAdded: boolean }
+
+type RollbackOptions = Infer<typeof rollBackBlueprint.body>
+
 export type Applied = Deployment &
+  Preview &
   DeploymentPlan & {
     /** Set if the apply has added no revision, because it equals the current one. */
     readonly isUnchanged?: true | undefined
@@ -62,11 +70,13 @@ export type Applied = Deployment &
     readonly startedTask?: string | undefined
   }
 
-export type RolledBack = Deployment & {
-  /** The history's number of the version that the rollback returns to. */
-  readonly targetRevision: number
-  readonly notes?: readonly string[]
-}
+export type RolledBack = Deployment &
+  Preview & {
+    readonly stopsCanary?: true
+    /** The history's number of the version that the rollback returns to. */
+    readonly targetRevision: number
+    readonly notes?: readonly string[]
+  }
 
 /**
  * Applies, rolls back and deletes blueprints. A blueprint is checked before its record is written,
@@ -93,7 +103,7 @@ export class Deployments {
   async apply(
     file: Uint8Array,
     author: Author,
-    { isDryRun = false, percent, ...inheritance }: ApplyOptions = {},
+    { isDryRun = false, percent, plan: confirmed, ...inheritance }: ApplyOptions = {},
   ): Promise<Result<Applied, PlatformRefusal>> {
     const { isKnownByAll, jars, blobs, artifacts, state, maps } = this.#options
     const feature = percent === undefined ? 'instances' : 'canaries'
@@ -126,19 +136,22 @@ export class Deployments {
       reader: author.reader,
     })
     const plan = { ...planned, notes: [...inherited.value, ...planned.notes] }
+    const submission = { action: 'apply', deployment, text, author, percent } as const
     if (isDryRun) {
       await release()
-      return ok({ ...deployment, ...plan })
+      const canary = records.blueprints.get(blueprint.name)?.record.canary
+      const { id } = planOf({ desired: admitted.value, canary }, submission)
+      return ok({ ...deployment, ...plan, plan: isKnownByAll('plans') ? id : undefined })
     }
-    const written = await this.#commit({ action: 'apply', deployment, text, author, percent }, task)
+    const written = await this.#commit({ ...submission, plan: confirmed }, task)
     if (!written.ok) {
       // Keep the jar references if the record may have been written.
       if (written.error.kind !== 'outcome-unknown') await release()
       return written
     }
-    const { version, isAdded } = written.value
+    const { version, isAdded, before } = written.value
     const action = percent === undefined ? 'apply' : `apply as a canary with ${percent}%`
-    await this.#audit(action, version, author)
+    await this.#audit(action, version, author, auditDetail(before, version))
     if (!isAdded) {
       await release()
       return ok({ ...version, ...plan, isUnchanged: percent === undefined || undefined })
@@ -156,7 +169,12 @@ export class Deployments {
     })
     if (!promoted.ok) return promoted
     const { desired } = promoted.value.after as BlueprintRecord
-    await this.#audit('promote', desired, author)
+    await this.#audit(
+      'promote',
+      desired,
+      author,
+      auditDetail(promoted.value.before?.desired, desired),
+    )
     return ok(desired)
   }
 
@@ -166,16 +184,19 @@ export class Deployments {
    */
   async rollback(
     name: string,
-    { revision, allowBlocked }: Infer<typeof rollBackBlueprint.body>,
+    options: RollbackOptions,
     author: Author,
   ): Promise<Result<RolledBack, PlatformRefusal>> {
+    const { revision, allowBlocked } = options
     const { history, state } = this.#options
     const read = await state.read()
     if (!read.ok) return err(unavailable(read.error.reason))
     const current = read.value.blueprints.get(name)?.record
     if (current === undefined) return err(this.unknown(name))
-    if (current.canary !== undefined && revision === undefined)
-      return this.#cancelCanary(name, author)
+    if (current.canary !== undefined && revision === undefined) {
+      if (!options.dryRun) return this.#cancelCanary(name, author, options.plan)
+      return ok({ ...afterCanary(current.desired), plan: planOf(current).id })
+    }
     const versionHistory = await history.versions(name)
     if (!versionHistory.ok) return err(unavailable(versionHistory.error.reason))
     const target = rollbackTarget(current, revision, {
@@ -186,7 +207,7 @@ export class Deployments {
     if (!target.ok) return target
     const blocks = await this.#keptJars.blockReasons(target.value.slices)
     if (blocks.length > 0 && !allowBlocked) return err(blockedRollback(target.value, blocks))
-    return this.#reapply(target.value, blocks, author)
+    return this.#reapply(target.value, blocks, author, options)
   }
 
   /** Applies a past revision with the current secrets, since an old value may have been revoked. */
@@ -194,14 +215,16 @@ export class Deployments {
     past: PastVersion,
     blocks: readonly string[],
     author: Author,
+    { dryRun, plan }: RollbackOptions,
   ): Promise<Result<RolledBack, PlatformRefusal>> {
     const { state, statusReports, isKnownByAll } = this.#options
     await statusReports.ask()
     const { records } = state
     const javaContext = javaContextOf(past.name, records, statusReports.hosts())
     const { text, unprovenRevision, endedCanary, aliases, ...deployment } = past
+    const current = records.blueprints.get(past.name)?.record
     const notes = new Set([
-      ...canaryNotes(records.blueprints.get(past.name)?.record, past),
+      ...canaryNotes(current, past),
       ...directoryNotes(past, records),
       ...blocks,
     ])
@@ -230,14 +253,21 @@ export class Deployments {
       }
     }
     const reapplied = { ...deployment, slices, appliedMs: Date.now(), by: author.by }
-    const written = await this.#commit({ action: 'rollback', deployment: reapplied, text, author })
+    const submission = { action: 'rollback', deployment: reapplied, text, author, plan } as const
+    const outcome = { targetRevision: past.revision, notes: [...notes] }
+    if (dryRun) {
+      await release()
+      return ok({ ...reapplied, ...outcome, plan: planOf(current, submission).id })
+    }
+    const written = await this.#commit(submission)
     if (!written.ok) {
       if (written.error.kind !== 'outcome-unknown') await release()
       return written
     }
-    const { version } = written.value
-    await this.#audit('rollback', version, author, `to revision ${past.revision}`)
-    return ok({ ...version, targetRevision: past.revision, notes: [...notes] })
+    const { version, before } = written.value
+    const detail = auditDetail(before, version, `to revision ${past.revision}`)
+    await this.#audit('rollback', version, author, detail)
+    return ok({ ...version, ...outcome })
   }
 
   /**
@@ -276,7 +306,12 @@ export class Deployments {
     if (!written.ok) return written
     const { before } = written.value
     const desired = before?.desired ?? { ...NO_REVISION, name }
-    await this.#audit('delete', desired, author, before ? undefined : 'its data')
+    await this.#audit(
+      'delete',
+      desired,
+      author,
+      before ? auditDetail(undefined, desired) : 'its data',
+    )
     // A blueprint that overloads the nodes must be deletable even if they cannot list its versions.
     if (versionHistory.ok) {
       this.#inBackground(this.#removeVersions(versionHistory.value))
@@ -295,9 +330,15 @@ export class Deployments {
     return { kind: 'not-found', detail: `there is no blueprint "${name}"; ${hint}` }
   }
 
-  async #cancelCanary(name: string, author: Author): Promise<Result<RolledBack, PlatformRefusal>> {
+  async #cancelCanary(
+    name: string,
+    author: Author,
+    plan: string | undefined,
+  ): Promise<Result<RolledBack, PlatformRefusal>> {
     const canceled = await this.#store.change(name, (found) => {
       if (found === undefined) return err(this.unknown(name))
+      const confirmed = planOf(found).confirm(plan)
+      if (!confirmed.ok) return confirmed
       const violation = releaseTokenViolation(found.desired, author, found.desired, 'rollback')
       return violation === undefined
         ? ok(withoutCanary(found))
@@ -306,7 +347,7 @@ export class Deployments {
     if (!canceled.ok) return canceled
     const { desired } = canceled.value.after as BlueprintRecord
     await this.#audit('rollback', desired, author, 'of the canary')
-    return ok({ ...desired, targetRevision: desired.historyRevision ?? desired.revision })
+    return ok(afterCanary(desired))
   }
 
   /**
@@ -316,7 +357,7 @@ export class Deployments {
   async #commit(
     submission: Submission,
     task?: TaskRecord,
-  ): Promise<Result<{ version: Deployment; isAdded: boolean }, PlatformRefusal>> {
+  ): Promise<Result<Committed, PlatformRefusal>> {
     const { history, state, report, isKnownByAll } = this.#options
     const { name } = submission.deployment
     const past = await history.versions(name)
@@ -346,7 +387,11 @@ export class Deployments {
       const expired = expiredVersions([...past.value, added], after, state.records.tasks)
       this.#inBackground(this.#removeVersions(expired))
     }
-    return ok({ version, isAdded: isAddedTo(after, submission) })
+    return ok({
+      version,
+      before: written.value.before?.desired,
+      isAdded: isAddedTo(after, submission),
+    })
   }
 
   /** Logs the failure of a history cleanup that nothing awaits. */
@@ -365,17 +410,14 @@ export class Deployments {
     }
   }
 
-  async #audit(action: string, { name, slices }: Deployment, author: Author, detail?: string) {
-    const auditDetail = detail ?? slices.map(({ artifact }) => artifact).join(', ')
-    const { by, from } = author
-    await this.#options.audit.record({
-      by,
-      from,
-      action,
-      subject: `blueprint ${name}`,
-      detail: auditDetail,
-    })
+  async #audit(action: string, { name }: Deployment, { by, from }: Author, detail: string) {
+    await this.#options.audit.record({ by, from, action, subject: `blueprint ${name}`, detail })
   }
+}
+
+function afterCanary(desired: Deployment): RolledBack {
+  const targetRevision = desired.historyRevision ?? desired.revision
+  return { ...desired, targetRevision, stopsCanary: true }
 }
 
 const NO_REVISION = { revision: 0, appliedMs: 0, by: '', slices: [], requires: [], routes: [] }

@@ -1,6 +1,7 @@
 /** Decides how an apply, a rollback or a promotion changes a blueprint's record. */
 import { isDeepStrictEqual } from 'node:util'
 import { sha256Hex } from '../../base/hash.ts'
+import { Plan } from '../../base/plan.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { PlatformRefusal } from '../refusal.ts'
 import { adoptedTakeoverViolation } from '../routes/takeover-rules.ts'
@@ -31,6 +32,19 @@ export type Submission = {
   readonly text: string
   readonly author: Author
   readonly percent?: number | undefined
+  /** The plan that the author has confirmed. */
+  readonly plan?: string | undefined
+}
+
+/** Returns the plan of replacing the versions in `record`, with `next` or by ending the canary. */
+export function planOf(
+  record: Partial<Pick<BlueprintRecord, 'canary'>> & { desired?: Deployment | undefined } = {},
+  next?: Submission,
+): Plan {
+  const { desired, canary } = record
+  const current = [desired, canary?.version].map((it) => [it?.revision, it?.appliedMs])
+  const builds = next?.deployment.slices.map(({ build, instances }) => [build, instances])
+  return Plan.of(current, builds, next?.text, next?.percent)
 }
 
 type Cluster = {
@@ -48,6 +62,8 @@ export function withSubmission(
   past: Past,
 ): Result<BlueprintRecord, PlatformRefusal> {
   const { action, deployment, text, author, percent } = submission
+  const confirmed = planOf(record, submission).confirm(submission.plan)
+  if (!confirmed.ok) return confirmed
   const violation = releaseTokenViolation(
     deployment,
     author,

@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { PassThrough } from 'node:stream'
 import { expect } from 'vitest'
 import { aether } from '../../cli/fixture.ts'
 import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
@@ -23,6 +24,16 @@ export class Actor {
   /** Runs a command, whose words are separated by spaces. */
   run(command: string, stdin?: string) {
     return aether(command.split(' '), { env: this.env, cwd: this.home, stdin })
+  }
+
+  /** Runs a command on a terminal. Each question waits for the next of the `answers`. */
+  answer(command: string, ...answers: (() => Promise<string>)[]) {
+    const stdin = new PassThrough()
+    const onStderr = async (text: string) => {
+      if (text.endsWith('[y/N] ')) stdin.write(`${(await answers.shift()?.()) ?? 'n'}\n`)
+    }
+    const options = { env: this.env, cwd: this.home, stdin, isTyped: true, onStderr }
+    return aether(command.split(' '), options)
   }
 
   /** The output of a command that has to succeed. */

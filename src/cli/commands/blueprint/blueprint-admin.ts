@@ -52,6 +52,7 @@ type ApplyOptions = {
    */
   readonly canary?: number | undefined
   readonly inherit?: true | undefined
+  readonly plan?: string | undefined
 }
 
 /** Delay before a progress notice is shown. A slower apply is usually waiting for an upstream. */
@@ -61,10 +62,10 @@ const CHECKING_NOTICE = 'Checking the jars and fetching missing dependencies …
 /** Applies a blueprint that is given as text. See `apply`. */
 export async function applyText(
   text: Uint8Array,
-  { dryRun, wait, canary, inherit }: ApplyOptions,
+  { dryRun, wait, canary, inherit, plan }: ApplyOptions,
   session: Session,
 ): CommandOutcome {
-  const query = { 'dry-run': dryRun || undefined, canary, inherit }
+  const query = { 'dry-run': dryRun || undefined, canary, inherit, plan }
   const { stderr } = session.environment
   const notice = setTimeout(() => {
     if (stderr.isTTY && !session.json) stderr.write(CHECKING_NOTICE)

@@ -7,6 +7,7 @@ import {
 } from '../../../api-types/lifecycle.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { TRASH_DAYS } from '../../../api-types/trash-retention.ts'
+import { OUTDATED_PLAN, type Preview } from '../../../base/confirm-plan.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
@@ -38,17 +39,19 @@ export type DeleteFlags = {
 const STILL_NEEDED = 'Builds or applications may need it:'
 
 /** Implements `aether delete`. */
-export async function remove(target: string, flags: DeleteFlags, session: Session): CommandOutcome {
+export async function remove(
+  target: string,
+  flags: DeleteFlags & Preview,
+  session: Session,
+): CommandOutcome {
   const input = { target, repository: session.repository, ...flags }
   const deleted = await callAdmin(session, ARTIFACT_REPO, deleteArtifacts, input)
   if (!deleted.ok) {
-    const { cause, lines = [] } = deleted.error
-    const { environment } = session
-    if (cause !== 'needed' || environment.stdin.isTTY !== true) return deleted
-    environment.stderr.write(`${[STILL_NEEDED, ...lines].join('\n')}\n`)
-    if (!(await promptYesNo('Delete it anyway?', environment)))
-      return err(refused('nothing was deleted'))
-    return remove(target, { ...flags, force: true }, session)
+    const { cause } = deleted.error
+    const { stdin, stderr } = session.environment
+    if (stdin.isTTY !== true || (cause !== 'needed' && cause !== OUTDATED_PLAN.kind)) return deleted
+    if (cause !== 'needed') stderr.write(`${OUTDATED_PLAN.detail}\n`)
+    return confirmRemove(target, flags, session)
   }
   const { repository, artifacts, remainingParent, deletion, preview } = deleted.value
   const subject = artifacts === undefined ? target : showCount(artifacts.length, 'artifact')
@@ -74,6 +77,18 @@ export async function remove(target: string, flags: DeleteFlags, session: Sessio
     )
   }
   return ok({ data: deleted.value, text: lines.map(plain).join('\n') })
+}
+
+/** Shows what a delete covers and what needs it, and deletes exactly that if the user agrees. */
+async function confirmRemove(target: string, flags: DeleteFlags, session: Session): CommandOutcome {
+  const { environment } = session
+  const shown = await remove(target, { ...flags, dryRun: true }, session)
+  if (!shown.ok) return shown
+  environment.stderr.write(`${shown.value.text}\n`)
+  if (!(await promptYesNo('Delete it anyway?', environment)))
+    return err(refused('nothing was deleted'))
+  const { plan } = shown.value.data as Preview
+  return remove(target, { ...flags, force: true, plan }, session)
 }
 
 /** Implements `aether trash list`. */

@@ -1,5 +1,10 @@
 import { parse, stringify } from 'smol-toml'
-import { type BlueprintStatus, getBlueprintHistory } from '../../../api-types/blueprints.ts'
+import {
+  applyBlueprint,
+  type BlueprintStatus,
+  getBlueprintHistory,
+} from '../../../api-types/blueprints.ts'
+import { OUTDATED_PLAN } from '../../../base/confirm-plan.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { callApi } from '../../../client/api.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
@@ -8,11 +13,14 @@ import { promptYesNo } from '../../input/prompt.ts'
 import type { Session } from '../../session/session.ts'
 import { fetchBlueprintStatus } from '../blueprint/blueprint-watch.ts'
 
-/** Fails if `aether run` would replace a hand-written blueprint, unless the user confirms that. */
+/**
+ * Fails if `aether run` would replace a hand-written blueprint, unless the user confirms that.
+ * Returns the blueprint's status if the user was asked.
+ */
 export async function confirmReplacement(
   name: string,
   session: Session,
-): Promise<Result<void, Failure>> {
+): Promise<Result<BlueprintStatus | undefined, Failure>> {
   const status = await fetchBlueprintStatus(name, session)
   if (!status.ok) return unlessInaccessible(status.error)
   if (status.value.state === 'deleting') return ok(undefined)
@@ -23,14 +31,36 @@ export async function confirmReplacement(
   if (current && isGenerated(current.text) && hasGeneratedShape(status.value)) return ok(undefined)
   const slices = status.value.slices.map((slice) => slice.name).join(', ')
   const loss = `${name} was applied from a blueprint file, and this command would replace all its settings, routes and slices (${slices})`
-  if (await promptYesNo(`${plain(loss)}. Replace it?`, session.environment)) return ok(undefined)
+  if (await promptYesNo(`${plain(loss)}. Replace it?`, session.environment)) return status
   const next =
     'To keep its settings, edit that file and use aether blueprint apply. To run the jar separately, add --name <name>. To replace it, add --replace.'
   return err(refused(loss, next))
 }
 
+/**
+ * Returns the plan of applying `body`, unless the blueprint has changed since the user saw `shown`.
+ * The question comes before the upload, when there is no plan yet.
+ */
+export async function planReplacement(
+  shown: BlueprintStatus,
+  body: Uint8Array,
+  session: Session,
+): Promise<Result<string | undefined, Failure>> {
+  const planned = await callApi(session.server, applyBlueprint, {
+    query: { 'dry-run': true },
+    body,
+  })
+  if (!planned.ok) return planned
+  const status = await fetchBlueprintStatus(shown.name, session)
+  if (!status.ok) return status
+  const { revision, canary } = status.value
+  const isSame = revision === shown.revision && canary?.revision === shown.canary?.revision
+  if (isSame) return ok(planned.value.plan)
+  return err({ ...refused(OUTDATED_PLAN.detail), cause: OUTDATED_PLAN.kind })
+}
+
 /** A caller cannot replace a blueprint that is absent, or whose history they may not read. */
-function unlessInaccessible(failure: Failure): Result<void, Failure> {
+function unlessInaccessible(failure: Failure): Result<undefined, Failure> {
   return failure.statusCode === 403 || failure.statusCode === 404 ? ok(undefined) : err(failure)
 }
 

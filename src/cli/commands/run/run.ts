@@ -13,7 +13,7 @@ import type { CommandOutcome, Session } from '../../session/session.ts'
 import { applyText } from '../blueprint/blueprint-admin.ts'
 import { fetchBlueprintStatus } from '../blueprint/blueprint-watch.ts'
 import { deploy } from '../deploy/deploy.ts'
-import { confirmReplacement } from './replacement.ts'
+import { confirmReplacement, planReplacement } from './replacement.ts'
 import { applyWithWorkingRoute } from './run-route.ts'
 
 export type RunFlags = {
@@ -66,11 +66,17 @@ export async function run(
     })
     if (!stored.ok) return stored
   }
+  let shown = confirmed.value
   const apply = async (contextPath?: string) => {
     const routed = contextPath ? { ...flags, route: [contextPath], keepPrefix: true } : flags
     const file = blueprintText(program.value, args, routed)
-    const options = { dryRun: false, wait: true, inherit: flags.inherit }
-    return file.ok ? applyText(file.value, options, session) : file
+    if (!file.ok) return file
+    const plan = shown ? await planReplacement(shown, file.value, session) : ok(undefined)
+    if (!plan.ok) return plan
+    // A second apply only corrects the route of the first.
+    shown = undefined
+    const options = { dryRun: false, wait: true, inherit: flags.inherit, plan: plan.value }
+    return applyText(file.value, options, session)
   }
   const hasRouteFlags = flags.route !== undefined || flags.keepPrefix || flags.port === false
   const settings = [...(flags.env ?? []), ...args]

@@ -48,13 +48,14 @@ export function ApplicationPage({ params: { name, tab } }: PageProps<'name' | 't
     const canary = versions.find(({ revision }) => revision === status.canary?.revision)
     return (canary ?? findCurrentVersion(versions, status))?.text ?? ''
   }
+  const isUndone = status?.failure !== undefined && status.failure.revision !== status.revision
   const actions = status && (
     <>
       {isAdministrator && <DeleteButton name={name} />}
       {isAdministrator && status.canary === undefined && (
         <RestartButton name={name} onChange={loading.reload} />
       )}
-      {status.revision > 1 && status.canary === undefined && (
+      {status.revision > 1 && status.canary === undefined && !isUndone && (
         <RollBackButton name={name} onChange={loading.reload} />
       )}
       <ApplyButton text="Update" loadText={loadText} offersCanary onApplied={loading.reload} />

@@ -2,6 +2,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { useLocation } from 'wouter-preact'
 import type { AppliedRevision, SliceChange } from '../../../api-types/blueprints.ts'
 import { queryOf, request } from '../../api/client.ts'
+import { confirmPlan } from '../../api/confirm-plan.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Button } from '../../components/button.tsx'
 import { Dialog } from '../../components/dialog.tsx'
@@ -57,11 +58,11 @@ function ApplyDialog(props: ApplyProps & { readonly onClose: () => void }) {
     const canary = optional('canary')
     // Compare with the checked input, because the user may have typed during the dry run.
     const input = `${canary} ${text}`
-    if (checked?.input !== input) {
-      const plan = await apply(text, { canary, isDryRun: true })
-      return setChecked({ input, plan })
-    }
-    const { name, revision } = await apply(text, { canary, isDryRun: false })
+    const preview = () => apply(text, { canary, 'dry-run': true })
+    const refresh = async () => setChecked({ input, plan: await preview() })
+    if (checked?.input !== input) return refresh()
+    const act = (plan: string | undefined) => apply(text, { canary, plan })
+    const { name, revision } = await confirmPlan(checked.plan, { preview, act, refresh })
     toast(`Applied revision ${revision} of ${name}.`)
     onClose()
     onApplied?.()
@@ -99,11 +100,8 @@ function ApplyDialog(props: ApplyProps & { readonly onClose: () => void }) {
   )
 }
 
-async function apply(
-  body: string,
-  { canary, isDryRun }: { readonly canary: string | undefined; readonly isDryRun: boolean },
-): Promise<AppliedRevision> {
-  const path = `/api/v1/blueprints${queryOf({ canary, 'dry-run': isDryRun })}`
+async function apply(body: string, query: Parameters<typeof queryOf>[0]): Promise<AppliedRevision> {
+  const path = `/api/v1/blueprints${queryOf(query)}`
   const headers = { 'Content-Type': 'application/toml' }
   return (await request(path, { method: 'POST', headers, body })).json()
 }

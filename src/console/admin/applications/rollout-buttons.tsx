@@ -1,53 +1,70 @@
 import { useState } from 'preact/hooks'
 import type { promoteCanary, rollBackBlueprint } from '../../../api-types/blueprints.ts'
+import type { Sent } from '../../../api-types/endpoint.ts'
 import { problemOf } from '../../api/api-error.ts'
 import { call } from '../../api/client.ts'
 import { DialogButton } from '../../components/dialog.tsx'
 import { Checkbox, type FormValues } from '../../components/form.tsx'
 import { toast } from '../../components/toast.tsx'
-import { ConfirmButton } from '../components/confirm-button.tsx'
+import { WarningList } from '../../components/warning-list.tsx'
+import { PlanButton } from '../components/plan-button.tsx'
 
 type RolloutProps = { readonly name: string; readonly onChange: () => void }
 
-function rollBack(name: string, revision?: number, allowBlocked?: true) {
+function rollBack(name: string, body: Sent<typeof rollBackBlueprint, 'body'>) {
   return call<typeof rollBackBlueprint>('POST', '/blueprints/{name}/rollback', {
     params: { name },
-    body: { revision, allowBlocked },
+    body,
   })
 }
 
+type RollBackProps = RolloutProps & { readonly revision?: number; readonly text?: string }
+
 /**
- * Renders a button that rolls back to `revision`, or by default to the previous healthy revision.
+ * Renders a button that rolls back to `revision`. By default it stops the canary, or else returns
+ * to the previous healthy revision.
  */
-export function RollBackButton({
-  name,
-  revision,
-  onChange,
-}: RolloutProps & { readonly revision?: number }) {
+export function RollBackButton({ name, revision, text = 'Roll back', onChange }: RollBackProps) {
   const [isBlocked, setBlocked] = useState(false)
-  const confirm = async (values: FormValues) => {
+  const confirm = async (plan: string | undefined, values: FormValues) => {
     const allowBlocked = values.isChecked('allowBlocked') || undefined
-    const { slices, notes = [] } = await rollBack(name, revision, allowBlocked).catch((cause) => {
+    const { slices } = await rollBack(name, { revision, allowBlocked, plan }).catch((cause) => {
       if (problemOf(cause).kind === 'blocked') setBlocked(true)
       throw cause
     })
     setBlocked(false)
-    const artifacts = slices.map(({ artifact }) => artifact).join(', ')
-    toast([`Rolling back to ${artifacts}.`, ...notes].join(' Note: '))
+    toast(`Rolling back to ${artifactsOf(slices)}.`)
     onChange()
   }
+  const label = `${text} ${revision === undefined ? name : `to revision ${revision}`}`
   return (
-    <ConfirmButton
-      verb="Roll back"
-      subject={revision === undefined ? name : `to revision ${revision}`}
+    <PlanButton
+      text={text}
       kind={revision === undefined ? 'plain' : 'quiet'}
-      fields={isBlocked && <Checkbox name="allowBlocked" label="Run the blocked jars anyway" />}
+      label={text === 'Roll back' ? label : undefined}
+      title={`${label}?`}
+      submit={text}
+      preview={() => rollBack(name, { revision, allowBlocked: true, dryRun: true })}
       onConfirm={confirm}
     >
-      {revision === undefined ? 'The previous healthy version' : `Revision ${revision}`} is applied
-      as a new revision, and replaces the instances gradually.
-    </ConfirmButton>
+      {({ targetRevision, slices, stopsCanary, notes }) => (
+        <>
+          <p class="breakable">
+            Revision {targetRevision} ({artifactsOf(slices)}){' '}
+            {stopsCanary
+              ? 'gets all requests again, and the canary instances stop.'
+              : 'is applied as a new revision, and replaces the instances gradually.'}
+          </p>
+          <WarningList warnings={notes} />
+          {isBlocked && <Checkbox name="allowBlocked" label="Run the blocked jars anyway" />}
+        </>
+      )}
+    </PlanButton>
   )
+}
+
+function artifactsOf(slices: readonly { readonly artifact: string }[]): string {
+  return slices.map(({ artifact }) => artifact).join(', ')
 }
 
 export function CanaryButtons({ name, onChange }: RolloutProps) {
@@ -57,15 +74,7 @@ export function CanaryButtons({ name, onChange }: RolloutProps) {
     )
   return (
     <>
-      <DialogButton
-        text="Stop canary"
-        title={`Stop the canary of ${name}?`}
-        submit="Stop canary"
-        isDangerous
-        onSubmit={() => rollBack(name).then(onChange)}
-      >
-        <p>The canary instances stop, and the current version gets all requests again.</p>
-      </DialogButton>
+      <RollBackButton name={name} text="Stop canary" onChange={onChange} />
       <DialogButton
         text="Promote"
         title={`Promote the canary of ${name}?`}

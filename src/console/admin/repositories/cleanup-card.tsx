@@ -6,6 +6,7 @@ import type { cleanUp } from '../../../api-types/lifecycle.ts'
 import type { changeRepository, Repository } from '../../../api-types/repositories.ts'
 import { TRASH_DAYS } from '../../../api-types/trash-retention.ts'
 import { callRepository } from '../../api/client.ts'
+import { confirmPlan } from '../../api/confirm-plan.ts'
 import { DialogButton } from '../../components/dialog.tsx'
 import { Notice } from '../../components/feedback.tsx'
 import { Form, type FormValues } from '../../components/form.tsx'
@@ -51,8 +52,18 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
     setOutcome({ report, changes: {} })
     onChange()
   }
-  const run = async () => {
-    const report = await callRepository<typeof cleanUp>('clean-up', { repository: name })
+  const run = async (shown: Report) => {
+    const cleanUpWith = (input: object) =>
+      callRepository<typeof cleanUp>('clean-up', { repository: name, ...input })
+    const preview = () => cleanUpWith({ dryRun: true })
+    const report = await confirmPlan(shown, {
+      preview,
+      act: (plan) => cleanUpWith({ plan }),
+      refresh: async () => {
+        setOutcome({ report: await preview(), changes: {} })
+        onChange()
+      },
+    })
     setOutcome({ report, changes: {} })
     onChange()
   }
@@ -87,7 +98,7 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
         title={`Clean up ${name}?`}
         submit="Clean up"
         isDangerous
-        onSubmit={run}
+        onSubmit={() => run(report)}
       >
         <p>
           {!hasOnlyFiles(report) &&

@@ -6,11 +6,11 @@ import { Badge, type Tone } from '../../components/feedback.tsx'
 
 /** Loads a stage with the results of its checks. Does not poll, since the checks are expensive. */
 export function useStage(id: string, checks: StageChecks): Loading<ShownStage> {
-  return useLoad(
-    (signal) => callRepository<typeof showStage>('stage', { id, ...checks }, signal),
-    [id, checks],
-    { keepsPrevious: true },
-  )
+  return useLoad((signal) => loadStage(id, checks, signal), [id, checks], { keepsPrevious: true })
+}
+
+export function loadStage(id: string, checks: StageChecks, signal?: AbortSignal) {
+  return callRepository<typeof showStage>('stage', { id, ...checks }, signal)
 }
 
 const TONES: Readonly<Record<Stage['state'], Tone>> = {

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import type { dropStage, publishStage, ShownStage, StageChecks } from '../../../api-types/stages.ts'
 import { ConfirmButton } from '../../admin/components/confirm-button.tsx'
 import { callRepository } from '../../api/client.ts'
+import { confirmPlan } from '../../api/confirm-plan.ts'
 import { useSession } from '../../api/session.ts'
 import { Button } from '../../components/button.tsx'
 import { CodeBlock } from '../../components/code.tsx'
@@ -15,7 +16,7 @@ import { announceWarnings, WarningList } from '../../components/warning-list.tsx
 import { showBytes, showCount } from '../../format.ts'
 import type { PageProps } from '../../page-route.ts'
 import { CheckFields } from '../check-fields.tsx'
-import { StageState, useStage } from './shown-stage.tsx'
+import { loadStage, StageState, useStage } from './shown-stage.tsx'
 
 export function StagePage({ params: { id } }: PageProps<'id'>) {
   const [checks, setChecks] = useState<StageChecks>({})
@@ -65,7 +66,11 @@ type ActionsProps = StageProps & {
 function Actions({ stage, checks, isChecked, onDone }: ActionsProps) {
   const { id, repository, artifacts, faults } = stage
   const publish = async () => {
-    const published = await callRepository<typeof publishStage>('publish-stage', { id, ...checks })
+    const published = await confirmPlan(stage, {
+      preview: () => loadStage(id, checks),
+      act: (plan) => callRepository<typeof publishStage>('publish-stage', { id, ...checks, plan }),
+      refresh: onDone,
+    })
     announceWarnings(published.warnings)
     toast(`Published ${showCount(published.artifacts.length, 'module')} in ${repository}.`)
     onDone()

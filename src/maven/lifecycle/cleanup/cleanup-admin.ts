@@ -1,5 +1,6 @@
 /** The admin method behind `aether repo cleanup` and `aether repo set --dry-run`. */
 import { cleanUp } from '../../../api-types/lifecycle.ts'
+import { Plan } from '../../../base/plan.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { type AdminMethod, defineAdminMethod } from '../../../slice/index.ts'
@@ -42,21 +43,29 @@ export function cleanupMethod(
         ),
       )
     }
-    const actor = clientActor('cleanup', principal, from)
-    const cause = dryRun ? undefined : newRemovalCause(parts().store, actor)
-    const ran = await runCleanup(parts(), {
+    const hasPlan = dryRun || input.plan !== undefined
+    const plan = hasPlan ? Plan.resume(input.plan, parts().store.reachedMs()) : undefined
+    const options = {
       repository: repository.value,
-      cause,
+      plan,
       isScheduled: false,
       isCancelled: () => signal.aborted,
       onProgress: progress,
-    })
+    }
+    if (plan !== undefined && !dryRun) {
+      const previewed = await runCleanup(parts(), { ...options, cause: undefined })
+      const confirmed = previewed.ok ? plan.confirm(input.plan) : previewed
+      if (!confirmed.ok) return confirmed
+    }
+    const actor = clientActor('cleanup', principal, from)
+    const cause = dryRun ? undefined : newRemovalCause(parts().store, actor)
+    const ran = await runCleanup(parts(), { ...options, cause })
     const report = cause ? await parts().remover.acknowledge(cause, ran) : ran
     if (!report.ok) return report
     const { versions, surplus, expired } = report.value
     const trashedFiles = expired?.isPermanent === false ? expired.files : 0
     const hasRemovals = versions + (surplus?.builds ?? 0) + trashedFiles > 0
     const id = hasRemovals ? cause?.deletion?.id : undefined
-    return ok({ repository: name, dryRun, ...report.value, deletion: id })
+    return ok({ repository: name, dryRun, ...report.value, deletion: id, plan: plan?.id })
   })
 }

@@ -221,8 +221,10 @@ export class Cleanup {
 
   #reportCandidates(): Result<void, never> {
     for (const [artifactDirectory, versions] of this.#candidates.byArtifact) {
-      for (const [version, amount] of versions)
+      for (const [version, amount] of versions) {
+        this.#options.plan?.admit(artifactDirectory, version, amount.files, amount.bytes)
         this.#addToReport(artifactDirectory, version, amount)
+      }
     }
     return ok(undefined)
   }
@@ -246,13 +248,14 @@ export class Cleanup {
   }
 
   async #trimBuilds(): Promise<Result<BuildsReport | undefined, Refusal>> {
-    const { repository, cause, isCancelled, onProgress } = this.#options
+    const { repository, cause, plan, isCancelled, onProgress } = this.#options
     const buildsMax = this.#buildsMax
     if (buildsMax === undefined) return ok(undefined)
     const surplus = new SurplusBuilds(this.#parts, {
       repository,
       buildsMax,
       cause,
+      plan,
       isInUse: (artifact) => this.#rules.inUse.has(artifact),
       reasonToKeep: (...build) => this.#candidates.reasonToKeepBuild(...build),
       onNeeded: (needed) => this.#noteNeeded(needed),
@@ -327,8 +330,11 @@ export class Cleanup {
   ): Promise<Result<boolean, Refusal>> {
     const reason = await this.#rules.reasonToKeep(artifactDirectory, summary, ranking)
     if (!reason.ok) return reason
-    if (reason.value === undefined && !summary.isRestored) return ok(true)
-    const kept = await this.#candidates.keep(artifactDirectory, summary.version)
+    const { version, amount, isRestored } = summary
+    const isPlanned =
+      this.#options.plan?.admit(artifactDirectory, version, amount.files, amount.bytes) ?? true
+    if (reason.value === undefined && !isRestored && isPlanned) return ok(true)
+    const kept = await this.#candidates.keep(artifactDirectory, version)
     return kept.ok ? ok(false) : kept
   }
 

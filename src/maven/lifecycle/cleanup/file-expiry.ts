@@ -1,3 +1,4 @@
+import type { Plan } from '../../../base/plan.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { neededBySites } from '../../bundles/site-needs.ts'
 import type { SiteStoreParts } from '../../bundles/site-store.ts'
@@ -24,6 +25,7 @@ import {
 import { isSbtOrIvyVersion } from '../../store/whole-versions.ts'
 import { isRecent } from '../../write/deploy/replacement.ts'
 import type { RemovalCause } from '../../write/removal.ts'
+import { admitFile } from '../../write/trash/selection.ts'
 import { JarsInUse } from './jars-in-use.ts'
 import type { KeptList } from './kept-list.ts'
 import type { RuleCheckParts } from './rule-check.ts'
@@ -40,6 +42,7 @@ type FileExpiryOptions = {
   readonly cause: RemovalCause | undefined
   readonly isScheduled: boolean
   readonly isCancelled: () => boolean
+  readonly plan?: Plan | undefined
   readonly limits: RuleLimits
   readonly kept: KeptList
   readonly onProgress?: ((progress: { message: string; done: number }) => void) | undefined
@@ -156,9 +159,9 @@ export class FileExpiry {
 
   #reasonByRecord(record: FileRecord): string | undefined {
     const { store, repositories } = this.#parts
-    const { repository, isScheduled } = this.#options
+    const { repository, isScheduled, plan } = this.#options
     const { timeMs, usedMs = 0, origin, imported } = record
-    const nowMs = store.reachedMs()
+    const nowMs = plan?.timeMs ?? store.reachedMs()
     if (repository.type === 'proxy') {
       // The switch for all proxies can change during a run.
       const current = repositories.proxies().find(({ name }) => name === repository.name)
@@ -180,7 +183,8 @@ export class FileExpiry {
 
   async #remove(file: Entry): Promise<Result<unknown, Refusal>> {
     const { store, storage, remover } = this.#parts
-    const { repository, cause } = this.#options
+    const { repository, cause, plan } = this.#options
+    if (!admitFile(plan, file)) return ok(undefined)
     const layout = parseLayout(file.sortKey)
     const stored = store.decode(file)
     if (cause !== undefined) {

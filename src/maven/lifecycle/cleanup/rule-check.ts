@@ -1,4 +1,5 @@
 import { boundedMap } from '../../../base/bounded-map.ts'
+import type { Plan } from '../../../base/plan.ts'
 import { parseDuration } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { formatUtcDate } from '../../../base/timestamp.ts'
@@ -52,6 +53,8 @@ export type RuleCheckOptions = {
    * unless the client's metadata upload has marked the version as complete.
    */
   readonly isScheduled: boolean
+  /** Collects what a dry run would remove, or limits a run to that. */
+  readonly plan?: Plan | undefined
 }
 
 /**
@@ -212,7 +215,7 @@ export class RuleCheck {
       // Assume the value that favours removal until the release is looked up.
       releasedMs: 0,
     }
-    const nowMs = this.#parts.store.reachedMs()
+    const nowMs = this.#options.plan?.timeMs ?? this.#parts.store.reachedMs()
     // Skip the lookups below if the version is kept anyway. They can only add reasons to keep it.
     const reason = reasonToKeep(repository, preliminary, nowMs)
     if (reason !== undefined || isDeploying) return ok(reason ?? 'its deploy may be in progress')

@@ -1,4 +1,5 @@
 import type { Pace } from '../../../base/pace.ts'
+import type { Plan } from '../../../base/plan.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { Needed } from '../../dependencies/stored-needs.ts'
 import { idsOf } from '../../model/artifact-ids.ts'
@@ -31,6 +32,7 @@ export type SurplusBuildsParts = {
 type SurplusBuildsOptions = {
   readonly repository: HostedRepository
   readonly buildsMax: number
+  readonly plan: Plan | undefined
   /** The cause recorded for removed builds. Undefined for a dry run. */
   readonly cause: RemovalCause | undefined
   /**
@@ -92,7 +94,7 @@ export class SurplusBuilds {
   /** Removes the surplus builds of one version. A dry run only counts them. */
   async trim(artifactDirectory: string, version: string): Promise<Result<void, Refusal>> {
     const { store, facts, remover, pace } = this.#parts
-    const { repository, cause } = this.#options
+    const { repository, cause, plan } = this.#options
     await pace.pause()
     const versionFacts = await facts.ofVersion(repository.name, artifactDirectory, version)
     if (!versionFacts.ok) return versionFacts
@@ -108,6 +110,7 @@ export class SurplusBuilds {
     if (!surplus.ok) return surplus
     if (surplus.value.length === 0) return ok(undefined)
     const paths = new Set(surplus.value.map(({ path }) => path))
+    if (plan?.admit([...paths].sort()) === false) return ok(undefined)
     const files = stored.value?.files.filter(({ sortKey }) => paths.has(sortKey)) ?? []
     if (cause !== undefined) {
       const marked = await this.#keepListed(artifactDirectory, version, versionFacts.value, paths)

@@ -1,3 +1,4 @@
+import type { Plan } from '../../../base/plan.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { becomesIncomplete } from '../../model/completeness.ts'
 import type { ArtifactFacts } from '../../model/file-fact.ts'
@@ -41,7 +42,7 @@ import {
 } from '../removal.ts'
 import { directoryOfModule, type Reservations } from '../reservations.ts'
 import { nothingSelected } from './delete-target.ts'
-import { streamSelectedDirectories, streamSelectedFiles } from './selection.ts'
+import { admitFile, streamSelectedDirectories, streamSelectedFiles } from './selection.ts'
 
 export type RemoverParts = {
   readonly store: ArtifactStore
@@ -56,6 +57,8 @@ export type RemoveOptions = {
   readonly cause: RemovalCause
   /** Condition of the delete. Supported only for a single file. */
   readonly precondition?: Precondition | undefined
+  /** Spares a version that has gained a file since this plan was confirmed. */
+  readonly plan?: Plan | undefined
   /** Callback that runs after each removed version. */
   readonly onRemoved?: (() => void) | undefined
 }
@@ -109,6 +112,7 @@ export class Remover {
     if (!found.ok) return found
     const [file] = found.value
     if (file !== undefined) {
+      if (!admitFile(options.plan, file)) return ok(NOTHING_REMOVED)
       const { precondition } = options
       if (precondition !== undefined) {
         const allowed = checkPrecondition(precondition, decodeRecord(file.value))
@@ -208,6 +212,7 @@ export class Remover {
     let total = NOTHING_REMOVED
     const done = await forEachConcurrently(versions, async (whole) => {
       if (options.precondition !== undefined) return err(preconditionUnsupported())
+      if (!whole.files.every((file) => admitFile(options.plan, file))) return ok(undefined)
       // Remove the files that define the version last, so that a retried delete still finds the
       // rest.
       for (const part of partsOfVersion(artifactDirectory, whole).toReversed()) {

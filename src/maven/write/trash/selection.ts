@@ -1,5 +1,6 @@
 /** Finds the files that a selector covers, for a delete, its preview and its checks. */
 
+import type { Plan } from '../../../base/plan.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import { parseLayout } from '../../model/layout.ts'
 import type { Refusal } from '../../model/refusal.ts'
@@ -7,7 +8,8 @@ import { type PathSelector, parentOf, type Selector } from '../../model/selector
 import { isInGroup, versionsAt } from '../../model/version-membership.ts'
 import { readEntries } from '../../store/entry-move.ts'
 import { type ArtifactKey, partitionKeyOf } from '../../store/partition-key.ts'
-import type { ArtifactStore } from '../../store/store.ts'
+import { decodeRecord } from '../../store/record.ts'
+import type { ArtifactStore, Entry } from '../../store/store.ts'
 import {
   firstOf,
   looseFilesOf,
@@ -22,6 +24,11 @@ import { streamWholeVersions, type VersionSources } from '../../store/whole-vers
 export type SelectedFiles = VersionFiles & {
   readonly artifactDirectory: string
   readonly isOneFile?: true
+}
+
+/** Identifies a file by its content, since its record also changes when it is used. */
+export function admitFile(plan: Plan | undefined, { sortKey, value }: Entry): boolean {
+  return plan?.admit(sortKey, decodeRecord(value).sums.sha256) ?? true
 }
 
 /** Yields all files that a delete of the selector removes. */

@@ -8,6 +8,7 @@ import {
   restoreFromTrash,
 } from '../../../api-types/lifecycle.ts'
 import { bytesToFree } from '../../../base/disk-shortage.ts'
+import { Plan } from '../../../base/plan.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import {
   type Action,
@@ -113,19 +114,24 @@ async function remove(
     unchecked,
     warnings: allWarnings.length > 0 ? allWarnings : undefined,
   }
-  if (input.dryRun) {
-    const counted = await previewDelete(parts, found.value)
+  const hasPlan = input.dryRun || input.plan !== undefined
+  const plan = hasPlan ? Plan.of(repository.name, objections.toSorted()) : undefined
+  if (plan !== undefined) {
+    const counted = await previewDelete(parts, found.value, plan)
     if (!counted.ok) return acknowledgeMissing(parts, counted)
-    return ok({ ...target, ...counted.value, purgedFiles: input.purge ? counted.value.files : 0 })
+    const purgedFiles = input.purge ? counted.value.files : 0
+    if (input.dryRun) return ok({ ...target, ...counted.value, purgedFiles, plan: plan.id })
+    const confirmed = plan.confirm(input.plan)
+    if (!confirmed.ok) return confirmed
   }
   const cause = newRemovalCause(
     parts.store,
     clientActor(input.purge ? 'purge' : 'delete', principal, from),
   )
-  const onRemoved = progressCounter(progress, 'deleting versions')
+  const options = { cause, plan, onRemoved: progressCounter(progress, 'deleting versions') }
   let total = NOTHING_REMOVED
   for (const selector of selectors) {
-    const removed = await parts.remover.removeSelected(repository, selector, { cause, onRemoved })
+    const removed = await parts.remover.removeSelected(repository, selector, options)
     if (!removed.ok) return parts.remover.acknowledge<never>(cause, removed)
     total = addRemoved(total, removed.value)
   }
@@ -164,9 +170,8 @@ async function list(
   input: z.output<typeof listTrash.input>,
   call: AdminCall,
 ) {
-  const matches = buildItemFilter(parts, input, call.principal, 'read')
-  if (!matches.ok) return matches
-  const listed = await parts.trash.list(matches.value, input.limit)
+  const plan = new Plan()
+  const listed = await listInto(plan, parts, input, call.principal)
   if (!listed.ok) return listed
   const items = listed.value.latest.map((item) => {
     const { repository, files, bytes } = item
@@ -174,7 +179,23 @@ async function list(
     const times = { deletedMs: timeMs, expiresMs: expiryMsOf(item.deletion) }
     return { name: itemName(item), repository, files, bytes, deletion: id, cause, by, ...times }
   })
-  return ok({ items, total: listed.value.total })
+  return ok({ items, total: listed.value.total, plan: plan.id })
+}
+
+/** Lists the items that the principal may see, and adds all of them to `plan`. */
+async function listInto(
+  plan: Plan,
+  parts: TrashAdminParts,
+  input: z.output<typeof listTrash.input>,
+  principal: Principal,
+) {
+  const matches = buildItemFilter(parts, input, principal, 'read')
+  if (!matches.ok) return matches
+  return parts.trash.list((item) => matches.value(item) && admitItem(plan, item), input.limit)
+}
+
+function admitItem(plan: Plan | undefined, { deletion, repository, path }: TrashItem): boolean {
+  return plan?.admit(deletion.id, repository, path) ?? true
 }
 
 async function restore(
@@ -260,8 +281,15 @@ async function purge(
   }
   const matches = buildItemFilter(parts, input, principal, 'delete')
   if (!matches.ok) return matches
+  const plan = input.plan === undefined ? undefined : new Plan()
+  if (plan !== undefined) {
+    const listed = await listInto(plan, parts, { ...input, limit: 1 }, principal)
+    const confirmed = listed.ok ? plan.confirm(input.plan) : listed
+    if (!confirmed.ok) return confirmed
+  }
+  const isPurged = (item: TrashItem) => matches.value(item) && admitItem(plan, item)
   const done = { files: 0, bytes: 0 }
-  const purged = await parts.trash.purge(matches.value, ({ files, bytes }) => {
+  const purged = await parts.trash.purge(isPurged, ({ files, bytes }) => {
     done.files += files
     done.bytes += bytes
     progress({ message: 'purging files', done: done.files })

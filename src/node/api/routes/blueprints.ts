@@ -125,13 +125,18 @@ function changeRoutes(platform: Platform, access: AccessControl): Route[] {
     route(applyBlueprint, async ({ query, exchange }) => {
       const file = await readBytes(exchange, BLUEPRINT_BYTES_MAX)
       if (!file.ok) return file
-      const { 'dry-run': isDryRun = false, canary: percent, inherit: inherits = false } = query
+      const {
+        'dry-run': isDryRun = false,
+        canary: percent,
+        inherit: inherits = false,
+        plan,
+      } = query
       const keepAlive = setInterval(
         () => exchange.response.writeProcessing(),
         PROCESSING_INTERVAL_MS,
       )
       const applied = await deployments
-        .apply(file.value, authorOf(exchange), { isDryRun, percent, inherits, rightsOn })
+        .apply(file.value, authorOf(exchange), { isDryRun, percent, inherits, rightsOn, plan })
         .finally(() => clearInterval(keepAlive))
       if (!applied.ok) return fromPlatform(applied)
       const { changes, superfluous, settings, classPaths, isUnchanged, startedTask } = applied.value
@@ -145,6 +150,7 @@ function changeRoutes(platform: Platform, access: AccessControl): Route[] {
         ...summaryOf(applied.value),
         changes,
         superfluous,
+        plan: applied.value.plan,
         routeWarnings: applied.value.routeWarnings,
         settings,
         classPaths,
@@ -172,13 +178,14 @@ function changeRoutes(platform: Platform, access: AccessControl): Route[] {
     route(rollBackBlueprint, async ({ params, body, exchange }) => {
       const result = await deployments.rollback(params.name, body, authorOf(exchange))
       if (!result.ok) return fromPlatform(result)
-      const { targetRevision, notes } = result.value
-      return ok({ ...summaryOf(result.value), targetRevision, notes })
+      const { targetRevision, notes, stopsCanary, plan } = result.value
+      if (body.dryRun) exchange.response.statusCode = 200
+      return ok({ ...summaryOf(result.value), targetRevision, notes, stopsCanary, plan })
     }),
   ]
 }
 
-function operationRoutes({ operations }: Platform): Route[] {
+function operationRoutes({ operations, state }: Platform): Route[] {
   return [
     route(restartBlueprint, async ({ params: { name }, body: { slice }, audit }) => {
       const restarted = await operations.restart(name, slice)
@@ -187,8 +194,11 @@ function operationRoutes({ operations }: Platform): Route[] {
     }),
 
     route(scaleBlueprint, async ({ params: { name }, body: { slice, instances }, audit }) => {
+      const slices = state.records.blueprints.get(name)?.record.desired.slices
+      const before = slices?.find((it) => it.name === slice)?.instances
       const scaled = await operations.scale(name, slice, instances)
-      if (scaled.ok) await audit(`blueprint ${name}`, { detail: `${slice} to ${instances}` })
+      const detail = `${slice} to ${instances}, from ${before}`
+      if (scaled.ok) await audit(`blueprint ${name}`, { detail })
       return toSummaryReply(scaled)
     }),
   ]
