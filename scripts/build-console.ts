@@ -27,6 +27,8 @@ export async function buildConsole(root: string, { entry = SCRIPT, isDevelopment
     metafile: true,
     format: 'esm',
     target: BROWSERS,
+    // Browsers have their own tables of encodings.
+    alias: { '@exodus/bytes/encoding-lite.js': '@exodus/bytes/encoding-browser.js' },
     // Repeated from tsconfig.json, which esbuild ignores when Aether is installed in node_modules.
     jsx: 'automatic',
     jsxImportSource: 'preact',

@@ -165,7 +165,7 @@ export async function aether(args: readonly string[], options: RunOptions = {}):
 }
 
 function streamOf(stdin: RunOptions['stdin']): Readable {
-  return typeof stdin === 'object' ? stdin : Readable.from(stdin === undefined ? [] : [stdin])
+  return stdin instanceof Readable ? stdin : Readable.from(stdin === undefined ? [] : [stdin])
 }
 
 function collector(onText?: (text: string) => void): { stream: Writable; text(): string } {

@@ -27,7 +27,8 @@ test('a form sends only what was changed, so a rounded size stays exact', () => 
     snapshotBuildsMax: 3,
     adminOnly: true,
   }
-  const entered = { versions: 'any', quota: '1.1 GB', snapshotBuildsMax: '', adminOnly: '' }
+  const switches = { adminOnly: '', readOnly: '' }
+  const entered = { versions: 'any', quota: '1.1 GB', snapshotBuildsMax: '', ...switches }
   expect(
     changesOf(formSettings('hosted', 'add', 'edit'), repository, (name) => entered[name]),
   ).toEqual({

@@ -99,9 +99,9 @@ test.each([
   expect((await compare(typesOf(before), typesOf(after))).java).toEqual(expected)
 })
 
-test('the headline counts each answer, also for a server that sends none', () => {
-  const statuses = ['affected', 'unaffected', 'not-checked', 'unaffected', 'unaffected']
-  const releases = statuses.map((status, index) => ({ dependent: `d${index}`, status }))
+test('the headline counts each answer', () => {
+  const answers = ['would-break', 'may-break', 'not-checked', 'links', 'links']
+  const releases = answers.map((answer, index) => ({ dependent: `d${index}`, answer }))
   const dependents = { releases, thirdParty: [{ dependents: ['d0', 'd1'] }] }
   expect(verdictOf({ to: '2', isFromUsed: true, dependents }).headline).toBe(
     'With the upgrade to 2, 1 of 5 applications would break, 1 may break in a library, 1 was not checked, and 2 link.',

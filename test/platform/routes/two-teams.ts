@@ -27,6 +27,7 @@ const NO_REPORTS = {
   hosts: () => [HOST],
   nodes: () => new Map(),
   instances: () => [],
+  whyNoReleaseTokens: async () => undefined,
 }
 
 /** Returns the line of `[routing]` for a pattern. A string is a line already. */

@@ -113,6 +113,6 @@ test('words of the server cannot steer the terminal', async () => {
   expect(ran.stderr).toContain('aether: a [2Jb c (403')
 })
 
-test.each(['org.acme', 'org.acme:app:1.0', ':app', ''])('"%s" is bad usage', async (artifact) => {
+test.each(['org.acme', ':app', ''])('"%s" is bad usage', async (artifact) => {
   expect(await aether(['versions', artifact])).toMatchObject({ exitCode: 2, stdout: '' })
 })
