@@ -109,7 +109,15 @@ export class Platform {
     this.#peers = peers
     this.statusReports = statusReports
     this.jars = new JarFiles(blobs, join(directory, 'jars'))
-    this.logs = new InstanceLogs({ directory, peers, others: () => this.#otherUpNodes() })
+    this.logs = new InstanceLogs({
+      directory,
+      peers,
+      others: () => this.#otherUpNodes(),
+      absent: () =>
+        members
+          .status()
+          .members.flatMap(({ id, state }) => (id === self || state === 'up' ? [] : id)),
+    })
     this.history = new PlatformHistory(map, newRequestId)
     this.maps = new SliceMaps(map, newRequestId)
     this.secrets = new Secrets({ control, state, newRequestId })

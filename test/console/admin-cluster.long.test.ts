@@ -1,7 +1,11 @@
 /** Three real nodes in a browser: their figures, a lost node, and a node that joins and leaves. */
+
 import { randomBytes } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { Actor } from '../node/access/fixture.ts'
+import { moduleJarOf } from '../support/fixture/jar.ts'
 import { Arena } from '../system/nemesis/arena.ts'
 import { rows, submit } from './admin-fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
@@ -56,6 +60,32 @@ test('any node has the requests of all nodes, and shows when one is lost', async
   await arena.node('n2').kill()
   await see(page, 'Start n2 or n3')
   await checkPage(page, 'cluster-no-quorum')
+})
+
+test('the logs name a node that is down, also when it stops while they are open', async () => {
+  const admin = adminAt('n1')
+  await arena.until('n1', ({ members }) => members.every(({ state }) => state === 'up'))
+  writeFileSync(
+    join(admin.home, 'web.jar'),
+    await moduleJarOf('export default () => new Response()'),
+  )
+  writeFileSync(
+    join(admin.home, 'shop.toml'),
+    '[blueprint]\nname = "shop"\nmin_healthy_time = 0\n[slices]\n"com.acme:web:1" = 1',
+  )
+  await admin.ok('deploy web.jar --group com.acme --artifact web --version 1')
+  await admin.ok('blueprint apply shop.toml')
+  await admin.ok('blueprint scale shop web 0')
+  const options = { token: admin.token, refusals: [503] }
+  const page = await openConsole(admin.url, '/applications/shop/logs', options)
+  await page.getByRole('log').or(page.getByText('No output yet')).waitFor()
+  await arena.node('n3').kill()
+  const notice = 'No response from n3, so any output on that node is missing'
+  await see(page, notice)
+  await arena.until('n1', ({ members }) => members.some(({ state }) => state === 'down'))
+  await page.reload()
+  await see(page, notice)
+  expect(await admin.ok('logs shop')).toContain(notice)
 })
 
 test('adds a node that waits, shows the moves, and drains it', async () => {

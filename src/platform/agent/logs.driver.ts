@@ -18,6 +18,8 @@ export type LogsOptions = {
   readonly peers: PlatformPeers
   /** Returns the other nodes that are up. */
   readonly others: () => readonly NodeId[]
+  /** Returns the other members, which are not asked. */
+  readonly absent: () => readonly NodeId[]
   readonly omitsServices?: boolean
 }
 
@@ -70,18 +72,16 @@ export class InstanceLogs {
     return (await this.gather(owner, count)).lines
   }
 
-  /**
-   * Returns the last lines from all nodes, and in `silent` the nodes that are up but did not
-   * respond.
-   */
+  /** Returns the last lines from all nodes, and a notice for each node that did not respond. */
   async gather(owner: string, count: number, sinceMs?: number) {
     const sources = this.#sources()
     const responses = await Promise.all(sources.map(({ read }) => read(owner, count)))
     const lines = sortByTime(responses.flatMap((response) => response ?? []))
     const silentSources = sources.filter((_, index) => responses[index] === undefined)
+    const silent = [...this.#options.absent(), ...silentSources.flatMap(({ node }) => node ?? [])]
     return {
       lines: newestSince(lines, count, sinceMs),
-      silent: silentSources.flatMap(({ node }) => node ?? []),
+      notices: silent.map((node) => silenceNotice(owner, node)),
     }
   }
 
@@ -105,7 +105,7 @@ export class InstanceLogs {
     )
   }
 
-  /** Yields the last lines, then all new lines until `signal` aborts. */
+  /** Yields the last lines, then new lines and notices of silent nodes, until `signal` aborts. */
   async *follow(
     owner: string,
     count: number,
@@ -114,13 +114,16 @@ export class InstanceLogs {
   ): AsyncGenerator<InstanceLine> {
     /** Timestamp of the last line read from each node. */
     const cursorsMs = new Map<NodeId | undefined, number>()
+    let reported = new Set<NodeId>()
     while (!signal.aborted) {
+      const silent = new Set(this.#options.absent())
       const isFirst = cursorsMs.size === 0
       const reads = this.#sources().map(async ({ node, read }) => {
         const afterMs = cursorsMs.get(node)
         // Request at least one line, whose timestamp is the cursor for the next poll.
         const limit = afterMs === undefined ? Math.max(count, 1) : LINES_PER_POLL_MAX
         const lines = await read(owner, limit, afterMs ?? 0)
+        if (lines === undefined && node !== undefined) silent.add(node)
         if (lines === undefined) return []
         const previousCursorMs = afterMs ?? 0
         cursorsMs.set(node, lines.at(-1)?.timeMs ?? previousCursorMs)
@@ -130,6 +133,8 @@ export class InstanceLogs {
       yield* isFirst
         ? newestSince(lines, count, sinceMs)
         : lines.filter(({ timeMs }) => timeMs >= (sinceMs ?? 0))
+      for (const node of silent) if (!reported.has(node)) yield silenceNotice(owner, node)
+      reported = silent
       await sleep(POLL_MS, undefined, { signal }).catch(() => undefined)
     }
   }
@@ -164,6 +169,12 @@ type Source = {
     count: number,
     afterMs?: number,
   ) => Promise<readonly InstanceLine[] | undefined>
+}
+
+/** Any node may have output of `owner`, since instances leave their logs behind when they move. */
+function silenceNotice(owner: string, node: NodeId): InstanceLine {
+  const text = `No response from ${node}, so any output on that node is missing`
+  return { instance: owner, timeMs: Date.now(), stream: 'aether', text }
 }
 
 /** Lists the logs that the runner of `directory` has written. */

@@ -34,40 +34,21 @@ export function logRoutes(platform: Platform, authenticator: Authenticator): Rou
       const count = lineCount(query.lines, sinceMs)
       const gathered = query.follow ? undefined : await logs.gather(owner, count, sinceMs)
       const lines = gathered?.lines ?? []
-      const unreachableNodes = gathered?.silent ?? []
       // A deleted blueprint can still have logs, so its existence matters only if there are none.
       const hasLogs = lines.length > 0 || (await logs.last(owner, 1)).length > 0
       const refusal = hasLogs ? undefined : checkExists(platform, principal, name, query.slice)
       if (refusal !== undefined) return refusal
       response.writeHead(200, JSON_LINES_HEADERS)
-      const notices = missingOutputNotices(platform, owner, unreachableNodes)
-      response.write(notices.map(jsonLine).join(''))
       if (query.follow && request.method !== 'HEAD') {
         closeWhenUnauthorized(authenticator, exchange, (current) =>
           isAllowed(current, isAdministrator ? 'administer' : 'view', { name }),
         )
         await follow(response, platform, (signal) => logs.follow(owner, count, signal, sinceMs))
       }
-      response.end(lines.map(jsonLine).join(''))
+      response.end([...lines, ...(gathered?.notices ?? [])].map(jsonLine).join(''))
       return undefined
     }),
   ]
-}
-
-/** Returns a notice for each instance on an unreachable node, so that missing output is visible. */
-function missingOutputNotices(
-  platform: Platform,
-  owner: string,
-  unreachableNodes: readonly string[],
-): LogLine[] {
-  return platform
-    .instances()
-    .filter(({ id }) => id === owner || id.startsWith(`${owner}.`))
-    .filter(({ node, state }) => state === 'lost' || unreachableNodes.includes(node))
-    .map(({ id, node }) => {
-      const text = `this instance's output is missing because ${node} is not responding`
-      return { instance: id, timeMs: Date.now(), stream: 'aether', text }
-    })
 }
 
 /** Returns how many lines to send. With `sinceMs`, the default is as many as a response allows. */
