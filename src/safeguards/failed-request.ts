@@ -59,11 +59,24 @@ const FAILURE = new RegExp(
   `(?:(?:${BEFORE_COORDINATES}) '?|${CACHED_FAILURE.source})${COORDINATES.source}`,
 )
 
-const FAILED_URL = /Could not (?:GET|HEAD|PUT|get resource) '/
+/** Matches Gradle's and sbt's failures that name a file only by its URL. */
+const FAILED_URL = /Could not (?:GET|HEAD|PUT|get resource) '|Could not find \S+ \(|\[error\]/
 const ANY_URL = /https?:\/\/[^\s'"()<>]+/
 const REPOSITORY_PATH = /\/repository\/([\w-]+)\/?(.*)/
-const DEPLOY = /Failed to deploy|Failed to publish|Could not PUT/
-const STATUS = /(?:status(?: code)?|return code is):? ([45]\d\d)\b|\(([45]\d\d)\)/i
+const DEPLOY =
+  /Failed to deploy|Failed to publish|Could not PUT|maven-deploy-plugin:\S+ \(\S+\) on project|\((?:\S+ \/ )?publish\)/
+const STATUS =
+  /(?:status(?: code)?|return code is|response code)(?::? |=)([45]\d\d)\b|\(([45]\d\d)\)/i
+
+/** The statuses that build tools put into words. */
+const WORDED_STATUSES = [
+  [401, /unauthorized: http/],
+  [403, /forbidden: http/],
+  [404, /Could not find|Failure to find|was not found in|(?:not found|NotFoundException): http/],
+] as const
+
+/** Matches the start of Maven's and Gradle's general advice, which links to their manuals. */
+const ADVICE = /\[Help 1\]|\* Try:/
 
 /** Match the server's reasons for a 403. A build's log has only their text. */
 const DENIED_TOKEN = /the token '(\S{1,262})' (?:has no permission|may not|is not allowed)/i
@@ -83,7 +96,7 @@ export function readFailedRequest(pasted: string): FailedRequest | undefined {
   const text = pasted.replace(COLOUR, '').trim()
   const failure = FAILURE.exec(text)
   const failureIndex = failure?.index ?? Math.max(0, text.search(FAILED_URL))
-  const rest = text.slice(failureIndex)
+  const [rest = ''] = text.slice(failureIndex).split(ADVICE, 1)
   const urlText = findUrl(rest)
   const url = URL.canParse(urlText) ? new URL(urlText) : undefined
   const [, repository, path = ''] = REPOSITORY_PATH.exec(url?.pathname ?? '') ?? []
@@ -107,7 +120,7 @@ function findDenied(text: string): DeniedSender | undefined {
 
 function findStatus(text: string): number | undefined {
   const match = STATUS.exec(text)
-  if (match === null) return undefined
+  if (match === null) return WORDED_STATUSES.find(([, words]) => words.test(text))?.[0]
   const [, labeledStatus, parenthesizedStatus] = match
   return Number(labeledStatus ?? parenthesizedStatus)
 }

@@ -1,11 +1,14 @@
 /**
  * Builds the reasons that `aether why` and the console show for a version, decisive reason first.
  */
+
 import type { BrowseEntry } from '../api-types/catalog.ts'
 import type { Infer } from '../api-types/endpoint.ts'
 import type { listTrash } from '../api-types/lifecycle.ts'
 import type { ArtifactSource } from '../api-types/repositories.ts'
 import { formatUtcMinute } from '../base/timestamp.ts'
+import { readLayout } from '../maven/model/index.ts'
+import type { FailedRequest } from './failed-request.ts'
 
 export type Deletion = Infer<typeof listTrash.output>['items'][number]
 
@@ -14,17 +17,22 @@ export type WhyFacts = {
   /** Trash entries for the version. */
   readonly deletions: readonly Deletion[]
   /** Files in the version's directory, across all repositories that the caller may read. */
-  readonly files: readonly Pick<BrowseEntry, 'repositories'>[]
+  readonly files: readonly Pick<BrowseEntry, 'repositories' | 'path'>[]
+  readonly request?: Pick<FailedRequest, 'path' | 'status'> | undefined
 }
 
 export type Reason = { readonly text: string } & (
-  | { readonly kind: 'blocked' | 'refused' | 'found' | 'missing' | 'elsewhere' }
+  | { readonly kind: 'blocked' | 'refused' | 'found' | 'missing' | 'elsewhere' | 'hidden' }
   | { readonly kind: 'deleted'; readonly deletion: Deletion }
   | { readonly kind: 'failed'; readonly repository: string }
   | { readonly kind: 'skipped'; readonly remedy: string | undefined }
 )
 
-export function reasonsFor({ source, deletions, files }: WhyFacts): readonly Reason[] {
+/** The most entries that `browse` returns at once. A SNAPSHOT has files for each of its builds. */
+export const FILES_MAX = 1_000
+
+export function reasonsFor(facts: WhyFacts): readonly Reason[] {
+  const { source, deletions, files } = facts
   const { blocked, refused, found, errors = [] } = source
   const reasons: Reason[] = []
   if (blocked !== undefined) {
@@ -34,7 +42,7 @@ export function reasonsFor({ source, deletions, files }: WhyFacts): readonly Rea
   if (refused !== undefined) reasons.push({ kind: 'refused', text: refused })
   if (found === undefined) {
     reasons.push(...deletions.map(deletionReason), ...elsewhereReasons(source, files))
-  }
+  } else if (reasons.length === 0) reasons.push(...fileReasons(facts))
   const isDeletedOrElsewhere = reasons.some(
     ({ kind }) => kind === 'deleted' || kind === 'elsewhere',
   )
@@ -86,6 +94,34 @@ function originReason(source: ArtifactSource): Reason {
   const how = url === undefined ? `deployed by ${publisher}` : `fetched from ${url}`
   const text = `${artifact} comes from ${repository}: ${how} on ${showUtc(timeMs)}.`
   return { kind: 'found', text }
+}
+
+/** Explains why a build got no file from a version that exists. */
+function fileReasons({ source, files, request = {} }: WhyFacts): readonly Reason[] {
+  const { artifact, found } = source
+  const wanted = fileKindOf(request.path ?? '')
+  const stored = new Set(files.flatMap(({ path }) => fileKindOf(path) ?? []))
+  const isComplete = files.length > 0 && files.length < FILES_MAX
+  if (wanted !== undefined && isComplete && !stored.has(wanted)) {
+    const lack = found?.url === undefined ? 'has no' : 'has no cached'
+    const text = `${artifact} ${lack} file of type ${wanted}. It has: ${[...stored].join(', ')}.`
+    return [{ kind: 'missing', text }]
+  }
+  if (request.status === 401 || request.status === 403) {
+    const text = `${artifact} is there and not blocked, but the build got ${request.status}. Check its token.`
+    return [{ kind: 'hidden', text }]
+  }
+  if (request.status !== 404) return []
+  const text = `${artifact} is there now, but the build did not find it. Either the build's token may not read it, or the build ran or cached its result before it was there (run Maven with -U).`
+  return [{ kind: 'hidden', text }]
+}
+
+/** Returns a file's extension and classifier, which all builds of a SNAPSHOT share. */
+function fileKindOf(path: string): string | undefined {
+  const layout = readLayout(path)
+  if (layout.kind !== 'artifact') return undefined
+  const { extension, classifier } = layout.coordinates
+  return classifier ? `${extension} with classifier ${classifier}` : extension
 }
 
 function elsewhereReasons(source: ArtifactSource, files: WhyFacts['files']): readonly Reason[] {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { readFailedRequest } from '../../src/safeguards/failed-request.ts'
+import { buildLogs } from '../support/fixture/build-logs.ts'
 
 const PUBLIC = 'https://repo.test/aether/repository/public'
 const APP = { groupId: 'com.acme', artifactId: 'app' }
@@ -76,4 +77,23 @@ test.each([
   `${PUBLIC}/%E0%A4%A`,
 ])('finds no artifact in "%s"', (text) => {
   expect(readFailedRequest(text)).toBeUndefined()
+})
+
+const SDK = { artifactId: 'sdk', version: '1.0', repository: 'public', isDeploy: false }
+
+const REQUESTS = {
+  blocked: { ...SDK, artifactId: 'old', status: 403, denied: undefined },
+  'denied-token': { ...SDK, status: 403, denied: { name: 'narrow' } },
+  'failed-range': { artifactId: 'sdk', isDeploy: false },
+  'limited-token': { ...SDK, status: 404 },
+  'missing-classifier': { ...SDK, path: 'com/acme/sdk/1.0/sdk-1.0-linux.jar' },
+  'missing-type': { ...SDK, path: 'com/acme/sdk/1.0/sdk-1.0.zip' },
+  'misspelt-repository': { ...APP, repository: 'maven-relases', isDeploy: true, status: 404 },
+  'snapshot-401': { ...APP, version: '1-SNAPSHOT', isDeploy: true, status: 401 },
+}
+
+test.each(buildLogs())('reads the real log $name', ({ cause, text }) => {
+  const request = readFailedRequest(text)
+  expect(request).toMatchObject(REQUESTS[cause])
+  expect(request.host ?? 'repo.test').toBe('repo.test')
 })

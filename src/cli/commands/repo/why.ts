@@ -10,7 +10,7 @@ import { plain } from '../../../client/plain.ts'
 import type { Server } from '../../../client/server.ts'
 import { formatGav } from '../../../maven/index.ts'
 import { readFailedRequest } from '../../../safeguards/failed-request.ts'
-import { type Reason, reasonsFor, versionDirectory } from '../../../safeguards/why.ts'
+import { FILES_MAX, type Reason, reasonsFor, versionDirectory } from '../../../safeguards/why.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 
 const COORDINATES = /^[^:/]+:[^:/]+:[^:/]+$/
@@ -32,8 +32,8 @@ export async function why(
   const input = { artifact, repository, withErrors: true }
   const source = await callRepository(server, explainArtifact, input)
   if (!source.ok) return source
-  const traces = source.value.found === undefined ? await findTraces(artifact, server) : NO_TRACES
-  const lines = reasonsFor({ ...traces, source: source.value }).map(formatReason)
+  const traces = await findTraces(artifact, server)
+  const lines = reasonsFor({ ...traces, source: source.value, request }).map(formatReason)
   return ok({ data: source.value, text: lines.map(plain).join('\n') })
 }
 
@@ -50,13 +50,11 @@ export async function refresh(artifact: string, { server }: Session): CommandOut
   return ok({ data: done.value, text })
 }
 
-const NO_TRACES = { deletions: [], files: [] }
-
-/** Looks for a missing version in the trash and in other repositories. Read errors are ignored. */
+/** Looks for the version's files in the trash and in all repositories. Read errors are ignored. */
 async function findTraces(artifact: string, server: Server) {
   const [trash, listing] = await Promise.all([
     callRepository(server, listTrash, { target: artifact, limit: 1 }),
-    callRepository(server, browse, { path: versionDirectory(artifact) }),
+    callRepository(server, browse, { path: versionDirectory(artifact), limit: FILES_MAX }),
   ])
   return {
     deletions: trash.ok ? trash.value.items : [],

@@ -45,8 +45,8 @@ function DeployAccess({ request }: Props) {
   const { repository = isSnapshot(version) ? 'snapshots' : 'releases' } = request
   const { name, may } = useSession()
   const needed = { action: 'deploy', repository, groupId } as const
-  if (status !== undefined && status !== 403) return <DeployFailure request={request} />
-  if (!may('deploy', { repository, groupId, artifactId })) {
+  const mayBeDenied = status === undefined || status === 403
+  if (mayBeDenied && !may('deploy', { repository, groupId, artifactId })) {
     return (
       <strong>
         {name} has no permission to {describePermission(needed)}. Ask an administrator for a grant.
@@ -54,17 +54,13 @@ function DeployAccess({ request }: Props) {
     )
   }
   return (
-    <>
-      <strong>
-        You may {describePermission(needed)}.{' '}
-        {status === 403 && 'The build probably uses a token with fewer permissions.'}
-      </strong>
-      <LimitedTokens needed={needed} />
-    </>
+    <DeployFailure request={request}>
+      {status === 403 && <LimitedTokens needed={needed} />}
+    </DeployFailure>
   )
 }
 
-function ReadAccess({ request: { groupId, artifactId, status } }: Props) {
+function ReadAccess({ request: { groupId, artifactId } }: Props) {
   const { name, may, maySomewhere } = useSession()
   const target = { groupId, artifactId }
   if (!maySomewhere('read', target)) {
@@ -74,15 +70,11 @@ function ReadAccess({ request: { groupId, artifactId, status } }: Props) {
       </strong>
     )
   }
+  if (may('read', target)) return null
   return (
-    <>
-      {!may('read', target) && (
-        <p>
-          {name} may read {groupId} only in some repositories. Files in the others are not found.
-        </p>
-      )}
-      {status === 403 && <LimitedTokens needed={{ action: 'read', groupId }} />}
-    </>
+    <p>
+      {name} may read {groupId} only in some repositories. Files in the others are not found.
+    </p>
   )
 }
 
@@ -90,7 +82,7 @@ function ReadAccess({ request: { groupId, artifactId, status } }: Props) {
  * Lists each of the user's tokens whose scope would deny the request, because the console cannot
  * know which token the build sent.
  */
-function LimitedTokens({ needed }: { readonly needed: Permission }) {
+export function LimitedTokens({ needed }: { readonly needed: Permission }) {
   const { me, may } = useSession()
   const isUser = me.loginToken !== undefined
   const { value, problem } = useLoad(
@@ -110,7 +102,10 @@ function LimitedTokens({ needed }: { readonly needed: Permission }) {
       <ProblemNotice problem={problem} />
       {limits.length > 0 && (
         <div class="advice">
-          <span>{limits.join(' ')}</span>
+          <span>
+            The log does not say which token the build used, so check whether it is one of these.{' '}
+            {limits.join(' ')}
+          </span>
           <TokensButton />
         </div>
       )}

@@ -1,31 +1,41 @@
-/** Explains a deploy that failed for a reason other than permissions. */
+/** Explains a deploy that failed although the user may deploy. */
+import type { ComponentChildren } from 'preact'
 import { Link } from 'wouter-preact'
 import type { getVersion } from '../../../api-types/catalog.ts'
+import type { explainArtifact } from '../../../api-types/repositories.ts'
 import { formatGa, isSnapshot } from '../../../maven/model/index.ts'
 import type { FailedRequest } from '../../../safeguards/failed-request.ts'
+import { attempt } from '../../api/api-error.ts'
 import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { ProblemNotice, Spinner } from '../../components/feedback.tsx'
 import { showDateTime } from '../../format.ts'
 import { originOf } from '../artifact/versions.tsx'
 import { artifactHref } from '../links.ts'
+import { ANY_VERSION } from './load-reasons.ts'
 
-export function DeployFailure({ request }: { readonly request: FailedRequest }) {
+type Props = {
+  readonly request: FailedRequest
+  /** Further possible causes, shown only if the server knows none. */
+  readonly children?: ComponentChildren
+}
+
+export function DeployFailure({ request, children }: Props) {
+  const obstacle = useLoad((signal) => loadObstacle(request, signal), [request])
   const {
     value: existing,
     problem,
     isPending,
     reload,
   } = useLoad((signal) => loadExistingFile(request, signal), [request])
-  if (isPending) return <Spinner />
+  if (isPending || obstacle.isPending) return <Spinner />
+  if (obstacle.value !== undefined) return <strong>{obstacle.value}</strong>
   if (existing === undefined) {
     const isMissingOrHidden = problem?.status === 404 || problem?.status === 403
     return (
       <>
-        <strong>
-          The deploy failed with {request.status}, which is not a matter of permissions. The text
-          after the status in the build's error names the cause.
-        </strong>
+        <strong>{describeStatus(request.status)}</strong>
+        {children}
         {!isMissingOrHidden && <ProblemNotice problem={problem} onRetry={reload} />}
       </>
     )
@@ -45,6 +55,23 @@ export function DeployFailure({ request }: { readonly request: FailedRequest }) 
       </div>
     </>
   )
+}
+
+function describeStatus(status: number | undefined): string {
+  if (status === undefined) return 'The log has no response from the server. Check the URL.'
+  const cause =
+    status === 403 ? 'although you may deploy this' : 'which is not a matter of permissions'
+  return `The deploy failed with ${status}, ${cause}. The text after the status in the build's error names the cause.`
+}
+
+/** Asks the server whether the repository is unknown, or the version is blocked. */
+async function loadObstacle(request: FailedRequest, signal: AbortSignal) {
+  const { version = ANY_VERSION, repository, status } = request
+  const input = { artifact: `${formatGa(request)}:${version}`, repository }
+  const source = await attempt(callRepository<typeof explainArtifact>('explain', input, signal))
+  if (!source.ok) return source.error.statusCode === 404 ? source.error.message : undefined
+  const { blocked } = source.value
+  return blocked && status === 403 ? `${blocked.target} is blocked (${blocked.reason}).` : undefined
 }
 
 /** Finds the release file that a deploy conflicted with, if it failed with 409. */

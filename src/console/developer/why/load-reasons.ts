@@ -9,6 +9,7 @@ import {
   type Deletion,
   deletionReason,
   describeUpstreams,
+  FILES_MAX,
   type Reason,
   reasonsFor,
   skipReasons,
@@ -25,10 +26,10 @@ const DELETIONS_MAX = 3
  * Placeholder version. The `explain` method requires a version, but the choice of upstreams does
  * not depend on it.
  */
-const ANY_VERSION = '0'
+export const ANY_VERSION = '0'
 
-/** Number of an artifact's highest versions that are searched for nearby ones. Few have more. */
-const VERSIONS_MAX = 1_000
+/** Number of an artifact's highest versions that are searched for nearby ones: the API's maximum. */
+const VERSIONS_MAX = 10_000
 
 export type Explanation = {
   readonly reasons: readonly Reason[]
@@ -39,7 +40,7 @@ export type Explanation = {
 }
 
 export async function loadExplanation(
-  { groupId, artifactId, version, repository = 'public' }: FailedRequest,
+  { groupId, artifactId, version, repository = 'public', ...request }: FailedRequest,
   signal: AbortSignal,
 ): Promise<Explanation> {
   const name = formatGa({ groupId, artifactId })
@@ -53,7 +54,7 @@ export async function loadExplanation(
   const reachesUpstream = source.asked.length > 0
   if (version !== undefined) {
     // A version that was deleted several times is restored from its latest deletion.
-    const reasons = reasonsFor({ source, deletions: deletions.slice(0, 1), files })
+    const reasons = reasonsFor({ source, deletions: deletions.slice(0, 1), files, request })
     const versions = source.found ? [] : await loadVersions(name, repository, signal)
     return { reasons, reachesUpstream, nearby: nearbyVersions(version, versions) }
   }
@@ -77,7 +78,8 @@ export async function loadDeletions(
 
 async function loadFiles(path: string, signal: AbortSignal) {
   try {
-    return (await callRepository<typeof browse>('browse', { path }, signal)).entries
+    return (await callRepository<typeof browse>('browse', { path, limit: FILES_MAX }, signal))
+      .entries
   } catch (cause) {
     if (problemOf(cause).status === 404) return []
     throw cause

@@ -63,6 +63,7 @@ function Remedy({ reason, versionHref, onRestored }: RemedyProps) {
       )
     case 'refused':
     case 'missing':
+    case 'hidden':
       return null
   }
 }

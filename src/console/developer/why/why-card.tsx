@@ -12,7 +12,7 @@ import { useLoad } from '../../api/use-load.ts'
 import { Loaded, Notice } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { artifactHref } from '../links.ts'
-import { AccessReasons } from './access-reasons.tsx'
+import { AccessReasons, LimitedTokens } from './access-reasons.tsx'
 import { DownloadCheck } from './download-check.tsx'
 import { type Explanation, loadDeletions, loadExplanation } from './load-reasons.ts'
 import { ReasonList } from './reason-list.tsx'
@@ -63,6 +63,9 @@ export function WhyCard({ request, onChange, children }: WhyProps) {
           </p>
         )}
       </ReasonList>
+      {reasons.some(({ kind }) => kind === 'hidden') && (
+        <LimitedTokens needed={{ action: 'read', groupId }} />
+      )}
       {(!isDeleted || reachesUpstream) && (
         <DownloadCheck
           key={JSON.stringify(request)}
