@@ -95,6 +95,8 @@ const BlueprintSummary = z.object({
   /** Absent for the default environment. */
   environment: z.optional(z.string()),
   revision: z.number(),
+  /** This version's number in the history. It is lower after a restart or an automatic rollback. */
+  historyRevision: z.optional(z.number()),
   state: z.enum(['changing', 'healthy', 'degraded', 'failed', 'deleting']),
   /** When the rollout of the revision or canary began. Absent once it has ended. */
   rolloutStartedMs: z.optional(z.number()),
@@ -113,8 +115,6 @@ const BlueprintSummary = z.object({
 })
 
 export const BlueprintStatus = z.extend(BlueprintSummary, {
-  /** This version's number in the history. It is lower after a restart or an automatic rollback. */
-  historyRevision: z.optional(z.number()),
   /** Recent revisions that never became healthy, or were stopped as canaries. */
   failedRevisions: z.optional(z.array(z.number())),
   appliedMs: z.number(),

@@ -83,6 +83,8 @@ export const listTrash = adminSpec({
   readOnly: true,
   input: z.strictObject({
     ...TrashFilter,
+    /** Lists only items whose names contain this text. */
+    text: z.optional(z.string()),
     limit: z._default(z.int().check(z.minimum(1), z.maximum(10_000)), 100),
   }),
   output: z.object({

@@ -133,7 +133,11 @@ export const redriveDeadLetters = adminSpec({
   description: 'Deliver the dead letters of a queue or topic again',
   right: 'administer',
   audit: { action: 'redrive', subject: 'dead letters of {name}' },
-  input: z.strictObject({ ...DestinationSelector, subscription: Subscription }),
+  input: z.strictObject({
+    name: Name,
+    kind: z.optional(z.enum(['queue', 'topic'])),
+    subscription: Subscription,
+  }),
   output: z.object({ name: z.string(), count: z.int() }),
 })
 

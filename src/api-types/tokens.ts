@@ -110,7 +110,9 @@ const LIFETIME_MS_MAX = 100 * 365 * DAY_MS
 export const TokenRequest = z.strictObject({
   ...ScopedRole.shape,
   name: TokenName,
-  lifetimeMs: z.optional(z.int().check(z.minimum(1), z.maximum(LIFETIME_MS_MAX))),
+  lifetimeMs: z.optional(
+    z.int().check(z.minimum(1), z.maximum(LIFETIME_MS_MAX, 'must be at most 100 years')),
+  ),
 })
 export type TokenRequest = Infer<typeof TokenRequest>
 

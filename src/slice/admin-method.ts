@@ -151,7 +151,7 @@ export function defineAdminMethod<Input extends z.ZodMiniType, Output extends z.
       output: jsonSchemaOf(spec.output),
     }),
     async invoke(input, call) {
-      const parsed = spec.input.safeParse(input)
+      const parsed = spec.input.safeParse(input, { error: describeLimit })
       if (parsed.success) return handler(parsed.data, call)
       if (spec.usage !== undefined) return err({ kind: 'invalid', detail: spec.usage })
       const inputs = invalidInputsOf(parsed.error)
@@ -179,6 +179,15 @@ const ISSUES_MAX = 5
 export function describeIssues(error: z.core.$ZodError): string {
   const texts = invalidInputsOf(error).map(({ text }) => text)
   return `${texts.join('; ')}.`
+}
+
+/** Describes an exceeded limit in plain words, for schemas without a message of their own. */
+export function describeLimit(issue: z.core.$ZodRawIssue): string | undefined {
+  if (issue.code !== 'too_big' && issue.code !== 'too_small') return undefined
+  if (issue.inclusive === false || issue.exact) return undefined
+  const limit = issue.code === 'too_big' ? `at most ${issue.maximum}` : `at least ${issue.minimum}`
+  if (issue.origin === 'string') return `must have a length of ${limit}`
+  return issue.origin === 'array' ? `must list ${limit}` : `must be ${limit}`
 }
 
 /** Lists the issues of `describeIssues` by input, so that a form can show each at its field. */

@@ -30,7 +30,8 @@ export function challengeOf(
       'A token is required: send it as `Bearer <token>` or as the Basic authentication password.'
     return { problem: { status: 401, title: 'Token needed', detail }, headers: CHALLENGE }
   }
-  const denial = `The token '${name}' is not allowed to make this request.`
+  const sender = name.startsWith('user:') ? name : `The token '${name}'`
+  const denial = `${sender} is not allowed to make this request.`
   const problem = { status: 403, title: 'Forbidden', detail: denial, kind: 'forbidden' }
   if (needed === undefined) return { problem, headers: {} }
   const hints = limitHint(explainLimit?.(needed)) + grantHint(instanceOf)

@@ -11,6 +11,7 @@ export {
   type Download,
   defineAdminMethod,
   describeIssues,
+  describeLimit,
   HttpMethod,
   type Immutable,
   invalidInputsOf,

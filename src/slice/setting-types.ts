@@ -6,7 +6,8 @@ import { parseDuration } from '../base/quantity.ts'
  * Nothing else is coerced, so an empty variable is not read as 0.
  */
 export function integer(min: number, max = Number.MAX_SAFE_INTEGER) {
-  const error = `must be a whole number from ${min} to ${max}`
+  const limits = max === Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`
+  const error = `must be a whole number ${limits}`
   const digits = z.pipe(z.string().check(z.regex(/^\d+$/)), z.transform(Number))
   const range = z.int({ error }).check(z.minimum(min, { error }), z.maximum(max, { error }))
   return z.pipe(z.union([z.number(), digits], { error }), range)

@@ -1,8 +1,16 @@
 import { expect, test } from 'vitest'
+import * as z from 'zod/mini'
+import { redriveDeadLetters } from '../../src/api-types/messaging.ts'
+import { showHealthy } from '../../src/console/admin/applications/health.ts'
 import { parseSliceCoordinates } from '../../src/console/admin/applications/slice-coordinates.ts'
 import { timesOf, valuesOf } from '../../src/console/admin/cluster/request-series.ts'
 import { changesOf, formSettings } from '../../src/console/admin/repositories/settings.ts'
-import { belongsTo, fixedInput, valueAt } from '../../src/console/admin/services/panel-values.ts'
+import {
+  appliesTo,
+  belongsTo,
+  fixedInput,
+  valueAt,
+} from '../../src/console/admin/services/panel-values.ts'
 
 const HOUR_MS = 3_600_000
 
@@ -30,7 +38,7 @@ test('a form sends only what was changed, so a rounded size stays exact', () => 
   const switches = { adminOnly: '', readOnly: '' }
   const entered = { versions: 'any', quota: '1.1 GB', snapshotBuildsMax: '', ...switches }
   expect(
-    changesOf(formSettings('hosted', 'add', 'edit'), repository, (name) => entered[name]),
+    changesOf(formSettings('hosted', 'add', 'edit'), repository, (name) => entered[name] ?? ''),
   ).toEqual({
     snapshotBuildsMax: null,
     adminOnly: false,
@@ -86,4 +94,15 @@ test.each([
 ])('finds the version of the slice %s', (artifact) => {
   const expected = { groupId: 'com.acme', artifactId: 'shop', version: '1.0' }
   expect(parseSliceCoordinates(artifact)).toEqual(expected)
+})
+
+test('offers Redrive for a queue, but not for a stream', () => {
+  const action = { label: 'Redrive', method: 'redrive', input: { kind: '{kind}' } }
+  const schema = z.toJSONSchema(redriveDeadLetters.input)
+  expect(appliesTo(action, { kind: 'queue' }, schema)).toBe(true)
+  expect(appliesTo(action, { kind: 'stream' }, schema)).toBe(false)
+})
+
+test('counts no more healthy instances than are wanted', () => {
+  expect(showHealthy({ healthy: 2, wanted: 1 })).toBe('1 of 1, and 1 extra')
 })

@@ -49,3 +49,9 @@ test('places an unnamed input at the only field that has its value', () => {
   const twice = [...FIELDS, { name: 'reason', label: 'Reason', value: 'long' }]
   expect(placeErrors({ detail, inputs }, twice)).toEqual({ byField: new Map(), rest: detail })
 })
+
+test("leaves Maven's terms and a command's placeholders as they are", () => {
+  const detail = 'Give a groupId: aether repo set a --keep-age <keepAge>'
+  const fields = [...FIELDS, { name: 'groupId', label: 'Maven group', value: '' }]
+  expect(placeErrors({ detail, inputs: [{ name: '', text: detail }] }, fields).rest).toBe(detail)
+})

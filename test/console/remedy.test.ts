@@ -3,6 +3,7 @@ import { exclusiveWarning } from '../../src/api-types/exclusive-text.ts'
 import {
   splitCommands,
   splitRemedy,
+  withControls,
   withEditSettings,
 } from '../../src/console/components/remedy.ts'
 
@@ -19,6 +20,11 @@ test.each([
     'otherwise: aether claim share org.lib:lib --with central',
     'otherwise:',
     { href: '/artifacts/org.lib/lib?tab=versions' },
+  ],
+  [
+    'To go back: aether blueprint rollback shop --revision 2',
+    'To go back:',
+    { href: '/applications/shop/history' },
   ],
 ])('offers a button for "%s"', (message, text, remedy) => {
   expect(splitRemedy(message)).toMatchObject({ text, remedy })
@@ -54,3 +60,11 @@ test.each([[[]], [['com.partner', 'io.partner']]])(
     expect(splitRemedy(text)).toEqual({ text })
   },
 )
+
+test.each([
+  ['To delete it anyway, add --force.', 'To delete it anyway, select the checkbox above.'],
+  ['spread them: aether blueprint restart shop web', 'spread them: choose Restart for the slice'],
+  ['add one: aether blueprint scale shop web 3', 'add one: choose Scale, and enter 3'],
+])('names the control for "%s"', (message, text) => {
+  expect(withControls(message)).toBe(text)
+})

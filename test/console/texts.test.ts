@@ -65,6 +65,16 @@ test.each([
   expect(textsOf(dependency)[1]).toBe(second)
 })
 
+test.each([
+  [[{ extension: 'jar', classifier: 'all' }], '"com.acme:app:1.0:all@jar"'],
+  [[{ extension: 'pom' }, { extension: 'dll' }], '"com.acme:app:1.0@dll"'],
+  [[{ extension: 'jar', classifier: 'all' }, { extension: 'jar' }], '"com.acme:app:1.0"'],
+  [[{ extension: 'jar', classifier: 'sources' }, { extension: 'pom.asc' }], '"com.acme:app:1.0"'],
+])('names a file that exists among %j', (files, notation) => {
+  expect(textsOf({ files })[1]).toContain(notation)
+  expect(textsOf({ files, upstream: 'https://repo.test' })[1]).toContain('"com.acme:app:1.0"')
+})
+
 test('knows libraries for Scala', () => {
   expect(textsOf({ artifactId: 'app_2.13' })[3]).toContain('"com.acme" %% "app" %')
 })

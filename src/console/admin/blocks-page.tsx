@@ -13,6 +13,7 @@ import { type Column, Table } from '../components/table.tsx'
 import { Time } from '../components/time.tsx'
 import { Affected } from '../developer/affected.tsx'
 import { blockedHref } from '../developer/links.ts'
+import { useQueryParameter } from '../location.ts'
 import { ConfirmButton } from './components/confirm-button.tsx'
 import { type LeftModules, OtherModules } from './components/other-modules.tsx'
 
@@ -22,12 +23,14 @@ export function BlocksPage() {
   const mayChange = useSession().may('administer')
   const listing = useLoad((signal) => callRepository<typeof listBlocks>('blocks', {}, signal), [])
   const [addedTarget, setAddedTarget] = useState<string>()
+  const [proposed, setProposed] = useQueryParameter('add')
   const [left, setLeft] = useState<LeftModules>()
   const block = async (target: string, reason: string, modules?: true) => {
     const added = await callRepository<typeof addBlock>('block', { target, reason, modules })
     const include = (root: string) => block(root, reason, true)
     setLeft({ otherModules: added.otherModules, state: 'not blocked', verb: 'Block', include })
     setAddedTarget(added.target)
+    setProposed('')
     listing.reload()
   }
   const add = ({ text, isChecked }: FormValues) =>
@@ -50,7 +53,7 @@ export function BlocksPage() {
     kind: 'actions',
     cell: ({ target }) => (
       <ConfirmButton verb="Unblock" subject={target} onConfirm={() => unblock(target)}>
-        Builds can download it again immediately.
+        {describeUnblocking(target, listing.value?.blocks ?? [])}
       </ConfirmButton>
     ),
   }
@@ -61,12 +64,14 @@ export function BlocksPage() {
       icon="plus"
       title="Add a block"
       submit="Block"
+      startsOpen={proposed !== ''}
       isDangerous
       onSubmit={add}
     >
       <Field
         name="target"
         label="What to block"
+        defaultValue={proposed}
         required
         placeholder="org.example:library:[2.0,2.17.1)"
         hint="An artifact, with a version or version range, or a file checksum."
@@ -117,6 +122,15 @@ export function BlocksPage() {
       )}
     </Page>
   )
+}
+
+function describeUnblocking(target: string, blocks: readonly Block[]): string {
+  const artifactOf = (text: string) => text.split(':', 2).join(':')
+  const others = blocks
+    .map((block) => block.target)
+    .filter((other) => other !== target && artifactOf(other) === artifactOf(target))
+  const note = others.length === 0 ? '' : ` These stay blocked: ${others.join(', ')}.`
+  return `Builds can download it again, unless another block covers it.${note}`
 }
 
 const COLUMNS: readonly Column<Block>[] = [

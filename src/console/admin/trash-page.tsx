@@ -35,8 +35,11 @@ export function TrashPage() {
   const [deletion] = useQueryParameter('deletion')
   const filter = { target: target || undefined, deletion: deletion || undefined }
   const isFiltered = target !== '' || deletion !== ''
+  // A single word is searched for. Restore and purge select only by whole names.
+  const search = /^[^.:/]+$/.test(target) ? { target: undefined, text: target } : undefined
   const trash = useLoad(
-    (signal) => callRepository<typeof listTrash>('trash', { ...filter, limit: ITEMS_MAX }, signal),
+    (signal) =>
+      callRepository<typeof listTrash>('trash', { ...filter, ...search, limit: ITEMS_MAX }, signal),
     [filter],
   )
   const [skipped, setSkipped] = useState<Infer<typeof restoreFromTrash.output>['skipped']>([])
@@ -52,7 +55,7 @@ export function TrashPage() {
   }
   const restore = useAction(restoreItems)
   const total = trash.value?.total
-  const actions = total !== undefined && total.items > 0 && (
+  const actions = !search && total !== undefined && total.items > 0 && (
     <>
       {deletion !== '' && (
         <Button isBusy={restore.isBusy} onClick={() => restore.run(filter)}>

@@ -34,7 +34,9 @@ const PROXY_ERRORS: Readonly<Record<number, string>> = {
 export function parseApiError(status: number, body: string): ApiError {
   try {
     const problem = JSON.parse(body)
-    if (typeof problem.detail === 'string') return new ApiError({ ...problem, status })
+    // After a colon, a title summarizes the detail for build tools, which print only the title.
+    const [title] = `${problem.title ?? ''}`.split(': ')
+    if (typeof problem.detail === 'string') return new ApiError({ ...problem, title, status })
   } catch {
     // The body is not a JSON problem, so it does not come from the node.
   }

@@ -22,6 +22,8 @@ export type RequestOptions = {
 /** Sends a request to the node. Rejects with an `ApiError` if it does not succeed. */
 export async function request(path: string, options: RequestOptions = {}): Promise<Response> {
   const { method = 'GET', body = null, signal = null, token = storedToken() } = options
+  // A browser would resolve such a segment, and request another path.
+  if (/^[^?]*\/\.\.?(?:[/?]|$)/.test(path)) throw new Error('A name cannot be “.” or “..”.')
   const headers = { ...options.headers, ...(token && { Authorization: `Bearer ${token}` }) }
   // Omit credentials, or a 401 would make the browser show its own password prompt.
   const sending = fetch(NODE_URL + path, { method, headers, body, signal, credentials: 'omit' })

@@ -10,7 +10,7 @@ export function sendForm(
   path: string,
   form: FormData,
   onProgress: (share: number) => void,
-): Promise<void> {
+): Promise<{ readonly isUnchanged: boolean }> {
   return new Promise((resolve, reject) => {
     const request = new XMLHttpRequest()
     request.open('POST', NODE_URL + path)
@@ -19,7 +19,8 @@ export function sendForm(
     request.upload.onprogress = ({ loaded, total }) => onProgress(loaded / total)
     request.onerror = () => reject(new ApiError(NO_RESPONSE))
     request.onload = () => {
-      if (request.status < 300) resolve()
+      const isUnchanged = request.getResponseHeader('X-Aether-Unchanged') === 'true'
+      if (request.status < 300) resolve({ isUnchanged })
       else reject(parseApiError(request.status, request.responseText))
     }
     request.send(form)

@@ -54,12 +54,13 @@ export type DialogButtonProps = Omit<FormProps, 'onCancel'> &
     /** The text of the button that opens the dialog. */
     readonly text: string
     readonly onOpen?: () => void
+    readonly startsOpen?: boolean
   }
 
 /** Renders a button that opens a form or confirmation dialog. The dialog closes on success. */
 export function DialogButton(props: DialogButtonProps) {
   const { text, kind, icon, label, disabled, title, isWide, submit, isDangerous } = props
-  const [isOpen, setOpen] = useState(false)
+  const [isOpen, setOpen] = useState(props.startsOpen === true)
   const close = () => setOpen(false)
   const submitAndClose = async (values: FormValues) => {
     await props.onSubmit(values)

@@ -1,8 +1,12 @@
 /** Status components: badges, notices, and placeholders for empty or loading content. */
+
 import type { ComponentChildren } from 'preact'
+import { Link } from 'wouter-preact'
 import type { Problem } from '../api/api-error.ts'
+import { useSession } from '../api/session.ts'
 import type { Loading } from '../api/use-load.ts'
 import { Button } from './button.tsx'
+import { splitRemedy, withControls } from './remedy.ts'
 
 export type Tone = 'neutral' | 'info' | 'good' | 'warning' | 'bad'
 
@@ -31,14 +35,26 @@ export function ProblemNotice({ problem, onRetry }: ProblemProps) {
     <Notice tone="bad">
       <p>
         {title !== '' && <strong>{title}. </strong>}
-        {detail}
+        {withControls(detail)}
       </p>
       {faults.map(({ line, detail }) => (
         <p key={`${line} ${detail}`}>{line === undefined ? detail : `Line ${line}: ${detail}`}</p>
       ))}
-      {next !== undefined && <p>{next}</p>}
+      {next !== undefined && <NextStep text={withControls(next)} />}
       {onRetry && isTransient && <Button onClick={onRetry}>Try again</Button>}
     </Notice>
+  )
+}
+
+/** Shows an error's advice, with a link instead of a command that has a page. */
+function NextStep({ text: message }: { readonly text: string }) {
+  const { text, remedy } = splitRemedy(message)
+  const isAdministrator = useSession().may('administer')
+  if (remedy?.kind !== 'page' || !isAdministrator) return <p>{message}</p>
+  return (
+    <p>
+      {text} <Link href={remedy.href}>{remedy.label}</Link>
+    </p>
   )
 }
 

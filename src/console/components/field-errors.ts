@@ -23,8 +23,11 @@ export class FieldError extends Error {
   }
 }
 
-/** Matches a camelCase or snake_case name, unless it is quoted or continues a path or name. */
-const MULTI_WORD_NAME = /(?<![\w"'./-])[a-z]+(?:[A-Z_][a-z]+)+\b/g
+/**
+ * Matches a camelCase or snake_case name, unless it is quoted, is a command's placeholder, continues
+ * a path or name, or is a Maven term.
+ */
+const MULTI_WORD_NAME = /(?<![\w"'./<-])(?!groupId|artifactId)[a-z]+(?:[A-Z_][a-z]+)+\b/g
 
 /** Assigns each invalid input of a problem to a field. A field shows only its first error. */
 export function placeErrors(

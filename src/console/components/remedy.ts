@@ -59,6 +59,14 @@ export function withEditSettings(advice: string): string {
     )
 }
 
+/** Replaces the flags and commands for which a form or a slice's row has a control. */
+export function withControls(message: string): string {
+  return message
+    .replace(/(?:add|repeat this command with) --force/, 'select the checkbox above')
+    .replace(/aether blueprint restart \S+ \S+$/, 'choose Restart for the slice')
+    .replace(/aether blueprint scale \S+ \S+ (\d+)$/, 'choose Scale, and enter $1')
+}
+
 /**
  * Matches a shell command in a message: either a `(umask …)` subshell, or a known program name at
  * the start or after a colon, up to the end of the clause.
@@ -84,6 +92,11 @@ function remedyFor(command: string): Remedy | undefined {
       label: 'Allow upstream versions',
       href: `/artifacts/${group}/${artifact}?tab=versions`,
     }
+  }
+  const [, application] =
+    /^blueprint (?:history|rollback(?= \S+ --revision \d+$)) ([\w-]+)/.exec(command) ?? []
+  if (application !== undefined) {
+    return { kind: 'page', label: 'Open History', href: `/applications/${application}/history` }
   }
   for (const [pattern, label, href] of PAGES) {
     if (pattern.test(command)) return { kind: 'page', label, href }

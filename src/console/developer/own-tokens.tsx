@@ -175,7 +175,7 @@ function NewToken({ onCreated }: { readonly onCreated: (token: CreatedTokenRespo
     { value: 'admin', label: 'All your permissions', isAvailable: maySomewhere('delete') },
   ]
   const create = async (values: FormValues) => {
-    const days = values.optional('days')
+    const days = values.optional('lifetimeMs')
     const body = {
       name: values.text('name'),
       role: values.text('role') as Role,
@@ -212,11 +212,11 @@ function NewToken({ onCreated }: { readonly onCreated: (token: CreatedTokenRespo
         label="Only for these Maven groups"
         name="groupIds"
         placeholder="com.acme.shop"
-        hint="Leave empty for all. If you list groupIds, the token has no access to other groupIds, not even to download dependencies."
+        hint="Leave empty for all. If you list groupIds, the token can download other dependencies only if everyone who is signed in may."
       />
       <Field
         label="Days until it expires"
-        name="days"
+        name="lifetimeMs"
         type="number"
         min={1}
         hint="Leave empty for the maximum that this server allows"

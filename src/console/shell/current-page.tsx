@@ -1,5 +1,5 @@
 import { useErrorBoundary } from 'preact/hooks'
-import { Link, matchRoute, useLocation, useRouter } from 'wouter-preact'
+import { Link, matchRoute, Redirect, useLocation, useRouter } from 'wouter-preact'
 import { PASSWORD_PAGE } from '../../base/password-link.ts'
 import { SIGN_IN_LINK_PAGE } from '../../base/sign-in-link.ts'
 import { useSession } from '../api/session.ts'
@@ -11,6 +11,9 @@ import { CONSOLE_PATH } from '../location.ts'
 import type { PageProps, PageRoute } from '../page-route.ts'
 import { SetPassword } from './set-password.tsx'
 import { SignIn } from './sign-in.tsx'
+
+/** Home pages for users who may read no repository. The first allowed one is used. */
+const OTHER_HOMES = ['/applications', '/cluster', '/why']
 
 /** Renders the page for the current URL, or else the sign-in, forbidden or not-found page. */
 export function CurrentPage({ routes }: { readonly routes: readonly PageRoute[] }) {
@@ -25,8 +28,13 @@ export function CurrentPage({ routes }: { readonly routes: readonly PageRoute[] 
   for (const route of routes) {
     const [isMatch, params] = matchRoute(parser, route.path, path)
     if (!isMatch) continue
-    if (!route.isAllowed(session)) return session.isAnonymous ? <SignIn /> : <Forbidden />
-    return <LazyPage key={route.path} route={route} params={decodeParams(params)} />
+    if (route.isAllowed(session))
+      return <LazyPage key={route.path} route={route} params={decodeParams(params)} />
+    if (session.isAnonymous) return <SignIn />
+    const home = OTHER_HOMES.find((each) =>
+      routes.find((it) => it.path === each)?.isAllowed(session),
+    )
+    return route.path === '/' && home ? <Redirect replace href={home} /> : <Forbidden />
   }
   return (
     <Page title="Not found">

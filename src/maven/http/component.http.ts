@@ -60,11 +60,11 @@ export class ComponentHttp {
       return
     }
     const stored = await this.#upload(exchange)
-    if (stored.ok) exchange.response.writeHead(204).end()
-    else refuse(exchange, stored.error)
+    if (!stored.ok) return refuse(exchange, stored.error)
+    exchange.response.writeHead(204, { 'X-Aether-Unchanged': `${stored.value.isUnchanged}` }).end()
   }
 
-  async #upload(exchange: Exchange): Promise<Result<void, Refusal>> {
+  async #upload(exchange: Exchange): ReturnType<ComponentUpload['store']> {
     const { request, principal } = exchange
     const target = COMPONENTS.exec(request.url ?? '')
     if (request.method !== 'POST' || target === null) {

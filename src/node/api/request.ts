@@ -2,7 +2,7 @@ import * as z from 'zod/mini'
 import { type Endpoint, isPayload, type Schema } from '../../api-types/endpoint.ts'
 import { KEY_BYTES_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { Exchange } from '../../slice/index.ts'
+import { describeLimit, type Exchange } from '../../slice/index.ts'
 import { contentLengthExceeds, readBody } from '../http/request-body.ts'
 import { type ApiRefusal, badRequest, invalidRequest } from './api-refusal.ts'
 
@@ -108,6 +108,6 @@ function validate(
   value: unknown,
   { usage }: Endpoint,
 ): Result<unknown, ApiRefusal> {
-  const parsed = z.safeParse(schema, value)
+  const parsed = z.safeParse(schema, value, { error: describeLimit })
   return parsed.success ? ok(parsed.data) : err(invalidRequest(parsed.error, usage))
 }

@@ -85,7 +85,7 @@ function servingRoutes(parts: ApiParts): Route[] {
     ...invitationRoutes(parts.invitations),
     ...nodeReportRoutes(parts.platform, parts.control),
     ...verifyRoutes(parts.verifier),
-    ...webhookRoutes(parts.auditor.webhooks),
+    ...webhookRoutes(parts.auditor.webhooks, parts),
     ...backupRoutes(parts),
     ...requireBlueprints(blueprintRoutes(parts.platform, parts.access), parts),
     ...requireBlueprints(logRoutes(parts.platform, parts.authenticator), parts),

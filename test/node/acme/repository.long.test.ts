@@ -1,8 +1,11 @@
 /** A node with `auto_https` on another port than 443, which its router validates for it. */
+
 import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { killRunner } from '../../../src/platform/runner/start.process.ts'
+import { rows } from '../../console/admin-fixture.ts'
+import { checkPage, openConsole } from '../../console/fixture.ts'
 import { moduleJarOf } from '../../support/fixture/jar.ts'
 import { isPebbleMissing, startPebble } from '../../support/fixture/pebble.ts'
 import { freePort } from '../../support/fixture/port.ts'
@@ -77,6 +80,8 @@ describe.skipIf(isPebbleMissing)('a node with auto_https', { shuffle: false }, (
     const missing = 'aether_route_certificate_state{host="repo.test",state="missing"} 1'
     expect((await admin.get('/metrics')).text).toContain(missing)
     expect((await admin.run('route renew-certificate repo.test')).exitCode).toBe(1)
+    const page = await openConsole(admin.url, '/applications', { token: admin.token })
+    await rows(page, 'Certificates', 'repo.test', 'port 80').locator('.badge.bad').waitFor()
     expect(pebble.log.requests).toBe(0)
   })
 
@@ -112,6 +117,16 @@ describe.skipIf(isPebbleMissing)('a node with auto_https', { shuffle: false }, (
     await expect.poll(() => open(ports.https, 'shop.test'), PATIENCE).toMatchObject({ status: 200 })
     expect(await admin.ok('blueprint status shop')).toContain(`https://shop.test:${ports.https}/`)
     await expect(open(ports.https)).rejects.toMatchObject({ code: 'ERR_TLS_CERT_ALTNAME_INVALID' })
+  })
+
+  test("the console's Certificates card shows both hosts as valid", async () => {
+    const page = await openConsole(admin.url, '/applications', { token: admin.token })
+    for (const host of ['repo.test', 'shop.test']) {
+      const row = rows(page, 'Certificates', host, /renew/i)
+      await row.waitFor()
+      expect(await row.locator('.badge.bad').count()).toBe(0)
+    }
+    await checkPage(page, 'certificates')
   })
 
   test('an administrator renews one host at once, without a restart', async () => {

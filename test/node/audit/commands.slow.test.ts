@@ -118,11 +118,11 @@ test('--repository narrows the audit log and a webhook, and --group means a grou
   const { entries } = await json('audit', '--repository', 'untested')
   expect(entries.map(({ action }) => action)).toEqual(['deploy', 'add'])
 
-  onTestFinished(() => run('webhook', 'remove', 'typo'))
   const typo = await run('webhook', 'add', 'typo', receiver.url, '--repository', 'relases')
+  expect(typo.stderr).toContain("There is no repository 'relases'")
   const listed = await run('trash', '--repository', 'relases')
   const purged = await run('trash', 'purge', '--all', '--repository', 'relases')
-  for (const { stderr } of [typo, listed, purged]) {
+  for (const { stderr } of [listed, purged]) {
     expect(stderr).toContain('relases is not a hosted repository. Did you mean releases?')
   }
 })
@@ -237,7 +237,7 @@ test('builds go on while a receiver hangs', async () => {
 })
 
 test('wrong names and addresses are refused with what to do', async () => {
-  await addWebhook('taken', 'http://127.0.0.1:1/', '--repository', 'unused')
+  await addWebhook('taken', 'http://127.0.0.1:1/', '--repository', 'snapshots')
   const stderrOf = async (...args) => (await run('webhook', ...args)).stderr
   expect(await stderrOf('add', 'taken', 'http://127.0.0.1:1/')).toContain('webhook remove taken')
   expect(await stderrOf('add', 'file', 'file:///tmp/x')).toContain('http or https URL')

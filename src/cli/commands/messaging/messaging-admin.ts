@@ -132,10 +132,12 @@ export async function deadLetters(
 /** Implements `aether messaging redrive`, which delivers dead letters again. */
 export async function redrive(
   name: string,
-  flags: SubscriptionFlags,
+  { kind, subscription }: SubscriptionFlags,
   session: Session,
 ): CommandOutcome {
-  const response = await callAdmin(session, MESSAGING, redriveDeadLetters, { name, ...flags })
+  if (kind === 'stream') return err(badUsage('a stream has no dead letters'))
+  const input = { name, kind, subscription }
+  const response = await callAdmin(session, MESSAGING, redriveDeadLetters, input)
   if (!response.ok) return response
   const text = `Delivering ${showCount(response.value.count, 'dead letter')} of ${response.value.name} again.`
   return ok({ data: response.value, text })

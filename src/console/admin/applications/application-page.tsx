@@ -22,6 +22,7 @@ import { loadPanels, PanelCard } from '../services/panel-card.tsx'
 import { ApplyButton } from './apply-button.tsx'
 import { Contents } from './contents.tsx'
 import { useFindings } from './findings.tsx'
+import { shownState } from './health.ts'
 import { findCurrentVersion, History, loadHistory } from './history.tsx'
 import { Logs } from './logs.tsx'
 import { RestartButton } from './operation-buttons.tsx'
@@ -68,11 +69,12 @@ export function ApplicationPage({ params: { name, tab } }: PageProps<'name' | 't
       crumbs={
         isAdministrator || !mayRelease ? [{ label: 'Applications', href: '/applications' }] : []
       }
-      status={status && <StateBadge state={status.state} />}
+      status={status && <StateBadge state={shownState(status)} />}
       description={
         status && (
           <>
-            Revision {status.revision}, applied <Time ms={status.appliedMs} /> by {status.by}
+            Revision {status.historyRevision ?? status.revision}, applied{' '}
+            <Time ms={status.appliedMs} /> by {status.by}
             {status.environment && `, in the environment ${status.environment}`}
           </>
         )

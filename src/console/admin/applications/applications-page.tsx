@@ -12,6 +12,7 @@ import { StateBadge } from '../components/state-badge.tsx'
 import { LIVE } from '../refresh.ts'
 import { ApplyButton } from './apply-button.tsx'
 import { CertificatesCard } from './certificates-card.tsx'
+import { showHealthy, shownState } from './health.ts'
 import { RoutesCard } from './routes-card.tsx'
 import { SecretsCard } from './secrets-card.tsx'
 
@@ -87,10 +88,10 @@ const COLUMNS: readonly Column<Summary>[] = [
   },
   {
     title: 'State',
-    sortBy: ({ state }) => state,
-    cell: ({ state, canary }) => (
+    sortBy: shownState,
+    cell: ({ state, slices, canary }) => (
       <div class="row">
-        <StateBadge state={state} />
+        <StateBadge state={shownState({ state, slices })} />
         {canary && <Badge tone="info">canary {canary.percent}%</Badge>}
       </div>
     ),
@@ -104,7 +105,10 @@ const COLUMNS: readonly Column<Summary>[] = [
     title: 'Healthy',
     kind: 'number',
     cell: (summary) =>
-      `${sumOverSlices(summary, 'healthy')} of ${sumOverSlices(summary, 'wanted')}`,
+      showHealthy({
+        healthy: sumOverSlices(summary, 'healthy'),
+        wanted: sumOverSlices(summary, 'wanted'),
+      }),
   },
   {
     title: 'Requests',
@@ -118,5 +122,10 @@ const COLUMNS: readonly Column<Summary>[] = [
     isOptional: true,
     cell: (summary) => showNumber(sumOverSlices(summary, 'failures')),
   },
-  { title: 'Revision', kind: 'number', isOptional: true, cell: ({ revision }) => revision },
+  {
+    title: 'Revision',
+    kind: 'number',
+    isOptional: true,
+    cell: (row) => row.historyRevision ?? row.revision,
+  },
 ]

@@ -5,11 +5,13 @@ import { CodeBlock } from '../../components/code.tsx'
 import { DottedName } from '../../components/dotted-name.tsx'
 import { Badge, Empty, Notice } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
+import { withControls } from '../../components/remedy.ts'
 import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
 import { showBytes, showDuration, showNumber } from '../../format.ts'
 import { href } from '../../location.ts'
 import { StateBadge } from '../components/state-badge.tsx'
+import { showHealthy } from './health.ts'
 import { RestartButton, ScaleButton } from './operation-buttons.tsx'
 import { CanaryButtons } from './rollout-buttons.tsx'
 import { NO_ROUTE, showRoute, showTarget } from './routes-card.tsx'
@@ -77,11 +79,17 @@ export function Overview({ status, onChange }: OverviewProps) {
         {urls.length > 0 && (
           <p class="row">
             <span class="faint">On this node:</span>
-            {urls.map((url) => (
-              <a key={url} class="breakable" href={url} target="_blank" rel="noreferrer">
-                {url}
-              </a>
-            ))}
+            {urls.map((url) =>
+              url.includes('{') ? (
+                <code key={url} class="breakable">
+                  {url}
+                </code>
+              ) : (
+                <a key={url} class="breakable" href={url} target="_blank" rel="noreferrer">
+                  {url}
+                </a>
+              ),
+            )}
           </p>
         )}
         <Table
@@ -141,6 +149,15 @@ function FailureNotices({ status }: { readonly status: BlueprintStatus }) {
         </Notice>
       )}
       {status.unplaced && <Notice tone="bad">{status.unplaced}</Notice>}
+      {status.slices.map(
+        ({ name, soleNode }) =>
+          soleNode && (
+            <Notice key={name} tone="warning">
+              All instances of {name} run on {soleNode.node}, and stop if it fails. Next,{' '}
+              {withControls(soleNode.advice)}.
+            </Notice>
+          ),
+      )}
       {status.missingJavas?.map((text) => (
         <Notice key={text} tone="bad">
           {text}
@@ -172,9 +189,7 @@ const SLICE_COLUMNS: readonly Column<SliceSummary>[] = [
     title: 'Healthy',
     cell: ({ healthy, wanted, autoscaling }) => (
       <div class="row">
-        <span class="nowrap">
-          {healthy} of {wanted}
-        </span>
+        <span class="nowrap">{showHealthy({ healthy, wanted })}</span>
         {autoscaling && (
           <Badge tone="info">
             scales {autoscaling.min} to {autoscaling.max}
@@ -189,6 +204,8 @@ const SLICE_COLUMNS: readonly Column<SliceSummary>[] = [
 
 function ArtifactLink({ artifact }: { readonly artifact: string }) {
   const { groupId, artifactId, version } = parseSliceCoordinates(artifact)
+  const mayRead = useSession().maySomewhere('read', { groupId, artifactId })
+  if (!mayRead) return <DottedName name={artifact} />
   return (
     <Link href={href`/artifacts/${groupId}/${artifactId}/${version}`}>
       <DottedName name={artifact} />

@@ -51,6 +51,7 @@ export function RepositoryPicker({ name, label, hint, initial = [], group }: Pic
         hint={hint}
         options={[{ value: '', label: 'Add a repository…' }, ...candidates]}
         value=""
+        required={group !== undefined && picked.length === 0}
         onChange={add}
       />
       <ol class="picked" aria-label={`Picked: ${label}`}>

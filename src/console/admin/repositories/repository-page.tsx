@@ -1,3 +1,4 @@
+import { useState } from 'preact/hooks'
 import { Link, useLocation } from 'wouter-preact'
 import type {
   evictCopies,
@@ -39,10 +40,16 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
   const settingWarnings = repository?.warnings ?? []
   const changeWarnings = useChangeWarnings()
   const warnings = [...new Set([...settingWarnings, ...changeWarnings])]
+  // An edit outdates the result of a connection test.
+  const [edits, setEdits] = useState(0)
+  const afterEdit = () => {
+    setEdits(edits + 1)
+    listing.reload()
+  }
   const editButtons = repository && !repository.isDeclared && (
     <>
       {repository.isAdded && <RemoveButton repository={repository} all={allRepositories} />}
-      <EditRepositoryButton repository={repository} onChange={listing.reload} />
+      <EditRepositoryButton repository={repository} onChange={afterEdit} />
     </>
   )
   return (
@@ -79,7 +86,7 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
                 warnings={repository.isDeclared ? warnings : warnings.map(withEditSettings)}
               />
               {repository.type === 'proxy' && (
-                <UpstreamTestCard key={name} name={name} onReset={listing.reload} />
+                <UpstreamTestCard key={`${name} ${edits}`} name={name} onReset={listing.reload} />
               )}
 
               {upstream && <UpstreamCard upstream={upstream} />}

@@ -122,6 +122,9 @@ function PanelFigures({ figures, answer }: FiguresProps) {
   )
 }
 
+/** Longer texts may wrap anywhere, so that they leave room for the other columns. */
+const WORD_CHARS_MAX = 30
+
 function renderValue(source: unknown, { field, format }: PanelField): ComponentChildren {
   const value = valueAt(source, field)
   if (textOf(value) === '') return <span class="faint">–</span>
@@ -131,7 +134,10 @@ function renderValue(source: unknown, { field, format }: PanelField): ComponentC
     const ms = new Date(typeof value === 'number' ? value : textOf(value)).getTime()
     if (!Number.isNaN(ms)) return <Time ms={ms} />
   }
-  if (typeof value !== 'number' || format === 'text') return textOf(value)
+  if (typeof value !== 'number' || format === 'text') {
+    const text = textOf(value)
+    return text.length > WORD_CHARS_MAX ? <span class="breakable">{text}</span> : text
+  }
   if (format === 'bytes') return showBytes(value)
   if (format === 'duration') return showDuration(value)
   return format === 'percent' ? showPercent(value) : showNumber(value)

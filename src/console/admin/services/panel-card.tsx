@@ -10,6 +10,7 @@ import { Card } from '../../components/page.tsx'
 import { REGULARLY } from '../refresh.ts'
 import { ActionDialog, type ChosenAction } from './action-dialog.tsx'
 import { PanelAnswer } from './panel-answer.tsx'
+import { appliesTo } from './panel-values.ts'
 
 /** A panel, with the service name and method descriptions needed to call its methods. */
 export type ServicePanel = {
@@ -48,7 +49,7 @@ export function PanelCard({ service, panel, methods, blueprint }: PanelProps) {
   ) =>
     panelActions.map((action) => {
       const method = methods.find(({ name }) => name === action.method)
-      if (method === undefined) return null
+      if (method === undefined || !appliesTo(action, row, method.input)) return null
       return (
         <Button
           key={action.label}

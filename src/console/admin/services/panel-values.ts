@@ -62,6 +62,14 @@ export function fixedInput({ input = {} }: PanelAction, row: unknown): Record<st
   return Object.fromEntries(entries)
 }
 
+/** Reports whether the method's choices include the values that the action takes from the row. */
+export function appliesTo(action: PanelAction, row: unknown, schema: JsonSchema): boolean {
+  return Object.entries(fixedInput(action, row)).every(([name, value]) => {
+    const choices = valueAt(schema, `properties.${name}.enum`)
+    return !Array.isArray(choices) || value === undefined || value === '' || choices.includes(value)
+  })
+}
+
 /** A form field for one property of a method's input. */
 export type InputField = {
   readonly name: string

@@ -57,7 +57,9 @@ export function ListCard<Row>({ title, description, columns, rows, count, layout
 }
 
 function mentions(value: unknown, text: string): boolean {
-  if (typeof value === 'string') return value.toLowerCase().includes(text)
+  // A value such as `would-break` is shown with a space.
+  if (typeof value === 'string')
+    return `${value}\n${value.replaceAll('-', ' ')}`.toLowerCase().includes(text)
   return Object.values(value ?? {}).some((part) => mentions(part, text))
 }
 

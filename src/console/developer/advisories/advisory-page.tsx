@@ -7,6 +7,7 @@ import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
 import type { PageProps } from '../../page-route.ts'
 import { Affected } from '../affected.tsx'
+import { BlockLink } from '../block-link.tsx'
 import { Fix, SeverityBadge } from './columns.tsx'
 
 const CRUMBS = [{ label: 'Findings', href: '/findings' }]
@@ -101,7 +102,14 @@ function OsvRecord({ record }: { readonly record: AdvisoryDetails }) {
 }
 
 const PACKAGE_COLUMNS: readonly Column<AdvisoryDetails['packages'][number]>[] = [
-  { title: 'Library', cell: ({ name }) => <span class="anywhere">{name}</span> },
+  {
+    title: 'Library',
+    cell: ({ name }) => (
+      <span class="anywhere">
+        {name} <BlockLink target={`${name}:`} />
+      </span>
+    ),
+  },
   {
     title: 'Affected',
     cell: ({ affected }) => <span class="foreign-text">{affected.join('\n')}</span>,

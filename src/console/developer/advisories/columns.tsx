@@ -1,4 +1,5 @@
 /** Table columns, badges and links for showing findings. */
+
 import { Link } from 'wouter-preact'
 import type { Finding, Severity } from '../../../api-types/advisories.ts'
 import { commonName, SEVERITIES } from '../../../api-types/advisories-text.ts'
@@ -7,6 +8,7 @@ import { Badge, type Tone } from '../../components/feedback.tsx'
 import type { Column } from '../../components/table.tsx'
 import { showNumber } from '../../format.ts'
 import { href } from '../../location.ts'
+import { BlockLink } from '../block-link.tsx'
 
 const TONES: Readonly<Record<Severity, Tone>> = {
   malicious: 'bad',
@@ -82,6 +84,7 @@ export const FINDING_COLUMNS: readonly Column<Finding>[] = [
         <div class="library">
           {artifactId} {version} {isProbable && <Badge>probable</Badge>}
           <div class="faint small">{groupId}</div>
+          <BlockLink target={component} />
         </div>
       )
     },

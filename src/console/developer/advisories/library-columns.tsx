@@ -12,6 +12,7 @@ import { DottedName } from '../../components/dotted-name.tsx'
 import { Badge } from '../../components/feedback.tsx'
 import type { Column } from '../../components/table.tsx'
 import { href } from '../../location.ts'
+import { BlockLink } from '../block-link.tsx'
 import { AdvisoryLink, SeverityBadge, UpgradeLink } from './columns.tsx'
 
 export type VulnerableLibrary = Pick<
@@ -43,6 +44,7 @@ export const LIBRARY_COLUMNS: readonly Column<VulnerableLibrary>[] = [
           <div class="faint small">
             <DottedName name={groupId} />
           </div>
+          <BlockLink target={`${library}:`} />
         </div>
       )
     },

@@ -20,6 +20,8 @@ export type Dependency = Coordinates & {
   readonly packaging?: string | undefined
   readonly pom?: Pick<PomDetails, 'packaging' | 'managesVersions' | 'dependencies'>
   readonly files?: readonly File[]
+  /** Set for a proxy's copy, whose `files` are only those that builds have requested. */
+  readonly upstream?: string | undefined
 }
 
 type Snippet = { readonly label: string; readonly text: string; readonly note?: string }
@@ -38,7 +40,15 @@ const NON_JAR_PACKAGINGS: ReadonlySet<string> = new Set([
 ])
 
 /** Extensions of files that can be the main output of a `pom` module, unlike an SBOM or a site. */
-const PAYLOAD_EXTENSIONS: ReadonlySet<string> = new Set([...NON_JAR_PACKAGINGS, 'jar', 'exe'])
+const PAYLOAD_EXTENSIONS: ReadonlySet<string> = new Set([
+  ...NON_JAR_PACKAGINGS,
+  'jar',
+  'exe',
+  'dll',
+  'so',
+  'dylib',
+])
+const METADATA_EXTENSION = /(?:^|\.)(?:pom|module|asc|sigstore|json|xml)$/
 const AUXILIARY_CLASSIFIER = /^(?:sources|javadoc|tests|site|source-release|src)$/
 
 export function dependencySnippets(dependency: Dependency): Snippet[] {
@@ -46,9 +56,21 @@ export function dependencySnippets(dependency: Dependency): Snippet[] {
   if (packaging === 'maven-plugin') return mavenPluginSnippets(dependency)
   if (packaging === 'maven-archetype') return archetypeSnippets(dependency)
   if (packaging === 'pom') return pomSnippets(dependency)
-  return NON_JAR_PACKAGINGS.has(packaging)
-    ? fileSnippets(dependency, { extension: packaging })
-    : jarSnippets(dependency)
+  const usual = NON_JAR_PACKAGINGS.has(packaging) ? packaging : 'jar'
+  const file = mainFileOf(dependency, usual)
+  const isPlainJar = file.extension === 'jar' && !file.classifier
+  return isPlainJar ? jarSnippets(dependency) : fileSnippets(dependency, file)
+}
+
+/** Returns the file that the packaging implies, unless another was deployed instead of it. */
+function mainFileOf({ files = [], upstream }: Dependency, usual: string): File {
+  const candidates = files.filter(
+    ({ extension, classifier = '' }) =>
+      !METADATA_EXTENSION.test(extension) && !AUXILIARY_CLASSIFIER.test(classifier),
+  )
+  const ofUsualType = candidates.filter(({ extension }) => extension === usual)
+  const isUsual = upstream !== undefined || ofUsualType.some(({ classifier }) => !classifier)
+  return (isUsual ? undefined : (ofUsualType[0] ?? candidates[0])) ?? { extension: usual }
 }
 
 /**

@@ -1,4 +1,5 @@
 /** The artifact page's Refresh, Promote and Delete buttons, each shown only with permission. */
+
 import { useState } from 'preact/hooks'
 import { useLocation } from 'wouter-preact'
 import type { VersionDetails } from '../../../api-types/catalog.ts'
@@ -16,6 +17,7 @@ import { Checkbox, Form, Select } from '../../components/form.tsx'
 import { toast } from '../../components/toast.tsx'
 import { showBytes, showCount } from '../../format.ts'
 import { useQueryParameter } from '../../location.ts'
+import { BlockLink } from '../block-link.tsx'
 import { CheckFields } from '../check-fields.tsx'
 import { DeleteButton, type DeleteScope } from '../delete-button.tsx'
 import { artifactHref, browseHref } from '../links.ts'
@@ -56,6 +58,7 @@ export function VersionActions({ shown, onChange }: ActionsProps) {
           onClose={() => setPromoting(false)}
         />
       )}
+      {!version.blocked && <BlockLink look="button" target={formatGav(version)} />}
       <DeleteVersion shown={shown} repositories={deletableRepositories} onChange={onChange} />
     </>
   )

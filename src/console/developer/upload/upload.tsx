@@ -35,6 +35,7 @@ export function Upload() {
   const choose = useAction(async (next: readonly ChosenFile[]) => {
     setGuess(await guessProject(next.map(({ file }) => file)))
     setChosen(next)
+    if (next.length === 0) setEnteredCoordinates({})
   })
   const add = (files: File[]) => {
     const kept = chosen.filter(({ file }) => files.every(({ name }) => name !== file.name))
@@ -172,10 +173,15 @@ function TargetForm({ project, repositories, rows, source, onChange }: TargetFor
     const form = uploadForm(project, assets, generatesPom)
     const repository = values.text('repository')
     const path = href`/service/rest/v1/components?repository=${repository}`
-    await sendForm(path, form, setFractionSent)
+    const { isUnchanged } = await sendForm(path, form, setFractionSent)
       .catch((cause: ApiError) => Promise.reject(withFileNames(cause, rows)))
       .finally(() => setFractionSent(undefined))
-    toast(`Stored ${showCount(rows.length, 'file')} in ${repository}`)
+    const files = showCount(rows.length, 'file')
+    toast(
+      isUnchanged
+        ? `${repository} already has the same ${files}`
+        : `Stored ${files} in ${repository}`,
+    )
     navigate(artifactHref(project, project.version))
   }
   const field = (label: string, key: keyof Gav, placeholder: string) => (

@@ -30,7 +30,8 @@ export function cleanupMethod(
     if (!repository.ok) return repository
     const readOnly = dryRun ? undefined : parts().repositories.checkChangeable(repository.value)
     if (readOnly !== undefined) return err(readOnly)
-    if (!hasCleanup(repository.value)) {
+    // A preview of settings without rules is how the last rule gets removed.
+    if (settings === undefined && !hasCleanup(repository.value)) {
       const hasOnlyFiles = repository.value.type === 'proxy' || repository.value.raw
       const quotedRules = hasOnlyFiles
         ? '--keep-files-used 90d'

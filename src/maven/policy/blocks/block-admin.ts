@@ -43,7 +43,7 @@ export function blockMethods(parts: () => Parts, findRelease: FindRelease): read
       if (!found.ok) return found
       const release = found.value
       if (modules && release === undefined) {
-        const detail = `--modules needs a version (g:a:v) in a hosted repository, and ${target} is not one. Nothing was blocked.`
+        const detail = `Blocking modules needs a version (g:a:v) in a hosted repository, and ${target} is not one. Nothing was blocked.`
         return err(refusal('not-found', detail))
       }
       const block = {

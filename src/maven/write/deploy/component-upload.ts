@@ -112,7 +112,7 @@ export class ComponentUpload {
    * an exceeded quota, leaves the earlier directories stored. Release files become immutable only
    * after that, so that a failed form can be repeated.
    */
-  async store(): Promise<Result<void, Refusal>> {
+  async store(): Promise<Result<{ readonly isUnchanged: boolean }, Refusal>> {
     const assets = this.#format === 'raw' ? this.#rawAssets() : await this.#mavenAssets()
     if (!assets.ok) return assets
     const directories = Map.groupBy(assets.value, ([path]) => parentOf(path))
@@ -122,19 +122,20 @@ export class ComponentUpload {
       if (!files.ok) return files
       checked.push(files.value)
     }
+    let isUnchanged = true
     for (const files of checked.flatMap((each) => groupByPartition(each.files))) {
       for (const { content } of files) this.#unstored.delete(content)
       const stored = await this.#parts.deployer.storeAll(files)
       if (!stored.ok) return stored
+      isUnchanged &&= stored.value.every(({ outcome }) => outcome === 'unchanged')
     }
     for (const { request, content } of checked.flatMap(({ files }) => files)) {
       const sealed = await this.#parts.deployer.seal(request, content.sums.sha256)
       if (!sealed.ok) return sealed
     }
     const isStaged = checked.some(({ repository }) => isStage(repository))
-    if (!isStaged) return ok(undefined)
-    const rejected = await this.#staging?.confirm()
-    return rejected ? err(rejected) : ok(undefined)
+    const rejected = isStaged ? await this.#staging?.confirm() : undefined
+    return rejected ? err(rejected) : ok({ isUnchanged })
   }
 
   /**

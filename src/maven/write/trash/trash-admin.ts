@@ -309,7 +309,7 @@ function hasSelection({ target, deletion }: Filter): boolean {
  */
 function buildItemFilter(
   { repositories }: TrashAdminParts,
-  { target, repository, deletion }: Filter,
+  { target, repository, deletion, text }: Filter & { readonly text?: string | undefined },
   principal: Principal,
   action: Action,
 ): Result<ItemFilter, Refusal> {
@@ -325,6 +325,7 @@ function buildItemFilter(
     if (repository !== undefined && item.repository !== repository) return false
     if (deletion !== undefined && item.deletion.id !== deletion) return false
     if (selector.value !== undefined && !isSelected(item, selector.value)) return false
+    if (text !== undefined && !itemName(item).includes(text)) return false
     if (!mayUseAdminOnly && adminOnly.has(item.repository)) return false
     return principal.may(action, { repository: item.repository, ...targetOf(item) })
   })

@@ -63,8 +63,8 @@ function readRoutes(platform: Platform): Route[] {
         .filter(({ name }) => isAllowed(principal, 'view', { name }))
       const blueprints = statuses.map((status) => {
         const { name, environment, revision, state, rolloutStartedMs, routes, canary } = status
-        const slices = slicesOf(status)
-        return { name, environment, revision, state, rolloutStartedMs, slices, routes, canary }
+        const summary = { name, environment, revision, state, rolloutStartedMs, routes, canary }
+        return { ...summary, historyRevision: status.historyRevision, slices: slicesOf(status) }
       })
       return ok({ blueprints })
     }),

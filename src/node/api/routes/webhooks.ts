@@ -12,8 +12,9 @@ import type { Webhook } from '../../audit/webhook.ts'
 import { WEBHOOKS_MAX, type WebhookRefusal, type Webhooks } from '../../audit/webhooks.ts'
 import { type ApiRefusal, clusterFailure, conflict, notFound } from '../api-refusal.ts'
 import { type Route, route } from '../route.ts'
+import { type AccessRouteParts, listLeafRepositories } from './access/checks.ts'
 
-export function webhookRoutes(webhooks: Webhooks): Route[] {
+export function webhookRoutes(webhooks: Webhooks, access: AccessRouteParts): Route[] {
   return [
     route(listWebhooks, async () => {
       const listed = await webhooks.list()
@@ -22,6 +23,8 @@ export function webhookRoutes(webhooks: Webhooks): Route[] {
     }),
 
     route(addWebhook, async ({ body }) => {
+      const known = body.repository && (await listLeafRepositories(access, body.repository))
+      if (known && !known.ok) return known
       const added = await webhooks.add({ ...body, events: body.events ?? DEFAULT_EVENTS })
       if (!added.ok) return err(refusalOf(added.error))
       return ok({ ...withoutSecrets(added.value), secret: added.value.secret })
