@@ -89,7 +89,7 @@ export type ServiceView = {
   readonly members: readonly ServiceMember[]
   /** A secret that only the processes of this service know. */
   readonly peerSecret: string
-  /** Encryption settings for `aether/slice/service`. Absent on a single node and up to 0.4.0. */
+  /** Encryption settings for `aether/slice/service`. Absent on a single node. */
   readonly links?: LinkSettings | undefined
   /** The settings declared with `reload`. A `certificates` setting is a list of `Certificate`. */
   readonly settings: SettingValues
@@ -197,11 +197,11 @@ export type ServiceStatus = {
 /** A report from a process to its node. An omitted field keeps its previous value. */
 export type ServiceReport = {
   readonly status?: ServiceStatus | undefined
-  /** The link states, reported by `PeerLinks`. Nodes up to 0.4.0 ignore them. */
+  /** The link states, reported by `PeerLinks`. */
   readonly links?: readonly LinkReport[] | undefined
   /** The routing status of a service that subscribes to the routes and serves them. */
   readonly routing?: RoutingStatus | undefined
-  /** Up to 100 job statuses for `/metrics` and the console. Nodes up to 0.3.0 ignore them. */
+  /** Up to 100 job statuses for `/metrics` and the console. */
   readonly jobs?: readonly JobStatus[] | undefined
 }
 

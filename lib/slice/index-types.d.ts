@@ -130,13 +130,13 @@ export type SliceContext = {
   readonly control: ControlStore
   /**
    * Services only: the clock for age-based deletion. It is updated through the feed, so use it only
-   * after `feed.watch` has resolved. Absent on nodes up to 0.3.0.
+   * after `feed.watch` has resolved. Absent in `aether/slice/test`.
    */
   readonly deletionClock?: DeletionClock
   /**
    * Services only: records in the audit log that the service deleted data automatically, for
-   * example because it expired. Each text has at most 2,000 characters. Absent on nodes up to
-   * 0.3.0.
+   * example because it expired. Each text has at most 2,000 characters. Absent in
+   * `aether/slice/test`.
    */
   readonly auditPurge?: (subject: string, detail: string) => void
   /** Services only: the node's name, and the addresses to listen on. */

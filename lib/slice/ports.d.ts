@@ -373,7 +373,7 @@ export interface ControlStore {
  *
  * Both methods return Unix times in milliseconds, need no I/O, and may go backwards. Use `clock` to
  * check token expiry, and `performance.now()` to measure intervals. Services get this clock as
- * `context.deletionClock`, and fall back to `clock` on nodes up to 0.3.0, where it is absent.
+ * `context.deletionClock`.
  */
 export interface DeletionClock {
   /**

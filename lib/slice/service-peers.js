@@ -13,8 +13,7 @@
  *     caller    aether.peer  HMAC(secret, challenge + binding)
  *     listener  its boot; over TLS also HMAC(secret, "server " + binding)
  *
- * Services up to 0.4.0 support neither keys nor heartbeats, and run the second part unencrypted.
- * The cache service of 0.2.0 and 0.3.0 sends only a nonce as its challenge.
+ * A service whose descriptor has no `[links]` may run the second part unencrypted.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'

@@ -30,7 +30,6 @@ const AREAS: Readonly<Record<string, readonly string[]>> = {
   'src/cli/': ['system/house/'],
   'src/client/': ['cli/'],
   'src/cluster/': ['system/sim/', 'system/nemesis/'],
-  'src/compat/': ['node/released', 'node/api/released'],
   'src/configuration/': ['cli/commands/config/', 'node/released'],
   'src/maven/': ['system/clients/'],
   'src/migration/': ['cli/commands/migrate/', 'cli/commands/import/'],

@@ -20,8 +20,6 @@ export type Right =
   | 'view'
   /** Any running instance of a slice or service. */
   | 'instance'
-  /** An instance of this service. */
-  | `service:${string}`
   /** A signed-in user. */
   | 'user'
   | 'authenticated'

@@ -58,7 +58,7 @@ const Contents = z.object({
   unreadableBlobs: z.array(Sha256).readonly(),
   /** Small files and other records that were damaged on the server, and are not in the backup. */
   unreadableRecords: z.array(z.string()).readonly().default([]),
-  /** Persistent caches and data directories that the backup omits. Absent up to 0.5.0. */
+  /** Persistent caches and data directories that the backup omits. Not stored up to 0.5.0. */
   excluded: z.array(z.string()).readonly().optional(),
   /** The encrypted control state, in Base64. */
   control: z.base64(),

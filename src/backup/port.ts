@@ -45,17 +45,11 @@ export type BackupStart = {
   readonly lease: string
   readonly origin: string
   readonly aetherVersion: string
-  /**
-   * Cluster time. It becomes the backup's `createdMs`, from which the backup's id is derived.
-   * Absent from servers up to 0.3.0.
-   */
+  /** Cluster time. It becomes the backup's `createdMs`, from which the backup's id is derived. */
   readonly nowMs?: number | undefined
   /** Persistent caches and data directories that the backup omits. */
   readonly excluded?: readonly string[] | undefined
-  /**
-   * Partitions whose records must be read last, because entries move into them from other
-   * partitions. Absent from servers up to 0.5.0.
-   */
+  /** Partitions that must be read last, because entries move into them from other partitions. */
   readonly lastPartitions?: readonly number[] | undefined
   /** Whether every node can read format 3. Absent from servers up to 0.11.0. */
   readonly encryptsUsers?: boolean | undefined
@@ -125,7 +119,6 @@ export type BlobUpload = {
 export type RestoreEnd = {
   /** Existing tokens that were renamed because a restored token has their name. They stay valid. */
   readonly renamedTokens: readonly { readonly from: string; readonly to: string }[]
-  /** Absent from servers up to 0.7.0, which continue their scheduled backups. */
   readonly isSchedulePaused?: boolean | undefined
   /** Whether applications and webhooks wait for a take-over. Absent from servers up to 0.11.0. */
   readonly isHeld?: boolean | undefined

@@ -3,10 +3,7 @@ import type { Clock, MonotonicClock } from './clock.ts'
 
 export type { DeletionClock } from 'aether/slice'
 
-/**
- * Returns the context's deletion clock. Falls back to the wall clock on nodes up to 0.3.0, which
- * have none.
- */
+/** Returns the context's deletion clock, or the wall clock in a test context, which has none. */
 export function deletionClockOf(context: {
   readonly clock: Clock
   readonly deletionClock?: DeletionClock | undefined

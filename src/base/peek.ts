@@ -1,6 +1,6 @@
 import type { MapSpace, Versioned } from './port.ts'
 
-/** Runs a function that only peeks. See `MapSpace.withoutBlocking`, which older nodes lack. */
+/** Runs a function that only peeks. See `MapSpace.withoutBlocking`, which only local spaces have. */
 export function withoutBlocking<T>(space: MapSpace, read: () => T): T | Promise<T> {
   return space.withoutBlocking === undefined ? read() : space.withoutBlocking(read)
 }

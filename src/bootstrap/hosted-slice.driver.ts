@@ -24,8 +24,6 @@ export type SliceSources = {
   /** Directory to which modules are extracted before they are imported. */
   readonly modules: string
   readonly log: Log
-  /** Wraps a slice from an older release to add the features that it is missing. */
-  readonly adapt?: (slice: Slice) => Promise<Slice>
 }
 
 export type SlicePlatform = {
@@ -94,8 +92,7 @@ export class HostedSlice {
     await this.#runStep(async () => {
       const path = file ?? (await this.#findBundledJar())
       const jar = await this.#readJar(path)
-      const imported = await loadSlice(jar, this.#sources.modules)
-      const slice = (await this.#sources.adapt?.(imported)) ?? imported
+      const slice = await loadSlice(jar, this.#sources.modules)
       this.#loaded = { file: path, jar: { manifest: jar.manifest, digest: jar.digest }, slice }
       this.#adminMethods = (slice.admin ?? []).map((method) => this.#whileActive(method))
     })

@@ -7,8 +7,7 @@ import { isDatabase, spaceOf } from './settings.ts'
 export type CachePlacement = Placement & {
   /**
    * Set if all databases of a blueprint share the row of database 0, so that one process can serve
-   * them as a single Redis. Absent while any member runs a version that places each database
-   * separately.
+   * them as a single Redis. Absent in placements stored by the first release.
    */
   readonly colocatesDatabases?: true | undefined
 }

@@ -13,9 +13,6 @@ import { fnv1a } from './fnv1a.ts'
  */
 export const PARTITION_COUNT = 32
 
-/** Feature flag for partitioning. No cache is partitioned until all processes report it. */
-export const PARTITIONS_FEATURE = 'partitioned-caches'
-
 /**
  * Error codes. `PARTITIONED` rejects a request to the whole of a partitioned cache, and
  * `UNPARTITIONED` a request to a partition of an unpartitioned cache.

@@ -54,8 +54,6 @@ export type Opened = Pick<CacheUse, 'choosesLru'> & {
  */
 export class SettingsRegistry {
   readonly opened = new Map<string, Opened>()
-  /** Returns false while any process in the cluster does not support partitioned caches. */
-  canPartition = () => true
   /** Declared caches by blueprint. Undefined until the node has sent the blueprints. */
   #declared: ReadonlyMap<string, DeclaredCaches> | undefined
   #revisions: ReadonlyMap<string, CacheRevisions | undefined> = new Map()
@@ -240,7 +238,7 @@ export class SettingsRegistry {
     declared: Partial<CacheSettings> | undefined,
   ): CacheSettings {
     const { partitioned, ...others } = { ...opened, ...declared }
-    const settings = partitioned && this.canPartition() ? { ...others, partitioned } : others
+    const settings = partitioned ? { ...others, partitioned } : others
     const { replicas = DEFAULT_REPLICAS, writeQuorum = 1 } = settings
     return writeQuorum > replicas ? { ...settings, writeQuorum: replicas } : settings
   }

@@ -377,7 +377,7 @@ const REPAIRED =
   'damaged or missing records were repaired from other nodes; check the disk of this node'
 
 function openMap(
-  { network, roles, control, isFounder: isFirstDisk }: ClusterMember,
+  { network, roles, isFounder: isFirstDisk }: ClusterMember,
   { engine, highWater }: Storage,
   jobs: Jobs,
   { peering, cacheBudget, report }: ClusterOptions,
@@ -386,11 +386,9 @@ function openMap(
   const setBehind = (partition: PartitionId, isBehind: boolean) =>
     roles.setBehind(partition, isBehind)
   const relaysTo = (peer: NodeId) => roles.liveness.relaysTo(peer)
-  const isKnownByAll = (feature: Feature) => control.isKnownByAll(feature)
   const cluster = {
     directory: roles.partitions,
     network,
-    isKnownByAll,
     isFirstDisk,
     setBehind,
     relaysTo,

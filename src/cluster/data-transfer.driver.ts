@@ -14,10 +14,7 @@ import { PARTITIONS_MAX } from './map/index.ts'
 import type { MapTransfer } from './map/map-transfer.driver.ts'
 import type { NodeBlobs } from './node-blobs.driver.ts'
 
-/**
- * Bulk access to the map and the blobs, for backups. Use it only once all members support the
- * feature `backup`.
- */
+/** Bulk access to the map and the blobs, for backups. */
 export type DataTransfer = {
   /** Number of partitions. They are numbered from 0. */
   readonly partitionCount: number

@@ -57,7 +57,7 @@ export class NodeBlobs {
       placement,
       replication,
       outside: options.outside,
-      isEnabled: () => control.isKnownByAll('chunk-references'),
+      mayBackfill: () => control.hasReachedFloor,
       isCoordinator: () => isAlone || firstUpMember() === self,
       members: () => (isAlone ? new Map([[self, this.#ownChunks()]]) : chunkStatesOf(member)),
       busyMembers: () => busyMembersOf(member),

@@ -39,7 +39,6 @@ export class NodeChecks {
       map,
       placement,
       network: member.network,
-      isEnabled: () => isAlone || maintenance.index.isEnabled,
       report,
     })
     this.#scrub = new WeeklyScrub({

@@ -109,7 +109,6 @@ export class StaleReplicas {
 
   /** Detects interruptions, and advances the confirmations. Call it every `ROLES_TICK_MS`. */
   tick(hasQuorum: boolean): void {
-    if (!this.#member.control.isKnownByAll('partition-version')) return
     const nowMs = performance.now()
     const isResuming = this.#hadQuorum && this.#wasPaused
     const wasPausedWhileReconnecting = this.#wasPaused && this.#isReconnecting

@@ -43,7 +43,6 @@ export class VitalSigns {
       hasAllChunks: chunks.missing === 0 && !chunks.isCatchingUp,
       lagging: [...replicas.lagging].map(([node, partitions]) => ({ node, partitions })),
       isFull: this.#isFull,
-      // These three counters exist only for nodes up to 0.2.0. See `Vitals`.
       uploadsBegun: 0,
       oldestUpload: 0,
       removedBlobs: 0,

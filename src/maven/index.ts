@@ -1,6 +1,5 @@
 /** The Maven rules that repository clients also need. The service itself is loaded from its jar. */
 
-export type { Backend } from './admin/backend.ts'
 export { takeInventory } from './advisories/archive/inventory.ts'
 export { type Archive, readEntryText } from './compare/archive.ts'
 export { readClasses } from './compare/classes/jar-classes.ts'

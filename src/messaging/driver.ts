@@ -26,7 +26,6 @@ import { BlockCache } from './log/block-cache.ts'
 import type { Stores } from './log/stores.ts'
 import { TailBudget } from './log/tail-budget.ts'
 import { Logins } from './logins.ts'
-import { HANDSHAKE_FEATURE, TLS_FEATURE } from './older-peers.tcp.ts'
 import { Ownership } from './ownership.ts'
 import { Peers } from './peers.http.ts'
 import { byProtocol, isHttp } from './protocol-detection.tcp.ts'
@@ -94,7 +93,7 @@ class Messaging {
       acceptPeer: (socket) => api.acceptPeer(socket),
     })
     this.#links = new PeerLinks({ feed, log })
-    this.#peers = new Peers(this.#listener.boot, this.#links)
+    this.#peers = new Peers(this.#links)
     const router = new Router(brokers, this.#peers, feed)
     const gateway: Gateway = {
       login: (user, token) => logins.login(user, token),
@@ -166,7 +165,8 @@ class Messaging {
       // All data is in the cluster's stores. There is nothing to copy to other processes, so every
       // placement epoch is settled immediately.
       settled: view.placement?.epoch,
-      features: view.tls?.cluster ? [HANDSHAKE_FEATURE, TLS_FEATURE] : [HANDSHAKE_FEATURE],
+      // Without these, 0.11.0 would use a protocol that this process does not have.
+      features: view.tls?.cluster ? ['peer-handshake', 'tls'] : ['peer-handshake'],
     }
     this.#reportStatus()
   }

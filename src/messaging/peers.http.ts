@@ -6,15 +6,8 @@ import { callbackify } from 'node:util'
 import type { ServiceView } from 'aether/slice'
 import type { Peer } from 'aether/slice/placement'
 import type { PeerLinks } from 'aether/slice/service'
-import { assert } from '../base/assert.ts'
 import { ok } from '../base/result.ts'
 import type { BrokerResult } from './broker.ts'
-import {
-  authenticateOlderPeer,
-  connectToOlderPeer,
-  isOlder,
-  olderAuthorization,
-} from './older-peers.tcp.ts'
 import { NOT_OWNER, refuse } from './refusal.ts'
 
 export const NOTE_HEADER = 'aether-note'
@@ -32,14 +25,10 @@ export type Reply = { readonly status: number; readonly body: Uint8Array | strin
 export class Peers {
   /** Authenticated incoming connections from peers. */
   readonly accepted = new WeakSet<Duplex>()
-  readonly #boot: string
   readonly #links: PeerLinks
   readonly #agent = new Agent({ keepAlive: true, timeout: IDLE_TIMEOUT_MS })
-  #view: ServiceView | undefined
 
-  /** `boot` is the boot id of this process. */
-  constructor(boot: string, links: PeerLinks) {
-    this.#boot = boot
+  constructor(links: PeerLinks) {
     this.#links = links
     this.#agent.createConnection = (options, done: ConnectCallback) => {
       const { connect } = options as PeerRequestArgs
@@ -49,14 +38,12 @@ export class Peers {
   }
 
   use(view: ServiceView): void {
-    this.#view = view
     this.#links.use(view)
   }
 
   /** Returns the blueprint of a peer's request, or undefined if the sender is not a peer. */
   blueprintOf({ socket, headers }: IncomingMessage): string | undefined {
-    if (this.accepted.has(socket)) return `${headers[BLUEPRINT_HEADER]}`
-    return this.#view && authenticateOlderPeer(this.#view, this.#boot, headers.authorization)
+    return this.accepted.has(socket) ? `${headers[BLUEPRINT_HEADER]}` : undefined
   }
 
   /**
@@ -101,20 +88,16 @@ export class Peers {
   }
 
   #request(peer: Peer, { blueprint, path }: PeerCall, headers: object, signal: AbortSignal) {
-    const view = this.#view
-    assert(view !== undefined, 'cannot call a peer before the cluster view is known')
-    const identity = isOlder(peer)
-      ? { authorization: olderAuthorization(view, peer.boot, blueprint) }
-      : { [BLUEPRINT_HEADER]: blueprint }
-    const connect = (signal: AbortSignal) =>
-      isOlder(peer) ? connectToOlderPeer(view, peer, signal) : this.#links.connect(peer, { signal })
     const options: PeerRequestArgs = {
       method: 'POST',
       path,
       agent: this.#agent,
-      headers: { ...headers, ...identity },
+      headers: { ...headers, [BLUEPRINT_HEADER]: blueprint },
       signal,
-      connect: async () => (await connect(AbortSignal.timeout(CONNECT_TIMEOUT_MS))).socket,
+      connect: async () => {
+        const timeout = AbortSignal.timeout(CONNECT_TIMEOUT_MS)
+        return (await this.#links.connect(peer, { signal: timeout })).socket
+      },
     }
     return request(`http://${peer.address}`, options)
   }

@@ -130,7 +130,7 @@ export function createApplications(
     log: logger,
   })
   const calls = createPlatformCalls(cluster, platform, loaded, connections)
-  const admin = new ServiceAdmin({ platform, calls, connections, bundled })
+  const admin = new ServiceAdmin({ platform, connections, bundled })
   const certificates = new RouteCertificates({
     config,
     version: VERSION,

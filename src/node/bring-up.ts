@@ -68,7 +68,7 @@ export class BringUp {
       boot,
       newRequestId,
       waitUntilAvailable: () => wait.untilAvailable(),
-      check: (node) => requestRestartCheck(node, { cluster, platform }),
+      check: (node) => requestRestartCheck(node, platform),
     })
     platform.statusReports.useRestarts(() =>
       restartingNode((key) => cluster.control.applied.get(key)),
@@ -79,7 +79,6 @@ export class BringUp {
       loaded,
       platform,
       isRequested: () => this.restarts.wasRestartRequested(),
-      isKnownByAll: () => cluster.isKnownByAll('instances'),
       log,
     })
   }

@@ -1,4 +1,3 @@
-import { shellWord } from '../base/shell-word.ts'
 import { errorMessage } from '../base/text.ts'
 import type { HostedSlice } from '../bootstrap/hosted-slice.driver.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
@@ -21,12 +20,11 @@ import type { LoadedSlices } from './slices.ts'
 export function createPlatformCalls(
   cluster: Cluster,
   platform: Platform,
-  { repository, bundled }: LoadedSlices,
+  { repository }: LoadedSlices,
   connections: ServiceConnections,
 ): PlatformCalls {
   return new PlatformCalls({
     network: cluster.network,
-    isKnownByAll: cluster.isKnownByAll,
     self: cluster.members.status().self,
     isViewComplete: () => platform.isKnown,
     view: () => ({ records: platform.state.records, reports: platform.statusReports.reports }),
@@ -41,19 +39,11 @@ export function createPlatformCalls(
       })
     },
     perBlueprint(service) {
-      const { descriptor, version } = platform.services.versionHere(service) ?? {}
-      if (descriptor?.blueprintMethods) {
-        return (blueprint) =>
-          createTarget((method, input, waitMs) =>
-            connections.callMethod(service, { blueprint, method, input, waitMs }),
-          )
-      }
-      const bundledDescriptor = bundled.find(({ name }) => name === service)?.descriptor
-      // A 0.2.0 service has no descriptor, and receives admin calls on its port.
-      if (descriptor === undefined || !bundledDescriptor?.blueprintMethods) return undefined
-      // Reject the call here: a process started by an older node would report success for any call.
-      const detail = `${service} ${version} is too old to support method calls. Upgrade it: aether infra upgrade ${shellWord(service)}`
-      return () => createTarget(async () => unsent('unknown', detail))
+      if (!platform.services.versionHere(service)?.descriptor?.blueprintMethods) return undefined
+      return (blueprint) =>
+        createTarget((method, input, waitMs) =>
+          connections.callMethod(service, { blueprint, method, input, waitMs }),
+        )
     },
   })
 }

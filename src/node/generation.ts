@@ -10,15 +10,9 @@ type Control = Cluster['control']
  * Implements `Hosting.generation`. It may be called for every request, so the result is cached per
  * control state revision.
  */
-export function createGenerationLookup(
-  service: string,
-  { control, isKnownByAll }: Pick<Cluster, 'control' | 'isKnownByAll'>,
-): NonNullable<Hosting['generation']> {
+export function createGenerationLookup(service: string, control: Control): Hosting['generation'] {
   let cached: { revision: number; version: string; generation: string | undefined } | undefined
-  let areNodesUpgraded = false
   return (version) => {
-    areNodesUpgraded ||= isKnownByAll('artifact-locations')
-    if (!areNodesUpgraded) return undefined
     const { revision } = control
     if (cached?.revision !== revision || cached.version !== version) {
       cached = { revision, version, generation: computeGeneration(control, service, version) }

@@ -1,6 +1,6 @@
 import { majorityDisk } from '../base/disk-shortage.ts'
 import type { RequestId } from '../base/ids.ts'
-import { err, ok } from '../base/result.ts'
+import { ok } from '../base/result.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
 import {
   artifactsInUse,
@@ -9,7 +9,6 @@ import {
   runningJars,
   setMinVersion,
 } from '../platform/index.ts'
-import { waitForFeature } from '../platform/state/wait-for-feature.driver.ts'
 import type { Hosting, MemberDisk, Reclaim } from '../slice/index.ts'
 import { localDisk } from '../storage/disk.ts'
 import { RESTORE } from './backup/control-keys.ts'
@@ -17,27 +16,17 @@ import { createGenerationLookup } from './generation.ts'
 import { compareVersions } from './services/bundled.ts'
 
 type HostingParts = {
-  readonly cluster: Pick<
-    Cluster,
-    'control' | 'blobs' | 'isKnownByAll' | 'members' | 'transfer' | 'offloadStatus'
-  >
+  readonly cluster: Pick<Cluster, 'control' | 'blobs' | 'members' | 'transfer' | 'offloadStatus'>
   /** Path of the data directory. */
   readonly data: string
   readonly newRequestId: () => RequestId
 }
-
-const OLDER_NODES = {
-  kind: 'policy',
-  detail:
-    'Some nodes are down, or run an older Aether version that would ignore this change. See aether cluster status.',
-} as const
 
 export function hostingFor(
   service: string,
   { cluster, data, newRequestId }: HostingParts,
 ): Hosting {
   const { control } = cluster
-  const allSupportMinVersion = () => cluster.isKnownByAll('min-version')
   return {
     async freeSpace() {
       const disks = await readMemberDisks(cluster, data)
@@ -53,15 +42,10 @@ export function hostingFor(
       return found.ok ? ok(found.value?.value) : found
     },
     localRestoreState: () => control.applied.get(RESTORE)?.value,
-    generation: createGenerationLookup(service, cluster),
+    generation: createGenerationLookup(service, control),
     isBackupRunning: () => cluster.transfer.pause.isPaused(),
-    async requireVersion(version) {
-      if (version !== undefined) {
-        const isSupported = await waitForFeature(allSupportMinVersion)
-        if (!isSupported) return err(OLDER_NODES)
-      }
-      return setMinVersion({ control, newRequestId, compare: compareVersions }, service, version)
-    },
+    requireVersion: (version) =>
+      setMinVersion({ control, newRequestId, compare: compareVersions }, service, version),
   }
 }
 

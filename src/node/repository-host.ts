@@ -30,19 +30,19 @@ export function repositoryHost({
 }: HostParts): RepositoryHost {
   return {
     cluster: {
-      supports: async (name) => isFeature(name) && waitForFeature(() => cluster.isKnownByAll(name)),
+      supports: async (name) =>
+        isFeature(name)
+          ? waitForFeature(() => cluster.isKnownByAll(name))
+          : FLOOR_FEATURES.has(name),
       upstreamReports: async () => {
         const { responses, silent } = await platform.askAll('remotes')
         return { told: responses.map(({ node, answer }) => ({ node, remotes: answer })), silent }
       },
       indexerReports: async () => {
-        const isSupported = cluster.isKnownByAll('search')
-        const { responses, silent } = await platform.askAll<IndexerReport>('indexer', isSupported)
+        const { responses, silent } = await platform.askAll<IndexerReport>('indexer')
         return { reports: responses.map(({ answer }) => answer), hasSilentNodes: silent.length > 0 }
       },
-      announceLocations: async (locations) => {
-        if (cluster.isKnownByAll('artifact-locations')) await platform.announceLocations(locations)
-      },
+      announceLocations: (locations) => platform.announceLocations(locations),
       withdraw: (space, partitionKeys) => cluster.lease.withdraw(space, partitionKeys),
     },
     rootUrlOf: (request) => rootUrlOf(request, address),
@@ -54,10 +54,28 @@ export function repositoryHost({
         detail: `The permissions on '${repository}' cannot be read right now. Try again.`,
       })
     },
-    recordings: createRecordings(access.tokens, cluster),
+    recordings: createRecordings(access.tokens),
     bundleKeys,
   }
 }
+
+/** The features without a gate that the repository of 0.11.0 asks for. */
+const FLOOR_FEATURES: ReadonlySet<string> = new Set([
+  'build-caches',
+  'exclusive-groups',
+  'file-history',
+  'group-challenges',
+  'mirror-keys',
+  'mirrors',
+  'pom-prefetch',
+  'raw-repositories',
+  'repositories',
+  'repository-settings',
+  'stage-runs',
+  'stages',
+  'upstream-reset',
+  'upstream-settings',
+])
 
 /**
  * Reports whether this node knows the feature. A newer jar may query a feature that was added after
@@ -73,15 +91,12 @@ function isFeature(name: string): name is Feature {
  */
 const RECORDING_MS_MAX = 86_400_000
 
-function createRecordings(
-  tokens: TokenStore,
-  cluster: HostParts['cluster'],
-): RepositoryHost['recordings'] {
+function createRecordings(tokens: TokenStore): RepositoryHost['recordings'] {
   const retryableError = (error: Parameters<typeof clusterFailure>[0]) =>
     err(clusterFailure(error, 'Try again.').problem)
   return {
     async createToken(name, site) {
-      const expiresMs = cluster.isKnownByAll('access') ? Date.now() + RECORDING_MS_MAX : undefined
+      const expiresMs = Date.now() + RECORDING_MS_MAX
       const created = await tokens.create({ name, role: 'read', records: site, expiresMs })
       if (created.ok) return ok(created.value.token)
       if (created.error.kind !== 'name-taken') return retryableError(created.error)

@@ -7,10 +7,9 @@ import { type ExecFileException, execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import type { NodeId } from '../base/ids.ts'
 import { parseJson } from '../base/json.ts'
-import { isReleasedUnknownCheckOption } from '../base/released-wording.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
-import { FEATURES, type Feature } from '../cluster/index.ts'
+import { FEATURES, type Feature, FLOOR_LEVEL } from '../cluster/index.ts'
 import type { Platform } from '../platform/platform.driver.ts'
 import type { StartupCheckResult } from './api/restart-requests.ts'
 import type { Config } from './config/config.ts'
@@ -38,30 +37,14 @@ export type RunningNode = NodeIdentity & {
  */
 export type RestartCheck = { readonly problem?: string | undefined; readonly version?: string }
 
-/**
- * Feature levels of the releases that do not report a level. Releases before 0.2 count as level 1.
- */
-const RELEASE_LEVELS: Readonly<Record<string, number>> = { '0.2': 4, '0.3': 5, '0.4': 6, '0.5': 7 }
-
-/** A version from 0.0.x to 0.5.x. The group captures the release, such as `0.4`. */
-const OLD_VERSION = /(?<![\d.])(0\.[0-5])\.\d+/
-
 /** Check timeout. A check takes a second or two, but far longer on a busy machine. */
 const CHECK_TIMEOUT_MS = 40_000
 
 /** Response timeout, long enough to receive the report that the check timed out. */
 const RESPONSE_TIMEOUT_MS = CHECK_TIMEOUT_MS + 5_000
 
-/**
- * Asks `node` to run the check. Older releases do not support this request, so other nodes are left
- * unchecked until all members support it.
- */
-export async function requestRestartCheck(
-  node: NodeId,
-  { cluster, platform }: { readonly cluster: Cluster; readonly platform: Platform },
-): StartupCheckResult {
-  const isSelf = node === cluster.members.status().self
-  if (!isSelf && !cluster.isKnownByAll('restart-check')) return ok({ isChecked: false })
+/** Asks `node` to run the check. */
+export async function requestRestartCheck(node: NodeId, platform: Platform): StartupCheckResult {
   const response = await platform.ask<RestartCheck>(node, 'restart-check', RESPONSE_TIMEOUT_MS)
   if (!response.ok) return err({ kind: 'unavailable', reason: response.error.reason })
   const { problem: reason, version } = response.value
@@ -81,40 +64,29 @@ export async function checkRestart(
 ): Promise<RestartCheck> {
   if (restart === undefined) return {}
   const successor = await runSuccessorCheck(restart)
-  const reportedProgram = successor.ok ? successor.value?.program : undefined
-  const program = reportedProgram ?? (await detectOldRelease(restart))
-  // Report a downgrade first, since it also explains why the older version rejects some settings.
-  if (program !== undefined && usesFeatureAbove(program.level, cluster)) {
-    const problem = `after a restart, the node would run ${program.version}. That version is too old for the data and features that this cluster already uses: install ${VERSION} or later`
-    return { problem }
-  }
   if (!successor.ok) return { problem: successor.error }
+  const program = successor.value?.program
+  if (successor.value === undefined || program === undefined) return tooOld('an old release')
+  if (usesFeatureAbove(program.level, cluster)) return tooOld(program.version)
   const running = {
     ...identityOf(config),
     hasPeers: cluster.members.status().members.length > 1,
     encryptionKey: cluster.keyStatus().encryption.keyId,
   }
-  const problem = successor.value && changeProblem(running, successor.value)
-  return { problem, ...(program && { version: program.version }) }
+  return { problem: changeProblem(running, successor.value), version: program.version }
+}
+
+function tooOld(version: string): RestartCheck {
+  return {
+    problem: `after a restart, the node would run ${version}. That version is too old for the data and features that this cluster already uses: install ${VERSION} or later`,
+  }
 }
 
 function usesFeatureAbove(level: number, { isKnownByAll }: Cluster): boolean {
+  if (level < FLOOR_LEVEL) return true
   return Object.entries(FEATURES).some(
     ([name, featureLevel]) => featureLevel > level && isKnownByAll(name as Feature),
   )
-}
-
-/**
- * Queries the successor's version. Resolves with undefined unless the version is 0.5 or earlier.
- */
-async function detectOldRelease({ program, env }: Restart): Promise<NodeIdentity['program']> {
-  const { node, launcher } = program()
-  const options = { env, timeout: CHECK_TIMEOUT_MS, killSignal: 'SIGKILL' } as const
-  const output = await promisify(execFile)(node, [launcher, '--version'], options).catch(() => {})
-  const match = OLD_VERSION.exec(output?.stdout ?? '')
-  if (match === null) return undefined
-  const [version, release = ''] = match
-  return { version, level: RELEASE_LEVELS[release] ?? 1 }
 }
 
 /**
@@ -165,8 +137,6 @@ async function runSuccessorCheck({
         `the settings check before the restart did not finish within ${CHECK_TIMEOUT_MS / 1_000} s`,
       )
     }
-    // The operator may be downgrading to 0.4.0 or earlier, which has no `--check`.
-    if (isReleasedUnknownCheckOption(`${stderr}`)) return ok(undefined)
     const lastMessage = `${stderr}`.split(/^aether: /m).at(-1) ?? ''
     return err(lastMessage.trim().replaceAll('\n', ' ') || message)
   }

@@ -29,7 +29,6 @@ export function serveContexts(parts: ServiceContextParts): ServiceConnections {
     blobs: cluster.blobs,
     references: cluster.transfer.blobs,
     control: cluster.control,
-    isKnownByAll: cluster.isKnownByAll,
     feed,
     deletionClock: cluster.deletionClock,
     verifyToken: (token) => authenticator.verify(token),

@@ -21,8 +21,6 @@ export type SliceVersionsParts = {
   readonly platform: Pick<Platform, 'jars' | 'services' | 'tooOldServices'>
   /** Reports whether this process was started by an administrator's restart request. */
   readonly isRequested: () => Promise<boolean>
-  /** Reports whether all members support service records. */
-  readonly isKnownByAll: () => boolean
   readonly log: Logger
 }
 
@@ -69,15 +67,14 @@ export class SliceVersions {
 
   /**
    * Records the running version of `slice` unless the cluster has a record, and stores the
-   * preinstalled services in the repository. Waits until all members support service records, and
-   * retries until it succeeds or the node closes.
+   * preinstalled services in the repository. Retries until it succeeds or the node closes.
    */
   async storeBundledServices(slice: HostedSlice): Promise<void> {
-    const { platform, isKnownByAll, log } = this.#parts
+    const { platform, log } = this.#parts
     let lastError = ''
     while (!this.#closing.signal.aborted) {
       const { origin } = slice
-      if (origin !== undefined && isKnownByAll()) {
+      if (origin !== undefined) {
         const jar = createReadStream(origin.file)
         const stored = await platform.services.initialize(origin.version, jar)
         if (stored.ok || this.#closing.signal.aborted) return

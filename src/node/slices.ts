@@ -5,11 +5,10 @@ import type { Logger } from 'pino'
 import { writeDurably } from '../base/durable-file.disk.ts'
 import { AetherError } from '../base/fault.ts'
 import { isTooOld } from '../base/previous-release.ts'
-import { HostedSlice, type SliceSources } from '../bootstrap/hosted-slice.driver.ts'
+import type { HostedSlice, SliceSources } from '../bootstrap/hosted-slice.driver.ts'
 import { HostedSlices } from '../bootstrap/hosted-slices.driver.ts'
 import { REPOSITORY_SERVICE } from '../bootstrap/index.ts'
 import type { Bundled } from '../platform/services/catalog.driver.ts'
-import type { Slice } from '../slice/index.ts'
 import { type Config, configureSlices } from './config/config.ts'
 import { bundledServices } from './services/bundled.ts'
 
@@ -77,7 +76,7 @@ export class LoadedSlices {
   ) {
     this.bundled = services
     this.#config = config
-    this.#sources = { bundled: directory, modules: join(config.data, 'slices'), log, adapt }
+    this.#sources = { bundled: directory, modules: join(config.data, 'slices'), log }
     this.isPinned = directory !== BUNDLED_SLICES
     this.slices = new HostedSlices(this.#sources, INLINE_SLICES)
   }
@@ -93,21 +92,10 @@ export class LoadedSlices {
 
   /** Validates the settings of the loaded slices. Rejects with `settings-refused`. */
   async configure(loaded: readonly HostedSlice[]): Promise<void> {
-    const configurable = loaded.map(async (slice) => {
-      if (slice.settings !== undefined) return slice
-      // An old jar that declares no settings uses the settings of the bundled jar.
-      const bundledSlice = new HostedSlice(
-        { ...this.#sources, bundled: BUNDLED_SLICES },
-        slice.name,
-      )
-      await bundledSlice.load().catch(() => {})
-      return bundledSlice
-    })
     const areAllLoaded = loaded.length === INLINE_SLICES.length
     const { given } = this.#config
     const sections = this.bundled.flatMap(({ descriptor }) => descriptor?.section ?? [])
-    const slices = await Promise.all(configurable)
-    const checked = await configureSlices(given, slices, areAllLoaded, sections)
+    const checked = await configureSlices(given, loaded, areAllLoaded, sections)
     if (!checked.ok) throw new AetherError('settings-refused', checked.error.detail, '')
     for (const [name, configuration] of checked.value) this.configurations.set(name, configuration)
   }
@@ -147,11 +135,4 @@ export function linkLastVersions(data: string, scratch: string): void {
     // Loading a jar runs its code, which root must not take from another user's files.
     if (file && file.uid === process.getuid?.()) cpSync(join(data, history), join(scratch, history))
   }
-}
-
-/** Adds admin methods to a slice from an older release, which has none. */
-async function adapt(slice: Slice): Promise<Slice> {
-  if (slice.admin !== undefined) return slice
-  const { withAdminMethods } = await import('../compat/released-repository.driver.ts')
-  return withAdminMethods(slice)
 }

@@ -47,7 +47,7 @@ export const NodeIdentity = z.object({
   id: z.string().optional(),
   secrets: z.array(z.string()),
   encryptionKeys: z.array(z.string()),
-  /** The program's version and feature level. Absent up to 0.5.0. */
+  /** The program's version and feature level. Absent if it is too old to say. */
   program: z.object({ version: z.string(), level: z.number() }).optional(),
 })
 

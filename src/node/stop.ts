@@ -35,10 +35,7 @@ export type Stopped = {
    * running.
    */
   readonly ended: 'node' | 'instances' | 'nothing'
-  /**
-   * Whether the data directory has no readable record of a node process. Versions up to 0.2.0 do
-   * not write that record.
-   */
+  /** Whether the data directory has no readable record of a node process. */
   readonly isNodeUnknown?: boolean
 }
 

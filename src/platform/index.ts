@@ -1,5 +1,4 @@
 export { serviceOwner } from './agent/instance-token.ts'
-export { outdatedRunners } from './agent/outdated-runners.ts'
 export { LEASE_MS, requiredServices } from './agent/workloads.ts'
 export { BUNDLED_ROUTER } from './blueprint/index.ts'
 export { withRestoredDirectories } from './data/backed-up.ts'

@@ -143,12 +143,8 @@ export class LocalInstances {
     return new Agent({
       self,
       state,
-      prepare: (workload) => {
-        const isRunnerOutdated = this.connection.runner?.isOutdated ?? false
-        return this.preparation
-          .prepare(workload, isRunnerOutdated)
-          .finally(() => onPrepared(workload.id))
-      },
+      prepare: (workload) =>
+        this.preparation.prepare(workload).finally(() => onPrepared(workload.id)),
       run: (specs) => void this.connection.run(specs),
       isBusy: (id) => routes.isBusy(id),
       // In a single-node setup no other node takes over, so instances need no lease.

@@ -5,8 +5,6 @@ import type { NodeTopic, PlatformPeers } from './state/peers.driver.ts'
 export type AskAllOptions = {
   readonly members: Pick<ClusterAdmin, 'status'>
   readonly peers: PlatformPeers
-  /** Whether all nodes support the request. If not, only this node is queried. */
-  readonly isKnown: boolean
   /** Returns this node's response, or undefined if it has none yet. */
   readonly answer: (topic: NodeTopic) => Promise<unknown>
 }
@@ -26,12 +24,12 @@ export type NodeAnswers<Answer> = {
  */
 export async function askAll<Answer>(
   topic: NodeTopic,
-  { members, peers, isKnown, answer }: AskAllOptions,
+  { members, peers, answer }: AskAllOptions,
 ): Promise<NodeAnswers<Answer>> {
   const { self, members: all } = members.status()
   const others = all.filter(({ id }) => id !== self)
   const remote = others.map(async ({ id, state }) => {
-    if (state !== 'up' || !isKnown) return { node: id, answer: null }
+    if (state !== 'up') return { node: id, answer: null }
     const result = await peers.ask<Answer | null>(id, { kind: topic })
     return { node: id, answer: result.ok ? result.value : null }
   })

@@ -6,7 +6,6 @@ import type { Job } from '../base/jobs.ts'
 import { PieceStore } from '../base/piece-store.ts'
 import { ok, type Result } from '../base/result.ts'
 import { systemClock } from '../base/system-clock.driver.ts'
-import { releasedHostFields } from '../compat/index.ts'
 import type { ArtifactLocations } from '../slice/index.ts'
 import type { InstanceCredentials } from './agent/instance-credentials.tcp.ts'
 import { JarFiles } from './agent/jars.disk.ts'
@@ -89,7 +88,7 @@ export class Platform {
 
   constructor(options: PlatformOptions) {
     const { self, directory, control, map, blobs, members, network } = options
-    const { isKnownByAll, newRequestId } = options
+    const { newRequestId } = options
     this.#options = options
     const state = new PlatformState(control)
     const peers = new PlatformPeers(network, (from, request) =>
@@ -98,7 +97,6 @@ export class Platform {
     const statusReports = new StatusReports({
       members,
       peers,
-      isKnownByAll,
       report: () => this.#buildReport(),
       isResuming: () => this.#local.connection.isResuming,
       findJavas: () => this.#local.detect(),
@@ -121,8 +119,8 @@ export class Platform {
     this.history = new PlatformHistory(map, newRequestId)
     this.maps = new SliceMaps(map, newRequestId)
     this.secrets = new Secrets({ control, state, newRequestId })
-    this.clientKeys = new ClientKeys({ control, state, newRequestId, isKnownByAll })
-    this.registered = new RouteRegistry({ control, state, newRequestId, isKnownByAll })
+    this.clientKeys = new ClientKeys({ control, state, newRequestId })
+    this.registered = new RouteRegistry({ control, state, newRequestId })
     this.routes = new RouteTables({ self, state, statusReports })
     const pieces = new PieceStore(options)
     this.#local = new LocalInstances(options, {
@@ -141,7 +139,6 @@ export class Platform {
     this.directories = new DataDirectories({
       control,
       members,
-      isKnownByAll,
       newRequestId,
       jobs: options.jobs,
       state,
@@ -184,7 +181,6 @@ export class Platform {
       state,
       newRequestId,
       statusReports,
-      isKnownByAll,
       unknown,
     })
     this.#taskParts = this.#createTaskParts()
@@ -198,7 +194,7 @@ export class Platform {
 
   #createTaskParts(): TaskParts {
     const { self, isAlone, directory, control, members, jobs } = this.#options
-    const { audit, isKnownByAll, newRequestId, report } = this.#options
+    const { audit, newRequestId, report } = this.#options
     return new TaskParts({
       self,
       isAlone,
@@ -207,14 +203,13 @@ export class Platform {
       members,
       jobs,
       audit,
-      isKnownByAll,
       newRequestId,
       report,
       lease: this.#local.lease,
       state: this.state,
       peers: this.#peers,
       statusReports: this.statusReports,
-      prepare: (task) => this.#local.preparation.prepare(task, false),
+      prepare: (task) => this.#local.preparation.prepare(task),
       isActive: (name) => this.services.lifecycleOf(name) === 'ACTIVE',
       unknown: (name) => this.deployments.unknown(name),
     })
@@ -231,18 +226,17 @@ export class Platform {
       state: this.state,
       statusReports: this.statusReports,
       isActive: (name) => this.services.lifecycleOf(name) === 'ACTIVE',
-      isKnownByAll: this.#options.isKnownByAll,
       tidy: () => this.#tidy(),
       lastLines: (id, reason) => this.logs.excerpt(id, FAILURE_LOG_LINES, reason),
     })
   }
 
   async #tidy(): Promise<void> {
-    const { control, isKnownByAll, newRequestId } = this.#options
+    const { control, newRequestId } = this.#options
     const { state, statusReports, history } = this
     await this.registered.tidy()
     await this.secrets.tidy()
-    await recordRunningJavas({ control, state, statusReports, history, isKnownByAll, newRequestId })
+    await recordRunningJavas({ control, state, statusReports, history, newRequestId })
   }
 
   #createAutoscaler(): Autoscaler {
@@ -313,15 +307,10 @@ export class Platform {
     return instancesOf(this.#view())
   }
 
-  /**
-   * Queries all nodes about a topic. If some do not support the request, queries only this node.
-   */
-  askAll<Answer>(
-    topic: NodeTopic,
-    isSupportedByAll = this.#options.isKnownByAll('instances'),
-  ): Promise<NodeAnswers<Answer>> {
+  /** Queries all nodes about a topic. */
+  askAll<Answer>(topic: NodeTopic): Promise<NodeAnswers<Answer>> {
     const { members, answer } = this.#options
-    return askAll(topic, { members, isKnown: isSupportedByAll, answer, peers: this.#peers })
+    return askAll(topic, { members, answer, peers: this.#peers })
   }
 
   /** Queries one node, which may be this node, about a topic. */
@@ -474,7 +463,6 @@ export class Platform {
         router: this.routes.url,
         https: this.feed.https,
         services: this.feed.statuses,
-        ...releasedHostFields(this.feed.statuses),
       },
     }
   }

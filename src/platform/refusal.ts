@@ -42,28 +42,8 @@ export function writeFailure(
  * feature's records, and it might be the leader.
  */
 const UNSUPPORTED = {
-  instances: 'cannot run applications yet',
-  autoscaling: 'does not support autoscaling yet',
-  environments: 'supports neither environment nor route_host yet',
-  'slice-options': 'does not support custom slice names or stop_timeout yet',
-  canaries: 'does not support canaries yet',
-  'cache-settings': 'does not support [caches] yet',
-  routes: 'does not support host-based routing yet',
-  'internal-routes': 'does not support internal routes yet',
-  'instance-metrics': 'does not support the metrics setting of slices yet',
-  'route-options': 'supports neither keep_prefix nor sticky yet',
-  'program-settings': 'does not yet support "files", "ports" or "port = false" in a blueprint',
-  'class-paths': 'does not support thin jars yet',
-  'config-secrets': 'does not support secrets in config yet',
-  'data-directories': 'does not support managing the data directories of slices yet',
   'data-copies': 'does not support the backup setting of slices yet',
-  'java-versions': 'does not keep the Java version of a revision yet',
-  'client-keys': 'cannot yet rotate the keys that blueprints use to access services',
-  'service-descriptors': 'does not support services defined by a service.toml file yet',
-  approvals: 'does not remember what an administrator has approved yet',
   plans: 'does not check the plan of an apply yet',
-  tasks: 'does not support tasks yet',
-  'task-settings': 'supports neither variables nor a timeout for tasks yet',
 }
 
 export type PlatformFeature = keyof typeof UNSUPPORTED

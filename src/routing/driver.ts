@@ -43,9 +43,7 @@ export const slice: Slice = {
     link = new NodeLink({ router, feed, url, publicUrl, internalProblem, jobs })
     await link.open()
     opened.resolve()
-    if (httpsSocket === undefined) return
-    if (isPassed(httpsSocket)) link.reportHttpsPort(await router.listenWithTls(httpsSocket))
-    else log.warn({}, RUNNER_TOO_OLD)
+    if (httpsSocket !== undefined) link.reportHttpsPort(await router.listenWithTls(httpsSocket))
   },
 
   async stop() {
@@ -78,20 +76,16 @@ async function openPeerListener(
 }
 
 /**
- * Reports whether the runner has passed the socket to this process. An older runner passes fewer
- * sockets, and `LISTEN_FDS` has their number.
+ * Reports whether the runner has passed the socket to this process. It leaves out one whose port is
+ * in use, and `LISTEN_FDS` has their number.
  */
 function isPassed(socket: { readonly fd: number } | undefined): socket is { readonly fd: number } {
   return socket !== undefined && socket.fd < FIRST_SOCKET_FD + Number(process.env['LISTEN_FDS'])
 }
 
 function describeMissingListener(port: number | undefined): string {
-  if (port === undefined) return 'internal routes are not served: this node must be upgraded first'
-  return `internal routes are not served: port ${port} is in use, or the aether-runner process is older than 0.7.0. If the port is in use, set internal_port in [routing] of aether.toml. In both cases, run aether stop on this node and start it again`
+  return `internal routes are not served: port ${port} is in use. Set internal_port in [routing] of aether.toml. Then run aether stop on this node and start it again`
 }
 
 const NO_PEER_SOCKET =
-  'other routers connect to the public address of this router: the aether-runner process is older than 0.10.0. To update it, run aether stop on this node and start it again'
-
-const RUNNER_TOO_OLD =
-  'TLS is not available yet: the aether-runner process is from an older version. To update it, run aether stop on this node and start it again'
+  'other routers connect to the public address of this router: the aether-runner process is from an older version. To update it, run aether stop on this node and start it again'

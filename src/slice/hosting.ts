@@ -33,7 +33,7 @@ export type Hosting = {
   readonly isBackupRunning: () => Promise<boolean>
   /**
    * Prevents older versions of this service from running, until it is called with undefined. Fails
-   * while an older version is running, or while any node cannot enforce the restriction.
+   * while an older version is running.
    */
   requireVersion(version: string | undefined): Promise<Result<void, VersionRefusal>>
 }

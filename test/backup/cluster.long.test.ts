@@ -3,7 +3,6 @@ import { dirname } from 'node:path/posix'
 import { fileURLToPath } from 'node:url'
 import { expect, onTestFinished, test } from 'vitest'
 import { ClusterFixture } from '../support/fixture/cluster.ts'
-import { unpackReleasedProgram } from '../support/fixture/released.ts'
 import { rounds } from '../support/fixture/seed.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
 import { Admin, bytesOf, jarPath, MiB, sha256, startNode, through } from './fixture.ts'
@@ -187,18 +186,4 @@ test('a backup of five nodes has what lies on other nodes than the one that is a
   const single = await startNode(home)
   await single.json('backup', 'restore', 'out')
   await check(single)
-})
-
-test('a cluster with a node of 0.2.0 deletes files as before, and refuses backups', async () => {
-  const home = temporaryDirectory()
-  const released = `${unpackReleasedProgram('0.2.0', home)}/bin/aether.mjs`
-  const { admins } = await startCluster(home, 3, released)
-  await new Load(admins).progress(6)
-  for (const [admin, message] of [
-    [admins[0]!, 'Upgrade the nodes'],
-    [admins[2]!, 'is not an Aether server that supports backups'],
-  ] as const) {
-    const ran = await admin.run('backup', 'create', 'out')
-    expect(ran).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(message) })
-  }
 })

@@ -1,10 +1,6 @@
-import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
-import { unpackReleasedProgram } from '../support/fixture/released.ts'
-import { temporaryDirectory } from '../support/fixture/server.ts'
 import { type Admin, bytesOf, filesIn, jarPath, sha256, startNode } from './fixture.ts'
 
 /** Small enough to be stored in pages. */
@@ -24,10 +20,6 @@ async function deployAndSettle(node: Admin, first: number, last: number): Promis
   const metric = /^aether_job_last_success_timestamp_seconds\{.*"audit-outbox".*\} (\S+)/m
   const drainedMs = async () => 1_000 * Number(metric.exec(await node.text('/metrics'))?.[1])
   await expect.poll(drainedMs).toBeGreaterThan(deployedMs)
-}
-
-function formatOf(node: Admin, id: string): number {
-  return JSON.parse(readFileSync(join(node.home, 'out/backups', `${id}.json`), 'utf8')).format
 }
 
 /** Restores a backup, and checks that it has these of the versions up to `last`. */
@@ -75,37 +67,4 @@ test('the bytes of a deleted small file leave the backups of an unchanged partit
   const { id } = await node.json('backup', 'create', 'out', '--keep', '1')
   expect(isStored()).toBe(false)
   await expectVersions(node, id, 3, (at) => at !== 2)
-})
-
-test('backups of 0.6.0 and of this version share a directory', async () => {
-  const launcher = join(unpackReleasedProgram('0.6.0', temporaryDirectory()), 'bin/aether.mjs')
-  const old = await startNode(temporaryDirectory(), { launcher })
-  async function createWith060({ env, home }: Admin): Promise<{ id: string }> {
-    const args = [launcher, 'backup', 'create', 'out', '--json']
-    const { stdout } = await promisify(execFile)(process.execPath, args, { env, cwd: home })
-    return JSON.parse(stdout)
-  }
-  await deploy(old, 1, 5)
-  const first = await createWith060(old)
-
-  // Either side may be upgraded first, and neither then gets a deletion.
-  await old.json('delete', 'com.acme:lib:1.1', '--purge')
-  const ofOldNode = await old.json('backup', 'create', 'out')
-  await old.server.stop()
-  const upgraded = await startNode(old.home, { data: old.server.data })
-  const node = Object.assign(upgraded, { token: old.token })
-  await node.untilBackupsWork()
-  await node.json('delete', 'com.acme:lib:1.2', '--purge')
-  const ofOldCommand = await createWith060(node)
-
-  await node.json('delete', 'com.acme:lib:1.3', '--purge')
-  const last = await node.json('backup', 'create', 'out')
-  const backups = [first, ofOldNode, ofOldCommand, last]
-  expect(backups.map(({ id }) => formatOf(node, id))).toEqual([1, 1, 1, 3])
-  await expect(createWith060(node)).rejects.toThrow('has a format that this version')
-
-  await node.json('backup', 'verify', 'out')
-  for (const [deleted, { id }] of backups.entries()) {
-    await expectVersions(node, id, 5, (at) => at > deleted)
-  }
 })

@@ -1,10 +1,10 @@
-/** A slice that was built with the library of 0.3.0, on a node of today. */
+/** A slice that was built with the library of the previous release, on a node of today. */
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { VERSION } from '../../src/node/program-version.ts'
 import { aether } from '../cli/fixture.ts'
-import { unpackReleasedProgram } from '../support/fixture/released.ts'
+import { PREVIOUS_RELEASE, unpackReleasedProgram } from '../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
 import { missingMaven } from '../system/clients/maven.ts'
 import { compile, sliceFiles } from './fixture.ts'
@@ -38,7 +38,10 @@ test.skipIf(missingMaven())('runs with either library, and keeps its values', as
   const cwd = temporaryDirectory()
   // Slices have users of their own where those can reach the data directory.
   chmodSync(cwd, 0o755)
-  const library = join(unpackReleasedProgram('0.3.0', cwd), 'lib/maven/aether-slice-0.3.0')
+  const library = join(
+    unpackReleasedProgram(PREVIOUS_RELEASE, cwd),
+    `lib/maven/aether-slice-${PREVIOUS_RELEASE}`,
+  )
   writeFileSync(join(cwd, 'Rota.java'), SOURCE)
   compile(cwd, join(cwd, 'classes'), `${library}.jar`)
   const { url, token } = await startServer({ data: join(cwd, 'data'), cwd })
@@ -66,12 +69,12 @@ test.skipIf(missingMaven())('runs with either library, and keeps its values', as
   const headers = { Authorization: `Bearer ${token}` }
   await fetch(`${url}/api/v1/secrets/db`, { method: 'PUT', headers, body: 'opened' })
   for (const extension of ['jar', 'pom']) {
-    const path = `releases/dev/aether/aether-slice/0.3.0/aether-slice-0.3.0.${extension}`
+    const path = `releases/dev/aether/aether-slice/${PREVIOUS_RELEASE}/aether-slice-${PREVIOUS_RELEASE}.${extension}`
     const body = readFileSync(`${library}.${extension}`)
     await fetch(`${url}/repository/${path}`, { method: 'PUT', headers, body })
   }
 
-  await applyWith('0.3.0')
+  await applyWith(PREVIOUS_RELEASE)
   await command('call', 'rota', 'keep')
   expect(await call('password')).toBe('opened')
 

@@ -8,7 +8,6 @@ import { PeerLinks, ServiceListener } from 'aether/slice/service'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { ApiServer } from '../../src/messaging/api/server.http.ts'
 import { Logins } from '../../src/messaging/logins.ts'
-import { olderAuthorization } from '../../src/messaging/older-peers.tcp.ts'
 import { Ownership } from '../../src/messaging/ownership.ts'
 import { Peers } from '../../src/messaging/peers.http.ts'
 import { Router } from '../../src/messaging/router.driver.ts'
@@ -24,7 +23,6 @@ const TLS = {
   cluster: { ...pairOf('node'), authority: pem('authority.pem') },
   http: pairOf('localhost'),
 }
-const FEATURES = ['tls', 'peer-handshake']
 const FEED = { disconnectedMs: 0 }
 
 let world: World
@@ -39,7 +37,7 @@ async function startProcess() {
   const tokens = new TokenCheck({ feed: FEED, clock: { nowMs: Date.now }, timers: world.timers })
   const [brokers, peers, logins] = [
     world.process({}),
-    new Peers(boot, new PeerLinks()),
+    new Peers(new PeerLinks()),
     new Logins(tokens),
   ]
   const router = new Router(brokers, peers, FEED)
@@ -54,9 +52,9 @@ async function startProcess() {
 }
 
 /** `owner` is the index of a process. */
-function place(owner: number, features = FEATURES) {
+function place(owner: number) {
   const members = processes.map(({ boot, address }) => {
-    return { node: boot, boot, status: { boot, address, features } }
+    return { node: boot, boot, status: { boot, address } }
   })
   const blueprints = { shop: { settings: DEFAULTS, tokenSha256: hash('sha256', 'token') } }
   const view = {
@@ -108,40 +106,25 @@ test('a Kafka connection is forwarded over TLS, and cut when the owner changes',
   expect(got(await processes[1].router.route('shop', '')).kind).toBe('local')
 })
 
-test.each([[FEATURES], [['tls']]])(
-  'with %j, the secret of the service is needed',
-  async (features) => {
-    place(0, features)
-    const stranger = new Peers('c', new PeerLinks())
-    stranger.use({ peerSecret: 'guessed', tls: TLS })
-    const owner = { ...processes[0], features }
-    const { signal } = new AbortController()
-    const posted = await stranger.post(owner, { blueprint: 'shop', path: '/v1/list' }, signal)
-    expect(posted).toMatchObject({ error: { kind: 'unavailable' } })
-    expect((await stranger.tunnel(owner, 'shop', '', signal)).ok).toBe(false)
-  },
-)
+test('a peer needs the secret of the service', async () => {
+  const stranger = new Peers(new PeerLinks())
+  stranger.use({ peerSecret: 'guessed', tls: TLS })
+  const [owner] = processes
+  const { signal } = new AbortController()
+  const posted = await stranger.post(owner, { blueprint: 'shop', path: '/v1/list' }, signal)
+  expect(posted).toMatchObject({ error: { kind: 'unavailable' } })
+  expect((await stranger.tunnel(owner, 'shop', '', signal)).ok).toBe(false)
+})
 
-test('the proof of 0.3.0 counts only while a member lacks the handshake', async () => {
-  const [{ address, boot }, other] = processes
-  const list = async (headers) =>
-    (await fetch(`http://${address}/v1/list`, { method: 'POST', headers })).status
-  const authorization = olderAuthorization(place(0, ['tls']), boot, 'shop')
-  expect(await list({ authorization })).toBe(200)
-  expect(await other.post('/list')).toMatchObject({ status: 200 })
-  place(0)
-  expect(await list({ authorization })).toBe(401)
-  expect(await list({ 'aether-blueprint': 'shop' })).toBe(401)
+test('a client cannot name a blueprint as a peer does', async () => {
+  const options = { method: 'POST', headers: { 'aether-blueprint': 'shop' } }
+  expect((await fetch(`http://${processes[0].address}/v1/list`, options)).status).toBe(401)
 })
 
 test('a request to a process that has ended is known not to have arrived', async () => {
   const [gone, { peers }] = processes
   await gone.listener.close()
   const call = { blueprint: 'shop', path: '/v1/list' }
-  const posted = await peers.post(
-    { ...gone, features: FEATURES },
-    call,
-    new AbortController().signal,
-  )
+  const posted = await peers.post(gone, call, new AbortController().signal)
   expect(posted).toMatchObject({ error: { kind: 'unavailable' } })
 })

@@ -1,4 +1,4 @@
-/** The bundled module of `messaging` 0.3.0 and this one, as two processes of one cluster. */
+/** The `messaging` module of the previous release and this one, as two processes of one cluster. */
 import { execFileSync } from 'node:child_process'
 import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { slice as current } from '../../src/messaging/driver.ts'
 import { postMessaging } from '../support/fixture/messaging.ts'
 import { freePort } from '../support/fixture/port.ts'
-import { unpackReleasedProgram } from '../support/fixture/released.ts'
+import { PREVIOUS_RELEASE, unpackReleasedProgram } from '../support/fixture/released.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
 import { DEFAULTS, World } from './fixture.ts'
 import { WireClient } from './kafka/wire-client.ts'
@@ -23,7 +23,10 @@ const host = '127.0.0.1'
 
 async function releasedSlice() {
   const directory = temporaryDirectory()
-  const jar = join(unpackReleasedProgram('0.3.0', directory), 'lib/infra/messaging-0.3.0.jar')
+  const jar = join(
+    unpackReleasedProgram(PREVIOUS_RELEASE, directory),
+    `lib/infra/messaging-${PREVIOUS_RELEASE}.jar`,
+  )
   execFileSync('jar', ['xf', jar, 'messaging.mjs'], { cwd: directory })
   return (await import(join(directory, 'messaging.mjs'))).slice
 }
@@ -58,10 +61,6 @@ test.each([
     onTestFinished(() => slice.stop())
     members.push(member)
   }
-  expect(members.map(({ status }) => status.features.includes('peer-handshake'))).toEqual([
-    false,
-    true,
-  ])
 
   for (const owner of [0, 1]) {
     const placement = { epoch: owner + 1, members, rows: [`${owner}`] }

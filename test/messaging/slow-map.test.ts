@@ -88,17 +88,3 @@ test('a repetition that conflicts with its own first attempt is no takeover', as
   got(await log.append(batchOf(['c'])))
   expect(await readAll(await logOf(await world.takeOver()))).toEqual(['1 - b', '2 - c'])
 })
-
-test('a claim by 0.3.0, which copies the head, is not taken for an own write', async () => {
-  const broker = await world.takeOver()
-  const log = await logOf(broker)
-  got(await log.append(batchOf(['a'])))
-  const key = `log/${broker.topic('t').id}/0`
-  loseNextAnswer(async () => {
-    const head = JSON.parse(`${Buffer.from(got(await world.space.get(key, 'head')).value)}`)
-    const put = { kind: 'put', sortKey: 'head', value: Buffer.from(JSON.stringify(head)) }
-    got(await world.space.write(key, [put], { requestId: crypto.randomUUID() }))
-  })
-  expect((await settled(log.deleteBefore(1))).error.kind).toBe('outcome-unknown')
-  expect(broker.isClosed).toBe(true)
-})

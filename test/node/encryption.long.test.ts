@@ -6,12 +6,7 @@ import { Admin, startNode } from '../backup/fixture.ts'
 import { aether } from '../cli/fixture.ts'
 import { searchFiles } from '../support/fixture/disk-search.ts'
 import { freePort } from '../support/fixture/port.ts'
-import {
-  findRelease,
-  releasedAnswers,
-  unpackReleasedProgram,
-  unpackReleasedSample,
-} from '../support/fixture/released.ts'
+import { findRelease, releasedAnswers, unpackReleasedSample } from '../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
 
 const [FIRST, SECOND] = ['a1', 'b2'].map((digits) => digits.repeat(32))
@@ -101,8 +96,6 @@ test('the data of 0.3.0 is encrypted, gets another key, and keeps its applicatio
 
   await expect(start({})).rejects.toThrow(/exit 2[\s\S]*this node has none/)
   await expect(start({ AETHER_ENCRYPTION_KEY: SECOND })).rejects.toThrow('this node has only')
-  const launcher = join(unpackReleasedProgram('0.3.0', temporaryDirectory()), 'bin/aether.mjs')
-  await expect(startServer({ data, launcher })).rejects.toThrow('a snapshot has format 2')
 
   node = await start({ AETHER_ENCRYPTION_KEY: SECOND, AETHER_PREVIOUS_ENCRYPTION_KEY: FIRST })
   await statusOf(node.admin).toMatch(/previous key.*remove it/)

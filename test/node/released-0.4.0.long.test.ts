@@ -5,15 +5,9 @@ import { expect, onTestFinished, test } from 'vitest'
 import { Admin } from '../backup/fixture.ts'
 import { aether } from '../cli/fixture.ts'
 import { freePort } from '../support/fixture/port.ts'
-import {
-  findRelease,
-  releasedFile,
-  unpackReleasedProgram,
-  unpackReleasedSample,
-} from '../support/fixture/released.ts'
+import { findRelease, releasedFile, unpackReleasedSample } from '../support/fixture/released.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
-import { run } from '../system/clients/maven.ts'
-import { Actor, pomPath, startCompany } from './access/fixture.ts'
+import { Actor, startCompany } from './access/fixture.ts'
 
 const CACHE_ENTRY = 'bc/0123456789abcdef0123456789abcdef'
 const LIBRARY = 'public/org/lib/lib/1.0/lib-1.0.jar'
@@ -56,41 +50,6 @@ test('a new server takes the configuration and the bundle of 0.4.0', async () =>
   }
   expect(await admin.status(LIBRARY)).toBe(200)
   expect(await admin.ok('advisories status')).toContain('443')
-})
-
-test('a backup that 0.4.0 takes keeps staging out of public, and its commands work here', async () => {
-  const launcher = join(unpackReleasedProgram('0.4.0', temporaryDirectory()), 'bin/aether.mjs')
-  const [old, fresh] = [await start('', { launcher }), await start()]
-  const runOld = async ({ env }, command) => {
-    const ran = await run(process.execPath, [launcher, ...command.split(' ')], {
-      cwd: fresh.home,
-      env,
-    })
-    expect(ran.code, ran.output).toBe(0)
-    return ran.output
-  }
-  for (const name of ['scratch', 'staging']) {
-    await old.ok(`repo add ${name} --type hosted`)
-    await old.ok('repo set public --members releases,snapshots')
-  }
-  await old.ok('repo add hidden --type hosted --no-public')
-  await old.ok('repo add libs --type hosted')
-  await old.deploy('com.acme:app:2', 'staging')
-  await Promise.all([old, fresh].map(untilBackupsWork))
-  await runOld(old, 'backup create backup')
-  await fresh.ok(`backup restore backup --key ${old.home}/.config/aether/backup.key`)
-  await expect.poll(() => fresh.status(`staging/${pomPath('com.acme:app:2')}`)).toBe(200)
-  expect(await fresh.status(`public/${pomPath('com.acme:app:2')}`)).toBe(404)
-  await fresh.ok('grant anonymous read --repository scratch')
-  for (const command of [
-    'repo remove scratch --json',
-    'repo add more --type hosted --json',
-    'repo list --json',
-  ]) {
-    expect(JSON.parse(await runOld(fresh, command))).toMatchObject(
-      JSON.parse(await runOld(old, command)),
-    )
-  }
 })
 
 /** Offline, since anything may listen on the port of the upstream that is gone. */

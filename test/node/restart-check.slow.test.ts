@@ -65,9 +65,8 @@ test('a rolling restart rejects a version that is too old for the data', async (
   node.runAlone()
   await node.start()
   await node.ready()
-  // Responds as 0.4.0 does.
-  const older = `if (process.argv[2] === '--version') console.log('0.4.0')
-    else throw "unknown option '--check'"`
+  const identity = { ...SAME, program: { version: '0.10.0', level: 11 } }
+  const older = `console.log(${JSON.stringify(JSON.stringify(identity))})`
   mkdirSync(join(directory, 'bin'))
   writeFileSync(join(directory, 'bin/aether.mjs'), older)
   unlinkSync(launcher)
@@ -75,6 +74,6 @@ test('a rolling restart rejects a version that is too old for the data', async (
   const token = await vi.waitUntil(() => node.newToken(), 30_000)
   const env = { AETHER_TOKEN: token }
   const ran = await aether(['cluster', 'rolling-restart', '--server', node.origin], { env })
-  expect(ran.stderr).toContain('the node would run 0.4.0. That version is too old')
+  expect(ran.stderr).toContain('the node would run 0.10.0. That version is too old')
   expect(ran.stdout).not.toContain('node-1 is restarting')
 })

@@ -6,7 +6,6 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { freePort } from '../support/fixture/port.ts'
-import { unpackReleasedProgram } from '../support/fixture/released.ts'
 import { writeServiceJar } from '../support/fixture/service-jar.ts'
 import { lacks } from '../system/deploy/tools.ts'
 import { Traffic } from './cluster/traffic.ts'
@@ -51,19 +50,8 @@ function tryApply(node, rest) {
   return node.run('blueprint apply', file)
 }
 
-test('internal calls survive an update and a router upgrade, and prevent a router downgrade', async () => {
+test('internal calls survive an update and a router upgrade', async () => {
   const node = await startNode()
-  const { version } = (await node.json('infra list')).services.find(
-    ({ name }) => name === 'http-routing',
-  )
-  const released = unpackReleasedProgram('0.6.0', node.directory)
-  const jars = join(released, 'lib/infra')
-  await node.ok('infra install', join(jars, 'http-routing-0.6.0.jar'))
-  await node.ok('infra upgrade http-routing 0.6.0')
-  const rejected = await tryApply(node, shop('first'))
-  expect(rejected.stderr).toMatch(/internal routes.*aether infra upgrade http-routing/)
-
-  await node.ok('infra upgrade http-routing', version)
   const applied = await node.apply('shop', shop('first'))
   expect(applied.stdout).not.toContain('/stock/')
   expect((await fetch(`${node.router}/stock/`)).status).toBe(404)
@@ -79,14 +67,6 @@ test('internal calls survive an update and a router upgrade, and prevent a route
     responses.filter((it) => it.includes('second')),
     'both instances respond',
   ).toHaveLength(2)
-
-  const downgrade = await node.run('infra upgrade http-routing 0.6.0')
-  expect(downgrade.exitCode).toBe(1)
-  expect(downgrade.stderr).toMatch(/0\.6\.0.*internal routes.*shop/)
-  await node.ok('route test GET /stock/7 --host internal:default')
-  await node.apply('shop', shop('second', false))
-  await node.ok('infra upgrade http-routing 0.6.0')
-  expect((await node.run('blueprint rollback shop')).stderr).toContain('does not support internal')
 })
 
 test('a router whose internal port is in use serves public routes, and apply rejects internal routes', async () => {

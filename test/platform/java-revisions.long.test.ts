@@ -1,13 +1,12 @@
 /** What a real node gives a Java program: its Java version, its directories, and its errors. */
 import { execFileSync } from 'node:child_process'
-import { chmodSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { findJavas, type Java } from '../../src/platform/launch/javas.process.ts'
 import { aether } from '../cli/fixture.ts'
 import { jarOf } from '../support/fixture/jar.ts'
 import { freePort } from '../support/fixture/port.ts'
-import { unpackReleasedProgram } from '../support/fixture/released.ts'
 import { type Server, startServer, temporaryDirectory } from '../support/fixture/server.ts'
 import { FakeJavas } from './launch/fake-javas.ts'
 import { TeamNode } from './team-node.ts'
@@ -63,8 +62,8 @@ function write(name, slice, head = 'min_healthy_time = 0') {
   writeFileSync(join(cwd, `${name}.toml`), text)
 }
 
-async function start(launcher) {
-  server = await startServer({ data, cwd, port, launcher, env: { HOME: javas.home } })
+async function start() {
+  server = await startServer({ data, cwd, port, env: { HOME: javas.home } })
   token ??= server.token
 }
 
@@ -80,14 +79,14 @@ beforeAll(async () => {
     [['App.class', readFileSync(join(cwd, 'App.class'))]],
   )
   writeFileSync(join(cwd, 'app.jar'), jar)
-  await start(join(realpathSync(unpackReleasedProgram('0.6.0', cwd)), 'bin/aether.mjs'))
+  await start()
   await succeed('deploy app.jar --group g --artifact app --version 1 --classifier runner')
 })
 
 afterAll(() => run('stop'))
 
-describe('a node that was upgraded from 0.6.0', { shuffle: false }, () => {
-  test('records the Java of a running revision without a restart, and keeps it', async () => {
+describe('a node with several Javas', { shuffle: false }, () => {
+  test('keeps the Java of a running revision when a newer one is installed', async () => {
     write('shop', '')
     await succeed('blueprint apply shop.toml')
     const [{ pid }] = (await status()).instances

@@ -4,13 +4,14 @@ import type { AddressInfo } from 'node:net'
 import { buffer, text } from 'node:stream/consumers'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { HttpRouter } from '../../src/routing/proxy/router.http.ts'
-import { Place } from './place.ts'
+import { LINKS, Place } from './place.ts'
 
 const place = new Place()
 afterAll(() => place.end())
 
 const router = new HttpRouter()
 const near = new HttpRouter()
+for (const { links } of [router, near]) links.use(LINKS)
 let port = 0
 /** Of a router that has the instance on another node. */
 let farPort = 0

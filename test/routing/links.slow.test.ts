@@ -1,17 +1,14 @@
 import { afterEach, expect, test } from 'vitest'
-import { derivePreSharedKey } from '#pre-shared-key'
 import { relayTo } from '../support/fixture/link-relay.ts'
 import { ask, Place } from './place.ts'
 
 const place = new Place()
 afterEach(() => place.end())
 
-const keys = [derivePreSharedKey(Buffer.from('secret'), 'service http-routing')]
-const viewWith = (olderNodes: string[] = []) => ({ peerSecret: 's', links: { keys, olderNodes } })
 const SECRET = { authorization: 'Bearer the-password', 'x-forwarded-for': '203.0.113.7' }
 
 /** The router `near` passes requests on to `far`, through a relay. */
-async function start(nearView: object, farView: object, handle = undefined) {
+async function start(handle = undefined) {
   const program = await place.program(
     handle ?? ((request, response) => response.end(JSON.stringify(request.headers))),
     (socket) => {
@@ -23,13 +20,11 @@ async function start(nearView: object, farView: object, handle = undefined) {
   const relay = await relayTo(far.port)
   const targets = [{ instance: 'web.0', router: `http://${relay.address}` }]
   const near = await place.limitedRouter({ targets })
-  near.router.links.use(nearView)
-  far.router.links.use(farView)
   return { near, far, relay }
 }
 
 test('requests, bodies and WebSockets cross between routers encrypted', async () => {
-  const { near, relay } = await start(viewWith(), viewWith())
+  const { near, relay } = await start()
   for (let round = 0; round < 3; round++) {
     const { body } = await ask(near.port, '/shop/x', SECRET)
     expect(JSON.parse(body)).toMatchObject({
@@ -52,31 +47,19 @@ test('requests, bodies and WebSockets cross between routers encrypted', async ()
   expect(relay.text()).not.toMatch(/password|shop|Aether-Hop/)
 })
 
-test('a router without keys gets requests only while the view names an older node', async () => {
-  const { near, relay } = await start(viewWith(['far']), {})
-  expect((await ask(near.port, '/shop/x')).status).toBe(200)
-  near.router.links.use(viewWith())
-  const refused = await ask(near.port, '/shop/x', SECRET)
-  expect(refused).toMatchObject({ status: 503, body: expect.stringContaining('cluster status') })
-  expect(relay.text()).not.toContain('password')
-})
-
-test('the secret of the routers counts in the clear only while one is older', async () => {
-  const { far } = await start({}, viewWith(['near']))
+test('the secret of the routers does not count in the clear', async () => {
+  const { far } = await start()
   const claim = {
     'aether-hop': 'secret',
     'x-real-ip': '203.0.113.7',
     'x-forwarded-for': '127.0.0.1',
   }
-  const seenAs = async () => JSON.parse((await ask(far.port, '/shop/x', claim)).body)['x-real-ip']
-  expect(await seenAs()).toBe('203.0.113.7')
-  far.router.links.use(viewWith())
-  expect(await seenAs()).toBe('127.0.0.1')
+  expect(JSON.parse((await ask(far.port, '/shop/x', claim)).body)['x-real-ip']).toBe('127.0.0.1')
 })
 
 test('a router that closes finishes a slow request of another router', async () => {
   const arrived = Promise.withResolvers<void>()
-  const { near, far } = await start(viewWith(), viewWith(), (_, response) => {
+  const { near, far } = await start((_, response) => {
     arrived.resolve()
     // Longer than a closing router leaves to an idle connection.
     setTimeout(() => response.end('late'), 1_500)

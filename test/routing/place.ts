@@ -7,6 +7,7 @@ import {
   type Socket,
 } from 'node:net'
 import { text as textOf } from 'node:stream/consumers'
+import { derivePreSharedKey } from '#pre-shared-key'
 import { HttpRouter } from '../../src/routing/proxy/router.http.ts'
 import type { Route } from '../../src/slice/route-table/index.ts'
 import { SEED } from '../support/fixture/seed.ts'
@@ -16,6 +17,15 @@ type RunningRouter = {
   readonly router: HttpRouter
   readonly port: number
   readonly warnings: readonly string[]
+}
+
+/** The view with which routers reach each other. */
+export const LINKS = {
+  peerSecret: 's',
+  links: {
+    keys: [derivePreSharedKey(Buffer.from('secret'), 'service http-routing')],
+    olderNodes: [],
+  },
 }
 
 /** A router with the programs behind it and the clients before it, for one test file. */
@@ -37,6 +47,7 @@ export class Place {
     const targets = ports.map((port, at) => ({ instance: `web.${at}`, port, isLeaving: false }))
     const routes = [{ path: '/shop/*', blueprint: 'shop', slice: 'web', targets, ...limits }]
     router.use({ version: '1', hop: 'secret', routes })
+    router.links.use(LINKS)
     const port = await router.listen('127.0.0.1', 0)
     this.#ends.push(() => void router.close())
     return { router, port, warnings }

@@ -113,7 +113,10 @@ test('a host with a certificate is reached with TLS alone, on the port that the 
   expect(proxied).toEqual(['308', 'https://a.shop.test/edge/b'])
   expect(await ask(host, '/.well-known/acme-challenge/x')).toEqual(['200', undefined])
   expect(await ask(host, '/', 'X-Forwarded-Proto: https\r\n')).toEqual(['200', undefined])
-  expect(await ask(host, '/', 'Aether-Hop: secret\r\n')).toEqual(['200', undefined])
+  const targets = [{ instance: 'web.0', router: `http://127.0.0.1:${port}` }]
+  const near = await place.limitedRouter({ targets })
+  const forwarded = `GET /shop/ HTTP/1.1\r\nHost: ${host}\r\nConnection: close\r\n\r\n`
+  expect(await place.client(near.port, forwarded).ended()).toMatch(/^HTTP\/1.1 200/)
   expect(await ask(`127.0.0.1:${port}`, '/')).toEqual(['200', undefined])
   expect(await ask('evil.test/a.shop.test', '/')).toEqual(['400', undefined])
 })

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { unpackReleasedProgram } from '../support/fixture/released.ts'
+import { PREVIOUS_RELEASE, unpackReleasedProgram } from '../support/fixture/released.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const MODULES = ['index', 'messaging', 'placement', 'service']
@@ -62,10 +62,10 @@ function testKitProgram(released: string, current: string): string {
     await NewKit.startSlices(slices)`
 }
 
-test('every value and type that 0.5.0 exports has a compatible declaration', () => {
+test('every value and type that the previous release exports has a compatible declaration', () => {
   const directory = mkdtempSync(join(tmpdir(), 'aether-released-types-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
-  const released = unpackReleasedProgram('0.5.0', directory)
+  const released = unpackReleasedProgram(PREVIOUS_RELEASE, directory)
   for (const name of MODULES) {
     const path = `lib/slice/${name}.js`
     const program = comparisonProgram(join(released, path), join(ROOT, path))

@@ -1,13 +1,12 @@
 /** Derives the configuration of the caching service from the node's feed. */
 import type { ServiceStatus, ServiceView } from 'aether/slice'
 import type { CachePlacement, CachesReport } from '../cache-placement.ts'
-import { PARTITIONS_FEATURE } from '../partitions.ts'
 import type { CacheRevisions, DeclaredCaches } from '../settings-registry.ts'
 
 type CacheServiceConfig = {
   /** Declared caches, by blueprint. Contains the blueprints that require caching. */
   readonly declared: Readonly<Record<string, DeclaredCaches>>
-  /** Revisions, by blueprint. Nodes before 0.6.0 do not send them. */
+  /** The revisions of each blueprint. */
   readonly revisions: Readonly<Record<string, CacheRevisions | undefined>>
   /** Undefined on a single node. */
   readonly cluster?: ClusterView | undefined
@@ -20,15 +19,10 @@ export type ClusterView = {
   readonly table: CachePlacement | undefined
   /** `host:port` of each cache process, by node. */
   readonly addresses: Readonly<Record<string, string>>
-  /** Nodes whose cache processes do not support TLS with the cluster's certificates. */
-  readonly withoutTls: readonly string[]
 }
 
 /** Feature flag of processes that place all databases of a blueprint in one row. */
 export const COLOCATION = 'colocated-databases'
-
-/** Feature flag of processes that accept TLS from peers if the cluster uses TLS. */
-const TLS_FEATURE = 'tls'
 
 export function configOf(view: ServiceView): CacheServiceConfig {
   const blueprints = Object.entries(view.blueprints)
@@ -48,21 +42,14 @@ export function cachePlacementOf(placement: ServiceView['placement']): CachePlac
   return { ...placement, colocatesDatabases }
 }
 
+/** 0.11.0 needs these features to partition caches, and to use TLS with this process. */
 export function statusOf(report: CachesReport): ServiceStatus {
-  return { ...report, features: [COLOCATION, PARTITIONS_FEATURE, TLS_FEATURE] }
+  return { ...report, features: [COLOCATION, 'partitioned-caches', 'tls'] }
 }
 
 function clusterOf({ self, placement, members }: ServiceView): ClusterView {
   const addresses = members.flatMap(({ node, status }) => {
     return status?.address === undefined ? [] : [[node, status.address] as const]
   })
-  const withoutTls = members
-    .filter(({ status }) => status !== undefined && !status.features?.includes(TLS_FEATURE))
-    .map(({ node }) => node)
-  return {
-    self,
-    table: cachePlacementOf(placement),
-    addresses: Object.fromEntries(addresses),
-    withoutTls,
-  }
+  return { self, table: cachePlacementOf(placement), addresses: Object.fromEntries(addresses) }
 }

@@ -268,9 +268,8 @@ export class Copy {
       ['aether.configure', name, epoch, number, descriptionJson(cache)],
       (reply) => {
         if (!(reply instanceof ReplyError)) return
-        // Older versions do not support this request. Such a replica drops its entries when the
-        // next sync brings different settings, so advance the change number to keep it from
-        // appearing up to date in that sync.
+        // A replica that has rejected the settings drops its entries when the next sync brings
+        // them, so advance the change number to keep it from appearing up to date in that sync.
         this.hasFailed = true
         cache.number++
       },

@@ -4,7 +4,6 @@ import { type CachePlacement, type CachesReport, nodesOfCache, unitOf } from '..
 import type { Caches } from '../caches.ts'
 import type { ClusterView } from '../control/service-config.ts'
 import type { NamedCache } from '../named-cache.ts'
-import { PARTITIONS_FEATURE } from '../partitions.ts'
 import {
   type Argument,
   type LoadedScript,
@@ -19,7 +18,6 @@ import { DATABASES, isDatabase, spaceOf } from '../settings.ts'
 import { Copies, Copy } from './copies.driver.ts'
 import { Leadership } from './leadership.ts'
 import { Peer } from './peer.driver.ts'
-import { sendScript } from './send-script.ts'
 import { adoptLatest } from './takeover.driver.ts'
 
 export type GroupOptions = {
@@ -65,8 +63,6 @@ export class Group implements Locations {
     this.#options = options
     this.#view = view
     this.#leadership = new Leadership(view.self)
-    options.caches.registry.canPartition = () =>
-      this.table?.features?.includes(PARTITIONS_FEATURE) === true
     this.use(view)
     this.#timer = setInterval(() => this.#poll(), POLL_INTERVAL_MS).unref()
   }
@@ -77,10 +73,6 @@ export class Group implements Locations {
 
   get links(): Locations['links'] {
     return this.#options.links
-  }
-
-  get requiresTls(): boolean {
-    return this.#view.withoutTls.every((node) => node === this.#view.self)
   }
 
   /** False while this process has no recent heartbeat responses from a majority. */
@@ -157,8 +149,10 @@ export class Group implements Locations {
     for (const { link } of this.#peers.values()) link?.request(request, () => {})
   }
 
-  shareScript(script: LoadedScript): void {
-    for (const { link } of this.#peers.values()) if (link) sendScript(link, script)
+  shareScript({ source, space }: LoadedScript): void {
+    for (const { link } of this.#peers.values()) {
+      link?.request(['aether.script', source, space], () => {})
+    }
   }
 
   confirm(cache: NamedCache): Promise<boolean> | undefined {
@@ -227,9 +221,8 @@ export class Group implements Locations {
   }
 
   #addressOf(node: string): PeerAddress | undefined {
-    const { addresses, withoutTls } = this.#view
-    const address = addresses[node]
-    return address ? { address, withoutTls: withoutTls.includes(node) } : undefined
+    const address = this.#view.addresses[node]
+    return address ? { address } : undefined
   }
 
   #leaderOf(name: string): string | undefined {
@@ -358,7 +351,7 @@ export class Group implements Locations {
     const members = this.table?.members ?? []
     const neededNodes = new Set([...members, ...this.#leadership.departed].map(({ node }) => node))
     for (const [node, peer] of this.#peers) {
-      if (neededNodes.has(node) && isSameAddress(this.#addressOf(node), peer.address)) continue
+      if (neededNodes.has(node) && this.#addressOf(node)?.address === peer.address.address) continue
       peer.close()
       this.#peers.delete(node)
     }
@@ -381,7 +374,9 @@ export class Group implements Locations {
 
   /** Sends the loaded scripts and the cache settings to a process that has just connected. */
   #sendSharedState(link: NonNullable<Peer['link']>): void {
-    for (const script of this.#options.scripts.loaded()) sendScript(link, script)
+    for (const { source, space } of this.#options.scripts.loaded()) {
+      link.request(['aether.script', source, space], () => {})
+    }
     for (const [cache, opened] of this.#options.caches.registry.opened) {
       link.request(['aether.opened', cache, JSON.stringify(opened)], () => {})
     }
@@ -391,7 +386,3 @@ export class Group implements Locations {
 const POLL_INTERVAL_MS = 50
 /** Timeout of `askAll`. A live process responds in a millisecond unless it runs a long script. */
 const RESPONSE_TIMEOUT_MS = 2_000
-
-function isSameAddress(a: PeerAddress | undefined, b: PeerAddress): boolean {
-  return a?.address === b.address && a.withoutTls === b.withoutTls
-}

@@ -91,9 +91,8 @@ export class Peer {
 
   async #connect(): Promise<void> {
     const { address, links } = this.#options
-    const { withoutTls } = address
     const connection = new RedisConnection({
-      to: (signal) => links.connect(address, { signal, withoutTls, answersRegularly: true }),
+      to: (signal) => links.connect(address, { signal, answersRegularly: true }),
       closed: (reason) => {
         this.#connection = undefined
         this.#isAuthenticated = false

@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { backOffMs } from '../../base/back-off.ts'
 import { ChangeSignal } from '../../base/change-signal.ts'
-import { isReleasedUnknownCommand } from '../../base/released-wording.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
 import type { Caches } from '../caches.ts'
 import type { NamedCache } from '../named-cache.ts'
@@ -57,8 +56,6 @@ async function requestHistory(
     if (reply instanceof Uint8Array) {
       return { peer, history: JSON.parse(Buffer.from(reply).toString()) }
     }
-    // Older versions do not support this request.
-    if (reply instanceof ReplyError && isReleasedUnknownCommand(reply.message)) return undefined
     await sleep(backOffMs(BACK_OFF, failures))
   }
   return undefined

@@ -46,8 +46,6 @@ export async function commitBlob(commit: BlobCommit): Promise<Result<void, Manif
     let committed: Awaited<Attempt>
     if (index === undefined || chunks.length === 0) {
       committed = await storeUnindexed(commit)
-    } else if (!index.isEnabled) {
-      committed = await storeDuringUpgrade(commit, index)
     } else if (conflicts === 0 && (await manifests.seemsIndexed(blob.digest))) {
       committed = await storeExisting(commit)
     } else {
@@ -129,25 +127,3 @@ async function storeUnindexed({ manifests, upload, blob, pages, reference }: Blo
   const alreadyExists = created.ok && !created.value
   return alreadyExists ? manifests.retain(blob.digest, [reference]) : created
 }
-
-/**
- * Commits while some member does not support chunk references. If that is still true after the
- * manifest is written, the backfill starts later and finds the blob. Otherwise the backfill may
- * have missed the blob, so the references are written here.
- */
-async function storeDuringUpgrade(commit: BlobCommit, index: ChunkIndex): Attempt {
-  const stored = await storeUnindexed(commit)
-  if (!stored.ok || !stored.value) return stored
-  const isEnabled = await index.isEnabledNow()
-  if (isEnabled === false) return stored
-  if (isEnabled === undefined) return REFERENCES_NOT_STORED
-  const ensured = await index.ensure(commit.blob.digest)
-  if (!ensured.ok) return REFERENCES_NOT_STORED
-  const confirmed = await commit.upload.confirm(ensured.value)
-  return confirmed.ok ? stored : REFERENCES_NOT_STORED
-}
-
-const REFERENCES_NOT_STORED = err({
-  kind: 'outcome-unknown',
-  reason: 'could not store chunk references',
-} as const)

@@ -15,7 +15,7 @@ import { ObjectScrubber } from './offload/object-scrubber.driver.ts'
 import { type ExternalStore, Offload } from './offload/offload.driver.ts'
 import { ChunkIndex } from './references/chunk-index.driver.ts'
 import { ChunkSweeper } from './references/chunk-sweeper.driver.ts'
-import { INDEXED_KEY, IndexBackfill } from './references/index-backfill.driver.ts'
+import { IndexBackfill } from './references/index-backfill.driver.ts'
 import { ChunkFetcher } from './repair/chunk-fetcher.driver.ts'
 import { ChunkRepair } from './repair/chunk-repair.driver.ts'
 import { ChunkScrubber } from './repair/chunk-scrubber.driver.ts'
@@ -33,8 +33,8 @@ export type ChunkMaintenanceOptions = {
   readonly replication: BlobReplication | undefined
   /** The object store. Absent without `[storage]`. `ChunkMaintenance.close` closes it. */
   readonly outside?: ExternalStore | undefined
-  /** Reports whether all members support the feature `chunk-references`. */
-  readonly isEnabled: () => boolean
+  /** Reports whether the cluster has reached `FLOOR_LEVEL`. See `IndexBackfill`. */
+  readonly mayBackfill: () => boolean
   /** Reports whether this node runs the cluster-wide tasks. */
   readonly isCoordinator: () => boolean
   readonly members: ReplicaCounterOptions['members']
@@ -121,8 +121,6 @@ export class ChunkMaintenance {
     const index = new ChunkIndex({
       references: map.space(REFERENCE_SPACE),
       manifests: new Manifests(map.space(MANIFEST_SPACE)),
-      isEnabled: options.isEnabled,
-      refresh: async () => (await control.get(INDEXED_KEY)).ok,
       graceMs: timing?.graceMs,
     })
     this.index = index
@@ -130,6 +128,7 @@ export class ChunkMaintenance {
       map,
       index,
       control,
+      mayBackfill: options.mayBackfill,
       isCoordinator: options.isCoordinator,
       partitions: async () => (replication ? PARTITIONS : map.partitionsWith(MANIFEST_SPACE)),
       changed: () => this.#invalidateAll(),

@@ -13,7 +13,7 @@
  *    since skipping it would make the state diverge.
  */
 import type { NodeId } from '../../base/ids.ts'
-import { FEATURES, FIRST_LEVEL, LEVEL } from '../feature.ts'
+import { FIRST_LEVEL, FRESH_MEMBER_FORMAT, LEVEL } from '../feature.ts'
 import type { Applied, SlotNumber, StateMachine, VoterSet } from '../rabia/index.ts'
 import type { ControlCommand } from './command.ts'
 import { type Encryption, isOutdated, outdatedValues } from './encrypted-value.ts'
@@ -59,8 +59,8 @@ export class ControlMachine implements StateMachine {
   }
 
   /**
-   * True once encryption has started. Versions up to 0.3.0 must not read the state then, because
-   * they would mistake encrypted values for plaintext.
+   * True once encryption has started. The state is then stored in a format that 0.3.0 rejects,
+   * because it would mistake encrypted values for plaintext.
    */
   get needsNewerReader(): boolean {
     return this.#encryption !== undefined
@@ -164,7 +164,7 @@ export class ControlMachine implements StateMachine {
     }
     const why = this.membership.apply(change)
     if (why !== undefined) return { kind: 'refused', why }
-    const isFreshMember = change.kind === 'add' && change.format >= FEATURES['fresh-member']
+    const isFreshMember = change.kind === 'add' && change.format >= FRESH_MEMBER_FORMAT
     if (isFreshMember) this.#announcedLevels.delete(change.node)
     return { kind: 'done' }
   }

@@ -75,8 +75,8 @@ function pendingMembers(
 ): PendingMember[] {
   return members.flatMap(({ id: node, state, vitals }) => {
     if (state !== 'up') return { node, reason: `is ${state}` }
-    if (vitals === undefined) return { node, reason: 'has not reported yet' }
-    const reason = vitals.keys === undefined ? 'runs an older version' : reasonOf(vitals.keys)
+    if (vitals?.keys === undefined) return { node, reason: 'has not reported yet' }
+    const reason = reasonOf(vitals.keys)
     return reason === undefined ? [] : { node, reason }
   })
 }

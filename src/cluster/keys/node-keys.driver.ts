@@ -14,7 +14,7 @@ import type { OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import type { Result } from '../../base/result.ts'
 import { type Encryption, outdatedValues } from '../control/index.ts'
 import { fingerprintOf, type Keyring } from '../control/keyring.driver.ts'
-import { FEATURES } from '../feature.ts'
+import { ENCRYPTION_FORMAT } from '../feature.ts'
 import type { ClusterMember } from '../membership/member.driver.ts'
 import type { Report } from '../report.ts'
 import type { Vitals } from '../wire/index.ts'
@@ -115,7 +115,7 @@ export class NodeKeys {
     this.#encryptionJob.wake()
     return this.#options.member.consensus.control.execute({
       kind: 'encrypt',
-      format: FEATURES.encryption,
+      format: ENCRYPTION_FORMAT,
       keyId,
       values,
     })
@@ -159,7 +159,7 @@ export class NodeKeys {
     const unfinishedKeyId = encryption?.completeSlot === undefined ? encryption?.keyId : undefined
     const agreedKeyId = waitingFor.length === 0 ? nextKeyId : undefined
     const keyId = unfinishedKeyId ?? agreedKeyId
-    if (keyId === undefined || !consensus.control.isKnownByAll('encryption')) return undefined
+    if (keyId === undefined || !consensus.control.hasReachedFloor) return undefined
     const responsibleMember = roles.liveness.health().find(({ state }) => state === 'up')
     if (responsibleMember?.id !== self) return undefined
     return member.unavailableReason() === undefined ? keyId : undefined

@@ -1,6 +1,6 @@
 /**
  * Calls about a whole partition, made to its primary. A backup reads partitions with `cursor` and
- * `export` (feature `backup`). A node checks with `partition-version` whether it has caught up.
+ * `export`. A node checks with `partition-version` whether it has caught up.
  */
 import type { PartitionId } from '../../base/ids.ts'
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX, type Version } from '../../base/port.ts'
@@ -20,7 +20,7 @@ export type ExportQuery = {
   readonly since: string | undefined
   /** The `next` of the previous page; undefined for the first page. */
   readonly after: string | undefined
-  /** Whether an incremental export may list deleted entries. Feature `export-deletions`. */
+  /** Whether an incremental export may list deleted entries. */
   readonly listsDeleted?: boolean | undefined
 }
 
@@ -45,7 +45,7 @@ export type ExportPage = {
   readonly entries: readonly MapEntry[]
   /** Position of the next page; undefined on the last page. */
   readonly next: string | undefined
-  /** Entries omitted because no replica has an intact copy. Feature `export-damage`. */
+  /** Entries omitted because no replica has an intact copy. */
   readonly damaged?: readonly EntryKey[] | undefined
   /** Entries deleted after `since`. Present only in an incremental export with `listsDeleted`. */
   readonly deleted?: readonly EntryKey[] | undefined
@@ -81,7 +81,7 @@ const PLAIN_QUERY_FIELD_COUNT = Object.keys(QUERY).length
 const plainQuery = record<Omit<ExportQuery, 'listsDeleted'>>(QUERY)
 const queryWithDeleted = record<ExportQuery>({ ...QUERY, listsDeleted: maybe(flag, undefined) })
 
-/** Query codec. Older nodes reject a fifth field, so it is sent only with `listsDeleted`. */
+/** Query codec. The fifth field is sent only with `listsDeleted`. */
 export const EXPORT_QUERY: Field<ExportQuery> = {
   pack(query) {
     if (query.listsDeleted) return queryWithDeleted.pack(query)
@@ -111,10 +111,7 @@ const plainPage = record<Omit<ExportPage, 'damaged' | 'deleted'>>(PAGE)
 const pageWithDamaged = record<Omit<ExportPage, 'deleted'>>({ ...PAGE, damaged: keys })
 const pageWithDeleted = record<ExportPage>({ ...PAGE, damaged: keys, deleted: keys })
 
-/**
- * Page codec. Older nodes reject the `damaged` and `deleted` fields, so they are sent only when the
- * page has them.
- */
+/** Page codec. The `damaged` and `deleted` fields are sent only when the page has them. */
 export const EXPORT_PAGE: Field<ExportPage> = {
   pack(page) {
     if (page.deleted !== undefined) return pageWithDeleted.pack(page)

@@ -1,7 +1,6 @@
 import type { NodeId, PartitionId } from '../../base/ids.ts'
 import type { Jobs } from '../../base/jobs.ts'
 import type { Engine, HighWater } from '../../storage/index.ts'
-import type { Feature } from '../feature.ts'
 import type { PartitionRow } from '../partition/index.ts'
 import type { PeerNetwork } from '../wire/index.ts'
 
@@ -33,7 +32,6 @@ export type HostCluster = {
     follow(listener: () => void): void
   }
   readonly network: PeerNetwork
-  readonly isKnownByAll: (feature: Feature) => boolean
   /**
    * Whether this node has had the same disk since its partitions were created. If so, an empty
    * replica means that there never was any data.

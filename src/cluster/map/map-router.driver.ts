@@ -199,9 +199,7 @@ export class MapRouter {
   }
 
   #witness(location: Destination): Witness | undefined {
-    const { cluster, local } = this.#options
-    const mayConfirm = this.hasReplica(location) && cluster.isKnownByAll('read-witnesses')
-    return mayConfirm ? local.witness(location.partition) : undefined
+    return this.hasReplica(location) ? this.#options.local.witness(location.partition) : undefined
   }
 
   /**

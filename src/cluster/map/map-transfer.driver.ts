@@ -29,10 +29,7 @@ export class MapTransfer {
     return router.route<'cursor'>({ partition }, { kind: 'cursor', partition }, callLocally)
   }
 
-  /**
-   * Returns a committed version that includes every write acknowledged so far. Feature
-   * `partition-version`.
-   */
+  /** Returns a committed version that includes every write acknowledged so far. */
   async version(partition: PartitionId): Promise<Result<Version, RoutedRefusal>> {
     const { router, exporter } = this.#parts
     const callLocally = () => exporter.version(partition)

@@ -40,12 +40,7 @@ export async function openReplicatedMap(options: ReplicatedMapOptions): Promise<
       repair.suspect(partition)
     },
   })
-  const purger = new TombstonePurger({
-    host,
-    engine,
-    jobs: jobs ?? systemJobs(() => {}),
-    isAllowed: () => cluster?.isKnownByAll('purge') ?? true,
-  })
+  const purger = new TombstonePurger({ host, engine, jobs: jobs ?? systemJobs(() => {}) })
   const repair = new RecordRepair({ self, cluster, engine, host, purger, jobs, damaged, repaired })
   const cache = new EntryCache(cacheBytes)
   host.onApplied((_, entries) => {

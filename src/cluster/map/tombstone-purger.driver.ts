@@ -15,8 +15,6 @@ export type TombstonePurgerOptions = {
   readonly host: ReplicaHost
   readonly engine: Engine
   readonly jobs: Jobs
-  /** Reports whether all members support purges. */
-  readonly isAllowed: () => boolean
 }
 
 /** Delay before a partial batch is purged, so that many deletes share one purge. */
@@ -63,7 +61,7 @@ export class TombstonePurger {
    * Queues keys that had tombstones. The primary checks each key again when it orders the purge.
    */
   add(partition: PartitionId, keys: readonly Uint8Array[]): void {
-    if (keys.length === 0 || this.#isClosed || !this.#options.isAllowed()) return
+    if (keys.length === 0 || this.#isClosed) return
     const waiting = this.#waiting.get(partition) ?? new Set()
     this.#waiting.set(partition, waiting)
     for (const key of keys) {

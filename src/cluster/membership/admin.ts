@@ -182,7 +182,7 @@ export type PartitionStatus = {
   readonly stranded?: number
   /** Progress of the partition moves; absent if no partition is moving. */
   readonly moves?: MoveStatus
-  /** Present while partitions cannot move because a member runs an older release. */
+  /** Present while partitions cannot move because the cluster is below `FLOOR_LEVEL`. */
   readonly awaitsUpgrade?: true
 }
 

@@ -12,9 +12,8 @@
  * 4. A member is *steady* when this node and a majority of the voters have each seen it up for
  *    some time. That time doubles with each failure. A majority is required because a node that was
  *    cut off or has just started may have missed the failure.
- * 5. A node that withdraws because of a stalled disk reports that it hears no node. All nodes,
- *    including releases up to 0.3.0, then see it as down, while its heartbeats still give the
- *    reason.
+ * 5. A node that withdraws because of a stalled disk reports that it hears no node. All nodes then
+ *    see it as down, while its heartbeats still give the reason.
  * 6. A member with a slow disk stays up, but is not steady.
  * 7. A member that reports stalls may be silent for longer, unless a quorum of voters without
  *    stalls can take over. A failover among starved nodes only adds to their load.

@@ -13,7 +13,7 @@ import type {
   MembershipRefusal,
   ProposedCommand,
 } from '../control/index.ts'
-import { FEATURES, FIRST_LEVEL, FLOOR_LEVEL, LEVEL } from '../feature.ts'
+import { FIRST_LEVEL, FLOOR_LEVEL, FRESH_MEMBER_FORMAT, LEVEL } from '../feature.ts'
 import { isDraining, type PartitionTable } from '../partition/index.ts'
 import type { Report } from '../report.ts'
 import type { AddRefusal, ClusterStatus, RemoveRefusal } from './admin.ts'
@@ -123,7 +123,7 @@ export class MemberChanges {
   #addition({ id: node, incarnation, address }: Applicant) {
     const { epoch } = this.#members
     const { control } = this.#options.consensus
-    const format = control.isKnownByAll('fresh-member') ? FEATURES['fresh-member'] : FIRST_LEVEL
+    const format = control.hasReachedFloor ? FRESH_MEMBER_FORMAT : FIRST_LEVEL
     return { kind: 'add', format, epoch, node, incarnation, address } as const
   }
 

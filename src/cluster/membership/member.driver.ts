@@ -10,6 +10,7 @@ import type { Result } from '../../base/result.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
 import { type Consensus, TICK_MS } from '../control/consensus.driver.ts'
 import { excluded, type ReplicatedControlStore } from '../control/index.ts'
+import { TLS_LEVEL } from '../feature.ts'
 import { isDraining, ROLES_TICK_MS } from '../partition/index.ts'
 import type { Message } from '../rabia/index.ts'
 import type { Report } from '../report.ts'
@@ -137,8 +138,7 @@ export class ClusterMember implements ClusterAdmin {
       hasQuorum: () => missingQuorum(this.#members, this.#observe()) === undefined,
       send: (to, heartbeat) => this.#links.send(to, HEARTBEAT_CHANNEL, heartbeat),
       replaceAfterMs: options.replaceAfterMs,
-      canMove: () => this.control.isKnownByAll('moves'),
-      knowsMinorityZones: () => this.control.isKnownByAll('minority-zones'),
+      canMove: () => this.control.hasReachedFloor,
       sendMoveReport: (to, payload) => this.#links.send(to, MOVE_CHANNEL, payload),
     })
     this.data = new PartitionAdmin({
@@ -294,7 +294,6 @@ export class ClusterMember implements ClusterAdmin {
     return new RollbackGuard({
       file: this.#consensusDirectory.clocks,
       members: this.#members,
-      isEnabled: () => this.control.isKnownByAll('disk-clocks'),
       send: (to, payload) => this.network.send(to, DISK_CLOCK_CHANNEL, payload),
       onRolledBack: () => this.#eviction.stopRolledBack(),
       onDiskFailed: this.#fail,
@@ -317,7 +316,7 @@ export class ClusterMember implements ClusterAdmin {
       report,
       hello: () => this.#gate.hello(),
       admit: (hello, expectedIncarnation) => this.#admit(hello, expectedIncarnation),
-      requiresTls: () => this.control.isKnownByAll('node-tls'),
+      requiresTls: () => this.consensus.machine.level >= TLS_LEVEL,
       onRefused: (peer, reason, epoch) => this.#eviction.refusedBy(peer, reason, epoch),
     })
   }

@@ -36,7 +36,6 @@ export class Roles {
       self,
       replaceAfterMs,
       isEnabled: canMove,
-      knowsMinorityZones: options.knowsMinorityZones,
       isBusy: () =>
         this.liveness
           .health()
@@ -195,10 +194,8 @@ export type RolesOptions = {
   readonly hasQuorum: () => boolean
   /** Time that a member may be down before its copies are rebuilt. Defaults to 30 minutes. */
   readonly replaceAfterMs: number | undefined
-  /** Reports whether all members support partition moves. */
+  /** Reports whether the cluster has reached `FLOOR_LEVEL`, below which no data may move. */
   readonly canMove: () => boolean
-  /** Reports whether all members plan with minority zones. */
-  readonly knowsMinorityZones: () => boolean
   /** Sends a move report on a best-effort basis. */
   readonly sendMoveReport: (to: readonly NodeId[], report: Uint8Array) => void
   /** Sends a heartbeat on a best-effort basis. */

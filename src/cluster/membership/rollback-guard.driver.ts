@@ -20,8 +20,6 @@ import type { DiskClocksFile } from './disk-clocks.disk.ts'
 export type RollbackGuardOptions = {
   readonly file: DiskClocksFile
   readonly members: Membership
-  /** Reports whether all members support the disk clock channel. */
-  readonly isEnabled: () => boolean
   /** Sends a frame on a best-effort basis. */
   readonly send: (to: NodeId, payload: Uint8Array) => void
   /** Called when a peer has proved that this node's disk was rolled back. */
@@ -44,8 +42,6 @@ type VerifiedPeer = {
 export class RollbackGuard {
   readonly #options: RollbackGuardOptions
   readonly #verifiedPeers = new Map<NodeId, VerifiedPeer>()
-  /** Peers that connected before the feature was enabled, and have not been sent the clocks. */
-  readonly #ungreetedPeers = new Set<NodeId>()
   #writes = 0
   #saving: Promise<void> | undefined
   #isRolledBack = false
@@ -79,20 +75,9 @@ export class RollbackGuard {
     this.#writes++
   }
 
-  /**
-   * Sends the clocks, or defers that until all members support them. Call it before anything else
-   * is sent on a new connection.
-   */
+  /** Sends the clocks. Call it before anything else is sent on a new connection. */
   greet(peer: NodeId): void {
-    const { file, isEnabled, send } = this.#options
-    // Stored clocks prove that the feature was enabled, even if the log has lost that slot in a
-    // crash.
-    if (isEnabled() || file.clocks.size > 0) {
-      this.#ungreetedPeers.delete(peer)
-      send(peer, encodeClocks(file))
-    } else {
-      this.#ungreetedPeers.add(peer)
-    }
+    this.#options.send(peer, encodeClocks(this.#options.file))
   }
 
   /** Handles a frame of `DISK_CLOCK_CHANNEL`. Returns false if it is malformed. */
@@ -120,7 +105,6 @@ export class RollbackGuard {
 
   /** Advances the clock if there were writes, and saves any changes. */
   tick(): void {
-    for (const peer of [...this.#ungreetedPeers]) this.greet(peer)
     if (this.#isRolledBack || this.#isClosed) return
     this.#saving ??= this.#advance()
       .catch(this.#options.onDiskFailed)

@@ -21,10 +21,8 @@ export type MovesOptions = {
   readonly self: NodeId
   /** Time a member may be down before its replicas are rebuilt. Defaults to 30 minutes. */
   readonly replaceAfterMs: number | undefined
-  /** Reports whether all members support moves. Until then nothing is sent or moved. */
+  /** Reports whether the cluster has reached `FLOOR_LEVEL`. Until then nothing is sent or moved. */
   readonly isEnabled: () => boolean
-  /** Reports whether all members plan with minority zones. Defaults to false. */
-  readonly knowsMinorityZones?: (() => boolean) | undefined
   /** Reports whether builds are currently using any member. Defaults to false. */
   readonly isBusy?: () => boolean
   /** Sends a report, best effort. */
@@ -122,11 +120,8 @@ export class Moves {
     conditions: MemberConditions,
   ): PartitionTable | undefined {
     if (!this.isEnabled) return undefined
-    const { knowsMinorityZones, isBusy } = this.#options
-    const members = knowsMinorityZones?.()
-      ? markMinorityZones(candidates, this.#voters)
-      : candidates
-    return this.#rebalancer.next(table, members, conditions, isBusy?.() === true)
+    const members = markMinorityZones(candidates, this.#voters)
+    return this.#rebalancer.next(table, members, conditions, this.#options.isBusy?.() === true)
   }
 
   /** Returns the progress of the moves, or undefined if no partition is moving. */

@@ -1,6 +1,6 @@
 import { type Digest, isDigest, type NodeId } from '../../base/ids.ts'
 import type { Unavailable } from '../../base/port.ts'
-import { err, ok, type Result } from '../../base/result.ts'
+import { ok, type Result } from '../../base/result.ts'
 import { type BlobMap, MANIFEST_SPACE } from '../blob/index.ts'
 import { UNREADABLE_MAX } from '../blob/repair/replica-counter.driver.ts'
 import { Calls } from '../wire/calls.driver.ts'
@@ -21,8 +21,6 @@ import {
 export type ClusterVerifierOptions = LocalCheckOptions & {
   readonly map: BlobMap
   readonly network: PeerNetwork
-  /** Reports whether all members support the feature `chunk-references`. */
-  readonly isEnabled: () => boolean
 }
 
 /**
@@ -30,11 +28,6 @@ export type ClusterVerifierOptions = LocalCheckOptions & {
  * their sum stays below a client's timeout.
  */
 const TIMEOUTS_MS = { check: 5_000, findings: 12_000, holders: 12_000 }
-
-const UPGRADE_REQUIRED = err({
-  kind: 'unavailable',
-  reason: 'all members must first be upgraded to a release that supports data verification',
-} as const)
 
 type Handlers = { readonly [N in CallName]: (input: Input<N>) => Promise<Output<N>> }
 
@@ -89,7 +82,6 @@ export class ClusterVerifier implements Verifier {
     spaces: readonly string[],
     shouldRecount: boolean,
   ): Promise<Result<Unreadable, Unavailable>> {
-    if (!this.#options.isEnabled()) return UPGRADE_REQUIRED
     const findings = await this.#callAll('findings', shouldRecount)
     const records = findings.flatMap(({ output }) => output?.records ?? [])
     // A blob with a damaged manifest is also unreadable.
@@ -122,7 +114,6 @@ export class ClusterVerifier implements Verifier {
   }: {
     shouldStart: boolean
   }): Promise<Result<readonly MemberCheck[], Unavailable>> {
-    if (!this.#options.isEnabled()) return UPGRADE_REQUIRED
     const responses = await this.#callAll('check', shouldStart)
     return ok(responses.map(({ node, output }) => ({ node, check: output })))
   }

@@ -1,7 +1,4 @@
-/**
- * The calls on `VERIFY_CHANNEL`, encoded as JSON. A request is `[name, input]`. All members must
- * support the feature `chunk-references`.
- */
+/** The calls on `VERIFY_CHANNEL`, encoded as JSON. A request is `[name, input]`. */
 import { text, utf8 } from '../../base/bytes.ts'
 import { type Digest, isDigest } from '../../base/ids.ts'
 import { KEY_BYTES_MAX } from '../../base/port.ts'

@@ -24,7 +24,7 @@ export function startTls(socket: Socket, secret: Uint8Array): TLSSocket {
 
 /**
  * Reports whether frames need MACs. They do without TLS, and also with custom certificates, where
- * nodes up to 0.4.0 expect them.
+ * 0.11.0 expects them.
  */
 export function needsMacs(isEncrypted: boolean, { tls }: TransportOptions): boolean {
   return !isEncrypted || tls !== undefined

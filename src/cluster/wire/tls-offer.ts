@@ -1,6 +1,6 @@
 /**
- * Upgrades an unencrypted connection to TLS. Nodes up to 0.4.0 wait for an unencrypted greeting, so
- * every node sends one.
+ * Upgrades an unencrypted connection to TLS. The greeting is unencrypted, so that a member of any
+ * release can connect, and be recognized as too old.
  *
  * 1. An acceptor that supports TLS puts a marker at the start of the greeting's nonce.
  * 2. A dialer that finds the marker starts TLS and repeats the handshake inside it. An older dialer

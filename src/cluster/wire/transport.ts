@@ -48,8 +48,7 @@ export type TransportOptions = {
   readonly tls?: TransportTls
   /**
    * Reports whether unencrypted connections are rejected. Called for each unencrypted handshake. A
-   * transport with neither this callback nor `tls` supports only unencrypted connections, like a
-   * node up to 0.4.0.
+   * transport with neither this callback nor `tls` supports only unencrypted connections.
    */
   readonly requiresTls?: (() => boolean) | undefined
   readonly invitations?: InvitationListener | undefined

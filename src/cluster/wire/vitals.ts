@@ -36,46 +36,40 @@ export type Vitals = {
   readonly lagging: readonly Lagging[]
   /** Whether the node's disk is full. If so, nodes that can still write should lead instead. */
   readonly isFull: boolean
-  /**
-   * Legacy counters for nodes up to 0.2.0, whose sweeps wait until `oldestUpload` has passed
-   * `uploadsBegun`. Later nodes send 0 for all three, so nothing is swept during an upgrade.
-   */
+  /** Three unused counters, which are always 0. They keep their positions in the message. */
   readonly uploadsBegun: number
   readonly oldestUpload: number
   readonly removedBlobs: number
-  /** Feature level of the node's release. See `FEATURES`. */
+  /**
+   * Feature level of the node's release. It identifies a member that is too old, so the
+   * heartbeats of every release must decode, and all later fields are optional.
+   */
   readonly level: number
-  /** State of the node's records and chunks. Not sent by nodes up to 0.2.0. */
+  /** State of the node's records and chunks. */
   readonly storage?: StorageVitals | undefined
-  /** The node's wall clock when it made this report. Not sent by nodes up to 0.3.0. */
+  /** The node's wall clock when it made this report. */
   readonly clockMs?: number | undefined
-  /** Age of `chunksByCopies`. Absent if that list is empty, and not sent by nodes up to 0.3.0. */
+  /** Age of `chunksByCopies`. Absent if that list is empty. */
   readonly censusAgeMs?: number | undefined
-  /** The node's `DiskProgress.waitMs`. Not sent by nodes up to 0.3.0. */
+  /** The node's `DiskProgress.waitMs`. */
   readonly diskWaitMs?: number | undefined
-  /**
-   * Whether the node has withdrawn because its disk is stalled. See `Withdrawal`. Not sent by nodes
-   * up to 0.3.0.
-   */
+  /** Whether the node has withdrawn because its disk is stalled. See `Withdrawal`. */
   readonly isWithdrawn?: boolean | undefined
-  /**
-   * Processes that this node has recently rejected because another process has the same node id.
-   * Not sent by nodes up to 0.3.0.
-   */
+  /** Processes that this node has recently rejected because another has the same node id. */
   readonly duplicates?: readonly Duplicate[] | undefined
-  /** The node's release version. Not sent by nodes up to 0.3.0. */
+  /** The node's release version. */
   readonly version?: string | undefined
-  /** Fingerprints of the node's keys. Not sent by nodes up to 0.3.0. */
+  /** Fingerprints of the node's keys. */
   readonly keys?: KeyVitals | undefined
-  /** Last control state slot that the node has applied. Not sent by nodes up to 0.3.0. */
+  /** Last control state slot that the node has applied. */
   readonly slot?: number | undefined
-  /** Digests of the settings that must match on all nodes. Not sent by nodes up to 0.5.0. */
+  /** Digests of the settings that must match on all nodes. */
   readonly settings?: readonly SettingDigest[] | undefined
-  /** The node's recent stalls. Absent if there are none, and not sent by nodes up to 0.6.0. */
+  /** The node's recent stalls. Absent if there are none. */
   readonly stalls?: Stalls | undefined
-  /** Whether a drain must wait for the node's clients. Not sent by nodes up to 0.7.0. */
+  /** Whether a drain must wait for the node's clients. */
   readonly hasClients?: boolean | undefined
-  /** Whether reads from the object store fail. Absent without a store, and up to 0.7.0. */
+  /** Whether reads from the object store fail. Absent without a store. */
   readonly isStoreUnreadable?: boolean | undefined
 }
 

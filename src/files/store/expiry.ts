@@ -64,8 +64,7 @@ export class Expiry {
       if (expired.objects + expired.uploads > 0) report(expired)
       if (!done.ok && done.error.kind !== 'NoSuchBucket') return done
     }
-    // This also marks orphaned settings as done. Version 0.3.0 leaves them behind when it deletes a
-    // bucket.
+    // This also marks orphaned settings as done, which buckets stored by 0.3.0 may have left.
     this.#appliedFingerprints = fingerprints
     return ok(undefined)
   }

@@ -70,9 +70,8 @@ export type ObjectRecord = {
   readonly metadata: Metadata
   readonly tags?: Tags | undefined
   /**
-   * Public marker, which equals `modifiedMs` if the object is public. A boolean would be unsafe:
-   * version 0.3.0 preserves unknown fields when it copies an object, so the copy would be public
-   * too.
+   * Public marker, which equals `modifiedMs` if the object is public. A copy stored by 0.3.0 may
+   * have the marker of its source, and is not public.
    */
   readonly publicMs?: number | undefined
   readonly checksum?: Checksum | undefined

@@ -134,13 +134,9 @@ export class FencedKey {
   }
 }
 
-/**
- * Encodes a head so that its bytes are unique to this write. The request id alone is not enough,
- * because an owner that runs 0.3.0 copies all fields when it claims the key. The trailing newline,
- * which 0.3.0 does not write, makes the bytes differ from such a copy.
- */
+/** Encodes a head so that its bytes are unique to this write. */
 function encodeHead(head: object, requestId: string): Uint8Array {
-  return utf8(`${JSON.stringify({ ...head, requestId })}\n`)
+  return utf8(JSON.stringify({ ...head, requestId }))
 }
 
 /** Deletes entries without fencing. Use it only for entries that no owner will use again. */

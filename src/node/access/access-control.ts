@@ -101,7 +101,7 @@ export class AccessControl {
       onChange: (change) => this.#onUserChange(change),
     })
     this.users = users
-    this.lastUse = new LastUse({ map, newRequestId, canWrite: () => isKnownByAll('access') })
+    this.lastUse = new LastUse({ map, newRequestId })
     const policy = () => this.#policy
     const exchanged = new ExchangedTokens(new TokenCipher(control, 'access/job-key'))
     this.exchangedTokens = exchanged

@@ -7,8 +7,6 @@ import { scanAll } from '../../base/scan.ts'
 export type LastUseOptions = {
   readonly map: DistributedMap
   readonly newRequestId: () => RequestId
-  /** Reports whether all nodes support last-use records. */
-  readonly canWrite: () => boolean
 }
 
 /** Map space of the records. For a restore, a cluster with only this space counts as empty. */
@@ -34,7 +32,7 @@ export class LastUse {
   record(sha256: string): void {
     const nowMs = Date.now()
     const isRecent = nowMs - (this.#writtenMs.get(sha256) ?? 0) < PRECISION_MS
-    if (isRecent || !this.#options.canWrite()) return
+    if (isRecent) return
     this.#writtenMs.set(sha256, nowMs)
     this.#write({ kind: 'put', sortKey: sha256, value: Buffer.from(String(nowMs)) })
   }
@@ -42,7 +40,7 @@ export class LastUse {
   /** Deletes the last-use record of a token. Call it when the token is revoked or removed. */
   forget(sha256: string): void {
     this.#writtenMs.delete(sha256)
-    if (this.#options.canWrite()) this.#write({ kind: 'delete', sortKey: sha256 })
+    this.#write({ kind: 'delete', sortKey: sha256 })
   }
 
   /** Returns each token's last use by digest, including this node's pending writes. */

@@ -1,8 +1,5 @@
 import type { Right } from '../../api-types/endpoint.ts'
-import { serviceOwner } from '../../platform/index.ts'
 import { type Action, mayMonitor, maySomewhere, type Principal } from '../../slice/index.ts'
-
-const SERVICE = 'service:'
 
 /** Reports whether the principal has a route's permission. `params` are the path parameters. */
 export function isAllowed(
@@ -40,8 +37,7 @@ export function isAllowed(
       return isViewer || isAllowed(principal, 'release', params)
     }
     default:
-      if (!right.startsWith(SERVICE)) return principal.may(right as Action)
-      return instanceOf === serviceOwner(right.slice(SERVICE.length))
+      return principal.may(right as Action)
   }
 }
 

@@ -61,7 +61,7 @@ export function callerTokenOf(secret: TokenRecord): CallerToken | undefined {
   return { name, expiresMs, isPassword: userName !== undefined, isReplaced: sha256 === oldSha256 }
 }
 
-/** Reports whether the token has a restriction that 0.2.0 nodes would ignore. */
+/** Reports whether the token has a restriction that format 1 cannot store. */
 export function isRestricted(
   token: Pick<Token, 'repositories' | 'groupIds' | 'expiresMs'>,
 ): boolean {
@@ -77,7 +77,7 @@ export function showToken(
   return { ...token, lastUsedMs: lastUses?.get(sha256) }
 }
 
-/** Serializes a token for storage. Restricted tokens use format 2, which 0.2.0 nodes reject. */
+/** Serializes a token for storage. Restricted tokens use format 2. */
 export function formatToken({ name: _name, ...token }: TokenRecord): string {
   return JSON.stringify({ format: isRestricted(token) ? 2 : 1, ...token })
 }

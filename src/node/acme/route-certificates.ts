@@ -6,12 +6,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { ORDERS_RESUMED } from '../../base/stored-names.ts'
 import type { Cluster } from '../../cluster/cluster.driver.ts'
 import { parseAddress } from '../../cluster/wire/index.ts'
-import {
-  BUNDLED_ROUTER,
-  descriptorOf,
-  type HttpsReport,
-  routeHostsOf,
-} from '../../platform/index.ts'
+import { type HttpsReport, routeHostsOf } from '../../platform/index.ts'
 import type { Platform } from '../../platform/platform.driver.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
 import { RESTORE } from '../backup/control-keys.ts'
@@ -51,10 +46,10 @@ export type Issued = Pick<AcmeStore, 'challenges'> & {
   readonly certificates: () => AcmeStore['certificates']
 }
 
-type OrderRefusal = Unavailable | OutcomeUnknown | { readonly kind: 'off' | 'old-node' | 'held' }
+type OrderRefusal = Unavailable | OutcomeUnknown | { readonly kind: 'off' | 'held' }
 
 type RenewalRefusal =
-  | { readonly kind: 'off' | 'old-node' | 'unknown-host' | 'file' | 'changed' }
+  | { readonly kind: 'off' | 'unknown-host' | 'file' | 'changed' }
   | { readonly kind: 'obstacle'; readonly obstacle: CertificateObstacle }
 
 /**
@@ -161,7 +156,6 @@ export class RouteCertificates {
   async orderNow(): Promise<Result<{ wasPaused: boolean; retried: string[] }, OrderRefusal>> {
     const { cluster, newRequestId } = this.#options
     if (this.#authority === undefined) return err({ kind: 'off' })
-    if (!cluster.isKnownByAll('acme')) return err({ kind: 'old-node' })
     const restore = await cluster.control.get(RESTORE)
     if (!restore.ok) return restore
     if (this.#options.platform.state.records.isHeld) return err({ kind: 'held' })
@@ -185,7 +179,6 @@ export class RouteCertificates {
   async renewNow(host: string): Promise<Result<void, RenewalRefusal | Unavailable>> {
     const { cluster } = this.#options
     if (this.#authority === undefined) return err({ kind: 'off' })
-    if (!cluster.isKnownByAll('requested-renewals')) return err({ kind: 'old-node' })
     // The store's writes would wait for a quorum.
     const read = await cluster.control.get(RESTORE)
     if (!read.ok) return read
@@ -236,7 +229,6 @@ export class RouteCertificates {
     const directory = this.#authority?.directory
     const { applied } = cluster.control
     const { records } = platform.state
-    const { current, next } = records.services.get(BUNDLED_ROUTER)?.record ?? {}
     const restore = applied.get(RESTORE)?.value
     const [own, routed] = [this.#repositoryHosts(), routeHostsOf(records)]
     const unrouted = own.filter((host) => !routed.some((it) => it.host === host))
@@ -246,7 +238,6 @@ export class RouteCertificates {
         ...this.#repository,
         aliases: own.slice(1),
         areAliasesKnown: cluster.isKnownByAll('repository-aliases'),
-        isKnownByAll: cluster.isKnownByAll('repository-certificate'),
       },
       isRepositoryOnly: !isOnForRoutes,
       nodes: cluster.members.status().members.map(({ id, state }) => ({
@@ -257,10 +248,6 @@ export class RouteCertificates {
       directory,
       acceptsName: this.#acceptsName,
       records: this.#store?.records ?? new Map(),
-      isKnownByAll: cluster.isKnownByAll('acme'),
-      isRouterOutdated: [current, next].some(
-        (version) => version && !('acme' in descriptorOf(BUNDLED_ROUTER, version).settings),
-      ),
       hasAccount: directory !== undefined && applied.get(accountKeyOf(directory)) !== undefined,
       // The restore state names its backup, so a restored `ORDERS_RESUMED` never matches it.
       isPaused: restore !== undefined && restore !== applied.get(ORDERS_RESUMED)?.value,

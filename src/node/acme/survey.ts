@@ -3,7 +3,6 @@ import { isIP } from 'node:net'
 import { TAKE_OVER_ADVICE } from '../../api-types/backup-pause-text.ts'
 import type { CertificateObstacle } from '../../api-types/certificates.ts'
 import { ownValue } from '../../base/own-value.ts'
-import { shellWord } from '../../base/shell-word.ts'
 import { BUNDLED_ROUTER, type HttpsReport, type RouteHost } from '../../platform/index.ts'
 import type { ChallengeType, HostRecord } from './records.ts'
 
@@ -21,8 +20,6 @@ export type Survey = {
   /** Reports whether the authority may see a name. */
   readonly acceptsName: (host: string) => boolean
   readonly records: ReadonlyMap<string, HostRecord>
-  readonly isKnownByAll: boolean
-  readonly isRouterOutdated: boolean
   /** Whether the cluster has used this authority before, which needed all nodes and routers. */
   readonly hasAccount: boolean
   /** Whether the server was restored, and no administrator has allowed orders since. */
@@ -40,13 +37,12 @@ export type SurveyedRepository = {
   readonly areAliasesKnown: boolean
   /** Whether its listener is on port 443, where an authority can validate it without a router. */
   readonly hasDefaultPort: boolean
-  readonly isKnownByAll: boolean
 }
 
 type SurveyedNode = {
   readonly id: string
   readonly isUp: boolean
-  /** Undefined if the node has not reported, or is older than 0.10.0. */
+  /** Undefined if the node has not reported. */
   readonly https: HttpsReport | undefined
 }
 
@@ -145,30 +141,23 @@ export function findObstacle(host: string, survey: Survey): CertificateObstacle 
     }
   }
   const { repository } = survey
-  if (isAlias(host, survey) && !repository?.areAliasesKnown) return oldNodeObstacle('0.12.0')
+  if (isAlias(host, survey) && !repository?.areAliasesKnown) return OLD_NODE
   if (repository && isRepository(host, survey)) return findRepositoryObstacle(repository, survey)
-  if (!survey.isKnownByAll) return oldNodeObstacle('0.10.0')
-  return findOldRouter(survey) ?? findDisagreement(survey) ?? findMissingRouters(survey)
+  return findDisagreement(survey) ?? findMissingRouters(survey)
 }
 
-function oldNodeObstacle(version: string): CertificateObstacle {
-  const reason = `orders begin when all nodes have run version ${version} or newer`
-  return { kind: 'old-node', reason, next: 'aether cluster status' }
-}
-
-function findOldRouter({ isRouterOutdated }: Survey): CertificateObstacle | undefined {
-  if (!isRouterOutdated) return undefined
-  const next = `aether infra upgrade ${shellWord(BUNDLED_ROUTER)}`
-  return { kind: 'old-router', reason: 'the router is older than 0.10.0', next }
+const OLD_NODE: CertificateObstacle = {
+  kind: 'old-node',
+  reason: 'orders begin when all nodes have run version 0.12.0 or newer',
+  next: 'aether cluster status',
 }
 
 /** Requires all nodes until `public_url` has a certificate. Later, a node may be down. */
 function findRepositoryObstacle(
-  { url, host, hasDefaultPort, isKnownByAll }: SurveyedRepository,
+  { url, host, hasDefaultPort }: SurveyedRepository,
   survey: Survey,
 ): CertificateObstacle | undefined {
   const { nodes, directory, records } = survey
-  if (!isKnownByAll) return oldNodeObstacle('0.11.0')
   const isRenewal = records.get(host)?.certificate !== undefined
   const needed = nodes.filter(({ isUp }) => isUp || !isRenewal)
   const silent = needed.filter(({ isUp, https }) => !isUp || https === undefined)
@@ -185,7 +174,7 @@ function findRepositoryObstacle(
   }
   if (hasDefaultPort) return undefined
   const missing = findMissingRouters(survey)
-  if (missing === undefined) return findOldRouter(survey)
+  if (missing === undefined) return undefined
   const reason = `${missing.reason}, since public_url is not on port 443`
   return { ...missing, reason, next: ROUTER_NEEDED }
 }

@@ -103,8 +103,7 @@ export function moveRefusal(refusal: MoveRefusal): ApiRefusal {
   if (refusal.kind !== 'older-members') return changeRefusal(refusal)
   const detail =
     'Partitions cannot move until the upgrade is complete, which requires all members to be up and running this release.'
-  const next =
-    'Start the members that are down, and install this release on all members. Then run: aether cluster rolling-restart.'
+  const next = 'Start the members that are down. To see them, run: aether cluster status'
   return conflict(refusal.kind, detail, next)
 }
 

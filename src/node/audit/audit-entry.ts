@@ -3,7 +3,7 @@
  *
  *     space      partition key     sort key
  *     audit      2026-12           <TIME_MS_MAX - time> <id>     newest first
- *     platform   audit 2026-12     <time> <id>                   while a member runs 0.2.0
+ *     platform   audit 2026-12     <time> <id>                   stored by 0.2.0
  */
 
 import { concernsRepository } from '../../api-types/audit.ts'

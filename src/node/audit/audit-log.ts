@@ -12,7 +12,6 @@ import { partitionOf } from '../../cluster/map/index.ts'
 import {
   type AuditEntry,
   type AuditFilter,
-  ascendingKey,
   descendingKey,
   invertKey,
   MONTHS_KEPT,
@@ -26,8 +25,6 @@ export type AuditLogOptions = {
   readonly map: DistributedMap
   readonly writer: BatchWriter
   readonly newRequestId: () => RequestId
-  /** Reports whether all members support the `audit` space. */
-  readonly isKnownByAll: () => boolean
 }
 
 export type AuditQuery = AuditFilter & {
@@ -70,16 +67,9 @@ export class AuditLog {
 
   /** Queues an entry for writing. `id` must be unique in the cluster. */
   append(entry: AuditEntry, id: string): void {
-    const { writer, isKnownByAll } = this.#options
-    const month = monthOf(entry.timeMs)
-    if (isKnownByAll()) {
-      const sortKey = descendingKey(entry.timeMs, id)
-      writer.add({ space: this.#space, partitionKey: month, sortKey, value: entry })
-    } else {
-      const space = this.#legacySpace
-      const sortKey = ascendingKey(entry.timeMs, id)
-      writer.add({ space, partitionKey: `audit ${month}`, sortKey, value: entry })
-    }
+    const partitionKey = monthOf(entry.timeMs)
+    const sortKey = descendingKey(entry.timeMs, id)
+    this.#options.writer.add({ space: this.#space, partitionKey, sortKey, value: entry })
   }
 
   async query(query: AuditQuery, nowMs: number): Promise<Result<AuditPage, Unavailable>> {

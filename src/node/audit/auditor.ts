@@ -18,7 +18,6 @@ export type AuditorOptions = {
   readonly map: DistributedMap
   readonly clock: DeletionClock
   readonly newRequestId: () => RequestId
-  readonly isKnownByAll: (feature: 'audit') => boolean
   /** Reports whether this node is the leader, which sends webhooks and deletes old entries. */
   readonly isLeader: () => boolean
   readonly log: Log
@@ -39,7 +38,6 @@ export function createAuditor(cluster: Cluster, newRequestId: () => RequestId, l
     map: cluster.map,
     clock: cluster.deletionClock,
     newRequestId,
-    isKnownByAll: cluster.isKnownByAll,
     isLeader: () => isLeader(cluster.members.status()),
     isHeld: () => cluster.control.applied.get(HOLD) !== undefined,
     log,
@@ -59,7 +57,7 @@ export class Auditor implements AuditRecorder {
   #hasDropped = false
 
   constructor(options: AuditorOptions) {
-    const { map, clock, newRequestId, isKnownByAll, isLeader, log, jobs } = options
+    const { map, clock, newRequestId, isLeader, log, jobs } = options
     const writer = new BatchWriter({
       newRequestId,
       jobs,
@@ -76,12 +74,7 @@ export class Auditor implements AuditRecorder {
       run: async (signal) => (isLeader() ? this.#deleteExpired(signal) : undefined),
       failure: 'old entries of the audit log could not be deleted',
     })
-    this.log = new AuditLog({
-      map,
-      writer,
-      newRequestId,
-      isKnownByAll: () => isKnownByAll('audit'),
-    })
+    this.log = new AuditLog({ map, writer, newRequestId })
     this.webhooks = new Webhooks({ ...options, writer })
   }
 

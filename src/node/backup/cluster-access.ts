@@ -76,19 +76,6 @@ export function unwrap<T>(result: Result<T, { kind: string; reason?: string }>):
   throw new BackupRefusal('unavailable', `The cluster is unavailable: ${reason}.`, next)
 }
 
-/**
- * Throws unless all nodes support backups. Older nodes cannot export partitions, and would delete
- * blobs during a backup.
- */
-export function requireFeature({ isKnownByAll }: BackupParts): void {
-  if (isKnownByAll('backup')) return
-  throw new BackupRefusal(
-    'unavailable',
-    'All nodes of the cluster must run a version that supports backups.',
-    'Upgrade the nodes, and try again when aether cluster status shows all of them up.',
-  )
-}
-
 /** Returns the state of this cluster's restore, or undefined if no restore was started. */
 export async function readRestore({ control }: BackupParts) {
   const found = unwrap(await control.get(RESTORE))

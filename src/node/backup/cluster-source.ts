@@ -17,7 +17,6 @@ import {
   type BackupParts,
   PARTITION_CONCURRENCY,
   readRestore,
-  requireFeature,
   requireFinished,
   spacesOf,
   unwrap,
@@ -56,7 +55,6 @@ export class ClusterSource implements BackupSource {
 
   async begin(): Promise<BackupStart> {
     const { transfer, deletionClock, version } = this.#parts
-    requireFeature(this.#parts)
     requireFinished(await readRestore(this.#parts))
     const origin = await this.#readOrCreateOrigin()
     const excluded = this.#parts.dataCopies.hasData ? [OUTDATED_COPIES] : []
@@ -75,7 +73,6 @@ export class ClusterSource implements BackupSource {
 
   async end(lease: string, createdMs: number | undefined): Promise<void> {
     const { transfer, control, newRequestId } = this.#parts
-    requireFeature(this.#parts)
     if (createdMs !== undefined) {
       // The clock of the machine that took the backup may be ahead.
       const value = String(Math.min(createdMs, this.#parts.deletionClock.stampMs()))
@@ -91,7 +88,6 @@ export class ClusterSource implements BackupSource {
 
   async cursors(): Promise<readonly string[]> {
     const { map, partitionCount } = this.#parts.transfer
-    requireFeature(this.#parts)
     const cursors = new Array<string>(partitionCount).fill('')
     await concurrently(cursors.keys(), PARTITION_CONCURRENCY, async (partition) => {
       cursors[partition] = unwrap(await map.cursor(partition as PartitionId))
@@ -106,9 +102,8 @@ export class ClusterSource implements BackupSource {
     after,
     deletions,
   }: PageQuery): Promise<SourcePage | undefined> {
-    const { transfer, isKnownByAll } = this.#parts
-    requireFeature(this.#parts)
-    const listsDeleted = deletions === 'list' && isKnownByAll('export-deletions')
+    const { transfer } = this.#parts
+    const listsDeleted = deletions === 'list'
     const query = { ...spacesOf(group, this.#parts), since, after, listsDeleted }
     const page = unwrap(await transfer.map.page(partition as PartitionId, query))
     if (page === undefined) return undefined

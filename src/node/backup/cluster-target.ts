@@ -23,7 +23,6 @@ import {
   type BackupParts,
   BackupRefusal,
   readRestore,
-  requireFeature,
   requireFinished,
   unwrap,
 } from './cluster-access.ts'
@@ -46,7 +45,6 @@ export class ClusterTarget implements RestoreTarget {
 
   async begin(backup: string): Promise<void> {
     const { control, newRequestId } = this.#parts
-    requireFeature(this.#parts)
     if ((await readRestore(this.#parts)) === undefined) {
       const found = await findData(this.#parts)
       if (found !== undefined) {

@@ -129,7 +129,7 @@ export function planControl(
 /** Tells a service that copies its own data for backups that it has been restored. */
 function serviceWrites({ key, value }: ControlRecord, backup: string): ControlOperation[] {
   const name = key.slice(SERVICES.length)
-  const { dataMethod } = descriptorOf(name, parseFields(value)['current'] ?? {})
+  const { dataMethod } = descriptorOf(parseFields(value)['current'] ?? {})
   if (dataMethod === undefined) return []
   return [{ kind: 'put', key: `service/${name}/${SERVICE_RESTORE_KEY}`, value: backup }]
 }

@@ -47,11 +47,6 @@ const WAIT_MS_MAX = 300_000
 /** How far in the future a backup may be dated, since the clocks of machines differ. */
 const CLOCK_SKEW_MS_MAX = 300_000
 
-/**
- * Poll interval until all members announce backup support, which takes a moment after an upgrade.
- */
-const POLL_MS = 1_000
-
 /** Interval at which an empty server looks for its first data. */
 const EMPTY_POLL_MS = 10_000
 
@@ -67,7 +62,7 @@ const CONCURRENCY = 1
  * them.
  */
 export function startSchedule(options: ScheduleOptions): Job {
-  const { schedule, parts, log, jobs, requests } = options
+  const { schedule, log, jobs, requests } = options
   const delayMs = (waitMs: number) => Math.min(waitMs, WAIT_MS_MAX) + Math.random() * JITTER_MS_MAX
   let haveBackupsVanished = false
   const onOutcome = (failure: string | undefined) => {
@@ -76,7 +71,6 @@ export function startSchedule(options: ScheduleOptions): Job {
   }
 
   const run = async (signal: AbortSignal): Promise<void> => {
-    if (!parts.isKnownByAll('backup')) return job.wake(delayMs(POLL_MS))
     const { made } = requests
     try {
       const isRequested = made > requests.handled

@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { releasedIssueKind } from '../../base/released-wording.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { errorMessage } from '../../base/text.ts'
 import { TomlFile, withoutExcerpt } from '../../base/toml.ts'
@@ -120,7 +119,7 @@ export class GivenSettings {
     const isCompleteMessage = vendor === SETTINGS_VENDOR
     const sentence = isCompleteMessage ? issue.message : `${path.join('.')}: ${issue.message}`
     const last = String(path.at(-1))
-    const isUnknownKey = (issue.kind ?? releasedIssueKind(sentence)) === 'unknown-key'
+    const isUnknownKey = issue.kind === 'unknown-key'
     // In TOML, a section header applies to everything after it, which surprises users who append a
     // line to the file.
     const isMisplaced = isUnknownKey && path.length > 1 && names.includes(last)

@@ -3,7 +3,6 @@ import type { Socket } from 'node:net'
 import { Server as TlsServer } from 'node:tls'
 import type { Logger } from 'pino'
 import { noteUpload } from '../../base/garbage-collector.process.ts'
-import { releasedProblemKind } from '../../base/released-wording.ts'
 import { CHALLENGE, challengeOf } from '../../slice/challenge.http.ts'
 import type { HttpHandler, Principal } from '../../slice/index.ts'
 import type { AccessState, Authenticator } from '../access/authenticator.ts'
@@ -372,5 +371,5 @@ export class HttpServer {
  * quotas use it too.
  */
 function isDiskFullResponse({ problem }: HttpExchange): boolean {
-  return problem?.status === 507 && (problem.kind ?? releasedProblemKind(problem)) === 'no-space'
+  return problem?.status === 507 && problem.kind === 'no-space'
 }

@@ -18,7 +18,6 @@ import { fingerprintOf } from '../../cluster/control/keyring.driver.ts'
 import type { Report } from '../../cluster/index.ts'
 import { type InvitationListener, parseAddress } from '../../cluster/wire/index.ts'
 import { DIRECTORIES, decodeDirectories } from '../../platform/index.ts'
-import { waitForFeature } from '../../platform/state/wait-for-feature.driver.ts'
 import type { ClusterConfig } from '../config/cluster-section.ts'
 import type { Config } from '../config/config.ts'
 import { settingDigestsOf, sharedSettingsOf } from '../config/shared-settings.ts'
@@ -60,7 +59,7 @@ type ClusterParts = {
 }
 
 export type InviteRefusal =
-  | { readonly kind: 'single-node' | 'own-certificates' | 'older-members' }
+  | { readonly kind: 'single-node' | 'own-certificates' }
   | Unavailable
   | OutcomeUnknown
 
@@ -104,14 +103,10 @@ export class Invitations implements InvitationListener {
     const address = parseAddress(peering?.address ?? '')
     if (!cluster || !peering || !address) return err({ kind: 'single-node' })
     if (peering.tls !== undefined) return err({ kind: 'own-certificates' })
-    // A new cluster enables its features shortly after it becomes ready.
-    await waitForFeature(() => cluster.isKnownByAll('node-tls'))
     const seed = randomBytes(INVITATION_BYTES).toString('hex')
     const expiresMs = Date.now() + INVITATION_LIFETIME_MS
-    const written = await this.#update(cluster, (list) =>
-      cluster.isKnownByAll('node-tls')
-        ? ok(withInvitation(list, seed, expiresMs))
-        : err({ kind: 'older-members' as const }),
+    const written = await this.#update<never>(cluster, (list) =>
+      ok(withInvitation(list, seed, expiresMs)),
     )
     if (!written.ok) return written
     const secret = this.#deriveSecret(seed, peering)

@@ -116,7 +116,7 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
     const others = offer.members.filter((member) => member.id !== id)
     const contacts = others.map((member) => [member.id as NodeId, member.address] as const)
     const hosts = hostsFor(ownAddresses.address, invitation, offer)
-    const settings = settingsToCopy(offer, shared)
+    const settings = settingsToCopy(shared)
     const enrollment = { kind: 'join', contacts } as const
     let previousData: string | undefined
     if (stopUnusedNode !== undefined) {

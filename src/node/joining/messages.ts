@@ -32,12 +32,12 @@ export const Offer = z.object({
   members: z.array(z.object({ id: Name, address: Address, isUp: z.boolean() })),
   /** The member's `hosts` setting. */
   hosts: z.array(z.string()),
-  /** The member's `public_url` and `trusted_proxies` settings, for guests up to 0.5.0. */
+  /** The member's `public_url` and `trusted_proxies` settings, which 0.11.0 guests require. */
   proxy: z.object({ publicUrl: z.string().optional(), trustedProxies: z.array(z.string()) }),
   /** Names of the settings that are set on the member. */
   settings: z.array(z.string()),
   encryptionKeyId: z.string().optional(),
-  /** Application data directories on nodes that the guest may replace. Not sent up to 0.6.0. */
+  /** Application data directories on nodes that the guest may replace. */
   dataDirectories: z.array(z.object({ id: z.string(), node: z.string() })).optional(),
 })
 export type Offer = z.infer<typeof Offer>
@@ -76,7 +76,7 @@ export const JoinResponse = z.union([
   z.object({
     id: Name,
     keys: Keys,
-    /** Settings that must be the same on all nodes. Not sent by members up to 0.5.0. */
+    /** Settings that must be the same on all nodes. */
     shared: z.optional(SharedSettings),
     /** Whether a member with this name and address was removed for the guest. */
     isReplacement: z.optional(z.boolean()),

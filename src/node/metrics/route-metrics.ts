@@ -12,7 +12,7 @@ const Counts = z.array(z.number())
 export const ReportedTraffic = z.object({
   run: z.string(),
   ejected: z.number(),
-  // Older routers do not report this field.
+  // A user's own router may omit this field.
   answered: z
     .array(
       z.object({

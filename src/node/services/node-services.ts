@@ -108,7 +108,6 @@ export class NodeServices implements ServiceHost {
     }
     const node = { host: config.host, httpPort: this.#http.port, cluster: config.cluster }
     const { listeners, listen } = bindListeners(descriptor, values, node)
-    // An older router gets the address too, since it must share its sockets with its successor.
     const ownHost = service === BUNDLED_ROUTER ? this.#routerHost : undefined
     const own = ownHost === undefined ? undefined : await findRouterAddresses(ownHost, node)
     const peerHost = 'host' in descriptor.settings ? own?.peerHost : undefined

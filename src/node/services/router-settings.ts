@@ -36,7 +36,7 @@ export function checkRouterSettings(
   if (host !== undefined && isIP(host) === 0 && !/^[a-z\d][\w.-]*$/i.test(host)) {
     refuse('host', 'must be an address of this machine without a port, such as "0.0.0.0" or "::"')
   }
-  // Without `auto_https` it is only a warning, since version 0.10.0 started with such settings.
+  // Without `auto_https` it is only a warning, since existing servers start with such settings.
   const conflict = config.autoHttps ? findPortConflict(config) : undefined
   if (conflict !== undefined) throw new AetherError('settings-refused', conflict, '')
   if (acmeDirectory === undefined) return

@@ -1,7 +1,5 @@
 import { err } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import { callReleasedAdmin } from '../../compat/index.ts'
-import type { PlatformCalls } from '../../platform/calls/calls.driver.ts'
 import type { Platform } from '../../platform/platform.driver.ts'
 import type { Bundled } from '../../platform/services/catalog.driver.ts'
 import type { ServiceConnections } from '../../slice/context/server/connections.http.ts'
@@ -12,7 +10,6 @@ import { outdatedService } from './bundled.ts'
 
 export type ServiceAdminOptions = {
   readonly platform: Platform
-  readonly calls: PlatformCalls
   readonly connections: Pick<ServiceConnections, 'callAdmin'>
   readonly bundled: readonly Bundled[]
 }
@@ -60,7 +57,7 @@ export class ServiceAdmin {
   }
 
   async #call(service: string, method: string, input: unknown, call: AdminCall) {
-    const { platform, calls, connections } = this.#options
+    const { platform, connections } = this.#options
     if (!platform.isKnown) return err({ kind: 'unavailable', detail: 'this node is starting' })
     if (!platform.services.isRequired(service)) {
       return err({
@@ -69,12 +66,7 @@ export class ServiceAdmin {
         next: `Run aether infra install ${shellWord(service)}, and apply a blueprint with requires = ["${service}"].`,
       })
     }
-    if (platform.services.versionHere(service)?.descriptor !== undefined) {
-      return connections.callAdmin(service, method, input, call)
-    }
-    const callMethod = (name: string, body: string) =>
-      calls.ask(call.principal, name, body, RESPONSE_TIMEOUT_MS)
-    return callReleasedAdmin(platform, callMethod, { service, method, input })
+    return connections.callAdmin(service, method, input, call)
   }
 }
 
@@ -99,5 +91,3 @@ export function platformCall(): AdminCall {
  * platform calls the method again, and the deletion resumes where it stopped.
  */
 const PLATFORM_CALL_TIMEOUT_MS = 10 * 60_000
-
-const RESPONSE_TIMEOUT_MS = 10_000

@@ -149,8 +149,7 @@ export class InstanceLogs {
       const read: Source['read'] = async (owner, lines, afterMs) => {
         const request = { kind: 'log', owner, lines, afterMs, omitsServices } as const
         const response = await peers.ask<readonly InstanceLine[]>(node, request)
-        // Older nodes send the lines of services too.
-        return response.ok ? response.value.filter((line) => this.#isVisible(line)) : undefined
+        return response.ok ? response.value : undefined
       }
       return { node, read }
     })

@@ -5,11 +5,9 @@ import { Mutex } from '../../base/mutex.ts'
 import type { PieceStore } from '../../base/piece-store.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import { releasedConfiguration } from '../../compat/index.ts'
 import { dataPath } from '../data/directories.disk.ts'
 import { directoriesOf, isSamePlace } from '../data/directories.ts'
 import { restoreDirectory } from '../data/directory-copy.process.ts'
-import { usesProgramSettings } from '../deployments/checks.ts'
 import { resolveInstanceSettings, resolveSliceConfig } from '../deployments/instance-settings.ts'
 import { secretsFor } from '../deployments/secret-versions.ts'
 import { prepareLaunch } from '../launch/launch.driver.ts'
@@ -79,12 +77,11 @@ export class Preparation {
   }
 
   /** Prepares a workload, and resolves with its launch parameters or why it cannot start. */
-  async prepare(workload: Workload, isRunnerOutdated: boolean): Promise<Result<Launch, Refusal>> {
+  async prepare(workload: Workload): Promise<Result<Launch, Refusal>> {
     const { directory, url } = this.#options
     const { slice, blueprint, id, service } = workload
     const { records } = this.#options.state
     const { key = '' } = records
-    if (usesProgramSettings(slice) && isRunnerOutdated) return err(OUTDATED_RUNNER)
     this.#createDirectories()
     const jar = await this.#options.jars.path(slice.jar.digest)
     if (!jar.ok) return jar
@@ -163,7 +160,7 @@ export class Preparation {
     const version = versions.find(({ slices }) => slices.some(({ build }) => build === slice.build))
     const env = internalUrlVariable(blueprint, host.internalPort)
     for (const { service } of version?.requires ?? []) {
-      const descriptor = descriptorOf(service, services.get(service)?.record.current ?? {})
+      const descriptor = descriptorOf(services.get(service)?.record.current ?? {})
       const ports = host.portsOf(service, descriptor)
       if (!ports.ok) return ports
       const { salt } = clientKeyOf(clientKeys, service, blueprint)
@@ -183,9 +180,7 @@ export class Preparation {
     const { settings, environment, listen } = setup.value
     const { memorySetting } = descriptor
     const extraBytes = memorySetting === undefined ? 0 : Number(settings[memorySetting] ?? 0)
-    if (!isDeclared) {
-      return ok({ env: {}, config: releasedConfiguration(name, setup.value), listen, extraBytes })
-    }
+    if (!isDeclared) return ok({ env: {}, config: {}, listen, extraBytes })
     const env = { AETHER_SERVICE: JSON.stringify({ node: self, ...environment }) }
     return ok({ env, config: settings, listen, extraBytes })
   }
@@ -226,9 +221,4 @@ export class Preparation {
       record.instances.some((instance) => instance.id === id),
     )
   }
-}
-
-const OUTDATED_RUNNER = {
-  detail:
-    'its node still uses the aether-runner process of an older Aether version. That runner does not support "files", "ports" or "port = false". To update it, run aether stop on that node, then start the node again',
 }

@@ -24,7 +24,7 @@ export type NodeProcess = ProcessIdentity & {
    * draining requests.
    */
   readonly isStopping: boolean
-  /** Maximum duration of the shutdown. Nodes of 0.6.0 and earlier omit it. */
+  /** Maximum duration of the shutdown. Absent in files stored by 0.6.0 and earlier. */
   readonly stopMs?: number | undefined
 }
 

@@ -2,7 +2,6 @@ import type { MonotonicClock } from '../../base/clock.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
-import { releasedStatusOf } from '../../compat/index.ts'
 import type { ServiceStatus } from '../../slice/service/index.ts'
 import type { Host } from '../blueprint/index.ts'
 import { parseInstanceId } from '../data/directories.ts'
@@ -14,7 +13,6 @@ import { LEASE_MS } from './workloads.ts'
 export type StatusReportsOptions = {
   readonly members: Pick<ClusterAdmin, 'status' | 'downMs'>
   readonly peers: PlatformPeers
-  readonly isKnownByAll: (feature: 'instances') => boolean
   /** Returns this node's current report. */
   readonly report: () => NodeReport
   /**
@@ -73,8 +71,7 @@ export class StatusReports {
     const report = this.#options.report()
     this.#store(report)
     const text = JSON.stringify(report)
-    // No blueprint exists until all nodes support `instances`. The report stays unsent until then.
-    if (text === this.#publishedJson || !this.#options.isKnownByAll('instances')) return
+    if (text === this.#publishedJson) return
     this.#publishedJson = text
     for (const id of this.#otherLiveNodes())
       void this.#options.peers.ask(id, { kind: 'report', report })
@@ -155,10 +152,8 @@ export class StatusReports {
 
   /** Returns the latest status that a service has reported on the given node. */
   serviceStatus(id: NodeId, service: string): ServiceStatus | undefined {
-    const host = this.hostReport(id)
-    if (host === undefined) return undefined
-    if (host.services === undefined) return releasedStatusOf(service, host)
-    return Object.hasOwn(host.services, service) ? host.services[service] : undefined
+    const services = this.hostReport(id)?.services ?? {}
+    return Object.hasOwn(services, service) ? services[service] : undefined
   }
 
   /**

@@ -88,7 +88,7 @@ function serviceWorkloads(node: NodeId, records: Records): Workload[] {
 
 function serviceWorkload(node: NodeId, name: string, version: ServiceVersion): Workload {
   const { jar } = version
-  const descriptor = descriptorOf(name, version)
+  const descriptor = descriptorOf(version)
   // Versions that share an id run one after the other, so overlapping versions need distinct ids.
   const suffix = descriptor.upgrade === 'overlap' ? `.${jar.digest.slice(0, 8)}` : ''
   return {

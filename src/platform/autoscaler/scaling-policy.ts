@@ -9,7 +9,6 @@
  */
 
 import { backOffMs } from '../../base/back-off.ts'
-import { releasedScalingKind } from '../../base/released-wording.ts'
 import type { Autoscaling } from '../blueprint/index.ts'
 import type { ScalingDecision } from '../state/records.ts'
 import type { Sample } from './sample.ts'
@@ -97,8 +96,11 @@ export function isLackOfMemory(decision: ScalingDecision): boolean {
   return decision.from === decision.to && kindOf(decision) === 'lack-of-memory'
 }
 
+/** Decisions stored by 0.6.0 and older have no kind, so their reason tells it. */
 function kindOf({ kind, reason }: ScalingDecision): ScalingDecision['kind'] {
-  return kind ?? releasedScalingKind(reason)
+  if (kind !== undefined) return kind
+  if (reason.startsWith('no service reports')) return 'unreported'
+  return reason.includes('the nodes lack memory') ? 'lack-of-memory' : undefined
 }
 
 /**

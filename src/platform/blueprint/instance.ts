@@ -24,7 +24,7 @@ export type InstanceHealth = {
   readonly state: 'starting' | 'healthy' | 'unhealthy' | 'stopping' | 'waiting' | 'failed'
   /** Number of crashes since the instance was assigned to the node. */
   readonly restarts: number
-  /** How long the instance has been continuously healthy. Older nodes do not report this. */
+  /** How long the instance has been continuously healthy. */
   readonly healthyMs?: number | undefined
   /** Whether the instance is a worker without a health check, which is healthy while it runs. */
   readonly isWorker?: boolean | undefined

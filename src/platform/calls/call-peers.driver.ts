@@ -7,18 +7,12 @@ import {
   unsent,
 } from '../../slice/calls/link.driver.ts'
 
-export type CallPeersOptions = {
-  readonly network: PeerNetwork
-  readonly isKnownByAll: (feature: 'calls') => boolean
-}
-
 /**
  * Forwards slice calls between nodes. Uses the frame protocol of local connections over a peer
  * channel.
  */
 export class CallPeers {
   readonly #network: PeerNetwork
-  readonly #isKnownByAll: CallPeersOptions['isKnownByAll']
   readonly #serve: Serve
   readonly #peers = new Map<NodeId, Peer>()
 
@@ -26,9 +20,8 @@ export class CallPeers {
    * Listens for calls from other nodes. `serve` handles them; their names are
    * `<instance>/<method>`.
    */
-  constructor({ network, isKnownByAll }: CallPeersOptions, serve: Serve) {
+  constructor(network: PeerNetwork, serve: Serve) {
     this.#network = network
-    this.#isKnownByAll = isKnownByAll
     this.#serve = serve
     network.listen(CALL_CHANNEL, {
       receive: (from, payload) => this.#getOrCreatePeer(from).receive(payload),
@@ -45,9 +38,7 @@ export class CallPeers {
     waitMs: number,
     respond: OutcomeCallback,
   ): void {
-    if (!this.#isKnownByAll('calls')) {
-      respond(unsent('no-instance', MIXED_CLUSTER))
-    } else if (!this.#network.isConnected(to)) {
+    if (!this.#network.isConnected(to)) {
       respond(unsent('no-instance', `${to} cannot be reached`))
     } else if (!this.#getOrCreatePeer(to).link.isOpen) {
       respond(unsent('no-instance', `${to} is stopping`))
@@ -74,9 +65,6 @@ export class CallPeers {
     return peer
   }
 }
-
-const MIXED_CLUSTER =
-  'no instance runs on this node, and remote instances cannot be called until all nodes are upgraded'
 
 /** The call link to another node. Queues the frames that the network cannot accept immediately. */
 class Peer {

@@ -31,7 +31,6 @@ import { blueprintOfCall } from './service-access.ts'
 export type CallsOptions = {
   readonly self: NodeId
   readonly network: PeerNetwork
-  readonly isKnownByAll: (feature: 'calls') => boolean
   /** Reports whether `view` includes all instances. False while this node is starting. */
   readonly isViewComplete: () => boolean
   /**
@@ -86,10 +85,7 @@ export class PlatformCalls {
 
   constructor(options: CallsOptions) {
     this.#options = options
-    const { network, isKnownByAll } = options
-    this.#peers = new CallPeers({ network, isKnownByAll }, (...call) =>
-      this.#servePeerCall(...call),
-    )
+    this.#peers = new CallPeers(options.network, (...call) => this.#servePeerCall(...call))
     options.changes.listen(() => {
       this.#environments = environmentsOf(options.view().records, this.#environments)
       this.#announcePorts()

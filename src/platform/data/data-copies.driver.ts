@@ -149,7 +149,7 @@ function directoriesIn({ directories, blueprints }: Records): readonly DataDirec
 function servicesIn(records: Records) {
   return [...requiredServices(records)].flatMap((name) => {
     const version = records.services.get(name)?.record.current
-    const { dataDirectory, dataMethod } = descriptorOf(name, version ?? {})
+    const { dataDirectory, dataMethod } = descriptorOf(version ?? {})
     return dataDirectory ? { name, dataMethod } : []
   })
 }

@@ -6,16 +6,9 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
-import {
-  CONTENDED,
-  mixedCluster,
-  type PlatformRefusal,
-  unavailable,
-  writeFailure,
-} from '../refusal.ts'
+import { CONTENDED, type PlatformRefusal, unavailable, writeFailure } from '../refusal.ts'
 import { ASSIGNMENTS, BLUEPRINTS, type DataDirectory, type Records } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
-import { waitForFeature } from '../state/wait-for-feature.driver.ts'
 import type { DirectoryDisk } from './directories.disk.ts'
 import {
   type ControlChange,
@@ -36,7 +29,6 @@ export type DataDirectoriesOptions = {
   readonly disk: DirectoryDisk
   /** Reports whether the instance has a process on this node. */
   readonly isRunning: (id: string) => boolean
-  readonly isKnownByAll: (feature: 'data-directories') => boolean
   readonly newRequestId: () => RequestId
   readonly jobs: Jobs
 }
@@ -149,10 +141,7 @@ export class DataDirectories {
   }
 
   async #read(): Promise<Result<Records, PlatformRefusal>> {
-    const { state, isKnownByAll } = this.#options
-    const isSupported = await waitForFeature(() => isKnownByAll('data-directories'))
-    if (!isSupported) return err(mixedCluster('data-directories'))
-    const read = await state.read()
+    const read = await this.#options.state.read()
     return read.ok ? read : err(unavailable(read.error.reason))
   }
 
@@ -161,14 +150,10 @@ export class DataDirectories {
    * directory that has none.
    */
   async #scan(): Promise<JobResult> {
-    const { state, disk, members, isKnownByAll } = this.#options
+    const { state, disk, members } = this.#options
     // The platform's key is created with the first blueprint, so without it there is nothing to
     // scan.
     if (state.records.key === undefined) return undefined
-    if (!isKnownByAll('data-directories')) {
-      this.#job?.wake(RETRY_MS)
-      return undefined
-    }
     const read = await state.read()
     if (!read.ok) return read
     const records = read.value

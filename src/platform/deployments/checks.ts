@@ -118,11 +118,6 @@ export function binarySecretMessage(secret: string): string {
   return `the secret "${secret}" is not UTF-8 text, so it cannot be an environment variable: use it in the "files" setting instead`
 }
 
-/** Reports whether the slice uses settings that older nodes and runners do not support. */
-export function usesProgramSettings({ files, ports, isWorker }: SliceSpec): boolean {
-  return files !== undefined || ports !== undefined || isWorker === true
-}
-
 /**
  * Returns an error message if the blueprint's records would exceed the size limit of a control
  * state value, given the slices in `running`. The limits allow for two versions, a log excerpt, and

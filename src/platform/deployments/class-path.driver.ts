@@ -3,7 +3,6 @@ import type { ClassPathQuery, Principal } from '../../slice/index.ts'
 import type { Host, SliceSpec } from '../blueprint/index.ts'
 import { type Program, SLICE_LIBRARY } from '../launch/index.ts'
 import { readDependencyList, readEmbeddedPom } from '../launch/jar.disk.ts'
-import { mixedCluster, type PlatformFeature } from '../refusal.ts'
 import type { Artifacts } from '../services/catalog.driver.ts'
 import type { KeptClassPath } from '../state/records.ts'
 import type { KeptJars } from './kept-jars.driver.ts'
@@ -17,7 +16,6 @@ export type ClassPathParts = {
    * read.
    */
   readonly reader: Principal
-  readonly isKnownByAll: (feature: PlatformFeature) => boolean
 }
 
 /** A thin jar of a blueprint, with the path of its local copy. */
@@ -42,9 +40,8 @@ export type PinnedClassPath = {
  */
 export async function pinClassPath(
   { slice, coordinates, path, program }: ThinJar,
-  { kept, artifacts, hosts, reader, isKnownByAll }: ClassPathParts,
+  { kept, artifacts, hosts, reader }: ClassPathParts,
 ): Promise<Result<PinnedClassPath, string>> {
-  if (!isKnownByAll('class-paths')) return err(mixedCluster('class-paths').detail)
   const list = await findDependencyList(slice, path)
   if (!list.ok) return list
   const installedJavas = hosts.flatMap(({ javas }) => javas)

@@ -3,12 +3,7 @@ import type { RequestId } from '../../base/ids.ts'
 import type { ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import {
-  mixedCluster,
-  type PlatformFeature,
-  type PlatformRefusal,
-  unavailable,
-} from '../refusal.ts'
+import { type PlatformRefusal, unavailable } from '../refusal.ts'
 import { clientKeyOf } from '../services/service-view.ts'
 import {
   CLIENT_KEYS,
@@ -23,7 +18,6 @@ export type ClientKeysOptions = {
   readonly control: ControlStore
   readonly state: PlatformState
   readonly newRequestId: () => RequestId
-  readonly isKnownByAll: (feature: PlatformFeature) => boolean
 }
 
 /** The result of a key change, with the instances that may still have the old secret. */
@@ -98,8 +92,7 @@ export class ClientKeys {
     blueprint: string,
     change: (key: ClientKeyRecord, records: Records) => Result<ClientKeyRecord, PlatformRefusal>,
   ): KeyChangeResult {
-    const { control, state, newRequestId, isKnownByAll } = this.#options
-    if (!isKnownByAll('client-keys')) return err(mixedCluster('client-keys'))
+    const { control, state, newRequestId } = this.#options
     const read = await state.read()
     if (!read.ok) return err(unavailable(read.error.reason))
     const records = read.value

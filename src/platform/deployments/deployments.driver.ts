@@ -10,10 +10,9 @@ import { examineBlueprint } from '../blueprint/index.ts'
 import type { SliceMaps } from '../calls/slice-maps.driver.ts'
 import type { DataDirectories } from '../data/data-directories.driver.ts'
 import { directoryNotes } from '../data/directory-list.ts'
-import { mixedCluster, type PlatformRefusal, unavailable } from '../refusal.ts'
+import { type PlatformRefusal, unavailable } from '../refusal.ts'
 import type { BlueprintRecord, DeployedSlice, Deployment } from '../state/records.ts'
 import type { TaskRecord } from '../state/task-record.ts'
-import { waitForFeature } from '../state/wait-for-feature.driver.ts'
 import { auditEventOf, putTask } from '../tasks/new-task.ts'
 import { BlueprintStore } from './blueprint-store.driver.ts'
 import { canaryNotes, withoutCanary } from './canary.ts'
@@ -106,9 +105,6 @@ export class Deployments {
     { isDryRun = false, percent, plan: confirmed, ...inheritance }: ApplyOptions = {},
   ): Promise<Result<Applied, PlatformRefusal>> {
     const { isKnownByAll, jars, blobs, artifacts, state, maps } = this.#options
-    const feature = percent === undefined ? 'instances' : 'canaries'
-    const isSupported = await waitForFeature(() => isKnownByAll(feature))
-    if (!isSupported) return err(mixedCluster(feature))
     const { written: parsed, faults } = examineBlueprint(file)
     const invalid = err<PlatformRefusal>({ kind: 'invalid', detail: CANNOT_BE_APPLIED, faults })
     if (parsed === undefined) return invalid
@@ -164,8 +160,7 @@ export class Deployments {
   async promote(name: string, author: Author): Promise<Result<Deployment, PlatformRefusal>> {
     const promoted = await this.#store.change(name, (found, records) => {
       if (found === undefined) return err(this.unknown(name))
-      const keepsApprovals = this.#options.isKnownByAll('approvals')
-      return withPromotion(found, author, { records, keepsApprovals })
+      return withPromotion(found, author, records)
     })
     if (!promoted.ok) return promoted
     const { desired } = promoted.value.after as BlueprintRecord
@@ -217,7 +212,7 @@ export class Deployments {
     author: Author,
     { dryRun, plan }: RollbackOptions,
   ): Promise<Result<RolledBack, PlatformRefusal>> {
-    const { state, statusReports, isKnownByAll } = this.#options
+    const { state, statusReports } = this.#options
     await statusReports.ask()
     const { records } = state
     const javaContext = javaContextOf(past.name, records, statusReports.hosts())
@@ -237,9 +232,7 @@ export class Deployments {
         return err(unavailable(jars.error))
       }
       const renewed = withCurrentSecrets(slice, past.appliedMs, records.secrets)
-      const runnable = isKnownByAll('java-versions')
-        ? withAvailableJava(renewed.slice, javaContext)
-        : renewed.slice
+      const runnable = withAvailableJava(renewed.slice, javaContext)
       slices.push({ ...runnable, ...jars.value })
       if (slice.javaVersion !== undefined && slice.javaVersion !== runnable.javaVersion) {
         notes.add(
@@ -358,16 +351,13 @@ export class Deployments {
     submission: Submission,
     task?: TaskRecord,
   ): Promise<Result<Committed, PlatformRefusal>> {
-    const { history, state, report, isKnownByAll } = this.#options
+    const { history, state, report } = this.#options
     const { name } = submission.deployment
     const past = await history.versions(name)
     if (!past.ok) return err(unavailable(past.error.reason))
     const written = await this.#store.change(
       name,
-      (found, records) => {
-        const keepsApprovals = isKnownByAll('approvals')
-        return withSubmission(found, submission, { history: past.value, records, keepsApprovals })
-      },
+      (found, records) => withSubmission(found, submission, { history: past.value, records }),
       (_, after) => ({
         operations: task && isAddedTo(after, submission) ? [putTask(task)] : [],
         preconditions: [],

@@ -56,7 +56,7 @@ export function missingHistoryEntry(
   { desired, good, canary }: BlueprintRecord,
   text: string,
 ): PastVersion | undefined {
-  // An older node's rollback copies the whole entry, and must not revive its approvals.
+  // A rollback must not revive the entry's approvals.
   const { approvedTask, approvedRevision, isByReleaseToken, ...version } =
     canary?.version ?? desired
   const revision = version.historyRevision

@@ -12,7 +12,6 @@ import { hasUnrecordedJava, withJavasOfBuilds, withRunningJavas } from './java-v
 export type JavaRecorderOptions = BlueprintStoreOptions & {
   readonly statusReports: StatusReports
   readonly history: PlatformHistory
-  readonly isKnownByAll: (feature: 'java-versions') => boolean
 }
 
 /**
@@ -20,8 +19,7 @@ export type JavaRecorderOptions = BlueprintStoreOptions & {
  * Call it on the leader. A failed write is retried by the next call.
  */
 export async function recordRunningJavas(options: JavaRecorderOptions): Promise<void> {
-  const { control, state, statusReports, history, isKnownByAll, newRequestId } = options
-  if (!isKnownByAll('java-versions')) return
+  const { control, state, statusReports, history, newRequestId } = options
   const { blueprints, assignments } = state.records
   for (const [name, { record, revision }] of blueprints) {
     const needsRecording = versionsIn(record).some(({ slices }) => slices.some(hasUnrecordedJava))

@@ -11,7 +11,6 @@ import { withRestart, withScale } from './operations.ts'
 
 type OperationsOptions = BlueprintStoreOptions & {
   readonly statusReports: StatusReports
-  readonly isKnownByAll: (feature: 'approvals') => boolean
   readonly unknown: (name: string) => PlatformRefusal
 }
 
@@ -46,9 +45,7 @@ export class Operations {
   async scale(name: string, slice: string, instances: number): Committed {
     await this.#options.statusReports.ask()
     return this.#commit(name, (record) => {
-      // Paused canaries came with the same version as approvals.
-      const hasOlderNodes = !this.#options.isKnownByAll('approvals')
-      const scaled = withScale(record, slice, instances, { hasOlderNodes })
+      const scaled = withScale(record, slice, instances)
       const isScaleUp = record.desired.slices.some(
         (it) => it.name === slice && it.instances < instances,
       )

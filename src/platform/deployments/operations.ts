@@ -47,7 +47,6 @@ export function withScale(
   record: BlueprintRecord,
   sliceName: string,
   instances: number,
-  { hasOlderNodes = false } = {},
 ): UpdateResult {
   const selected = selectSlices(record, sliceName)
   if (!selected.ok) return selected
@@ -63,7 +62,7 @@ export function withScale(
       detail: `${sliceName} is a singleton and can only have 0 or 1 instances`,
     })
   }
-  const canary = scaledCanary(record, sliceName, instances, hasOlderNodes)
+  const canary = scaledCanary(record, sliceName, instances)
   if (!canary.ok) return canary
   const slices = record.desired.slices.map((slice) =>
     slice.name === sliceName ? { ...slice, instances, applied: appliedOf(slice) } : slice,
@@ -88,7 +87,6 @@ function scaledCanary(
   record: BlueprintRecord,
   sliceName: string,
   instances: number,
-  hasOlderNodes: boolean,
 ): Result<Canary | undefined, PlatformRefusal> {
   const { desired, canary } = record
   if (canary === undefined) return ok(undefined)
@@ -99,7 +97,6 @@ function scaledCanary(
   if (serving === undefined) return ok(canary)
   // Without instances it would count as healthy, although it has never run.
   if (!hasStarted) return err(rolloutConflict(version))
-  if (hasOlderNodes) return err(canaryConflict(desired.name, 'nodes before 0.10.0 cannot pause'))
   return ok({ ...canary, paused: [...paused, serving.name] })
 }
 

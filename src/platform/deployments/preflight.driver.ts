@@ -16,7 +16,7 @@ import {
   unavailable,
 } from '../refusal.ts'
 import { missingRouter, unservedInternalRoutes } from '../routes/internal-routes.ts'
-import { routeFeaturesOf, takenRoutes } from '../routes/owned-routes.ts'
+import { takenRoutes } from '../routes/owned-routes.ts'
 import type { Artifacts } from '../services/catalog.driver.ts'
 import type { Services } from '../services/services.driver.ts'
 import type { Deployment, Records } from '../state/records.ts'
@@ -30,7 +30,6 @@ import {
   placementFaults,
   sizeLimitViolation,
   unknownSecrets,
-  usesProgramSettings,
 } from './checks.ts'
 import { javaContextOf } from './java-versions.ts'
 import type { KeptJars } from './kept-jars.driver.ts'
@@ -107,7 +106,7 @@ export class Preflight {
     { by, reader }: Author,
     { isDryRun, percent }: { readonly isDryRun: boolean; readonly percent: number | undefined },
   ): Promise<Result<Checked, PlatformRefusal>> {
-    const { services, statusReports, state, jars, artifacts, isKnownByAll } = this.#options
+    const { services, statusReports, state, jars, artifacts } = this.#options
     let requiredServices = await services.ensure(blueprint.requires, true)
     if (!requiredServices.ok && !isBlueprintError(requiredServices.error)) return requiredServices
     await statusReports.ask()
@@ -129,7 +128,6 @@ export class Preflight {
       hosts: statusReports.hosts(),
       javaContext: javaContextOf(blueprint.name, records, statusReports.hosts()),
       reader,
-      isKnownByAll,
     }
     const results = await Promise.all(blueprint.slices.map((it) => resolveSlice(it, resolution)))
     const resolved = results.flatMap((result) => (result.ok ? result.value : []))
@@ -181,21 +179,8 @@ export class Preflight {
 }
 
 /** Returns the features that every node must support to run the blueprint. */
-function featuresUsedBy(blueprint: Blueprint): readonly PlatformFeature[] {
-  const { slices, caches, services, environment, routeHost, beforeRollout } = blueprint
-  const features: PlatformFeature[] = [...routeFeaturesOf(blueprint)]
-  if (slices.some(usesProgramSettings)) features.push('program-settings')
-  if (slices.some((slice) => slice.autoscaling)) features.push('autoscaling')
-  if (slices.some((slice) => slice.classpath)) features.push('class-paths')
-  if (slices.some((slice) => slice.hasConfigSecrets)) features.push('config-secrets')
-  if (slices.some((slice) => slice.skipsBackup)) features.push('data-copies')
-  if (caches !== undefined) features.push('cache-settings')
-  if (services !== undefined) features.push('service-descriptors')
-  if (environment || routeHost) features.push('environments')
-  if (slices.some((slice) => slice.isNamed || slice.stopTimeoutMs)) features.push('slice-options')
-  if (beforeRollout !== undefined) features.push('tasks')
-  if (beforeRollout?.env || beforeRollout?.timeoutMs) features.push('task-settings')
-  return features
+function featuresUsedBy({ slices }: Blueprint): readonly PlatformFeature[] {
+  return slices.some((slice) => slice.skipsBackup) ? ['data-copies'] : []
 }
 
 /** Reports whether the blueprint caused an error. Such errors are reported with its other errors. */

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { sha256Hex } from '../../base/hash.ts'
 import { type Blueprint, type Route, routeText, type SliceSpec } from '../blueprint/index.ts'
 import type { BlueprintRecord, Deployment, Records } from '../state/records.ts'
-import { approvalOf, approvedRevisionOf } from './approval.ts'
+import { approvalOf } from './approval.ts'
 import { type Author, secretsIn } from './checks.ts'
 
 /** Who may change a field. */
@@ -140,17 +140,6 @@ export function withApprovals(
     good: good && mark(good),
     canary: canary && { ...canary, version: mark(canary.version) },
   }
-}
-
-/**
- * Returns the `approvedRevision` for a token's revision. Older nodes would not replace the approval
- * after an administrator's change, so beside them each revision is its own approval.
- */
-export function inheritedApproval(
-  record: BlueprintRecord | undefined,
-  keepsApprovals: boolean,
-): number | undefined {
-  return record && keepsApprovals ? approvedRevisionOf(record.desired) : undefined
 }
 
 /**

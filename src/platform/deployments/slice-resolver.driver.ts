@@ -94,10 +94,10 @@ async function examineJar(
   const program = inspected.value
   if (program.kind !== 'java') return ok({})
   const { javaLeast, buildJdk } = program
-  const needsChoice = slice.java === undefined && resolution.isKnownByAll('java-versions')
-  const javaVersion = needsChoice
-    ? chooseJava({ ...slice, javaLeast, buildJdk }, resolution.javaContext)
-    : undefined
+  const javaVersion =
+    slice.java === undefined
+      ? chooseJava({ ...slice, javaLeast, buildJdk }, resolution.javaContext)
+      : undefined
   const facts = { javaLeast, javaVersion, hasSliceClass: program.sliceClass !== undefined }
   if (!program.isThin) return ok(facts)
   // POM profiles can depend on the Java version.

@@ -13,12 +13,12 @@ import {
 } from '../state/records.ts'
 import { isFinished } from '../state/task-record.ts'
 import { awaitedTask } from '../tasks/rollout-gate.ts'
+import { approvedRevisionOf } from './approval.ts'
 import { isEquivalent, withVersion } from './canary.ts'
 import type { Author } from './checks.ts'
 import type { PastVersion } from './history.driver.ts'
 import {
   approvedTaskOf,
-  inheritedApproval,
   limitsOf,
   releaseTokenViolation,
   taskDigestOf,
@@ -47,13 +47,7 @@ export function planOf(
   return Plan.of(current, builds, next?.text, next?.percent)
 }
 
-type Cluster = {
-  readonly records: Records
-  /** Whether all nodes support `approvals`. */
-  readonly keepsApprovals: boolean
-}
-
-type Past = Cluster & { readonly history: readonly PastVersion[] }
+type Past = { readonly records: Records; readonly history: readonly PastVersion[] }
 
 /** Returns the record with the submission as its next revision, unless nothing has changed. */
 export function withSubmission(
@@ -85,7 +79,7 @@ export function withSubmission(
     historyRevision: revision,
     textDigest: sha256Hex(text),
     isByReleaseToken: isByToken || undefined,
-    approvedRevision: isByToken ? inheritedApproval(record, past.keepsApprovals) : undefined,
+    approvedRevision: record && isByToken ? approvedRevisionOf(record.desired) : undefined,
   }
   const changed = withVersion(record, version, percent)
   if (!changed.ok) return changed
@@ -103,7 +97,7 @@ export function withSubmission(
 export function withPromotion(
   record: BlueprintRecord,
   author: Author,
-  { records, keepsApprovals }: Cluster,
+  records: Records,
 ): Result<BlueprintRecord, PlatformRefusal> {
   if (record.canary === undefined) {
     const next = 'aether blueprint apply <file> --canary 10%'
@@ -113,7 +107,7 @@ export function withPromotion(
   const violation = releaseTokenViolation(version, author, limitsOf(record, records), 'promote')
   if (violation !== undefined) return err({ kind: 'forbidden', detail: violation })
   const isApproved = author.releases === undefined || !version.isByReleaseToken
-  const approvedRevision = isApproved ? undefined : inheritedApproval(record, keepsApprovals)
+  const approvedRevision = isApproved ? undefined : approvedRevisionOf(record.desired)
   return withVersion(record, { ...version, approvedRevision }, undefined)
 }
 

@@ -37,12 +37,9 @@ export async function openServiceClient(
 
 /**
  * Builds the context of a slice that runs in its own process. Clients are loaded on first use,
- * since most instances are idle most of the time. `platform` exists for services of 0.2.0.
+ * since most instances are idle most of the time.
  */
-export function contextOf(
-  base: CoreContext,
-  client: ServiceClient | undefined,
-): SliceContext & { readonly platform: Platform } {
+export function contextOf(base: CoreContext, client: ServiceClient | undefined): SliceContext {
   const loadNodeClient = once(async () => {
     const { NodeClient } = await import('./node-client.http.ts')
     return new NodeClient(platform.url, platform.token)
@@ -65,7 +62,6 @@ export function contextOf(
     requireServiceClient('map.space').map.space(name, options)
   const context = {
     ...base,
-    platform,
     metrics: new MetricReports(loadNodeClient, base.log),
     service: createServiceLookup(platform),
     map: Object.assign(durableMap, { space }),

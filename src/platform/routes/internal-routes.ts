@@ -19,7 +19,6 @@ import {
   routingKeyOf,
 } from '../blueprint/index.ts'
 import type { PlatformRefusal } from '../refusal.ts'
-import { RUNNER_LEVELS } from '../runner/index.ts'
 import { descriptorOf } from '../services/descriptors.ts'
 import { processesOf } from '../services/outages.ts'
 import type { Records, ServiceVersion } from '../state/records.ts'
@@ -64,7 +63,7 @@ export function missingRouter(
 }
 
 /** What is known about the routers that would serve a blueprint. */
-export type Routers = {
+type Routers = {
   /** The descriptors of services that may have no record yet, by name. */
   readonly descriptors?: ReadonlyMap<string, ServiceDescriptor>
   readonly services: Records['services']
@@ -86,21 +85,10 @@ export function unservedInternalRoutes(
     const detail = `some nodes run a version of ${service} that does not support internal routes. Upgrade it: aether infra upgrade ${shellWord(service)}`
     return [{ path, detail }]
   }
-  return nodesWithoutListener(service, routers.reports).map(({ node, host }) => {
-    const fix =
-      (host.runnerLevel ?? 0) > RUNNER_LEVELS.unannounced
-        ? 'Its port is in use: set internal_port in [routing] of aether.toml. Then'
-        : 'Unless its internal_port is in use, the aether-runner process is older than 0.7.0. To update it,'
-    const detail = `the router on ${node} has no listener for internal routes. ${fix} ${RUNNER_UPDATE_ADVICE}`
+  return nodesWithoutListener(service, routers.reports).map(({ node }) => {
+    const detail = `the router on ${node} has no listener for internal routes. Its port is in use: set internal_port in [routing] of aether.toml. Then ${RUNNER_UPDATE_ADVICE}`
     return { path, detail }
   })
-}
-
-/** Returns the nodes whose router supports internal routes, but has no listener for them. */
-export function nodesWithoutInternalRoutes(routers: Routers): readonly NodeReport[] {
-  return [...routers.services.keys()]
-    .filter((service) => descriptorsOf(service, routers).every(servesInternalRoutes))
-    .flatMap((service) => nodesWithoutListener(service, routers.reports))
 }
 
 /** Returns the descriptors of all versions of a service that nodes may run. */
@@ -108,7 +96,7 @@ function descriptorsOf(service: string, { descriptors, services }: Routers): Ser
   const record = services.get(service)?.record
   const versions = [record?.current, record?.next].filter((it) => it !== undefined)
   const selected = descriptors?.get(service)
-  const recorded = versions.map((version) => descriptorOf(service, version))
+  const recorded = versions.map((version) => descriptorOf(version))
   return selected === undefined ? recorded : [selected, ...recorded]
 }
 
@@ -127,7 +115,7 @@ export function routerDowngradeError(
   version: ServiceVersion,
   records: Pick<Records, 'blueprints' | 'assignments'>,
 ): PlatformRefusal | undefined {
-  const descriptor = descriptorOf(service, version)
+  const descriptor = descriptorOf(version)
   if (!isRouter(descriptor) || servesInternalRoutes(descriptor)) return undefined
   const users = [...records.blueprints.keys()].filter((name) =>
     revisionsInUse(name, records).some(({ routes }) => routes.some(isInternal)),

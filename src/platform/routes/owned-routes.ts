@@ -1,7 +1,6 @@
 import { isInternalHost } from '../../base/internal-host.ts'
 import { RouteFinder } from '../../slice/route-table/index.ts'
 import {
-  type Blueprint,
   type Fault,
   type Instance,
   type RegisteredRoute,
@@ -74,8 +73,8 @@ function declaredRoutes(
   const revisionBuilds = new Set(
     revisions.flatMap(({ slices }) => slices.map(({ build }) => build)),
   )
-  // Nodes before 0.6.0 store no outlines of outgoing revisions, so an instance may belong to none
-  // of `revisions`. Such an instance serves all routes of its slice.
+  // Records stored before 0.6.0 have no outlines of outgoing revisions, so an instance may belong
+  // to none of `revisions`. Such an instance serves all routes of its slice.
   const orphans = instances.filter(({ build }) => !revisionBuilds.has(build))
   // A route is being added if an earlier revision does not have it. Outgoing revisions count too,
   // since a rollback adds the routes that the failed revision had removed.
@@ -257,27 +256,6 @@ export function withHost(router: string | undefined, host: string | undefined): 
 
 /** The host in `<scheme>://<host>:<port>`. */
 const URL_HOST = /(?<=\/\/).*(?=:\d+$)/
-
-type RouteFeature = 'routes' | 'route-options' | 'internal-routes' | 'instance-metrics'
-
-/**
- * Returns the features that all nodes must support before the blueprint's routing and metrics
- * settings can be stored.
- */
-export function routeFeaturesOf({
-  routes,
-  slices,
-}: Pick<Blueprint, 'routes' | 'slices'>): readonly RouteFeature[] {
-  const features: RouteFeature[] = []
-  if (routes.some(({ host }) => isInternalHost(host))) features.push('internal-routes')
-  if (slices.some(({ metrics }) => metrics)) features.push('instance-metrics')
-  if (routes.some(({ host }) => host !== undefined)) features.push('routes')
-  const hasOptions = routes.some(({ keepsPrefix, skipsRewrite }) => keepsPrefix || skipsRewrite)
-  if (hasOptions || slices.some(({ isSticky }) => isSticky)) {
-    features.push('route-options')
-  }
-  return features
-}
 
 /** Returns an error for each `[routing]` entry that another slice already owns. */
 export function takenRoutes(desired: Deployment, records: RouteRecords): Fault[] {

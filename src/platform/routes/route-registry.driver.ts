@@ -16,7 +16,6 @@ import {
   sliceOf,
 } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
-import { waitForFeature } from '../state/wait-for-feature.driver.ts'
 import { conflictingRoute, describeRouteConflict, mayRun, reservedRoutes } from './owned-routes.ts'
 import {
   type Registrar,
@@ -30,7 +29,6 @@ export type RouteRegistryOptions = {
   readonly control: ControlStore
   readonly state: PlatformState
   readonly newRequestId: () => RequestId
-  readonly isKnownByAll: (feature: 'routes' | 'approvals') => boolean
 }
 
 /** Stores the routes that instances register in the control state. */
@@ -49,8 +47,6 @@ export class RouteRegistry {
    * take another blueprint's requests.
    */
   async register(registrar: Registrar, input: unknown): Promise<Result<void, PlatformRefusal>> {
-    const isSupported = await waitForFeature(() => this.#options.isKnownByAll('routes'))
-    if (!isSupported) return err(MIXED_CLUSTER)
     const result = await this.#writeLock.run(() => this.#replace(registrar, input))
     return result ?? err(BUSY)
   }
@@ -96,7 +92,7 @@ export class RouteRegistry {
   }
 
   async #replace(registrar: Registrar, input: unknown): Promise<Result<void, PlatformRefusal>> {
-    const { control, state, newRequestId, isKnownByAll } = this.#options
+    const { control, state, newRequestId } = this.#options
     const { blueprint, slice, build } = registrar
     const name = registrarKey(registrar)
     const key = ROUTES + name
@@ -124,7 +120,7 @@ export class RouteRegistry {
       }
       const violation = takeoverViolation(registrar, routes, records)
       if (violation !== undefined) return err({ kind: 'conflict', detail: violation })
-      const version = isKnownByAll('approvals') ? versionOf(registrar, records) : undefined
+      const version = versionOf(registrar, records)
       const value = encodeRecord({
         ...routesRecordOf(registrar, routes, former, records),
         approvedRevision: version && approvedRevisionOf(version),
@@ -162,14 +158,6 @@ function unchanged(key: string, revision: number | undefined) {
 
 /** Limit on queued registrations. It exceeds the number of instances that fit on a machine. */
 const WAITING_MAX = 1_000
-
-/** Error for a cluster with older nodes, which would return 404 for registered routes. */
-const MIXED_CLUSTER: PlatformRefusal = {
-  kind: 'unavailable',
-  detail:
-    'some nodes are down, or run a version of Aether that does not support registered routes yet',
-  next: 'aether cluster status',
-}
 
 const BUSY: PlatformRefusal = {
   kind: 'unavailable',

@@ -9,15 +9,13 @@ import type { StatusReports } from '../agent/status-reports.driver.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { internalHostsOf } from './internal-routes.ts'
 import { hostBlueprintsOf } from './route-hosts.ts'
-import { type PlacedRoute, placedRoutes, type RouterCapabilities, routesOf } from './routes.ts'
+import { type PlacedRoute, placedRoutes, routesOf } from './routes.ts'
 
 export type RouteTablesOptions = {
   readonly self: NodeId
   readonly state: PlatformState
   readonly statusReports: StatusReports
 }
-
-const ALL_CAPABILITIES: RouterCapabilities = { calls: true, hosts: true, prefixes: true }
 
 /**
  * Builds the route table for this node's router, and tracks the router's reports. The router is
@@ -29,8 +27,8 @@ export class RouteTables {
   readonly #options: RouteTablesOptions
   readonly #reportSignal = new ChangeSignal(systemClock)
   #busyInstances: ReadonlySet<string> = new Set()
-  /** The table that the router last reported using. */
-  #inUse: { readonly version: string; readonly capabilities: RouterCapabilities } | undefined
+  /** The version of the table that the router last reported using. */
+  #inUse: string | undefined
   #cached: { readonly inputs: readonly unknown[]; readonly table: RouteTable } | undefined
 
   constructor(options: RouteTablesOptions) {
@@ -38,15 +36,15 @@ export class RouteTables {
   }
 
   /** Returns the current route table. The same object is returned until its inputs change. */
-  table(capabilities = ALL_CAPABILITIES): RouteTable {
+  table(): RouteTable {
     const { state, statusReports } = this.#options
     const upNodes = statusReports.hosts().flatMap(({ id, downMs }) => (downMs === 0 ? id : []))
     // The inputs are compared with `===`, so values without a stable identity become strings.
     const nodesKey = `${upNodes} ${statusReports.restartingNode()}`
-    const inputs = [state.records, statusReports.reports, nodesKey, JSON.stringify(capabilities)]
+    const inputs = [state.records, statusReports.reports, nodesKey]
     const cached = this.#cached
     if (cached?.inputs.every((input, index) => input === inputs[index])) return cached.table
-    const routes = routesOf(this.#view(capabilities))
+    const routes = routesOf(this.#view())
     const tokenKey = Buffer.from(state.records.key ?? '', 'hex')
     const hop = makeInstanceToken(tokenKey, serviceOwner('hop'))
     const internalHosts = internalHostsOf(state.records)
@@ -58,9 +56,9 @@ export class RouteTables {
   }
 
   /** Records a status report from the router. */
-  report({ url, version, busy }: RoutingStatus, capabilities = ALL_CAPABILITIES): void {
+  report({ url, version, busy }: RoutingStatus): void {
     this.#busyInstances = new Set(busy)
-    this.#inUse = { version, capabilities }
+    this.#inUse = version
     this.#reportSignal.notify()
     if (url === this.url) return
     this.url = url
@@ -82,22 +80,20 @@ export class RouteTables {
    * `APPLY_TIMEOUT_MS`.
    */
   async waitUntilApplied(): Promise<void> {
-    const isApplied = () =>
-      !this.#inUse || this.table(this.#inUse.capabilities).version === this.#inUse.version
+    const isApplied = () => this.#inUse === undefined || this.table().version === this.#inUse
     // On a timeout, assume that the router has exited. It reports again after a restart.
     if (!(await this.#reportSignal.until(isApplied, APPLY_TIMEOUT_MS))) this.#inUse = undefined
   }
 
   /** Returns the routes of all blueprints. */
   all(): readonly PlacedRoute[] {
-    return placedRoutes(this.#view(ALL_CAPABILITIES))
+    return placedRoutes(this.#view())
   }
 
-  #view(capabilities: RouterCapabilities) {
+  #view() {
     const { self, state, statusReports } = this.#options
     return {
       self,
-      capabilities,
       records: state.records,
       instances: statusReports.instances(),
       restarting: statusReports.restartingNode(),

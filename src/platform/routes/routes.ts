@@ -9,22 +9,6 @@ import { isPaused } from '../state/revisions.ts'
 import { type OwnedRoute, ownedRoutes, type RouteRecords } from './owned-routes.ts'
 import { sharesOf } from './route-shares.ts'
 
-/**
- * The features that a router supports. A router may be older than its node, and must not get routes
- * that it would misinterpret.
- */
-export type RouterCapabilities = {
-  /**
-   * Whether the router can call slice methods, and supports `{name}` in paths. Older routers would
-   * forward such requests unchanged.
-   */
-  readonly calls: boolean
-  /** Whether the router matches hosts, and leaves the paths of registered routes unchanged. */
-  readonly hosts: boolean
-  /** Whether the router supports routes that keep their prefix. Older routers would strip it. */
-  readonly prefixes: boolean
-}
-
 export type RoutingView = {
   readonly self: NodeId
   readonly records: RouteRecords
@@ -35,7 +19,6 @@ export type RoutingView = {
   /** A node in a planned restart. Its router and instances keep serving. */
   readonly restarting?: NodeId | undefined
   readonly routerOf: (node: NodeId) => string | undefined
-  readonly capabilities: RouterCapabilities
 }
 
 /** A route with its targets. `isUsed` is false if another route takes precedence. */
@@ -47,17 +30,17 @@ export function routesOf(view: RoutingView): readonly Route[] {
 }
 
 /**
- * Returns the routes of all blueprints that the router supports, each with its healthy instances. A
+ * Returns the routes of all blueprints, each with its healthy instances. A
  * route without instances is kept, so that the router returns 503 for it, unless a rollout is
  * adding or removing the route.
  */
 export function placedRoutes(view: RoutingView): readonly PlacedRoute[] {
   const targets = targetsOf(view)
-  const candidates = ownedRoutes(view.records).flatMap((owned): Candidate[] => {
+  const candidates = ownedRoutes(view.records).map((owned): Candidate => {
     const sliceTargets = targets.get(`${owned.blueprint}/${owned.slice}`) ?? []
     const ownTargets = sliceTargets.filter(({ build }) => owned.builds.includes(build))
     const isServed = ownTargets.some(({ target }) => !isLeavingTarget(target))
-    return isSupported(owned, view.capabilities) ? [{ owned, ownTargets, isServed }] : []
+    return { owned, ownTargets, isServed }
   })
   const byKey = Map.groupBy(candidates, ({ owned }) => routeKey(owned))
   const ranked = candidates.flatMap((it) => toRankedRoute(it, byKey, view.records) ?? [])
@@ -162,16 +145,6 @@ const RANKS = { outgoing: 1, blueprint: 2, registered: 3 }
 
 /** The highest rank, so that any route with an instance outranks all routes without instances. */
 const SERVED_BONUS = RANKS.registered
-
-function isSupported(route: OwnedRoute, capabilities: RouterCapabilities): boolean {
-  const { source, host, path, call, keepsPrefix } = route
-  if (keepsPrefix && !capabilities.prefixes) return false
-  const isRegisteredPrefix = source === 'registered' && path.endsWith('/*')
-  const needsHosts = host !== undefined || isRegisteredPrefix
-  if (needsHosts && !capabilities.hosts) return false
-  const needsCalls = call !== undefined || path.includes('{')
-  return !needsCalls || capabilities.calls
-}
 
 /**
  * Returns the healthy instances of each slice, by `<blueprint>/<slice>`. An instance that is about

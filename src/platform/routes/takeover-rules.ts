@@ -91,7 +91,7 @@ function grantedRoutes(registrar: Registrar, records: TakeoverRecords): readonly
   const approved = [...approval.blueprint.routes, ...approval.takeovers]
   const stable = stableRevisionOf(record)
   const running = stable.slices.flatMap((slice) => registeredBy(stable, slice.name, records) ?? [])
-  // Beside older nodes a token's revision names no approval, but may move a route into its code.
+  // A token's revision that was stored without an approval may still move a route into its code.
   if (version.approvedRevision === undefined) return [...approved, ...stable.routes, ...running]
   return approvedRevisionOf(stable) === approval.revision ? [...approved, ...running] : approved
 }

@@ -2,17 +2,10 @@ import { connect, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { systemClock } from '../../base/system-clock.driver.ts'
 import { errorMessage } from '../../base/text.ts'
-import { HealthyTimes } from './healthy-times.ts'
 import { LeaseRenewal, type NodeLease } from './lease-renewal.ts'
 import { receiveMessages, sendMessage } from './messages.tcp.ts'
 import { socketPath } from './paths.disk.ts'
-import {
-  ALIVE_MS,
-  type InstanceSpec,
-  type InstanceStatus,
-  RUNNER_LEVELS,
-  type RunnerMessage,
-} from './protocol.ts'
+import { ALIVE_MS, type InstanceSpec, type InstanceStatus, type RunnerMessage } from './protocol.ts'
 import { killRunner, startRunner } from './start.process.ts'
 
 export type RunnerOptions = NodeLease & {
@@ -37,15 +30,14 @@ export type RunnerOptions = NodeLease & {
  */
 export class Runner {
   readonly #options: RunnerOptions
-  readonly #healthyTimes = new HealthyTimes()
   readonly #renewal: LeaseRenewal
   #socket: Socket | undefined
   #retryTimer: NodeJS.Timeout | undefined
   readonly #watchdog: NodeJS.Timeout
   /** Whether a runner started by this process is running, or has only just failed. */
   #isStarting = false
-  /** Time since the last message, counted while a runner is expected to respond. */
   #level: number | undefined
+  /** Time since the last message, counted while a runner is expected to respond. */
   #silentMs = 0
   #isClosed = false
 
@@ -76,15 +68,9 @@ export class Runner {
     this.#watchdog = setInterval(() => this.#replaceIfSilent(), ALIVE_MS)
   }
 
-  /** Whether the runner is from an older release, and would ignore newer spec fields. */
-  get isOutdated(): boolean {
-    return this.#socket !== undefined && this.#healthyTimes.isRunnerOutdated
-  }
-
-  /** One of `RUNNER_LEVELS`, or undefined without a runner. */
+  /** The runner's protocol level, or undefined without a runner. */
   get level(): number | undefined {
-    if (this.#socket === undefined) return undefined
-    return this.isOutdated ? RUNNER_LEVELS.withoutProgramSettings : this.#level
+    return this.#socket === undefined ? undefined : this.#level
   }
 
   /** Sets the complete list of instances. The list is sent only while the node's lease is valid. */
@@ -158,7 +144,7 @@ export class Runner {
         this.#renewal.connected((message) => sendMessage(socket, message))
       })
       receiveMessages(socket, (message) => {
-        const { kind, instances, level = RUNNER_LEVELS.unannounced } = message as RunnerMessage
+        const { kind, instances, level = 0 } = message as RunnerMessage
         if (level < RUNNER_LEVEL_MIN) {
           // Its instances start again in a new runner, once this connection has closed.
           this.#renewal.disconnected()
@@ -167,7 +153,7 @@ export class Runner {
         this.#silentMs = 0
         if (kind === 'state' && !this.#isClosed) {
           this.#level = level
-          this.#options.onState(this.#healthyTimes.complete(instances, performance.now()))
+          this.#options.onState(instances)
         }
         resolve()
       })

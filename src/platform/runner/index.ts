@@ -1,8 +1,7 @@
 export type { LogLine } from './logs/log-line.ts'
-export {
-  type InstanceSpec,
-  type InstanceState,
-  type InstanceStatus,
-  RUNNER_LEVELS,
+export type {
+  InstanceSpec,
+  InstanceState,
+  InstanceStatus,
 } from './protocol.ts'
 export { familyOf, type Identity as ProcessIdentity } from './system/family.ts'

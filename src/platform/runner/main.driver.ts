@@ -20,7 +20,7 @@ import { releaseMemoryWhenIdle } from '../../base/garbage-collector.process.ts'
 import { killFamily } from './instance.process.ts'
 import { receiveMessages, sendMessage } from './messages.tcp.ts'
 import { runnerDirectory, socketPath } from './paths.disk.ts'
-import { isInstanceId, type NodeMessage, RUNNER_LEVELS } from './protocol.ts'
+import { isInstanceId, type NodeMessage, RUNNER_LEVEL } from './protocol.ts'
 import { readRecord, writeRecord } from './record.disk.ts'
 import { cgroupPrefix, InstanceHost } from './runner.driver.ts'
 import { Cgroup } from './system/cgroup.disk.ts'
@@ -126,7 +126,7 @@ function report(): void {
 /** Sends the state, unless the socket is backed up. The 'drain' handler then sends the latest. */
 function sendState(node: Socket): void {
   if (node.writableNeedDrain) return
-  sendMessage(node, { kind: 'state', instances: host.statuses, level: RUNNER_LEVELS.current })
+  sendMessage(node, { kind: 'state', instances: host.statuses, level: RUNNER_LEVEL })
 }
 
 /**

@@ -29,9 +29,7 @@ export type InstanceSpec = {
   /** Names of the variables in which placeholders are not expanded. */
   readonly verbatimEnv?: readonly string[] | undefined
   readonly cwd: string
-  /**
-   * Files that exist while the process runs. Older runners ignore `files`, `ports` and `isWorker`.
-   */
+  /** Files that exist while the process runs. */
   readonly files?: readonly InstanceFile[] | undefined
   /** Names of additional ports. */
   readonly ports?: readonly string[] | undefined
@@ -71,12 +69,12 @@ export type InstanceSpec = {
   /**
    * Lease duration. If no `alive` or `late` message renews the instance for this long, it exits
    * within 2 s. If omitted, the lease never expires. The value in the latest list applies, whatever
-   * the revision; older runners keep the value with which the program started.
+   * the revision.
    */
   readonly outlivesNodeMs?: number | undefined
   /**
    * Set for a task, which is never restarted. Without `mayStart`, the runner only keeps a task that
-   * it already has. Runners of 0.6.0 and earlier ignore this field, and must not get tasks.
+   * it already has.
    */
   readonly task?: { readonly mayStart: boolean } | undefined
 }
@@ -95,16 +93,13 @@ type InstanceFile =
 export type ListenSpec = {
   readonly host: string
   readonly ports: readonly number[]
-  /** Candidate ports for a second socket, for TLS. Runners of 0.2.0 ignore them. */
+  /** Candidate ports for a second socket, for TLS. */
   readonly tlsPorts?: readonly number[] | undefined
-  /**
-   * Port of a last socket, on 127.0.0.1. It is left out if the port is in use. Runners before 0.7.0
-   * ignore it.
-   */
+  /** Port of a last socket, on 127.0.0.1. It is left out if the port is in use. */
   readonly loopbackPort?: number | undefined
   /**
    * Address of a socket for other nodes, on the first free port in `ports`. It follows the sockets
-   * that `LISTEN_FDS` counts. Runners before 0.10.0 ignore it.
+   * that `LISTEN_FDS` counts. The first runners of level 3 ignore it.
    */
   readonly peerHost?: string | undefined
 }
@@ -137,9 +132,9 @@ export type InstanceStatus = {
   readonly startedMs: number
   /** Number of restarts of this revision. */
   readonly restarts: number
-  /** The latest crash. Unlike `reason`, it is kept after a recovery. Older runners omit it. */
+  /** The latest crash. Unlike `reason`, it is kept after a recovery. */
   readonly lastCrash?: { readonly atMs: number; readonly reason: string } | undefined
-  /** How long the instance had been healthy at its last passed check. Older runners omit it. */
+  /** How long the instance had been healthy at its last passed check. */
   readonly healthyMs?: number | undefined
   readonly memoryBytes: number
   readonly cpuMs: number
@@ -155,7 +150,7 @@ export type TaskExit = {
   readonly reason: string
   /** Whether the task was interrupted by the loss of its node or runner. */
   readonly isUnknown?: boolean | undefined
-  /** Whether the log differs from what the program wrote. Runners of 0.7.0 omit it. */
+  /** Whether the log differs from what the program wrote. */
   readonly isOutputIncomplete?: boolean | undefined
 }
 
@@ -186,12 +181,12 @@ export type LateHeartbeat = {
 export type RunnerMessage = {
   readonly kind: 'state'
   readonly instances: readonly InstanceStatus[]
-  /** One of `RUNNER_LEVELS`. Runners of 0.7.0 and older omit it. */
+  /** Its `RUNNER_LEVEL`. Absent if the runner is too old to say. */
   readonly level?: number | undefined
 }
 
-/** What a node can tell about its runner's age. Add a level for a feature that needs a new runner. */
-export const RUNNER_LEVELS = { withoutProgramSettings: 1, unannounced: 2, current: 3 } as const
+/** The protocol level of this release's runner. Raise it for a feature that needs a new runner. */
+export const RUNNER_LEVEL = 3
 
 /**
  * Interval of a node's heartbeats. Several fit into the shortest `outlivesNodeMs`, which is a

@@ -57,11 +57,6 @@ export class Runners {
     this.#retired = retired
   }
 
-  /** Whether the current runner would ignore newer spec fields. */
-  get isOutdated(): boolean {
-    return this.#current.runner?.isOutdated ?? false
-  }
-
   get level(): number | undefined {
     return this.#current.runner?.level
   }

@@ -28,7 +28,6 @@ export type ReconcilerOptions = {
   readonly state: PlatformState
   readonly statusReports: StatusReports
   readonly isActive: World['isActive']
-  readonly isKnownByAll: (feature: 'data-directories') => boolean
   /**
    * Does housekeeping after each step, such as deleting the control state entries that only earlier
    * blueprint versions needed.
@@ -184,11 +183,9 @@ export class Reconciler {
       { key: BLUEPRINTS + name, revision: blueprint?.revision ?? 'absent' },
       { key: ASSIGNMENTS + name, revision: assigned?.revision ?? 'absent' },
     ]
-    if (this.#options.isKnownByAll('data-directories')) {
-      const change = directoriesChange(name, world, decision.directories)
-      operations.push(...change.operations)
-      preconditions.push(...change.preconditions)
-    }
+    const change = directoriesChange(name, world, decision.directories)
+    operations.push(...change.operations)
+    preconditions.push(...change.preconditions)
     const key = ASSIGNMENTS + name
     if (assignment === undefined) operations.push({ kind: 'delete', key })
     else if (JSON.stringify(assignment) !== JSON.stringify(assigned?.record)) {

@@ -253,10 +253,7 @@ export function isStable(
   return health?.build === instance.build && hasStayedHealthy(health, requiredMs)
 }
 
-/**
- * Reports whether an instance has been healthy for `minHealthyMs`. Older nodes report no duration,
- * so for them being healthy is enough.
- */
+/** Reports whether an instance has been healthy for `minHealthyMs`. */
 export function hasStayedHealthy(
   { state, healthyMs }: Pick<InstanceHealth, 'state' | 'healthyMs'>,
   minHealthyMs: number,

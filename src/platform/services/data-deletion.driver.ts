@@ -86,7 +86,7 @@ export class DataDeletion {
     // An application's id has three segments. A service with data has the id `<service>.<node>`.
     if (rest.length > 1) return owner === blueprint ? '' : undefined
     const record = this.#options.state.records.services.get(owner)?.record
-    const template = record && descriptorOf(owner, record.current).onDelete.directory
+    const template = record && descriptorOf(record.current).onDelete.directory
     return template && fillTemplate(template, { blueprint, blueprint_sha256: sha256Hex(blueprint) })
   }
 
@@ -147,7 +147,7 @@ export class DataDeletion {
     if (!read.ok || read.value.cleanups.get(blueprint)?.revision !== cleanup.revision) return
     for (const service of cleanup.record.services) {
       const record = read.value.services.get(service)?.record
-      const method = record && descriptorOf(service, record.current).onDelete.method
+      const method = record && descriptorOf(record.current).onDelete.method
       if (!method) continue
       const called = await callService(service, method, { blueprint })
       if (called.ok) continue

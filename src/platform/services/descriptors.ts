@@ -1,22 +1,24 @@
+import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
-import { releasedDescriptor } from '../../compat/index.ts'
-import type { ServiceDescriptor } from '../../slice/service/index.ts'
+import { parseDescriptor, type ServiceDescriptor } from '../../slice/service/index.ts'
 import type { ServiceRecord, ServiceVersion } from '../state/records.ts'
 import { versionsOn } from './service-change.ts'
 
-/** Returns a version's descriptor, or the built-in fallback if its jar has none. */
-export function descriptorOf(
-  service: string,
-  { descriptor }: Pick<ServiceVersion, 'descriptor'>,
-): ServiceDescriptor {
-  return descriptor ?? releasedDescriptor(service)
+let defaults: ServiceDescriptor | undefined
+
+/** Returns a version's descriptor, or the defaults if its jar has none. */
+export function descriptorOf({
+  descriptor,
+}: Pick<ServiceVersion, 'descriptor'>): ServiceDescriptor {
+  if (descriptor !== undefined) return descriptor
+  if (defaults !== undefined) return defaults
+  const parsed = parseDescriptor(new Uint8Array())
+  assert(parsed.ok, 'an empty descriptor is valid')
+  defaults = parsed.value
+  return defaults
 }
 
 /** Returns the descriptor of the newest version that `node` runs. */
-export function descriptorOn(
-  node: NodeId,
-  service: string,
-  record: ServiceRecord,
-): ServiceDescriptor {
-  return descriptorOf(service, versionsOn(node, record).at(-1) ?? record.current)
+export function descriptorOn(node: NodeId, record: ServiceRecord): ServiceDescriptor {
+  return descriptorOf(versionsOn(node, record).at(-1) ?? record.current)
 }

@@ -151,7 +151,7 @@ export class ServiceFeed {
   descriptorOf(service: string): ServiceDescriptor | undefined {
     const { self, state } = this.#options
     const record = state.records.services.get(service)?.record
-    return record && descriptorOn(self, service, record)
+    return record && descriptorOn(self, record)
   }
 
   /**

@@ -4,13 +4,13 @@ import type { Job, Jobs } from '../../base/jobs.ts'
 import type { ControlStore, OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
-import { toReleasedPlacement } from '../../compat/index.ts'
 import type { Placement } from '../../slice/service/index.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
 import { SERVICE_OWNER } from '../agent/workloads.ts'
 import { isLeader } from '../scheduler/leader.ts'
 import { encodeRecord, placementKey, type ServiceRecord } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
+import { toStoredPlacement } from '../state/stored-placement.ts'
 import { descriptorOf } from './descriptors.ts'
 import { isRecoveringFromFullRestart, type LiveProcess, nextPlacement } from './placement.ts'
 
@@ -50,9 +50,7 @@ export class PlacementController {
 
   async #updateAll(): Promise<Result<void, WriteFailure>> {
     const { state, members } = this.#options
-    const placed = [...state.records.services].filter(([name, { record }]) =>
-      usesPlacement(name, record),
-    )
+    const placed = [...state.records.services].filter(([, { record }]) => usesPlacement(record))
     if (placed.length === 0 || !isLeader(members.status())) return ok(undefined)
     let failure: WriteFailure | undefined
     for (const [service] of placed) {
@@ -78,7 +76,7 @@ export class PlacementController {
     if (next === undefined) return undefined
     const key = placementKey(service)
     const written = await control.write(
-      [{ kind: 'put', key, value: encodeRecord(toReleasedPlacement(next)) }],
+      [{ kind: 'put', key, value: encodeRecord(toStoredPlacement(next)) }],
       {
         preconditions: [{ key, revision: read?.revision ?? 'absent' }],
         requestId: newRequestId(),
@@ -130,8 +128,8 @@ export class PlacementController {
 }
 
 /** Reports whether a service's current or next version needs a placement. */
-function usesPlacement(service: string, { current, next }: ServiceRecord): boolean {
-  return [current, next].some((version) => version && descriptorOf(service, version).placement)
+function usesPlacement({ current, next }: ServiceRecord): boolean {
+  return [current, next].some((version) => version && descriptorOf(version).placement)
 }
 
 /**

@@ -56,7 +56,7 @@ export class ServiceChanges {
     return this.#job.close()
   }
 
-  /** Copies a jar's descriptor into the record. Older nodes omit it when they write the record. */
+  /** Copies a jar's descriptor into the record. Records stored by 0.2.0 nodes have none. */
   async #addDescriptor(name: string, { digest }: Jar): Promise<void> {
     const { store, state, jars } = this.#options
     if (this.#searched.has(digest) || !requiredServices(state.records).has(name)) return

@@ -16,8 +16,6 @@ export type LinkFacts = {
   readonly record: (service: string) => ServiceRecord | undefined
   readonly members: () => readonly Pick<MemberStatus, 'id' | 'state' | 'isConnected'>[]
   readonly reports: () => readonly NodeReport[]
-  /** Reports whether every node gives link keys to its services. */
-  readonly haveAllKeys: () => boolean
   readonly hasCertificates: () => boolean
 }
 
@@ -35,10 +33,10 @@ export class ServiceLinks {
    * version before it starts. A replaced version still counts until it has finished its requests.
    */
   olderNodes(service: string): readonly NodeId[] {
-    const { members, reports, haveAllKeys } = this.#facts
+    const { members, reports } = this.#facts
     const previous = this.#lastOlderNodes.get(service) ?? []
     const older = members().flatMap(({ id, state }) => {
-      const isOlder = !haveAllKeys() || this.#descriptorsOn(id, service).some((it) => !it.links)
+      const isOlder = this.#descriptorsOn(id, service).some((it) => !it.links)
       const isStillStopping =
         previous.includes(id) && state !== 'down' && processesOf(service, id, reports()).length > 1
       return isOlder || isStillStopping ? id : []
@@ -57,8 +55,7 @@ export class ServiceLinks {
       const { services, router } = reports().find(({ node }) => node === id)?.host ?? {}
       const descriptors = this.#descriptorsOn(id, service)
       const status = services?.[service]
-      // A router's address comes from its node's report, since routers up to 0.4.0 report no
-      // status.
+      // A router's address comes from its node's report, since it need not report a status.
       const isRouter = descriptors.some(({ subscribe }) => subscribe.includes('routes'))
       const address = isRouter ? router?.replace('http://', '') : status?.address
       const isRunning = processesOf(service, id, reports()).some((it) => it.state === 'healthy')
@@ -84,7 +81,7 @@ export class ServiceLinks {
 
   #descriptorsOn(node: NodeId, service: string): readonly ServiceDescriptor[] {
     const record = this.#facts.record(service)
-    return record ? versionsOn(node, record).map((version) => descriptorOf(service, version)) : []
+    return record ? versionsOn(node, record).map((version) => descriptorOf(version)) : []
   }
 
   #usesCertificates(descriptors: readonly ServiceDescriptor[]): boolean {

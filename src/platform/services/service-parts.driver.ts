@@ -31,7 +31,6 @@ export type ServiceOptions = {
   readonly control: ControlStore
   readonly blobs: BlobStore
   readonly members: Pick<ClusterAdmin, 'status'>
-  readonly isKnownByAll: (feature: 'service-descriptors' | 'node-tls') => boolean
   /** Name of the service that runs inside the node's process. */
   readonly inside: string
   readonly sources: ServiceSources
@@ -65,7 +64,7 @@ export type ServiceParts = {
 
 /** Creates and wires the platform components that run services. */
 export function createServices(options: ServiceOptions, shared: Shared): ServiceParts {
-  const { self, directory, isAlone, control, blobs, members, isKnownByAll } = options
+  const { self, directory, isAlone, control, blobs, members } = options
   const { inside, sources, host, tokens, callService, newRequestId, report, jobs } = options
   const { state, statusReports, peers, jars, maps, routes, changes, isKnown } = shared
   const store = new ServiceStore({ control, blobs, newRequestId })
@@ -98,8 +97,6 @@ export function createServices(options: ServiceOptions, shared: Shared): Service
     record: (service) => state.records.services.get(service)?.record,
     members: () => members.status().members,
     reports: () => statusReports.reports,
-    // A node that supports 'node-tls' also gives link keys to its services.
-    haveAllKeys: () => isKnownByAll('node-tls'),
     hasCertificates: () => host.tls().cluster !== undefined,
   })
   const feed = new ServiceFeed({
@@ -126,7 +123,6 @@ export function createServices(options: ServiceOptions, shared: Shared): Service
       state,
       statusReports,
       members,
-      isKnownByAll,
     }),
     tooOld,
     feed,

@@ -35,7 +35,7 @@ export class ServiceStore {
   }
 
   /**
-   * Reports whether a record may have a version with a build digest, such as `0.3.0+1a2b3c4d`. It
+   * Reports whether a record may have a version with a build digest, such as `0.12.0+1a2b3c4d`. It
    * only searches the stored text for a plus sign.
    */
   async hasUnreleasedBuilds(): Promise<boolean> {

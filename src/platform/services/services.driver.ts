@@ -11,7 +11,7 @@ import type { StatusReports } from '../agent/status-reports.driver.ts'
 import { requiredServices, SERVICE_OWNER } from '../agent/workloads.ts'
 import type { Requirement } from '../blueprint/index.ts'
 import { lifecycleOf } from '../deployments/overview.ts'
-import { mixedCluster, type PlatformRefusal, unavailable } from '../refusal.ts'
+import { type PlatformRefusal, unavailable } from '../refusal.ts'
 import { routerDowngradeError } from '../routes/internal-routes.ts'
 import {
   type CleanupRecord,
@@ -21,7 +21,6 @@ import {
   versionsIn,
 } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
-import { waitForFeature } from '../state/wait-for-feature.driver.ts'
 import { isPinned, replacementFor, shouldSelect } from './bundled-version.ts'
 import type { Bundled, ServiceCatalog } from './catalog.driver.ts'
 import { descriptorOf } from './descriptors.ts'
@@ -41,7 +40,6 @@ export type ServicesOptions = {
   readonly state: PlatformState
   readonly statusReports: StatusReports
   readonly members: Pick<ClusterAdmin, 'status'>
-  readonly isKnownByAll: (feature: 'service-descriptors') => boolean
 }
 
 /** Availability of a required service: the nodes that serve it, its outages and its links. */
@@ -149,7 +147,7 @@ export class Services {
       if (!required.ok) return required
       if (service === inside) continue
       if (current !== undefined) {
-        descriptors.set(service, descriptorOf(service, current))
+        descriptors.set(service, descriptorOf(current))
         continue
       }
       const version = isDryRun
@@ -161,7 +159,7 @@ export class Services {
             required.value.skipped,
           )
       if (!version.ok) return version
-      descriptors.set(service, descriptorOf(service, version.value))
+      descriptors.set(service, descriptorOf(version.value))
     }
     return ok(descriptors)
   }
@@ -185,7 +183,7 @@ export class Services {
     const required = new Set(versions.flatMap(({ requires }) => requires.map((it) => it.service)))
     for (const name of retained.get(blueprint)?.record.services ?? []) required.add(name)
     const services = [...records].flatMap(([name, { record }]) =>
-      required.has(name) && descriptorOf(name, record.current).onDelete.method ? name : [],
+      required.has(name) && descriptorOf(record.current).onDelete.method ? name : [],
     )
     return services.length === 0 ? undefined : { services }
   }
@@ -330,11 +328,8 @@ export class Services {
 
   /** Returns the version in which a service without a record would start. */
   #firstVersion(stored: readonly string[], bundled: readonly string[]): string {
-    const { catalog, isKnownByAll } = this.#options
     // The sort is stable, so among the builds of one version the bundled build wins.
-    const newest = [...stored, ...bundled].sort(catalog.compare).at(-1) ?? ''
-    // Nodes that know no descriptors cannot run the bundled version.
-    return isKnownByAll('service-descriptors') ? newest : (stored.at(-1) ?? newest)
+    return [...stored, ...bundled].sort(this.#options.catalog.compare).at(-1) ?? ''
   }
 
   #outagesOf(name: string): readonly Outage[] {
@@ -390,7 +385,7 @@ export class Services {
     pins?: boolean,
     left?: ServiceRecord['left'],
   ): Promise<Result<ServiceVersion, PlatformRefusal>> {
-    const { catalog, state, inside, isKnownByAll } = this.#options
+    const { catalog, state, inside } = this.#options
     if (replacementFor(name, version, await catalog.bundled())) {
       const detail = `${name} ${version} is too old: these nodes run ${PREVIOUS_RELEASE} or later`
       const next = 'Choose a newer version, also in "requires". To see them: aether infra list'
@@ -413,14 +408,6 @@ export class Services {
       return err(downgradeError)
     }
     const isInside = name === inside
-    const needsFeature = chosen.descriptor !== undefined && !isInside
-    if (needsFeature) {
-      const isSupported = await waitForFeature(() => isKnownByAll('service-descriptors'))
-      if (!isSupported) {
-        await catalog.release(chosen.jar)
-        return err(mixedCluster('service-descriptors'))
-      }
-    }
     const written = await this.#write(name, chosen, (record) =>
       record === undefined ? { isInside, current: chosen, left } : withNext(record, chosen),
     )

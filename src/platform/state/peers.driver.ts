@@ -35,7 +35,6 @@ export type PeerRequest =
       readonly owner: string
       readonly lines: number
       readonly afterMs?: number | undefined
-      /** Nodes up to 0.8.0 ignore this. */
       readonly omitsServices?: boolean | undefined
     }
 

@@ -27,7 +27,6 @@
 
 import type { BlobReference, Digest, NodeId } from '../../base/ids.ts'
 import type { Revision } from '../../base/port.ts'
-import { placementKeyOf } from '../../compat/index.ts'
 import type { Placement, ServiceDescriptor } from '../../slice/service/index.ts'
 import type {
   Blueprint,
@@ -380,8 +379,9 @@ export const ROUTE_OWNERS = `${PLATFORM}routes`
 export const INSTANCE_KEY = `${PLATFORM}key`
 export const HOLD = `${PLATFORM}hold`
 
+/** The key of the caches' placement is older than that of other services. */
 export function placementKey(service: string): string {
-  return placementKeyOf(service, `${PLATFORM}placement/${service}`)
+  return service === 'caching' ? `${PLATFORM}caches` : `${PLATFORM}placement/${service}`
 }
 
 /**

@@ -1,7 +1,6 @@
 import type { LoadFigure } from 'aether/slice'
 import type { NodeId } from '../../base/ids.ts'
 import type { Revision } from '../../base/port.ts'
-import type { ReleasedHostFields } from '../../compat/index.ts'
 import type { ServiceStatus } from '../../slice/service/index.ts'
 import type { InstanceStatus } from '../runner/index.ts'
 
@@ -33,7 +32,7 @@ export type InstanceReport = Omit<InstanceStatus, 'revision'> & {
 }
 
 /** The resources of a node. */
-export type HostReport = ReleasedHostFields & {
+export type HostReport = {
   readonly zone?: string | undefined
   /** Total memory available to instances. */
   readonly memoryBytes: number
@@ -52,11 +51,10 @@ export type HostReport = ReleasedHostFields & {
   readonly refusesReleaseTokens?: boolean | undefined
   /** The instances that still run as the node's user, although the node isolates new ones. */
   readonly exposed?: readonly string[] | undefined
-  /** One of `RUNNER_LEVELS`. Absent without a runner, and in reports of 0.7.0 and older. */
+  /** The runner's `RUNNER_LEVEL`, which 0.11.0 nodes read. Absent without a runner. */
   readonly runnerLevel?: number | undefined
   /** URL at which other nodes reach this node's HTTP router, if it runs one. */
   readonly router?: string | undefined
-  /** Absent in reports of 0.9.0 and older. */
   readonly https?: HttpsReport | undefined
   /** Status reported by each service on this node. */
   readonly services?: Readonly<Record<string, ServiceStatus>> | undefined

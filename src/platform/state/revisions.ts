@@ -45,7 +45,7 @@ export function isPaused(record: BlueprintRecord | undefined, slice: string): bo
 export function rolloutStartOf(record: BlueprintRecord): number | undefined {
   const { state, desired, canary, rolloutStartedMs } = record
   if (state !== 'changing' && canary?.hasStarted !== false) return undefined
-  // Older nodes do not record the start.
+  // Records stored by older releases have no start.
   return rolloutStartedMs ?? (canary?.version ?? desired).appliedMs
 }
 

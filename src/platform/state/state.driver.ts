@@ -4,7 +4,6 @@ import type { KeyedEntry } from '../../base/parsed-entries.ts'
 import type { ControlStore, Unavailable } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
-import { fromReleasedPlacement } from '../../compat/index.ts'
 import type { Placement } from '../../slice/service/index.ts'
 import type { Read } from './records.ts'
 import {
@@ -30,6 +29,7 @@ import {
   type ServiceRecord,
   TASKS,
 } from './records.ts'
+import { fromStoredPlacement } from './stored-placement.ts'
 
 const EMPTY_RECORDS: Records = {
   blueprints: new Map(),
@@ -161,7 +161,7 @@ function decodePlacements(
     if (entry === undefined) continue
     const stored = decodeRecord<Placement>(entry.value)
     if (stored === undefined) continue
-    placements.set(service, { record: fromReleasedPlacement(stored), revision: entry.revision })
+    placements.set(service, { record: fromStoredPlacement(stored), revision: entry.revision })
   }
   return placements
 }

@@ -20,7 +20,7 @@ export type TaskRecord = {
   /** Variables in addition to the slice's. Secrets are references, never values. */
   readonly env?: Readonly<Record<string, string>> | undefined
   readonly timeoutMs?: number | undefined
-  /** When the task was claimed, by the clock of its node. Absent if an older node has claimed it. */
+  /** When the task was claimed, by the clock of its node. Absent in records of older releases. */
   readonly startedMs?: number | undefined
   /** Set when the task has exceeded `timeoutMs`, and has to stop. */
   readonly isOverdue?: true | undefined

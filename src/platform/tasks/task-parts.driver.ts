@@ -15,8 +15,8 @@ export type TaskPartsOptions = Omit<TaskAgentOptions, 'run'> &
 
 /**
  * Wires a node's components for tasks. Tasks have their own runner, which exists only while a task
- * runs. They cannot share the instances' runner: it may be from an older release, which would
- * restart a task that exits.
+ * runs. It is thus always of the installed release, whereas the instances' runner survives
+ * upgrades.
  */
 export class TaskParts {
   readonly tasks: Tasks
@@ -54,7 +54,6 @@ export class TaskParts {
       isActive,
       newRequestId,
       audit: options.audit,
-      isKnownByAll: options.isKnownByAll,
       unknown: options.unknown,
       readLog: (node, id, from) => this.#readLog(node, id, from),
     })

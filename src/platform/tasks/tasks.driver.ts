@@ -10,20 +10,12 @@ import type { AuditRecorder } from '../../slice/index.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
 import { chooseSlice, unknownPortIn } from '../blueprint/index.ts'
 import { type Author, taskSecretsIn, unusableSecrets } from '../deployments/checks.ts'
-import {
-  CONTENDED,
-  HELD,
-  mixedCluster,
-  type PlatformRefusal,
-  unavailable,
-  writeFailure,
-} from '../refusal.ts'
+import { CONTENDED, HELD, type PlatformRefusal, unavailable, writeFailure } from '../refusal.ts'
 import type { LogPage, LogPosition } from '../runner/logs/log-page.disk.ts'
 import { type Deployment, TASKS } from '../state/records.ts'
 import { stableRevisionOf } from '../state/revisions.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { isFinished, notStarted, type TaskRecord } from '../state/task-record.ts'
-import { waitForFeature } from '../state/wait-for-feature.driver.ts'
 import { auditEventOf, newTask, putTask } from './new-task.ts'
 import { awaitedTask } from './rollout-gate.ts'
 import { blockerOf, tasksOfBlueprint } from './task-rules.ts'
@@ -33,7 +25,6 @@ export type TasksOptions = {
   readonly state: PlatformState
   readonly statusReports: StatusReports
   readonly audit: AuditRecorder
-  readonly isKnownByAll: (feature: 'tasks' | 'task-settings') => boolean
   readonly isActive: (service: string) => boolean
   /** Reads a task's log on its node. Resolves with undefined if the node does not respond. */
   readonly readLog: (node: NodeId, id: string, from: LogPosition) => Promise<LogPage | undefined>
@@ -65,14 +56,12 @@ export class Tasks {
     { slice: sliceName, args, env }: TaskCommand,
     author: Author,
   ): Reply<Task> {
-    const { state, statusReports, isKnownByAll, unknown, newRequestId } = this.#options
+    const { state, statusReports, unknown, newRequestId } = this.#options
     const words = [...args, ...Object.entries(env ?? {}).flat()]
     if (utf8(words.join(' ')).length > ARGS_BYTES_MAX) {
       const detail = `the arguments and variables exceed the limit of ${ARGS_BYTES_MAX / 1_024} KB`
       return err({ kind: 'invalid', detail })
     }
-    const feature = env === undefined ? 'tasks' : 'task-settings'
-    if (!(await waitForFeature(() => isKnownByAll(feature)))) return err(mixedCluster(feature))
     await statusReports.ask()
     const read = await state.read()
     if (!read.ok) return err(unavailable(read.error.reason))

@@ -235,8 +235,7 @@ export class HttpRouter {
     }
     const requestedTarget = parseTarget(request.url ?? '')
     if (requestedTarget?.host !== undefined) request.headers.host = requestedTarget.host
-    const mayBeRouter = this.links.allowsUnencrypted || this.#routerSockets.has(request.socket)
-    const acceptedHop = mayBeRouter ? this.#table.hop : ''
+    const acceptedHop = this.#routerSockets.has(request.socket) ? this.#table.hop : ''
     const sender = clientOf(request, acceptedHop, this.#proxies)
     // Store the id on the request, so that the router's own error responses include it too.
     request.headers['x-request-id'] = sender.requestId

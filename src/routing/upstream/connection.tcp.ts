@@ -57,7 +57,7 @@ const EMBEDDED_BODY_END = `1\r\n}\r\n${LAST_CHUNK}`
 export class Connection {
   /** True if the connection is a stream of a multiplexer. */
   readonly isMultiplexed: boolean
-  readonly isEncrypted: boolean
+  readonly #isEncrypted: boolean
   readonly #socket: SocketLike
   readonly #idleTimer: IdleTimer
   readonly #onFinished: (connection: Connection, outcome: ForwardOutcome) => void
@@ -78,7 +78,7 @@ export class Connection {
   ) {
     this.#onFinished = onFinished
     this.isMultiplexed = 'receive' in destination
-    this.isEncrypted = 'encrypted' in destination
+    this.#isEncrypted = 'encrypted' in destination
     if ('receive' in destination || destination instanceof Socket) {
       this.#socket = destination
       this.#socket.on('data', (bytes) => this.#onData(bytes))
@@ -119,7 +119,7 @@ export class Connection {
     if (this.#upstreamRequest === undefined) {
       // The program measures its announced timeout on its own clock, so use only half of it.
       const programLimitMs = Math.min(IDLE_MS, (head?.keepAliveMs ?? IDLE_MS) / 2)
-      const limitMs = this.isEncrypted ? ROUTER_IDLE_MS : programLimitMs
+      const limitMs = this.#isEncrypted ? ROUTER_IDLE_MS : programLimitMs
       if (inactiveMs >= limitMs) this.close()
       return
     }

@@ -1,14 +1,6 @@
-import { once } from 'node:events'
 import type { Socket } from 'node:net'
-import {
-  type LinksOptions,
-  type PeerAddress,
-  type PeerConnection,
-  PeerLinks,
-  ServiceListener,
-} from 'aether/slice/service'
+import { type LinksOptions, PeerLinks, ServiceListener } from 'aether/slice/service'
 import { CONNECT_MS } from './connection.tcp.ts'
-import { UpstreamSocket } from './upstream-socket.tcp.ts'
 
 /**
  * The connections between this router and the routers of other nodes, made on the plain HTTP port.
@@ -21,13 +13,8 @@ export class RouterLinks {
 
   /** Creates the links. `accept` receives each decrypted connection from another router. */
   constructor(accept: (socket: Socket) => void, options: LinksOptions) {
-    this.#links = new PeerLinks({ ...options, connectToOlder })
+    this.#links = new PeerLinks(options)
     this.#listener = new ServiceListener({ section: 'routing', accept, acceptPeer: accept })
-  }
-
-  /** Reports whether the cluster has a router that may not support encryption. */
-  get allowsUnencrypted(): boolean {
-    return this.#links.allowsClear
   }
 
   use(view: Parameters<PeerLinks['use']>[0]): void {
@@ -70,18 +57,4 @@ export class RouterLinks {
 export function routerAddressOf(url: string): string {
   const { hostname, port } = new URL(url)
   return `${hostname}:${port || 80}`
-}
-
-/** Connects without encryption, because routers up to 0.4.0 do not support the handshake. */
-async function connectToOlder({ address }: PeerAddress): Promise<PeerConnection> {
-  const { hostname, port } = new URL(`tcp://${address}`)
-  const socket = new UpstreamSocket({ noDelay: true })
-  socket.connect({ host: hostname.replace(/^\[|\]$/g, ''), port: Number(port) })
-  try {
-    await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_MS) })
-    return { socket, boot: '' }
-  } catch (cause) {
-    socket.destroy()
-    throw cause
-  }
 }

@@ -100,9 +100,7 @@ export class Upstream {
 
   async #forwardToRouter(request: UpstreamRequest, links: RouterLinks): Promise<ForwardOutcome> {
     const idle = this.#takeIdle()
-    if (idle !== undefined && (idle.isEncrypted || links.allowsUnencrypted))
-      return idle.forward(request)
-    idle?.close()
+    if (idle !== undefined) return idle.forward(request)
     const socket = await links.connect(this.name)
     // While connecting, the client may have disconnected or the route's deadline may have passed.
     const isPending = !request.response.destroyed && !request.response.writableEnded

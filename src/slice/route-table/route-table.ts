@@ -6,7 +6,6 @@ export type RouteTable = {
   readonly hop: string
   /** The host of the internal routes that each blueprint can call, by blueprint name. */
   readonly internalHosts?: Readonly<Record<string, string>> | undefined
-  /** Older routers ignore this field. */
   readonly hostBlueprints?: HostBlueprints | undefined
 }
 
@@ -48,12 +47,9 @@ export type Route = {
   readonly keepsPrefix?: true | undefined
   /** The program's redirects and cookie paths are not rewritten. */
   readonly skipsRewrite?: true | undefined
-  /** A cookie pins each client to one instance. Older routers ignore this field. */
+  /** A cookie pins each client to one instance. */
   readonly isSticky?: true | undefined
-  /**
-   * The program's `metrics` paths, which this route does not publish. Older routers ignore this
-   * field.
-   */
+  /** The program's `metrics` paths, which this route does not publish. */
   readonly metricsPaths?: readonly string[] | undefined
   /** Time limit from the end of the request to the start of the program's response. */
   readonly timeoutMs?: number | undefined
@@ -61,7 +57,7 @@ export type Route = {
   readonly bodyBytesMax?: number | undefined
   readonly targets: readonly Target[]
   /**
-   * A second version that receives a percentage of the requests. Older routers ignore this field.
+   * A second version that receives a percentage of the requests.
    */
   readonly canary?: { readonly percent: number; readonly targets: readonly Target[] }
 }

@@ -25,7 +25,7 @@ export type InstanceTraffic = {
   readonly requests: number
   /** Number of requests that got a 5xx response or no response. */
   readonly failures: number
-  /** Requests in flight, averaged over a few seconds. Older routers omit it. */
+  /** Requests in flight, averaged over a few seconds. */
   readonly underWay?: number | undefined
 }
 

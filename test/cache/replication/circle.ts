@@ -10,7 +10,6 @@ import { PeerLinks } from 'aether/slice/service'
 import { type CachePlacement, nodesOfCache } from '../../../src/cache/cache-placement.ts'
 import { Caches } from '../../../src/cache/caches.ts'
 import { COLOCATION, cachePlacementOf } from '../../../src/cache/control/service-config.ts'
-import { PARTITIONS_FEATURE } from '../../../src/cache/partitions.ts'
 import { CacheFiles } from '../../../src/cache/persistent/cache-files.disk.ts'
 import { Service } from '../../../src/cache/redis/index.ts'
 import { RedisServer } from '../../../src/cache/redis/server/server.tcp.ts'
@@ -40,8 +39,6 @@ export class Circle {
   colocates = true
   /** The certificates of the nodes. */
   tls: NodeTls = {}
-  /** Members that know neither TLS nor partitions. */
-  readonly older = new Set<string>()
   /** The memory of each member that starts from now on. */
   bytesMax = 64 * 1_024 ** 2
   /** Outlives the members. */
@@ -57,7 +54,7 @@ export class Circle {
   async start(...names: readonly string[]): Promise<this> {
     for (const name of names) {
       const member = new Member(join(this.#directory, name), () => this.#view(name), this.bytesMax)
-      const view = { peerSecret: SECRET, tls: this.older.has(name) ? {} : this.tls }
+      const view = { peerSecret: SECRET, tls: this.tls }
       member.server.listener.use(view)
       member.links.use(view)
       await member.listen()
@@ -182,10 +179,8 @@ export class Circle {
       const { port } = detour ?? member
       return [name, `127.0.0.1:${port}`]
     })
-    const withoutTls = [...this.older]
-    const features = this.older.size === 0 ? [COLOCATION, PARTITIONS_FEATURE] : [COLOCATION]
-    const table = this.table && { ...this.table, features }
-    return { self, table, addresses: Object.fromEntries(addresses), withoutTls }
+    const table = this.table && { ...this.table, features: [COLOCATION] }
+    return { self, table, addresses: Object.fromEntries(addresses) }
   }
 }
 

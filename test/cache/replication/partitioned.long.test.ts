@@ -79,13 +79,3 @@ test('a listener hears of all partitions, also when the blueprint introduces the
   const expire = () => cache.setMany(pages, { ttl: 1 }).then(() => cache.getMany([...pages.keys()]))
   await expect.poll(() => expire().then(() => expired.size), { timeout: 30_000 }).toBe(200)
 })
-
-test('it stays whole while an older process takes part', async () => {
-  const circle = circleOf()
-  circle.older.add('c')
-  await (await circle.start('a', 'b', 'c')).settled()
-  await open(circle, 'a', { partitioned: true }).set('a', 1)
-  const client = circle.client('c')
-  await client.ask('select', 'pages')
-  expect(await client.ask('get', 'a')).toBe('$1 1')
-})

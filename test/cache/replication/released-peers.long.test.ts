@@ -1,14 +1,12 @@
-/** The bundled module of `caching` 0.3.0 against the handshake of `aether/slice/service`. */
+/** The bundled module of `caching` of the previous release against the handshake of `aether/slice/service`. */
 import { execFileSync } from 'node:child_process'
 import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { connectToPeer, ServiceListener } from 'aether/slice/service'
 import { expect, onTestFinished, test } from 'vitest'
-import { ReplyError } from '../../../src/cache/redis/index.ts'
-import { sendScript } from '../../../src/cache/replication/send-script.ts'
 import { freePort } from '../../support/fixture/port.ts'
-import { unpackReleasedProgram } from '../../support/fixture/released.ts'
+import { PREVIOUS_RELEASE, unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { RawClient } from '../redis/place.ts'
 
@@ -26,7 +24,10 @@ test.each([
   ['with TLS', { cluster }],
 ])('%s, each accepts the other as a peer', async (_, tls) => {
   const [before, cwd] = [process.cwd(), temporaryDirectory()]
-  const jar = join(unpackReleasedProgram('0.3.0', cwd), 'lib/infra/caching-0.3.0.jar')
+  const jar = join(
+    unpackReleasedProgram(PREVIOUS_RELEASE, cwd),
+    `lib/infra/caching-${PREVIOUS_RELEASE}.jar`,
+  )
   execFileSync('jar', ['xf', jar, 'caching.mjs'], { cwd })
   const { slice } = await import(join(cwd, 'caching.mjs'))
   // The service keeps its files in its working directory.
@@ -44,7 +45,6 @@ test.each([
   listener.use(view)
   await slice.start({
     configuration: { memory: 16 * 1_024 ** 2 },
-    // That release answers a peer only where it would answer an anonymous client.
     environment: { isLocal: true, listeners: { redis: { bind: [{ host, port }], port } } },
     feed: { watch: (show) => show(view), report() {} },
     metrics: { counter: () => () => {}, gauge: () => () => {} },
@@ -57,13 +57,5 @@ test.each([
   const peer = new RawClient(socket)
   expect(await peer.ask('aether.beat', 'current', '1')).toBe(':1')
 
-  // The release gets a loaded script, although it knows no spaces of scripts.
-  const replies = []
-  async function request(args, onReply) {
-    const reply = await peer.ask(...args)
-    replies.push(reply)
-    onReply(reply.startsWith('-') ? new ReplyError(reply) : reply)
-  }
-  sendScript({ request }, { source: 'return 1', space: 'shop' })
-  await expect.poll(() => replies.join()).toContain(hash('sha1', 'return 1'))
+  expect(await peer.ask('aether.script', 'return 1', 'shop')).toContain(hash('sha1', 'return 1'))
 })

@@ -17,11 +17,10 @@ const pairOf = (name: string) => ({ certificate: pem(`${name}.pem`), key: pem(`$
 const cluster = { ...pairOf('node'), authority: pem('authority.pem') }
 const http = pairOf('localhost')
 
-async function start(tls: object, older: readonly string[] = []): Promise<Circle> {
+async function start(tls: object): Promise<Circle> {
   const circle = new Circle()
   onTestFinished(() => circle.end())
   circle.tls = tls
-  for (const name of older) circle.older.add(name)
   await (await circle.start('a', 'b', 'c')).settled()
   return circle
 }
@@ -60,15 +59,8 @@ test('no value crosses the network between nodes in the clear', async () => {
   expect(Buffer.concat(seen).toString('latin1')).not.toMatch(/private|aether\.put/)
 })
 
-test('a process without TLS takes part; once it is replaced, none is accepted', async () => {
-  const circle = await start({ cluster }, ['c'])
-  const { port, server } = circle.members.get('a')
-  await expectOneRedis(circle, 'before')
-  expect(await asPeer(port, undefined)).toBe(server.listener.boot)
-  await circle.kill('c')
-  circle.older.clear()
-  await (await circle.start('c')).settled()
-  await expectOneRedis(circle, 'after')
+test('a peer without TLS is rejected', async () => {
+  const { port, server } = (await start({ cluster })).members.get('a')
   expect(await asPeer(port, undefined)).toBeUndefined()
   expect(await asPeer(port, cluster)).toBe(server.listener.boot)
 })

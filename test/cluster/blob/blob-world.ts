@@ -21,7 +21,7 @@ export type BlobWorldOptions = NetworkTwinOptions & {
   readonly waitMs?: number
   /** Nodes repair and sweep, at once. Otherwise only reads repair. */
   readonly maintenance?: boolean
-  /** False: some member is of a release without chunk references. */
+  /** False: nodes write blobs as releases without chunk references did. */
   readonly isUpgraded?: boolean
   /** How old a reference without a manifest is when it is collected. */
   readonly graceMs?: number
@@ -98,7 +98,7 @@ export class BlobWorld {
       placement,
       replication,
       outside: await this.#options.outside?.(disk, storage),
-      isEnabled: () => this.isUpgraded,
+      mayBackfill: () => this.isUpgraded,
       isCoordinator: () => [...this.nodes.keys()][0] === id,
       members: () => this.#conditions(),
       report: (level, message) => this.logged.push(`${id} ${level} ${message}`),
@@ -110,7 +110,7 @@ export class BlobWorld {
       chunks,
       cache: new BlobCache(0),
       replication,
-      index: maintenance.index,
+      index: this.isUpgraded ? maintenance.index : undefined,
       offloaded: maintenance.offload?.reads,
       suspect: (entry) => maintenance.repair.suspect(entry),
     })

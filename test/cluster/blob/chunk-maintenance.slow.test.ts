@@ -404,16 +404,4 @@ describe('blobs of an earlier release', () => {
     await eventually(() => expect(totals('n3')).toEqual(SETTLED))
     expect(await holdersOf(blob)).toHaveLength(3)
   })
-
-  test('include one whose manifest is written after the backfill has passed', async () => {
-    await open({ isUpgraded: false })
-    const write = holdWrite('blobs')
-    const upload = put('n1')
-    await write.reached
-    world.isUpgraded = true
-    await indexed()
-    write.release()
-    await upload
-    expect(await world.references()).toEqual([blob.digest])
-  })
 })

@@ -5,7 +5,7 @@ import { utf8 } from '../../../src/base/bytes.ts'
 import { outdatedValues } from '../../../src/cluster/control/encrypted-value.ts'
 import { Keyring } from '../../../src/cluster/control/keyring.driver.ts'
 import { ControlMachine } from '../../../src/cluster/control/machine.ts'
-import { FEATURES, LEVEL } from '../../../src/cluster/feature.ts'
+import { ENCRYPTION_FORMAT, LEVEL } from '../../../src/cluster/feature.ts'
 import { openConsensusDirectory } from '../../../src/cluster/membership/consensus-directory.driver.ts'
 import { DiskTwin } from '../../support/twin/disk.ts'
 import { openTwinStorage } from '../fixture.ts'
@@ -51,7 +51,7 @@ async function open(disk: DiskTwin, current?: Uint8Array, previous?: Uint8Array)
           ...it,
           value: keyring.encrypt(keyId, it.key, keyring.decrypt(it.key, it.value)),
         }))
-      return control.execute({ kind: 'encrypt', format: FEATURES.encryption, keyId, values })
+      return control.execute({ kind: 'encrypt', format: ENCRYPTION_FORMAT, keyId, values })
     },
     purge: () =>
       expect

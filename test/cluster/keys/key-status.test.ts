@@ -22,7 +22,7 @@ test.each([
   [
     undefined,
     [{ encryptionKey: 'A' }, {}, 'old', 'down', { encryptionKey: 'B' }],
-    'OFF, will be enabled with the key A once every member has the key; currently n2 has no key, n3 runs an older version, n4 is down, n5 has the key B',
+    'OFF, will be enabled with the key A once every member has the key; currently n2 has no key, n3 has not reported yet, n4 is down, n5 has the key B',
   ],
   [
     'A',

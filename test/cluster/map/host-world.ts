@@ -121,7 +121,6 @@ export class HostWorld {
             listener()
           },
         },
-        isKnownByAll: () => true,
         isFirstDisk: true,
         setBehind: (partition, isBehind) => {
           if (isBehind) behind.add(partition)

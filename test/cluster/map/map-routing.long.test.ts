@@ -258,7 +258,6 @@ test('a primary that answers only after the call was repeated still serves', asy
     from === one && to === three && channel === MAP_CHANNEL
       ? new Promise((resolve) => setTimeout(resolve, 2_500))
       : undefined
-  world.hasOlderMember = true
   expect(await read(3, 'k')).toBe('1')
   await written(3, 'k', '2')
   expect(await read(2, 'k')).toBe('2')

@@ -30,7 +30,6 @@ export type MapWorldOptions = {
 export class MapWorld {
   readonly network: NetworkTwin
   readonly ids = ['n1', 'n2', 'n3'] as readonly string[] as readonly NodeId[]
-  hasOlderMember = false
   hasQuorum = true
   readonly #options: MapWorldOptions
   readonly #disks = new Map<NodeId, DiskTwin>()
@@ -156,7 +155,6 @@ export class MapWorld {
             listener()
           },
         },
-        isKnownByAll: () => !this.hasOlderMember,
         isFirstDisk: true,
         setBehind: () => {},
       },

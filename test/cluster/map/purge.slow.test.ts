@@ -44,20 +44,6 @@ test('a purge lets no condition hold that failed before it', async () => {
   for (const version of versions) expect(await put(version, 'later')).toMatchObject(conflict)
 })
 
-test('nothing is purged beside an older member; afterwards a listing finds what is left', async () => {
-  const world = await NotesWorld.open()
-  world.nodes.hasOlderMember = true
-  await world.write({ k: undefined })
-  await world.space().scan('p', '')
-  await world.nodes.map(1).repair.verify()
-  await sleep(PURGED_MS)
-  expect(world.stored(1, 'k')).toBeNull()
-  world.nodes.hasOlderMember = false
-  await world.space(3).scan('p', '')
-  await sleep(PURGED_MS)
-  for (const node of [1, 2, 3]) expect(world.stored(node, 'k')).toBeUndefined()
-})
-
 test('a check finds the tombstones from before a restart', async () => {
   const world = await NotesWorld.open()
   await world.write({ k: undefined })

@@ -29,12 +29,6 @@ test('a replica confirms the primary with each of its reads', async () => {
   expect(await witnessesOf(await openWorld(), 2)).toEqual(['n2', 'n2', 'n2'])
 })
 
-test('no witness is sent while a member would not understand it', async () => {
-  const world = await openWorld()
-  world.hasOlderMember = true
-  expect(await witnessesOf(world, 2)).toEqual([undefined, undefined, undefined])
-})
-
 test('a node without a replica is no witness', async () => {
   const world = await openWorld({ replicas: [1, 2] })
   expect(world.map(3).space('s').hasReplica('p')).toBe(false)

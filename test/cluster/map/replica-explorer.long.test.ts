@@ -24,7 +24,6 @@ test.each([
   { nodes: 3, events: 3_000 },
   { nodes: 5, events: 3_000 },
   { nodes: 3, events: 3_000, hasOrigin: true },
-  { nodes: 3, events: 3_000, hasOlderMember: true },
   { nodes: 3, events: 3_000, consistency: 'eventual' as const },
 ])('replicas keep what they promise under any schedule: %j', (shape) => {
   const sums = exploreSeeds(shape)
@@ -33,7 +32,7 @@ test.each([
     expect(sums[name]).toBeGreaterThan(0)
   }
   for (const name of ['purges', 'differencePages']) {
-    expect([name, sums[name] > 0]).toEqual([name, !shape.hasOlderMember])
+    expect([name, sums[name] > 0]).toEqual([name, true])
   }
   for (const name of ['ok', 'conflict', 'read', 'unknown', 'retried', 'forgotten']) {
     expect(sums[name]).toBeGreaterThan(20)

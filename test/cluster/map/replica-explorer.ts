@@ -40,8 +40,6 @@ export type Exploration = {
   readonly hasOrigin?: boolean
   /** Disks are lost, each after the one before has been replaced. */
   readonly losesDisks?: boolean
-  /** A node of 0.2.0 is a member: no purges, and no comparisons of ranges. */
-  readonly hasOlderMember?: boolean
   readonly bounds?: ReplicaBounds
 }
 
@@ -112,10 +110,7 @@ class Explorer {
     const names = Array.from({ length: nodes }, (_, i) => `n${i + 1}` as NodeId)
     this.#nodes = names.map(
       (self) =>
-        new ReplicaNode(
-          { self, bounds, consistency, canCompare: () => !options.hasOlderMember },
-          (node, effect) => this.#take(node, effect),
-        ),
+        new ReplicaNode({ self, bounds, consistency }, (node, effect) => this.#take(node, effect)),
     )
     this.#maintenance = this.#random.split('maintenance')
     this.#clients = new ReplicaClients(this.#random.split('clients'), this.#history)
@@ -150,7 +145,7 @@ class Explorer {
     const node = random.pick(this.#nodes)
     const chance = random.next()
     if (this.#options.losesDisks) this.#loseDisk(node)
-    if (!this.#options.hasOlderMember) this.#maintain(node)
+    this.#maintain(node)
     if (chance < 0.002) this.#elect(random.pick(this.#nodes))
     else if (chance < 0.01) this.#tell(node)
     else if (chance < 0.016) {

@@ -73,7 +73,6 @@ export type NodeOptions = {
   readonly self: NodeId
   readonly bounds: ReplicaBounds
   readonly consistency: Consistency
-  readonly canCompare?: () => boolean
 }
 
 /** A node with one replica, its engine, and what the replica waits for. A crash loses all but the engine. */
@@ -101,7 +100,7 @@ export class ReplicaNode {
   }
 
   start(placement: Placement | undefined): void {
-    const { self, bounds, consistency, canCompare } = this.#options
+    const { self, bounds, consistency } = this.#options
     const view = (key: Uint8Array) => this.engine.get(key)
     const isComplete = readPromise(partition, view).completeUpTo === undefined
     const gte = recordPrefix(partition)
@@ -120,7 +119,6 @@ export class ReplicaNode {
       consistency,
       isFirstDisk,
       requestNumberStart,
-      canCompare,
     }
     this.replica = new Replica(options, history)
     if (placement !== undefined) this.step({ kind: 'configure', placement })

@@ -1,4 +1,4 @@
-/** Real nodes of this version and of 0.2.0 that miss more writes than a log retains. */
+/** Real nodes of this version and of the previous release that miss more writes than a log retains. */
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { hex } from '../../../src/base/bytes.ts'
@@ -9,17 +9,17 @@ import { localDisk } from '../../../src/storage/disk.ts'
 import { openLevelStore } from '../../../src/storage/level.disk.ts'
 import { openStorage } from '../../../src/storage/storage.disk.ts'
 import { ClusterFixture, sendRequest } from '../../support/fixture/cluster.ts'
-import { unpackReleasedProgram } from '../../support/fixture/released.ts'
+import { PREVIOUS_RELEASE, unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 const CURRENT = join(import.meta.dirname, '../../..')
 const ARTIFACT = 'releases/com/acme/app'
 
 test.each([{ older: ['n1', 'n2'] }, { older: ['n3'] }, { older: [] }])(
-  'n3 catches up on deploys and deletes, with $older of 0.2.0',
+  'n3 catches up on deploys and deletes, with $older of the previous release',
   async ({ older }) => {
     const directory = temporaryDirectory()
-    const released = unpackReleasedProgram('0.2.0', directory)
+    const released = unpackReleasedProgram(PREVIOUS_RELEASE, directory)
     const launcher = (id: string) => join(older.includes(id) ? released : CURRENT, 'bin/aether.mjs')
     const cluster = await ClusterFixture.found(['n1', 'n2', 'n3'], { directory, launcher })
     onTestFinished(() => cluster.close())

@@ -170,25 +170,21 @@ test('a replica that is far behind fetches what differs, and keeps its entries m
   isEqual()
 })
 
-test.each([true, false])(
-  'a resync ends under writes that outlast the log (comparing: %s)',
-  (canCompare) => {
-    transfer = new Transfer({ ...BOUNDS, windowEntries: 16, scanEntries: 16 })
-    transfer.canCompare = canCompare
-    transfer.here.write(puts(['only here'], SMALL))
-    transfer.there.epoch = 2
-    for (let i = 0; i < 300; i++) transfer.there.write(puts([`k${i}`], SMALL))
-    transfer.begin()
-    let count = 0
-    while (!transfer.isOver && count < 5_000) {
-      for (let i = 0; i < 20; i++) transfer.there.write(puts([`k${(count++ * 7) % 300}`], SMALL))
-      transfer.step()
-    }
-    expect(count).toBeGreaterThan(2 * BOUNDS.retained)
-    expect(transfer.isOver).toBe(true)
-    isEqual()
-  },
-)
+test('a resync ends under writes that outlast the log', () => {
+  transfer = new Transfer({ ...BOUNDS, windowEntries: 16, scanEntries: 16 })
+  transfer.here.write(puts(['only here'], SMALL))
+  transfer.there.epoch = 2
+  for (let i = 0; i < 300; i++) transfer.there.write(puts([`k${i}`], SMALL))
+  transfer.begin()
+  let count = 0
+  while (!transfer.isOver && count < 5_000) {
+    for (let i = 0; i < 20; i++) transfer.there.write(puts([`k${(count++ * 7) % 300}`], SMALL))
+    transfer.step()
+  }
+  expect(count).toBeGreaterThan(2 * BOUNDS.retained)
+  expect(transfer.isOver).toBe(true)
+  isEqual()
+})
 
 test('a resync that the source outruns compares the keys again that it had finished', () => {
   transfer = new Transfer({ ...BOUNDS, windowEntries: 16, scanEntries: 16 })

@@ -29,7 +29,6 @@ export class Transfer {
   /** As a replica keeps it: see `LogChange`. */
   completeUpTo: Version | undefined
   isOver = false
-  canCompare = true
   readonly #bounds: ReplicaBounds
   #fetch: Fetch | undefined
   #tokenLast = 0
@@ -67,7 +66,6 @@ export class Transfer {
       isComplete: () => this.completeUpTo === undefined,
       completeUpTo: undefined,
       promised: () => 2,
-      canCompare: () => this.canCompare,
       nextRequestNumber: () => ++this.#turnLast,
       send: (_, pull) => this.pulls.push(pull),
       scan: (range) => this.#scan(this.scansHere, range),

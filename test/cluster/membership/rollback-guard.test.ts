@@ -31,7 +31,6 @@ class Trio {
     const guard = new RollbackGuard({
       file: await DiskClocksFile.open(options, id),
       members: MEMBERS,
-      isEnabled: () => true,
       send: (to, payload) =>
         this.guards[id] === guard && this.messages.push({ from: id, to, payload }),
       onRolledBack() {},

@@ -60,9 +60,8 @@ class MoveExplorer {
     this.#random = new Random(seed)
     this.#nodes = IDS.map(
       (self) =>
-        new ReplicaNode(
-          { self, bounds: SMALL, consistency: 'strong', canCompare: () => true },
-          (node, effect) => this.#take(node, effect),
+        new ReplicaNode({ self, bounds: SMALL, consistency: 'strong' }, (node, effect) =>
+          this.#take(node, effect),
         ),
     )
     this.#clients = new ReplicaClients(this.#random.split('clients'), this.#history)

@@ -26,7 +26,6 @@ class Cluster {
   readonly freeBytes = new Map()
   readonly tables = []
   zones = {}
-  knowsMinorityZones = true
   isEnabled = true
   hasQuorum = true
   isBusy = false
@@ -50,7 +49,6 @@ class Cluster {
       self,
       replaceAfterMs: REPLACE_AFTER_MS,
       isEnabled: () => this.isEnabled,
-      knowsMinorityZones: () => this.knowsMinorityZones,
       isBusy: () => this.isBusy,
       send: (to, report) => {
         this.sent++
@@ -164,7 +162,7 @@ test('one node grows to three, gets five copies on six, and shrinks to one', () 
   expect(cluster.shares()).toEqual([0, 0, 0, 0, 0, 1_024])
 })
 
-test('nothing is sent or moved while a member runs an older release', () => {
+test('nothing is sent or moved below the floor', () => {
   const cluster = new Cluster(3)
   cluster.isEnabled = false
   cluster.add('n4')
@@ -262,16 +260,13 @@ function failOver(cluster: Cluster, from: string): void {
   cluster.commit({ ...cluster.table, rows })
 }
 
-test('majorities leave the smaller zone once all members know that rule', () => {
+test('majorities leave the smaller zone', () => {
   const cluster = new Cluster(5)
   cluster.zones = { n1: 'east', n2: 'east', n3: 'east', n4: 'west', n5: 'west' }
   cluster.nodes.get('n1').setVoters([...cluster.nodes.keys()])
   const inWest = () =>
     cluster.table.rows.filter(({ replicas }) => replicas.includes('n4') && replicas.includes('n5'))
-  cluster.knowsMinorityZones = false
-  cluster.settle()
   expect(inWest()).not.toEqual([])
-  cluster.knowsMinorityZones = true
   cluster.settle()
   expect(inWest()).toEqual([])
 })

@@ -1,12 +1,11 @@
-import { appendFileSync, globSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import { appendFileSync, globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { Admin } from '../../backup/fixture.ts'
 import { ClusterFixture } from '../../support/fixture/cluster.ts'
-import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
-import { Actor, pomPath, startCompany } from './fixture.ts'
+import { Actor, startCompany } from './fixture.ts'
 import { login, startProvider } from './openid-provider.ts'
 
 const NODES = ['n1', 'n2', 'n3']
@@ -70,45 +69,4 @@ test('a sign-in holds on all nodes, without a quorum, and in a backup', async ()
   while (await setTimeout(200, Date.now() < untilMs)) {
     expect(await builds.ok('whoami')).toContain('deploy com.acme.shop')
   }
-})
-
-test('beside nodes and an artifact-repo of 0.2.0 a limited token gets less, never more', async () => {
-  const old = join(unpackReleasedProgram('0.2.0', temporaryDirectory()), 'bin/aether.mjs')
-  const current = join(import.meta.dirname, '../../../bin/aether.mjs')
-  // Each node starts through a file that can be pointed to the other program.
-  const directory = temporaryDirectory()
-  const launcher = (id: string) => join(directory, `${id}.mjs`)
-  const use = (id: string, program: string) => {
-    rmSync(launcher(id), { force: true })
-    symlinkSync(program, launcher(id))
-  }
-  for (const id of NODES) use(id, old)
-  const { nodes, start } = await found({ launcher })
-  const admin = await start()
-  const upgrade = async (node) => {
-    await node.stop()
-    use(node.id, current)
-    await node.start()
-    await node.ready(90_000)
-  }
-  await expect.poll(async () => (await admin.run('infra list')).stdout).toContain('0.2.0')
-  await admin.deploy('com.acme.shop:cart:1.0')
-  await upgrade(nodes[0])
-  for (const command of [
-    'token create a --group com.acme',
-    'token create a --expires 1d',
-    'grant group:a read',
-  ]) {
-    expect((await admin.run(command)).stderr, command).toContain('does not support this')
-  }
-  const plain = await admin.createToken('plain --role deploy')
-  await expect.poll(() => plain.at(nodes[1].origin).deploy('com.acme.shop:cart:1.1')).toBe(201)
-
-  await upgrade(nodes[1])
-  await upgrade(nodes[2])
-  await expect.poll(async () => (await admin.run('grant group:a read')).exitCode).toBe(0)
-  const shop = await admin.createToken('shop --role deploy --group com.acme.shop')
-  expect(await shop.status(`releases/${pomPath('com.acme.shop:cart:1.0')}`)).toBe(403)
-  expect(await shop.deploy('com.acme.other:app:1.0')).toBe(403)
-  expect(await shop.status('/api/v1/services/artifact-repo/search?text=cart')).toBe(403)
 })

@@ -1,23 +1,15 @@
-import { rmSync, symlinkSync } from 'node:fs'
-import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { Admin } from '../../backup/fixture.ts'
 import { ClusterFixture } from '../../support/fixture/cluster.ts'
 import { freePort } from '../../support/fixture/port.ts'
-import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Actor, startCompany } from './fixture.ts'
 import { login, startProvider } from './openid-provider.ts'
 
 const NODES = ['n1', 'n2', 'n3']
-const CURRENT = join(import.meta.dirname, '../../../bin/aether.mjs')
 
-test('local users wait for the last node of 0.4.0, and then hold on all nodes and in a backup', async () => {
-  const old = join(unpackReleasedProgram('0.4.0', temporaryDirectory()), 'bin/aether.mjs')
-  const directory = temporaryDirectory()
-  const launcher = (id: string) => join(directory, `${id}.mjs`)
-  for (const id of NODES) symlinkSync(id === 'n3' ? old : CURRENT, launcher(id))
-  const cluster = await ClusterFixture.found(NODES, { directory: temporaryDirectory(), launcher })
+test('local users hold on all nodes and in a backup', async () => {
+  const cluster = await ClusterFixture.found(NODES, { directory: temporaryDirectory() })
   onTestFinished(() => cluster.close())
   const nodes = NODES.map((id) => cluster.node(id))
   const [n1, n2, n3] = nodes
@@ -25,13 +17,6 @@ test('local users wait for the last node of 0.4.0, and then hold on all nodes an
   await Promise.all(nodes.map((node) => node.ready(90_000)))
   await cluster.authorize()
   const admin = new Actor(n1.origin, cluster.credentials.Authorization.replace('Bearer ', ''))
-  expect((await admin.run('user add ann')).stderr).toContain('does not support this')
-
-  await n3.stop()
-  rmSync(launcher('n3'))
-  symlinkSync(CURRENT, launcher('n3'))
-  await n3.start()
-  await n3.ready(90_000)
   await admin.ok('grant group:developers deploy')
   const link = await admin.ok('user add ann --member-of developers')
   await new Actor(n2.origin).ok(

@@ -20,7 +20,6 @@ function survey(changes) {
     directory,
     acceptsName: () => true,
     records: new Map(),
-    isKnownByAll: true,
     nowMs: 0,
     ...changes,
   }
@@ -71,7 +70,7 @@ test('an expired file gives way to an order, and is reported where there is none
 })
 
 const url = 'https://repo.test'
-const repository = { url, host: 'repo.test', aliases: [], hasDefaultPort: true, isKnownByAll: true }
+const repository = { url, host: 'repo.test', aliases: [], hasDefaultPort: true }
 
 /** A node with `auto_https`, and without a router. */
 function repositoryNode(id, changes = {}, https = {}) {
@@ -137,12 +136,6 @@ test("an application's host that is also in hosts is still validated by the rout
   const nodes = [repositoryNode('n1', {}, { challenges: [] })]
   const routed = repositorySurvey({ hosts, nodes, repository: withAlias })
   expect(challengeTypesOf('nexus.test', routed)).toEqual(['http-01'])
-})
-
-test('an older node holds up the repository, but not the routes', () => {
-  const mixed = survey({ repository: { ...repository, isKnownByAll: false } })
-  expect(findObstacle('repo.test', mixed).kind).toBe('old-node')
-  expect(findObstacle('www.shop.test', mixed)).toBeUndefined()
 })
 
 test('the repository needs a router only on another port than 443', () => {

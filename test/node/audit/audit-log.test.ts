@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { systemJobs } from '../../../src/base/system-clock.driver.ts'
 import { openReplicatedMap } from '../../../src/cluster/map/map.driver.ts'
+import { ascendingKey, monthOf } from '../../../src/node/audit/audit-entry.ts'
 import { AuditLog } from '../../../src/node/audit/audit-log.ts'
 import { BatchWriter } from '../../../src/node/audit/batch-writer.ts'
 import { openTwinStorage } from '../../cluster/fixture.ts'
@@ -18,17 +19,21 @@ async function openLog() {
     await storage.close()
   })
   let count = 0
-  let isUpgraded = true
   const newRequestId = () => `audit ${++count}`
   const writer = new BatchWriter({
     newRequestId,
     jobs: systemJobs(() => {}),
     onDropped: () => expect.unreachable(),
   })
-  const log = new AuditLog({ map, writer, newRequestId, isKnownByAll: () => isUpgraded })
+  const log = new AuditLog({ map, writer, newRequestId })
   const append = (timeMs, action = 'deploy', isReleasedFormat = false) => {
-    isUpgraded = !isReleasedFormat
-    log.append({ timeMs, by: 'ci', from: '', action, subject: `${timeMs}` }, newRequestId())
+    const [entry, id] = [
+      { timeMs, by: 'ci', from: '', action, subject: `${timeMs}` },
+      newRequestId(),
+    ]
+    if (!isReleasedFormat) return log.append(entry, id)
+    const place = { partitionKey: `audit ${monthOf(timeMs)}`, sortKey: ascendingKey(timeMs, id) }
+    writer.add({ space: map.space('platform'), ...place, value: entry })
   }
   const readAll = async (query, nowMs = NOW_MS) => {
     const times = []

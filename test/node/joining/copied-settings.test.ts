@@ -14,7 +14,7 @@ function configOf(settings: string, env = {}) {
 
 function warningsFor(inviter: string, own: string, env = {}): string[] {
   const shared = { values: {}, digests: settingDigestsOf(configOf(inviter)) }
-  return settingWarnings(configOf(own, env), { self: 'n1', settings: [] }, shared)
+  return settingWarnings(configOf(own, env), { self: 'n1' }, shared)
 }
 
 test.each([
@@ -46,12 +46,5 @@ test('a file may have another path, and is named when it is missing', () => {
   const settings = (path) => `[repositories.vendor]\npassword_file = "${path}"`
   expect(warningsFor(settings('/theirs'), settings('/absent'))).toEqual([
     '/absent (repositories.vendor.password_file) is missing: copy it from n1 before starting this node',
-  ])
-})
-
-test('a rule that an older member cannot send gets a warning', () => {
-  const offer = { self: 'n1', settings: ['port', 'private_groups'] }
-  expect(settingWarnings(configOf(''), offer, undefined)).toEqual([
-    'n1 runs a version that cannot send private_groups: copy that setting before starting this node',
   ])
 })

@@ -1,7 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { releasedConfiguration, releasedDescriptor } from '../../../src/compat/index.ts'
 import { readConfig } from '../../../src/node/config/config.ts'
 import { NodeServices } from '../../../src/node/services/node-services.ts'
 import { bundledDescriptor, descriptor } from '../../support/fixture/descriptor.ts'
@@ -83,21 +82,6 @@ test('a wrong setting fails its service, but not the applications that need its 
   expect(services.portsOf('flags', FLAGS).value).toEqual({ api: 7000 })
 })
 
-test('the services of 0.2.0 get the very configuration that they run with', async () => {
-  const { services } = await open('[routing]', 'port = 80', '[caching]', 'memory = "1GB"')
-  const configurationOf = async (name: string) => {
-    const setup = await services.setUp(name, releasedDescriptor(name))
-    return JSON.stringify(releasedConfiguration(name, setup.value))
-  }
-  expect(await configurationOf('http-routing')).toBe(
-    '{"listen":{"host":"127.0.0.1","ports":[80]},"address":"127.0.0.1"}',
-  )
-  expect(await configurationOf('caching')).toBe(
-    '{"port":18080,"memoryBytes":1073741824,"hosts":["127.0.0.1"],"isOpen":true}',
-  )
-  expect(await configurationOf('their-own')).toBe('{}')
-})
-
 test('only with acme_port does a node start before its first certificate exists', async () => {
   const lines = ['[routing]', 'https_port = 443', `certificates = "${temporaryDirectory()}/live"`]
   await expect(open(...lines)).rejects.toMatchObject({ code: 'tls-refused' })
@@ -107,12 +91,10 @@ test('only with acme_port does a node start before its first certificate exists'
 
 const ACME = ['[routing]', 'acme = true', 'acme_directory = "https://ca.test/dir"']
 
-test('old and new routers get the same sockets, and with ACME one for TLS', async () => {
+test('with ACME, the router gets a socket for TLS', async () => {
   const { services } = await open(...ACME, 'https_port = 443', 'host = "127.0.0.2"')
-  for (const version of [ROUTING, releasedDescriptor('http-routing')]) {
-    const { listen } = (await services.setUp('http-routing', version)).value
-    expect(listen).toMatchObject({ host: '127.0.0.2', tlsPorts: [443] })
-  }
+  const { listen } = (await services.setUp('http-routing', ROUTING)).value
+  expect(listen).toMatchObject({ host: '127.0.0.2', tlsPorts: [443] })
 })
 
 test("with auto_https, a member's router stays on loopback, but other routers reach it", async () => {

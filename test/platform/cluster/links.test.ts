@@ -1,16 +1,13 @@
-/** The links between the services of three real nodes, from 0.4.0 on. */
-import { chmodSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
+/** The links between the services of three real nodes. */
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { connectToPeer } from 'aether/slice/service'
 import { Redis } from 'ioredis'
 import { expect, onTestFinished, test } from 'vitest'
 import { derivePreSharedKey } from '#pre-shared-key'
-import { unpackReleasedProgram } from '../../support/fixture/released.ts'
-import { temporaryDirectory } from '../../support/fixture/server.ts'
-import { hello, underLoad } from './hello.ts'
+import { hello } from './hello.ts'
 import { NODES, Site } from './site.ts'
 
-const THIS_VERSION = join(import.meta.dirname, '../../..')
 const SLOW = { timeout: 60_000, interval: 500 }
 
 const BLUEPRINT = `requires = ["http-routing", "caching", "messaging"]
@@ -20,18 +17,9 @@ const BLUEPRINT = `requires = ["http-routing", "caching", "messaging"]
   [routing]
   "/shop/*" = "hello"`
 
-test('services of 0.4.0 are named as clear, encrypt after their upgrade, and follow a new secret', async () => {
-  const programs = temporaryDirectory()
-  chmodSync(programs, 0o755)
-  const install = (version: string) => {
-    for (const id of NODES) {
-      symlinkSync(version, join(programs, 'next'))
-      renameSync(join(programs, 'next'), join(programs, id))
-    }
-  }
-  install(unpackReleasedProgram('0.4.0', programs))
+test('the links of services are encrypted, and follow a new secret', async () => {
   const site = new Site()
-  await site.start(NODES, (id) => join(programs, id, 'bin/aether.mjs'))
+  await site.start(NODES)
   onTestFinished(() => site.close())
   const run = async (...args: string[]) => {
     const { exitCode, stdout, stderr } = await site.run(args)
@@ -55,18 +43,7 @@ test('services of 0.4.0 are named as clear, encrypt after their upgrade, and fol
   const address = `127.0.0.1:${site.arena.node('n1').httpPort + 10_000}`
   const inTheClear = () => connectToPeer({ peerSecret: 'guessed' }, { address }).catch(String)
 
-  install(THIS_VERSION)
-  await run('cluster', 'rolling-restart')
-  for (const service of ['caching', 'http-routing', 'messaging']) {
-    await expect.poll(status, SLOW).toContain(`${service} UNENCRYPTED between n1 and n2`)
-  }
-
-  await underLoad(site, 'shop', async () => {
-    for (const service of ['caching', 'http-routing', 'messaging']) {
-      await run('infra', 'upgrade', service)
-    }
-    await expect.poll(status, SLOW).toMatch(/links: \d+ up, all encrypted/)
-  })
+  await expect.poll(status, SLOW).toMatch(/links: \d+ up, all encrypted/)
   await expectServed()
   expect(await inTheClear()).toContain('peers need TLS with a key')
   const headers = site.arena.cluster.credentials
@@ -95,13 +72,6 @@ test('services of 0.4.0 are named as clear, encrypt after their upgrade, and fol
   await expect(withNewKey()).rejects.toThrow(/WRONG/)
   await expectServed()
   await expect.poll(status, SLOW).toContain('links: 24 up, all encrypted')
-
-  await underLoad(site, 'shop', async () => {
-    for (const service of ['caching', 'http-routing'])
-      await run('infra', 'upgrade', service, '0.4.0')
-  })
-  await expectServed()
-  expect(await status()).toContain('http-routing UNENCRYPTED')
 
   const [{ id, node }] = await site.healthy('shop')
   const at = NODES.find((it) => it !== node)

@@ -87,12 +87,11 @@ test.each(['web', 'renamed'])('a pause includes the canary %s, until it ends', (
   expect(builds()).toEqual(['v2', 'v2', 'v2'])
 })
 
-test('a canary cannot be paused while it starts, or beside older nodes', () => {
+test('a canary cannot be paused while it starts', () => {
   const world = running(slice(), job)
   world.tryOut(10, slice({ build: 'v2' }), job)
   expect(change(world, withScale, 'web', 0)).toContain('is rolling out')
   world.until(() => world.blueprint.record.canary.hasStarted)
-  expect(change(world, withScale, 'web', 0, { hasOlderNodes: true })).toContain('has a canary')
   expect(change(world, withScale, 'job', 0)).toBeUndefined()
 })
 

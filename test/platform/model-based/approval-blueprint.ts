@@ -31,6 +31,7 @@ const FIXED = [
   'metrics',
   'keep_prefix',
   'group',
+  'no_backup',
 ]
 
 /** `task` is `[before_rollout]`, and `takeover` a route in the code that takes the shop's requests. */
@@ -71,7 +72,8 @@ export function fileOf({ version, switches }) {
     ${on('named', '[slices.job]\nartifact = "g:job:1"', '[slices."g:job:1"]')}
     port = ${!switches.has('worker')}
     singleton = ${switches.has('singleton')}
-    data = ${switches.has('data')}
+    data = ${switches.has('data') || switches.has('no_backup')}
+    ${on('no_backup', 'backup = false')}
     ${on('slice', '[slices."g:extra:1"]')}
     [routing]
     "/billing/*" = { slice = "web", keep_prefix = ${switches.has('keep_prefix')} }

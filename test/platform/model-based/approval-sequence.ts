@@ -16,16 +16,14 @@ const AUTHORS = { admin: ADMIN, ci: CI }
 export class ApprovalSequence {
   #billing
   #parts
-  #isUpgraded
   /** A revision has its `release`, its `number` and its `approval`, which is a revision too. */
   #healthy = []
   #desired
   #isTaskApproved = false
   #version = 0
 
-  async begin({ switches = [], isUpgraded = true } = {}) {
-    this.#isUpgraded = isUpgraded
-    const { shop, billing, parts } = await twoTeams((it) => it !== 'approvals' || this.#isUpgraded)
+  async begin({ switches = [] } = {}) {
+    const { shop, billing, parts } = await twoTeams()
     this.#billing = billing
     this.#parts = parts
     await shop.apply(ADMIN, [{ path: '/api/*' }])
@@ -33,11 +31,6 @@ export class ApprovalSequence {
     for (const artifact of ARTIFACTS) await billing.publish(artifact, jar)
     for (const secret of SECRETS) await new Secrets(parts).set(secret, Buffer.from('a'))
     await this.release({ author: 'admin', toggles: switches, end: 'done' })
-  }
-
-  async upgrade() {
-    await this.#finish('done')
-    this.#isUpgraded = true
   }
 
   /** With the end `under-way`, the next release replaces the rollout. */
@@ -144,7 +137,7 @@ export class ApprovalSequence {
 
   #revisionOf(author, release, { value }) {
     const revision = { release, number: value.historyRevision }
-    revision.approval = author === 'ci' && this.#isUpgraded ? this.#desired.approval : revision
+    revision.approval = author === 'ci' ? this.#desired.approval : revision
     return revision
   }
 
@@ -160,8 +153,7 @@ export class ApprovalSequence {
     const takes = release.switches.has('takeover')
     const paths = [`/invoices/${release.version}`, ...(takes ? ['/api/orders/*'] : [])]
     const { ok } = await this.#billing.register(...paths.map((path) => ({ path })))
-    const limit = this.#isUpgraded ? approval : this.#healthy.at(-1)
-    const isAllowed = author === 'admin' || !takes || limit.release.switches.has('takeover')
+    const isAllowed = author === 'admin' || !takes || approval.release.switches.has('takeover')
     expect(ok, 'whether the routes are registered').toBe(isAllowed)
     return ok
   }

@@ -54,18 +54,13 @@ test('approvals are deleted when they are replaced, and with their blueprint', a
 
 test.each(seeds(rounds(10, 300)))('seed %i: a token reaches what is approved', async (seed) => {
   const random = new Random(seed).split('approval')
-  const upgradeStep = random.pick([0, 0, random.int(1, STEPS - 1)])
   const sequence = new ApprovalSequence()
   const switches = SWITCHES.flat().filter(() => random.chance(0.6))
-  const start = { switches, isUpgraded: upgradeStep === 0 }
+  const start = { switches }
   const taken = [`begin(${JSON.stringify(start)})`]
   try {
     await sequence.begin(start)
     for (let index = 0; index < STEPS; index++) {
-      if (index === upgradeStep) {
-        taken.push('upgrade()')
-        await sequence.upgrade()
-      }
       const step = randomApprovalStep(sequence, random)
       taken.push(step.text)
       await step.run()

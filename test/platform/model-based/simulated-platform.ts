@@ -101,7 +101,7 @@ export class SimulatedPlatform {
   }
 
   scale(slice, instances) {
-    const operations = new Operations({ ...this.#parts, isKnownByAll: () => true })
+    const operations = new Operations(this.#parts)
     return this.#finish(operations.scale('shop', slice, instances))
   }
 
@@ -232,7 +232,7 @@ export class SimulatedPlatform {
 
   get #tasks() {
     const audit = { record: async () => {} }
-    return new Tasks({ ...this.#parts, audit, isKnownByAll: () => true, isActive: () => true })
+    return new Tasks({ ...this.#parts, audit, isActive: () => true })
   }
 
   get #parts() {
@@ -296,7 +296,7 @@ export class SimulatedPlatform {
     const { requires } = [desired, canary?.version, good].find((it) =>
       it?.slices.some(({ build }) => build === task.slice.build),
     )
-    const prepared = preparation.prepare(task, false)
+    const prepared = preparation.prepare(task)
     this.#clock.waitFor(prepared)
     await this.#clock.sleep(10)
     const launch = await prepared
@@ -361,7 +361,6 @@ export class SimulatedPlatform {
       records: state.records,
       instances: statusReports.instances(),
       routerOf: (node) => `http://${node}`,
-      capabilities: { calls: true, hosts: true, prefixes: true },
     })
     return new RouteFinder(routes)
   }

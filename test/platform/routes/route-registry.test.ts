@@ -22,7 +22,7 @@ const newRequestId = () => `routes ${++requests}` as RequestId
 /** What one node has of the records, and the book with which it changes them. */
 function node() {
   const state = new PlatformState(host.tenant)
-  const options = { control: host.tenant, state, newRequestId, isKnownByAll: () => true }
+  const options = { control: host.tenant, state, newRequestId }
   return { state, store: new RouteRegistry(options) }
 }
 const [one, two] = [node(), node()]
@@ -66,11 +66,14 @@ test('of a line of [routing] and a slice that want a route at once, one gets it'
   const desired = { ...versionOf(slice({ name: 'other' })), name: 'other', routes }
   const winners = new Set<string>()
   // Each step of the nodes is a microtask, so the second one begins at another of them each time.
-  for (let delay = 0; delay < 100; delay += 5) {
-    const registering = one.store.register(web, { routes: [{ path: '/orders' }] })
-    for (let step = 0; step < delay; step++) await Promise.resolve()
-    const applied = await store.change('other', () => ok({ desired, state: 'changing' }))
-    const registered = await registering
+  const after = async (steps: number) => {
+    for (let step = 0; step < steps; step++) await Promise.resolve()
+  }
+  for (let delay = -20; delay < 100; delay += 5) {
+    const [registered, applied] = await Promise.all([
+      after(-delay).then(() => one.store.register(web, { routes: [{ path: '/orders' }] })),
+      after(delay).then(() => store.change('other', () => ok({ desired, state: 'changing' }))),
+    ])
     expect(registered.ok).toBe(!applied.ok)
     winners.add(applied.ok ? 'applied' : 'registered')
     await store.change('other', () => ok(undefined))

@@ -17,7 +17,6 @@ import type {
 import { slice } from '../world.ts'
 
 const self = 'n1' as NodeId
-const CAPABILITIES = { calls: true, hosts: true, prefixes: true }
 
 type Versions = Pick<BlueprintRecord, 'wish' | 'good' | 'canary'>
 
@@ -40,7 +39,6 @@ function view(
   const idle = { startedMs: 0, restarts: 0, memoryBytes: 0, cpuMs: 0 }
   return {
     self,
-    capabilities: CAPABILITIES,
     routerOf: () => undefined,
     instances: placed.map((it) => ({ ...it, ...rest, ...idle })),
     records: {
@@ -66,29 +64,6 @@ function answers(given: RoutingView): Readonly<Record<string, string>> {
 const web = { path: '/web', slice: 'web' }
 const v1 = slice({ build: 'v1' })
 const v2 = slice({ build: 'v2' })
-
-test('an older router gets no route that it would misread', () => {
-  const call = { method: 'placeOrder', parameters: ['body'] }
-  const routes = [
-    { path: '/shop/*', slice: 'web' },
-    { path: '/orders/{id}', slice: 'web' },
-    { path: '/orders', method: 'POST', slice: 'web', call },
-    { path: '/hosted', host: 'shop.example', slice: 'web' },
-    { path: '/zipkin/*', slice: 'web', keepsPrefix: true as const },
-  ]
-  const own = { 'shop/web/v1': [{ path: '/files/*' }, { path: '/files' }] }
-  const given = view({ shop: { desired: version(routes, v1) } }, own)
-  const known = (capabilities: RoutingView['capabilities']) =>
-    routesOf({ ...given, capabilities }).map(({ path }) => path)
-  expect(known(CAPABILITIES)).toEqual([...routes.map(({ path }) => path), '/files/*', '/files'])
-  expect(known({ calls: true, hosts: false, prefixes: false })).toEqual([
-    '/shop/*',
-    '/orders/{id}',
-    '/orders',
-    '/files',
-  ])
-  expect(known({ calls: false, hosts: false, prefixes: false })).toEqual(['/shop/*', '/files'])
-})
 
 test('only instances that have registered a route get its requests', () => {
   const blueprints = {

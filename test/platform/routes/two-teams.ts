@@ -22,6 +22,7 @@ export const CI = { by: 'ci', releases: 'billing' }
 
 const HOST = { id: 'n1', downMs: 0, memoryBytes: 2 ** 40, javas: [17] }
 const NO_REPORTS = {
+  whyNoReleaseTokens: async () => undefined,
   reports: [],
   ask() {},
   hosts: () => [HOST],
@@ -35,12 +36,12 @@ function lineOf(route) {
   return typeof route === 'string' ? route : `"${routeText(route)}" = "web"`
 }
 
-export async function twoTeams(isKnownByAll = () => true) {
+export async function twoTeams() {
   const directory = temporaryDirectory()
   const host = hostReplicated(1)
   onTestFinished(() => host.close())
   const state = new PlatformState(host.tenant)
-  const parts = { control: host.tenant, state, newRequestId, isKnownByAll }
+  const parts = { control: host.tenant, state, newRequestId, isKnownByAll: () => true }
   const registry = new RouteRegistry(parts)
   const store = new BlueprintStore(parts)
   let version = 0

@@ -60,7 +60,6 @@ async function coordinate(
   const statusReports: StatusReports = new StatusReports({
     members,
     peers,
-    isKnownByAll: () => true,
     report: () => ({
       node: self,
       seen: Object.fromEntries(
@@ -79,7 +78,6 @@ async function coordinate(
     ...{ control, members, state, statusReports, newRequestId },
     jobs: systemJobs(() => {}),
     isActive: () => true,
-    isKnownByAll: () => true,
     tidy: async () => {},
     lastLines: async () => [],
     report: (_level, _message, detail) => told.push(detail),

@@ -1,12 +1,10 @@
 import { expect, test } from 'vitest'
 import { COLOCATION } from '../../../src/cache/control/service-config.ts'
-import {
-  fromReleasedPlacement,
-  releasedHostFields,
-  releasedStatusOf,
-  toReleasedPlacement,
-} from '../../../src/compat/index.ts'
 import { holdsRows, nextPlacement } from '../../../src/platform/services/placement.ts'
+import {
+  fromStoredPlacement,
+  toStoredPlacement,
+} from '../../../src/platform/state/stored-placement.ts'
 
 const live = (...nodes: string[]) => nodes.map((node) => ({ node, boot: `boot of ${node}` }))
 const ownersOf = ({ rows, members }) => rows.map((row) => members[Number.parseInt(row[0], 36)].node)
@@ -45,15 +43,10 @@ test('a feature is in the placement while all processes have it', () => {
   expect(upgraded).toEqual({ ...mixed, epoch: 2, features: ['a', 'b'] })
 })
 
-test('older nodes find and change the colocation of caches under its old names', () => {
+test('the colocation of caches is stored as a flag', () => {
   const placement = { epoch: 1, members: [], rows: [], features: [COLOCATION] }
-  const stored = toReleasedPlacement(placement)
+  const stored = toStoredPlacement(placement)
   expect(stored.colocatesDatabases).toBe(true)
-  expect(fromReleasedPlacement(stored)).toEqual(placement)
-  expect(fromReleasedPlacement({ ...stored, colocatesDatabases: undefined }).features).toEqual([])
-  const { caches } = releasedHostFields({ caching: { boot: 'a', features: [COLOCATION] } })
-  expect(caches.canColocate).toBe(true)
-  const old = { caches: { boot: 'a', canColocate: true } }
-  expect(releasedStatusOf('caching', old)).toEqual({ boot: 'a', features: [COLOCATION] })
-  expect(releasedStatusOf('flags', old)).toBeUndefined()
+  expect(fromStoredPlacement(stored)).toEqual(placement)
+  expect(fromStoredPlacement({ ...stored, colocatesDatabases: undefined }).features).toEqual([])
 })

@@ -20,7 +20,7 @@ function clusterWith(record: object) {
     const services = { caching: { address: `${node}.test:18080`, links } }
     return { node, instances: [PROCESS], host: { services } }
   })
-  const facts = { record, members, reports, haveAllKeys: true, hasCertificates: false }
+  const facts = { record, members, reports, hasCertificates: false }
   const links = new ServiceLinks(
     Object.fromEntries(Object.keys(facts).map((name) => [name, () => facts[name]])),
   )
@@ -45,8 +45,6 @@ test('the clear form is allowed from before an old version starts until it has e
   expect(older()).toEqual(['b'])
   facts.reports[1].instances.pop()
   expect(older()).toEqual([])
-  facts.haveAllKeys = false
-  expect(older()).toEqual(NODES)
 })
 
 test('links of an old version are named as clear and unchecked, unless certificates encrypt them', () => {

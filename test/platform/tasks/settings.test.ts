@@ -1,8 +1,6 @@
 import { expect, test } from 'vitest'
-import { FEATURES } from '../../../src/cluster/feature.ts'
 import { normalizeBlueprint, parseBlueprint } from '../../../src/platform/blueprint/index.ts'
 import { unknownSecrets } from '../../../src/platform/deployments/checks.ts'
-import { Preflight } from '../../../src/platform/deployments/preflight.driver.ts'
 import { taskWarnings } from '../../../src/platform/tasks/task-warnings.ts'
 
 function parse(task, slice = '') {
@@ -24,14 +22,6 @@ test('a dry run shows the variables and the timeout', () => {
 test.each(['timeout = 0', 'env = { "a-b" = 1 }', 'env = { A = "{port:admin}" }'])(
   'rejects %s',
   (line) => expect(parse(line).ok).toBe(false),
-)
-
-test.each(['timeout = 1', 'env = { A = 1 }'])(
-  '%s is rejected beside a 0.7.0 node',
-  async (line) => {
-    const preflight = new Preflight({ isKnownByAll: (feature) => FEATURES[feature] <= 9 })
-    expect((await preflight.admit(blueprintOf(line), {})).error.kind).toBe('unavailable')
-  },
 )
 
 test("a task's secrets must exist, and be text", () => {

@@ -8,7 +8,7 @@ import { readRecord } from '../../../src/platform/runner/record.disk.ts'
 import { killRunner } from '../../../src/platform/runner/start.process.ts'
 import { aether } from '../../cli/fixture.ts'
 import { moduleJarOf } from '../../support/fixture/jar.ts'
-import { unpackReleasedProgram } from '../../support/fixture/released.ts'
+import { PREVIOUS_RELEASE, unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { startServer } from '../../support/fixture/server.ts'
 import { TeamNode } from '../team-node.ts'
 import { programOf, Witness } from './program.ts'
@@ -68,7 +68,7 @@ async function startAgain() {
 
 beforeAll(async () => {
   witnessUrl = await witness.listen()
-  await node.start(join(unpackReleasedProgram('0.6.0', node.directory), 'bin/aether.mjs'))
+  await node.start(join(unpackReleasedProgram(PREVIOUS_RELEASE, node.directory), 'bin/aether.mjs'))
   await node.ok('infra install caching')
   await runAs(node.server.token, 'secret set db', { stdin: 'first' })
   for (const version of [1, 2, 3]) {

@@ -8,6 +8,7 @@ import { HttpRouter } from '../../../src/routing/proxy/router.http.ts'
 import { freePort } from '../../support/fixture/port.ts'
 import { SEED } from '../../support/fixture/seed.ts'
 import { seededBytes, seededRandom } from '../../support/twin/random.ts'
+import { LINKS } from '../place.ts'
 
 const servers: { close(): void }[] = []
 afterAll(() => {
@@ -46,6 +47,7 @@ let port = 0
 
 beforeEach(async () => {
   router = new HttpRouter(undefined, seededRandom(SEED))
+  router.links.use(LINKS)
   port = await router.listen('127.0.0.1', 0)
   servers.push({ close: () => void router.close() })
 })
@@ -186,6 +188,7 @@ describe('an answer', () => {
 
 test('another node is asked by way of its router, once', async () => {
   const other = new HttpRouter()
+  other.links.use(LINKS)
   const otherPort = await other.listen('127.0.0.1', 0)
   servers.push({ close: () => void other.close() })
   const here = await program(({ url, headers }, response) =>

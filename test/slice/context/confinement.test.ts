@@ -75,13 +75,6 @@ test('the blobs of others are missing, until the service has put the same bytes'
   expect((await readAll(node.inside.blobs, digest)).equals(bytes)).toBe(true)
 })
 
-test('nothing is stored while older nodes are in the cluster', async () => {
-  node.isKnownByAll = false
-  const space = node.client().map.space('values')
-  expect(await putValue(space, 'k', 'v')).toMatchObject({ error: { kind: 'unavailable' } })
-  expect(await space.get('p', 'k')).toEqual({ ok: true, value: undefined })
-})
-
 test('the node gives a connection only to a service', async () => {
   const statusFor = async (headers) =>
     (await sendRequest(`${node.url}/context/`, { headers })).status

@@ -46,7 +46,6 @@ export class ContextNode {
   readonly audited = []
   /** What services have reported, in order. */
   readonly reports = []
-  isKnownByAll = true
   /** How far the time of the cluster is ahead of this machine's clock. */
   clusterAheadMs = 0
   readonly #clients = []
@@ -120,7 +119,6 @@ export class ContextNode {
       },
       audit: { enqueue: (event) => this.audited.push(event) },
       verifyToken: (token) => authenticator.verify(token),
-      isKnownByAll: () => this.isKnownByAll,
       log: { warn: (fields, message) => this.warnings.push({ ...fields, message }) },
     })
     this.connections = connections

@@ -6,7 +6,7 @@ import { registerHooks } from 'node:module'
 import { isMainThread } from 'node:worker_threads'
 
 /** In the source and in the compiled program. A transport without this option offers no TLS. */
-const OPTION = /requiresTls:\s*\(\)\s*=>\s*this\.\s*control\.\s*isKnownByAll\([^)]*\)/
+const OPTION = /requiresTls:\s*\(\)\s*=>\s*this\.\s*consensus\.\s*machine\.\s*level\s*>=\s*\w+/
 
 /** A node has loaded its transport long before. */
 const LOADED_MS = 10_000

@@ -85,9 +85,7 @@ async function openNodeParts(directory, running) {
     idleMs: 620_000,
     pathPrefix: '',
   })
-  // Without heartbeats the cluster's level is never raised.
-  const upgraded = { ...cluster, isKnownByAll: () => true }
-  const contexts = serveContexts({ cluster: upgraded, http, registry, log })
+  const contexts = serveContexts({ cluster, http, registry, log })
   running.push({
     async close() {
       await contexts.close()

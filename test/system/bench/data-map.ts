@@ -121,7 +121,6 @@ async function openNode(self: string, directory: string, network: NetworkTwin) {
     },
     relaysTo: () => [],
     expectsQuorum: () => true,
-    isKnownByAll: () => true,
     isFirstDisk: true,
     setBehind: () => {},
   }

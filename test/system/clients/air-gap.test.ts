@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { gradleScript } from '../../../src/mirror/gradle-script.ts'
 import { Side } from '../../cli/commands/mirror/sides.ts'
-import { unpackReleasedProgram } from '../../support/fixture/released.ts'
+import { PREVIOUS_RELEASE, unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
 import { Machine, missingForMachines } from '../hosts/network.ts'
@@ -47,7 +47,10 @@ test.skipIf(missing !== undefined).each([
   }
   expect(JSON.parse(await inside.mirror('wanted', '--json')).wanted).toEqual([])
 
-  const launcher = join(unpackReleasedProgram('0.9.0', temporaryDirectory()), 'bin/aether.mjs')
+  const launcher = join(
+    unpackReleasedProgram(PREVIOUS_RELEASE, temporaryDirectory()),
+    'bin/aether.mjs',
+  )
   const old = await startServer({ launcher })
   onTestFinished(() => old.stop())
   const env = { AETHER_SERVER: old.url, AETHER_TOKEN: old.token }

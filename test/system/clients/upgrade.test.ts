@@ -26,7 +26,7 @@ if (missing !== undefined) console.log(`skipped: ${missing}, so no build runs du
 
 const describeEachRelease = describe
   .skipIf(missing !== undefined && !isRequired)
-  .each(['0.4.0', '0.5.0', '0.6.0', PREVIOUS_RELEASE])
+  .each([PREVIOUS_RELEASE])
 
 describeEachRelease('builds during an upgrade from %s', (version) => {
   const releasedLauncher = () =>

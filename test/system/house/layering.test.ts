@@ -25,7 +25,6 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   cache: ['base', 'slice', 'api-types'],
   messaging: ['base', 'slice', 'api-types'],
   files: ['base', 'slice', 'api-types'],
-  compat: ['base', 'slice', 'api-types', 'slice/route-table', 'maven'],
   bootstrap: ['base', 'slice'],
   'platform/blueprint': ['base', 'slice'],
   'slice/calls': ['base', 'slice'],
@@ -48,7 +47,6 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'platform/runner',
     'platform/launch',
     'slice/route-table',
-    'compat',
     'slice/calls',
   ],
   node: [
@@ -67,7 +65,6 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'bundle-format',
     'backup',
     'api-types',
-    'compat',
   ],
   safeguards: ['base', 'slice', 'api-types', 'maven'],
   console: ['base', 'slice', 'api-types', 'safeguards', 'maven'],

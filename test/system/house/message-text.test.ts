@@ -21,6 +21,8 @@ const FOREIGN_TEXT = {
   // The JVM's exceptions in a pasted stack trace.
   'src/console/developer/trace/parse-trace.ts': 1,
   'src/console/developer/trace/trace-page.tsx': 1,
+  // The reasons in scaling decisions that old releases have stored.
+  'src/platform/autoscaler/scaling-policy.ts': 2,
   // Object stores.
   'src/storage/s3-client/advice.ts': 2,
 }

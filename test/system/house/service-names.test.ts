@@ -22,6 +22,9 @@ const SERVICE_NAME = new RegExp(
 /** It refuses a backup into the cluster's own `files`, which only that service's secret shows. */
 const EXCEPTION = /^src\/node\/backup\/outside-store\.ts:\d+ names .*files/
 
+/** The control key under which the placement of the caches is stored. */
+const STORED_KEY = /^src\/platform\/state\/records\.ts:\d+ names caching/
+
 function serviceNames(files: readonly SourceFile[]): string[] {
   return files
     .filter(({ path }) => GENERIC.test(path))
@@ -36,7 +39,8 @@ function serviceNames(files: readonly SourceFile[]): string[] {
 test('platform and node name no service', () => {
   const files = readSources('src')
   expect(files.filter(({ path }) => GENERIC.test(path)).length).toBeGreaterThan(100)
-  expect(serviceNames(files).filter((found) => !EXCEPTION.test(found))).toEqual([])
+  const isAllowed = (found: string) => EXCEPTION.test(found) || STORED_KEY.test(found)
+  expect(serviceNames(files).filter((found) => !isAllowed(found))).toEqual([])
 })
 
 test.each([
@@ -51,7 +55,6 @@ test.each([
   ['src/node/a.ts', 'in [services.files]', 1],
   ['src/platform/a.ts', "join(home, 'files')", 0],
   ['src/bootstrap/a.ts', "'artifact-repo'", 0],
-  ['src/compat/a.ts', "'http-routing'", 0],
 ])('in %s, %s is found %i times', (path, text, count) => {
   expect(serviceNames([{ path, text }])).toHaveLength(count)
 })

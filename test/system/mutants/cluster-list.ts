@@ -175,12 +175,6 @@ export const REMOVAL_MUTANTS: readonly Mutant[] = [
     '',
   ),
   mutant(
-    'leave a manifest without references behind the backfill',
-    COMMIT,
-    'if (isEnabled === false) return stored',
-    'if (isEnabled !== undefined) return stored',
-  ),
-  mutant(
     'sweep what has come since the sweep began',
     FILES,
     'const path = this.#path(digest)\n    this.#inUse?.add(digest)\n',

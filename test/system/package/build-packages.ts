@@ -34,9 +34,7 @@ if (!existsSync(join(state, format))) {
     turnIntoNextVersion(home)
     await replaceRepository(join(home, 'lib/infra'))
     buildLinuxPackage({ home, platform, format, directory, isQuick: true })
-    for (const version of format === 'deb' ? ['0.11.0', '0.7.0'] : []) {
-      buildReleased(version, home, platform, join(directory, 'released'))
-    }
+    if (format === 'deb') buildReleased('0.11.0', home, platform, join(directory, 'released'))
   })
   renameSync(directory, join(state, format))
 }

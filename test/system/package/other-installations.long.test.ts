@@ -4,7 +4,11 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ROOT, VERSION } from '../../../scripts/packages.ts'
-import { unpackReleasedProgram } from '../../support/fixture/released.ts'
+import {
+  PREVIOUS_RELEASE,
+  releasedFile,
+  unpackReleasedProgram,
+} from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Network } from '../hosts/network.ts'
 import type { SystemdMachine } from './machine.ts'
@@ -92,7 +96,7 @@ describe('two packaged machines', SUITE, () => {
   })
 })
 
-describe('a manual installation of 0.6.0', SUITE, () => {
+describe('a manual installation with the unit of 0.6.0', SUITE, () => {
   const home = '/opt/aether/lib/node_modules/aether'
   const machine = machineForSuite(() => ({
     mounts: { '/opt/node_modules': join(ROOT, 'node_modules') },
@@ -102,9 +106,13 @@ describe('a manual installation of 0.6.0', SUITE, () => {
 
   test('keeps running untouched when the package is installed', async () => {
     mkdirSync(dirname(machine().path(home)), { recursive: true })
-    cpSync(unpackReleasedProgram('0.6.0', temporaryDirectory()), machine().path(home), {
+    cpSync(unpackReleasedProgram(PREVIOUS_RELEASE, temporaryDirectory()), machine().path(home), {
       recursive: true,
     })
+    copyFileSync(
+      releasedFile('0.6.0', 'aether.service'),
+      machine().path(`${home}/deploy/aether.service`),
+    )
     copyFileSync(process.execPath, machine().path('/usr/local/bin/node'))
     await machine().run(`apt-get install -y libatomic1
       mkdir /opt/aether/bin

@@ -33,7 +33,7 @@ export async function testPackage(name: PackageName): Promise<string> {
 }
 
 /** Resolves with the path of a release's .deb. */
-export async function releasedDeb(version: '0.7.0' | '0.11.0'): Promise<string> {
+export async function releasedDeb(version: '0.11.0'): Promise<string> {
   return globSync(join(dirname(await testPackage('deb')), `released/aether?${version}[_-]*`))[0]!
 }
 

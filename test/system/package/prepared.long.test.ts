@@ -1,4 +1,4 @@
-/** Machines that were prepared before the package was installed, or that ran the package of 0.7.0. */
+/** Machines that were prepared before the package was installed, or that ran the package of 0.11.0. */
 import { execFileSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
 import { VERSION } from '../../../scripts/packages.ts'
@@ -44,8 +44,8 @@ describe('the .deb on a machine with a history', SUITE, () => {
     secrets.add(token).add(key)
   }
 
-  test('an upgrade from 0.7.0 does not restart a node whose settings have lost the key', async () => {
-    await machine().install(await releasedDeb('0.7.0'))
+  test('an upgrade from 0.11.0 does not restart a node whose settings have lost the key', async () => {
+    await machine().install(await releasedDeb('0.11.0'))
     await machine().run('echo kept >a.txt; aether deploy a.txt --group a --artifact a --version 1')
     await machine().until('aether versions dev.aether.infra:artifact-repo --repository infra')
     const [settings, pid] = [readSettings(machine()), await machine().nodePid()]
@@ -54,7 +54,7 @@ describe('the .deb on a machine with a history', SUITE, () => {
     machine().write(SETTINGS, settings)
     expect(output).toMatch(/encryption_key_file.*would not start/s)
     expect(await machine().nodePid()).toBe(pid)
-    expect(await repository()).toMatchObject({ version: '0.7.0' })
+    expect(await repository()).toMatchObject({ version: '0.11.0' })
   })
 
   test('nor one that was open on loopback, whose step it prints', async () => {

@@ -34,28 +34,23 @@ export const SCRIPT_COMMANDS: Commands = {
   script: { arity: -2, run: (client) => runSubcommand(client, 'script', SUBCOMMANDS) },
   /** Loads a script that a client has loaded on another process. */
   'aether.script': {
-    arity: -2,
+    arity: 3,
     isLocal: true,
     isPeerOnly: true,
     run: (client) => {
-      load(client, spaceAt(client, 2), client.arg(1))
+      load(client, decodeUtf8(client.arg(2)), client.arg(1))
     },
   },
   /** Flushes a space's scripts after a client has sent SCRIPT FLUSH to another process. */
   'aether.flush-scripts': {
-    arity: -1,
+    arity: 2,
     isLocal: true,
     isPeerOnly: true,
     run: (client) => {
-      client.service.scripts.flush(spaceAt(client, 1))
+      client.service.scripts.flush(decodeUtf8(client.arg(1)))
       client.reply.raw(OK)
     },
   },
-}
-
-/** Returns the space in a peer's request. Processes up to 0.8.0 send none. */
-function spaceAt(client: Client, index: number): string | undefined {
-  return index < client.count ? decodeUtf8(client.arg(index)) : undefined
 }
 
 function evaluateSource(client: Client): undefined {
@@ -107,7 +102,6 @@ const SUBCOMMANDS: Subcommands = {
         return client.reply.error('ERR SCRIPT FLUSH only support SYNC|ASYNC option')
       }
       client.service.scripts.flush(client.space)
-      // An older process rejects the space, and keeps its scripts rather than lose everybody's.
       client.service.places?.broadcast('aether.flush-scripts', client.space)
       client.reply.raw(OK)
     },
@@ -120,7 +114,7 @@ const SUBCOMMANDS: Subcommands = {
 }
 
 /** Loads a script, and replies with its digest. Returns it if it was not loaded before. */
-function load(client: Client, space: string | undefined, source: Span): LoadedScript | undefined {
+function load(client: Client, space: string, source: Span): LoadedScript | undefined {
   const { reply, service } = client
   const digest = computeDigest(source)
   const result = compileCached(client, space, source, digest)
@@ -133,7 +127,7 @@ function load(client: Client, space: string | undefined, source: Span): LoadedSc
 /** Compiles a script and caches it, unless it is already cached. Returns the script or an error. */
 function compileCached(
   { service }: Client,
-  space: string | undefined,
+  space: string,
   source: Span,
   digest: string,
 ): Script | string {

@@ -58,7 +58,7 @@ export class ForwardingConnection {
     const { place, links, client, onLost, onDrain } = options
     this.key = forwardingKey(place, client)
     this.#connection = new RedisConnection({
-      to: (signal) => links.connect(place, { signal, withoutTls: place.withoutTls }),
+      to: (signal) => links.connect(place, { signal }),
       drained: onDrain,
       closed: () => onLost(this.pendingCount, this.#counter.isAtBoundary),
     })
@@ -134,7 +134,6 @@ export class ForwardingConnection {
     if (peerBootId === undefined) return
     const { space, user, database, reply, hops } = client
     const session = [space, user?.name ?? '', database, reply.version, hops + 1]
-    // An older process rejects this command, and assigns its own client id.
     void this.#connection.ask('aether.client', JSON.stringify(identityOf(client)))
     const response = await this.#connection.ask('aether.as', ...session)
     if (response instanceof ReplyError) return this.close()
@@ -176,9 +175,9 @@ export class ForwardingConnection {
 }
 
 /** Returns a key that changes whenever the client needs a new forwarding connection. */
-export function forwardingKey({ address, withoutTls }: PeerAddress, client: Client): string {
+export function forwardingKey({ address }: PeerAddress, client: Client): string {
   const { space, user, database, reply, name } = client
-  return `${address} ${withoutTls} ${space} ${user?.name} ${database} ${reply.version} ${name}`
+  return `${address} ${space} ${user?.name} ${database} ${reply.version} ${name}`
 }
 
 /** Timeout for opening a connection. A healthy process needs only a few milliseconds. */

@@ -6,14 +6,12 @@ import type { LoadedScript } from './script-cache.ts'
 /** The location of a cache's primary: this process, currently none, or another process. */
 export type Location = 'here' | 'nowhere' | PeerAddress
 
-/** A peer's address. `withoutTls` marks a release that does not use the cluster's certificates. */
-export type PeerAddress = { readonly address: string; readonly withoutTls: boolean }
+/** The `host:port` of another cache process. */
+export type PeerAddress = { readonly address: string }
 
 /** The cluster of cache processes, as client and peer connections see it. */
 export type Locations = {
   readonly links: Pick<PeerLinks, 'connect'>
-  /** Whether all processes use TLS, in which case unencrypted peers are rejected. */
-  readonly requiresTls: boolean
   placeOf(cache: string): Location
   /** Reports whether this process is the primary of all of a blueprint's databases. */
   leadsDatabasesOf(space: string): boolean

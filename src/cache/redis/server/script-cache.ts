@@ -1,12 +1,12 @@
 import type { Script } from '../../lua/index.ts'
 
-/** A source from SCRIPT LOAD. Processes up to 0.8.0 do not say which space has loaded it. */
-export type LoadedScript = { readonly source: Uint8Array; readonly space: string | undefined }
+/** A source from SCRIPT LOAD, and the space that has loaded it. */
+export type LoadedScript = { readonly source: Uint8Array; readonly space: string }
 
 type Entry = {
   readonly script: Script
   /** The spaces that have sent the script, each with whether it used SCRIPT LOAD. */
-  readonly owners: Map<LoadedScript['space'], boolean>
+  readonly owners: Map<string, boolean>
   source?: Uint8Array
 }
 
@@ -24,20 +24,16 @@ const SCRIPTS_MAX = 1_000
 /** Compiled scripts by SHA-1 digest. Each space sees its own, but equal scripts are stored once. */
 export class ScriptCache {
   readonly #entries = new Map<string, Entry>()
-  /** The spaces that have flushed, and so no longer see the scripts of unknown spaces. */
-  readonly #flushed = new Set<string>()
 
   find(space: string, digest: string): Script | undefined {
     const entry = this.#entries.get(digest)
-    if (entry?.owners.has(space)) return entry.script
-    return entry?.owners.has(undefined) && !this.#flushed.has(space) ? entry.script : undefined
+    return entry?.owners.has(space) ? entry.script : undefined
   }
 
   /** Adds a script to a space. Calls `compile` only if no space has it. */
-  add(space: LoadedScript['space'], digest: string, compile: () => Script): Script {
+  add(space: string, digest: string, compile: () => Script): Script {
     const { script, owners } = this.#entries.get(digest) ?? this.#insert(digest, compile())
     if (!owners.has(space)) owners.set(space, false)
-    if (space === undefined) this.#flushed.clear()
     return script
   }
 
@@ -59,8 +55,7 @@ export class ScriptCache {
     }
   }
 
-  flush(space: LoadedScript['space']): void {
-    if (space !== undefined) this.#flushed.add(space)
+  flush(space: string): void {
     for (const [digest, { owners }] of this.#entries) {
       owners.delete(space)
       if (owners.size === 0) this.#entries.delete(digest)

@@ -21,7 +21,6 @@ export class RedisServer {
       section: SECTION,
       connectionsMax: CONNECTIONS_MAX,
       allowsSilence: true,
-      allowsPeersWithoutTls: () => parts.service.places?.requiresTls === false,
       plainRefusal: allowPlain ? undefined : () => `-ERR ${describePlainRefusal(SECTION)}\r\n`,
       accept: (socket) => this.#accept(socket, { isPeer: false }),
       acceptPeer: (socket) => this.#accept(socket, { isPeer: true }),

@@ -29,10 +29,6 @@ export type ReferenceEpochs = ReadonlyMap<Digest, number>
 export type ChunkIndexOptions = {
   readonly references: MapSpace
   readonly manifests: Manifests
-  /** Reports whether all members support chunk references. The result may be stale. */
-  readonly isEnabled: () => boolean
-  /** Brings `isEnabled` up to date. Returns false if that fails. */
-  readonly refresh: () => Promise<boolean>
   /** Time allowed between an upload's references and its manifest. Defaults to `GRACE_MS`. */
   readonly graceMs?: number | undefined
 }
@@ -75,15 +71,6 @@ export class ChunkIndex {
 
   constructor(options: ChunkIndexOptions) {
     this.#options = options
-  }
-
-  get isEnabled(): boolean {
-    return this.#options.isEnabled()
-  }
-
-  /** Returns `isEnabled` as confirmed by a quorum, or undefined if there is no quorum. */
-  async isEnabledNow(): Promise<boolean | undefined> {
-    return (await this.#options.refresh()) ? this.isEnabled : undefined
   }
 
   /** Writes the references. After an error, some of them may exist. */

@@ -18,6 +18,8 @@ export type IndexBackfillOptions = {
   readonly map: BlobMap
   readonly index: ChunkIndex
   readonly control: Pick<ControlStore, 'get' | 'write'>
+  /** Reports whether no member can still write a blob without chunk references. */
+  readonly mayBackfill: () => boolean
   /** Reports whether this node runs the backfill. Two nodes can safely run it concurrently. */
   readonly isCoordinator: () => boolean
   /** Returns the partitions that may have manifests. */
@@ -66,9 +68,9 @@ export class IndexBackfill {
 
   /** Reads the state, and runs the backfill if it is due. Call it regularly. */
   async advance(signal: AbortSignal): Promise<void> {
-    const { control, index, isCoordinator, changed } = this.#options
+    const { control, mayBackfill, isCoordinator, changed } = this.#options
     if (this.#state === 'complete') return
-    if (this.#state === 'pending' && !index.isEnabled) return
+    if (this.#state === 'pending' && !mayBackfill()) return
     const found = await untilAborted(control.get(INDEXED_KEY), signal)
     if (!found?.ok) return
     const state = found.value === undefined ? 'pending' : 'complete'
@@ -78,7 +80,7 @@ export class IndexBackfill {
     const hasChanged = state !== this.#state
     this.#state = state
     if (hasChanged) changed()
-    if (state === 'complete' || !index.isEnabled || !isCoordinator()) return
+    if (state === 'complete' || !mayBackfill() || !isCoordinator()) return
     const isFinished = await this.#backfill(signal)
     // Read the state again, which is now `complete`.
     if (isFinished) await this.advance(signal)

@@ -10,7 +10,6 @@
  * The response to `read` is 0 followed by the bytes, or 1 if they are missing. The response to
  * `holds` is one byte per chunk, 1 or 0. All other responses are one byte, an index into
  * `STORE_RESPONSES`. Each segment of a chunk is sent after the response to the previous segment.
- * `keep` and `holds` require the feature `chunk-references`.
  */
 import { encodeBinary } from '../../../base/binary.ts'
 import { concat, decodeHex, getUint48, hex, viewOf } from '../../../base/bytes.ts'

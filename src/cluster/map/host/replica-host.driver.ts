@@ -219,16 +219,7 @@ export class ReplicaHost {
     const consistency = consistencyOf(partition)
     const requestNumberStart = randomRequestNumber()
     const isFirstDisk = cluster?.isFirstDisk ?? true
-    const canCompare = () => cluster?.isKnownByAll('range-hashes') ?? false
-    const options = {
-      partition,
-      self,
-      view,
-      consistency,
-      isFirstDisk,
-      requestNumberStart,
-      canCompare,
-    }
+    const options = { partition, self, view, consistency, isFirstDisk, requestNumberStart }
     const replica = new Replica(options, history)
     const hosted: HostedReplica = { partition, replica, role: 'replica', isCurrent: false }
     this.#hosted[partition] = hosted

@@ -242,7 +242,7 @@ export class RecordRepair {
       const replica = await host.replica(partition)
       // Even a read of no keys returns undefined while the replica is catching up.
       const isComplete = replica.repairs.readForRepair([]) !== undefined
-      if (calls && isComplete && this.#options.cluster?.isKnownByAll('record-repair')) {
+      if (calls && isComplete) {
         repair = new WindowRepair({ partition, host, engine, calls, peers })
       }
       for (const range of ranges) await this.#checkRange(partition, range, repair, check, options)

@@ -1,6 +1,6 @@
 /**
  * Calls that a replica uses to compare itself with other replicas and to read their copies. They
- * change nothing on the responding node. Feature `record-repair`.
+ * change nothing on the responding node.
  *
  *     call       msgpack list of partition, hashes or null, keys
  *     response   msgpack of `RangeDifferences` if the call has hashes, otherwise of `RepairData`

@@ -252,7 +252,7 @@ export class Copy {
     history: readonly Run[],
     committed: Version = VERSION_NONE,
   ): void {
-    const { partition, bounds, view, canCompare, nextRequestNumber } = this.#options
+    const { partition, bounds, view, nextRequestNumber } = this.#options
     const fetch: Fetch = new Fetch({
       partition,
       from,
@@ -264,7 +264,6 @@ export class Copy {
       isComplete: () => this.isComplete,
       completeUpTo: this.#mayBeReplacedDisk ? VERSION_UNKNOWN : this.#completeUpTo,
       promised: () => this.#promised,
-      canCompare,
       nextRequestNumber,
       send: (to, request) => this.#effects.send(to, request),
       scan: (range) => this.#effects.scan(range),
@@ -396,7 +395,6 @@ export type CopyOptions = {
   readonly isFirstDisk: boolean
   readonly effects: EffectList<PendingCommit>
   readonly placement: () => Placement | undefined
-  readonly canCompare: () => boolean
   readonly nextRequestNumber: () => number
 }
 

@@ -44,8 +44,7 @@ import type { View } from './view.ts'
  *    entries, adopts the source's log, compares all keys window by window (`range-hash.ts`) and
  *    fetches the keys that differ. It follows the log between windows, so a resync finishes even
  *    under constant writes.
- * 4. A window is copied instead of compared if this replica has no entries in it, or if the cluster
- *    has nodes of an older release.
+ * 4. A window is copied instead of compared if this replica has no entries in it.
  *
  * Used by a replica that has fallen behind and by a primary that is taking over. A fetch begins
  * when all local writes are durable, and nothing else changes the log until it finishes.
@@ -129,11 +128,11 @@ export class Fetch {
   /** Handles a scan result. Returns false if the scan does not belong to this fetch. */
   scanned(token: number, found: readonly EngineEntry[]): boolean {
     if (token !== this.#scan?.token) return false
-    const { epoch, partition, bounds, canCompare, nextRequestNumber } = this.#options
+    const { epoch, partition, bounds, nextRequestNumber } = this.#options
     const window = windowOf(this.#scan.range, found)
     const turn = nextRequestNumber()
     this.#scan = undefined
-    if (found.length > 0 && canCompare()) {
+    if (found.length > 0) {
       const hashes = hashRanges(window, bounds.rangeEntries)
       this.#send({ kind: 'compare', epoch, turn, hashes }, window)
       return true
@@ -171,9 +170,7 @@ export class Fetch {
       this.#pullRecords(takeBatch(differences, bounds.pageBytes / 2).map(({ key }) => key))
       return
     }
-    const compareScan = windowScan({ start, end: partitionRange(partition).end }, bounds)
-    const copyScan = { ...compareScan, limit: bounds.scanEntries, bytesMax: bounds.pageBytes }
-    const range = this.#options.canCompare() ? compareScan : copyScan
+    const range = windowScan({ start, end: partitionRange(partition).end }, bounds)
     this.#scan = { token: scan(range), range }
   }
 
@@ -332,8 +329,6 @@ export type FetchOptions = {
   readonly completeUpTo: Version | undefined
   /** Returns the epoch that this replica has promised. */
   readonly promised: () => number
-  /** Reports whether all nodes support `compare` requests. */
-  readonly canCompare: () => boolean
   readonly nextRequestNumber: () => number
   readonly send: (to: NodeId, request: FetchRequest) => void
   /** Starts a scan, and returns the token that identifies its result. */

@@ -26,8 +26,6 @@ export type ReplicaOptions = {
    * old response matches a new request.
    */
   readonly requestNumberStart?: number
-  /** Reports whether all nodes support `compare` requests. Assumed true if absent. */
-  readonly canCompare?: (() => boolean) | undefined
   readonly bounds?: ReplicaBounds
 }
 

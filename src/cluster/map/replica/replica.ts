@@ -57,7 +57,6 @@ export class Replica {
     this.#lastRequestNumber = requestNumberStart
     const placement = () => this.#placement
     const nextRequestNumber = () => ++this.#lastRequestNumber
-    const { canCompare = () => true } = options
     this.#copy = new Copy(
       {
         partition,
@@ -67,7 +66,6 @@ export class Replica {
         isFirstDisk,
         effects: this.#effects,
         placement,
-        canCompare,
         nextRequestNumber,
       },
       history,

@@ -86,7 +86,7 @@ export class Recheck {
 
   /**
    * Stores the suspension of users who have gone unconfirmed for too long. Requests compute this on
-   * their own; the stored state is for the audit log and for 0.3.0 nodes.
+   * their own; the stored state is for the audit log.
    */
   async #suspendUnconfirmed(due: readonly UserRecord[], signal: AbortSignal): Promise<void> {
     const { users, intervalMs, reachedMs } = this.#options

@@ -30,10 +30,7 @@ const LocalLogin = z.strictObject({
 const UserRecord = z.extend(
   z.omit(User, { isLocal: true, linkExpiresMs: true, clusterTokens: true }),
   {
-    /**
-     * Format 2 marks local users. Nodes before 0.5.0 reject it; otherwise they would recheck these
-     * users with the provider.
-     */
+    /** Format 2 marks local users. */
     format: z.literal([1, 2]),
     subject: z.string(),
     /** OIDC refresh token, encrypted by `TokenCipher`. */
@@ -53,13 +50,10 @@ const UserRecord = z.extend(
   },
 )
 
-/**
- * Stored form of a user. A suspended user's tokens move to `suspendedTokens`, because 0.3.0 nodes
- * accept everything in `tokens`.
- */
+/** Stored form of a user. A suspended user's tokens are in `suspendedTokens`. */
 const StoredUser = z.extend(UserRecord, { suspendedTokens: z.optional(Tokens) })
 
-/** Record that replaces a removed user. Older nodes also treat it as a missing user. */
+/** Record that replaces a removed user. */
 const Tombstone = z.object({ removedMs: z.number() })
 
 /** A user with all their tokens, so that a single write can revoke them all. */

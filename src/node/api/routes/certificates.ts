@@ -15,11 +15,6 @@ const REFUSALS = {
     'ACME is off on this node.',
     'Set auto_https = true, or acme = true in [routing], in aether.toml on every node. Restart them, and try again.',
   ),
-  'old-node': conflict(
-    'old-node',
-    'Some nodes run a version that does not support this.',
-    'Upgrade them. To find them, run: aether cluster status',
-  ),
   file: conflict(
     'certificate-file',
     'The certificate of this host comes from a file.',

@@ -31,12 +31,6 @@ function inviteRefusal(refusal: InviteRefusal): ApiRefusal {
           'which an invitation cannot provide.',
         'Give the new node its own certificate and the cluster secret. Start it with join = true. Then: aether cluster add <node>.',
       )
-    case 'older-members':
-      return conflict(
-        refusal.kind,
-        'Some members may be running a version that does not support invitations.',
-        'Upgrade them; aether cluster status shows their versions.',
-      )
     default:
       return clusterFailure(refusal, 'Try again.')
   }

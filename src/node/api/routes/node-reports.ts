@@ -11,7 +11,6 @@ import type { NodeId } from '../../../base/ids.ts'
 import type { JobStatus } from '../../../base/jobs.ts'
 import type { ControlStore } from '../../../base/port.ts'
 import { err, ok } from '../../../base/result.ts'
-import { outdatedRunners } from '../../../platform/index.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
 import { LAST_BACKUP, OMISSIONS } from '../../backup/control-keys.ts'
 import { HISTORY_STEP_MS, HISTORY_WINDOW_MS } from '../../metrics/request-history.ts'
@@ -50,7 +49,7 @@ export function nodeReportRoutes(platform: Platform, control: ControlStore): Rou
     route(getDiagnostics, async () => {
       const { responses, silent } = await platform.askAll<NodeDiagnostics>('diagnostics')
       const nodes = responses.map(({ node, answer }) => ({ node, ...answer }))
-      const { services, blueprints } = platform.state.records
+      const { blueprints } = platform.state.records
       const { statusReports } = platform
       const isolation = { notes: statusReports.notes(), exposed: statusReports.exposedInstances() }
       return ok({
@@ -58,7 +57,6 @@ export function nodeReportRoutes(platform: Platform, control: ControlStore): Rou
         silent,
         oldS3Keys: platform.clientKeys.withPrevious(FILES),
         hasSecrets: await hasSecrets(control),
-        outdatedRunners: outdatedRunners({ services, reports: statusReports.reports }),
         isolation: blueprints.size > 0 ? isolation : undefined,
       })
     }),
@@ -66,7 +64,7 @@ export function nodeReportRoutes(platform: Platform, control: ControlStore): Rou
     route(startBackup, async ({ body: { node } }) => {
       const started = await platform.ask<boolean>(node as NodeId, 'start-backup', START_TIMEOUT_MS)
       if (!started.ok) {
-        const reason = `${node} is not a member, is down, or runs an older version`
+        const reason = `${node} is not a member, or is down`
         return err(clusterFailure({ kind: 'unavailable', reason }, 'See aether cluster status'))
       }
       if (started.value) return ok({ node })

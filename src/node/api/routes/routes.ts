@@ -1,18 +1,13 @@
 import * as api from '../../../api-types/routes.ts'
 import { err, ok } from '../../../base/result.ts'
-import { longPolls } from '../../../compat/long-polls.http.ts'
 import { listedRoutes, parseRouteQuery, testRoute } from '../../../platform/index.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
 import { badRequest } from '../api-refusal.ts'
-import { type Route, rawRoute, route } from '../route.ts'
+import { type Route, route } from '../route.ts'
 
-/** Returns the API routes that list, test and watch the HTTP routes of blueprints. */
+/** Returns the API routes that list and test the HTTP routes of blueprints. */
 export function routeRoutes(platform: Platform): Route[] {
   return [
-    ...longPolls(platform).map((poll) =>
-      rawRoute(poll.endpoint, ({ exchange }) => poll.serve(exchange)),
-    ),
-
     route(api.listRoutes, () => ok({ routes: listedRoutes(platform.routes.all()) })),
 
     route(api.testRoute, ({ query: { method = 'GET', path = '', host = null } }) => {

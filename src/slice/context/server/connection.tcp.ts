@@ -33,7 +33,6 @@ export type ContextParts = {
   readonly feed: FeedSource
   readonly deletionClock: DeletionClock
   readonly verifyToken: (token: string) => Promise<Result<VerifiedToken | undefined, Problem>>
-  readonly isKnownByAll: (feature: 'service-data') => boolean
   readonly audit: Pick<AuditRecorder, 'enqueue'>
   readonly log: Log
 }
@@ -178,7 +177,6 @@ export class ServiceConnection {
       this.close()
       return undefined
     }
-    if (traits.isWrite && !this.#parts.isKnownByAll('service-data')) return { json: OLDER_NODES }
     this.#inFlightBytes += costBytes
     try {
       return await this.#dispatch(method, message)
@@ -213,7 +211,3 @@ export class ServiceConnection {
 
 const WINDOW_EXCEEDED =
   'a service sent more concurrent requests than allowed: closing its connection'
-
-const OLDER_NODES = unavailable(
-  'services cannot store data until all nodes run this version of Aether',
-)

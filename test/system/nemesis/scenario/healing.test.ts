@@ -1,21 +1,14 @@
 /** Five nodes, of which none holds everything, keep all copies of all chunks. */
 import { hash } from 'node:crypto'
-import { readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs'
-import { join } from 'node:path'
+import { readFileSync, rmSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
 import { aether } from '../../../cli/fixture.ts'
 import { chunkFile, chunksIn, flipByte } from '../../../support/fixture/damage.ts'
-import { unpackReleasedProgram } from '../../../support/fixture/released.ts'
 import { SEED } from '../../../support/fixture/seed.ts'
-import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { seededBytes } from '../../../support/twin/random.ts'
-import { Random } from '../../sim/random.ts'
 import { Arena, type ArenaOptions } from '../arena.ts'
-import { RepositoryLoad } from '../repository-load.ts'
-import { judgeRepository } from '../repository-verdict.ts'
 
 const FIVE = ['n1', 'n2', 'n3', 'n4', 'n5']
-const THIS_VERSION = join(import.meta.dirname, '../../../..')
 const PATIENT = { timeout: 150_000, interval: 250 }
 const LONG = { timeout: 15 * 60_000 }
 
@@ -139,45 +132,3 @@ test('damage is repaired or named, and space comes back while a member is down',
   await expect.poll(() => copiesOf(arena, deleted), PATIENT).toEqual(deleted.map(() => 0))
   await expectAllReadable(arena, kept)
 })
-
-test(
-  'a cluster of 0.2.0 that lacks copies is upgraded under deploys, and rebuilds them',
-  LONG,
-  async () => {
-    const directory = temporaryDirectory()
-    const install = (id: string, version: string) => {
-      symlinkSync(version, join(directory, 'next'))
-      renameSync(join(directory, 'next'), join(directory, id))
-    }
-    const released = unpackReleasedProgram('0.2.0', directory)
-    for (const id of FIVE) install(id, released)
-    const launcher = (id: string) => join(directory, id, 'bin/aether.mjs')
-    const arena = await openFilled({ launcher })
-    // As after replaced disks: some chunks have two copies, some only one.
-    holdersOf(arena).forEach((holders, at) => {
-      for (const { data } of holders.slice(0, at % 3)) rmSync(chunkFile(data, FILES[at].digest))
-    })
-    const load = new RepositoryLoad({
-      random: new Random(SEED),
-      builders: 2,
-      readers: 1,
-      thinkMs: 200,
-      nodes: () => arena.nodes(),
-      credentials: () => arena.cluster.credentials,
-    })
-    onTestFinished(() => load.stop().then(() => load.close()))
-    void load.start()
-    for (const id of FIVE) install(id, THIS_VERSION)
-    const restarted = await run(arena, 'n5', 'cluster', 'rolling-restart')
-    expect(restarted).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('warning: ') })
-    await untilFull(arena, 'n1')
-    expect(Math.min(...copiesOf(arena))).toBeGreaterThanOrEqual(3)
-    await load.stop()
-    expect([...load.faults, ...load.givenUp]).toEqual([])
-    const { faults, files } = await judgeRepository(load.ledger, load.client, arena.nodes())
-    expect(faults).toEqual([])
-    expect(files).toBeGreaterThan(20)
-    await expectAllReadable(arena)
-    expect((await run(arena, 'n1', 'verify')).exitCode).toBe(0)
-  },
-)

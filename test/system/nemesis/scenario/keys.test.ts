@@ -1,10 +1,9 @@
 /** Encryption begins, and its key and the cluster's secret change, while builds deploy. */
-import { readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { aether } from '../../../cli/fixture.ts'
 import { searchFiles } from '../../../support/fixture/disk-search.ts'
-import { unpackReleasedProgram } from '../../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { Random } from '../../sim/random.ts'
 import type { Arena } from '../arena.ts'
@@ -13,7 +12,6 @@ import { judgeRepository } from '../repository-verdict.ts'
 import { type Trial, trial } from './trial.ts'
 
 const NODES = ['n1', 'n2', 'n3']
-const THIS_VERSION = join(import.meta.dirname, '../../../..')
 const SLOW = { timeout: 60_000, interval: 200 }
 const ON = /^encryption: on with the key \w+$/m
 
@@ -64,15 +62,7 @@ async function underDeploys(arena: Arena, work: () => Promise<void>): Promise<vo
   expect(files).toBeGreaterThan(10)
 }
 
-test('encryption waits for a node of 0.3.0, and then leaves no clear text on any disk', async () => {
-  const directory = temporaryDirectory()
-  const install = (id: string, version: string) => {
-    symlinkSync(version, join(directory, 'next'))
-    renameSync(join(directory, 'next'), join(directory, id))
-  }
-  const released = unpackReleasedProgram('0.3.0', directory)
-  for (const id of NODES) install(id, released)
-
+test('encryption waits until all nodes have the key, and then leaves no clear text on any disk', async () => {
   const scenario = async ({ arena, commits }: Trial) => {
     const { run, status, keyFile, configure } = operatorOf(arena)
     const withKey = (text: string) => `encryption_key_file = ${keyFile('first')}\n${text}`
@@ -83,32 +73,27 @@ test('encryption waits for a node of 0.3.0, and then leaves no clear text on any
       await commits(20)
     }
     await underDeploys(arena, async () => {
-      await run('secret set early', 'stored by 0.3.0')
+      await run('secret set early', 'stored without a key')
       configure(['n1', 'n2'], withKey)
-      for (const id of ['n1', 'n2']) await restart(id, () => install(id, THIS_VERSION))
-      await status().toMatch(
-        /encryption: OFF, will be enabled .* has the key; currently n3 runs an older version$/m,
-      )
-      await restart('n3', () => install('n3', THIS_VERSION))
+      for (const id of ['n1', 'n2']) await restart(id)
       await status().toMatch(
         /encryption: OFF, will be enabled .* has the key; currently n3 has no key$/m,
       )
       configure(['n3'], withKey)
       await restart('n3', () => {
-        expect(searchFiles(arena.node('n3').data, ['stored by 0.3.0'])).not.toEqual([])
+        expect(searchFiles(arena.node('n3').data, ['stored without a key'])).not.toEqual([])
       })
       await status().toMatch(ON)
       await run('secret set late', 'stored with a key')
       for (const id of NODES) {
         await restart(id, () => {
-          const texts = ['stored by 0.3.0', 'stored with a key']
+          const texts = ['stored without a key', 'stored with a key']
           expect(searchFiles(arena.node(id).data, texts)).toEqual([])
         })
       }
     })
   }
-  const launcher = (id: string) => join(directory, id, 'bin/aether.mjs')
-  await trial(NODES, scenario, { launcher, host: '127.0.0.1' })
+  await trial(NODES, scenario, { host: '127.0.0.1' })
 })
 
 test('two rolling restarts change the key and the secret, and no deploy fails', async () => {

@@ -28,7 +28,7 @@ export type AccessRouteParts = {
  */
 export async function requireUpgrade(
   access: AccessControl,
-  feature: Feature = 'access',
+  feature: Feature,
 ): Promise<ApiRefusal | undefined> {
   if (await waitForFeature(() => access.isKnownByAll(feature))) return undefined
   const reason = 'Some nodes are down, or run an Aether version that does not support this feature'

@@ -8,12 +8,10 @@ import {
   requireTokens,
   splitByArtifact,
 } from '../../../../api-types/grants.ts'
-import { ARTIFACT_REPO } from '../../../../api-types/repositories.ts'
 import { suggestNear } from '../../../../base/nearest.ts'
 import { err, ok } from '../../../../base/result.ts'
 import { normalizeUserName } from '../../../../base/user-name.ts'
-import type { Feature } from '../../../../cluster/index.ts'
-import { isForArtifact, PermissionIndex, targetOf } from '../../../../slice/index.ts'
+import { PermissionIndex, targetOf } from '../../../../slice/index.ts'
 import { GRANTS_MAX } from '../../../access/grant-store.ts'
 import { validateGrant } from '../../../access/rule-faults.ts'
 import { type ApiRefusal, clusterFailure, conflict, notFound } from '../../api-refusal.ts'
@@ -25,7 +23,6 @@ import {
   joinWarnings,
   listLeafRepositories,
   openAccessWarning,
-  requireUpgrade,
 } from './checks.ts'
 import { lookUpPermissions, splitSubject } from './subjects.ts'
 import { unmatchedTargetWarning } from './targets.ts'
@@ -43,8 +40,7 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
 
     route(addGrant, async ({ body, audit }) => {
       const grant = normalizeGrant(body)
-      const feature = featureOf(grant)
-      const refusal = (await checkGrant(parts, grant)) ?? (await requireUpgrade(access, feature))
+      const refusal = await checkGrant(parts, grant)
       if (refusal !== undefined) return err(refusal)
       // An unknown token or trust rule is an error. An unknown user, group or blueprint only causes
       // a warning, because it can get grants before its first sign-in or start.
@@ -56,10 +52,8 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
         return err(clusterFailure(added.error, SEE_GRANTS))
       }
       if (added.value) await audit(describeGrant(grant))
-      const notInEffect = whyNotInEffect(parts, grant)
       const warnings = joinWarnings({
-        'not-in-effect': notInEffect,
-        subject: notInEffect === undefined ? subjectAccess.value.warning : undefined,
+        subject: subjectAccess.value.warning,
         target: isRepositoryGrant(grant)
           ? await unmatchedTargetWarning(parts.repository, grant)
           : missingBlueprintWarning(parts, grant),
@@ -82,8 +76,6 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
     }),
 
     route(requireTokens, async ({ body: { isRequired } }) => {
-      const refusal = await requireUpgrade(access, 'required-tokens')
-      if (refusal !== undefined) return err(refusal)
       const written = await access.tokenRequirement.set(isRequired)
       if (!written.ok) return err(clusterFailure(written.error, 'Try again.'))
       return ok({ anonymous: access.anonymous })
@@ -124,21 +116,6 @@ const TOO_MANY = conflict(
   `The limit of ${GRANTS_MAX} grants has been reached.`,
   'Combine grants: use one user group instead of several users, and one parent groupId instead of several groupIds.',
 )
-
-/** Released versions of the repository service that do not support grants on a single artifact. */
-const WITHOUT_ARTIFACT_GRANTS = /^0\.[1-3]\./
-
-function whyNotInEffect({ platform }: AccessRouteParts, grant: AnyGrant): string | undefined {
-  const version = platform.state.records.services.get(ARTIFACT_REPO)?.record.current.version ?? ''
-  if (!isForArtifact(grant) || !WITHOUT_ARTIFACT_GRANTS.test(version)) return undefined
-  const remedy = `aether infra upgrade ${ARTIFACT_REPO}`
-  return `${ARTIFACT_REPO} ${version} ignores grants on a single artifact. Upgrade the service: ${remedy}`
-}
-
-function featureOf(grant: AnyGrant): Feature {
-  if (!isRepositoryGrant(grant)) return 'view-grants'
-  return isForArtifact(grant) ? 'artifact-grants' : 'access'
-}
 
 function missingBlueprintWarning(
   { platform }: AccessRouteParts,

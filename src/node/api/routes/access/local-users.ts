@@ -18,7 +18,7 @@ import { userIdOf } from '../../../access/users/user-store.ts'
 import { type ApiRefusal, clusterFailure, conflict } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
 import { accountRefusal, NO_PROVIDER } from './account-refusal.ts'
-import { type AccessRouteParts, joinWarnings, openAccessWarning, requireUpgrade } from './checks.ts'
+import { type AccessRouteParts, joinWarnings, openAccessWarning } from './checks.ts'
 import { describeUser, unknownUser } from './users.ts'
 
 /** Returns the routes that add local users and manage their passwords and groups. */
@@ -29,8 +29,7 @@ export function localUserRoutes({ access, publicUrlFor }: AccessRouteParts): Rou
   return [
     route(addUser, async ({ body, exchange, audit }) => {
       const name = normalizeUserName(body.name)
-      const refusal =
-        (await requireUpgrade(access, 'local-users')) ?? (await requireFreeName(access, name))
+      const refusal = await requireFreeName(access, name)
       if (refusal !== undefined) return err(refusal)
       const added = await localAccounts.add(name, body.groups)
       if (!added.ok) return err(accountRefusal(added.error))

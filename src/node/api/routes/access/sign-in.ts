@@ -18,7 +18,6 @@ import type { ApiRefusal } from '../../api-refusal.ts'
 import { queryOf } from '../../request.ts'
 import { type ApiRequest, type Route, rawRoute, route } from '../../route.ts'
 import { accountRefusal, NO_PROVIDER } from './account-refusal.ts'
-import { requireUpgrade } from './checks.ts'
 
 /** Returns the sign-in routes for `aether login` and the console. */
 export function signInRoutes(access: AccessControl): Route[] {
@@ -29,13 +28,11 @@ export function signInRoutes(access: AccessControl): Route[] {
     ),
 
     route(signInWithPassword, ({ body: { username, password }, ...request }) =>
-      signIn(access, request, (address) =>
-        accounts.signInWithPassword(username, password, address),
-      ),
+      signIn(request, (address) => accounts.signInWithPassword(username, password, address)),
     ),
 
     route(setPassword, ({ body: { username, code, password }, ...request }) =>
-      signIn(access, request, async () => {
+      signIn(request, async () => {
         const name = normalizeUserName(username)
         const signedIn = await localAccounts.setPassword(name, code, password)
         const user = `user:${name}`
@@ -54,7 +51,7 @@ export function signInRoutes(access: AccessControl): Route[] {
     ),
 
     route(finishSignIn, ({ body, ...request }) =>
-      signIn(access, request, (address) => accounts.signInWithCode(body, address)),
+      signIn(request, (address) => accounts.signInWithCode(body, address)),
     ),
 
     route(signOut, async ({ body: { token }, audit }) => {
@@ -68,13 +65,10 @@ export function signInRoutes(access: AccessControl): Route[] {
 }
 
 async function signIn(
-  access: AccessControl,
   { exchange, audit }: Pick<ApiRequest, 'exchange' | 'audit'>,
   attempt: (address: ClientAddress) => Promise<Result<SignedIn, AccountRefusal>>,
 ): Promise<Result<SignedIn, ApiRefusal>> {
   const address = clientAddressOf(exchange.request)
-  const upgradeRefusal = await requireUpgrade(access)
-  if (upgradeRefusal !== undefined) return err(upgradeRefusal)
   const signedIn = await attempt(address)
   if (!signedIn.ok) return err(accountRefusal(signedIn.error))
   const { user, name, groups } = signedIn.value

@@ -15,7 +15,7 @@ import type { AccessControl } from '../../../access/access-control.ts'
 import type { Unconfirmed } from '../../../access/control-table.ts'
 import { findExpiringTokens } from '../../../access/expiring-tokens.ts'
 import { hashPassword } from '../../../access/password-hash.ts'
-import { isRestricted, secretsOf, showToken, type TokenRecord } from '../../../access/token.ts'
+import { secretsOf, showToken, type TokenRecord } from '../../../access/token.ts'
 import type { LastAdministrator, NameTaken, UnknownToken } from '../../../access/token-store.ts'
 import { type ApiRefusal, clusterFailure, conflict, notFound } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
@@ -25,11 +25,10 @@ import { type AccessRouteParts, checkRepositories, checkRole, requireUpgrade } f
 export function tokenRoutes(parts: AccessRouteParts): Route[] {
   const { access } = parts
   const { tokens, lastUse } = access
-  // Older nodes reject a restricted token that has an unknown field, such as `createdBy`.
-  const withCreator = <T extends Token>(token: T, { name }: Principal): T => {
-    if (isRestricted(token) && !access.isKnownByAll('offboarding')) return token
-    return { ...token, createdBy: name }
-  }
+  const withCreator = <T extends Token>(token: T, { name }: Principal): T => ({
+    ...token,
+    createdBy: name,
+  })
   const rotate = async (name: string, principal: Principal, overlapMs?: number) => {
     // A token that rotates itself stays with the same people, so it keeps its creator.
     const adopt = (token: TokenRecord) =>
@@ -60,8 +59,7 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
       const token = { ...fields, expiresMs: lifetimeMs && Date.now() + lifetimeMs }
       const refusal =
         checkRole(token, query['all-groups']) ??
-        (await checkRepositories(parts, token.repositories)) ??
-        (isRestricted(token) ? await requireUpgrade(access) : undefined)
+        (await checkRepositories(parts, token.repositories))
       if (refusal !== undefined) return err(refusal)
       const created = await tokens.create(withCreator(token, principal))
       if (!created.ok) return err(creationRefusal(name, created.error))
@@ -72,10 +70,7 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
     route(keepPassword, async ({ body: { lifetimeMs, password, ...fields }, principal, audit }) => {
       const { name, userName } = fields
       const token = { ...fields, expiresMs: Date.now() + lifetimeMs }
-      const refusal =
-        checkRole(token) ??
-        (await checkRepositories(parts, token.repositories)) ??
-        (await requireUpgrade(access, 'kept-passwords'))
+      const refusal = checkRole(token) ?? (await checkRepositories(parts, token.repositories))
       if (refusal !== undefined) return err(refusal)
       const existingName = tokens.all.find((each) => each.userName === userName)?.name
       if (existingName !== undefined) {

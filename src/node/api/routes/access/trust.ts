@@ -12,12 +12,7 @@ import { validateTrustRule } from '../../../access/rule-faults.ts'
 import { trustRuleWarning } from '../../../access/trust/open-rules.ts'
 import { badRequest, clusterFailure, conflict, notFound } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
-import {
-  type AccessRouteParts,
-  badRequestIfInvalid,
-  checkRepositories,
-  requireUpgrade,
-} from './checks.ts'
+import { type AccessRouteParts, badRequestIfInvalid, checkRepositories } from './checks.ts'
 
 export function trustRoutes(parts: AccessRouteParts): Route[] {
   const { access } = parts
@@ -35,8 +30,7 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
     route(addTrustRule, async ({ body: rule, query, audit }) => {
       const refusal =
         badRequestIfInvalid(validateTrustRule(rule, query['all-groups'])) ??
-        (await checkRepositories(parts, rule.repositories)) ??
-        (await requireUpgrade(access))
+        (await checkRepositories(parts, rule.repositories))
       if (refusal !== undefined) return err(refusal)
       const added = await access.trust.add(rule)
       if (!added.ok) return err(clusterFailure(added.error, SEE_RULES))
@@ -57,8 +51,6 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
       const job = await access.jobTokens.verifyOidcToken(oidcToken)
       if (!job.ok) return err({ problem: job.error })
       if (job.value === undefined) return err(NOT_AN_OIDC_TOKEN)
-      const upgradeRefusal = await requireUpgrade(access, 'job-token-exchange')
-      if (upgradeRefusal !== undefined) return err(upgradeRefusal)
       const issued = await access.exchangedTokens.issue(job.value.rules, Date.now())
       if (!issued.ok) return err(clusterFailure(issued.error, 'Try again.'))
       await audit(`one-hour token for a job of ${principal.name}`)

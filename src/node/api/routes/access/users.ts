@@ -18,7 +18,6 @@ import { type UserRecord, type UserStore, userIdOf } from '../../../access/users
 import { type ApiRefusal, clusterFailure, conflict, notFound } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
 import { accountRefusal, SEE_USERS } from './account-refusal.ts'
-import { requireUpgrade } from './checks.ts'
 import { revokeWithGrants } from './tokens.ts'
 
 /** Returns the administration routes that apply to both local and identity provider users. */
@@ -134,8 +133,6 @@ async function updateUser(
   rawName: string,
   update: (user: UserRecord) => UserRecord,
 ): Promise<Result<User, ApiRefusal>> {
-  const refusal = await requireUpgrade(access, 'offboarding')
-  if (refusal !== undefined) return err(refusal)
   const name = normalizeUserName(rawName)
   const changed = await access.users.change<never>(name, (user) => ok(user && update(user)))
   if (!changed.ok) return err(clusterFailure(changed.error, SEE_USERS))
