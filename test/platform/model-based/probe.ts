@@ -7,7 +7,7 @@ export const isWrongPassword = (password) => password?.startsWith('wrong') === t
 
 export function cacheOptionsOf(version) {
   if (isBroken(version)) return { maxEntries: 1, defaultTtl: '1s' }
-  return { engine: 'persistent', maxEntries: 1_000 + Number(version) }
+  return { engine: 'persistent', eviction: 'lru', maxEntries: 1_000 + Number(version) }
 }
 
 /** Appends `mark` to the probe's data, and reports the earlier marks. */

@@ -143,7 +143,7 @@ export class Sequence {
     this.#cacheEntries += reports.filter((it) => it.password !== undefined).length
     await this.#platform.expectCache({
       entries: this.#cacheEntries,
-      settings: { eviction: 'none', ...cacheOptionsOf(stable.front.version) },
+      settings: cacheOptionsOf(stable.front.version),
     })
     expect(await this.#platform.canaryShare(), 'the share of the canary').toBe(canary?.percent)
     expect(await this.#platform.stockRoutes(), 'the stock routes').toEqual(this.model.stockRoutes())
