@@ -22,7 +22,6 @@ export const CI = { by: 'ci', releases: 'billing' }
 
 const HOST = { id: 'n1', downMs: 0, memoryBytes: 2 ** 40, javas: [17] }
 const NO_REPORTS = {
-  whyNoReleaseTokens: async () => undefined,
   reports: [],
   ask() {},
   hosts: () => [HOST],
