@@ -94,8 +94,9 @@ const hintsFor = async (guess: string, actor = admin) =>
 
 test('the hints list the files of a version, preview a cleanup, and free the space', async () => {
   await admin.deploy('com.acme:demo:1.0')
-  const [browse] = await hintsFor('asset list com.acme:demo:1.0')
-  expect(await admin.ok(browse)).toContain('demo-1.0.pom')
+  const [hint] = await hintsFor('asset list com.acme:demo:1.0')
+  const listFiles = hint.replace('<group:artifact:version>', 'com.acme:demo:1.0')
+  expect(await admin.ok(listFiles)).toContain('demo-1.0.pom')
   const [cleanup] = await hintsFor('cleanup-policy create --repository releases --older-than 30d')
   expect(await admin.ok(cleanup)).toContain('Nothing was changed')
   await admin.ok('delete com.acme:demo:1.0')

@@ -46,9 +46,17 @@ test('resolve tells a missing file from a missing version', async () => {
   expect(await errorFor('2.0')).toContain('aether versions org.parent:parent')
 })
 
+test.each(['--snapshot-builds-max 2', '--drop-released-snapshots'])(
+  'a repository of releases refuses %s',
+  async (flag) => {
+    expect(await admin.run(`repo add a --type hosted --versions release ${flag}`)).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining('is for SNAPSHOT versions'),
+    })
+  },
+)
+
 test.each([
-  ['a --type hosted --versions release --snapshot-builds-max 2', 'are for SNAPSHOT versions'],
-  ['b --type hosted --versions release --drop-released-snapshots', 'are for SNAPSHOT versions'],
   ['one --type hosted --snapshot-builds-max 1', 'running jobs'],
   ['c --type hosted --quota 10', 'quota 10 is read as bytes'],
 ])('repo add %s gets a warning', async (flags, warning) => {

@@ -79,7 +79,15 @@ async function serve(parts) {
   const answers: (Promise<void> | undefined)[] = []
   const server = createServer((request, response) => {
     const principal = { name: 'anonymous', isAnonymous: true, may: () => true }
-    const exchange = { request, response, principal, requestId: '1', acceptBody() {}, refuse() {} }
+    const exchange = {
+      request,
+      response,
+      principal,
+      clientAddress: '127.0.0.1',
+      requestId: '1',
+      acceptBody() {},
+      refuse() {},
+    }
     answers.push(http.handle(exchange))
   })
   server.listen(0, '127.0.0.1')

@@ -86,7 +86,8 @@ async function openWorld() {
       const taken = options.isScheduled ? [] : surplusIn(model, snapshotBuildsMax, excluded)
       const preview = unwrap(await runCleanup(rules, { ...options, isDryRun: true }))
       await check()
-      expect(unwrap(await runCleanup(rules, options))).toEqual(preview)
+      // Only a preview says why versions stay.
+      expect(unwrap(await runCleanup(rules, options))).toEqual({ ...preview, kept: [] })
       expect([preview.versions, preview.surplus?.builds ?? 0]).toEqual([0, taken.length])
       model.stored = model.stored.filter((it) => !taken.includes(it))
       if (taken.length === 0) return
