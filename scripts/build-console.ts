@@ -27,8 +27,12 @@ export async function buildConsole(root: string, { entry = SCRIPT, isDevelopment
     metafile: true,
     format: 'esm',
     target: BROWSERS,
-    // Browsers have their own tables of encodings.
-    alias: { '@exodus/bytes/encoding-lite.js': '@exodus/bytes/encoding-browser.js' },
+    alias: {
+      // Browsers have their own tables of encodings.
+      '@exodus/bytes/encoding-lite.js': '@exodus/bytes/encoding-browser.js',
+      // The package is CommonJS, so its unused writer would be bundled too.
+      'dot-properties': 'dot-properties/lib/parse.js',
+    },
     // Repeated from tsconfig.json, which esbuild ignores when Aether is installed in node_modules.
     jsx: 'automatic',
     jsxImportSource: 'preact',

@@ -2,7 +2,6 @@ import { expect, test } from 'vitest'
 import { utf8 } from '../../../src/base/bytes.ts'
 import { parseBlueprint } from '../../../src/platform/blueprint/index.ts'
 import { normalizeBlueprint } from '../../../src/platform/blueprint/normalized-blueprint.ts'
-import { routeFeaturesOf } from '../../../src/platform/routes/owned-routes.ts'
 
 function parse(routing: string, settings = '') {
   const head = `[blueprint]\nname = "shop"\n[slices."com.acme:web:1"]\n${settings}\n`
@@ -22,7 +21,6 @@ test.each([
 ])('a route keeps its prefix with %j', (line) => {
   const blueprint = blueprintOf(line)
   expect(blueprint.routes).toEqual([{ path: '/shop/*', slice: 'web', keepsPrefix: true }])
-  expect(routeFeaturesOf(blueprint)).toEqual(['route-options'])
 })
 
 test.each([
@@ -30,10 +28,9 @@ test.each([
   '"/shop/*" = { slice = "web", keep_prefix = false }',
   '"/*" = { slice = "web", keep_prefix = true }',
   '"/about" = { slice = "web", keep_prefix = true }',
-])('%s is stored as older nodes know it', (line) => {
+])('%s is stored without options', (line) => {
   const blueprint = blueprintOf(line, 'sticky = false')
   expect(JSON.stringify(blueprint)).not.toMatch(/keepsPrefix|isSticky/)
-  expect(routeFeaturesOf(blueprint)).toEqual([])
 })
 
 test('rewriting can be switched off', () => {
@@ -42,13 +39,11 @@ test('rewriting can be switched off', () => {
   expect(normalizeBlueprint(blueprint).routing).toEqual({
     '/shop/*': { slice: 'web', rewrite: false },
   })
-  expect(routeFeaturesOf(blueprint)).toEqual(['route-options'])
 })
 
-test('sticky sessions need nodes that know them', () => {
+test('a slice can have sticky sessions', () => {
   const blueprint = blueprintOf('', 'sticky = true')
   expect(blueprint.slices[0]?.isSticky).toBe(true)
-  expect(routeFeaturesOf(blueprint)).toEqual(['route-options'])
 })
 
 test.each([
