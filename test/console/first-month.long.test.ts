@@ -154,9 +154,9 @@ test('a rotation shows the new secret', async () => {
 
 test('Home names a token that expires, whose rotation can keep the old secret', async () => {
   const weekly = await admin.createToken('weekly --role read --expires 7d')
-  const laptop = await dana.createToken('laptop --expires 7d')
-  for (const each of [weekly, laptop]) await each.get('/api/v1/me')
-  await see(await open('/', laptop), 'the token laptop expires in')
+  const travel = await dana.createToken('travel --expires 7d')
+  for (const each of [weekly, travel]) await each.get('/api/v1/me')
+  await see(await open('/', travel), 'the token travel expires in')
   const home = await open('/')
   await see(home, 'the token weekly expires in')
   await checkPage(home, 'home-expiring-token')

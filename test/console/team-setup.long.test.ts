@@ -151,8 +151,8 @@ test.skipIf(isSkipped)(
     )
     expect(await admin.status('releases/com/example/shop/1.0/shop-1.0.jar')).toBe(200)
 
+    // Central's URL is that of a mirror, which may serve private artifacts too.
     expect(JSON.parse((await admin.get('/api/v1/grants')).text).grants).toEqual([
-      { subject: 'authenticated', action: 'read', repository: 'central' },
       { subject: 'group:developers', action: 'deploy' },
     ])
     for (const page of [lead, ann]) {
