@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { Problem } from '../../slice/index.ts'
+import type { Exchange, Problem } from '../../slice/index.ts'
 
 /**
  * Time and size limits for discarding the body of a rejected request before the connection is
@@ -75,6 +75,21 @@ export function refuseAndClose(
   ]
   socket.write(`${head.join('\r\n')}\r\n\r\n${method === 'HEAD' ? '' : body}`)
   socket.destroySoon()
+}
+
+/**
+ * Reads and drops a request's body before a refusal that clients repeat. Maven 3.8 sends the body
+ * even without `100 Continue`, and a load balancer would take it for the next request.
+ */
+export async function discardBody(
+  exchange: Pick<Exchange, 'request' | 'acceptBody'>,
+): Promise<void> {
+  const { request } = exchange
+  if (request.destroyed || !expectsBody(request)) return
+  exchange.acceptBody()
+  await new Promise<void>((done) =>
+    drain(request, { ms: LINGER_MS, bytes: LINGER_BYTES_MAX }, done),
+  )
 }
 
 function bodyOf(problem: Problem, requestId: string): Buffer {

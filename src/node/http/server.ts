@@ -20,7 +20,7 @@ import { isServedIsolated, type LeaseGate, needsNoLease, notCurrent } from './le
 import { bind, countAgainst, createListener } from './listener.ts'
 import { Mounts, SliceMounts } from './mounts.ts'
 import { routedTarget } from './path-prefix.ts'
-import { RETRY_SOON } from './refusal.ts'
+import { discardBody, RETRY_SOON } from './refusal.ts'
 import {
   isForConsole,
   isFrameUpgrade,
@@ -265,6 +265,7 @@ export class HttpServer {
       needsNoLease(path, this.#principalOf(request, false)) ||
       (await gate.lease.renewed()) ||
       isServedIsolated(gate, request.method, path)
+    if (!isServed) await discardBody(exchange)
     if (response.destroyed) return
     if (isServed) this.#authenticate(exchange, path, false)
     else exchange.refuse(notCurrent(path), RETRY_SOON)
