@@ -73,14 +73,14 @@ test('the links of services are encrypted, and follow a new secret', async () =>
   await expectServed()
   await expect.poll(status, SLOW).toContain('links: 24 up, all encrypted')
 
-  const [{ id, node }] = await site.healthy('shop')
+  const [{ node }] = await site.healthy('shop')
   const at = NODES.find((it) => it !== node)
   site.arena.node(node).pause()
   const shown = async (...args: string[]) => (await site.run([...args, 'shop'], { at })).stdout
   await expect
     .poll(() => shown('blueprint', 'status'), SLOW)
     .toMatch(/UNKNOWN .* is not responding/)
-  expect(await shown('logs')).toMatch(new RegExp(`${id} -- .*missing.*${node}`))
+  expect(await shown('logs')).toMatch(new RegExp(`shop -- No response from.*${node}`))
   site.arena.node(node).resume()
 }, 600_000)
 
