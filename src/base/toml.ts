@@ -90,7 +90,7 @@ export function formatToml(table: Readonly<Record<string, unknown>>): string {
 
 /** Hints for the usual causes of an error, by the faulty line or the library's message. */
 const HINTS = [
-  [/[“”„‟‘’‚‛]/, ': replace the typographic quotes with straight ones'],
+  [/[\u2018-\u201f]/, ': replace the typographic quotes with straight ones'],
   [/[^\S\n\t ]|\u200b/, ': replace the non-breaking or invisible space with an ordinary one'],
   [/[=,[]\s*(?:True|False|TRUE|FALSE)\b/, ': write true and false in lowercase'],
   [/invalid value$/, ': put text in quotes'],
