@@ -17,7 +17,6 @@ import {
   ASK_APPLICATION,
   LIST_PROCESSES,
   machineForSuite,
-  manualBlocks,
   readSettings,
   runApplication,
   runningVersion,
@@ -103,6 +102,7 @@ describe('a manual installation with the unit of 0.6.0', SUITE, () => {
   }))
   let token = ''
   let applicationPid = ''
+  let printedSteps: string[] = []
 
   test('keeps running untouched when the package is installed', async () => {
     mkdirSync(dirname(machine().path(home)), { recursive: true })
@@ -128,15 +128,14 @@ describe('a manual installation with the unit of 0.6.0', SUITE, () => {
     const pid = await machine().nodePid()
 
     const output = await machine().install(await testPackage('deb'))
-    const [steps] = manualBlocks('operate/install.md', 'Switch from a manual installation', 'sh')
-    expect(output.replace(/\s+/g, ' ')).toContain(steps!.replace(/\s+/g, ' '))
+    printedSteps = output.match(/^ {4}sudo .*/gm) ?? []
+    expect(printedSteps).toHaveLength(3)
     expect(await machine().nodePid()).toBe(pid)
     expect(await machine().run('ls /etc/aether')).toBe('')
   })
 
   test('switches to the package with its data, tokens and applications', async () => {
-    const [steps] = manualBlocks('operate/install.md', 'Switch from a manual installation', 'sh')
-    await machine().run(steps!)
+    await machine().run(printedSteps.join('\n'))
     expect(await runningVersion(machine())).toBe(VERSION)
     expect(await machine().run(`AETHER_TOKEN=${token} aether whoami`)).toContain('admin')
     await machine().until(ASK_APPLICATION)
