@@ -21,6 +21,12 @@ const IDLE_CPU_MS_PER_CHECK = CHECK_INTERVAL_MS / 20
 const IDLE_CHECKS_MIN = 6
 
 /**
+ * Time after an upload in which no full collection runs, since the build may be testing its next
+ * module. The collection discards compiled code, and with it costs as much as ten modules.
+ */
+const BUILD_PAUSE_MS_MAX = 2 * 60_000
+
+/**
  * Idle checks between two `malloc` trims. The trim is repeated because V8 frees old buffers at
  * unpredictable times.
  */
@@ -44,14 +50,14 @@ const BYTES_AT_START = 40 * 1_024 ** 2
 /** Growth of the heap and buffers above which an idle process runs a full collection. */
 const GROWTH_BYTES_MAX = 8 * 1_024 ** 2
 
-let hasUploads = false
+let uploadMs = -Infinity
 
 /**
  * Records that the process is not idle. A build that deploys each module as it finishes costs little
  * CPU time, but a full collection would hold up its next upload.
  */
 export function noteUpload(): void {
-  hasUploads = true
+  uploadMs = performance.now()
 }
 
 /**
@@ -71,13 +77,14 @@ export function releaseMemoryWhenIdle({ isHeapSmall } = { isHeapSmall: false }):
   setInterval(() => {
     const { user, system } = process.threadCpuUsage()
     const cpuMs = (user + system) / 1_000
-    const isIdle = !hasUploads && cpuMs - cpuMsBefore < IDLE_CPU_MS_PER_CHECK
-    hasUploads = false
+    const sinceUploadMs = performance.now() - uploadMs
+    const isIdle = sinceUploadMs > CHECK_INTERVAL_MS && cpuMs - cpuMsBefore < IDLE_CPU_MS_PER_CHECK
     idleChecks = isIdle ? idleChecks + 1 : 0
     cpuMsBefore = cpuMs
     if (isHeapSmall) limitHeapGrowth()
     if (idleChecks < IDLE_CHECKS_MIN) return
-    if (isHeapSmall && heapAndBufferBytes() > bytesAtRest + GROWTH_BYTES_MAX) {
+    const mayCollect = isHeapSmall && sinceUploadMs > BUILD_PAUSE_MS_MAX
+    if (mayCollect && heapAndBufferBytes() > bytesAtRest + GROWTH_BYTES_MAX) {
       runCollector('major', 'last-resort')
       bytesAtRest = heapAndBufferBytes()
     }

@@ -39,7 +39,7 @@ test('an idle process with a small heap gives back what its old objects took', a
   expect(busyBytes).toBeGreaterThan(60e6)
 }, 30_000)
 
-test('a process that receives uploads is not idle, however little they cost', async () => {
+test('a pause between the modules of a build causes no full collection', async () => {
   const fullCount = await printedBy(`
     const { NODE_PERFORMANCE_GC_FLAGS_ALL_AVAILABLE_GARBAGE: LAST_RESORT } = perf_hooks.constants
     let fullCount = 0
@@ -48,10 +48,8 @@ test('a process that receives uploads is not idle, however little they cost', as
     }).observe({ type: 'gc' })
     globalThis.kept = Array.from({ length: 2_000_000 }, (_, at) => ({ at }))
     collector.releaseMemoryWhenIdle({ isHeapSmall: true })
-    for (let module = 0; module < 5; module++) {
-      collector.noteUpload()
-      await new Promise((resolve) => setTimeout(resolve, 4_000))
-    }
+    collector.noteUpload()
+    await new Promise((resolve) => setTimeout(resolve, 22_000))
     console.log(fullCount)`)
   expect(fullCount).toBe(0)
 }, 30_000)
