@@ -93,7 +93,10 @@ export const slice = defineSlice({
     ...catalogMethods(catalog),
     ...advisoryMethods(core, () => advisories().updates),
     ...contentsMethods(catalog, core, () => advisories().contents),
-    dependencyTreeMethod(() => ({ ...core(), space: catalog().search.space })),
+    dependencyTreeMethod(() => {
+      const { search, checksums } = catalog()
+      return { ...core(), space: search.space, checksums }
+    }),
     fileLookupMethod(core),
     fileBatchMethod(core),
     ...findingMethods(() => advisories().findings),

@@ -46,6 +46,7 @@ export function advisoriesFeature(parts: Parts, catalog: ArtifactCatalog) {
     pace: parts.pace,
     log: parts.log,
     space: search.space,
+    checksums: catalog.checksums,
     catalog: search.catalog,
     refresh: search.refresh,
     onNewInputs: (key, versions) => catalog.index.updateDependencies(key, versions),

@@ -28,6 +28,7 @@ import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { Archetypes } from './archetypes.ts'
 import { Catalog } from './catalog.ts'
+import { ChecksumPostings } from './checksum-postings.ts'
 import {
   type DetailsParts,
   describeArtifact,
@@ -75,6 +76,7 @@ export class ArtifactCatalog {
   readonly search: SearchParts
   readonly details: DetailsParts
   readonly archetypes: Archetypes
+  readonly checksums: ChecksumPostings
   readonly #parts: CatalogParts
 
   constructor(parts: CatalogParts) {
@@ -111,6 +113,7 @@ export class ArtifactCatalog {
     this.search = { store, facts, reader, space, policy, refresh, catalog, popularity }
     this.details = { store, facts, reader, policy, tickets, hosting }
     this.archetypes = new Archetypes({ search: this.search, reader, sleep })
+    this.checksums = new ChecksumPostings(space)
   }
 
   /** Starts indexing, which continues until `close`. */

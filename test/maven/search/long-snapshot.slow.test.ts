@@ -10,6 +10,7 @@ import { StoredLibraries } from '../../../src/maven/advisories/contents/stored-l
 import { parseLayout } from '../../../src/maven/model/layout.ts'
 import { JarReader } from '../../../src/maven/read/jar/stored-jar.ts'
 import { readVersion } from '../../../src/maven/read/stored-versions.ts'
+import { ChecksumPostings } from '../../../src/maven/search/checksum-postings.ts'
 import {
   bucketOf,
   checksumTerm,
@@ -58,7 +59,8 @@ async function openIndex() {
       ...parts,
       index: new ContentsStore(target),
       inventories: new Inventories(store, { ...UNPACKERS, pause }),
-      libraries: () => new StoredLibraries(parts),
+      libraries: () =>
+        new StoredLibraries({ ...parts, checksums: new ChecksumPostings(parts.space) }),
       pause,
       onMissing: () => {},
     }

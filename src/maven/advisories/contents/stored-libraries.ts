@@ -24,7 +24,7 @@ import {
   type VersionFile,
 } from '../../read/stored-versions.ts'
 import type { Member } from '../../repositories/repository.ts'
-import { checksumTerm, scanPostings } from '../../search/index-store.ts'
+import type { ChecksumPostings } from '../../search/checksum-postings.ts'
 import { readLongSnapshot } from '../../search/newest-files.ts'
 import { hasChecksum } from '../../search/search.ts'
 import type { FactSource } from '../../store/facts.ts'
@@ -34,7 +34,11 @@ import type { ArtifactStore } from '../../store/store.ts'
 import { type AnalysisInput, joinPlaces, mayRead } from './analysis.ts'
 import { isSameArtifact } from './names.ts'
 
-export type LibraryParts = ResolverParts & { readonly space: MapSpace; readonly facts: FactSource }
+export type LibraryParts = ResolverParts & {
+  readonly space: MapSpace
+  readonly facts: FactSource
+  readonly checksums: ChecksumPostings
+}
 
 export type LibraryView = {
   /** The repository or stage of the version that is analysed. */
@@ -62,7 +66,6 @@ const SYSTEM = systemPropertiesOf(17, 'linux', 'x64')
  */
 const COPIES_PER_ARTIFACT_MAX = 8
 const COPIES_SOFT_MAX = 64
-const POSTINGS_MAX = 10_000
 
 /** Entries per cache, enough for the versions and checksums of several large applications. */
 const CACHE_ENTRIES_MAX = 5_000
@@ -86,6 +89,7 @@ export class StoredLibraries implements PomSource {
   })
   /** Place of each requested POM, by its coordinates. The value is undefined for a missing POM. */
   readonly #places = new Map<string, string | undefined>()
+  #checksumsCaughtUp: Promise<void> | undefined
 
   constructor(parts: LibraryParts, { origin, caller }: LibraryView = {}) {
     this.#parts = parts
@@ -218,13 +222,11 @@ export class StoredLibraries implements PomSource {
   }
 
   async #findCopies(hex: string): Promise<readonly StoredCopy[]> {
-    const { store, space } = this.#parts
+    const { store, checksums } = this.#parts
+    this.#checksumsCaughtUp ??= checksums.catchUp()
+    await this.#checksumsCaughtUp
     const copies: StoredCopy[] = []
-    let postingCount = 0
-    for await (const found of scanPostings(space, `${checksumTerm(hex)}:`)) {
-      postingCount += 1
-      if (postingCount > POSTINGS_MAX) break
-      const posting = orThrow(found)
+    for (const posting of await checksums.of(hex)) {
       const { repository, detail: version } = posting
       const ids = idsOf(posting.artifactDirectory)
       const isFromUpstream = this.isFromUpstream(posting)
@@ -234,9 +236,11 @@ export class StoredLibraries implements PomSource {
       if (sameArtifact.length >= COPIES_PER_ARTIFACT_MAX) continue
       if (copies.length >= COPIES_SOFT_MAX && !isFromUpstream) continue
       const isCopy = (file: VersionFile) => hasChecksum(file, hex)
+      const readAll = () =>
+        readCachedRelease(this.#parts, posting, version) ?? readVersion(store, posting, version)
       const file =
         (await this.#newestIfLong(posting, version))?.find(isCopy) ??
-        orThrow(await readVersion(store, posting, version)).find(isCopy)
+        orThrow(await readAll()).find(isCopy)
       if (file === undefined) continue
       copies.push({ ...ids, version, repository, places: this.placeOf(file), isFromUpstream })
     }

@@ -11,6 +11,7 @@ import { updateContents } from '../../../../src/maven/advisories/contents/conten
 import { DependentVersions } from '../../../../src/maven/advisories/contents/dependent-versions.ts'
 import { Inventories } from '../../../../src/maven/advisories/contents/inventories.ts'
 import { StoredLibraries } from '../../../../src/maven/advisories/contents/stored-libraries.ts'
+import { ChecksumPostings } from '../../../../src/maven/search/checksum-postings.ts'
 import { bucketOf } from '../../../../src/maven/search/index-store.ts'
 import { rounds } from '../../../support/fixture/seed.ts'
 import { openRepository } from '../../fixture.ts'
@@ -31,7 +32,8 @@ async function openIndex(pause = async () => {}) {
       serverId: 'a',
       index: new ContentsStore(space),
       inventories: new Inventories(store, { ...UNPACKERS, pause }),
-      libraries: () => new StoredLibraries({ ...opened, space }),
+      libraries: () =>
+        new StoredLibraries({ ...opened, space, checksums: new ChecksumPostings(space) }),
       pause,
       onMissing: () => {},
     }

@@ -10,6 +10,7 @@ import { Inventories } from '../../../../src/maven/advisories/contents/inventori
 import { StoredLibraries } from '../../../../src/maven/advisories/contents/stored-libraries.ts'
 import { buildSubject } from '../../../../src/maven/advisories/contents/version-subject.ts'
 import { formatGav, parseGav } from '../../../../src/maven/model/coordinates.ts'
+import { ChecksumPostings } from '../../../../src/maven/search/checksum-postings.ts'
 import { rounds } from '../../../support/fixture/seed.ts'
 import { openRepository } from '../../fixture.ts'
 import { pomOf, stemOf } from '../../search/on-nodes/fixture.ts'
@@ -118,7 +119,12 @@ const ways = fc.record({
 function freshParts() {
   const { store, map } = repository
 
-  const libraries = new StoredLibraries({ ...repository, space: map.space('index') })
+  const space = map.space('index')
+  const libraries = new StoredLibraries({
+    ...repository,
+    space,
+    checksums: new ChecksumPostings(space),
+  })
   const inventories = new Inventories(store, { ...UNPACKERS, pause: async () => {} })
   return { libraries, inventories }
 }

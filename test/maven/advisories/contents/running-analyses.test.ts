@@ -5,6 +5,7 @@ import { Inventories } from '../../../../src/maven/advisories/contents/inventori
 import { RunningAnalyses } from '../../../../src/maven/advisories/contents/running-analyses.ts'
 import { StoredLibraries } from '../../../../src/maven/advisories/contents/stored-libraries.ts'
 import { formatGav } from '../../../../src/maven/model/coordinates.ts'
+import { ChecksumPostings } from '../../../../src/maven/search/checksum-postings.ts'
 import { openRepository } from '../../fixture.ts'
 import { pomOf, stemOf } from '../../search/on-nodes/fixture.ts'
 import { libraryOf } from './fixture.ts'
@@ -33,7 +34,7 @@ test.each([
   const analyses = new RunningAnalyses({ store, inventories, index: new ContentsStore(space) })
   const { components } = await analyses.of(
     { jar: { artifact, digest, sizeBytes } },
-    new StoredLibraries({ ...repository, space }),
+    new StoredLibraries({ ...repository, space, checksums: new ChecksumPostings(space) }),
   )
 
   const found = components.map((it) => `${it.evidence} ${formatGav(it)}`)

@@ -1,0 +1,65 @@
+import fc from 'fast-check'
+import { expect, test, vi } from 'vitest'
+import { ChecksumPostings } from '../../../src/maven/search/checksum-postings.ts'
+import { bucketOf, checksumTerm, postingKey } from '../../../src/maven/search/index-store.ts'
+import { openRepository } from '../fixture.ts'
+
+const SUMS = ['a', 'b', 'c'].map((digit) => digit.repeat(40))
+
+let requestCount = 0
+
+async function write(space, kind, sum, artifactId) {
+  const key = { repository: 'r', artifactDirectory: `com/acme/${artifactId}` }
+  const sortKey = postingKey(checksumTerm(sum), key, '1.0')
+  const operation = { kind, sortKey, ...(kind === 'put' && { value: new Uint8Array() }) }
+  const requestId = `request-${requestCount++}`
+  const written = await space.write(bucketOf(key.artifactDirectory), [operation], { requestId })
+  expect(written.ok).toBe(true)
+}
+
+test('the postings of a checksum are scanned once, whatever else is indexed', async () => {
+  const space = (await openRepository('any')).map.space('index')
+  const checksums = new ChecksumPostings(space)
+  await write(space, 'put', SUMS[0], 'library')
+  await checksums.catchUp()
+  await checksums.of(SUMS[0])
+  await write(space, 'put', SUMS[1], 'module')
+  const scan = vi.spyOn(space, 'scan')
+  await checksums.catchUp()
+  expect(await checksums.of(SUMS[0])).toMatchObject([{ artifactDirectory: 'com/acme/library' }])
+  expect(scan).not.toHaveBeenCalled()
+})
+
+test('a change is noticed although the replica no longer retains its write', async () => {
+  const space = (await openRepository('any')).map.space('index')
+  const checksums = new ChecksumPostings(space)
+  await checksums.catchUp()
+  expect(await checksums.of(SUMS[0])).toEqual([])
+  await write(space, 'put', SUMS[0], 'library')
+  for (let count = 0; count < 200; count++) await write(space, 'put', SUMS[1], 'library')
+  await checksums.catchUp()
+  expect(await checksums.of(SUMS[0])).toHaveLength(1)
+})
+
+test('after any writes and concurrent lookups, the cache agrees with the index', async () => {
+  const { map } = await openRepository('any')
+  const step = fc.tuple(
+    fc.constantFrom('put', 'delete'),
+    fc.constantFrom(...SUMS),
+    fc.constantFrom('a', 'b', 'c'),
+  )
+  let runCount = 0
+  const agrees = fc.asyncProperty(fc.array(step, { maxLength: 8 }), async (steps) => {
+    const space = map.space(`index-${runCount++}`)
+    const checksums = new ChecksumPostings(space)
+    for (const [kind, sum, artifactId] of steps) {
+      const lookup = checksums.of(sum)
+      await write(space, kind, sum, artifactId)
+      await Promise.all([lookup, checksums.catchUp()])
+      for (const each of SUMS) {
+        expect(await checksums.of(each)).toEqual(await new ChecksumPostings(space).of(each))
+      }
+    }
+  })
+  await fc.assert(agrees, { numRuns: 15 })
+})
