@@ -3,9 +3,10 @@
  * At its usual size, it has 50 modules and a service with 500 versions, all under Spring Boot's
  * parent. It is also measured at ten times that size, except with `--quick`.
  *
- * `--server` chooses among `aether`, `0.10.0` and `nexus`. The default is the first two. `--only`
+ * `--server` chooses among `aether`, `0.11.0` and `nexus`. The default is the first two. `--only`
  * chooses among `modules`, `pages`, `cleanup` and `wanted`; the cleanup covers what the first two
  * have deployed. `--size` sets the factor. All three can be repeated.
+ * Nexus first takes deploys until its rate stops rising, which takes five to ten minutes.
  * Exit code 1 when a bar is missed, 2 when the machine lacks something.
  */
 import { globSync, mkdirSync } from 'node:fs'
@@ -21,12 +22,13 @@ import { BOOT, deployRoot } from './company-data.ts'
 import * as jobs from './company-jobs.ts'
 import { describeMachine } from './machine.ts'
 import { startNexusRepository } from './nexus.ts'
+import { Deploys } from './replay-deploys.ts'
 import { round, table, times, verdict } from './report.ts'
 import { fetchBytes } from './server.ts'
 import { fetchClassPath, LIBRARIES } from './spring-services.ts'
+import { warmUntilSteady } from './warm-up.ts'
 
-/** The last release that resolved the parent for each module. */
-const BASELINE = '0.10.0'
+const BASELINE = '0.11.0'
 const JOBS = {
   modules: jobs.modules,
   pages: jobs.pages,
@@ -35,7 +37,8 @@ const JOBS = {
 }
 
 const MODULE_RATIO_MAX = 2
-const CLEANUP_RATIO_MAX = 0.25
+const NEXUS_RATIO_MAX = 0.5
+const CLEANUP_RATIO_MAX = 1.2
 const PAGE_RATIO_MAX = 2
 const WANTED_RATIO_MAX = 12
 const WANTED_MB_MAX = 400
@@ -117,12 +120,12 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
 
 /** Returns the bars whose figures were measured. */
 function barsOf(results: Record<string, jobs.Figures>) {
-  const [usual = {}, large = {}, old = {}] = ['aether ×1', 'aether ×10', `${BASELINE} ×10`].map(
-    (name) => results[name],
-  )
+  const columns = ['aether ×1', 'aether ×10', `${BASELINE} ×10`, 'nexus ×10']
+  const [usual = {}, large = {}, old = {}, nexus = {}] = columns.map((name) => results[name])
   const { PACED, PACED_ALONE, CLEANUP, WANTED_CPU, WANTED_MEMORY, PAGES, PAGE_VERSIONS } = jobs
   const bars = [
     ['A module, to one without a parent', large[PACED] / large[PACED_ALONE], MODULE_RATIO_MAX],
+    ['A module, to Nexus', large[PACED] / nexus[PACED], NEXUS_RATIO_MAX],
     [`The first cleanup, to ${BASELINE}`, large[CLEANUP] / old[CLEANUP], CLEANUP_RATIO_MAX],
     ...PAGES.map(([title]) => [
       `${title}, to ${PAGE_VERSIONS} versions`,
@@ -162,5 +165,6 @@ async function aetherSite(name: string, size: number, directory: string, upstrea
 
 async function nexusSite(_: string, size: number, directory: string, upstream: Upstream) {
   const server = await startNexusRepository({ upstreamUrl: upstream.url })
+  if (!flags.quick) await warmUntilSteady(new Deploys(server))
   return { server, size, directory, children: 0 }
 }
