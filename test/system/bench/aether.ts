@@ -2,8 +2,10 @@ import { closeSync, openSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
+import { PREVIOUS_RELEASE } from '../../../src/base/previous-release.ts'
 import { newTokenIn } from '../../support/fixture/admin-token.ts'
 import { withoutTokensFor } from '../../support/fixture/environment.ts'
+import { unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { PinnedProcess, SERVER_CORE } from './process.ts'
 import { emptyFiles, type Server, untilReady } from './server.ts'
 
@@ -27,6 +29,12 @@ export type AetherServer = Server & {
 }
 
 export const LAUNCHER = fileURLToPath(new URL('../../../bin/aether.mjs', import.meta.url))
+
+/** Unpacks the previous release into `directory`, and returns its `program`. */
+export function previousProgram(directory: string): string[] {
+  const root = unpackReleasedProgram(PREVIOUS_RELEASE, directory)
+  return [process.execPath, join(root, 'bin/aether.mjs')]
+}
 
 /** Starts a node of this working tree with default settings, but open, on a free port. Resolves when it is ready. */
 export async function startAether(options: AetherOptions): Promise<AetherServer> {

@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- beyond-cache`: 16 clients download the POMs, and then the jars, of 3,000 proxied
  * libraries through `public` with a token. The files take a hundred times the node's memory cache,
- * and come from the page cache, as those of nginx and of 0.7.0 do. Takes six minutes.
+ * and come from the page cache, as those of nginx and of the previous release do. Takes six minutes.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { Agent } from 'node:http'
@@ -63,7 +63,7 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
     }
     for (const [peer, side, bar] of [
       ['nginx', nginx, BARS[kind]],
-      ['0.7.0', released, 1],
+      ['the previous release', released, 0.95],
     ] as const) {
       const pairs = await alternate(PAIRS, measureOn(node), measureOn(side))
       const ratio = spreadOf(pairs.map(({ ours, theirs }) => ours / theirs))

@@ -7,6 +7,7 @@
  * - `far`: Maven with Central at a distance, directly and through a new node with five proxies.
  * - `gradle`: Gradle with nginx and with the warm node.
  * - `prefetch`, `gradle-prefetch`: a build through that new node, with `prefetch` off and on.
+ * - `released`: Maven through that new node, of the previous release and of this one.
  *
  * `--nexus` adds a warm Nexus to `near` and `gradle`, and an empty one to `far`.
  * `--maven <version>` selects another Maven, and `--project` its project: `quarkus` or a directory.
@@ -15,8 +16,9 @@
 import { existsSync, mkdtempSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { PREVIOUS_RELEASE } from '../../../src/base/previous-release.ts'
 import { Maven } from '../clients/maven.ts'
-import { startAether } from './aether.ts'
+import { previousProgram, startAether } from './aether.ts'
 import { FLAGS, type Outcome, type Running, runBench, unknownName } from './bench.ts'
 import { atDistance } from './builds-distance.ts'
 import { Project, type Tool } from './builds-project.ts'
@@ -89,6 +91,7 @@ const PARTS: Readonly<Record<string, (site: Site) => Case[] | Promise<Case[]>>> 
   ],
   gradle: (site) => site.servers.map((server) => near(site, 'Gradle', server)),
   prefetch: (site) => ['off', 'on'].map((mode) => throughEmptyProxy(site, 'Maven', mode)),
+  released: (site) => [throughPreviousRelease(site), throughEmptyProxy(site, 'Maven')],
   'gradle-prefetch': (site) => ['off', 'on'].map((mode) => throughEmptyProxy(site, 'Gradle', mode)),
 }
 
@@ -167,6 +170,7 @@ function startProxy(
   upstreamOrigin: string,
   vendors = [],
   centralSettings = {},
+  program?: readonly string[],
 ): Promise<Contender> {
   const directory = mkdtempSync(join(scratch, 'aether-'))
   const vendorUrls = vendors.map((name) => `${upstreamOrigin}/repository/releases/${name}`)
@@ -177,7 +181,7 @@ function startProxy(
     centralSettings,
   )
   const nodeFlags = flags['node-flag']
-  return startAether({ directory, core: 'any', flags: ['--config', settings], nodeFlags })
+  return startAether({ directory, core: 'any', flags: ['--config', settings], nodeFlags, program })
 }
 
 function near({ project }: Site, tool: Tool, server: Contender): Case {
@@ -199,6 +203,18 @@ function throughEmptyProxy({ scratch, project, farOrigin }: Site, tool: Tool, pr
     async build() {
       const proxy = await startProxy(scratch, farOrigin, VENDORS, { prefetch })
       return timeBuild(project, tool, proxy).finally(() => proxy.stop())
+    },
+  }
+}
+
+function throughPreviousRelease({ scratch, project, farOrigin }: Site): Case {
+  const program = previousProgram(mkdtempSync(join(scratch, 'released-')))
+  return {
+    title: `Maven, five empty proxies of ${PREVIOUS_RELEASE}`,
+    tool: 'Maven',
+    async build() {
+      const proxy = await startProxy(scratch, farOrigin, VENDORS, {}, program)
+      return timeBuild(project, 'Maven', proxy).finally(() => proxy.stop())
     },
   }
 }

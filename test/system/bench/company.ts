@@ -12,6 +12,7 @@
 import { globSync, mkdirSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { parseArgs } from 'node:util'
+import { PREVIOUS_RELEASE } from '../../../src/base/previous-release.ts'
 import { savedToken } from '../../../src/cli/session/kept-tokens.ts'
 import { run } from '../../maven/compare/fixture.ts'
 import { unpackReleasedProgram } from '../../support/fixture/released.ts'
@@ -28,7 +29,7 @@ import { fetchBytes } from './server.ts'
 import { fetchClassPath, LIBRARIES } from './spring-services.ts'
 import { warmUntilSteady } from './warm-up.ts'
 
-const BASELINE = '0.11.0'
+const BASELINE = PREVIOUS_RELEASE
 const JOBS = {
   modules: jobs.modules,
   pages: jobs.pages,

@@ -10,8 +10,12 @@ const JAR_BYTES = 20_000
 /** Each build deploys the versions of this many modules in turn. */
 const MODULES = 16
 
+let loadCount = 0
+
 export class Deploys {
   readonly #side: Side
+  /** Several loads may deploy to one server. */
+  readonly #prefix = `app${loadCount++}`
   readonly #versions = new Map<string, string[]>()
 
   constructor(side: Side) {
@@ -27,7 +31,7 @@ export class Deploys {
     let count = 0
     const build = async (_, number: number) => {
       for (let turn = 0; performance.now() < endMs; turn++) {
-        await this.#deploy(client, `app${number}-${turn % MODULES}`)
+        await this.#deploy(client, `${this.#prefix}-${number}-${turn % MODULES}`)
         count += 1
       }
     }

@@ -7,8 +7,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { affected, exportOf, record } from '../../maven/advisories/osv/osv.ts'
 import { ClusterFixture } from '../../support/fixture/cluster.ts'
-import { unpackReleasedProgram } from '../../support/fixture/released.ts'
-import { LAUNCHER, startAether } from './aether.ts'
+import { LAUNCHER, previousProgram, startAether } from './aether.ts'
 import type { Running } from './bench.ts'
 import { cpuMsOf } from './process.ts'
 import type { Recorded } from './replay-requests.ts'
@@ -45,15 +44,11 @@ export async function startNode(name: string, setting: Setting, variant: Variant
     cacheBytesMax: variant.cacheBytesMax,
     nodeFlags,
     flags: ['--config', settings],
-    program: variant.isReleased ? releasedProgram(directory) : undefined,
+    program: variant.isReleased ? previousProgram(directory) : undefined,
   })
   setting.running.push({ close: node.stop })
   const token = await setUp(commandFor(node.origin, node.adminToken()), setting, variant)
   return { ...node, name, token }
-}
-
-function releasedProgram(directory: string): string[] {
-  return [process.execPath, join(unpackReleasedProgram('0.7.0', directory), 'bin/aether.mjs')]
 }
 
 /** One of three nodes gets all requests. The processor time is that of all three. */

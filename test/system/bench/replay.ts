@@ -6,6 +6,7 @@
 import { globSync, mkdirSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { PREVIOUS_RELEASE } from '../../../src/base/previous-release.ts'
 import { freePort } from '../../support/fixture/port.ts'
 import { alternate, FLAGS, type Outcome, type Running, runBench, unknownName } from './bench.ts'
 import { describeMachine } from './machine.ts'
@@ -67,7 +68,20 @@ const COMPARISONS = [
     bar: 0.4,
     requests: MANY_BUILDS,
   },
-  { name: 'released', title: 'against 0.7.0', ours: 'one', peer: 'released', bar: 1 },
+  {
+    name: 'released',
+    title: `against ${PREVIOUS_RELEASE}`,
+    ours: 'one',
+    peer: 'released',
+    bar: 0.95,
+  },
+  {
+    name: 'released-deploy',
+    title: `deploys, against ${PREVIOUS_RELEASE}`,
+    ours: 'one',
+    peer: 'released',
+    bar: 0.95,
+  },
   { name: 'nexus', title: 'against Nexus', ours: 'one', peer: 'nexus' },
   {
     name: 'nexus-small',
@@ -155,7 +169,7 @@ async function prepareSides(scratch: string, running: Running) {
 }
 
 function loadOf(comparison: string, requests, side: Side): Load {
-  if (comparison === 'deploy') return new Deploys(side)
+  if (comparison.endsWith('deploy')) return new Deploys(side)
   return new Replay(`${side.origin}/repository/public`, requests, side.token)
 }
 
