@@ -18,6 +18,7 @@ import { RUNTIME_DIRECTORY } from './access/local-access.ts'
 import { type AdminTokenFiles, AdminTokenKeeper } from './admin-token.ts'
 import { httpsAddressOf } from './config/automatic-https.ts'
 import { type Config, readConfig } from './config/config.ts'
+import { containsData } from './config/data-directory.ts'
 import { createDefaultKey } from './config/default-key.ts'
 import type { Flags } from './config/given.ts'
 import { prepareFirstStart } from './config/package-defaults.ts'
@@ -219,7 +220,10 @@ async function check(
       ? `the settings in ${path}, and the files that they refer to, are valid`
       : 'the settings and the files that they refer to are valid. The settings come from defaults, options and environment variables ' +
         `(no configuration file was found at ${path})`
-    stdout.write(`${json ? JSON.stringify({ ...identityOf(config), steps }) : message}\n`)
+    const noData = containsData(config.data)
+      ? ''
+      : `\n${resolve(config.data)} has no data yet, so no upgrade steps were checked`
+    stdout.write(`${json ? JSON.stringify({ ...identityOf(config), steps }) : message + noData}\n`)
     return 0
   } catch (cause) {
     stderr.write(`aether: ${explain(cause)}\n`)

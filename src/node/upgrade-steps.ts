@@ -102,8 +102,9 @@ function releaseTokenStep(config: Config, control: StoredControl | undefined): s
   const reason = hasReleaseRole && !config.trustReleaseTokens && reasonForNoUsers(config.data)
   if (!reason) return undefined
   return (
-    `this node cannot isolate applications (${reason}), so release tokens cannot apply blueprints in this version. ` +
-    'Use the Linux package. Or, to accept that they can become administrators, set trust_release_tokens = true in aether.toml'
+    `this node cannot isolate applications (${reason}), so release tokens can no longer apply blueprints. ` +
+    'If the Linux package or systemd units of this version are not installed yet, install them, and check again. ' +
+    'Or, to accept that release tokens can become administrators, set trust_release_tokens = true in aether.toml'
   )
 }
 

@@ -36,6 +36,7 @@ test('a node without peers may get an id and a secret', () => {
 
 test.each([
   ['', 0, 'aether.toml, and the files that they refer to, are valid'],
+  ['', 0, 'data has no data yet, so no upgrade steps were checked'],
   ['tls_certificate = "absent.pem"\ntls_key = "absent.pem"', 1, 'absent.pem'],
   ['[routing]\nprot = 1', 2, 'prot'],
 ])('aether start --check with the settings %j exits with %d', (settings, status, words) => {
