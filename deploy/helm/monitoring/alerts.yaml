@@ -18,7 +18,7 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} reaches too few voters, and rejects deploys."
+          summary: "{{ $labels.instance }} reaches too few voters, and returns 503 to builds."
           runbook_url: docs/operate/alerts.md#aethernoquorum
 
       - alert: AetherMemberDown
