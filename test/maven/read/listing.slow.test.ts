@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { SCAN_LIMIT_MAX } from '../../../src/base/port.ts'
+import { parseLayout } from '../../../src/maven/model/layout.ts'
 import { listDirectory } from '../../../src/maven/read/listing.ts'
 import { openRepository } from '../fixture.ts'
 
@@ -66,7 +67,9 @@ test('reads little of the builds of a SNAPSHOT, and dates it by its last', async
   pass(24 * 60)
   await deploy(1, 601)
   const list = async () => (await listDirectory(parts, repository, 'g/app', READER)).value
-  await list()
+  // Fill the caches that builds fill, but not that of the listing.
+  await parts.reader.metadata(repository, parseLayout('g/app/maven-metadata.xml'))
+  await parts.facts.recent(repository.name, 'g/app', '1-SNAPSHOT')
   const scan = store.artifacts.scan.bind(store.artifacts)
   let entries = 0
   store.artifacts.scan = async (...range) => {
