@@ -325,12 +325,24 @@ const CLOSING = new Map([
  * and defaults to UTF-8. Invalid bytes become replacement characters.
  */
 export function decodeXml(bytes: Uint8Array): string {
-  return decodeUserText(bytes, sniffEncoding(bytes, { xml: true }))
+  return decodeUserText(bytes, encodingOf(bytes))
 }
 
 /** Creates a streaming decoder for a document that begins with these bytes. */
 export function xmlDecoder(bytes: Uint8Array): TextDecoder {
-  return new TextDecoder(sniffEncoding(bytes, { xml: true }))
+  return new TextDecoder(encodingOf(bytes))
+}
+
+/** Bytes searched for the encoding. The XML declaration comes first, and is much shorter. */
+const DECLARATION_BYTES_MAX = 200
+
+/** Also accepts Java's spellings, such as `ISO8859_15`, `EUC_JP` and `MS949`. */
+function encodingOf(bytes: Uint8Array): string {
+  const start = String.fromCharCode(...bytes.subarray(0, DECLARATION_BYTES_MAX))
+  const [, name = ''] = /^<\?xml[^>]*\sencoding\s*=\s*["']([\w-]+)/.exec(start) ?? []
+  const label = name.replaceAll('_', '-').replace(/^(ms|cp)(?=\d)/i, 'windows-')
+  const standard = sniffEncoding(bytes, { xml: true, defaultEncoding: '' })
+  return standard || sniffEncoding(bytes, { xml: true, transportLayerEncodingLabel: label })
 }
 
 /** Maven cannot read a document that declares UTF-16 in single bytes, as .NET often writes it. */

@@ -44,8 +44,13 @@ describe('parseXml', () => {
     ['Cp1250', '\u0158eka', '\xd8eka'],
     ['KOI8-R', '\u0434\u0430', '\xc4\xc1'],
     ['Shift_JIS', '\u65e5\u672c', '\x93\xfa\x96\x7b'],
-    // Of these only ASCII is known: a name of Java's, a code page of DOS, and invalid UTF-8.
-    ['ISO8859_15', '5 \ufffd', '5 \xa4'],
+    ['ISO8859_15', '5 \u20ac', '5 \xa4'],
+    ['ISO_8859_2', '\u0158eka', '\xd8eka'],
+    ['KOI8_R', '\u0434\u0430', '\xc4\xc1'],
+    ['EUC_JP', '\u65e5\u672c', '\xc6\xfc\xcb\xdc'],
+    ['MS932', '\u65e5\u672c', '\x93\xfa\x96\x7b'],
+    ['MS949', '\ud55c', '\xc7\xd1'],
+    // Of these only ASCII is known: a code page of DOS, and invalid UTF-8.
     ['IBM850', 'Gr\ufffd\ufffde', 'Gr\x81\xe1e'],
     ['UTF-8', 'Gr\ufffd\ufffde', 'Gr\xfc\xdfe'],
   ])('reads %s where it is declared', (encoding, expected, written) => {
