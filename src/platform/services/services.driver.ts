@@ -395,8 +395,7 @@ export class Services {
     if (!min.ok) return err(unavailable(min.error.reason))
     if (min.value !== undefined && catalog.compare(version, min.value) < 0) {
       const detail = `${name} has settings that versions older than ${min.value} would ignore`
-      const next =
-        'Remove these settings first. To find them, see aether block list and aether repo list.'
+      const next = 'Remove these settings first. To find them: aether config export'
       return err({ kind: 'conflict', detail, next })
     }
     const loaded = await catalog.load(name, version)
