@@ -84,9 +84,11 @@ test('a directory that cannot be copied keeps its previous copy, and is reported
   await source.ok(`backup create ${backup}`)
   fs.writeFileSync(join(directory, 'orders'), 'second')
   fs.renameSync(directory, `${directory}-away`)
+  const metrics = async () => (await fetch(`${source.server.url}/metrics`)).text()
   const omission = /the changes since 20\S+ to the data directory shop.db.1 on \S+: it is missing/
   expect((await source.ok(`backup create ${backup}`)).stdout).toMatch(omission)
   expect((await source.run('doctor')).stdout).toMatch(omission)
+  expect(await metrics()).toContain('\naether_backup_omissions 1')
   const target = await restore(backup)
   await untilHealthy(target)
   expect(fs.readFileSync(dataOf(target, 'shop.db.1', 'orders'), 'utf8')).toBe('first')
@@ -94,6 +96,7 @@ test('a directory that cannot be copied keeps its previous copy, and is reported
   fs.renameSync(`${directory}-away`, directory)
   await source.ok(`backup create ${backup}`)
   expect((await source.run('doctor')).stdout).not.toMatch(omission)
+  expect(await metrics()).toContain('\naether_backup_omissions 0')
 
   const [{ pid }] = (await statusOf(source)).instances
   await source.apply(

@@ -135,6 +135,14 @@ groups:
           summary: "A backup by {{ $labels.instance }} failed or skipped damaged files."
           runbook_url: docs/operate/alerts.md#aetherbackupfailing
 
+      - alert: AetherBackupIncomplete
+        expr: max without (instance, pod) (aether_backup_omissions) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The latest backup could not copy a data directory or a persistent cache."
+          runbook_url: docs/operate/alerts.md#aetherbackupincomplete
+
       - alert: AetherBackupPaused
         expr: max without (instance, pod) (aether_backup_paused) == 1
         for: 15m

@@ -9,7 +9,7 @@ import { sleep } from '../../base/system-clock.driver.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
 import type { BackupSchedule } from '../config/backup-section.ts'
 import type { BackupParts } from './cluster-access.ts'
-import { BACKUP_KEYS, LAST_BACKUP, ORIGIN } from './control-keys.ts'
+import { BACKUP_KEYS, LAST_BACKUP, OMISSIONS, ORIGIN } from './control-keys.ts'
 import { LastDestination } from './last-destination.ts'
 import type { BackupRequests } from './schedule.ts'
 import { ScheduleFile } from './schedule-file.ts'
@@ -59,6 +59,14 @@ export class NodeBackups {
     this.#schedule = options.schedule
     this.#file = new ScheduleFile(options.settingsPath, options.schedule)
     this.#lastDestination = new LastDestination(options.dataDirectory)
+    new Gauge({
+      name: 'aether_backup_omissions',
+      help: 'Data directories and persistent caches that the latest backup could not copy.',
+      registers: [options.registry],
+      collect() {
+        this.set(JSON.parse(control.applied.get(OMISSIONS)?.value ?? '[]').length)
+      },
+    })
   }
 
   /** The schedule that is in effect. */

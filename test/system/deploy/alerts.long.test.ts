@@ -34,6 +34,7 @@ const HEALTHY: Series = {
   'aether_clock_known{}': 1,
   'aether_backup_age_seconds{}': '80000+60x400',
   'aether_backup_failures_total{}': 3,
+  'aether_backup_omissions{}': 0,
   'aether_backup_paused{}': 0,
   'aether_storage_failing{}': 0,
   'aether_remote_requests_total{repository="central",outcome="taken"}': '0+10x400',
@@ -78,6 +79,7 @@ const FAULTS: [Series, Record<string, number>][] = [
   [{ 'aether_clock_known{}': 0 }, { AetherClockUnknown: 2 }],
   [{ 'aether_backup_age_seconds{}': 'Inf+0x400' }, { AetherBackupOld: 1 }],
   [{ 'aether_backup_failures_total{}': '0x350 1x50' }, { AetherBackupFailing: 2 }],
+  [{ 'aether_backup_omissions{}': 2 }, { AetherBackupIncomplete: 1 }],
   [{ 'aether_backup_paused{}': 1 }, { AetherBackupPaused: 1 }],
   [{ 'aether_storage_failing{}': 1 }, { AetherObjectStoreFailing: 2 }],
   [
