@@ -56,6 +56,11 @@ test('a directory is locked until its lock is released, expires or loses its pro
   expect(readdirSync(join(directory, 'locks'))).toHaveLength(1)
 })
 
+test('backup list needs a directory if no settings name one', async () => {
+  const { exitCode, stderr } = await aether(['backup', 'list'])
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('Name the directory')])
+})
+
 test('backup list says that the first backup is running, and still fails', async () => {
   const directory = newDirectory()
   await DirectoryLock.acquire(new DiskStorage(directory))

@@ -107,7 +107,8 @@ test('a restored schedule waits for a backup into its own directory', async () =
   expect(stdout).toMatch(/^PROBLEM +backup .*paused.*\n.*aether backup setup/m)
 
   await next.json('backup', 'setup', 'out')
-  await expect.poll(async () => (await next.json('backup', 'list', 'out')).backups).toHaveLength(2)
+  await expect.poll(async () => (await next.json('backup', 'list')).backups).toHaveLength(2)
+  expect((await next.json('backup', 'verify')).backups).toHaveLength(2)
   expect(await metrics()).toContain('\naether_backup_paused 0')
 })
 

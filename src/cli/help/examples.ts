@@ -161,7 +161,7 @@ export const EXAMPLES: readonly string[] = [
   'aether cluster accept-loss',
   'aether backup setup /mnt/backup',
   'aether backup create /mnt/backup --key backup.key --keep 7',
-  'aether backup list /mnt/backup',
+  'aether backup list',
   'aether backup verify /mnt/backup --key backup.key',
   'aether backup extract /mnt/backup com.acme:app:1.0 --to recovered',
   'aether backup restore /mnt/backup --key backup.key',

@@ -138,7 +138,7 @@ export const COMMAND_HINTS: Readonly<Record<string, Hint>> = {
     meant: ['backup setup {destination}'],
   },
   'backup remove, backup prune': { note: 'backup create --keep <count> removes older backups.' },
-  'backup status': { meant: ['backup list {directory}'] },
+  'backup status': { meant: ['backup list'] },
   'support zip, support bundle': { meant: ['doctor --bundle'] },
 }
 

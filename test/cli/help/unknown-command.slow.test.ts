@@ -33,7 +33,7 @@ test.each([
   ['users', 'users', 'user list'],
   ['repository ls', 'repository', 'repo list'],
   ['--server http://a tokens list', 'tokens', 'token list --server http://a'],
-  ['backups list', 'backups', 'backup list <directory>'],
+  ['backups list', 'backups', 'backup list'],
   ['custer stauts', 'custer', 'cluster status'],
   ['download g:a:1', 'download', 'resolve g:a:1'],
   ['push a.jar', 'push', 'deploy a.jar'],
@@ -127,7 +127,7 @@ test.each([
   ['--verbose repo list', 'See aether repo list --help'],
   ['repo rename a b', 'aether repo add <new> --members <old>'],
   ['repo frobnicate a b', 'The commands of repo are: add, set,'],
-  ['backup list', 'Example: aether backup list /mnt/backup'],
+  ['backup restore', 'Example: aether backup restore /mnt/backup'],
   ['users add ann --email a@b', 'user add has no option --email. It has: --member-of'],
 ])('%s is told "%s"', async (guess, text) => {
   expect(await errorFor(guess)).toContain(text)

@@ -10,6 +10,8 @@ import type { SetupFlags } from './setup.ts'
 const KEY_HELP =
   'encryption key file for secrets (default: key_file in [backup] for the configured directory, otherwise ~/.config/aether/backup.key)'
 
+const DIRECTORY_HELP = 'a directory or s3://bucket/prefix (default: the one in [backup])'
+
 /** Adds `aether backup …`. `run` executes a command and prints its result. */
 export function defineBackup(
   program: Command,
@@ -46,15 +48,18 @@ export function defineBackup(
     .action((directory: string, flags: CreateFlags) =>
       run(async (session) => (await import('./create.ts')).create(directory, flags, session)),
     )
-  withoutServer(backup.command('list <directory>'))
+  withoutServer(backup.command('list'))
     .description('list the backups in a directory, and say if one is running; needs no server')
-    .action((directory: string) =>
+    .argument('[directory]', DIRECTORY_HELP)
+    .action((directory: string | undefined) =>
       run(async (session) => (await import('./inspect.ts')).list(directory, session)),
     )
-  withoutServer(backup.command('verify <directory> [id]'))
+  withoutServer(backup.command('verify'))
     .description('read and verify one or all backups in a directory; needs no server')
+    .argument('[directory]', DIRECTORY_HELP)
+    .argument('[id]')
     .option('--key <file>', KEY_HELP)
-    .action((directory: string, id: string | undefined, { key }: { key?: string }) =>
+    .action((directory: string | undefined, id: string | undefined, { key }: { key?: string }) =>
       run(async (session) => (await import('./inspect.ts')).verify(directory, id, key, session)),
     )
   withoutServer(backup.command('extract <directory> <target>'))

@@ -31,11 +31,11 @@ export function enterUnitFor(directory: BackupDirectory, { env, cwd }: Environme
 }
 
 /**
- * Finds the settings file whose `[backup]` section names `directory`. Tries the current user's
- * settings and the systemd unit's settings. Root prefers the unit's, since the working directory
- * may have a saved copy of them.
+ * Finds the settings file whose `[backup]` section names `directory`, or any directory if that is
+ * undefined. Tries the current user's settings and the systemd unit's settings. Root prefers the
+ * unit's, since the working directory may have a saved copy of them.
  */
-export function findSettings(directory: BackupDirectory, { env, cwd }: Environment) {
+export function findSettings(directory: BackupDirectory | undefined, { env, cwd }: Environment) {
   const unit = readInstalledUnit()
   const nodes = [{ flags: {}, env, cwd }, ...(unit === undefined ? [] : [nodeOf(unit)])]
   if (process.getuid?.() === 0 && !env['AETHER_CONFIG']) nodes.reverse()
@@ -43,8 +43,8 @@ export function findSettings(directory: BackupDirectory, { env, cwd }: Environme
     const settingsPath = settingsPathOf(node)
     const section = readBackupSection(settingsPath, node.cwd)
     if (!section.ok || section.value === undefined) continue
-    if (isAt(directory, section.value.directory))
-      return { settingsPath, keyFile: section.value.keyFile }
+    if (!directory || isAt(directory, section.value.directory))
+      return { settingsPath, ...section.value }
   }
   return undefined
 }

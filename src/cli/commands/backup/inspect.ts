@@ -24,7 +24,7 @@ import {
 /**
  * Runs `aether backup list`, which prints backups oldest first. It reads only each backup's index.
  */
-export function list(location: string, session: Session): CommandOutcome {
+export function list(location: string | undefined, session: Session): CommandOutcome {
   return runBackupCommand(location, session, async (directory) => {
     // The lock is read first, so that a backup that ends meanwhile is running or listed.
     const isRunning = await isLocked(directory.storage).catch((error) => {
@@ -71,7 +71,7 @@ export function list(location: string, session: Session): CommandOutcome {
 
 /** Runs `aether backup verify`. Fails if a backup cannot be restored completely. */
 export function verify(
-  location: string,
+  location: string | undefined,
   id: string | undefined,
   keyFlag: string | undefined,
   session: Session,

@@ -15,26 +15,31 @@ import { openBackups } from '../../../backup/open.driver.ts'
 import { AetherError } from '../../../base/fault.ts'
 import { err } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
-import { fileFailure, refused } from '../../../client/failure.ts'
+import { badUsage, fileFailure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { Progress } from '../../output/progress.ts'
 import { userConfigPath } from '../../session/kept-tokens.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { RequestFailed } from './client.ts'
-import { configuredKey } from './configured.ts'
+import { configuredKey, findSettings } from './configured.ts'
 
 /** Limit on listed items, so that the advice stays on the screen. `--json` lists all. */
 const LINES_MAX = 20
 
 /**
- * Opens the backups at `location`, and runs `work` with a progress line. Request, backup and file
- * system errors are converted into a `Failure`.
+ * Opens the backups at `given`, or else in the configured directory, and runs `work` with a
+ * progress line. Request, backup and file system errors are converted into a `Failure`.
  */
 export async function runBackupCommand(
-  location: string,
+  given: string | undefined,
   session: Session,
   work: (directory: BackupDirectory, onProgress: OnProgress) => CommandOutcome,
 ): CommandOutcome {
+  const location = given ?? findSettings(undefined, session.environment)?.directory
+  if (location === undefined) {
+    const next = 'Name the directory, or run the command where and as you ran aether backup setup.'
+    return err(badUsage('found no settings with a [backup] directory', next))
+  }
   let current: { readonly step: string; readonly progress: Progress } | undefined
   const onProgress: OnProgress = (step, doneBytes, totalBytes) => {
     if (current?.step !== step) {
