@@ -72,7 +72,7 @@ async function expectWhole(admin: Actor) {
   await expect.poll(() => admin.status(LIBRARY)).toBe(200)
   const affected = async () => (await admin.run('affected CVE-2021-44228')).stdout
   await expect.poll(affected, { timeout: 60_000 }).toContain('com.acme:shop')
-  expect(await admin.ok('sbom com.acme:shop:1.0')).toContain('written by 0.4.0')
+  expect(await admin.ok('sbom com.acme:shop:1.0 --allow-unchecked')).toContain('written by 0.4.0')
   const jenkins = { Authorization: `Basic ${btoa('jenkins:old-password-of-ci')}` }
   const deployed = await admin.send('PUT', 'releases/com/acme/kept/1/kept-1.jar', 'jar', jenkins)
   expect(deployed.status).toBeLessThan(300)

@@ -2,6 +2,7 @@ import type { Command } from 'commander'
 import { repositoryOption } from '../../input/global-options.ts'
 import { numberFlag } from '../../input/number-flag.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
+import type { SbomFlags } from './sbom.ts'
 
 type Run = (work: (session: Session) => CommandOutcome) => Promise<void>
 
@@ -27,7 +28,8 @@ export function defineContents(program: Command, run: Run): void {
     .addOption(repositoryOption())
     .description("print a version's CycloneDX SBOM: contents, dependencies, licences and findings")
     .argument('<version>', 'group:artifact:version')
-    .action((version: string) =>
-      run(async (session) => (await import('./sbom.ts')).sbom(version, session)),
+    .option('--allow-unchecked', 'exit with 0 even if a dependency or file could not be read')
+    .action((version: string, flags: SbomFlags) =>
+      run(async (session) => (await import('./sbom.ts')).sbom(version, flags, session)),
     )
 }

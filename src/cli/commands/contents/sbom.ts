@@ -8,8 +8,19 @@ import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 
-/** Implements `aether sbom`. Gaps in the SBOM are also reported on stderr. */
-export async function sbom(coordinates: string, session: Session): CommandOutcome {
+export type SbomFlags = { readonly allowUnchecked?: true }
+
+const UNREAD =
+  'a dependency or file could not be read, so libraries may be missing. ' +
+  "To store missing dependencies, build with an empty local cache against the repository 'public'. " +
+  'To accept this SBOM, add --allow-unchecked'
+
+/** Implements `aether sbom`. It prints the SBOM even if it fails, and reports gaps on stderr. */
+export async function sbom(
+  coordinates: string,
+  flags: SbomFlags,
+  session: Session,
+): CommandOutcome {
   const [groupId, artifactId, version, ...rest] = coordinates.split(':')
   if (!groupId || !artifactId || !version || rest.length > 0) {
     const example = 'aether sbom com.acme:shop:1.4'
@@ -31,5 +42,9 @@ export async function sbom(coordinates: string, session: Session): CommandOutcom
   for (const { name, value } of properties) {
     if (name === 'aether:warning') warn(session, value)
   }
-  return ok({ data: found.value, text: JSON.stringify(found.value, undefined, 2) })
+  const worstGap = properties.find(({ name }) => name === 'aether:worst-gap')?.value
+  const fails = (worstGap === 'unread' || worstGap === 'aborted') && !flags.allowUnchecked
+  if (fails) warn(session, UNREAD)
+  const text = JSON.stringify(found.value, undefined, 2)
+  return ok({ data: found.value, text, exitCode: fails ? 1 : 0 })
 }

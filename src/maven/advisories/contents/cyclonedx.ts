@@ -29,6 +29,7 @@ export function renderCycloneDx(contents: LicensedContents, options: SbomOptions
   const libraries = components.filter((it) => it !== own)
   const doubts = describeDoubts(contents)
   const notes = [...options.notes, ...doubts.map((doubt) => ['incomplete', doubt] as const)]
+  if (contents.worstGap !== undefined) notes.push(['worst-gap', contents.worstGap])
   const metadata = {
     component: own && componentOf(own, contents.file),
     properties: notes.map(([name, value]) => ({ name: `aether:${name}`, value })),

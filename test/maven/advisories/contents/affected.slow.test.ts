@@ -160,11 +160,20 @@ describe('contents', () => {
       'lib/log-core-2.3.jar',
       'classes in okio',
     ])
-    const { stdout, stderr } = await admin.run('sbom com.acme:odd:1')
+    const { exitCode, stdout, stderr } = await admin.run('sbom com.acme:odd:1')
+    expect(exitCode).toBe(0)
     expect(JSON.parse(stdout).compositions[0].aggregate).toBe('incomplete')
     expect(stderr).toContain(
       'the list is incomplete: odd.jar → lib/log-core-2.3.jar is not identified',
     )
+  })
+
+  test('make an SBOM that fails if a dependency could not be read', async () => {
+    const reader = await admin.createToken('sbom --role read --repository releases')
+    const { exitCode, stdout, stderr } = await reader.run('sbom com.acme:thin:1.9')
+    expect([exitCode, JSON.parse(stdout).compositions[0].aggregate]).toEqual([1, 'incomplete'])
+    expect(stderr).toContain('add --allow-unchecked')
+    await reader.ok('sbom com.acme:thin:1.9 --allow-unchecked')
   })
 
   test('make an SBOM with the tree of dependencies', async () => {
