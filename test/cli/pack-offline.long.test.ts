@@ -1,6 +1,6 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { temporaryDirectory } from './fixture.ts'
@@ -17,6 +17,10 @@ test('the archive runs where there is nothing but a shell', { timeout: 180_000 }
   const archive = execFileSync(process.execPath, [SCRIPT, PLATFORM], options).trim()
   execFileSync('tar', ['xf', archive], options)
   const [name = ''] = /^aether-[\d.]+/.exec(archive) ?? []
+  const readme = readFileSync(join(home, name, 'README.md'), 'utf8')
+  const linked = [...readme.matchAll(/\]\((?!https?:)([^)#]+)/g)].map(([, file]) => file)
+  expect(linked).toContain('docs/README.md')
+  expect(linked.filter((file) => !existsSync(join(home, name, file)))).toEqual([])
   for (const tool of TOOLS) {
     const found = execFileSync('sh', ['-c', `command -v ${tool}`], options).trim()
     symlinkSync(found, join(home, tool))
