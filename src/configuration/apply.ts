@@ -73,10 +73,6 @@ export async function applyChanges(
   return ok({ warnings: remaining })
 }
 
-export function signingSecretLine(webhook: string, secret: string): string {
-  return `The signing secret of the webhook ${webhook}, shown only once: ${secret}`
-}
-
 function interruptionFailure(change: Change, cause: Failure): Failure {
   const retryAdvice = 'The earlier changes were applied. Run the command again to continue.'
   return {

@@ -7,7 +7,7 @@ import { showCount } from '../../../base/text.ts'
 import { TomlFile, withoutExcerpt } from '../../../base/toml.ts'
 import { type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
-import { applyChanges, signingSecretLine } from '../../../configuration/apply.ts'
+import { type ApplyOutput, applyChanges } from '../../../configuration/apply.ts'
 import { headingOf, linesOf, NOUNS } from '../../../configuration/change-lines.ts'
 import { type CheckOptions, PlanCheck } from '../../../configuration/check.ts'
 import { resolveSecret, type Section } from '../../../configuration/configuration.ts'
@@ -86,14 +86,8 @@ export async function configApply(
   if (!confirmed.ok) return confirmed
   const signingSecrets: Record<string, string> = {}
   const passwords = passwordChanges(plan.value, session.environment.env)
-  const applied = await applyChanges([...passwords, ...plan.value.changes], session, {
-    warn: (text) => warn(session, text),
-    // A secret never becomes a line of a failure, which goes to stderr and so into logs.
-    onSecret(webhook, secret) {
-      signingSecrets[webhook] = secret
-      if (!session.json) session.environment.stdout.write(`${signingSecretLine(webhook, secret)}\n`)
-    },
-  })
+  const output = applyOutput(session, signingSecrets)
+  const applied = await applyChanges([...passwords, ...plan.value.changes], session, output)
   if (!applied.ok) return err({ ...applied.error, data: { ...applied.error.data, signingSecrets } })
   for (const warning of applied.value.warnings) warn(session, warning)
   const changes = shown.value
@@ -119,8 +113,21 @@ export async function configApply(
   return ok({ data, text: lines.join('\n') })
 }
 
+/** Prints each signing secret to stdout, and saves it in `signingSecrets` for `--json`. */
+export function applyOutput(session: Session, signingSecrets: Record<string, string>): ApplyOutput {
+  return {
+    warn: (text) => warn(session, text),
+    // A secret never becomes a line of a failure, which goes to stderr and so into logs.
+    onSecret(webhook, secret) {
+      signingSecrets[webhook] = secret
+      const line = `The signing secret of the webhook ${webhook}, shown only once: ${secret}\n`
+      if (!session.json) session.environment.stdout.write(line)
+    },
+  }
+}
+
 /** Refuses to create a webhook if its signing secret could end up in a log. */
-function requirePrivateOutput(
+export function requirePrivateOutput(
   changes: readonly Change[],
   { json, environment }: Session,
 ): Result<void, Failure> {

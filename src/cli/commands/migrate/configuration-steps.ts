@@ -2,7 +2,7 @@ import { flagOf } from '../../../api-types/repository-settings.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import type { Failure } from '../../../client/failure.ts'
-import { type ApplyOutput, applyChanges, signingSecretLine } from '../../../configuration/apply.ts'
+import { applyChanges } from '../../../configuration/apply.ts'
 import { linesOf } from '../../../configuration/change-lines.ts'
 import type { Configuration } from '../../../configuration/configuration.ts'
 import type { Change } from '../../../configuration/plan.ts'
@@ -24,6 +24,7 @@ import {
 import { promptYesNo } from '../../input/prompt.ts'
 import { warn } from '../../output/warn.ts'
 import type { Session } from '../../session/session.ts'
+import { applyOutput, requirePrivateOutput } from '../config/config.ts'
 import { showChanges } from '../config/show-plan.ts'
 
 /**
@@ -72,6 +73,7 @@ export class ConfigurationSteps {
   readonly first: RunPlan
   readonly users: UserPlan
   readonly remarks: readonly string[]
+  readonly signingSecrets: Record<string, string> = {}
   readonly #url: string
   readonly #session: Session
   readonly #input: RunInput
@@ -163,10 +165,9 @@ export class ConfigurationSteps {
     const futureSubjects = this.users.changes.flatMap((user) =>
       user.groups.map((group) => `group:${group}`),
     )
-    const output: ApplyOutput = {
-      warn: (text) => warn(session, text),
-      onSecret: (webhook, secret) => printLines(session, [signingSecretLine(webhook, secret)]),
-    }
+    const isPrivate = requirePrivateOutput(changes, session)
+    if (!isPrivate.ok) return isPrivate
+    const output = applyOutput(session, this.signingSecrets)
     const applied = await applyChanges(changes, session, output, futureSubjects)
     if (!applied.ok) return applied
     for (const warning of applied.value.warnings) warn(session, warning)

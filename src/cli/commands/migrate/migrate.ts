@@ -131,7 +131,7 @@ class Migration implements Disposable {
       session,
     })
     if (!shown.ok) return shown
-    const planned = { file: this.#path, ...shown.value }
+    const planned = { file: this.#path, ...shown.value, signingSecrets: steps.signingSecrets }
     if (this.#flags.dryRun) return ok({ data: planned, text: 'Nothing was changed.' })
     const changeCount = steps.first.changes.length + steps.users.changes.length
     const question = `Make ${showCount(changeCount, 'change')} and copy the files?`
@@ -141,7 +141,7 @@ class Migration implements Disposable {
       return err({ ...refused('nothing was changed', next), data: planned })
     }
     const applied = await steps.applyFirst(besideFile(this.#path, 'links.txt'))
-    if (!applied.ok) return applied
+    if (!applied.ok) return err({ ...applied.error, data: { ...applied.error.data, ...planned } })
     const restrictions = await steps.confirm('restrictions')
     if (!restrictions.ok) return restrictions
     const copied = await this.#copy(survey.value)

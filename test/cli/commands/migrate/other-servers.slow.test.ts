@@ -1,7 +1,7 @@
 /** `aether migrate` from stand-ins of Artifactory and Reposilite into a real node. */
 
 import { hash } from 'node:crypto'
-import { writeFileSync } from 'node:fs'
+import { appendFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { behindProxy } from '../../../support/fixture/http-proxy.ts'
@@ -90,6 +90,21 @@ test('generic repositories are copied, and the plan names other formats and fail
   expect(ran.stdout.match(/\w+ forwards deploys to own/g)).toEqual([
     'nested forwards deploys to own',
   ])
+})
+
+test('the secret of a webhook that was added to the file stays out of logs', async () => {
+  const { url } = await startReposilite({ hooked: [] }, new Map())
+  const cwd = temporaryDirectory()
+  const { file } = JSON.parse((await migrate(url, ['--dry-run', '--json'], { cwd })).stdout)
+  const webhook = `url = "${central.upstream.url}/hook"\nevents = ["advisory"]`
+  appendFileSync(join(cwd, file), `\n[webhooks.chat]\n${webhook}\n`)
+  expect(await migrate(url, [], { cwd })).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('only to a terminal or with --json'),
+  })
+  const { stdout, stderr } = await migrate(url, ['--json'], { cwd })
+  expect(JSON.parse(stdout).signingSecrets).toEqual({ chat: expect.stringMatching(/^whsec_/) })
+  expect(stderr).not.toContain('whsec_')
 })
 
 test('local mirrors of Reposilite become a group, and the plan names the new URLs', async () => {
