@@ -377,11 +377,12 @@ const REPAIRED =
   'damaged or missing records were repaired from other nodes; check the disk of this node'
 
 function openMap(
-  { network, roles, isFounder: isFirstDisk }: ClusterMember,
+  member: ClusterMember,
   { engine, highWater }: Storage,
   jobs: Jobs,
   { peering, cacheBudget, report }: ClusterOptions,
 ): Promise<ReplicatedMap> {
+  const { network, roles, isFounder: isFirstDisk } = member
   const isAlone = peering === undefined
   const setBehind = (partition: PartitionId, isBehind: boolean) =>
     roles.setBehind(partition, isBehind)
@@ -392,6 +393,8 @@ function openMap(
     isFirstDisk,
     setBehind,
     relaysTo,
+    isRemoved: (node: NodeId) =>
+      member.consensus.machine.membership.members.every(({ id }) => id !== node),
     expectsQuorum: () => roles.expectsQuorum,
   }
   const reportedDamage = new Set<PartitionId>()

@@ -32,6 +32,8 @@ export type HostCluster = {
     follow(listener: () => void): void
   }
   readonly network: PeerNetwork
+  /** A removed node stays in its rows until another node can replace it. */
+  isRemoved?(node: NodeId): boolean
   /**
    * Whether this node has had the same disk since its partitions were created. If so, an empty
    * replica means that there never was any data.

@@ -31,6 +31,7 @@ export class MapWorld {
   readonly network: NetworkTwin
   readonly ids = ['n1', 'n2', 'n3'] as readonly string[] as readonly NodeId[]
   hasQuorum = true
+  readonly removed = new Set<string>()
   readonly #options: MapWorldOptions
   readonly #disks = new Map<NodeId, DiskTwin>()
   readonly #nodes = new Map<NodeId, MapNode>()
@@ -156,6 +157,7 @@ export class MapWorld {
           },
         },
         isFirstDisk: true,
+        isRemoved: (node) => this.removed.has(node),
         setBehind: () => {},
       },
     })

@@ -91,6 +91,13 @@ test('a damaged key that no other replica has is removed, but not while one is a
   expect(world.stored(1, 'large')).toBeUndefined()
 })
 
+test('a removed member that is still in the row is not waited for', async () => {
+  const world = await withDamage(1)
+  world.nodes.kill(3)
+  world.nodes.removed.add('n3')
+  expect(await verify(world, 1)).toMatchObject({ repaired: 1, damaged: 0, uncompared: 0 })
+})
+
 test('writes that two replicas have lost in silence, the primary too, come back from the third', async () => {
   const world = await NotesWorld.open()
   await world.write({ changed: 'old', deleted: 'old' })

@@ -71,4 +71,5 @@ test('an old cluster names the member that it waits for, and serves once that is
   await sample.start(['n1', 'n2'])
   await expectWhole(['n1', 'n2'])
   expect(await barrier()).toBeUndefined()
+  await expect.poll(async () => (await json('verify')).isIntact, PATIENT).toBe(true)
 })

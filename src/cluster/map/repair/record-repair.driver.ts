@@ -302,7 +302,8 @@ export class RecordRepair {
     const { cluster, self } = this.#options
     if (cluster === undefined) return []
     const replicas = cluster.directory.row(rowNumberOf(partition))?.replicas
-    return replicas?.includes(self) ? replicas.filter((id) => id !== self) : undefined
+    if (!replicas?.includes(self)) return undefined
+    return replicas.filter((id) => id !== self && !cluster.isRemoved?.(id))
   }
 
   #isAborted({ signal }: VerifyOptions): boolean {
