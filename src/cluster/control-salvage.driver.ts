@@ -15,8 +15,8 @@ import {
   openConsensusDirectory,
 } from './membership/consensus-directory.driver.ts'
 import { diskName } from './membership/index.ts'
-import { foundingOf, namesOf, type Peering } from './peering.driver.ts'
-import { NO_METER } from './recovery.driver.ts'
+import type { Peering } from './peering.driver.ts'
+import { offlineOptions } from './recovery.driver.ts'
 
 /**
  * The outcome of salvaging the control state.
@@ -80,19 +80,8 @@ function acceptDiverged(peering: Peering | undefined): 'diverged' {
 
 /** Opens the copied consensus directory. Returns undefined if it is damaged. */
 async function openCopy(options: ControlSalvageOptions): Promise<ConsensusDirectory | undefined> {
-  const { to: directory, storage, peering } = options
-  const { cluster, self } = namesOf(peering)
-  const founding = foundingOf(peering)
+  const location = offlineOptions(options.to, options.storage, options.peering)
   try {
-    const location = {
-      disk: localDisk,
-      directory,
-      storage,
-      cluster,
-      self,
-      founding,
-      meter: NO_METER,
-    }
     return await openConsensusDirectory({ ...location, acceptsRollback: true })
   } catch (error) {
     if (isDamage(error)) return undefined

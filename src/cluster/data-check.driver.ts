@@ -7,8 +7,8 @@ import { openStorage } from '../storage/storage.disk.ts'
 import type { ReplicatedControlStore } from './control/index.ts'
 import { type EncryptionKeys, Keyring } from './control/keyring.driver.ts'
 import { openConsensusDirectory } from './membership/consensus-directory.driver.ts'
-import { foundingOf, namesOf, type Peering } from './peering.driver.ts'
-import { NO_METER } from './recovery.driver.ts'
+import type { Peering } from './peering.driver.ts'
+import { offlineOptions } from './recovery.driver.ts'
 
 /** The control state as a node has stored it. */
 export type StoredControl = Pick<ReplicatedControlStore, 'applied' | 'isKnownByAll'>
@@ -41,11 +41,7 @@ export async function checkControlState(check: DataCheck): Promise<CheckedContro
     // A copied link would let the check write to the original.
     await cp(`${data}/consensus`, `${scratch}/consensus`, { recursive: true, dereference: true })
     const { consensus } = await openConsensusDirectory({
-      ...location,
-      ...namesOf(peering),
-      storage,
-      founding: foundingOf(peering),
-      meter: NO_METER,
+      ...offlineOptions(scratch, storage, peering),
       keyring: new Keyring(encryptionKeys),
     })
     await consensus.close()

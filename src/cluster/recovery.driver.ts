@@ -26,7 +26,7 @@ import {
   type SurvivingCopy,
   TABLE_KEY,
 } from './partition/index.ts'
-import { foundingOf, type Peering } from './peering.driver.ts'
+import { foundingOf, namesOf, type Peering } from './peering.driver.ts'
 
 /** The members and data that a recovery will lose, as far as the survivor's disk shows. */
 export type RecoveryPlan = {
@@ -54,8 +54,12 @@ export type RecoveryOptions = {
   readonly confirm: (plan: RecoveryPlan) => Promise<boolean>
 }
 
-/** A no-op meter for a consensus log that is opened outside a running node. */
-export const NO_METER = { applied: () => {}, synced: () => {}, saved: () => {} }
+/** Returns the options for a consensus directory that is opened outside a running node. */
+export function offlineOptions(directory: string, storage: Storage, peering: Peering | undefined) {
+  const meter = { applied: () => {}, synced: () => {}, saved: () => {} }
+  const founding = foundingOf(peering)
+  return { disk: localDisk, directory, storage, ...namesOf(peering), founding, meter }
+}
 
 /**
  * Recovers the cluster from this node, and resolves with false if the plan was declined. An
@@ -86,16 +90,7 @@ export async function recoverCluster(options: RecoveryOptions): Promise<boolean>
 async function beginRecovery(storage: Storage, options: RecoveryOptions): Promise<boolean> {
   const { directory, peering, confirm } = options
   const { name: cluster, id: self, address } = peering
-  const founding = foundingOf(peering)
-  const directoryOptions = {
-    disk: localDisk,
-    directory,
-    storage,
-    cluster,
-    self,
-    founding,
-    meter: NO_METER,
-  }
+  const directoryOptions = offlineOptions(directory, storage, peering)
   const old = await openConsensusDirectory({ ...directoryOptions, acceptsRollback: true })
   await old.consensus.close()
   const { machine, stalled } = old.consensus
