@@ -16,52 +16,26 @@ import { CHECKED_CLAIMS_MAX } from '../../../safeguards/doctor/facts.ts'
 import { readClaims } from '../claim/claim.ts'
 
 /** Fetches the server state that the checklist needs. Sends only read requests. */
-export async function fetchFacts(server: Server) {
-  const [
-    cluster,
-    diagnostics,
-    backup,
-    storage,
-    services,
-    blueprints,
-    tokens,
-    grants,
-    repositories,
-    jobs,
-    claims,
-    stoppedCopies,
-    upstreams,
-    certificates,
-  ] = await Promise.all([
-    callApi(server, getCluster),
-    callApi(server, getDiagnostics),
-    callApi(server, getBackupStatus),
-    callApi(server, getStorageStatus),
-    callApi(server, listServices),
-    callApi(server, listBlueprints),
-    callApi(server, listTokens),
-    callApi(server, listGrants),
-    callRepository(server, listRepositories, {}),
-    callApi(server, getJobs),
-    readClaims(server, undefined, CHECKED_CLAIMS_MAX),
-    callRepository(server, listStoppedCopies, {}),
-    callRepository(server, listUpstreams, {}),
-    callApi(server, listCertificates),
-  ])
-  return {
-    cluster,
-    diagnostics,
-    backup,
-    storage,
-    services,
-    blueprints,
-    tokens,
-    grants,
-    repositories,
-    jobs,
-    claims,
-    stoppedCopies,
-    upstreams,
-    certificates,
-  }
+export function fetchFacts(server: Server) {
+  return awaitValues({
+    cluster: callApi(server, getCluster),
+    diagnostics: callApi(server, getDiagnostics),
+    backup: callApi(server, getBackupStatus),
+    storage: callApi(server, getStorageStatus),
+    services: callApi(server, listServices),
+    blueprints: callApi(server, listBlueprints),
+    tokens: callApi(server, listTokens),
+    grants: callApi(server, listGrants),
+    repositories: callRepository(server, listRepositories, {}),
+    jobs: callApi(server, getJobs),
+    claims: readClaims(server, undefined, CHECKED_CLAIMS_MAX),
+    stoppedCopies: callRepository(server, listStoppedCopies, {}),
+    upstreams: callRepository(server, listUpstreams, {}),
+    certificates: callApi(server, listCertificates),
+  })
+}
+
+async function awaitValues<T extends object>(promises: T) {
+  const entries = Object.entries(promises).map(async ([name, promise]) => [name, await promise])
+  return Object.fromEntries(await Promise.all(entries)) as { [Name in keyof T]: Awaited<T[Name]> }
 }
