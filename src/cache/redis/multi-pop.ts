@@ -1,4 +1,5 @@
 import type { Span } from '../engine.ts'
+import type { Collection } from './collections/collection.ts'
 import { SYNTAX } from './errors.ts'
 import { decodeLatin1, parseInteger } from './protocol/number.ts'
 import type { Client } from './server/client.ts'
@@ -46,4 +47,24 @@ function parseCountOption(client: Client, at: number): number | string {
   const count = parseInteger(client.arg(at + 1))
   if (count === undefined || count < 1) return 'ERR count should be greater than 0'
   return Number(count)
+}
+
+/**
+ * Returns the first non-empty collection with its key, or null if all are empty. Replies with an
+ * error and returns undefined if a key holds another type. A request that is retried after blocking
+ * skips such a key instead.
+ */
+export function firstNonEmpty<T>(
+  client: Client,
+  keys: readonly Span[],
+  kind: number,
+  View: new (items: Collection) => T,
+): readonly [Span, T] | null | undefined {
+  for (const key of keys) {
+    if (client.shouldSkipKey(key, kind)) continue
+    const items = client.collection(key, kind)
+    if (items === undefined) return undefined
+    if (items.count > 0) return [key, new View(items)]
+  }
+  return null
 }

@@ -2,7 +2,7 @@ import { type Span, spanOf } from '../../engine.ts'
 import { List, type ListEnd } from '../collections/list.ts'
 import { type Commands, TWO_KEYS } from '../command.ts'
 import { SYNTAX } from '../errors.ts'
-import { parseMultiPop } from '../multi-pop.ts'
+import { firstNonEmpty, parseMultiPop } from '../multi-pop.ts'
 import { decodeLatin1 } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { parseTimeoutMs } from '../timeout.ts'
@@ -48,24 +48,6 @@ export const LIST_MOVE_COMMANDS: Commands = {
   },
 }
 
-/**
- * Returns the first non-empty list with its key, or null if all lists are empty. Replies with an
- * error and returns undefined if a key holds another type. A request that is retried after blocking
- * skips such a key instead.
- */
-function firstNonEmpty(
-  client: Client,
-  keys: readonly Span[],
-): readonly [Span, List] | null | undefined {
-  for (const key of keys) {
-    if (client.shouldSkipKey(key, LIST)) continue
-    const items = client.collection(key, LIST)
-    if (items === undefined) return undefined
-    if (items.count > 0) return [key, new List(items)]
-  }
-  return null
-}
-
 /** Pops up to `maxCount` elements, and replies with them. */
 export function popSome(client: Client, list: List, end: ListEnd, maxCount: number): undefined {
   const count = Math.min(maxCount, list.count)
@@ -77,7 +59,7 @@ function blockingPop(client: Client, end: ListEnd): undefined {
   const timeoutMs = parseTimeoutMs(client.arg(client.count - 1))
   if (typeof timeoutMs === 'string') return client.reply.error(timeoutMs)
   const keys = client.args.slice(1, client.count - 1)
-  const found = firstNonEmpty(client, keys)
+  const found = firstNonEmpty(client, keys, LIST, List)
   if (found === undefined) return
   if (found === null) {
     return client.waitFor({ keys, timeoutMs, giveUp: () => client.reply.nullArray() })
@@ -99,7 +81,7 @@ function popMany(client: Client, numKeysIndex: 1 | 2): undefined {
   const request = parseMultiPop(client, numKeysIndex, parseEnd)
   if (typeof request === 'string') return client.reply.error(request)
   const { keys, end, maxCount, timeoutMs } = request
-  const found = firstNonEmpty(client, keys)
+  const found = firstNonEmpty(client, keys, LIST, List)
   if (found === undefined) return
   if (found === null) {
     const giveUp = () => client.reply.nullArray()
@@ -126,7 +108,7 @@ function move(client: Client, from: ListEnd, to: ListEnd, timeout?: Span): undef
   const timeoutMs = timeout === undefined ? 0 : parseTimeoutMs(timeout)
   if (typeof timeoutMs === 'string') return client.reply.error(timeoutMs)
   const [key, targetKey] = [client.arg(1), client.arg(2)]
-  const found = firstNonEmpty(client, [key])
+  const found = firstNonEmpty(client, [key], LIST, List)
   if (found === undefined) return
   if (found === null) {
     const giveUp = () => client.reply.null()

@@ -1,7 +1,7 @@
 import type { Span } from '../../engine.ts'
 import { type Commands, KEY } from '../command.ts'
 import { SYNTAX } from '../errors.ts'
-import { parseMultiPop } from '../multi-pop.ts'
+import { firstNonEmpty, parseMultiPop } from '../multi-pop.ts'
 import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { parseTimeoutMs } from '../timeout.ts'
@@ -62,30 +62,12 @@ function pop(client: Client, end: End): undefined {
   for (const member of popped) replyMember(client.reply, member)
 }
 
-/**
- * Returns the first non-empty sorted set with its key, or null if all sets are empty. Replies with
- * an error and returns undefined if a key holds another type. A request that is retried after
- * blocking skips such a key instead.
- */
-function firstNonEmpty(
-  client: Client,
-  keys: readonly Span[],
-): readonly [Span, SortedSet] | null | undefined {
-  for (const key of keys) {
-    if (client.shouldSkipKey(key, SORTED_SET)) continue
-    const items = client.collection(key, SORTED_SET)
-    if (items === undefined) return undefined
-    if (items.count > 0) return [key, new SortedSet(items)]
-  }
-  return null
-}
-
 function blockingPop(client: Client, end: End): undefined {
   const { reply, count } = client
   const timeoutMs = parseTimeoutMs(client.arg(count - 1))
   if (typeof timeoutMs === 'string') return reply.error(timeoutMs)
   const keys = client.args.slice(1, count - 1)
-  const found = firstNonEmpty(client, keys)
+  const found = firstNonEmpty(client, keys, SORTED_SET, SortedSet)
   if (found === undefined) return
   if (found === null) {
     return client.waitFor({ keys, timeoutMs, giveUp: () => client.reply.nullArray() })
@@ -102,7 +84,7 @@ function popMany(client: Client, numKeysIndex: 1 | 2): undefined {
   const request = parseMultiPop(client, numKeysIndex, parseEnd)
   if (typeof request === 'string') return reply.error(request)
   const { keys, end, maxCount, timeoutMs } = request
-  const found = firstNonEmpty(client, keys)
+  const found = firstNonEmpty(client, keys, SORTED_SET, SortedSet)
   if (found === undefined) return
   if (found === null) {
     const giveUp = () => client.reply.nullArray()
