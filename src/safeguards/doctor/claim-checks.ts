@@ -3,7 +3,7 @@ import type { Claim } from '../../api-types/claims.ts'
 import { shareCommand, shareOneArtifactCommand } from '../../api-types/claims-text.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { isPublicEverywhere, organisationOf } from '../../maven/model/index.ts'
-import { SERVICE_GROUP } from '../../slice/index.ts'
+import { SERVICE_GROUP } from '../../slice/manifest.ts'
 import type { Facts } from './facts.ts'
 import { type Finding, good, notChecked, orGood, warning, withResponse } from './finding.ts'
 

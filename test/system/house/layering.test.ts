@@ -172,6 +172,7 @@ const OPEN_FILES = ['src/cluster/feature.ts', 'src/cluster/report.ts']
 /** Every instance or console page loads these, and must not pay for the packages behind their index. */
 const SMALL_FILES = [
   'src/slice/context-error.ts',
+  'src/slice/manifest.ts',
   'src/slice/principal.ts',
   'src/maven/model/coordinates.ts',
 ]
