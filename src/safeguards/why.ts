@@ -31,10 +31,24 @@ export type Reason = { readonly text: string } & (
 /** The most entries that `browse` returns at once. A SNAPSHOT has files for each of its builds. */
 export const FILES_MAX = 1_000
 
+export const NO_VALID_TOKEN = 'The build sent no token, or a token that is not valid.'
+
+export const TOKEN_ADVICE =
+  "In Maven's settings, the id of the server must be the id of the repository or mirror. sbt reads the token from its credentials file, whose realm and host must match."
+
+/** Explains sbt's log for a wrong token, which has neither a status nor an artifact. */
+export function explainLoginLoop(log: string): string | undefined {
+  if (!/Server redirected too many +times/.test(log)) return undefined
+  return "The build's token is probably not valid: Java reports a repeated 401 as too many redirects. Check the password in sbt's credentials file."
+}
+
 export function reasonsFor(facts: WhyFacts): readonly Reason[] {
   const { source, deletions, files } = facts
   const { blocked, refused, found, errors = [] } = source
   const reasons: Reason[] = []
+  if (facts.request?.status === 401) {
+    reasons.push({ kind: 'hidden', text: `${NO_VALID_TOKEN} ${TOKEN_ADVICE}` })
+  }
   if (blocked !== undefined) {
     const text = `Builds cannot download it: ${blocked.target} is blocked (${blocked.reason}).`
     reasons.push({ kind: 'blocked', text })
@@ -107,8 +121,8 @@ function fileReasons({ source, files, request = {} }: WhyFacts): readonly Reason
     const text = `${artifact} ${lack} file of type ${wanted}. It has: ${[...stored].join(', ')}.`
     return [{ kind: 'missing', text }]
   }
-  if (request.status === 401 || request.status === 403) {
-    const text = `${artifact} is there and not blocked, but the build got ${request.status}. Check its token.`
+  if (request.status === 403) {
+    const text = `${artifact} is there and not blocked, but the build got 403. Check its token.`
     return [{ kind: 'hidden', text }]
   }
   if (request.status !== 404) return []

@@ -28,7 +28,9 @@ const CAUSES = {
   'missing-classifier': /has no file of type jar with classifier linux. It has: jar, pom/,
   'missing-type': /has no file of type zip/,
   'misspelt-repository': /There is no repository .maven-relases/,
+  'no-token': /The build sent no token, or a token that is not valid/,
   'snapshot-401': /The build sent no token, or a token that is not valid/,
+  'wrong-token': /The build's token is probably not valid/,
 }
 
 test('the page names the cause first, and lists tokens only if nothing else explains it', async () => {
@@ -46,9 +48,9 @@ test('the page names the cause first, and lists tokens only if nothing else expl
   }
 })
 
-test('aether why gives the same causes for downloads', async () => {
+test('aether why gives the same causes', async () => {
   for (const { name, cause, text } of buildLogs(admin.url)) {
-    if (cause === 'failed-range' || cause === 'snapshot-401') continue
+    if (cause === 'failed-range') continue
     const { stdout, stderr } = await aether(['why', text], { env: admin.env })
     expect.soft((stdout + stderr).split('\n')[0], name).toMatch(CAUSES[cause])
   }

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { readFailedRequest } from '../../src/safeguards/failed-request.ts'
+import { explainLoginLoop } from '../../src/safeguards/why.ts'
 import { buildLogs } from '../support/fixture/build-logs.ts'
 
 const PUBLIC = 'https://repo.test/aether/repository/public'
@@ -89,11 +90,13 @@ const REQUESTS = {
   'missing-classifier': { ...SDK, path: 'com/acme/sdk/1.0/sdk-1.0-linux.jar' },
   'missing-type': { ...SDK, path: 'com/acme/sdk/1.0/sdk-1.0.zip' },
   'misspelt-repository': { ...APP, repository: 'maven-relases', isDeploy: true, status: 404 },
+  'no-token': { ...APP, repository: 'releases', isDeploy: true, status: 401 },
   'snapshot-401': { ...APP, version: '1-SNAPSHOT', isDeploy: true, status: 401 },
 }
 
 test.each(buildLogs())('reads the real log $name', ({ cause, text }) => {
   const request = readFailedRequest(text)
-  expect(request).toMatchObject(REQUESTS[cause])
-  expect(request.host ?? 'repo.test').toBe('repo.test')
+  expect(explainLoginLoop(text) !== undefined).toBe(cause === 'wrong-token')
+  expect(request).toEqual(REQUESTS[cause] && expect.objectContaining(REQUESTS[cause]))
+  expect(request?.host ?? 'repo.test').toBe('repo.test')
 })

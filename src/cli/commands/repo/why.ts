@@ -10,7 +10,13 @@ import { plain } from '../../../client/plain.ts'
 import type { Server } from '../../../client/server.ts'
 import { formatGav } from '../../../maven/index.ts'
 import { readFailedRequest } from '../../../safeguards/failed-request.ts'
-import { FILES_MAX, type Reason, reasonsFor, versionDirectory } from '../../../safeguards/why.ts'
+import {
+  explainLoginLoop,
+  FILES_MAX,
+  type Reason,
+  reasonsFor,
+  versionDirectory,
+} from '../../../safeguards/why.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 
 const COORDINATES = /^[^:/]+:[^:/]+:[^:/]+$/
@@ -24,6 +30,8 @@ export async function why(
   { server, repository: repositoryFlag }: Session,
 ): CommandOutcome {
   const request = COORDINATES.test(text) ? undefined : readFailedRequest(text)
+  const reason = request ? undefined : explainLoginLoop(text)
+  if (reason !== undefined) return ok({ data: { reason }, text: reason })
   const artifact = request?.version ? formatGav({ ...request, version: request.version }) : text
   if (!COORDINATES.test(artifact)) {
     return err(badUsage(`"${text}" is not group:artifact:version, or the URL of a version's file`))

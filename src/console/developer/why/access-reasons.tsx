@@ -5,6 +5,7 @@ import { describeTokenLimit } from '../../../api-types/token-limit.ts'
 import type { listOwnTokens } from '../../../api-types/tokens.ts'
 import { formatGa, isSnapshot } from '../../../maven/model/index.ts'
 import type { FailedRequest } from '../../../safeguards/failed-request.ts'
+import { NO_VALID_TOKEN, TOKEN_ADVICE } from '../../../safeguards/why.ts'
 import { describePermission, type Permission } from '../../../slice/principal.ts'
 import { call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
@@ -32,8 +33,7 @@ function NotSignedIn() {
   return (
     <div class="advice">
       <span>
-        <strong>The build sent no token, or a token that is not valid.</strong> In Maven's settings,
-        the id of the server must be the id of the repository or mirror.
+        <strong>{NO_VALID_TOKEN}</strong> {TOKEN_ADVICE}
       </span>
       <TokensButton />
     </div>
@@ -118,7 +118,7 @@ export function LimitedTokens({ needed }: { readonly needed: Permission }) {
   )
 }
 
-function TokensButton() {
+export function TokensButton() {
   return (
     <Link class="button" href="/tokens">
       Open My tokens

@@ -1,8 +1,10 @@
 import { useState } from 'preact/hooks'
 import { type FailedRequest, readFailedRequest } from '../../../safeguards/failed-request.ts'
+import { explainLoginLoop } from '../../../safeguards/why.ts'
 import { FieldError } from '../../components/field-errors.ts'
 import { Form, type FormValues, TextArea } from '../../components/form.tsx'
 import { Card, Page } from '../../components/page.tsx'
+import { TokensButton } from './access-reasons.tsx'
 import { WhyCard } from './why-card.tsx'
 
 const NO_ARTIFACT =
@@ -15,11 +17,14 @@ const NO_ARTIFACT =
 export function WhyPage() {
   // The count is the card's key, so that submitting the same text again reloads the explanation.
   const [submission, setSubmission] = useState<{ request: FailedRequest; count: number }>()
+  const [loginReason, setLoginReason] = useState<string>()
   const explain = ({ text }: FormValues) => {
     const request = readFailedRequest(text('error'))
     const count = (submission?.count ?? 0) + 1
     setSubmission(request && { request, count })
-    if (request === undefined) throw new FieldError('error', NO_ARTIFACT)
+    const reason = request ? undefined : explainLoginLoop(text('error'))
+    setLoginReason(reason)
+    if (!request && !reason) throw new FieldError('error', NO_ARTIFACT)
   }
   return (
     <Page title="Build errors" description="Find out why a build cannot download or deploy.">
@@ -36,6 +41,11 @@ export function WhyPage() {
         </Form>
       </Card>
       {submission && <WhyCard key={submission.count} request={submission.request} />}
+      {loginReason && (
+        <Card title="Why a login fails" actions={<TokensButton />}>
+          <strong>{loginReason}</strong>
+        </Card>
+      )}
     </Page>
   )
 }
