@@ -98,6 +98,8 @@ const BlueprintSummary = z.object({
   /** This version's number in the history. It is lower after a restart or an automatic rollback. */
   historyRevision: z.optional(z.number()),
   state: z.enum(['changing', 'healthy', 'degraded', 'failed', 'deleting']),
+  /** Set if the state is `healthy` only because every slice is scaled to 0. */
+  isPaused: z.optional(z.boolean()),
   /** When the rollout of the revision or canary began. Absent once it has ended. */
   rolloutStartedMs: z.optional(z.number()),
   slices: z.array(SliceSummary),

@@ -186,6 +186,7 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
     const isFullyHealthy = slices.every(
       (slice) => slice.healthy + countScalingUp(slice, ownInstances) >= slice.wanted,
     )
+    const wantsNone = slices.length > 0 && [...slices, ...canarySummaries].every((it) => !it.wanted)
     const { revision, appliedMs, by, requires, routes } = desired
     const services = new Set([...requires, ...latest.requires].map(({ service }) => service))
     const waitingFor = [...services].filter((service) => !view.isActive(service))
@@ -225,6 +226,7 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
         },
       }),
       state: state === 'healthy' && !isFullyHealthy ? 'degraded' : state,
+      isPaused: (state === 'healthy' && wantsNone) || undefined,
     }
   })
 }

@@ -13,6 +13,7 @@ import {
   type SliceChange,
   scaleBlueprint,
 } from '../../../api-types/blueprints.ts'
+import { shownState } from '../../../api-types/blueprints-text.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { showCount } from '../../../base/text.ts'
 import { formatUtcMinute } from '../../../base/timestamp.ts'
@@ -127,11 +128,12 @@ export async function list({ server }: Session): CommandOutcome {
   const { blueprints } = response.value
   const hasEnvironments = blueprints.some(({ environment }) => environment !== undefined)
   const rows = blueprints.map(
-    ({ name, environment = 'default', revision, state, slices, canary }) => {
+    ({ name, environment = 'default', revision, slices, canary, ...summary }) => {
       const healthy = slices.reduce((sum, slice) => sum + slice.healthy, 0)
       const wanted = slices.reduce((sum, slice) => sum + slice.wanted, 0)
       const canaryNote = canary ? `, revision ${canary.revision} gets ${canary.percent}%` : ''
-      const row = [name, String(revision), `${state}${canaryNote}`, `${healthy} of ${wanted}`]
+      const state = shownState(summary) + canaryNote
+      const row = [name, String(revision), state, `${healthy} of ${wanted}`]
       return hasEnvironments ? [...row, environment] : row
     },
   )

@@ -1,4 +1,5 @@
 import type { BlueprintStatus } from '../../../api-types/blueprints.ts'
+import { shownState } from '../../../api-types/blueprints-text.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { formatUtcMinute } from '../../../base/timestamp.ts'
@@ -9,8 +10,10 @@ import { shownReasonOf, shownStateOf } from './instance-state.ts'
 
 /** Formats a blueprint's status for a terminal: a summary, the instance table, details and URLs. */
 export function formatStatus(status: BlueprintStatus): string {
-  const { name, revision, state, slices, instances, urls, failure, canary } = status
-  const lines = [`${name} revision ${revision} is ${state}: ${formatHealthyCounts(slices)}`]
+  const { name, revision, slices, instances, urls, failure, canary } = status
+  const lines = [
+    `${name} revision ${revision} is ${shownState(status)}: ${formatHealthyCounts(slices)}`,
+  ]
   if (status.environment !== undefined) lines.push(plain(`environment: ${status.environment}`))
   const { historyRevision = revision } = status
   if (historyRevision !== revision) lines.push(`listed in the history as ${historyRevision}`)

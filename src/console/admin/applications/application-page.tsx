@@ -1,9 +1,5 @@
-import { useLocation } from 'wouter-preact'
-import type {
-  BlueprintStatus,
-  deleteBlueprint,
-  getBlueprint,
-} from '../../../api-types/blueprints.ts'
+import type { BlueprintStatus, getBlueprint } from '../../../api-types/blueprints.ts'
+import { shownState } from '../../../api-types/blueprints-text.ts'
 import { call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
@@ -22,7 +18,6 @@ import { loadPanels, PanelCard } from '../services/panel-card.tsx'
 import { ApplyButton } from './apply-button.tsx'
 import { Contents } from './contents.tsx'
 import { useFindings } from './findings.tsx'
-import { shownState } from './health.ts'
 import { findCurrentVersion, History, loadHistory } from './history.tsx'
 import { Logs } from './logs.tsx'
 import { RestartButton } from './operation-buttons.tsx'

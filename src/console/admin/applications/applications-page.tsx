@@ -1,5 +1,6 @@
 import { Link, Redirect } from 'wouter-preact'
 import type { listBlueprints } from '../../../api-types/blueprints.ts'
+import { shownState } from '../../../api-types/blueprints-text.ts'
 import { type ApiResponse, call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
@@ -12,7 +13,7 @@ import { StateBadge } from '../components/state-badge.tsx'
 import { LIVE } from '../refresh.ts'
 import { ApplyButton } from './apply-button.tsx'
 import { CertificatesCard } from './certificates-card.tsx'
-import { showHealthy, shownState } from './health.ts'
+import { showHealthy } from './health.ts'
 import { RoutesCard } from './routes-card.tsx'
 import { SecretsCard } from './secrets-card.tsx'
 
@@ -89,9 +90,9 @@ const COLUMNS: readonly Column<Summary>[] = [
   {
     title: 'State',
     sortBy: shownState,
-    cell: ({ state, slices, canary }) => (
+    cell: ({ canary, ...summary }) => (
       <div class="row">
-        <StateBadge state={shownState({ state, slices })} />
+        <StateBadge state={shownState(summary)} />
         {canary && <Badge tone="info">canary {canary.percent}%</Badge>}
       </div>
     ),

@@ -64,7 +64,8 @@ function readRoutes(platform: Platform): Route[] {
       const blueprints = statuses.map((status) => {
         const { name, environment, revision, state, rolloutStartedMs, routes, canary } = status
         const summary = { name, environment, revision, state, rolloutStartedMs, routes, canary }
-        return { ...summary, historyRevision: status.historyRevision, slices: slicesOf(status) }
+        const { historyRevision, isPaused } = status
+        return { ...summary, historyRevision, isPaused, slices: slicesOf(status) }
       })
       return ok({ blueprints })
     }),
