@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { useLocation } from 'wouter-preact'
-import { type Gav, isSnapshot } from '../../../maven/model/index.ts'
+import { formatGav, type Gav, isSnapshot } from '../../../maven/model/index.ts'
 import { ApiError } from '../../api/api-error.ts'
 import { sendForm } from '../../api/send-form.ts'
 import { useSession } from '../../api/session.ts'
@@ -33,9 +33,12 @@ export function Upload() {
   const [guess, setGuess] = useState<Guess>()
   const [enteredCoordinates, setEnteredCoordinates] = useState<Partial<Gav>>({})
   const choose = useAction(async (next: readonly ChosenFile[]) => {
-    setGuess(await guessProject(next.map(({ file }) => file)))
+    const guessed = await guessProject(next.map(({ file }) => file))
+    // What was typed corrects one guess, and does not apply to the files of another project.
+    const isSameProject = guess && formatGav(guess.project) === formatGav(guessed.project)
+    if (!isSameProject) setEnteredCoordinates({})
+    setGuess(guessed)
     setChosen(next)
-    if (next.length === 0) setEnteredCoordinates({})
   })
   const add = (files: File[]) => {
     const kept = chosen.filter(({ file }) => files.every(({ name }) => name !== file.name))
