@@ -266,6 +266,8 @@ test('picks the members of a group and their order', async () => {
   const page = await open('/repositories')
   await press(page, 'Add repository')
   await fill(page, { Name: 'picked', Type: 'group' })
+  await press(page, 'Add')
+  await page.getByLabel('Members', { exact: true }).and(page.locator(':invalid')).waitFor()
   for (const Members of ['releases', 'infra', 'snapshots']) await fill(page, { Members })
   await press(page, 'Remove infra')
   await press(page, 'Move up snapshots')

@@ -9,7 +9,7 @@ import {
 } from '../maven/advisories/osv/fixture.ts'
 import { affected, LOG4J, LOG4SHELL, record } from '../maven/advisories/osv/osv.ts'
 import { type Server, startServer } from '../support/fixture/server.ts'
-import { follow, rows, submit } from './admin-fixture.ts'
+import { follow, press, rows, submit } from './admin-fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 
 const SHOP = 'com.acme:shop:1.4'
@@ -53,6 +53,29 @@ test('leads from the findings to an advisory, and to what has it', async () => {
   await see(page, /CC BY 4.0/)
   await checkPage(page, 'advisory')
   await see(await open('/advisories/CVE-1999-1', [404]), 'Advisory not found')
+})
+
+test.each([
+  ['/findings', `${LOG4J}:`],
+  ['/advisories/CVE-2021-44228', `${LOG4J}:`],
+  ['/artifacts/com.acme/billing?tab=findings', `${LOG4J}:2.11.0`],
+])('%s leads to the form that blocks the library', async (path, target) => {
+  const page = await open(path)
+  await page
+    .getByRole('row')
+    .filter({ hasText: 'log4j-core' })
+    .getByRole('link', { name: 'Block' })
+    .first()
+    .click()
+  expect(await page.getByLabel('What to block').inputValue()).toBe(target)
+})
+
+test('a block that names no version is refused with an example', async () => {
+  const page = await open(`/blocks?add=${LOG4J}:`, [400])
+  await page.getByLabel('Reason').fill('Log4Shell')
+  await press(page.getByRole('dialog'), 'Block')
+  await page.getByRole('dialog').getByRole('alert').waitFor()
+  await checkPage(page, 'block-without-version')
 })
 
 test("an advisory's text stays text", async () => {

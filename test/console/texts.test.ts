@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { mentions } from '../../src/console/code/compare/mentions.ts'
 import { dependencySnippets } from '../../src/console/developer/artifact/dependency-snippets.ts'
 import { showSchema } from '../../src/console/developer/reference/openapi.ts'
 import { TOOL_LABELS } from '../../src/console/developer/tool-labels.ts'
@@ -114,4 +115,10 @@ test.each([
   [-1_100 * 86_400_000, '3 years ago'],
 ])('shows a time %i ms from now as %s', (offsetMs, text) => {
   expect(showRelativeTime(offsetMs, 0)).toBe(text)
+})
+
+test("a comparison's filter finds a result by its label, and a name with its dashes", () => {
+  const row = { answer: 'would-break', via: ['org.far:cash-api:1'] }
+  const found = ['would break', 'cash-api', 'may break'].map((text) => mentions(row, text))
+  expect(found).toEqual([true, true, false])
 })

@@ -1,11 +1,14 @@
 /** Pages say only what is so, in their own words, and their links and snippets work. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { beforeAll, describe, expect, test } from 'vitest'
-import { type Actor, addLocalUser, startCompany } from '../node/access/fixture.ts'
+import { beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { concurrently } from '../../src/base/concurrently.ts'
+import { s3Client } from '../files/client.ts'
+import { Actor, addLocalUser, startCompany } from '../node/access/fixture.ts'
 import { jarOf, moduleJarOf } from '../support/fixture/jar.ts'
 import { freePort } from '../support/fixture/port.ts'
 import { Upstream } from '../support/fixture/upstream.ts'
+import { Arena } from '../system/nemesis/arena.ts'
 import { chooseFiles, fill, follow, press, rows, signIn, submit } from './admin-fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 import { deploy, pomOf } from './sample.ts'
@@ -14,7 +17,8 @@ let company: Awaited<ReturnType<typeof startCompany>>
 let admin: Actor
 
 beforeAll(async () => {
-  company = await startCompany(`[routing]\nport = ${await freePort()}`, { controlsJobs: true })
+  const toml = `[routing]\nport = ${await freePort()}\n[services.files]\nport = ${await freePort()}`
+  company = await startCompany(toml, { controlsJobs: true })
   admin = company.admin
 })
 
@@ -45,6 +49,15 @@ describe('the repository', () => {
     await group.waitFor({ state: 'detached' })
     await chooseFiles(page, { 'other-3.0.jar': first })
     expect(await group.inputValue()).toBe('')
+
+    await fill(page, { Group: 'com.typed', Version: '9' })
+    await chooseFiles(page, { 'other-3.0-sources.jar': first, 'third-4.0.jar': first })
+    await press(page, 'Remove other-3.0.jar')
+    await rows(page, 'Files', 'other-3.0.jar').waitFor({ state: 'detached' })
+    expect(await group.inputValue(), 'the same project').toBe('com.typed')
+    await press(page, 'Remove other-3.0-sources.jar')
+    await expect.poll(() => page.getByLabel('Version', { exact: true }).inputValue()).toBe('4.0')
+    expect(await group.inputValue()).toBe('')
   })
 
   test('removes the last cleanup rule', async () => {
@@ -69,6 +82,18 @@ describe('the repository', () => {
     await press(page.getByRole('dialog'), 'Block')
     await press(page, 'Unblock com.acme:risky:2.5')
     await see(page, 'These stay blocked: com.acme:risky:[1,2).')
+  })
+
+  test('offers the neighbours of a missing version among more than a thousand', async () => {
+    const versions = Array.from({ length: 1_020 }, (_, patch) => `com.acme:many:1.0.${patch}`)
+    await concurrently(versions, 8, (name) => admin.deploy(name))
+    const page = await open('/why', [404])
+    await fill(page, { 'Error message, URL or coordinates': 'com.acme:many:1.0.7.1' })
+    await press(page, 'Explain')
+    const nearby = page.getByText('Nearby versions').getByRole('link')
+    await expect
+      .poll(() => nearby.allTextContents())
+      .toEqual(expect.arrayContaining(['1.0.7', '1.0.8']))
   })
 
   test("forgets a proxy's failed test when its settings change", async () => {
@@ -154,4 +179,61 @@ test('a viewer lands on the application, which shows its true revision and state
   await admin.ok('blueprint scale shop web 0')
   await page.locator('.page-head').getByText('paused').waitFor()
   await checkPage(page, 'application-paused')
+  expect(await admin.ok('blueprint status shop')).toMatch(/^shop revision \d is paused/)
+  expect(await admin.ok('blueprint list')).toMatch(/shop +\d +paused/)
+  const paused = { state: 'healthy', isPaused: true }
+  expect(await admin.json('blueprint status shop')).toMatchObject(paused)
+  expect(await admin.ok('audit --action scale')).toContain('web to 0, from 1')
+  expect(await admin.ok('blueprint scale shop web 1')).toContain('is healthy')
+})
+
+test("long object names leave room for the other columns, and a quota's use is explained", async () => {
+  await admin.ok('infra install files')
+  const blueprint = '[blueprint]\nname = "store"\nrequires = ["files"]\n[slices]\n'
+  writeFileSync(join(admin.home, 'store.toml'), blueprint)
+  await admin.ok('blueprint apply store.toml')
+  const { endpoint, accessKeyId, secretAccessKey } = await admin.json('files key store')
+  const s3 = s3Client(endpoint, { accessKeyId, secretAccessKey })
+  onTestFinished(() => s3.destroy())
+  await s3.createBucket({ Bucket: 'pictures' })
+  for (const Key of ['o'.repeat(200), `${'f'.repeat(200)}/a`]) {
+    await s3.putObject({ Bucket: 'pictures', Key, Body: 'a' })
+  }
+  const page = await open('/services/files')
+  await see(page, '256 bytes for each object')
+  await rows(page, 'Quotas and keys', 'store', '514 B').waitFor()
+  await press(page, 'Browse')
+  const lastColumn = page.getByRole('dialog').getByRole('columnheader', { name: 'Public' })
+  const { x, width } = await lastColumn.boundingBox()
+  const dialog = await page.getByRole('dialog').boundingBox()
+  await checkPage(page, 'long-object-names')
+  expect(x + width).toBeLessThanOrEqual(dialog.x + dialog.width)
+})
+
+test('warns of instances on one node once there is another, until a restart spreads them', async () => {
+  const arena = await Arena.open({ seed: 1, founders: ['n1'] })
+  onTestFinished(() => arena.close())
+  await arena.start()
+  const token = arena.cluster.credentials.Authorization.replace('Bearer ', '')
+  const operator = new Actor(arena.node('n1').origin, token)
+  writeFileSync(
+    join(operator.home, 'web.jar'),
+    await moduleJarOf('export default () => new Response()'),
+  )
+  writeFileSync(
+    join(operator.home, 'shop.toml'),
+    '[blueprint]\nname = "shop"\nmin_healthy_time = 0\n[slices]\n"com.acme:web:1" = 2',
+  )
+  await operator.ok('deploy web.jar --group com.acme --artifact web --version 1')
+  await operator.ok('blueprint apply shop.toml')
+  await arena.cluster.prepareJoiner('n2')
+  arena.node('n2').launch()
+  const page = await openConsole(operator.url, '/cluster', { token, refusals: [503] })
+  await submit(page, 'Add n2')
+  await page.goto(`${operator.url}/console/applications/shop`)
+  await see(page, /All instances of web run on n1.*choose Restart for the slice/)
+  await checkPage(page, 'application-sole-node')
+  await submit(page, 'Restart slice web')
+  await rows(page, 'Instances', 'n2', 'healthy').waitFor()
+  await page.getByText('All instances of web').waitFor({ state: 'detached' })
 })

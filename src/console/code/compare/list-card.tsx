@@ -5,6 +5,7 @@ import { Empty } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { showCount, showNumber } from '../../format.ts'
+import { mentions } from './mentions.ts'
 
 type Props<Row> = {
   readonly title: string
@@ -54,13 +55,6 @@ export function ListCard<Row>({ title, description, columns, rows, count, layout
       </Card>
     </div>
   )
-}
-
-function mentions(value: unknown, text: string): boolean {
-  // A value such as `would-break` is shown with a space.
-  if (typeof value === 'string')
-    return `${value}\n${value.replaceAll('-', ' ')}`.toLowerCase().includes(text)
-  return Object.values(value ?? {}).some((part) => mentions(part, text))
 }
 
 type ShortListProps<Item> = {
