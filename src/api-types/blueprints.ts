@@ -117,6 +117,7 @@ const BlueprintSummary = z.object({
 })
 
 export const BlueprintStatus = z.extend(BlueprintSummary, {
+  ...WithPlan,
   /** Recent revisions that never became healthy, or were stopped as canaries. */
   failedRevisions: z.optional(z.array(z.number())),
   appliedMs: z.number(),
@@ -281,7 +282,7 @@ export const deleteBlueprint = endpoint({
   summary: 'Delete a blueprint; data=true also deletes its maps and data directories',
   right: 'administer',
   audit: { action: 'delete' },
-  query: z.object({ data: BooleanParameter }),
+  query: z.object({ data: BooleanParameter, ...WithPlan }),
   response: z.extend(Revision, {
     /** With `data`, the logs, tokens and grants that remain. */
     notes: z.optional(Texts),
@@ -336,6 +337,7 @@ export const promoteCanary = endpoint({
   summary: 'Replace the current version with the canary',
   right: 'release',
   audit: { action: 'promote' },
+  query: z.object(WithPlan),
   status: 202,
   response: Revision,
 })

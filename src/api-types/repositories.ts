@@ -3,7 +3,7 @@ import * as z from 'zod/mini'
 import { utf8 } from '../base/bytes.ts'
 import { sha256Hex } from '../base/hash.ts'
 import { adminSpec } from '../slice/index.ts'
-import type { Infer } from './endpoint.ts'
+import { type Infer, WithPlan } from './endpoint.ts'
 import {
   ALL_SETTINGS,
   REPOSITORY_TYPES,
@@ -131,6 +131,7 @@ export const changeRepository = adminSpec({
       settings: z.record(z.string(), z.unknown()),
       /** The `listsDigest` that the caller has read. If it has changed since, the result is 409. */
       expected: z.optional(z.string()),
+      ...WithPlan,
     })
     .check(fitsControlState),
   usage: 'The request body must contain the settings to change: {"offline":true}.',

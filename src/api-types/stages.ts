@@ -151,7 +151,7 @@ export const dropStage = adminSpec({
   description: 'Delete a stage with its files; safe to retry',
   right: 'deploy:somewhere',
   audit: { action: 'drop-stage' },
-  input: z.strictObject({ id: Id }),
+  input: z.strictObject({ id: Id, ...WithPlan }),
   output: Stage,
   aliases: [{ method: 'DELETE', path: '/stages/{id}' }],
 })

@@ -36,7 +36,7 @@ export const FEATURES = {
   'read-leases': 13,
   /** Repositories with `readOnly` or the newer cleanup rules, which older nodes would ignore. */
   'retention-settings': 13,
-  /** The `plan` of an apply, which an older node would ignore. */
+  /** The `plan` of a change to a blueprint, which an older node would ignore. */
   plans: 13,
 } as const
 

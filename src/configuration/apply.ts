@@ -107,6 +107,7 @@ function send(name: string, call: Call, caller: Caller): Promise<Result<CallResp
       return callRepository(server, changeRepository, {
         name,
         settings: withPassword(call.settings),
+        plan: call.kind === 'set-cleanup' ? call.plan : undefined,
       })
     case 'remove-repository':
       return callRepository(server, removeRepository, { name })

@@ -2,10 +2,12 @@
  * Compares a configuration with a server's state, and lists the API calls that bring the server in
  * line. Performs no I/O.
  */
+
 import { hash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { AnyGrant } from '../api-types/grants.ts'
 import { ALL_SETTINGS } from '../api-types/repository-settings.ts'
+import type { Preview } from '../base/confirm-plan.ts'
 import {
   type Configuration,
   type RepositoryEntry,
@@ -23,7 +25,7 @@ export type SettingChanges = Readonly<Record<string, unknown>>
 
 export type Call =
   | { readonly kind: 'add-repository' | 'set-repository'; readonly settings: SettingChanges }
-  | { readonly kind: 'set-cleanup'; readonly settings: SettingChanges }
+  | ({ readonly kind: 'set-cleanup'; readonly settings: SettingChanges } & Preview)
   | { readonly kind: 'block'; readonly reason: string }
   | { readonly kind: 'grant' | 'revoke'; readonly grant: AnyGrant }
   | { readonly kind: 'trust'; readonly rule: TrustEntry }

@@ -25,7 +25,7 @@ import { dependencyTreeMethod } from './advisories/library/tree-admin.ts'
 import { advisoryMethods } from './advisories/osv/advisory-admin.ts'
 import { compareMethods } from './compare/compare-admin.ts'
 import { createFeatures, type Features } from './features.driver.ts'
-import { cleanupMethod } from './lifecycle/cleanup/cleanup-admin.ts'
+import { cleanupMethod, confirmRules } from './lifecycle/cleanup/cleanup-admin.ts'
 import { findDependents } from './lifecycle/deletion/dependents.ts'
 import { findModulesToDelete } from './lifecycle/modules-to-delete.ts'
 import { promotionMethod } from './lifecycle/promotion/promotion-admin.ts'
@@ -172,7 +172,9 @@ export const slice = defineSlice({
     running = createFeatures(context)
     const { open, backend } = running
     await open()
-    admin.open(context, backend)
+    admin.open(context, backend, (...call) =>
+      confirmRules(active().cleanup.parts, registry(), ...call),
+    )
   },
 
   async stop(): Promise<void> {

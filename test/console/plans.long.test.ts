@@ -16,6 +16,8 @@ beforeAll(async () => {
 
 const open = (path: string) => openConsole(admin.url, path, { token: admin.token, refusals: [409] })
 
+const JSON_TYPE = { 'Content-Type': 'application/json' }
+
 const statusOf = (artifact: string) => admin.status(`releases/${pomPath(artifact)}`)
 
 /** Confirms an outdated plan, and waits until the dialog shows the new one. */
@@ -63,6 +65,36 @@ test('a stage that has gained a module is not published unseen', async () => {
   expect(await statusOf('com.staged:one:1')).toBe(404)
   await confirm(page)
   await see(page, 'Published 2 modules')
+})
+
+test('a stage that has gained a module is not dropped unseen', async () => {
+  const { id } = await admin.json('stage open')
+  await admin.deploy('com.dropped:one:1', `stage-${id}`)
+  const page = await open(`/stages/${id}`)
+  await press(page, `Drop stage ${id}`)
+  await see(page, 'deletes 1 file of 1 module')
+  await admin.deploy('com.dropped:two:1', `stage-${id}`)
+  await confirmOutdated(page, 'deletes 2 files of 2 modules')
+  expect((await admin.json(`stage show ${id}`)).state).toBe('open')
+  await confirm(page)
+  await see(page, 'admin has dropped it')
+})
+
+test('rules are not saved once they would remove more than their preview', async () => {
+  await admin.ok('repo add ruled --type hosted --keep-versions 9 --keep-age 90d')
+  for (const version of [1, 2, 3]) await admin.deploy(`com.ruled:app:${version}`, 'ruled')
+  const page = await open('/repositories/ruled')
+  await page.locator('[name=keepVersions]').fill('1')
+  await press(page, 'Preview')
+  await press(page, 'Save rules')
+  await see(page, 'would currently remove 0 versions')
+  await admin.send('PATCH', '/api/v1/repositories/ruled', '{"keepAge":null}', JSON_TYPE)
+  await confirmOutdated(page, 'would currently remove 2 versions')
+  const stored = async () =>
+    (await admin.json('repo list')).repositories.find(({ name }) => name === 'ruled').keepVersions
+  expect(await stored()).toBe(9)
+  await confirm(page)
+  expect(await stored()).toBe(1)
 })
 
 test('a delete and a purge take nothing that has arrived since their previews', async () => {
@@ -136,6 +168,35 @@ test("an apply and a rollback do not replace a colleague's newer revision unseen
   const log = await admin.ok('audit --subject shop')
   expect(log).toContain('to revision 3; web: 0 x com.run:web:3 -> 0 x com.run:web:2')
   expect(log).not.toContain('private')
+})
+
+test('a promotion and a deletion do not affect a version that was not shown', async () => {
+  for (const name of ['cart:1', 'cart:2', 'cart:3', 'cart:4']) await deployJar(name)
+  const applyCanary = (artifact: string) => {
+    writeFileSync(join(admin.home, 'blueprint.toml'), blueprintOf('cart', artifact))
+    return admin.ok('blueprint apply blueprint.toml --canary 10%')
+  }
+  await apply('cart', 'cart:1')
+  await applyCanary('cart:2')
+  const options = { token: admin.token, refusals: [404, 409] }
+  const page = await openConsole(admin.url, '/applications/cart', options)
+  await press(page, 'Promote')
+  await see(page, 'revision 2 (com.run:cart:2), gradually replaces revision 1 (com.run:cart:1)')
+  await applyCanary('cart:3')
+  await confirmOutdated(page, 'revision 3 (com.run:cart:3), gradually')
+  expect(await artifactsOf('cart')).toEqual(['com.run:cart:1'])
+  await checkPage(page, 'promote-outdated')
+  await confirm(page)
+  await expect.poll(() => artifactsOf('cart')).toEqual(['com.run:cart:3'])
+
+  await press(page, 'Delete')
+  await see(page, 'All instances of revision 3 (com.run:cart:3) stop')
+  await apply('cart', 'cart:4')
+  await confirmOutdated(page, 'All instances of revision 4 (com.run:cart:4) stop')
+  expect(await artifactsOf('cart')).toEqual(['com.run:cart:4'])
+  await checkPage(page, 'delete-outdated')
+  await confirm(page)
+  await expect.poll(() => admin.status('/api/v1/blueprints/cart')).toBe(404)
 })
 
 test('aether run does not replace a blueprint that has changed during its question', async () => {

@@ -31,7 +31,7 @@ export class RepositoryAdmin {
     return this.#requireOpen().backend
   }
 
-  open(context: InlineContext, backend: Backend): void {
+  open(context: InlineContext, backend: Backend, confirmRules: AdminParts['confirmRules']): void {
     const keys = new BundleKeys({
       context,
       readFile: (path) => readFile(path, 'utf8'),
@@ -40,7 +40,7 @@ export class RepositoryAdmin {
           .privateKey.export({ type: 'pkcs8', format: 'pem' })
           .toString(),
     })
-    this.#parts = { context, backend, keys }
+    this.#parts = { context, backend, keys, confirmRules }
     registerUpstreamMetrics(context.metrics, async () => {
       const upstreams = await this.#parts?.backend.remotes()
       return upstreams?.ok ? upstreams.value : []

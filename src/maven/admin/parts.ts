@@ -1,5 +1,7 @@
+import type { Infer } from '../../api-types/endpoint.ts'
+import type { changeRepository } from '../../api-types/repositories.ts'
 import { err, type Result } from '../../base/result.ts'
-import type { AdminRefusal, InlineContext } from '../../slice/index.ts'
+import type { AdminCall, AdminRefusal, InlineContext } from '../../slice/index.ts'
 import type { Backend } from './backend.ts'
 import type { BundleKeys } from './bundle-keys.ts'
 
@@ -7,6 +9,11 @@ import type { BundleKeys } from './bundle-keys.ts'
 export type AdminParts = {
   readonly backend: Backend
   readonly keys: BundleKeys
+  /** Checks the `plan` of a change against what the cleanup rules would then remove. */
+  readonly confirmRules: (
+    change: Infer<typeof changeRepository.input>,
+    call: AdminCall,
+  ) => Promise<Result<void, AdminRefusal>>
   readonly context: Pick<InlineContext, 'cluster' | 'recordings' | 'clock' | 'map' | 'newRequestId'>
 }
 

@@ -26,9 +26,12 @@ export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
       return withNextStep(await parts().backend.addRepository(request, onStored))
     }),
 
-    defineAdminMethod(api.changeRepository, async (change, { audit }) => {
+    defineAdminMethod(api.changeRepository, async (change, call) => {
       if (!(await isSupported(parts(), change.settings))) return MIXED_CLUSTER
-      const onStored: OnStored = (detail) => audit(`repository ${change.name}`, { detail })
+      const confirmed =
+        change.plan === undefined ? undefined : await parts().confirmRules(change, call)
+      if (confirmed?.ok === false) return confirmed
+      const onStored: OnStored = (detail) => call.audit(`repository ${change.name}`, { detail })
       return withNextStep(await parts().backend.changeRepository(change, onStored))
     }),
 

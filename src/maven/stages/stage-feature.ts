@@ -95,6 +95,6 @@ export function stageMethods(stages: () => Stages): AdminMethod[] {
     defineAdminMethod(publishStage, ({ id, plan, ...checks }, call) =>
       stages().publish(id, checks, call, plan),
     ),
-    defineAdminMethod(dropStage, ({ id }, call) => stages().drop(id, call)),
+    defineAdminMethod(dropStage, ({ id, plan }, call) => stages().drop(id, call, plan)),
   ]
 }

@@ -198,7 +198,10 @@ export class Stages {
     const { stage } = found.value
     if (stage.state !== 'open') return ok({ ...summaryViewOf(stage), faults: [] })
     // Skip the checks, because the caller may have no permission for the default destination.
-    if (stage.isUnbound) return ok({ ...summaryViewOf(stage), faults: [EMPTY_STAGE_FAULT] })
+    if (stage.isUnbound) {
+      const plan = this.#planOf(stage, []).id
+      return ok({ ...summaryViewOf(stage), faults: [EMPTY_STAGE_FAULT], plan })
+    }
     const checked = await this.#check(stage, checks, call)
     if (!checked.ok) return checked
     const { faults, plan } = checked.value
@@ -218,11 +221,18 @@ export class Stages {
     return retryOnConflict(CONTENDED, attempt, ATTEMPTS_MAX)
   }
 
-  drop(id: string, call: Call): StageResult<Stage> {
+  drop(id: string, call: Call, plan?: string): StageResult<Stage> {
     const { stageStore, store, onEnded } = this.#parts
     return retryOnConflict(CONTENDED, async () => {
       const found = await this.#findSettled(id, call.principal)
       if (!found.ok) return found
+      const wasOpen = found.value.stage.state === 'open'
+      if (wasOpen && plan !== undefined) {
+        const sources = await readModules(this.#parts, stageName(id))
+        if (!sources.ok) return sources
+        const confirmed = this.#planOf(found.value.stage, sources.value).confirm(plan)
+        if (!confirmed.ok) return confirmed
+      }
       const outcome = `${call.principal.name} has dropped it`
       const dropped = await stageStore.update(id, ({ state }) =>
         state === 'open' ? { state: 'dropped', endedMs: store.nowMs(), outcome } : undefined,
@@ -232,7 +242,6 @@ export class Stages {
       const stage = dropped.value
       if (stage.state === 'publishing') return 'conflict'
       if (stage.state === 'published') return err(cannotDrop(stage))
-      const wasOpen = found.value.stage.state === 'open'
       if (wasOpen) await call.audit(stageName(id))
       // Delete the files before responding, because the next build may need the quota immediately.
       const emptied = await this.#expiry.empty(stage)
@@ -310,8 +319,12 @@ export class Stages {
       onProgress: progress,
     })
     if (!checked.ok) return checked
-    const plan = Plan.of(stage.repository, fingerprintOf(this.#parts.store, sources.value))
+    const plan = this.#planOf(stage, sources.value)
     return ok({ ...checked.value, sources: sources.value, actor, plan })
+  }
+
+  #planOf({ repository }: StageRecord, modules: Parameters<typeof fingerprintOf>[1]): Plan {
+    return Plan.of(repository, fingerprintOf(this.#parts.store, modules))
   }
 
   async #find(id: string, principal: Principal): Promise<Result<StoredStage, Refusal>> {

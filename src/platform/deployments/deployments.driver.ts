@@ -156,11 +156,22 @@ export class Deployments {
     return ok({ ...version, ...plan, startedTask: task?.id })
   }
 
+  /** Returns the plan of promoting or deleting the blueprint, once every node can check it. */
+  currentPlan(name: string): string | undefined {
+    const { isKnownByAll, state } = this.#options
+    return isKnownByAll('plans') ? planOf(state.records.blueprints.get(name)?.record).id : undefined
+  }
+
   /** Makes the canary the desired version. */
-  async promote(name: string, author: Author): Promise<Result<Deployment, PlatformRefusal>> {
+  async promote(
+    name: string,
+    author: Author,
+    plan?: string,
+  ): Promise<Result<Deployment, PlatformRefusal>> {
     const promoted = await this.#store.change(name, (found, records) => {
       if (found === undefined) return err(this.unknown(name))
-      return withPromotion(found, author, records)
+      const confirmed = planOf(found).confirm(plan)
+      return confirmed.ok ? withPromotion(found, author, records) : confirmed
     })
     if (!promoted.ok) return promoted
     const { desired } = promoted.value.after as BlueprintRecord
@@ -270,7 +281,7 @@ export class Deployments {
   async delete(
     name: string,
     author: Author,
-    deletion: Deletion,
+    deletion: Deletion & Preview,
   ): Promise<Result<Deployment, PlatformRefusal>> {
     const { history, state, maps, services, directories, deleteData, report } = this.#options
     const { withData } = deletion
@@ -281,6 +292,8 @@ export class Deployments {
     // again immediately afterwards are not removed.
     const versionHistory = await history.versions(name)
     const remove = (found: BlueprintRecord | undefined): Result<undefined, PlatformRefusal> => {
+      const confirmed = planOf(found).confirm(deletion.plan)
+      if (!confirmed.ok) return confirmed
       if (found === undefined) {
         const retained = state.records.retained.get(name)?.record
         const mayHaveData = (retained && !retained.isDataDeleted) || data.value.length > 0

@@ -13,6 +13,7 @@ test('the previous release refuses a plan, and the command line sends it none', 
     purge: { all: true },
     'clean-up': { repository: 'releases' },
     'publish-stage': { id: 'any' },
+    'drop-stage': { id: 'any' },
   }
   for (const [method, input] of Object.entries(inputs)) {
     const path = `/api/v1/services/artifact-repo/${method}`

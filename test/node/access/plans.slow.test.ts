@@ -43,6 +43,38 @@ test('a file that expires after the preview neither outdates the plan nor is rem
   expect(expired.listed).toEqual([{ artifact: 'old.txt', bytes: 3 }])
 })
 
+test('new rules are stored only with the plan of their current preview', async () => {
+  await admin.ok('repo add ruled --type hosted')
+  for (const version of [1, 2]) await admin.deploy(`com.ruled:app:${version}`, 'ruled')
+  const settings = { keepVersions: 1 }
+  const preview = () => call('clean-up', { repository: 'ruled', dryRun: true, settings })
+  const save = ({ plan }) => call('change-repository', { name: 'ruled', settings, plan })
+  const shown = await preview()
+  await admin.deploy('com.ruled:app:3', 'ruled')
+  expect(await save(shown)).toMatchObject(OUTDATED)
+  expect(await save(await preview())).toMatchObject(settings)
+})
+
+test('a stage is dropped only with its current plan, and that can be repeated', async () => {
+  const { id } = await admin.json('stage open')
+  const shown = await call('stage', { id })
+  await admin.deploy('com.staged:app:1', `stage-${id}`)
+  expect(await call('drop-stage', { id, plan: shown.plan })).toMatchObject(OUTDATED)
+  const { plan } = await call('stage', { id })
+  expect(await call('drop-stage', { id, plan })).toMatchObject({ state: 'dropped' })
+  expect(await call('drop-stage', { id, plan })).toMatchObject({ state: 'dropped' })
+})
+
+test('an exceeded limit is described in plain words', async () => {
+  const detailOf = async (method: string, input: object) => (await call(method, input)).detail
+  expect(await detailOf('trash', { limit: 10_001 })).toContain('limit: must be at most 10000')
+  expect(await detailOf('stage', { id: '' })).toContain('id: must have a length of at least 1')
+  const settings = { keepVersions: 0 }
+  expect(await detailOf('change-repository', { name: 'releases', settings })).toMatch(
+    /must be a whole number (of at least 1|from 1 to \d{1,7})\b/,
+  )
+})
+
 test('a delete notices a replaced file, and deletes a single file by its plan', async () => {
   await admin.ok('repo add docs --type hosted --raw')
   await admin.send('PUT', 'docs/a/read.me', 'one')

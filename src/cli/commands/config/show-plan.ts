@@ -3,6 +3,7 @@
 import { describeExpired, hasOnlyFiles } from '../../../api-types/cleanup-text.ts'
 import { cleanUp } from '../../../api-types/lifecycle.ts'
 import { ARTIFACT_REPO, previewRepository } from '../../../api-types/repositories.ts'
+import type { Preview } from '../../../base/confirm-plan.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
@@ -26,12 +27,12 @@ type DetailLines = Promise<Result<readonly string[], Failure>>
 /**
  * Returns the changes to display, each with its side effects. Repository changes are previewed on
  * the server, and this fails if the server rejects a preview, or if a new repository would inherit
- * something without `mayInherit`.
+ * something without `mayInherit`. `previews` receives the cleanup previews by repository.
  */
 export async function showChanges(
   plan: Plan,
   session: Session,
-  { mayInherit = false } = {},
+  { mayInherit = false, previews = new Map<string, Preview>() } = {},
 ): Promise<Result<readonly ShownChange[], Failure>> {
   const effects = new RepositoryEffects(plan)
   const shown: ShownChange[] = []
@@ -39,7 +40,7 @@ export async function showChanges(
     const { calls: _, ...heading } = change
     // A trust rule is replaced in two changes. The first removes it, and has no details to show.
     if (change.action === 'change' && change.details.length === 0) continue
-    const cleanup = await cleanupPreview(plan, change, session)
+    const cleanup = await cleanupPreview(plan, change, previews, session)
     if (!cleanup.ok) return cleanup
     const warnings = await serverWarnings(plan, change, mayInherit, session)
     if (!warnings.ok) return warnings
@@ -50,7 +51,12 @@ export async function showChanges(
 }
 
 /** Describes what a change's new cleanup rules would delete, based on a dry run. */
-async function cleanupPreview(plan: Plan, { name, calls }: Change, session: Session): DetailLines {
+async function cleanupPreview(
+  plan: Plan,
+  { name, calls }: Change,
+  previews: Map<string, Preview>,
+  session: Session,
+): DetailLines {
   const [call] = calls
   if (call?.kind !== 'set-cleanup') return ok([])
   const settings = plan.file.repositories.get(name)
@@ -67,6 +73,7 @@ async function cleanupPreview(plan: Plan, { name, calls }: Change, session: Sess
   const hasFiles = nonEmpty.has(name) || repositories.get(name)?.type === 'proxy'
   const preview = hasFiles ? await callAdmin(session, ARTIFACT_REPO, cleanUp, input) : undefined
   if (preview?.ok === false) return preview
+  if (preview) previews.set(name, preview.value)
   const {
     versions = 0,
     bytes = 0,

@@ -1,4 +1,5 @@
 import { flagOf } from '../../../api-types/repository-settings.ts'
+import type { Preview } from '../../../base/confirm-plan.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import type { Failure } from '../../../client/failure.ts'
@@ -144,7 +145,8 @@ export class ConfigurationSteps {
     if (!state.ok) return state
     const plan = planRun({ ...this.#input, state: state.value, record: this.#record }, kind)
     if (plan.changes.length === 0) return ok('none')
-    const shown = await showChanges(plan, session)
+    const previews = new Map<string, Preview>()
+    const shown = await showChanges(plan, session, { previews })
     if (!shown.ok) return shown
     printLines(session, ['', ...linesOf(shown.value)])
     if (!(await promptYesNo(TEXTS[kind].question, session.environment))) {
@@ -152,7 +154,11 @@ export class ConfigurationSteps {
       printLines(session, [TEXTS[kind].waiting, ...commands.map((command) => `  Or: ${command}`)])
       return ok('waiting')
     }
-    const applied = await this.#apply(plan)
+    const changes = plan.changes.map((change) => ({
+      ...change,
+      calls: change.calls.map((call) => ({ ...call, plan: previews.get(change.name)?.plan })),
+    }))
+    const applied = await this.#apply({ ...plan, changes })
     if (!applied.ok) return applied
     printLines(session, [TEXTS[kind].set])
     return ok('set')

@@ -3,13 +3,10 @@ import { shownState } from '../../../api-types/blueprints-text.ts'
 import { call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
-import { DialogButton } from '../../components/dialog.tsx'
 import { Loaded } from '../../components/feedback.tsx'
-import { Checkbox, type FormValues } from '../../components/form.tsx'
 import { Page } from '../../components/page.tsx'
 import { TabLinks } from '../../components/tabs.tsx'
 import { Time } from '../../components/time.tsx'
-import { toast } from '../../components/toast.tsx'
 import { href } from '../../location.ts'
 import type { PageProps } from '../../page-route.ts'
 import { StateBadge } from '../components/state-badge.tsx'
@@ -22,7 +19,7 @@ import { findCurrentVersion, History, loadHistory } from './history.tsx'
 import { Logs } from './logs.tsx'
 import { RestartButton } from './operation-buttons.tsx'
 import { Overview } from './overview.tsx'
-import { RollBackButton } from './rollout-buttons.tsx'
+import { DeleteButton, RollBackButton } from './rollout-buttons.tsx'
 import { useMayRelease } from './use-may-release.ts'
 
 export function ApplicationPage({ params: { name, tab } }: PageProps<'name' | 'tab'>) {
@@ -165,29 +162,5 @@ function Sections({ status, tab, onChange }: SectionsProps) {
       <TabLinks label="Application" tabs={tabs} />
       {current?.content}
     </>
-  )
-}
-
-function DeleteButton({ name }: { readonly name: string }) {
-  const [, navigate] = useLocation()
-  const remove = async ({ isChecked }: FormValues) => {
-    const query = { data: `${isChecked('data')}` }
-    await call<typeof deleteBlueprint>('DELETE', '/blueprints/{name}', { params: { name }, query })
-    toast(`Deleted ${name}. Its instances are stopping.`)
-    navigate('/applications')
-  }
-  return (
-    <DialogButton
-      text="Delete"
-      title={`Delete ${name}?`}
-      submit="Delete"
-      isDangerous
-      onSubmit={remove}
-    >
-      <p>
-        All its instances stop, and its routes no longer respond. Its jars stay in the repository.
-      </p>
-      <Checkbox name="data" label="Also delete all its data permanently" />
-    </DialogButton>
   )
 }

@@ -1,9 +1,14 @@
 import { useState } from 'preact/hooks'
-import type { promoteCanary, rollBackBlueprint } from '../../../api-types/blueprints.ts'
+import { useLocation } from 'wouter-preact'
+import type {
+  deleteBlueprint,
+  getBlueprint,
+  promoteCanary,
+  rollBackBlueprint,
+} from '../../../api-types/blueprints.ts'
 import type { Sent } from '../../../api-types/endpoint.ts'
 import { problemOf } from '../../api/api-error.ts'
 import { call } from '../../api/client.ts'
-import { DialogButton } from '../../components/dialog.tsx'
 import { Checkbox, type FormValues } from '../../components/form.tsx'
 import { toast } from '../../components/toast.tsx'
 import { WarningList } from '../../components/warning-list.tsx'
@@ -67,22 +72,71 @@ function artifactsOf(slices: readonly { readonly artifact: string }[]): string {
   return slices.map(({ artifact }) => artifact).join(', ')
 }
 
+/** Loads what a promotion or deletion would affect, without the figures that keep changing. */
+async function previewVersions(name: string) {
+  const status = await call<typeof getBlueprint>('GET', '/blueprints/{name}', { params: { name } })
+  const { plan, historyRevision = status.revision, slices, canary } = status
+  return {
+    plan,
+    current: `revision ${historyRevision} (${artifactsOf(slices)})`,
+    canary: canary && `revision ${canary.revision} (${artifactsOf(canary.slices)})`,
+  }
+}
+
 export function CanaryButtons({ name, onChange }: RolloutProps) {
-  const promote = () =>
-    call<typeof promoteCanary>('POST', '/blueprints/{name}/promote', { params: { name } }).then(
-      onChange,
-    )
+  const promote = async (plan: string | undefined) => {
+    const request = { params: { name }, query: { plan } }
+    await call<typeof promoteCanary>('POST', '/blueprints/{name}/promote', request)
+    onChange()
+  }
   return (
     <>
       <RollBackButton name={name} text="Stop canary" onChange={onChange} />
-      <DialogButton
+      <PlanButton
         text="Promote"
         title={`Promote the canary of ${name}?`}
         submit="Promote"
-        onSubmit={promote}
+        isDangerous={false}
+        preview={() => previewVersions(name)}
+        onConfirm={promote}
       >
-        <p>The canary gradually replaces the current version and receives all requests.</p>
-      </DialogButton>
+        {({ current, canary }) => (
+          <p class="breakable">
+            {canary
+              ? `The canary, ${canary}, gradually replaces ${current} and receives all requests.`
+              : 'There is no canary any more.'}
+          </p>
+        )}
+      </PlanButton>
     </>
+  )
+}
+
+export function DeleteButton({ name }: { readonly name: string }) {
+  const [, navigate] = useLocation()
+  const remove = async (plan: string | undefined, { isChecked }: FormValues) => {
+    const query = { data: `${isChecked('data')}`, plan }
+    await call<typeof deleteBlueprint>('DELETE', '/blueprints/{name}', { params: { name }, query })
+    toast(`Deleted ${name}. Its instances are stopping.`)
+    navigate('/applications')
+  }
+  return (
+    <PlanButton
+      text="Delete"
+      title={`Delete ${name}?`}
+      submit="Delete"
+      preview={() => previewVersions(name)}
+      onConfirm={remove}
+    >
+      {({ current, canary }) => (
+        <>
+          <p class="breakable">
+            All instances of {current} {canary && `and of the canary, ${canary}, `}stop, and its
+            routes no longer respond. Its jars stay in the repository.
+          </p>
+          <Checkbox name="data" label="Also delete all its data permanently" />
+        </>
+      )}
+    </PlanButton>
   )
 }

@@ -23,7 +23,7 @@ export function PlanButton<Shown extends Preview>(props: PlanProps<Shown>) {
     confirmPlan(value ?? {}, { preview, act: (plan) => onConfirm(plan, values), refresh })
   const onOpen = () => setOpenings(openings + 1)
   return (
-    <DialogButton {...button} isDangerous isDisabled={!value} onOpen={onOpen} onSubmit={confirm}>
+    <DialogButton isDangerous {...button} isDisabled={!value} onOpen={onOpen} onSubmit={confirm}>
       <Loaded from={loading}>
         {(shown) => shown && <Fragment key={shown.plan}>{children(shown)}</Fragment>}
       </Loaded>

@@ -1,8 +1,5 @@
 import { useState } from 'preact/hooks'
 import { Link } from 'wouter-preact'
-import type { cleanUp } from '../../../api-types/lifecycle.ts'
-import type { changeRepository } from '../../../api-types/repositories.ts'
-import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Button } from '../../components/button.tsx'
 import { Dialog } from '../../components/dialog.tsx'
@@ -10,7 +7,7 @@ import { Loaded } from '../../components/feedback.tsx'
 import { Form } from '../../components/form.tsx'
 import { toast } from '../../components/toast.tsx'
 import { href } from '../../location.ts'
-import { CleanupPreview } from '../repositories/cleanup-card.tsx'
+import { CleanupPreview, previewRules, saveRules } from '../repositories/cleanup-card.tsx'
 
 /** Retention of unused SNAPSHOTs. A branch may be idle for weeks, but rarely for over 3 months. */
 const UNUSED_DAYS = 90
@@ -41,14 +38,10 @@ export function SnapshotPresetButton({ repository, onDone }: PresetProps) {
 
 function PresetDialog(props: PresetProps & { readonly onClose: () => void }) {
   const { repository, onDone, onClose } = props
-  const preview = useLoad(
-    () =>
-      callRepository<typeof cleanUp>('clean-up', { repository, dryRun: true, settings: PRESET }),
-    [repository],
-  )
+  const preview = useLoad(() => previewRules(repository, PRESET), [repository])
   const save = async () => {
-    const input = { name: repository, settings: PRESET }
-    await callRepository<typeof changeRepository>('change-repository', input)
+    if (preview.value === undefined) return
+    await saveRules(preview.value, PRESET, preview.reload)
     toast(`Saved the cleanup rules of ${repository}.`)
     onClose()
     onDone()

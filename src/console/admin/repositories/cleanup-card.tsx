@@ -21,9 +21,10 @@ import { SettingFields } from './setting-fields.tsx'
 import { changesOf, formSettings } from './settings.ts'
 
 type Report = Infer<typeof cleanUp.output>
+type Changes = Record<string, unknown>
 
 /** The report of a cleanup or dry run, and the unsaved rule changes that it used. */
-type CleanupOutcome = { readonly report: Report; readonly changes: Record<string, unknown> }
+type CleanupOutcome = { readonly report: Report; readonly changes: Changes }
 
 const VERSIONS_INTRO =
   'Rules select the versions and raw files to keep. Once you set a number or a time, cleanup moves what no rule selects to the trash. It always keeps the newest version and newest final release of each artifact. It also keeps versions that applications run, and dependencies of kept versions.'
@@ -41,28 +42,21 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
   const { name, type, isDeclared, readOnly } = repository
   const rules = formSettings(type, 'cleanup')
   const [outcome, setOutcome] = useState<CleanupOutcome>()
-  const preview = async (values: FormValues) => {
-    const changes = changesOf(rules, repository, values.text)
-    const input = { repository: name, dryRun: true, settings: changes }
-    setOutcome({ report: await callRepository<typeof cleanUp>('clean-up', input), changes })
-  }
-  const save = async ({ report, changes: settings }: CleanupOutcome) => {
-    await callRepository<typeof changeRepository>('change-repository', { name, settings })
+  const showPreview = async (changes: Changes) =>
+    setOutcome({ report: await previewRules(name, changes), changes })
+  const refresh = (changes: Changes) => showPreview(changes).then(onChange)
+  const preview = (values: FormValues) => showPreview(changesOf(rules, repository, values.text))
+  const save = async ({ report, changes }: CleanupOutcome) => {
+    await saveRules(report, changes, () => refresh(changes))
     toast('Saved the rules.')
     setOutcome({ report, changes: {} })
     onChange()
   }
   const run = async (shown: Report) => {
-    const cleanUpWith = (input: object) =>
-      callRepository<typeof cleanUp>('clean-up', { repository: name, ...input })
-    const preview = () => cleanUpWith({ dryRun: true })
     const report = await confirmPlan(shown, {
-      preview,
-      act: (plan) => cleanUpWith({ plan }),
-      refresh: async () => {
-        setOutcome({ report: await preview(), changes: {} })
-        onChange()
-      },
+      preview: () => previewRules(name, {}),
+      act: (plan) => callRepository<typeof cleanUp>('clean-up', { repository: name, plan }),
+      refresh: () => refresh({}),
     })
     setOutcome({ report, changes: {} })
     onChange()
@@ -127,6 +121,21 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
       {outcome?.report.dryRun === false && <CompletedNotice report={outcome.report} />}
     </>
   )
+}
+
+export function previewRules(repository: string, settings: Changes): Promise<Report> {
+  return callRepository<typeof cleanUp>('clean-up', { repository, dryRun: true, settings })
+}
+
+/** Saves the rules of a preview, unless they would now remove something else. */
+export function saveRules(shown: Report, settings: Changes, refresh: () => unknown) {
+  const name = shown.repository
+  return confirmPlan(shown, {
+    preview: () => previewRules(name, settings),
+    act: (plan) =>
+      callRepository<typeof changeRepository>('change-repository', { name, settings, plan }),
+    refresh,
+  })
 }
 
 /** Shows what the cleanup rules would remove, based on the report of a dry run. */

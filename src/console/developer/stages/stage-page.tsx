@@ -65,25 +65,26 @@ type ActionsProps = StageProps & {
 
 function Actions({ stage, checks, isChecked, onDone }: ActionsProps) {
   const { id, repository, artifacts, faults } = stage
+  const confirm = <Outcome,>(act: (plan: string | undefined) => Promise<Outcome>) =>
+    confirmPlan(stage, { preview: () => loadStage(id, checks), act, refresh: onDone })
   const publish = async () => {
-    const published = await confirmPlan(stage, {
-      preview: () => loadStage(id, checks),
-      act: (plan) => callRepository<typeof publishStage>('publish-stage', { id, ...checks, plan }),
-      refresh: onDone,
-    })
+    const published = await confirm((plan) =>
+      callRepository<typeof publishStage>('publish-stage', { id, ...checks, plan }),
+    )
     announceWarnings(published.warnings)
     toast(`Published ${showCount(published.artifacts.length, 'module')} in ${repository}.`)
     onDone()
   }
   const drop = async () => {
-    await callRepository<typeof dropStage>('drop-stage', { id })
+    await confirm((plan) => callRepository<typeof dropStage>('drop-stage', { id, plan }))
     toast(`Dropped stage ${id}.`)
     onDone()
   }
   return (
     <>
       <ConfirmButton verb="Drop" subject={`stage ${id}`} kind="danger" onConfirm={drop}>
-        Its files are deleted permanently, not moved to the trash.
+        This permanently deletes {showCount(stage.files, 'file')} of{' '}
+        {showCount(artifacts.length, 'module')}. Nothing moves to the trash.
       </ConfirmButton>
       <DialogButton
         text="Publish"

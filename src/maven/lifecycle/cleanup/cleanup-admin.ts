@@ -1,9 +1,12 @@
 /** The admin method behind `aether repo cleanup` and `aether repo set --dry-run`. */
+
+import type { Infer } from '../../../api-types/endpoint.ts'
 import { cleanUp } from '../../../api-types/lifecycle.ts'
+import type { changeRepository } from '../../../api-types/repositories.ts'
 import { Plan } from '../../../base/plan.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
-import { type AdminMethod, defineAdminMethod } from '../../../slice/index.ts'
+import { type AdminCall, type AdminMethod, defineAdminMethod } from '../../../slice/index.ts'
 import { refusal } from '../../model/refusal.ts'
 import { hasCleanup } from '../../repositories/cleanup-rules.ts'
 import type { RepositoryRegistry } from '../../repositories/repository-registry.ts'
@@ -16,7 +19,7 @@ export function cleanupMethod(
   parts: () => CleanupParts,
   registry: () => RepositoryRegistry,
 ): AdminMethod {
-  return defineAdminMethod(cleanUp, async (input, { principal, signal, progress, from }) => {
+  return defineAdminMethod(cleanUp, async (input, call) => {
     const { repository: name, dryRun = false, settings } = input
     if (settings !== undefined && !dryRun) {
       return err(
@@ -46,19 +49,13 @@ export function cleanupMethod(
     }
     const hasPlan = dryRun || input.plan !== undefined
     const plan = hasPlan ? Plan.resume(input.plan, parts().store.reachedMs()) : undefined
-    const options = {
-      repository: repository.value,
-      plan,
-      isScheduled: false,
-      isCancelled: () => signal.aborted,
-      onProgress: progress,
-    }
+    const options = { ...manualRun(call), repository: repository.value, plan }
     if (plan !== undefined && !dryRun) {
-      const previewed = await runCleanup(parts(), { ...options, cause: undefined })
+      const previewed = await runCleanup(parts(), options)
       const confirmed = previewed.ok ? plan.confirm(input.plan) : previewed
       if (!confirmed.ok) return confirmed
     }
-    const actor = clientActor('cleanup', principal, from)
+    const actor = clientActor('cleanup', call.principal, call.from)
     const cause = dryRun ? undefined : newRemovalCause(parts().store, actor)
     const ran = await runCleanup(parts(), { ...options, cause })
     const report = cause ? await parts().remover.acknowledge(cause, ran) : ran
@@ -69,4 +66,27 @@ export function cleanupMethod(
     const id = hasRemovals ? cause?.deletion?.id : undefined
     return ok({ repository: name, dryRun, ...report.value, deletion: id, plan: plan?.id })
   })
+}
+
+/** Fails if the changed rules no longer select what the dry run behind the change's `plan` did. */
+export async function confirmRules(
+  parts: CleanupParts,
+  registry: RepositoryRegistry,
+  change: Infer<typeof changeRepository.input>,
+  call: AdminCall,
+) {
+  const repository = await registry.preview(change.name, change.settings)
+  if (!repository.ok) return repository
+  const plan = Plan.resume(change.plan, parts.store.reachedMs())
+  const previewed = await runCleanup(parts, {
+    ...manualRun(call),
+    repository: repository.value,
+    plan,
+  })
+  return previewed.ok ? plan.confirm(change.plan) : previewed
+}
+
+/** Returns the options of a requested run. It removes nothing until it is given a `cause`. */
+function manualRun({ signal, progress: onProgress }: AdminCall) {
+  return { isScheduled: false, isCancelled: () => signal.aborted, onProgress, cause: undefined }
 }

@@ -79,6 +79,7 @@ function readRoutes(platform: Platform): Route[] {
       }
       const found = platform.statuses().find((status) => status.name === name)
       if (found === undefined) return err(unknownBlueprint(platform, name, principal))
+      const plan = platform.deployments.currentPlan(name)
       const { tasks, awaitedTask } = platform.tasks.statusOf(name)
       // Wait for the router, since a client that sees "healthy" sends requests immediately.
       if (found.state === 'healthy') await platform.routes.waitUntilApplied()
@@ -90,6 +91,7 @@ function readRoutes(platform: Platform): Route[] {
       const { records } = platform.state
       return ok({
         ...found,
+        plan,
         slices: slicesOf(found),
         routeWarnings: isOnlyViewer(principal, name) ? undefined : takeoverWarnings(name, records),
         tasks: tasks?.map((task) => visibleTask(task, principal)),
@@ -163,17 +165,16 @@ function changeRoutes(platform: Platform, access: AccessControl): Route[] {
 
     route(deleteBlueprint, async ({ params: { name }, query, exchange }) => {
       const rights = await rightsOn(name)
-      const deleted = await deployments.delete(name, authorOf(exchange), {
-        withData: query.data === true,
-        leavesRights: !rights.ok || rights.value.length > 0,
-      })
+      const leavesRights = !rights.ok || rights.value.length > 0
+      const deletion = { withData: query.data === true, leavesRights, plan: query.plan }
+      const deleted = await deployments.delete(name, authorOf(exchange), deletion)
       if (!deleted.ok) return fromPlatform(deleted)
       const notes = query.data ? leftoverNotes(name, rights) : undefined
       return ok({ ...summaryOf(deleted.value), notes })
     }),
 
-    route(promoteCanary, async ({ params, exchange }) =>
-      toSummaryReply(await deployments.promote(params.name, authorOf(exchange))),
+    route(promoteCanary, async ({ params, query, exchange }) =>
+      toSummaryReply(await deployments.promote(params.name, authorOf(exchange), query.plan)),
     ),
 
     route(rollBackBlueprint, async ({ params, body, exchange }) => {

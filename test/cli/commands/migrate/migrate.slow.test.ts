@@ -1,6 +1,7 @@
 /** `aether migrate` into a real node, from recorded answers. The long tests have a real Nexus. */
 import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { PassThrough } from 'node:stream'
 import { gzipSync } from 'node:zlib'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { pomOf, type RunOptions, temporaryDirectory } from '../../fixture.ts'
@@ -216,6 +217,31 @@ describe('a repeated run', () => {
     expect((await settingsOf('releases')).adminOnly).toBeFalsy()
     await migrate('--yes', { isTyped: true, stdin: 'y\n' })
     expect((await settingsOf('releases')).adminOnly).toBe(true)
+  })
+
+  test('sets no cleanup rule that would remove more than the question has shown', async () => {
+    const deploy = (version: string) => {
+      const path = `com/acme/app/${version}/app-${version}.pom`
+      const pom = pomOf('com.acme', 'app', version)
+      return node.client.put(
+        `snapshots/${path}`,
+        pom.replace('</project>', '<packaging>pom</packaging>$&'),
+      )
+    }
+    await migrate()
+    await cli('repo set snapshots --snapshot-builds-max 9')
+    for (const _ of [1, 2]) await deploy('1-SNAPSHOT')
+    const stdin = new PassThrough()
+    const onStderr = async (text: string) => {
+      if (!text.includes('Set these cleanup rules?')) return
+      await cli('repo set snapshots --snapshot-builds-max 1')
+      stdin.write('y\n')
+    }
+    const { stderr } = await cli(`migrate ${nexus.url} --yes`, { isTyped: true, stdin, onStderr })
+    expect(stderr).toContain('something has changed since the preview')
+    expect(await settingsOf('snapshots')).not.toHaveProperty('keepUsed')
+    await migrate('--yes', { isTyped: true, stdin: 'y\n' })
+    expect(await settingsOf('snapshots')).toHaveProperty('keepUsed')
   })
 
   test('sends a password once it is given, and again when it has changed', async () => {
