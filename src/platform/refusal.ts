@@ -10,6 +10,7 @@ export type PlatformRefusal = {
     | 'unavailable'
     | 'outcome-unknown'
     | 'conflict'
+    | 'exists'
     | 'blocked'
     | 'outdated-plan'
   readonly detail: string

@@ -199,6 +199,24 @@ test('a promotion and a deletion do not affect a version that was not shown', as
   await expect.poll(() => admin.status('/api/v1/blueprints/cart')).toBe(404)
 })
 
+test('a new application inherits from a deleted one only after its checkbox is selected', async () => {
+  await deployJar('heir:1')
+  await apply('heir', 'heir:1')
+  await admin.ok('grant group:team view --blueprint heir')
+  await admin.ok('blueprint delete heir')
+  const page = await open('/applications')
+  await press(page, 'Apply blueprint')
+  await fill(page, { Blueprint: blueprintOf('heir', 'heir:1') })
+  await press(page, 'Check')
+  await see(page, 'If this is the same application, select the checkbox above')
+  await checkPage(page, 'apply-inherits')
+  await page.getByLabel('Inherit what is left').check()
+  await press(page, 'Check')
+  await see(page, /heir starts with .*group:team/)
+  await confirm(page)
+  expect(await artifactsOf('heir')).toEqual(['com.run:heir:1'])
+})
+
 test('aether run does not replace a blueprint that has changed during its question', async () => {
   for (const name of ['job:1', 'other:1']) await deployJar(name)
   await apply('job', 'job:1')

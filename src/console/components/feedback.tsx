@@ -38,7 +38,9 @@ export function ProblemNotice({ problem, onRetry }: ProblemProps) {
         {withControls(detail)}
       </p>
       {faults.map(({ line, detail }) => (
-        <p key={`${line} ${detail}`}>{line === undefined ? detail : `Line ${line}: ${detail}`}</p>
+        <p key={`${line} ${detail}`}>
+          {line === undefined ? withControls(detail) : `Line ${line}: ${detail}`}
+        </p>
       ))}
       {next !== undefined && <NextStep text={withControls(next)} />}
       {onRetry && isTransient && <Button onClick={onRetry}>Try again</Button>}

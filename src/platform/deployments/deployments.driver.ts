@@ -301,7 +301,7 @@ export class Deployments {
       }
       const stateful = found.desired.slices.find(({ hasData }) => hasData)
       if (stateful === undefined || withData) return ok(undefined)
-      const detail = `${stateful.name} has data directories, so deleting ${name} requires --data`
+      const detail = `${stateful.name} has data directories, so ${name} cannot be deleted without its data`
       const next = `To delete the directories too, run: aether blueprint delete ${shellWord(name)} --data. To keep the directories on disk, remove every slice that has data = true from the blueprint file. Apply that file, then delete the blueprint.`
       return err({ kind: 'conflict', detail, next })
     }

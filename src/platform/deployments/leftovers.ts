@@ -115,7 +115,7 @@ function inheritanceRefusal(name: string, leftovers: readonly Leftover[]): Platf
   const shown = leftovers.slice(0, LEFTOVERS_SHOWN_MAX)
   const commands = shown.map(({ revokeCommand }) => revokeCommand).join('; ')
   return {
-    kind: 'conflict',
+    kind: 'exists',
     detail: `an earlier blueprint named ${name} was deleted, and the new one would inherit ${listOf(leftovers)}`,
     next: `If this is the same application, add --inherit. Otherwise choose another name, or permanently remove what is left: ${commands}`,
   }

@@ -1,13 +1,14 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { useLocation } from 'wouter-preact'
 import type { AppliedRevision, SliceChange } from '../../../api-types/blueprints.ts'
+import { problemOf } from '../../api/api-error.ts'
 import { queryOf, request } from '../../api/client.ts'
 import { confirmPlan } from '../../api/confirm-plan.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Button } from '../../components/button.tsx'
 import { Dialog } from '../../components/dialog.tsx'
 import { Badge, Loaded, Notice, type Tone } from '../../components/feedback.tsx'
-import { Field, Form, type FormValues, TextArea } from '../../components/form.tsx'
+import { Checkbox, Field, Form, type FormValues, TextArea } from '../../components/form.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { toast } from '../../components/toast.tsx'
 import { href } from '../../location.ts'
@@ -52,16 +53,21 @@ function ApplyDialog(props: ApplyProps & { readonly onClose: () => void }) {
     readonly input: string
     readonly plan: AppliedRevision
   }>()
+  const [hasLeftovers, setLeftovers] = useState(false)
   const [, navigate] = useLocation()
-  const submit = async ({ exact, optional }: FormValues) => {
+  const submit = async ({ exact, optional, isChecked }: FormValues) => {
     const text = exact('blueprint')
-    const canary = optional('canary')
+    const options = { canary: optional('canary'), inherit: isChecked('inherit') || undefined }
     // Compare with the checked input, because the user may have typed during the dry run.
-    const input = `${canary} ${text}`
-    const preview = () => apply(text, { canary, 'dry-run': true })
+    const input = JSON.stringify([options, text])
+    const preview = () =>
+      apply(text, { ...options, 'dry-run': true }).catch((cause) => {
+        if (problemOf(cause).kind === 'exists') setLeftovers(true)
+        throw cause
+      })
     const refresh = async () => setChecked({ input, plan: await preview() })
     if (checked?.input !== input) return refresh()
-    const act = (plan: string | undefined) => apply(text, { canary, plan })
+    const act = (plan: string | undefined) => apply(text, { ...options, plan })
     const { name, revision } = await confirmPlan(checked.plan, { preview, act, refresh })
     toast(`Applied revision ${revision} of ${name}.`)
     onClose()
@@ -91,6 +97,7 @@ function ApplyDialog(props: ApplyProps & { readonly onClose: () => void }) {
                   hint="The percentage of requests to send to the new version. Leave empty to replace the current version."
                 />
               )}
+              {hasLeftovers && <Checkbox name="inherit" label="Inherit what is left" />}
               {checked && <Plan plan={checked.plan} />}
             </Form>
           </div>

@@ -9,6 +9,7 @@ import { CodeBlock } from '../../components/code.tsx'
 import { DialogButton } from '../../components/dialog.tsx'
 import { Empty, Loaded, Notice, Spinner } from '../../components/feedback.tsx'
 import { Card, Facts, Page } from '../../components/page.tsx'
+import { withControls } from '../../components/remedy.ts'
 import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
 import { toast } from '../../components/toast.tsx'
@@ -130,7 +131,7 @@ function Results({ stage: { faults, warnings } }: StageProps) {
   const paragraphs = (texts: readonly string[]) =>
     texts.map((text) => (
       <p key={text} class="breakable">
-        {text}
+        {withControls(text)}
       </p>
     ))
   return (
