@@ -236,4 +236,5 @@ test('warns of instances on one node once there is another, until a restart spre
   await submit(page, 'Restart slice web')
   await rows(page, 'Instances', 'n2', 'healthy').waitFor()
   await page.getByText('All instances of web').waitFor({ state: 'detached' })
+  expect(await page.getByRole('button', { name: 'Roll back' }).count()).toBe(0)
 })

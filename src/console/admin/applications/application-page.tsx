@@ -41,6 +41,7 @@ export function ApplicationPage({ params: { name, tab } }: PageProps<'name' | 't
     const canary = versions.find(({ revision }) => revision === status.canary?.revision)
     return (canary ?? findCurrentVersion(versions, status))?.text ?? ''
   }
+  const revision = status?.historyRevision ?? status?.revision ?? 0
   const isUndone = status?.failure !== undefined && status.failure.revision !== status.revision
   const actions = status && (
     <>
@@ -48,7 +49,7 @@ export function ApplicationPage({ params: { name, tab } }: PageProps<'name' | 't
       {isAdministrator && status.canary === undefined && (
         <RestartButton name={name} onChange={loading.reload} />
       )}
-      {status.revision > 1 && status.canary === undefined && !isUndone && (
+      {revision > 1 && status.canary === undefined && !isUndone && (
         <RollBackButton name={name} onChange={loading.reload} />
       )}
       <ApplyButton text="Update" loadText={loadText} offersCanary onApplied={loading.reload} />
@@ -65,8 +66,7 @@ export function ApplicationPage({ params: { name, tab } }: PageProps<'name' | 't
       description={
         status && (
           <>
-            Revision {status.historyRevision ?? status.revision}, applied{' '}
-            <Time ms={status.appliedMs} /> by {status.by}
+            Revision {revision}, applied <Time ms={status.appliedMs} /> by {status.by}
             {status.environment && `, in the environment ${status.environment}`}
           </>
         )
