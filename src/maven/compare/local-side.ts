@@ -7,6 +7,7 @@ import { parseGav } from '../model/coordinates.ts'
 import { orThrow, ReadFailure } from '../store/read-failure.ts'
 import type { Classes } from './classes/hierarchy.ts'
 import { RETAINED_BYTES_MAX, TOO_MANY_CLASSES } from './classes/jar-classes.ts'
+import { PackedOutline } from './classes/packed-outline.ts'
 import type { Pause } from './classes/steps.ts'
 import { effectivePoms, type Side, type SourceFiles } from './side.ts'
 import { fail, type VisibleFiles } from './visible-files.ts'
@@ -33,7 +34,7 @@ export async function receiveLocalJars(
   let entries = new Map<string, { sizeBytes: number; crc32: number }>()
   for await (const text of linesOf(body, pause)) {
     const line = jars.length === 0 ? parseLine(LocalJarHead, text) : parseLine(Line, text)
-    if ('outline' in line) classes.set(line.outline.name, line.outline)
+    if ('outline' in line) classes.set(line.outline.name, PackedOutline.of(line.outline))
     else if ('source' in line) entries.set(line.source, line)
     else {
       if (jars.length === JARS_MAX) fail('too-large', `A release can have up to ${JARS_MAX} jars.`)

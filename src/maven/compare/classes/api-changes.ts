@@ -80,6 +80,8 @@ function* findChanges(before: Version, after: Version): Steps<Change> {
 }
 
 export function* compareClass(name: string, before: Version, after: Version): Steps<Change> {
+  before.hierarchy.releaseMembers()
+  after.hierarchy.releaseMembers()
   const oldType = before.classes.get(name)
   const newType = after.classes.get(name)
   const declaration = declarationOf(name)
@@ -164,7 +166,7 @@ function* offeredMembers(
   for (const owner of known) {
     yield
     if (shared.some((it) => hierarchy.inherits(it, owner))) continue
-    for (const member of owner.members) {
+    for (const member of hierarchy.membersOf(owner).values()) {
       yield
       if (isApiMember(member) && hierarchy.resolve(type, member)?.member === member) {
         members.push(member)

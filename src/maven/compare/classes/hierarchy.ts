@@ -1,6 +1,8 @@
 /** Resolves inherited members as the JVM does (JVM specification, section 5.4.3). */
 import type { ClassMember, ClassOutline } from '../../../api-types/compare.ts'
 import { boundedMap } from '../../../base/bounded-map.ts'
+import { refusal } from '../../model/refusal.ts'
+import { ReadFailure } from '../../store/read-failure.ts'
 import { CONSTRUCTOR, has, idOf, isMethod, type MemberName, supertypesOf } from './declarations.ts'
 import { JDK_TYPES, jdkSupertypesOf, OBJECT } from './jdk-types.ts'
 import { classesInDescriptor } from './references.ts'
@@ -29,10 +31,17 @@ const SUPERTYPES_MAX = 200
 /** Classes are checked one after another, so a small cache has most of the hits. */
 const CACHED_ANCESTRIES_MAX = 2_000
 
+/** Members by their ids take twice the memory of a class, so only those in use are kept. */
+const INDEXED_MEMBERS = { releasedAt: 5_000, max: 100_000 }
+
+type Members = ReadonlyMap<string, ClassMember>
+
 export class Hierarchy {
   readonly #classPath: readonly Classes[]
   readonly #ancestries = boundedMap<string, Ancestry>(CACHED_ANCESTRIES_MAX)
-  readonly #members = new Map<ClassOutline, ReadonlyMap<string, ClassMember>>()
+  #members = new Map<ClassOutline, Members>()
+  #earlierMembers = new Map<ClassOutline, Members>()
+  #memberCount = 0
 
   constructor(...classPath: Classes[]) {
     this.#classPath = [...classPath, JDK_TYPES]
@@ -123,13 +132,30 @@ export class Hierarchy {
     })
   }
 
-  #declared(owner: ClassOutline, id: string): Resolved | undefined {
-    let members = this.#members.get(owner)
-    if (members === undefined) {
-      members = new Map(owner.members.map((member) => [idOf(member), member]))
-      this.#members.set(owner, members)
+  /** Returns a class's own members, which are the same objects until `releaseMembers`. */
+  membersOf(owner: ClassOutline): Members {
+    const current = this.#members.get(owner)
+    if (current !== undefined) return current
+    const members =
+      this.#earlierMembers.get(owner) ?? new Map(owner.members.map((it) => [idOf(it), it]))
+    this.#memberCount += members.size
+    if (this.#memberCount > INDEXED_MEMBERS.max) {
+      throw new ReadFailure(refusal('too-large', 'A class inherits too many members.'))
     }
-    const member = members.get(id)
+    this.#members.set(owner, members)
+    return members
+  }
+
+  /** Frees the members that were not used since the last time. Call it between classes. */
+  releaseMembers(): void {
+    if (this.#memberCount < INDEXED_MEMBERS.releasedAt) return
+    this.#earlierMembers = this.#members
+    this.#members = new Map()
+    this.#memberCount = 0
+  }
+
+  #declared(owner: ClassOutline, id: string): Resolved | undefined {
+    const member = this.membersOf(owner).get(id)
     return member && { owner, member }
   }
 }

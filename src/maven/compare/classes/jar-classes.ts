@@ -6,6 +6,7 @@ import type { ZipSource } from '../../../base/zip-reader.ts'
 import { type Archive, unpackEntry, unpackTogether, withReadAhead } from '../archive.ts'
 import { type KotlinFacts, markInternal } from '../kotlin/internal.ts'
 import type { Classes } from './hierarchy.ts'
+import { PackedOutline } from './packed-outline.ts'
 import { parseClass } from './parse-class.ts'
 import { type Pause, runSteps } from './steps.ts'
 
@@ -43,16 +44,20 @@ export async function readClasses(jar: Archive, pause: Pause): Promise<Result<Ja
     const parsed = parseClass(bytes, 'api')
     if (parsed === undefined) return 'damaged'
     const { outline, kotlin } = parsed
-    retainedBytes += retainedBytesOf(outline)
+    const packed = PackedOutline.of(outline)
+    // Unusual characters take several bytes each.
+    retainedBytes += Math.max(retainedBytesOf(outline), packed.packedBytes)
     if (kotlin) retainedBytes += bytesOfNames(kotlin.members, kotlin.delegates)
     if (retainedBytes > RETAINED_BYTES_MAX) return 'too-many'
     if (!isPathOf(outline.name, path)) return undefined
-    classes.set(outline.name, outline)
+    classes.set(outline.name, packed)
     if (kotlin) facts.set(outline.name, kotlin)
     return undefined
   })
   if (problem !== undefined) return err(problem)
-  await runSteps(markInternal(classes, facts), pause, (type) => classes.set(type.name, type))
+  await runSteps(markInternal(classes, facts), pause, (type) =>
+    classes.set(type.name, PackedOutline.of(type)),
+  )
   return ok({ classes, isMultiRelease: files.length < all.length })
 }
 
