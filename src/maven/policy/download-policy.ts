@@ -8,7 +8,7 @@ import { FILE_CONTENDED, type Refusal } from '../model/refusal.ts'
 import { redirectTarget } from '../repositories/redirect-target.ts'
 import type { ProxyRepository, Repositories, Repository } from '../repositories/repository.ts'
 import { exclusiveElsewhere } from '../repositories/upstream-policy.ts'
-import { Combined } from '../store/derived.ts'
+import { Derived } from '../store/derived.ts'
 import type { FoundFile } from '../store/found-file.ts'
 import { recordKeyOf } from '../store/partition-key.ts'
 import { timesOf } from '../store/published.ts'
@@ -64,8 +64,8 @@ const SERVED: Decision = { kind: 'served' }
  */
 export class DownloadPolicy {
   readonly #parts: DownloadPolicyParts
-  readonly #unblocked = new Combined<Metadata>()
-  readonly #revisions = new Combined<number>()
+  readonly #unblocked = new Derived<Metadata>()
+  readonly #revisions = new Derived<number>()
   #revisionCount = 0
 
   constructor(parts: DownloadPolicyParts) {

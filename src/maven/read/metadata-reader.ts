@@ -18,7 +18,7 @@ import { isSnapshot } from '../model/version.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import type { Proxies } from '../proxy/index.ts'
 import { hostedOf, membersOf, type Repository } from '../repositories/repository.ts'
-import { Combined, Derived } from '../store/derived.ts'
+import { Derived } from '../store/derived.ts'
 import type { VersionList } from '../store/fact-views.ts'
 import type { FactSource } from '../store/facts.ts'
 import type { LocationIndex } from '../store/location-index.ts'
@@ -59,7 +59,7 @@ export class MetadataReader {
   readonly #rendered = new WeakMap<Metadata, Generated>()
   readonly #artifacts = new Derived<Metadata | undefined>()
   readonly #incomplete = new Derived<Metadata>()
-  readonly #merged = new Combined<Metadata | undefined>()
+  readonly #merged = new Derived<Metadata | undefined>()
   readonly #versions = new Derived<readonly string[]>()
   readonly #builds = new Derived<SnapshotBuilds>()
 
@@ -114,12 +114,12 @@ export class MetadataReader {
       const versions = await this.#parts.facts.versions(member.name, directory)
       if (!versions.ok) return versions
       const derive = () => artifactMetadata(artifact, versions.value.values())
-      const metadata = this.#artifacts.of(versions.value, directory, derive)
+      const metadata = this.#artifacts.of([versions.value], derive)
       if (metadata !== undefined) {
         listed.push(metadata)
       } else if (which === 'stored' || which === 'any') {
         const derive = () => storedVersionsOf(versions.value)
-        incomplete.push(this.#incomplete.of(versions.value, directory, derive))
+        incomplete.push(this.#incomplete.of([versions.value], derive))
       }
     }
     const includesProxies = listed.length > 0 || which === 'complete' || which === 'any'
@@ -132,7 +132,7 @@ export class MetadataReader {
     const allowed = await this.#withoutBlocked(repository, directory, merged)
     if (!allowed.ok) return allowed
     const all = allowed.value?.versions
-    return ok(all ? this.#versions.of(all, '', () => all.filter(fitsXml)) : [])
+    return ok(all ? this.#versions.of([all], () => all.filter(fitsXml)) : [])
   }
 
   /** Returns the same object while the members' metadata is unchanged, so it is rendered once. */
@@ -215,7 +215,7 @@ export class MetadataReader {
     const [only] = sources
     if (only !== undefined && sources.length === 1) {
       const derive = () => new SnapshotBuilds(only, version)
-      return ok(this.#builds.of(only, baseVersion, derive))
+      return ok(this.#builds.of([only], derive))
     }
     const files = sources.flatMap((each) => each.files)
     const marks = sources.flatMap((each) => each.marks)
@@ -234,7 +234,7 @@ export class MetadataReader {
       if (!versions.ok) return versions
       if (artifact !== undefined && versions.value.size > 0) {
         const derive = () => artifactMetadata(artifact, versions.value.values())
-        hosted.push(this.#artifacts.of(versions.value, directory, derive))
+        hosted.push(this.#artifacts.of([versions.value], derive))
       }
       if (repository.type === 'group' && repository.hidesPlugins) continue
       const plugins = await this.#parts.tree.plugins(member.name, directory)

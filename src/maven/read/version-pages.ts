@@ -5,7 +5,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { compareText } from '../../base/text.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { sortVersions } from '../model/version.ts'
-import { Combined } from '../store/derived.ts'
+import { Derived } from '../store/derived.ts'
 import type { VersionList } from '../store/fact-views.ts'
 import type { FactSource } from '../store/facts.ts'
 import { type ArtifactKey, partitionKeyOf } from '../store/partition-key.ts'
@@ -29,7 +29,7 @@ type StoredVersions = {
 /** The smallest scan. Starting a scan costs as much as reading this many entries. */
 const SCAN_ENTRIES_MIN = 16
 
-const sorted = new Combined<StoredVersions>()
+const sorted = new Derived<StoredVersions>()
 
 /** Returns the versions that `readVersions` would find in any of these artifacts. */
 export async function listStoredVersions(

@@ -53,5 +53,5 @@ export async function versionsThatCount(
   const places = scope.placesOf(artifactDirectory)
   const versions = await offeredVersions(reader, scope, places, isProxy ? 'complete' : 'any')
   if (!versions.ok) return versions
-  return ok(versionSets.of(versions.value, '', () => new Set(versions.value)))
+  return ok(versionSets.of([versions.value], () => new Set(versions.value)))
 }

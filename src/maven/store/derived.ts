@@ -1,47 +1,26 @@
-/**
- * Caches values that are derived from an artifact's facts, for as long as the caller passes the
- * same `facts` object. An undefined value is derived again each time.
- */
-export class Derived<Value> {
-  readonly #values = new WeakMap<object, Map<string, Value>>()
-
-  of(facts: object, key: string, derive: () => Value): Value {
-    let values = this.#values.get(facts)
-    if (values === undefined) {
-      values = new Map()
-      this.#values.set(facts, values)
-    }
-    let value = values.get(key)
-    if (value === undefined) {
-      value = derive()
-      values.set(key, value)
-    }
-    return value
-  }
-}
-
-/** Combinations kept for each first input: an artifact is read through only a few groups. */
-const COMBINATIONS_MAX = 4
+/** Values kept for each first input: an artifact is read through only a few groups. */
+const VALUES_MAX = 4
 
 /** The references are weak, since the caches of the inputs limit their memory. */
-type Combination<Value> = { readonly inputs: readonly WeakRef<object>[]; readonly value: Value }
+type Entry<Value> = { readonly others: readonly WeakRef<object>[]; readonly value: Value }
 
-/** Caches values that are derived from several immutable objects, while the first of them lives. */
-export class Combined<Value> {
-  readonly #values = new WeakMap<object, readonly Combination<Value>[]>()
+/** Caches values that are derived from immutable objects, while the first of them lives. */
+export class Derived<Value> {
+  readonly #entries = new WeakMap<object, readonly Entry<Value>[]>()
 
   of(inputs: readonly object[], derive: () => Value): Value {
     const [first] = inputs
     if (first === undefined) return derive()
-    const isSame = (other: readonly WeakRef<object>[]) =>
-      other.length === inputs.length && other.every((each, at) => each.deref() === inputs[at])
-    const known = this.#values.get(first) ?? []
-    const found = known.find((each) => isSame(each.inputs)) ?? {
-      inputs: inputs.map((each) => new WeakRef(each)),
+    const isSame = ({ others }: Entry<Value>) =>
+      others.length === inputs.length - 1 && others.every((it, at) => it.deref() === inputs[at + 1])
+    const known = this.#entries.get(first) ?? []
+    const found = known.find(isSame) ?? {
+      others: inputs.slice(1).map((each) => new WeakRef(each)),
       value: derive(),
     }
-    const others = known.filter((each) => each !== found)
-    this.#values.set(first, [found, ...others].slice(0, COMBINATIONS_MAX))
+    if (found === known[0]) return found.value
+    const rest = known.filter((each) => each !== found)
+    this.#entries.set(first, [found, ...rest].slice(0, VALUES_MAX))
     return found.value
   }
 }
