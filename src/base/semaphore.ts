@@ -11,6 +11,11 @@ export class Semaphore {
     this.#waitingMax = waitingMax
   }
 
+  /** Whether a new task would have to wait. */
+  get isFull(): boolean {
+    return this.#runningCount >= this.#permits
+  }
+
   /**
    * Runs `work` once a permit is free. Returns undefined without running it if the queue is full,
    * or if `cancelled` resolves first.

@@ -31,6 +31,7 @@ import { type ProxyRepository, Repositories } from './repositories/repository.ts
 import type { ArtifactSettings } from './repositories/settings.ts'
 import { StageStore } from './repositories/stage-store.ts'
 import { FactSource } from './store/facts.ts'
+import { divideHeap } from './store/heap-budget.ts'
 import { LocationIndex } from './store/location-index.ts'
 import { ArtifactStore } from './store/store.ts'
 import { Tree } from './store/tree.ts'
@@ -62,6 +63,7 @@ export type Core = ReturnType<typeof createCore>
 
 /** Creates the stores, the download policy, admission and removal, and the reader. */
 export function createCore(context: InlineContext, runtime: Runtime) {
+  divideHeap(context.hosting.heapBytes)
   sharedResults.open({ digestOf: (bytes) => hex(sha256(bytes)), sleep: runtime.sleep })
   const stores = createStores(context, runtime)
   // The policy needs the date of a POM, which the proxies may have to fetch.

@@ -1,3 +1,4 @@
+import { getHeapStatistics } from 'node:v8'
 import type { CacheBudget } from '../cluster/cluster.driver.ts'
 import { machineMemoryBytes } from '../platform/agent/memory-budget.process.ts'
 
@@ -20,6 +21,14 @@ const ENTRY_SHARE = 1 / 4
  * slow down every full garbage collection.
  */
 const ENTRY_BYTES_MAX = 48 * MiB
+
+/**
+ * Returns the size to which the heap may grow. V8 allows half of the memory, but overlooks a limit
+ * on a parent cgroup, such as a systemd slice.
+ */
+export function heapLimitBytes(): number {
+  return Math.min(getHeapStatistics().heap_size_limit, machineMemoryBytes() / 2)
+}
 
 /** Divides `cache_bytes_max`, or the default for this machine, between the caches. */
 export function cacheBudgetOf(

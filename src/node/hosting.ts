@@ -12,6 +12,7 @@ import {
 import type { Hosting, MemberDisk, Reclaim } from '../slice/index.ts'
 import { localDisk } from '../storage/disk.ts'
 import { RESTORE } from './backup/control-keys.ts'
+import { heapLimitBytes } from './cache-budget.ts'
 import { createGenerationLookup } from './generation.ts'
 import { compareVersions } from './services/bundled.ts'
 
@@ -28,6 +29,7 @@ export function hostingFor(
 ): Hosting {
   const { control } = cluster
   return {
+    heapBytes: heapLimitBytes(),
     async freeSpace() {
       const disks = await readMemberDisks(cluster, data)
       return majorityDisk(disks.map(({ space }) => space))

@@ -5,6 +5,8 @@ import type { Result } from '../base/result.ts'
 
 /** The functions that the node and the platform provide to a service that they run. */
 export type Hosting = {
+  /** The size to which the node's heap may grow. A node of the previous release does not say. */
+  readonly heapBytes?: number
   /**
    * Returns the disk space on which to base deletions that free space. A majority of the members is
    * at least this short of space.

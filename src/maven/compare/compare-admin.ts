@@ -1,4 +1,5 @@
 /** The admin methods behind `aether diff`, and the console's comparison and source viewer. */
+
 import {
   type Comparison,
   compareJar,
@@ -10,7 +11,8 @@ import { err } from '../../base/result.ts'
 import { Semaphore } from '../../base/semaphore.ts'
 import { type AdminCall, type AdminMethod, defineAdminMethod } from '../../slice/index.ts'
 import { refusal } from '../model/refusal.ts'
-import { orRefusal } from '../store/read-failure.ts'
+import { concurrentComparisons } from '../store/heap-budget.ts'
+import { orRefusal, ReadFailure } from '../store/read-failure.ts'
 import { chooseLocalSides, chooseStoredSides, isFirstRelease } from './choose-sides.ts'
 import type { Pause } from './classes/steps.ts'
 import { compareSides } from './comparison.ts'
@@ -20,16 +22,13 @@ import { selectOwnClasses } from './sources/own-classes.ts'
 import { listSourceFiles, readArchiveEntry } from './sources/source-files.ts'
 import { type CompareParts, fail, VisibleFiles } from './visible-files.ts'
 
-/** A comparison holds the classes of two jars and an index of many in memory, and any reader may request one. */
-const CONCURRENT_COMPARISONS_MAX = 2
-
 /** A read holds one jar's directory and one entry, and may wait for an upstream. */
 const CONCURRENT_READS_MAX = 8
 
 /** A page requests up to 20 files at once, so a few users fit in the queue. */
 const WAITING_MAX = 64
 
-/** Time limit of a request. Whatever remains after it is reported as not checked. */
+/** Time limit of a request's wait, and of its work. Whatever remains is reported as not checked. */
 const DURATION_MINUTES_MAX = 5
 
 /** Estimated garbage between two pauses. Unreported, it grows the young generation by 40 MB. */
@@ -39,17 +38,18 @@ const BUSY = refusal('unavailable', 'Too many jars are being read or compared. T
 
 /** Defines the methods. `parts` is called for each request, because the service may restart. */
 export function compareMethods(parts: () => CompareParts): AdminMethod[] {
-  const comparisons = new Semaphore(CONCURRENT_COMPARISONS_MAX, WAITING_MAX)
+  const comparisons = new Semaphore(1, WAITING_MAX)
   const reads = new Semaphore(CONCURRENT_READS_MAX, WAITING_MAX)
 
   /** Runs `work` when it is its turn. Its pauses yield to builds, and end a cancelled request. */
   async function run<T>(
     queue: Semaphore,
-    { signal }: AdminCall,
+    { signal, progress }: AdminCall,
     work: (pause: Pause, parts: CompareParts) => Promise<T>,
   ) {
     const current = parts()
-    const deadlineMs = current.store.nowMs() + DURATION_MINUTES_MAX * 60_000
+    const durationMs = DURATION_MINUTES_MAX * 60_000
+    let deadlineMs = current.store.nowMs() + durationMs
     const pause = async () => {
       if (signal.aborted) fail('unavailable', 'The node is stopping. Try again.')
       if (current.store.nowMs() > deadlineMs) {
@@ -59,7 +59,16 @@ export function compareMethods(parts: () => CompareParts): AdminMethod[] {
       current.noteGarbage(STEP_GARBAGE_BYTES)
       await current.pace.pause()
     }
-    const result = await queue.run(() => orRefusal(pause().then(() => work(pause, current))))
+    const begin = async () => {
+      if (current.store.nowMs() > deadlineMs) throw new ReadFailure(BUSY)
+      deadlineMs = current.store.nowMs() + durationMs
+      await pause()
+      return work(pause, current)
+    }
+    comparisons.resize(concurrentComparisons())
+    if (queue === comparisons && queue.isFull)
+      progress({ message: 'waiting for another comparison' })
+    const result = await queue.run(() => orRefusal(begin()))
     return result ?? err(BUSY)
   }
 

@@ -6,7 +6,9 @@
  * expressions, and other shared objects. Nothing is ever invalidated, and a caller can reach only
  * results of POMs whose bytes it has read itself.
  */
+
 import type { Result } from '../../base/result.ts'
+import { budgeted } from '../store/heap-budget.ts'
 
 /** A text stands for its value, and an object, which must never change, for its identity. */
 export type Key = readonly (string | object)[]
@@ -85,7 +87,8 @@ export class SharedResults {
   #keep(name: string, entry: Entry): void {
     if (entry.sizeBytes === UNSHARED) return
     // An oversized result counts too, and so soon displaces the small ones that refer to it.
-    if (this.#currentBytes + entry.sizeBytes > this.sizeBytesMax / 2) this.#beginGeneration()
+    const generationBytesMax = budgeted('pomResults', this.sizeBytesMax) / 2
+    if (this.#currentBytes + entry.sizeBytes > generationBytesMax) this.#beginGeneration()
     this.#current.set(name, entry)
     this.#currentBytes += entry.sizeBytes
     if (!this.#isAging && this.#host !== undefined) void this.#age(this.#host)

@@ -8,6 +8,7 @@ import { versionName } from '../model/selector.ts'
 import { sbtSuffixOf } from '../model/version-membership.ts'
 import { contentOf, fileOfKind, readNamedFiles, type VersionFile } from '../read/stored-versions.ts'
 import type { HostedRepository } from '../repositories/repository.ts'
+import { budgeted } from '../store/heap-budget.ts'
 import { type ArtifactKey, partitionKeyOf } from '../store/partition-key.ts'
 import type { Entry } from '../store/store.ts'
 import { wasRemovedDeliberately } from '../write/removal-note.ts'
@@ -67,12 +68,13 @@ export class StoredNeeds {
   /** POM caches, by the repository of the dependent version. */
   readonly #poms = new Map<string, StoredPoms>()
   readonly #stages = new Map<string, HostedRepository>()
+  readonly #versionsMax = budgeted('needs', SORTED_VERSIONS_MAX)
   /**
    * Sorted versions by artifact. An entry's weight is its version count, capped so that an artifact
    * with more versions than the limit can still be cached.
    */
-  readonly #versionChoices = boundedMap<string, VersionChoice>(SORTED_VERSIONS_MAX, ({ size }) =>
-    Math.min(size + 1, SORTED_VERSIONS_MAX),
+  readonly #versionChoices = boundedMap<string, VersionChoice>(this.#versionsMax, ({ size }) =>
+    Math.min(size + 1, this.#versionsMax),
   )
 
   constructor(parts: ResolverParts) {
@@ -226,7 +228,7 @@ export class StoredNeeds {
   #pomCacheFor(repository: string): StoredPoms {
     let rememberedBytes = 0
     for (const each of this.#poms.values()) rememberedBytes += each.rememberedBytes
-    if (rememberedBytes > CACHED_POM_BYTES_MAX) this.#poms.clear()
+    if (rememberedBytes > budgeted('needs', CACHED_POM_BYTES_MAX)) this.#poms.clear()
     const cached = this.#poms.get(repository)
     if (cached !== undefined) return cached
     const { store, repositories } = this.#parts

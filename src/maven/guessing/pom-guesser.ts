@@ -6,6 +6,7 @@ import type { ArrivingFile } from '../proxy/index.ts'
 import { settingsKeyOf } from '../proxy/upstream-keys.ts'
 import { proxiesOf, type Repository } from '../repositories/repository.ts'
 import type { FoundFile } from '../store/found-file.ts'
+import { budgeted } from '../store/heap-budget.ts'
 import { PomWalk } from './pom-walk.ts'
 import { type Build, UpstreamPoms, type UpstreamPomsParts } from './upstream-poms.ts'
 
@@ -27,7 +28,7 @@ type PomGuesserParts = UpstreamPomsParts & { readonly log: Log }
 export class PomGuesser {
   readonly #parts: PomGuesserParts
   readonly #walks = new Map<string, { readonly walk: PomWalk; readonly source: UpstreamPoms }>()
-  #freeBytes = WALKED_BYTES_MAX
+  #freeBytes = budgeted('prefetchWalks', WALKED_BYTES_MAX)
   #isClosed = false
 
   constructor(parts: PomGuesserParts) {

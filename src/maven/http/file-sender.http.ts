@@ -4,6 +4,7 @@ import { parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { Generated } from '../read/metadata-reader.ts'
 import type { FoundFile } from '../store/found-file.ts'
+import { budgeted } from '../store/heap-budget.ts'
 import type { ArtifactStore, StoredFile } from '../store/store.ts'
 import { fileHead, generatedHead, type Head } from './head.http.ts'
 import { sendBytes, sendCached, sendFile } from './response.http.ts'
@@ -24,7 +25,7 @@ export class FileSender {
   readonly #store: ArtifactStore
   readonly #heads = new WeakMap<StoredFile, { path: string; isFinal: boolean; head: Head }>()
   readonly #metadataHeads = new WeakMap<Generated, Head>()
-  readonly #checksumResponse = memoize(CHECKSUM_RESPONSES_MAX, (sum) => {
+  readonly #checksumResponse = memoize(budgeted('checksums', CHECKSUM_RESPONSES_MAX), (sum) => {
     const bytes = new TextEncoder().encode(sum)
     return { head: generatedHead('text/plain', bytes), bytes }
   })

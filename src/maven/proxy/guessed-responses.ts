@@ -4,6 +4,7 @@ import { streamOf } from '../../base/bytes.ts'
 import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import { Semaphore } from '../../base/semaphore.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
+import { budgeted } from '../store/heap-budget.ts'
 import { hasCredentials } from './classification.ts'
 import { algorithmsOf, announcedSums } from './download-validation.ts'
 import { readStart } from './explanation.ts'
@@ -33,14 +34,14 @@ const QUEUED_MAX = 500
 /** How long a response is held. A build resolves its dependencies in less time. */
 const HOLD_MS = 2 * 60_000
 
-/** Memory limit for the held responses of one upstream. All POMs of a large build take 10 MB. */
-const HELD_BYTES_MAX = 16 * 1_024 * 1_024
+/** Memory limit for the held responses of all upstreams. The POMs of a large build take 10 MB. */
+const HELD_BYTES_MAX = 128 * 1_024 * 1_024
 
 /** The estimated size of a held response without its body. */
 const HEAD_BYTES = 2_048
 
-/** Limits of the list of guessed POMs, which are not guessed again. It covers dozens of builds. */
-const GUESSED = { rememberedMs: 60 * 60_000, max: 10_000 }
+/** Limits of the list of guessed POMs, which are not guessed again. It covers hundreds of builds. */
+const GUESSED = { rememberedMs: 60 * 60_000, max: 80_000 }
 
 /** How long a request relies on a guess in flight alone. After that, the guess may be hanging. */
 const WAIT_MS_MAX = 500
@@ -53,6 +54,7 @@ const FAILURE_PAUSE_MS = 60_000
 
 type GuessedResponsesParts = Pick<UpstreamClientParts, 'clock' | 'sleep' | 'guessTrafficOf'> & {
   readonly client: UpstreamClient
+  readonly guessMemory: GuessMemory
   readonly upstream: {
     readonly history: UpstreamHistory
     readonly availability: Availability
@@ -62,6 +64,18 @@ type GuessedResponsesParts = Pick<UpstreamClientParts, 'clock' | 'sleep' | 'gues
 
 /** A complete response with status 200, whose body is `bytes`. */
 type Held = Found & { readonly bytes: Uint8Array }
+
+export type GuessMemory = ReturnType<typeof createGuessMemory>
+
+/** Creates the caches that all proxies share, so that their number does not add to the memory. */
+export function createGuessMemory() {
+  const sizeOf = ({ bytes }: Held) => HEAD_BYTES + bytes.length
+  return {
+    held: boundedMap<string, Held>(budgeted('prefetchedPoms', HELD_BYTES_MAX), sizeOf),
+    guessedAtMs: boundedMap<string, number>(budgeted('prefetchedPoms', GUESSED.max)),
+    nextOwner: 0,
+  }
+}
 
 /** Reports whether the proxy's settings allow guesses. */
 export function allowsGuesses(proxy: ProxyRepository): boolean {
@@ -81,8 +95,9 @@ export class GuessedResponses {
   readonly #connections = new Semaphore(0, QUEUED_MAX)
   /** The guesses that no request has taken yet. Undefined stands for a useless response. */
   readonly #inFlight = new Map<string, Promise<Exchange | undefined>>()
-  readonly #held = boundedMap<string, Held>(HELD_BYTES_MAX, (it) => HEAD_BYTES + it.bytes.length)
-  readonly #guessedAtMs = boundedMap<string, number>(GUESSED.max)
+  readonly #memory: GuessMemory
+  /** Keeps this upstream's entries in the shared memory apart from those of others. */
+  #owner: number
   #budget = new GuessBudget()
   #failedAtMs: number | undefined
   #sent = 0
@@ -92,6 +107,8 @@ export class GuessedResponses {
     this.#parts = parts
     this.#proxy = proxy
     this.#traffic = parts.guessTrafficOf(proxy)
+    this.#memory = parts.guessMemory
+    this.#owner = this.#memory.nextOwner++
   }
 
   get report(): GuessStatus {
@@ -115,8 +132,7 @@ export class GuessedResponses {
   /** Forgets all responses, and ends the pauses that guesses have caused. */
   reset(): void {
     this.#inFlight.clear()
-    this.#held.clear()
-    this.#guessedAtMs.clear()
+    this.#owner = this.#memory.nextOwner++
     this.#budget = new GuessBudget()
     this.#failedAtMs = undefined
     this.#traffic.rateLimitedAtMs = undefined
@@ -140,7 +156,7 @@ export class GuessedResponses {
       content.resolve(this.#peek(path))
       await sending
       // A request that has taken the POM meanwhile gets the checksum file itself.
-      const held = this.#held.peek(path)
+      const held = this.#memory.held.peek(this.#keyOf(path))
       const needsSum = held && algorithmsOf(announcedSums(held.response.headers)).length === 0
       if (needsSum && this.pause === undefined) await this.#send(`${path}.sha1`, headers)
     }
@@ -151,9 +167,9 @@ export class GuessedResponses {
 
   /** Returns the guessed response for a path, at most once, and otherwise that of `request`. */
   async takeOr(path: string, request: () => Promise<Exchange>): Promise<Exchange> {
-    const guess = this.#held.peek(path) ?? this.#inFlight.get(path)
+    const guess = this.#memory.held.peek(this.#keyOf(path)) ?? this.#inFlight.get(path)
     if (guess === undefined) return request()
-    this.#held.delete(path)
+    this.#memory.held.delete(this.#keyOf(path))
     this.#inFlight.delete(path)
     // An old response must not make a failing upstream look healthy.
     if (!this.#isHealthy) return request()
@@ -180,9 +196,14 @@ export class GuessedResponses {
     return late
   }
 
+  #keyOf(path: string): string {
+    return `${this.#owner} ${path}`
+  }
+
   #maySend(path: string): boolean {
     const { clock, client } = this.#parts
-    const isGuessed = isRecent(this.#guessedAtMs.peek(path), GUESSED.rememberedMs, clock.nowMs())
+    const guessedAtMs = this.#memory.guessedAtMs.peek(this.#keyOf(path))
+    const isGuessed = isRecent(guessedAtMs, GUESSED.rememberedMs, clock.nowMs())
     return !isGuessed && this.pause === undefined && !client.isBusy
   }
 
@@ -192,13 +213,13 @@ export class GuessedResponses {
 
   #recordGuess(path: string): void {
     const nowMs = this.#parts.clock.nowMs()
-    this.#guessedAtMs.set(path, nowMs)
+    this.#memory.guessedAtMs.set(this.#keyOf(path), nowMs)
     this.#budget.spend(nowMs)
     this.#sent += 1
   }
 
   async #peek(path: string): Promise<Uint8Array | undefined> {
-    const response = this.#held.peek(path) ?? (await this.#inFlight.get(path))
+    const response = this.#memory.held.peek(this.#keyOf(path)) ?? (await this.#inFlight.get(path))
     return isHeld(response) ? response.bytes : undefined
   }
 
@@ -210,8 +231,9 @@ export class GuessedResponses {
     this.#traffic.end(this.#parts.clock.nowMs())
     const isTaken = !this.#inFlight.delete(path)
     if (isTaken || !isHeld(response)) return
-    this.#held.set(path, response)
-    void this.#parts.sleep(HOLD_MS).then(() => this.#held.delete(path))
+    const key = this.#keyOf(path)
+    this.#memory.held.set(key, response)
+    void this.#parts.sleep(HOLD_MS).then(() => this.#memory.held.delete(key))
   }
 
   /** Returns the response if a request that is waiting for it can use it: the file, or a 404. */

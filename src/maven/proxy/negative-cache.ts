@@ -1,8 +1,10 @@
 /** The negative cache of proxy repositories: the files that count as missing at an upstream. */
+
 import { backOffMs } from '../../base/back-off.ts'
 import { boundedMap } from '../../base/bounded-map.ts'
 import { isMainFile } from '../model/file-fact.ts'
 import { isRelease, type LayoutPath } from '../model/layout.ts'
+import { budgeted } from '../store/heap-budget.ts'
 
 /** Lifetime of a cached miss. It doubles with each consecutive miss. */
 const MISS_TTL = { firstMs: 60_000, maxMs: 6 * 60 * 60_000 }
@@ -26,8 +28,8 @@ export type LastResponse = 'missing' | 'withheld'
 
 /** An in-memory cache of missing files. Each node has its own. */
 export class NegativeCache {
-  readonly #entries = boundedMap<string, CachedMiss>(ENTRIES_MAX)
-  readonly #withheld = boundedMap<string, true>(ENTRIES_MAX)
+  readonly #entries = boundedMap<string, CachedMiss>(budgeted('misses', ENTRIES_MAX))
+  readonly #withheld = boundedMap<string, true>(budgeted('misses', ENTRIES_MAX))
 
   /** Returns the upstream's last response for a file that it has not supplied, however old. */
   lastResponse(key: string): LastResponse | undefined {

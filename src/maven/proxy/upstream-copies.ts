@@ -7,6 +7,7 @@ import { encodePath } from '../model/path.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { type RedirectTarget, redirectTarget } from '../repositories/redirect-target.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
+import { budgeted } from '../store/heap-budget.ts'
 import { partitionKeyOf, type RecordKey } from '../store/partition-key.ts'
 import type { Sums } from '../store/record.ts'
 import type { StoredFile } from '../store/store.ts'
@@ -18,6 +19,7 @@ import { DownloadReceiver } from './download-receiver.ts'
 import { FetchLeases } from './fetch-lease.ts'
 import { ABSENT, COPIED, type FetchOutcome } from './fetch-outcome.ts'
 import { GuessTraffic } from './guess-traffic.ts'
+import { createGuessMemory } from './guessed-responses.ts'
 import { InterruptibleBody } from './interruptible-body.ts'
 import { type LastResponse, NegativeCache } from './negative-cache.ts'
 import type { ProxyStorage } from './proxy-storage.ts'
@@ -26,7 +28,10 @@ import { type FetchResult, Upstream, type UpstreamParts } from './upstream.ts'
 import { fetchKeyOf, fileKeyOf, settingsKeyOf, upstreamKeyOf } from './upstream-keys.ts'
 import { viaHeader } from './via.ts'
 
-export type UpstreamCopiesParts = Omit<UpstreamParts, 'clock' | 'healthOf' | 'guessTrafficOf'> & {
+export type UpstreamCopiesParts = Omit<
+  UpstreamParts,
+  'clock' | 'healthOf' | 'guessTrafficOf' | 'guessMemory'
+> & {
   readonly storage: ProxyStorage
   readonly admission: Admission
   readonly decompress: Decompress
@@ -61,10 +66,11 @@ export class UpstreamCopies {
   readonly #bodies = new Set<InterruptibleBody>()
   #isClosed = false
   readonly #negativeCache = new NegativeCache()
+  readonly #guessMemory = createGuessMemory()
   /** Fetches in progress, shared by all requests for the same file. */
   readonly #inFlight = new Map<string, SharedFetch>()
   /** Checksums of files that reached clients while the disk was full. */
-  readonly #passThroughSums = boundedMap<string, Sums>(PASS_THROUGH_SUMS_MAX)
+  readonly #passThroughSums = boundedMap<string, Sums>(budgeted('checksums', PASS_THROUGH_SUMS_MAX))
 
   constructor(parts: UpstreamCopiesParts) {
     this.#parts = parts
@@ -365,12 +371,8 @@ export class UpstreamCopies {
     if (upstream === undefined) {
       const healthOf = (each: ProxyRepository) => this.upstreamOf(each).health
       const guessTrafficOf = (each: ProxyRepository) => this.#guessTrafficOf(each)
-      const { store, tree, repositories, remotes, count, sleep, log } = this.#parts
-      const clock = this.#clock
-      upstream = new Upstream(
-        { store, tree, repositories, remotes, count, sleep, log, clock, healthOf, guessTrafficOf },
-        proxy,
-      )
+      const shared = { ...this.#parts, clock: this.#clock, guessMemory: this.#guessMemory }
+      upstream = new Upstream({ ...shared, healthOf, guessTrafficOf }, proxy)
       this.#upstreams.set(key, upstream)
     }
     return upstream

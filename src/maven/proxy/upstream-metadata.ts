@@ -10,6 +10,7 @@ import { redirectTarget } from '../repositories/redirect-target.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
 import { readContent } from '../store/content.ts'
 import type { FactSource } from '../store/facts.ts'
+import { budgeted } from '../store/heap-budget.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { ArrivingFile } from './arriving-file.ts'
 import type { OfflineAnswers } from './offline-answers.ts'
@@ -34,15 +35,22 @@ export type Listing = {
 /** The result of reading a listing. The value is undefined if the upstream has no such file. */
 export type ListingResult = Result<Listing | undefined, Refusal>
 
-/** Maximum number of parsed metadata files in memory. Most take a few kilobytes. */
-const PARSED_MAX = 1_000
+/** Memory limit for parsed metadata files. Most take a few kilobytes. */
+const PARSED_BYTES_MAX = 64 * 1_024 * 1_024
 
-type Parsed = { readonly sha256: Digest; readonly metadata: Metadata }
+/** Measured memory of a parsed file without its versions, and per byte of its text. */
+const ENTRY_BYTES = 1_024
+const PARSED_BYTES_PER_BYTE = 2.5
+
+type Parsed = { readonly sha256: Digest; readonly metadata: Metadata; readonly sizeBytes: number }
 
 /** Fetches and parses the metadata of single upstreams. */
 export class UpstreamMetadata {
   readonly #parts: UpstreamMetadataParts
-  readonly #parsed = boundedMap<string, Parsed>(PARSED_MAX)
+  readonly #parsed = boundedMap<string, Parsed>(
+    budgeted('upstreamMetadata', PARSED_BYTES_MAX),
+    (it) => it.sizeBytes,
+  )
 
   constructor(parts: UpstreamMetadataParts) {
     this.#parts = parts
@@ -105,7 +113,8 @@ export class UpstreamMetadata {
     const previousVersions = new Set(cached?.metadata.versions)
     const newVersions = metadata.versions.filter((version) => !previousVersions.has(version))
     copies.forgetMissingVersions(proxy, layout.artifactDirectory, newVersions)
-    this.#parsed.set(key, { sha256: sums.sha256, metadata })
+    const sizeBytes = ENTRY_BYTES + PARSED_BYTES_PER_BYTE * bytes.value.length
+    this.#parsed.set(key, { sha256: sums.sha256, metadata, sizeBytes })
     return ok({ proxy, metadata, redirectedTo })
   }
 }

@@ -14,7 +14,7 @@ import {
   type ResponseHead,
   rejectsPassword,
 } from './classification.ts'
-import { GuessedResponses } from './guessed-responses.ts'
+import { GuessedResponses, type GuessMemory } from './guessed-responses.ts'
 import { KnownFiles, type KnownFilesParts } from './known-files.ts'
 import { RejectedLogin } from './rejected-login.ts'
 import { resumedBody } from './resumed-body.ts'
@@ -56,7 +56,7 @@ const DIAGNOSIS_MS_MAX = 1_500
 
 export type UpstreamParts = KnownFilesParts &
   UpstreamClientParts &
-  UpstreamHistoryParts & { readonly log: Log }
+  UpstreamHistoryParts & { readonly log: Log; readonly guessMemory: GuessMemory }
 
 /** The result of storing a body. Errors caused by the upstream or by the file are retried. */
 export type ReceiveResult = Result<void, Fault>

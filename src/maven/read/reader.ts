@@ -16,6 +16,7 @@ import type { ArrivingFile } from '../proxy/index.ts'
 import { proxiesOf, type Repository } from '../repositories/repository.ts'
 import { readChecksum, type Source } from '../store/content.ts'
 import type { FoundFile } from '../store/found-file.ts'
+import { budgeted } from '../store/heap-budget.ts'
 import { type FilePath, type LocalResult, MemberSearch } from './member-search.ts'
 import {
   type Generated,
@@ -35,7 +36,9 @@ const COMPUTED_CHECKSUMS_MAX = 8_192
 export class Reader {
   readonly #parts: ReaderParts
   /** By algorithm and SHA-256 of the content. */
-  readonly #computedChecksums = boundedMap<string, string>(COMPUTED_CHECKSUMS_MAX)
+  readonly #computedChecksums = boundedMap<string, string>(
+    budgeted('checksums', COMPUTED_CHECKSUMS_MAX),
+  )
   readonly #metadata: MetadataReader
   readonly #members: MemberSearch
 

@@ -6,13 +6,14 @@ import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { isSnapshot } from '../model/version.ts'
 import { scanArtifact, scanVersion, scanVersions } from './fact-scans.ts'
 import { FilesView, RecentView, type VersionList, VersionsView } from './fact-views.ts'
+import { budgeted } from './heap-budget.ts'
 import { type ListedPath, ListingView, type ReadPaths } from './listing-view.ts'
 import type { ArtifactKey } from './partition-key.ts'
 import { scanRecords } from './records-view.ts'
 import type { ArtifactStore, Entry } from './store.ts'
 import { partitionKeyOfArtifact, ViewCache } from './view-cache.ts'
 
-/** Cache sizes, counted in facts of about 700 bytes each. */
+/** Cache sizes, counted in facts. */
 const ALL_FILES_MAX = 25_000
 const RECENT_FILES_MAX = 40_000
 const SUMMARIES_MAX = 25_000
@@ -39,11 +40,11 @@ export class FactSource {
 
   constructor(store: ArtifactStore) {
     this.#store = store
-    this.#all = new ViewCache(store, ALL_FILES_MAX)
-    this.#recent = new ViewCache(store, RECENT_FILES_MAX)
-    this.#summaries = new ViewCache(store, SUMMARIES_MAX)
-    this.#listings = new ViewCache(store, LISTINGS_MAX)
-    this.#records = new ViewCache(store, RECORDS_MAX)
+    this.#all = new ViewCache(store, budgeted('views', ALL_FILES_MAX))
+    this.#recent = new ViewCache(store, budgeted('views', RECENT_FILES_MAX))
+    this.#summaries = new ViewCache(store, budgeted('views', SUMMARIES_MAX))
+    this.#listings = new ViewCache(store, budgeted('views', LISTINGS_MAX))
+    this.#records = new ViewCache(store, budgeted('views', RECORDS_MAX))
     const caches = [this.#all, this.#recent, this.#summaries, this.#listings, this.#records]
     store.onWritten = (partitionKey, operations, written) => {
       for (const cache of caches) cache.follow(partitionKey, operations, written)

@@ -12,6 +12,7 @@
  * The index only decides which members are searched first. A file is reported as missing only after
  * the other members have been searched too.
  */
+
 import { boundedMap } from '../../base/bounded-map.ts'
 import { text } from '../../base/bytes.ts'
 import type { DistributedMap, MapSpace, Versioned } from '../../base/port.ts'
@@ -19,6 +20,7 @@ import { ok, type Result } from '../../base/result.ts'
 import { LOCATION_SPACE } from '../../base/stored-names.ts'
 import type { ArtifactLocations, Hosting } from '../../slice/index.ts'
 import type { Refusal } from '../model/refusal.ts'
+import { budgeted } from './heap-budget.ts'
 import { JsonEntry } from './json-entry.ts'
 import type { ArtifactStore } from './store.ts'
 
@@ -48,11 +50,15 @@ export class LocationIndex {
   readonly #space: MapSpace
   readonly #decoded = new WeakMap<Versioned, readonly string[]>()
   /** Locations announced by other nodes, which the local replica may not have yet. */
-  readonly #announced = boundedMap<string, readonly string[]>(CACHED_ARTIFACTS_MAX)
+  readonly #announced = boundedMap<string, readonly string[]>(
+    budgeted('directories', CACHED_ARTIFACTS_MAX),
+  )
   /**
    * Pending and successful adds. The files of a new artifact arrive together, and share one write.
    */
-  readonly #added = boundedMap<string, Promise<Result<void, Refusal>>>(CACHED_ARTIFACTS_MAX)
+  readonly #added = boundedMap<string, Promise<Result<void, Refusal>>>(
+    budgeted('directories', CACHED_ARTIFACTS_MAX),
+  )
   /** Generation in which each repository is known to have been backfilled. */
   readonly #backfilled = new Map<string, string>()
 

@@ -7,6 +7,7 @@ import { compareWriteVersions, isSameVersion } from '../../base/write-version.ts
 import type { PluginPrefix } from '../model/file-fact.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
+import { budgeted } from './heap-budget.ts'
 import { partitionKeyOf } from './partition-key.ts'
 import type { ArtifactStore, Entry } from './store.ts'
 
@@ -38,11 +39,11 @@ export class Tree {
    * Directory entries that are known to exist. Only a removed stage leaves stale entries here, and
    * it accepts no further uploads.
    */
-  readonly #existing = boundedMap<string, true>(CACHE_ENTRIES_MAX)
+  readonly #existing = boundedMap<string, true>(budgeted('directories', CACHE_ENTRIES_MAX))
   /** Writes in flight. The files of a new directory arrive together, and share one write. */
   readonly #adding = new Map<string, Promise<Result<void, Refusal>>>()
   /** Cached plugin lists. Most are empty, but every metadata request needs one. */
-  readonly #plugins = boundedMap<string, CachedPlugins>(CACHE_ENTRIES_MAX)
+  readonly #plugins = boundedMap<string, CachedPlugins>(budgeted('directories', CACHE_ENTRIES_MAX))
 
   constructor(store: ArtifactStore) {
     this.#store = store

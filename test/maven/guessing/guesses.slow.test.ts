@@ -211,16 +211,20 @@ describe('a guessed response', () => {
     expect(requested()).toEqual(['a', 'b', 'b'])
   })
 
-  test('is dropped when newer responses need its memory', async () => {
-    const libraries = many('large', 10)
-    const group = await open({ a: dependsOn(...libraries) })
+  test('is dropped when newer responses, also of other proxies, need its memory', async () => {
+    const members = ['vendor', 'central']
+    const group = await openGroup(['r', ...members], {}, { heapBytes: 64 * 1_024 ** 2 })
     const body = `<reporting>${' '.repeat(2_000_000)}</reporting>`
-    for (const library of libraries) group.standIns.publish('central', library, '1', { body })
-    await group.build('a')
-    group.requested()
-    const names = group.network.guesses.map(({ path }) => path.split('/')[1])
-    for (const name of [names[0], names[9]]) await group.build(name)
-    expect(group.requested()).toEqual([names[0]])
+    for (const server of members) {
+      group.standIns.publish(server, `${server}:a`, '1', { body: dependsOn(`${server}:large`) })
+      group.standIns.publish(server, `${server}:large`, '1', { body })
+      await group.run(group.pom(`${server}:a`, '1', server))
+      await group.run(group.clock.sleep(1_500))
+    }
+    expect(group.network.guesses).toHaveLength(2)
+    group.network.requests.length = 0
+    for (const server of members) await group.run(group.pom(`${server}:large`, '1', server))
+    expect(group.network.requests.map(({ path }) => path)).toEqual([filePath('vendor:large', '1')])
   })
 
   test.each([

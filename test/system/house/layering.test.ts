@@ -219,7 +219,7 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   ldapts: { in: ['node'], doesIo: true },
   level: { in: ['storage'], doesIo: true },
   lowlight: { in: ['console'] },
-  'lru-cache': { in: ['base', 'storage', 'maven'] },
+  'lru-cache': { in: ['base', 'storage'] },
   minisearch: { in: ['console'] },
   stemmer: { in: ['console'] },
   msgpackr: { in: ['storage', 'cluster', 'maven', 'cache'] },

@@ -1,6 +1,7 @@
 /** Scans stored files and caches their inventories. Only a few files are scanned at a time. */
-import { LRUCache } from 'lru-cache'
+
 import type { Inventory } from '../../../api-types/contents.ts'
+import { boundedMap } from '../../../base/bounded-map.ts'
 import type { Digest } from '../../../base/ids.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
 import { SingleFlight } from '../../../base/single-flight.ts'
@@ -8,6 +9,7 @@ import { endingOf } from '../../model/coordinates.ts'
 import { refusal } from '../../model/refusal.ts'
 import type { PlacedFile, VersionFile } from '../../read/stored-versions.ts'
 import { readPieces, type Source } from '../../store/content.ts'
+import { budgeted } from '../../store/heap-budget.ts'
 import { orThrow, ReadFailure } from '../../store/read-failure.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Pieces } from '../archive/byte-reader.ts'
@@ -33,14 +35,11 @@ const CONCURRENT_SCANS_MAX = 2
 const SCANS_WAITING_MAX = 256
 
 /** Cache size, enough for a few thousand libraries. A cache miss costs a full scan of the file. */
-const CACHE_BYTES_MAX = 16 * 1_024 * 1_024
+const CACHE_BYTES_MAX = 48 * 1_024 * 1_024
 
-/**
- * Maximum number of cached inventories. Every deployed SNAPSHOT adds a small one. The size limit
- * alone would allow too many of them, because it counts JSON length, and they take about twice as
- * much memory.
- */
-export const CACHED_INVENTORIES_MAX = 4_096
+/** Counted for each inventory, since every deployed SNAPSHOT adds a small one that is not reused. */
+const ENTRY_BYTES = 4_096
+const BYTES_PER_JSON_CHARACTER = 2
 
 export class Inventories {
   readonly #store: ArtifactStore
@@ -48,11 +47,10 @@ export class Inventories {
   readonly #scans = new Semaphore(CONCURRENT_SCANS_MAX, SCANS_WAITING_MAX)
   /** Scans in progress. The indexer and an advisory check often request a new file concurrently. */
   readonly #inFlight = new SingleFlight<Inventory | undefined>()
-  readonly #cache = new LRUCache<string, Inventory>({
-    max: CACHED_INVENTORIES_MAX,
-    maxSize: CACHE_BYTES_MAX,
-    sizeCalculation: (inventory) => JSON.stringify(inventory).length,
-  })
+  readonly #cache = boundedMap<string, Inventory>(
+    budgeted('contents', CACHE_BYTES_MAX),
+    (inventory) => ENTRY_BYTES + BYTES_PER_JSON_CHARACTER * JSON.stringify(inventory).length,
+  )
 
   constructor(store: ArtifactStore, parts: InventoryParts) {
     this.#store = store

@@ -2,13 +2,15 @@
  * Analyses the jars of applications, reading them from the platform's blobs, and caches the
  * results.
  */
-import { LRUCache } from 'lru-cache'
+
+import { boundedMap } from '../../../base/bounded-map.ts'
 import { sha256Hex } from '../../../base/hash.ts'
 import type { PinnedJar, RunningBuild } from '../../../slice/index.ts'
 import { artifactDirectoryOf } from '../../model/artifact-ids.ts'
 import type { Gav } from '../../model/coordinates.ts'
 import { baseVersionOf } from '../../model/version.ts'
 import { newestBuild } from '../../read/stored-versions.ts'
+import { budgeted } from '../../store/heap-budget.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import { analyse, hasOwnLibraries } from './analyser.ts'
 import type { Analysis } from './analysis.ts'
@@ -39,10 +41,10 @@ const AWAITING_LIFETIME_MS = 60_000
 
 export class RunningAnalyses {
   readonly #parts: Parts
-  readonly #cache = new LRUCache<string, { analysis: Analysis; untilMs: number }>({
-    maxSize: CACHED_COMPONENTS_MAX,
-    sizeCalculation: ({ analysis }) => analysis.components.length + 1,
-  })
+  readonly #cache = boundedMap<string, { analysis: Analysis; untilMs: number }>(
+    budgeted('contents', CACHED_COMPONENTS_MAX),
+    ({ analysis }) => analysis.components.length + 1,
+  )
 
   constructor(parts: Parts) {
     this.#parts = parts

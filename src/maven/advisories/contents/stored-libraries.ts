@@ -1,5 +1,5 @@
 /** Looks up stored libraries as a build would resolve them from one repository or stage. */
-import { LRUCache } from 'lru-cache'
+import { boundedMap } from '../../../base/bounded-map.ts'
 import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import type { MapSpace } from '../../../base/port.ts'
 import { ok } from '../../../base/result.ts'
@@ -80,13 +80,9 @@ export class StoredLibraries implements PomSource {
   readonly #parts: LibraryParts
   readonly #resolver: Resolver
   readonly #caller: Principal | undefined
-  readonly #versions = new LRUCache<string, Promise<readonly string[]>>({ max: CACHE_ENTRIES_MAX })
-  readonly #files = new LRUCache<string, Promise<readonly VersionFile[]>>({
-    max: CACHE_ENTRIES_MAX,
-  })
-  readonly #copies = new LRUCache<string, Promise<readonly StoredCopy[]>>({
-    max: CACHE_ENTRIES_MAX,
-  })
+  readonly #versions = boundedMap<string, Promise<readonly string[]>>(CACHE_ENTRIES_MAX)
+  readonly #files = boundedMap<string, Promise<readonly VersionFile[]>>(CACHE_ENTRIES_MAX)
+  readonly #copies = boundedMap<string, Promise<readonly StoredCopy[]>>(CACHE_ENTRIES_MAX)
   /** Place of each requested POM, by its coordinates. The value is undefined for a missing POM. */
   readonly #places = new Map<string, string | undefined>()
   #checksumsCaughtUp: Promise<void> | undefined

@@ -1,5 +1,7 @@
 /** Indexes the jars of class paths, and reads each jar that dependents share once. */
+
 import { boundedMap } from '../../../base/bounded-map.ts'
+import { budgeted } from '../../store/heap-budget.ts'
 import { orRefusal } from '../../store/read-failure.ts'
 import type { Archive } from '../archive.ts'
 import { classFilesOf, RETAINED_BYTES_MAX, visitClasses } from '../classes/jar-classes.ts'
@@ -31,7 +33,10 @@ const CACHED_SEARCHES_MAX = 1_000
 export class JarIndexes {
   readonly #paths: ClassPaths
   readonly #pause: Pause
-  readonly #indexes = boundedMap<string, ClassIndex>(CACHED_INDEX_BYTES_MAX, (it) => it.sizeBytes)
+  readonly #indexes = boundedMap<string, ClassIndex>(
+    budgeted('comparison', CACHED_INDEX_BYTES_MAX),
+    (it) => it.sizeBytes,
+  )
   readonly #fileNames = boundedMap<string, string[]>(CACHED_FILE_NAMES_MAX, (it) => it.length)
   readonly #searches = boundedMap<string, boolean>(CACHED_SEARCHES_MAX)
 

@@ -1,4 +1,5 @@
 /** Resolves dependencies as Maven does, but with chosen versions of some libraries. */
+
 import type { Requirement } from '../../../api-types/compare.ts'
 import { boundedMap } from '../../../base/bounded-map.ts'
 import { faultIn, needsPom } from '../../dependencies/class-path.ts'
@@ -11,6 +12,7 @@ import { systemPropertiesOf } from '../../dependencies/profile-activation.ts'
 import { scopesOf } from '../../dependencies/scopes.ts'
 import type { Ids } from '../../model/artifact-ids.ts'
 import { type Coordinates, formatGa, formatGav, type Gav } from '../../model/coordinates.ts'
+import { budgeted } from '../../store/heap-budget.ts'
 import type { Side } from '../side.ts'
 import type { LibraryFiles } from './library-files.ts'
 
@@ -230,9 +232,10 @@ const ORGANISATIONS_MAX = 3
 /** Returns a function that shares resolutions among the dependents of an organisation. */
 export function resolutionsByOrganisation(filesFor: (organisation: string) => LibraryFiles) {
   const cache = boundedMap<string, Resolutions>(ORGANISATIONS_MAX)
+  const readBytesMax = budgeted('comparison', CACHED_POM_BYTES_MAX)
   return (organisation: string): Resolutions => {
     const cached = cache.get(organisation)
-    if (cached !== undefined && cached.files.readBytes < CACHED_POM_BYTES_MAX) return cached
+    if (cached !== undefined && cached.files.readBytes < readBytesMax) return cached
     const resolutions = new Resolutions(filesFor(organisation))
     cache.set(organisation, resolutions)
     return resolutions

@@ -30,7 +30,7 @@ const SETTINGS = {
 /** Storage takes turns of the event loop, and should take little virtual time. */
 const TURNS_PER_TICK = 8
 
-export async function openGroup(members = SERVERS, changes = {}) {
+export async function openGroup(members = SERVERS, changes = {}, hosting = {}) {
   const platform = await openRepository('release')
   onTestFinished(() => platform.close())
   const clock = new VirtualClock()
@@ -47,6 +47,7 @@ export async function openGroup(members = SERVERS, changes = {}) {
     }
     return platform.startCore({
       remotes: network,
+      hosting,
       clock: { nowMs: () => TODAY_MS + clock.nowMs() },
       runtime: { sleep: (ms) => clock.sleep(ms) },
       configuration: { repositories, privateGroups: [PRIVATE_GROUP] },
