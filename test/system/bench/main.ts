@@ -22,6 +22,7 @@ const BENCHMARKS = {
   import: () => import('./import.ts'),
   java: () => import('./java.ts'),
   lifecycle: () => import('./lifecycle.ts'),
+  memory: () => import('./memory.ts'),
   messaging: () => import('./messaging.ts'),
   node: () => import('./run.ts'),
   proxy: () => import('./proxy.ts'),

@@ -1,4 +1,5 @@
 /** The memory of a node during some work. Linux keeps a peak only of both kinds together. */
+import { existsSync } from 'node:fs'
 import { anonymousBytesOf, mappedBytesOf } from './process.ts'
 
 /** `ownMB` is RssAnon, which a limit on memory must leave room for. `mappedMB` is RssFile. */
@@ -21,7 +22,8 @@ export async function withPeak<T>(pid: number, work: () => Promise<T>) {
   const sample = () => {
     peak = mostOf([peak, memoryOf(pid)])
   }
-  const timer = setInterval(sample, SAMPLE_MS)
+  // If the process ends, `work` says so.
+  const timer = setInterval(() => existsSync(`/proc/${pid}/fd/0`) && sample(), SAMPLE_MS)
   try {
     const result = await work()
     sample()

@@ -61,12 +61,14 @@ export type Upstream = {
   close(): Promise<void>
 }
 
-/** Has a POM and a jar for any version of a library, and metadata that list the first one. */
-export async function startUpstream(): Promise<Upstream> {
-  const sums = new Map<string, string>()
+/** Has the files that `contentAt` returns. Several upstreams can share `sums`. */
+export async function startUpstream(
+  contentAt = libraryFileAt,
+  sums = new Map<string, string>(),
+): Promise<Upstream> {
   const server = createServer({ keepAliveTimeout: 60_000 }, async (request, response) => {
     const path = (request.url ?? '').slice(1)
-    const [bytes] = await Promise.all([fileAt(path), sleep(UPSTREAM_DELAY_MS)])
+    const [bytes] = await Promise.all([contentAt(path), sleep(UPSTREAM_DELAY_MS)])
     if (bytes === undefined) {
       response.writeHead(404).end()
       return
@@ -85,7 +87,8 @@ export async function startUpstream(): Promise<Upstream> {
   }
 }
 
-async function fileAt(path: string): Promise<Buffer | undefined> {
+/** Has a POM and a jar for any version of a library, and metadata that list the first one. */
+export async function libraryFileAt(path: string): Promise<Buffer | undefined> {
   const [, digits, version] = /^org\/library\d+\/lib(\d+)\/([^/]+)/.exec(path) ?? []
   if (version === undefined) return undefined
   if (version === 'maven-metadata.xml') return Buffer.from(metadataNaming('1.0'))
