@@ -35,7 +35,7 @@ export const LIBRARY_COLUMNS: readonly Column<VulnerableLibrary>[] = [
   {
     title: 'Library',
     sortBy: ({ library }) => library,
-    cell: ({ library, isProbable }) => {
+    cell: ({ library, isProbable, upgrades: [first, second] }) => {
       const [groupId = '', artifactId] = library.split(':')
       return (
         <div class="library-name">
@@ -44,7 +44,7 @@ export const LIBRARY_COLUMNS: readonly Column<VulnerableLibrary>[] = [
           <div class="faint small">
             <DottedName name={groupId} />
           </div>
-          <BlockLink target={`${library}:`} />
+          <BlockLink target={first && !second ? first.component : `${library}:`} />
         </div>
       )
     },
