@@ -1,13 +1,10 @@
 /** Backups between three real nodes and one, taken while files are deployed and deleted. */
 import { dirname } from 'node:path/posix'
-import { fileURLToPath } from 'node:url'
 import { expect, onTestFinished, test } from 'vitest'
 import { ClusterFixture } from '../support/fixture/cluster.ts'
 import { rounds } from '../support/fixture/seed.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
 import { Admin, bytesOf, jarPath, MiB, sha256, startNode, through } from './fixture.ts'
-
-const LAUNCHER = fileURLToPath(new URL('../../bin/aether.mjs', import.meta.url))
 
 const FILES_BEFORE = rounds(24, 300)
 
@@ -17,10 +14,9 @@ const DELETIONS_AHEAD = rounds(6, 100)
 /** Inside the record, one chunk, and now and then two. */
 const SIZES = [300, 70_000, 5_000, 150_000, 60_000, 80_000, 0, 90_000, 2_000, 66_000, 4 * MiB + 9]
 
-async function startCluster(home: string, size = 3, released?: string) {
+async function startCluster(home: string, size = 3) {
   const ids = Array.from({ length: size }, (_, at) => `n${at + 1}`)
-  const launcher = (id: string) => (id === 'n3' ? released : undefined) ?? LAUNCHER
-  const cluster = await ClusterFixture.found(ids, { directory: temporaryDirectory(), launcher })
+  const cluster = await ClusterFixture.found(ids, { directory: temporaryDirectory() })
   onTestFinished(() => cluster.close())
   const nodes = [...cluster.nodes.values()]
   await Promise.all(nodes.map((node) => node.start()))
@@ -28,7 +24,7 @@ async function startCluster(home: string, size = 3, released?: string) {
   await cluster.authorize()
   const token = cluster.credentials['Authorization']!.replace('Bearer ', '')
   const admins = nodes.map(({ origin }) => new Admin(origin, token, home))
-  if (released === undefined) for (const admin of admins) await admin.untilBackupsWork()
+  for (const admin of admins) await admin.untilBackupsWork()
   return { cluster, admins }
 }
 

@@ -1,14 +1,6 @@
 /** Three nodes as processes, of which one is half alive. */
 import { execFileSync } from 'node:child_process'
-import {
-  closeSync,
-  constants,
-  openSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { closeSync, constants, openSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -127,9 +119,7 @@ async function surviveWith(change: () => Promise<void> = async () => {}): Promis
   // Longer than a node takes to record what is committed.
   await sleep(5_000)
   await Promise.all(IDS.map((id) => cluster.node(id).kill()))
-  const { config } = cluster.node('n3')
-  const settings = readFileSync(config, 'utf8')
-  writeFileSync(config, settings.replace('[cluster]\n', '$&serve_isolated = true\n'))
+  cluster.node('n3').serveIsolated()
   await change()
   await cluster.node('n3').start()
   await expect.poll(() => logOf('n3'), PATIENCE).toContain('this node has no quorum')

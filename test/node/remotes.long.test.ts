@@ -12,6 +12,7 @@ const POM = 'org/lib/lib/1.0/lib-1.0.pom'
 const JAR = 'org/lib/lib/1.0/lib-1.0.jar'
 
 const cluster = await sharedCluster()
+cluster.node('n1').serveIsolated()
 
 /** Each test has a repository of its own, in `public`, with a server of its own. */
 let upstream: Upstream

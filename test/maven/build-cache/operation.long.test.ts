@@ -11,7 +11,6 @@ import { noise } from '../protocol/client.ts'
 
 const ADD = 'repo add outputs --type cache --size 100MB'
 const SOON = { timeout: 40_000, interval: 200 }
-const LAUNCHER = join(import.meta.dirname, '../../../bin/aether.mjs')
 
 const entry = (digit: string) => `/repository/outputs/${digit.repeat(32)}`
 
@@ -21,9 +20,9 @@ function filesBelow(directory: string): string[] {
     .map((each) => join(each.parentPath, each.name))
 }
 
-async function startCluster(launcher = (_: string) => LAUNCHER) {
+async function startCluster() {
   const directory = temporaryDirectory()
-  const cluster = await ClusterFixture.found(['n1', 'n2', 'n3'], { directory, launcher })
+  const cluster = await ClusterFixture.found(['n1', 'n2', 'n3'], { directory })
   onTestFinished(() => cluster.close())
   const nodes = [...cluster.nodes.values()]
   await Promise.all(nodes.map((node) => node.start()))

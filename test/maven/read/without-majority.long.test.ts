@@ -1,4 +1,4 @@
-/** What three real nodes serve through a group, and what one of them serves alone. */
+/** What three real nodes serve through a group, and what one of them serves with `serve_isolated`. */
 import { afterAll, expect, test } from 'vitest'
 import { sharedCluster } from '../../support/fixture/shared-cluster.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
@@ -6,6 +6,7 @@ import { clientOf } from '../advisories/osv/fixture.ts'
 import { Client, hex, metadataNaming, noise } from '../protocol/client.ts'
 
 const cluster = await sharedCluster()
+cluster.node('n1').serveIsolated()
 const upstream = await Upstream.start()
 afterAll(() => upstream.close())
 

@@ -182,8 +182,10 @@ describe('three hosts with auto_https', SUITE, () => {
     for (const name of NODES) expect(validated).toContain(`validations/${name}`)
   })
 
-  test('one that restarts alone still serves a release over HTTPS', async () => {
+  test('one that restarts alone with serve_isolated serves a release over HTTPS', async () => {
     for (const name of NODES) await stop(name, 'KILL')
+    const settings = readFileSync(settingsFile('b'), 'utf8')
+    writeFileSync(settingsFile('b'), settings.replace('[cluster]\n', '$&serve_isolated = true\n'))
     const started = bed.startNode('b')
     await expect.poll(async () => (await curlAt('b', [RELEASE])).stdout, SLOWLY).toBe(CONTENT)
     expect((await curlAt('b', [`${PUBLIC_URL}/health/ready`])).stderr).toContain('503')

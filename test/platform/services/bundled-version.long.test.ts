@@ -51,10 +51,10 @@ test('a refused or failing version is not used, and doctor says why', async () =
   expect(await running()).toBe('1.0.0')
   expect(await doctor()).toMatch(/1\.1\.0 .*a bad release/)
 
-  await admin.json('block', 'g:a', '--reason', 'CVE-1')
-  await install('0.2.5')
+  await admin.json('repo', 'set', 'releases', '--read-only')
+  await install('0.11.5')
   expect(await running()).toBe('1.0.0')
-  expect(await doctor()).toMatch(/cannot move to 0\.2\.5: .*would ignore/)
+  expect(await doctor()).toMatch(/cannot move to 0\.11\.5: .*would ignore/)
 
   await install('1.2.0')
   expect(await running()).toBe('1.2.0')

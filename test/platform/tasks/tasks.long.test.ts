@@ -1,4 +1,4 @@
-/** Tasks as real processes, on a node that was upgraded from 0.6.0 and still has its runner. */
+/** Tasks as real processes, on a node that was upgraded from the previous release and keeps its runner. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
@@ -55,11 +55,6 @@ const serving = () => node.get('/shop/')
 const environmentOf = (token) => ({ AETHER_SERVER: node.server.url, AETHER_TOKEN: token })
 const runAs = (token, words, options = {}) =>
   aether(words.split(' '), { env: environmentOf(token), cwd: node.directory, ...options })
-
-async function runnerFindings() {
-  const { findings } = JSON.parse((await node.run('doctor --json')).stdout)
-  return findings.filter(({ check }) => check === 'runners')
-}
 
 async function startAgain() {
   const { data, port, token } = node.server
@@ -255,13 +250,10 @@ describe('tasks', { shuffle: false }, () => {
     },
   )
 
-  test('apply and doctor say that internal routes need a newer runner', async () => {
+  test("the previous release's runner takes internal routes", async () => {
     await node.ok('infra upgrade http-routing')
-    await expect
-      .poll(runnerFindings)
-      .toMatchObject([{ next: expect.stringMatching(/aether stop/) }])
     const route = '"/stock/*" = { slice = "web", internal = true }'
-    expect((await apply(1, undefined, 'shop', route)).stderr).toMatch(/aether-runner.*aether stop/)
+    await node.ok('blueprint apply', fileOf(2, undefined, 'shop', route))
   })
 
   test('a first revision whose task has failed never starts', async () => {
@@ -312,6 +304,5 @@ describe('tasks', { shuffle: false }, () => {
     const { exitCode, stderr } = await running
     expect(stderr).toContain('has an unknown result')
     expect(exitCode).toBe(125)
-    expect(await runnerFindings()).toEqual([])
   })
 })

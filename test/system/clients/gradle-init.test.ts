@@ -51,9 +51,16 @@ describe.skipIf(GRADLES.length === 0)("Gradle with the start page's init script"
 
   const RESOLVE = `println configurations.detachedConfiguration(dependencies.create('org.partner:lib:1')).files*.name`
 
-  test.each(GRADLES)('%s asks Aether for Central and for proxied servers', async (program) => {
-    const output = await gradle(program, script, {
-      'build.gradle': `plugins { id 'org.tool' version '1' apply false }
+  test.each(
+    GRADLES.flatMap((program) => [
+      [program, true, 'public'],
+      [program, false, 'https://other.test/maven'],
+    ]),
+  )(
+    '%s asks Aether for Central and for proxied servers, with all = %s',
+    async (program, all, other) => {
+      const output = await gradle(program, script.replace('all = true', `all = ${all}`), {
+        'build.gradle': `plugins { id 'org.tool' version '1' apply false }
         repositories {
           maven { url = '${partner.upstream.url}/' }
           mavenCentral()
@@ -61,10 +68,11 @@ describe.skipIf(GRADLES.length === 0)("Gradle with the start page's init script"
         }
         println repositories*.url
         ${RESOLVE}`,
-    })
-    expect(output).toContain('[public, public, https://other.test/maven]')
-    expect(output).toContain('[lib-1.jar]')
-  })
+      })
+      expect(output).toContain(`[public, public, ${other}]`)
+      expect(output).toContain('[lib-1.jar]')
+    },
+  )
 
   test.runIf(GRADLES.includes('gradle-current'))(
     "Aether gets the token instead of a partner's credentials of any kind",
@@ -90,14 +98,17 @@ describe.skipIf(GRADLES.length === 0)("Gradle with the start page's init script"
     },
   )
 
-  test.runIf(GRADLES.includes('gradle-current'))('with all, so do the settings', async () => {
-    const output = await gradle('gradle-current', script.replace('all = false', 'all = true'), {
-      'settings.gradle': `dependencyResolutionManagement {
+  test.runIf(GRADLES.includes('gradle-current'))(
+    'the repositories of the settings are redirected too',
+    async () => {
+      const output = await gradle('gradle-current', script, {
+        'settings.gradle': `dependencyResolutionManagement {
         repositoriesMode = RepositoriesMode.FAIL_ON_PROJECT_REPOS
         repositories { maven { url = 'https://other.test/maven' } }
       }`,
-      'build.gradle': RESOLVE,
-    })
-    expect(output).toContain('[lib-1.jar]')
-  })
+        'build.gradle': RESOLVE,
+      })
+      expect(output).toContain('[lib-1.jar]')
+    },
+  )
 })

@@ -60,8 +60,10 @@ describe.skipIf(isMissing && !isRequired)('a company, with the settings of aethe
 
   /** A build of these modules, each a `g:a:v` with its POM. The first is the root. */
   function build(projects: Record<string, Project>): string {
-    // Without a mirror, Maven would get its built-in repository from here.
-    const source = `<id>central</id><url>${central.upstream.url}</url>`
+    // Without a mirror, Maven would get its built-in repository from here. `external:*` leaves out
+    // the host 127.0.0.1, but not this spelling of it.
+    const url = central.upstream.url.replace('127.0.0.1', '[::ffff:127.0.0.1]')
+    const source = `<id>central</id><url>${url}</url>`
     const repositories = `<repositories><repository>${source}</repository></repositories>
       <pluginRepositories><pluginRepository>${source}</pluginRepository></pluginRepositories>`
     const names = Object.keys(projects)

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { aether } from '../../cli/fixture.ts'
+import { Actor } from '../../node/access/fixture.ts'
 import { sendRequest } from '../../support/fixture/cluster.ts'
 import { moduleJarOf } from '../../support/fixture/jar.ts'
 import { freePort } from '../../support/fixture/port.ts'
@@ -38,7 +38,7 @@ test('a node serves a value of every metric that the alerts or the dashboard nam
   expect(text).toMatch(/^# TYPE aether_instance_restarts_total counter$/m)
 })
 
-/** With a certificate, an upstream, backups, an object store, a service and a route's host. */
+/** With a certificate, an upstream, backups, an object store, an expiring token, a service and a route's host. */
 async function startNodeWithEverything(): Promise<string> {
   // It is the object store too, which then counts as failing.
   const upstream = await Upstream.start()
@@ -78,9 +78,8 @@ async function startNodeWithEverything(): Promise<string> {
   const deploy = 'deploy web.jar --group g --artifact web --version 1'
   writeFileSync(join(cwd, 'shop.toml'), blueprint)
   const installs = ['infra install caching', 'infra install messaging']
-  for (const command of [deploy, ...installs, 'blueprint apply shop.toml']) {
-    const client = { cwd, env: { AETHER_SERVER: url, AETHER_TOKEN: token } }
-    expect(await aether(command.split(' '), client)).toMatchObject({ exitCode: 0 })
-  }
+  const admin = new Actor(url, token, cwd)
+  await (await admin.createToken('ci --expires 3d')).ok('whoami')
+  for (const command of [deploy, ...installs, 'blueprint apply shop.toml']) await admin.ok(command)
   return url
 }

@@ -14,6 +14,7 @@ const BUILDERS = 72
 const DOWN_MS = 3_000
 
 const cluster = await sharedCluster()
+cluster.node('n2').serveIsolated()
 
 const nodes = () => NODES.map((id) => cluster.node(id))
 const client = new MavenClient({ nodes, credentials: () => cluster.credentials })
@@ -113,7 +114,7 @@ test('a node that was killed and is started again resolves at once, and never sa
   for (const status of early) expect([200, 503]).toContain(status)
 })
 
-/** A release that is known to be committed is served by any one node, the others being gone; they are started again. */
+/** A release that is known to be committed is served by a node with `serve_isolated`, the others being gone; they are started again. */
 async function expectAlone(id: string, load: RepositoryLoad): Promise<void> {
   const others = NODES.filter((other) => other !== id)
   for (const other of others) await cluster.node(other).kill()
