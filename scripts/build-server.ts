@@ -16,6 +16,7 @@ import {
 import { DESCRIPTOR_PATH, parseDescriptor } from '../src/slice/service/index.ts'
 import type { File } from './build-output.ts'
 import { httpWithoutFetch } from './http-without-fetch.ts'
+import { narrowIndexes } from './narrow-indexes.ts'
 
 export type Bundle = { readonly entry: string; readonly options?: BuildOptions }
 
@@ -29,7 +30,7 @@ export type Executable = Bundle & { readonly directory: string }
 export const PROGRAM: Executable = {
   entry: 'src/cli/main.ts',
   directory: 'dist/cli',
-  options: { splitting: true, external: [...UNBUNDLED] },
+  options: { splitting: true, external: [...UNBUNDLED], plugins: [narrowIndexes] },
 }
 
 /** The runner is a separate bundle, because its process outlives the node and must stay small. */
