@@ -1,3 +1,4 @@
+import { firstWhere } from './binary-search.ts'
 import type { ControlEntry, Revision } from './port.ts'
 
 export type KeyedEntry = ControlEntry & { readonly key: string }
@@ -42,6 +43,34 @@ export class ParsedEntries<T> {
   }
 }
 
-function haveSameItems<T>(a: readonly T[], b: readonly T[]): boolean {
+/**
+ * Returns a function that derives a value from those of the sorted entries that are under `prefix`.
+ * It parses each entry once, and returns the same value for as long as these entries are unchanged.
+ */
+export function derivedFromEntries<T, Derived>(
+  prefix: string,
+  parse: (entry: KeyedEntry) => T | undefined,
+  derive: (rows: readonly Row<T>[]) => Derived,
+): (entries: readonly KeyedEntry[]) => Derived {
+  const parsed = new ParsedEntries(parse)
+  let rows = parsed.of([])
+  let derived = derive(rows)
+  return (entries) => {
+    const start = firstWhere(entries, ({ key }) => key >= prefix)
+    const end = firstWhere(entries, ({ key }) => key >= prefix && !key.startsWith(prefix))
+    const before = rows
+    rows = parsed.of(entries.slice(start, end))
+    if (rows !== before) derived = derive(rows)
+    return derived
+  }
+}
+
+/** Finds an entry among sorted entries. */
+export function entryAt(entries: readonly KeyedEntry[], key: string): KeyedEntry | undefined {
+  const entry = entries[firstWhere(entries, (each) => each.key >= key)]
+  return entry?.key === key ? entry : undefined
+}
+
+export function haveSameItems<T>(a: readonly T[], b: readonly T[]): boolean {
   return a.length === b.length && a.every((item, at) => item === b[at])
 }

@@ -1,4 +1,5 @@
 import type { NodeId, RequestId } from '../../base/ids.ts'
+import { oncePerObject } from '../../base/once-per-object.ts'
 import type {
   ControlConflict,
   ControlEntry,
@@ -44,14 +45,10 @@ export class ReplicatedControlStore implements ControlStore {
     list: (prefix) => {
       const { state, encryption } = this.#options.machine
       const entries = state.list(prefix)
-      if (encryption === undefined) return entries
-      return entries.map((entry) => {
-        if (!this.#decrypted.has(entry)) this.#decrypted.set(entry, this.#decrypt(entry.key, entry))
-        return this.#decrypted.get(entry) as StoredValue
-      })
+      return encryption === undefined ? entries : entries.map(this.#decrypted)
     },
   }
-  readonly #decrypted = new WeakMap<StoredValue, StoredValue>()
+  readonly #decrypted = oncePerObject((entry: StoredValue) => this.#decrypt(entry.key, entry))
   readonly #options: ReplicatedControlOptions
   /** Pending writes by session client id, in deadline order. */
   readonly #writes = new Map<string, PendingWrite>()

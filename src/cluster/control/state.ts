@@ -11,6 +11,7 @@
  * 4. The retained revisions are consecutive and end with the latest, so a watcher either sees each
  *    change once or learns that it has fallen behind.
  */
+import { firstWhere } from '../../base/binary-search.ts'
 import { compareBytes, utf8 } from '../../base/bytes.ts'
 import { AetherError } from '../../base/fault.ts'
 import type {
@@ -53,24 +54,17 @@ export class ControlState {
   /** Returns the entries under `prefix` in UTF-8 order. An unchanged entry is the same object. */
   list(prefix: string): StoredValue[] {
     const start = this.#placeOf(prefix)
-    const end = this.#firstWhere(start, (key) => !key.startsWith(prefix))
+    const end = this.#placeOf(prefix, (key) => key.startsWith(prefix))
     return this.#sorted.slice(start, end).map(({ listed }) => listed)
   }
 
-  /** Returns the index in `#sorted` at which the key is, or belongs. */
-  #placeOf(key: string): number {
+  /** Returns the index in `#sorted` at which the key is or belongs, beyond any skipped keys. */
+  #placeOf(key: string, isSkipped?: (other: string) => boolean): number {
     const bytes = utf8(key)
-    return this.#firstWhere(0, (other) => compareBytes(utf8(other), bytes) >= 0)
-  }
-
-  #firstWhere(start: number, isReached: (key: string) => boolean): number {
-    let [low, high] = [start, this.#sorted.length]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (isReached((this.#sorted[middle] as Cell).listed.key)) high = middle
-      else low = middle + 1
-    }
-    return low
+    return firstWhere(
+      this.#sorted,
+      ({ listed }) => !isSkipped?.(listed.key) && compareBytes(utf8(listed.key), bytes) >= 0,
+    )
   }
 
   /**

@@ -1,3 +1,4 @@
+import { firstWhere } from '../../base/binary-search.ts'
 import { isSnapshot, sortVersions } from '../model/version.ts'
 import { type Interval, parseIntervals } from '../model/version-range.ts'
 import { rangeOf } from './needs.ts'
@@ -33,22 +34,8 @@ export class VersionChoice {
 function highestIn(intervals: readonly Interval[], ascending: readonly string[]) {
   let highest = -1
   for (const { isHighEnough, isLowEnough } of intervals) {
-    const at = countWhile(ascending, isLowEnough) - 1
+    const at = firstWhere(ascending, (version) => !isLowEnough(version)) - 1
     if (at > highest && isHighEnough(ascending[at] as string)) highest = at
   }
   return ascending[highest]
-}
-
-/**
- * Counts the versions that satisfy `predicate`, by binary search. They must all be at the start of
- * the list.
- */
-function countWhile(versions: readonly string[], predicate: (version: string) => boolean): number {
-  let [low, high] = [0, versions.length]
-  while (low < high) {
-    const middle = (low + high) >> 1
-    if (predicate(versions[middle] as string)) low = middle + 1
-    else high = middle
-  }
-  return low
 }

@@ -1,10 +1,12 @@
 import { type Repository as Listed, listsDigest } from '../../api-types/repositories.ts'
 import { ControlFollower } from '../../base/control-follower.ts'
 import type { RequestId } from '../../base/ids.ts'
-import type { KeyedEntry } from '../../base/parsed-entries.ts'
+import { oncePerObject } from '../../base/once-per-object.ts'
+import { entryAt, type KeyedEntry } from '../../base/parsed-entries.ts'
 import type { ControlOperation, ControlStore, Revision } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
+import { REPOSITORY_PREFIX } from '../../base/stored-names.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { describeRepository, type ListingHooks } from './listed-repository.ts'
 import { isListStored, leavePublic, publicMembers, putPublic } from './public-members.ts'
@@ -24,8 +26,8 @@ import {
 } from './settings.ts'
 import {
   DECIDED,
-  decodeRepositories,
   putRepository,
+  repositoryDecoder,
   repositoryKey,
   type StoredRepositories,
 } from './stored-repository.ts'
@@ -83,6 +85,8 @@ export class RepositoryRegistry {
   readonly broadcasts: UpstreamBroadcasts
   readonly #parts: RepositoryRegistryParts
   readonly #follower: ControlFollower
+  readonly #decode = repositoryDecoder()
+  #applied: { readonly stored: StoredRepositories; readonly isOffline: boolean } | undefined
 
   constructor(parts: RepositoryRegistryParts) {
     const { control, sleep } = parts
@@ -327,12 +331,10 @@ export class RepositoryRegistry {
       const planned = plan(before.value)
       if (!planned.ok) return planned
       if (planned.value.length === 0) return ok(undefined)
-      const revisions = new Map(
-        [...before.value].map(([name, { revision }]) => [repositoryKey(name), revision]),
-      )
       const preconditions = planned.value.map(({ key }) => ({
         key,
-        revision: revisions.get(key) ?? ('absent' as const),
+        revision:
+          before.value.get(key.slice(REPOSITORY_PREFIX.length))?.revision ?? ('absent' as const),
       }))
       const written = await control.write(planned.value, {
         preconditions,
@@ -353,16 +355,17 @@ export class RepositoryRegistry {
 
   #use(entries: readonly KeyedEntry[]): StoredRepositories {
     const { repositories } = this.#parts
-    const stored = decodeRepositories(entries)
-    const added = [...stored].map(([name, { given }]) => ({
-      name,
-      settings: withDefaultSettings(given),
-    }))
-    const isOffline = entries.some(({ key }) => key === OFFLINE_KEY)
+    const stored = this.#decode(entries)
+    const isOffline = entryAt(entries, OFFLINE_KEY) !== undefined
+    if (stored === this.#applied?.stored && isOffline === this.#applied.isOffline) return stored
+    this.#applied = { stored, isOffline }
+    const added = Array.from(stored, ([name, { given }]) => ({ name, settings: settingsOf(given) }))
     repositories.use(added, isOffline, publicMembers(stored, repositories))
     return stored
   }
 }
+
+const settingsOf = oncePerObject(withDefaultSettings)
 
 const CONFLICT = err(
   refusal('exists', 'Someone else has just changed the repository. Review it, and try again.'),

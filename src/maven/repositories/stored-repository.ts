@@ -2,6 +2,7 @@
  * The format of repositories in the control state.
  */
 
+import { derivedFromEntries, type KeyedEntry } from '../../base/parsed-entries.ts'
 import type { ControlOperation, Revision } from '../../base/port.ts'
 import { REPOSITORY_PREFIX } from '../../base/stored-names.ts'
 import type { GivenRepository } from './settings.ts'
@@ -28,18 +29,18 @@ export function repositoryKey(name: string): string {
   return REPOSITORY_PREFIX + name
 }
 
-export function decodeRepositories(
-  entries: readonly { key: string; value: string; revision: Revision }[],
-): StoredRepositories {
-  const decoded = entries
-    .filter(({ key }) => key.startsWith(REPOSITORY_PREFIX))
-    .map(({ key, value, revision }) => {
-      const { since = revision, ...fields } = JSON.parse(value) as { since?: Revision }
-      const settings = { type: 'proxy', ...fields } as GivenRepository
-      const stored = { given: settings, since, revision }
-      return [key.slice(REPOSITORY_PREFIX.length), stored] as const
-    })
-  return new Map(decoded.sort(([, a], [, b]) => a.since - b.since))
+/** Returns a decoder of successive lists of entries. Its result changes only with a repository. */
+export function repositoryDecoder(): (entries: readonly KeyedEntry[]) => StoredRepositories {
+  return derivedFromEntries(REPOSITORY_PREFIX, decodeRepository, (rows) => {
+    const pairs = rows.map(({ value }) => value)
+    return new Map(pairs.sort((a, b) => a[1].since - b[1].since))
+  })
+}
+
+function decodeRepository({ key, value, revision }: KeyedEntry): [string, StoredRepository] {
+  const { since = revision, ...fields } = JSON.parse(value) as { since?: Revision }
+  const given = { type: 'proxy', ...fields } as GivenRepository
+  return [key.slice(REPOSITORY_PREFIX.length), { given, since, revision }]
 }
 
 export function putRepository(

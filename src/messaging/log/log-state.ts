@@ -1,3 +1,4 @@
+import { firstWhere } from '../../base/binary-search.ts'
 import { decodeJson } from '../../base/json.ts'
 import { ok } from '../../base/result.ts'
 import type { BrokerResult } from '../broker.ts'
@@ -118,14 +119,7 @@ export class LogState {
  * be sorted.
  */
 export function indexAfter(parts: readonly { readonly endOffset: number }[], offset: number) {
-  let low = 0
-  let high = parts.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if ((parts[middle]?.endOffset ?? 0) > offset) high = middle
-    else low = middle + 1
-  }
-  return low
+  return firstWhere(parts, ({ endOffset }) => endOffset > offset)
 }
 
 export function sizeOf(parts: readonly { readonly sizeBytes: number }[]): number {

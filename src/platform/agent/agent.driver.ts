@@ -1,10 +1,12 @@
 import { createHash } from 'node:crypto'
 import type { MonotonicClock, Timer } from '../../base/clock.ts'
 import type { NodeId } from '../../base/ids.ts'
+import { oncePerObject } from '../../base/once-per-object.ts'
 import { err, type Result } from '../../base/result.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
 import { DEFAULT_STOP_TIMEOUT_MS } from '../blueprint/index.ts'
 import type { InstanceSpec, InstanceStatus } from '../runner/index.ts'
+import type { Records } from '../state/records.ts'
 import type { InstanceReport } from '../state/report.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { type Plan, planWorkloads, SERVICE_OWNER, type Workload } from './workloads.ts'
@@ -53,6 +55,7 @@ export class Agent {
   #specs: ReadonlyMap<string, InstanceSpec> = new Map()
   /** Time at which each draining instance stopped receiving new requests, by instance id. */
   readonly #drainStartMs = new Map<string, number>()
+  readonly #planOf = oncePerObject((records: Records) => planWorkloads(this.#options.self, records))
   #statuses: readonly InstanceStatus[] = []
   #seenRevisions: Readonly<Record<string, number>> = {}
   #isFirstUpdate = true
@@ -136,7 +139,7 @@ export class Agent {
   }
 
   #plan(): Plan {
-    return planWorkloads(this.#options.self, this.#options.state.records)
+    return this.#planOf(this.#options.state.records)
   }
 
   #updateLater(): void {

@@ -1,6 +1,8 @@
 import type { Job, Jobs } from '../../base/jobs.ts'
+import { oncePerObject } from '../../base/once-per-object.ts'
 import { hasUnrecordedJava } from '../deployments/java-versions.ts'
 import { findInstallations, javaOfProcess } from '../launch/javas.process.ts'
+import type { Records } from '../state/records.ts'
 import { sliceOf, versionsIn } from '../state/records.ts'
 import type { HostReport, InstanceReport } from '../state/report.ts'
 import type { PlatformState } from '../state/state.driver.ts'
@@ -75,11 +77,15 @@ export class InstalledJavas {
   }
 
   #isNeeded(): boolean {
-    return [...this.#options.state.records.blueprints.values()]
-      .flatMap(({ record }) => versionsIn(record))
-      .some(({ slices }) => slices.some(({ javaLeast }) => javaLeast !== undefined))
+    return usesJava(this.#options.state.records.blueprints)
   }
 }
+
+const usesJava = oncePerObject((blueprints: Records['blueprints']) =>
+  [...blueprints.values()]
+    .flatMap(({ record }) => versionsIn(record))
+    .some(({ slices }) => slices.some(({ javaLeast }) => javaLeast !== undefined)),
+)
 
 /**
  * Detection interval, and so the longest time until the status shows that a JDK was removed. A

@@ -1,4 +1,5 @@
 import type { Digest, NodeId } from '../../base/ids.ts'
+import { oncePerObject } from '../../base/once-per-object.ts'
 import type { Revision } from '../../base/port.ts'
 import type { ServiceDescriptor } from '../../slice/service/index.ts'
 import type { Instance } from '../blueprint/index.ts'
@@ -62,14 +63,14 @@ export function planWorkloads(node: NodeId, records: Records): Plan {
  * Returns the services that a blueprint requires, or that still have to delete the data of a
  * deleted blueprint.
  */
-export function requiredServices(records: Records): ReadonlySet<string> {
+export const requiredServices = oncePerObject((records: Records): ReadonlySet<string> => {
   const { blueprints, cleanups } = records
   const versions = [...blueprints.keys()].flatMap((name) => revisionsInUse(name, records))
   return new Set([
     ...versions.flatMap(({ requires }) => requires.map(({ service }) => service)),
     ...[...cleanups.values()].flatMap(({ record }) => record.services),
   ])
-}
+})
 
 /** Returns the workloads of the services. A service that nothing requires does not run. */
 function serviceWorkloads(node: NodeId, records: Records): Workload[] {

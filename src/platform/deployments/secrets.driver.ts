@@ -42,8 +42,9 @@ export class Secrets {
   }
 
   list(): readonly Secret[] {
+    const pins = Map.groupBy(this.#pins(), ({ secret }) => secret)
     return [...this.#options.state.records.secrets]
-      .map(([name, { record }]) => this.#describe(name, record.changedMs))
+      .map(([name, { record }]) => this.#describe(name, record.changedMs, pins.get(name) ?? []))
       .sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
@@ -115,8 +116,8 @@ export class Secrets {
     return [...blueprints.values()].flatMap(({ record }) => pinsIn(record))
   }
 
-  #describe(name: string, changedMs: number): Secret {
-    const oldValues = this.#pins()
+  #describe(name: string, changedMs: number, pins = this.#pins()): Secret {
+    const oldValues = pins
       .filter(({ secret, version }) => secret === name && version !== changedMs)
       .map(({ blueprint, revision, version }) => ({ blueprint, revision, changedMs: version }))
     return oldValues.length === 0 ? { name, changedMs } : { name, changedMs, oldValues }

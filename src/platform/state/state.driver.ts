@@ -1,6 +1,11 @@
 import type { MonotonicClock } from '../../base/clock.ts'
 import { ControlFollower } from '../../base/control-follower.ts'
-import type { KeyedEntry } from '../../base/parsed-entries.ts'
+import {
+  derivedFromEntries,
+  entryAt,
+  haveSameItems,
+  type KeyedEntry,
+} from '../../base/parsed-entries.ts'
 import type { ControlStore, Unavailable } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
@@ -31,24 +36,6 @@ import {
 } from './records.ts'
 import { fromStoredPlacement } from './stored-placement.ts'
 
-const EMPTY_RECORDS: Records = {
-  blueprints: new Map(),
-  approvals: new Map(),
-  assignments: new Map(),
-  directories: new Map(),
-  retained: new Map(),
-  tasks: new Map(),
-  services: new Map(),
-  secrets: new Map(),
-  oldSecrets: new Map(),
-  clientKeys: new Map(),
-  routes: new Map(),
-  routeOwners: undefined,
-  placements: new Map(),
-  cleanups: new Map(),
-  key: undefined,
-}
-
 /**
  * This node's copy of the platform's control state. It is reloaded whenever a watch reports a
  * change, and by each `read`.
@@ -58,7 +45,9 @@ export class PlatformState {
   readonly #clock: MonotonicClock
   #follower: ControlFollower | undefined
   readonly #listeners: (() => void)[] = []
-  #records = EMPTY_RECORDS
+  readonly #decoders: Decoders = new Map()
+  #entries: readonly KeyedEntry[] = []
+  #records = decodeRecords([])
   #readCount = 0
   /** Number of the read that produced `#records`. */
   #appliedReadNumber = 0
@@ -98,7 +87,11 @@ export class PlatformState {
     // Discard this result if a later read, which has newer state, has already finished.
     if (readNumber < this.#appliedReadNumber) return ok(this.#records)
     this.#appliedReadNumber = readNumber
-    this.#records = decodeRecords(listed.value)
+    // Unchanged records keep their identity, so that what listeners derive from them stays cached.
+    if (!haveSameItems(listed.value, this.#entries)) {
+      this.#entries = listed.value
+      this.#records = decodeRecords(listed.value, this.#decoders)
+    }
     for (const listener of this.#listeners) listener()
     return ok(this.#records)
   }
@@ -108,46 +101,46 @@ export class PlatformState {
   }
 }
 
-/** The record of each entry. The control store lists an unchanged entry as the same object. */
-const decoded = new WeakMap<KeyedEntry, object | undefined>()
+/** The decoder of each prefix. It keeps its records, and decodes only those that have changed. */
+type Decoders = Map<string, (entries: readonly KeyedEntry[]) => ReadonlyMap<string, Read<object>>>
 
-export function decodeRecords(entries: readonly KeyedEntry[]): Records {
-  const services = decodeUnder<ServiceRecord>(SERVICES, entries)
+export function decodeRecords(
+  entries: readonly KeyedEntry[],
+  decoders: Decoders = new Map(),
+): Records {
+  function under<T extends object>(prefix: string, decode = decodeRecord<T>) {
+    const decoder = decoders.get(prefix) ?? decoderUnder(prefix, decode)
+    decoders.set(prefix, decoder)
+    return decoder(entries) as ReadonlyMap<string, Read<T>>
+  }
+  const services = under<ServiceRecord>(SERVICES)
   return {
-    blueprints: decodeUnder(BLUEPRINTS, entries, decodeBlueprintRecord),
-    approvals: decodeUnder(APPROVALS, entries),
-    assignments: decodeUnder(ASSIGNMENTS, entries),
-    directories: decodeUnder(DIRECTORIES, entries),
-    retained: decodeUnder(RETAINED, entries),
-    tasks: decodeUnder(TASKS, entries),
+    blueprints: under(BLUEPRINTS, decodeBlueprintRecord),
+    approvals: under(APPROVALS),
+    assignments: under(ASSIGNMENTS),
+    directories: under(DIRECTORIES),
+    retained: under(RETAINED),
+    tasks: under(TASKS),
     services,
     placements: decodePlacements(services.keys(), entries),
-    cleanups: decodeUnder(CLEANUPS, entries),
-    secrets: decodeUnder(SECRETS, entries),
-    oldSecrets: decodeUnder(OLD_SECRETS, entries),
-    clientKeys: decodeUnder(CLIENT_KEYS, entries),
-    routes: decodeUnder(ROUTES, entries),
-    routeOwners: entries.find(({ key }) => key === ROUTE_OWNERS)?.revision,
-    key: entries.find(({ key }) => key === INSTANCE_KEY)?.value,
-    isHeld: entries.some(({ key }) => key === HOLD),
+    cleanups: under(CLEANUPS),
+    secrets: under(SECRETS),
+    oldSecrets: under(OLD_SECRETS),
+    clientKeys: under(CLIENT_KEYS),
+    routes: under(ROUTES),
+    routeOwners: entryAt(entries, ROUTE_OWNERS)?.revision,
+    key: entryAt(entries, INSTANCE_KEY)?.value,
+    isHeld: entryAt(entries, HOLD) !== undefined,
   }
 }
 
 /** Decodes the records under `prefix`, by the rest of their key. Skips records in a newer format. */
-function decodeUnder<T extends object>(
-  prefix: string,
-  entries: readonly KeyedEntry[],
-  decode: (value: string) => T | undefined = decodeRecord,
-): Map<string, Read<T>> {
-  const records = new Map<string, Read<T>>()
-  for (const entry of entries) {
-    const { key, value, revision } = entry
-    if (!key.startsWith(prefix)) continue
-    if (!decoded.has(entry)) decoded.set(entry, decode(value))
-    const record = decoded.get(entry) as T | undefined
-    if (record !== undefined) records.set(key.slice(prefix.length), { record, revision })
+function decoderUnder(prefix: string, decode: (value: string) => object | undefined) {
+  const pairOf = ({ key, value, revision }: KeyedEntry) => {
+    const record = decode(value)
+    return record && ([key.slice(prefix.length), { record, revision }] as const)
   }
-  return records
+  return derivedFromEntries(prefix, pairOf, (rows) => new Map(rows.map(({ value }) => value)))
 }
 
 function decodePlacements(
@@ -156,8 +149,7 @@ function decodePlacements(
 ): Records['placements'] {
   const placements = new Map<string, Read<Placement>>()
   for (const service of services) {
-    const serviceKey = placementKey(service)
-    const entry = entries.find(({ key }) => key === serviceKey)
+    const entry = entryAt(entries, placementKey(service))
     if (entry === undefined) continue
     const stored = decodeRecord<Placement>(entry.value)
     if (stored === undefined) continue

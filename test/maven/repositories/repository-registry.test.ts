@@ -139,3 +139,14 @@ test('cleans up a declared repository by its declared rules, not by stored ones'
     expect(previewed.value.keepVersions).toBe(rules.keepVersions)
   }
 })
+
+test('builds the repositories once for a change, from the settings that it has parsed', async () => {
+  const { registry, repositories } = await open()
+  await registry.add('first', { type: 'hosted' })
+  const { first } = repositories.settings
+  const use = vi.spyOn(repositories, 'use')
+  await registry.add('second', { type: 'hosted' })
+  await registry.list()
+  expect(use).toHaveBeenCalledOnce()
+  expect(repositories.settings.first).toBe(first)
+})

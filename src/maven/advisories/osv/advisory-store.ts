@@ -5,7 +5,7 @@
 import { ControlFollower } from '../../../base/control-follower.ts'
 import type { Job, Jobs } from '../../../base/jobs.ts'
 import { Mutex } from '../../../base/mutex.ts'
-import { type KeyedEntry, ParsedEntries } from '../../../base/parsed-entries.ts'
+import { haveSameItems, type KeyedEntry } from '../../../base/parsed-entries.ts'
 import type { ControlOperation, ControlPrecondition, ControlStore } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
@@ -13,7 +13,7 @@ import type { ArtifactStore } from '../../store/store.ts'
 import { AdvisorySet } from './advisory-set.ts'
 import { Dismissals } from './dismissals.ts'
 import { Matcher } from './matcher.ts'
-import { PREFIX, type Records, recordsOf, type SetRecord, statusOf } from './records.ts'
+import { PREFIX, type Records, recordDecoder, type SetRecord, statusOf } from './records.ts'
 import { loadIndex } from './set-index.ts'
 
 export type AdvisoryStoreOptions = {
@@ -29,9 +29,8 @@ export class AdvisoryStore {
   readonly #loadMutex = new Mutex()
   readonly #loadJob: Job
   readonly #listeners: (() => void)[] = []
-  readonly #parsed = new ParsedEntries<unknown>(({ value }) => JSON.parse(value))
-  #rows = this.#parsed.of([])
-  #records: Records = recordsOf([])
+  readonly #decode = recordDecoder()
+  #records = this.#decode([])
   #loaded: { readonly record: SetRecord; readonly set: AdvisorySet } | undefined
   #matcher: Matcher | undefined
 
@@ -90,10 +89,9 @@ export class AdvisoryStore {
   }
 
   #use(entries: readonly KeyedEntry[]): Records {
-    const rows = this.#parsed.of(entries)
-    if (rows === this.#rows) return this.#records
-    this.#rows = rows
-    this.#records = recordsOf(rows)
+    const records = this.#decode(entries)
+    if (haveSameItems(Object.values(records), Object.values(this.#records))) return this.#records
+    this.#records = records
     this.#rebuildMatcher()
     if (this.#records.set !== undefined) this.#loadJob.start(0)
     for (const listener of this.#listeners) listener()

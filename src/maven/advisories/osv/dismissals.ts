@@ -1,16 +1,16 @@
 /** An immutable lookup of dismissed findings. `AdvisoryStore` supplies the dismissals. */
+
 import type { AdvisorySummary, Dismissal } from '../../../api-types/advisories.ts'
+import { oncePerObject } from '../../../base/once-per-object.ts'
 import { formatGa, formatGav, type Gav } from '../../model/coordinates.ts'
 import { namesOf } from './advisory.ts'
 
 export class Dismissals {
-  /** All dismissals, including expired ones, oldest first. */
+  /** All dismissals, including expired ones. */
   readonly all: readonly Dismissal[]
-  readonly #byArtifact: ReadonlyMap<string, readonly Dismissal[]>
 
   constructor(all: readonly Dismissal[]) {
-    this.all = all.toSorted((a, b) => a.timeMs - b.timeMs)
-    this.#byArtifact = Map.groupBy(this.all, ({ artifact }) => artifact)
+    this.all = all
   }
 
   /** Reports whether any dismissal, even an expired one, covers this version. */
@@ -29,6 +29,15 @@ export class Dismissals {
   #covering(artifact: Gav): readonly Dismissal[] {
     if (this.all.length === 0) return []
     const names = [formatGav(artifact), formatGa(artifact)]
-    return names.flatMap((name) => this.#byArtifact.get(name) ?? [])
+    const byArtifact = byArtifactOf(this.all)
+    return names.flatMap((name) => byArtifact.get(name) ?? [])
   }
 }
+
+/** Groups the dismissals, oldest first. The first lookup does so, since changes come in series. */
+const byArtifactOf = oncePerObject((all: readonly Dismissal[]) =>
+  Map.groupBy(
+    all.toSorted((a, b) => a.timeMs - b.timeMs),
+    ({ artifact }) => artifact,
+  ),
+)

@@ -85,10 +85,10 @@ async function exempt(
   if (!untilMs.ok) return untilMs
   const matcher = await advisories.current()
   if (!matcher.ok) return matcher
-  const others = advisories.records.exemptions.filter(
-    (exemption) => !components.includes(exemption.component),
-  )
-  if (others.length + components.length > EXEMPTIONS_MAX) {
+  const { exemptions: all } = advisories.records
+  const isNew = (name: string) => all.every(({ component }) => component !== name)
+  const isNearLimit = all.length + components.length > EXEMPTIONS_MAX
+  if (isNearLimit && all.length + components.filter(isNew).length > EXEMPTIONS_MAX) {
     const detail =
       `At most ${EXEMPTIONS_MAX} exemptions are allowed. Remove some first. To list them: ` +
       'aether advisories exemptions'

@@ -1,7 +1,9 @@
 /** Matches components against the advisories, and applies the active dismissals. */
+
 import type { AdvisorySetStatus, Exemption, Finding } from '../../../api-types/advisories.ts'
 import { NO_ADVISORIES } from '../../../api-types/advisories-text.ts'
 import type { Upgrade } from '../../../api-types/findings.ts'
+import { oncePerObject } from '../../../base/once-per-object.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { formatUtcDate } from '../../../base/timestamp.ts'
 import { formatGa, formatGav, type Gav } from '../../model/coordinates.ts'
@@ -20,20 +22,22 @@ export type MatcherOptions = {
   readonly nowMs: () => number
 }
 
+const expiriesOf = oncePerObject(
+  (all: readonly Exemption[]) => new Map(all.map(({ component, untilMs }) => [component, untilMs])),
+)
+
 export class Matcher {
   readonly set: AdvisorySet
   readonly status: AdvisorySetStatus | undefined
   readonly dismissals: Dismissals
-  readonly #exemptUntilMs: ReadonlyMap<string, number>
+  readonly #exemptions: readonly Exemption[]
   readonly #nowMs: () => number
 
   constructor({ set, status, dismissals, exemptions = [], nowMs }: MatcherOptions) {
     this.set = set
     this.status = status
     this.dismissals = dismissals
-    this.#exemptUntilMs = new Map(
-      exemptions.map((exemption) => [exemption.component, exemption.untilMs]),
-    )
+    this.#exemptions = exemptions
     this.#nowMs = nowMs
   }
 
@@ -41,7 +45,7 @@ export class Matcher {
    * Reports whether a version is exempt from the `refuse` setting. Its findings are not affected.
    */
   isExempt(library: Gav): boolean {
-    return this.#nowMs() < (this.#exemptUntilMs.get(formatGav(library)) ?? 0)
+    return this.#nowMs() < (expiriesOf(this.#exemptions).get(formatGav(library)) ?? 0)
   }
 
   /**

@@ -1,7 +1,7 @@
 /** The advisory records in the control state. All of them are included in backups. */
 import type { AdvisorySetStatus, Dismissal, Exemption } from '../../../api-types/advisories.ts'
 import { sha256Hex } from '../../../base/hash.ts'
-import type { Row } from '../../../base/parsed-entries.ts'
+import { derivedFromEntries, type KeyedEntry, type Row } from '../../../base/parsed-entries.ts'
 import type { Revision, StoredBlob } from '../../../base/port.ts'
 
 export const PREFIX = 'advisories/'
@@ -48,19 +48,24 @@ export type Records = {
   readonly exemptions: readonly Exemption[]
 }
 
-export function recordsOf(entries: readonly Row<unknown>[]): Records {
-  const stored = <T>(wanted: string): Stored<T> | undefined => {
-    const entry = entries.find(({ key }) => key === wanted)
-    return entry && { value: entry.value as T, revision: entry.revision }
-  }
-  const valuesWithPrefix = <T>(prefix: string) =>
-    entries.filter(({ key }) => key.startsWith(prefix)).map(({ value }) => value as T)
-  return {
-    set: stored(SET_KEY),
-    download: stored(DOWNLOAD_KEY),
-    dismissals: valuesWithPrefix(DISMISSAL_PREFIX),
-    exemptions: valuesWithPrefix(EXEMPTION_PREFIX),
-  }
+/** Returns a decoder of successive lists of entries. An unchanged field keeps its identity. */
+export function recordDecoder(): (entries: readonly KeyedEntry[]) => Records {
+  const parse = ({ value }: KeyedEntry) => JSON.parse(value)
+  const first = <T>(rows: readonly Row<T>[], key: string) =>
+    rows[0]?.key === key ? rows[0] : undefined
+  const values = <T>(rows: readonly Row<T>[]) => rows.map(({ value }) => value)
+  const set = derivedFromEntries(SET_KEY, parse, (rows) => first<SetRecord>(rows, SET_KEY))
+  const download = derivedFromEntries(DOWNLOAD_KEY, parse, (rows) =>
+    first<DownloadRecord>(rows, DOWNLOAD_KEY),
+  )
+  const dismissals = derivedFromEntries(DISMISSAL_PREFIX, parse, values<Dismissal>)
+  const exemptions = derivedFromEntries(EXEMPTION_PREFIX, parse, values<Exemption>)
+  return (entries) => ({
+    set: set(entries),
+    download: download(entries),
+    dismissals: dismissals(entries),
+    exemptions: exemptions(entries),
+  })
 }
 
 export function exemptionKey(component: string): string {
