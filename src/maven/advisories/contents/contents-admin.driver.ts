@@ -27,6 +27,8 @@ type Parts = {
  */
 const ADVISORY_ID = /^(?:[A-Z][A-Z\d]+|cve|ghsa|mal)-[\w.-]+$/
 
+type ContentsRequest = z.output<typeof api.getContents.input> & { readonly fetchMissing?: boolean }
+
 /**
  * Defines the methods. The getters are called for each request, because the service may restart.
  */
@@ -39,7 +41,7 @@ export function contentsMethods(
   const addLicences = (principal: Principal, contents: api.Contents) =>
     catalog().withScope(principal, undefined, (all) => withLicences(parts().store, all, contents))
 
-  const readContents = (principal: Principal, input: z.output<typeof api.getContents.input>) =>
+  const readContents = (principal: Principal, input: ContentsRequest) =>
     catalog().withScope(principal, input.repository, async (scope) => {
       const contents = await service().ofVersion(scope, input)
       return contents.ok ? addLicences(principal, contents.value) : contents
@@ -93,7 +95,7 @@ export function contentsMethods(
       }),
     ),
     defineAdminMethod(api.getSbom, async (input, { principal }) => {
-      const contents = await readContents(principal, input)
+      const contents = await readContents(principal, { ...input, fetchMissing: true })
       if (!contents.ok) return contents
       const matcher = await parts().advisories.current()
       if (!matcher.ok) return matcher

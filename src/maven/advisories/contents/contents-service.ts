@@ -114,10 +114,11 @@ export class ContentsService {
     const found = await this.#find(scope, request)
     if (!found.ok) return found
     const { origin, content } = found.value
+    const { fetch } = this.#viewOf(scope.principal, request.fetchMissing)
     const analysis = await orRefusal(
       request.ownOnly
         ? this.#analyseWithoutDependencies(found.value)
-        : this.#findOrAnalyse(found.value),
+        : this.#findOrAnalyse(found.value, { fetch }),
     )
     if (!analysis.ok) return analysis
     const file = mainFileOf(content.files)

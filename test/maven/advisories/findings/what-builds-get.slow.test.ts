@@ -196,6 +196,17 @@ test('what Maven 4 has built gets the versions that its libraries manage', async
   expect(await classPathAfter('2', '.pom')).toContain(`${LOG4J}:2.17.1`)
 })
 
+test('an SBOM first fetches what is missing from known groupIds', async () => {
+  await fetchThrough('central', 'org.listed:known:1')
+  await offer('org.listed:deep:1')
+  await offer('org.listed:starter:1', { dependencies: ['org.listed:deep:1'] })
+  await deploy('com.acme:listed:1', { dependencies: ['org.listed:starter:1'] })
+  expect(await node.run('sbom', 'com.acme:listed:1')).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringContaining('org.listed/deep@1'),
+  })
+})
+
 test.each(['stored', 'local', 'staged'])(
   'the gate of a %s version first fetches what is missing from known groupIds',
   async (kind) => {
