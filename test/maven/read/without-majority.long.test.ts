@@ -52,12 +52,13 @@ test('a later member is served without a majority, and never once an earlier one
   }
   await expect.poll(lastBackfillS).toBeGreaterThanOrEqual(addedS)
   await Promise.all(nodes.slice(1).map((node) => node.kill()))
+  // This outlasts the read lease, during which an unconfirmed replica still waits for its primary.
+  expect((await n1.get('public/org/lib/small/1.0/small-1.0-sources.jar')).status).toBe(503)
   for (const [name, body] of Object.entries({ ...files, patched })) {
     const path = `public/${pathOf(name)}`
     expect((await n1.get(path)).body.equals(body), name).toBe(true)
     expect((await n1.get(`${path}.sha1`)).body.toString()).toBe(hex('sha1', body))
     expect((await n1.get(`${path}.sha512`)).body.toString()).toBe(hex('sha512', body))
   }
-  expect((await n1.get('public/org/lib/small/1.0/small-1.0-sources.jar')).status).toBe(503)
   for (const client of clients) client.close()
 })

@@ -22,6 +22,8 @@ export function newSite() {
     removed: [],
     lastDeleted: [],
     blocked: new Set(),
+    /** The `failOn` that the open stage remembers from a refused publication. */
+    gate: undefined,
     settings: { public: { members: ['releases', 'staging', 'central'] }, central: {} },
   }
 }
@@ -61,7 +63,7 @@ const EFFECTS = {
     Object.assign(site.settings[repository], settings)
   },
   check: (site, { by, repository, name }) => judge(site, by, find(site, repository, name)),
-  publish(site, { by, failOn, allowUnchecked }) {
+  publish(site, { by, failOn = site.gate, allowUnchecked }) {
     const staged = releasesIn(site, 'stage')
     const isFaulty = (release) => {
       const { isFlawed, isUnchecked } = judge(site, by, release)
@@ -69,11 +71,14 @@ const EFFECTS = {
       if (find(site, 'releases', release.name) || site.blocked.has(release.name)) return true
       return mayRead(by, release.needs) && wasDeleted(site, release.needs)
     }
-    if (staged.some(isFaulty)) return 'rejected'
+    const isRefused = staged.some(isFaulty)
+    site.gate = isRefused ? failOn : undefined
+    if (isRefused) return 'rejected'
     for (const release of staged) Object.assign(release, { repository: 'releases', isFinal: true })
     return 'done'
   },
   dropStage(site) {
+    site.gate = undefined
     site.releases = site.releases.filter(({ repository }) => repository !== 'stage')
   },
   /** With `keep_versions = 1`. */

@@ -118,6 +118,9 @@ test('a node that was killed and is started again resolves at once, and never sa
 async function expectAlone(id: string, load: RepositoryLoad): Promise<void> {
   const others = NODES.filter((other) => other !== id)
   for (const other of others) await cluster.node(other).kill()
+  // The node serves alone only once it has given up waiting for the others.
+  const missing = () => load.client.once(cluster.node(id), 'GET', 'releases/org/none/1/none-1.jar')
+  await expect.poll(missing, { timeout: 60_000 }).toMatchObject({ status: 503 })
   const releases = load.ledger.acknowledgedPaths().filter((path) => path.startsWith('releases/'))
   const wrong: string[] = []
   for (const path of releases) {
