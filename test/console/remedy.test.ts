@@ -70,6 +70,7 @@ test.each([
     'Remove it: aether blueprint delete shop --data',
   ],
   ['Or: aether blueprint rollback a --revision 1 --allow-blocked', 'Or: select the checkbox above'],
+  ['Or: aether delete a:b:1 --modules --repository releases', 'Or: choose Delete on its page.'],
   ['Or add --allow-missing-modules.', 'Or allow that with its checkbox.'],
   ['--fail-on rejects it.', '“Fail on advisories” rejects it.'],
   ['spread them: aether blueprint restart shop web', 'spread them: choose Restart for the slice'],

@@ -67,6 +67,7 @@ export function withControls(message: string): string {
     .replace(/aether blueprint rollback .* --allow-blocked/, 'select the checkbox above')
     .replace(/add --allow-(?:missing-\w+|snapshots|unchecked)/g, 'allow that with its checkbox')
     .replace('with --modules or a pattern', 'by selecting “With its modules”')
+    .replace(/aether delete \S+ --modules --repository \S+$/, 'choose Delete on its page.')
     .replace('--fail-on', '“Fail on advisories”')
     .replace('without --canary', 'without a canary')
     .replace(/aether blueprint restart \S+ \S+$/, 'choose Restart for the slice')
