@@ -62,6 +62,15 @@ test('any node has the requests of all nodes, and shows when one is lost', async
   await checkPage(page, 'cluster-no-quorum')
 })
 
+test('the audit log has the replica count that a change replaces', async () => {
+  const admin = adminAt('n1')
+  await arena.until('n1', ({ members }) => members.every(({ state }) => state === 'up'))
+  for (const count of [5, 3]) await admin.ok(`cluster replicas ${count}`)
+  const page = await openConsole(admin.url, '/audit', { token: admin.token })
+  await rows(page, 'Audit log', 'replica count 5', 'from 3').waitFor()
+  await rows(page, 'Audit log', 'replica count 3', 'from 5').waitFor()
+})
+
 test('the logs name a node that is down, also when it stops while they are open', async () => {
   const admin = adminAt('n1')
   await arena.until('n1', ({ members }) => members.every(({ state }) => state === 'up'))
