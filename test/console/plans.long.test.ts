@@ -208,7 +208,7 @@ test('a new application inherits from a deleted one only after its checkbox is s
   await press(page, 'Apply blueprint')
   await fill(page, { Blueprint: blueprintOf('heir', 'heir:1') })
   await press(page, 'Check')
-  await see(page, 'If this is the same application, select the checkbox above')
+  await see(page, 'If this is the same application, select the matching checkbox')
   await checkPage(page, 'apply-inherits')
   await page.getByLabel('Inherit what is left').check()
   await press(page, 'Check')

@@ -62,17 +62,19 @@ test.each([[[]], [['com.partner', 'io.partner']]])(
 )
 
 test.each([
-  ['To delete it anyway, add --force.', 'To delete it anyway, select the checkbox above.'],
-  ['If it is the same, add --inherit.', 'If it is the same, select the checkbox above.'],
-  ['To do so, run: aether blueprint delete shop --data.', 'To do so, select the checkbox above.'],
+  ['To delete it anyway, add --force.', 'To delete it anyway, select the matching checkbox.'],
+  ['If it is the same, add --inherit.', 'If it is the same, select the matching checkbox.'],
+  ['To do so, add --data.', 'To do so, select the matching checkbox.'],
   [
     'Remove it: aether blueprint delete shop --data',
     'Remove it: aether blueprint delete shop --data',
   ],
-  ['Or: aether blueprint rollback a --revision 1 --allow-blocked', 'Or: select the checkbox above'],
+  [
+    'Or: aether blueprint rollback a --revision 1 --allow-blocked',
+    'Or: select the matching checkbox',
+  ],
   ['Or: aether delete a:b:1 --modules --repository releases', 'Or: choose Delete on its page.'],
-  ['Or add --allow-missing-modules.', 'Or allow that with its checkbox.'],
-  ['--fail-on rejects it.', '“Fail on advisories” rejects it.'],
+  ['Or add --allow-missing-modules.', 'Or select the matching checkbox.'],
   ['spread them: aether blueprint restart shop web', 'spread them: choose Restart for the slice'],
   ['add one: aether blueprint scale shop web 3', 'add one: choose Scale, and enter 3'],
 ])('names the control for "%s"', (message, text) => {

@@ -59,17 +59,14 @@ export function withEditSettings(advice: string): string {
     )
 }
 
+const CHECKBOX_FLAG =
+  /(?:add|repeat this command with) --(?:force|inherit|data|modules|allow-[\w-]+)|aether blueprint rollback .* --allow-blocked/g
+
 /** Replaces the flags and commands for which a form or a slice's row has a control. */
 export function withControls(message: string): string {
   return message
-    .replace(/(?:add|repeat this command with) --(?:force|inherit)/, 'select the checkbox above')
-    .replace(/run: aether blueprint delete \S+ --data/, 'select the checkbox above')
-    .replace(/aether blueprint rollback .* --allow-blocked/, 'select the checkbox above')
-    .replace(/add --allow-(?:missing-\w+|snapshots|unchecked)/g, 'allow that with its checkbox')
-    .replace('with --modules or a pattern', 'by selecting “With its modules”')
+    .replace(CHECKBOX_FLAG, 'select the matching checkbox')
     .replace(/aether delete \S+ --modules --repository \S+$/, 'choose Delete on its page.')
-    .replace('--fail-on', '“Fail on advisories”')
-    .replace('without --canary', 'without a canary')
     .replace(/aether blueprint restart \S+ \S+$/, 'choose Restart for the slice')
     .replace(/aether blueprint scale \S+ \S+ (\d+)$/, 'choose Scale, and enter $1')
 }

@@ -128,7 +128,7 @@ function changedSlices(current: Deployment, next: Deployment): readonly Deployed
 }
 
 function refusal(detail: string): PlatformRefusal {
-  return { kind: 'conflict', detail, next: 'Apply it without --canary.' }
+  return { kind: 'conflict', detail, next: 'Apply it without a canary.' }
 }
 
 /**

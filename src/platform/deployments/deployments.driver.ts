@@ -3,7 +3,6 @@ import type { Infer } from '../../api-types/endpoint.ts'
 import type { Preview } from '../../base/confirm-plan.ts'
 import type { BlobStore, ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { shellWord } from '../../base/shell-word.ts'
 import type { Report } from '../../cluster/index.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
 import { examineBlueprint } from '../blueprint/index.ts'
@@ -302,7 +301,8 @@ export class Deployments {
       const stateful = found.desired.slices.find(({ hasData }) => hasData)
       if (stateful === undefined || withData) return ok(undefined)
       const detail = `${stateful.name} has data directories, so ${name} cannot be deleted without its data`
-      const next = `To delete the directories too, run: aether blueprint delete ${shellWord(name)} --data. To keep the directories on disk, remove every slice that has data = true from the blueprint file. Apply that file, then delete the blueprint.`
+      const next =
+        'To delete the directories too, add --data. To keep the directories on disk, remove every slice that has data = true from the blueprint file. Apply that file, then delete the blueprint.'
       return err({ kind: 'conflict', detail, next })
     }
     const pastVersions = versionHistory.ok ? versionHistory.value : []

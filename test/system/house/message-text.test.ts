@@ -35,7 +35,7 @@ const PUBLIC_NAMES = {
   // A blueprint setting, which is shown as an option.
   'src/cli/commands/run/run.ts': 1,
   // Commands, which are shown as code or as buttons.
-  'src/console/components/remedy.ts': 8,
+  'src/console/components/remedy.ts': 9,
   // The upload form's fields, which are shown as file names.
   'src/console/developer/upload/upload.tsx': 1,
 }

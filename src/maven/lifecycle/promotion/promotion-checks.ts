@@ -31,7 +31,7 @@ const OVERRIDES = [
   {
     kind: 'module',
     option: 'allowMissingModules',
-    next: 'Include the managed modules with --modules or a pattern, or promote them first. If they are skipped on purpose, add --allow-missing-modules.',
+    next: 'Promote the managed modules first, or add --modules. If they are skipped on purpose, add --allow-missing-modules.',
   },
 ] as const
 

@@ -35,7 +35,7 @@ type GateRequest = CopyRequest &
 type Verdict = { readonly faults: readonly string[]; readonly warnings: readonly string[] }
 
 const HOW_TO_CHECK =
-  '--fail-on rejects anything that could not be checked. ' +
+  'The advisory gate rejects anything that could not be checked. ' +
   "If dependencies are missing, make the server fetch them: empty your local cache, then build against the repository 'public'. " +
   'If dependencies are private, use a token that can read them. To accept an incomplete check, add --allow-unchecked.'
 
@@ -56,7 +56,7 @@ export async function checkAdvisories(
   ])
   deadline.aborted = true
   const unfinishedWarning =
-    'The advisory check did not finish, and --fail-on requires a complete check.'
+    'The advisory check did not finish, and an advisory gate requires a complete check.'
   const warnings = verdict?.ok ? verdict.value.warnings : [unfinishedWarning]
   return ok({ faults: [], warnings })
 }
