@@ -63,6 +63,9 @@ type Dependency = {
   readonly sibling: Version | undefined
 }
 
+/** A repository that may have a dependency. A stage does not count as hosted. */
+type Candidate = { readonly name: string; readonly isHosted: boolean }
+
 export async function analyzeReleaseNeeds(
   parts: NeedsParts,
   release: Release,
@@ -135,11 +138,25 @@ async function findMissing(
   release: Release,
   dependencies: readonly Dependency[],
 ): Promise<Result<readonly Dependency[], Refusal>> {
+  const candidates = candidatesOf(parts.repositories, release)
   const found = await mapModules(dependencies, async (dependency) => {
-    const missing = await isMissing(parts, release, dependency)
+    const missing = await isMissing(parts, release, candidates, dependency)
     return missing.ok ? ok(missing.value ? [dependency] : []) : missing
   })
   return found.ok ? ok(found.value.flat()) : found
+}
+
+/**
+ * Returns the source, the destination and the members of its groups. Proxies come before the other
+ * hosted repositories, because they have most dependencies, and the first hit ends a search.
+ */
+function candidatesOf(repositories: Repositories, { from, to }: Release): readonly Candidate[] {
+  const groups = repositories.all().map(membersOf)
+  const members = groups.filter((each) => each.some(({ name }) => name === to)).flat()
+  const proxies = members.filter(({ type }) => type === 'proxy')
+  const names = new Set([to, ...[...proxies, ...members].map(({ name }) => name), from])
+  const hosted = new Set(repositories.hosted().map(({ name }) => name))
+  return Array.from(names, (name) => ({ name, isHosted: hosted.has(name) }))
 }
 
 function missingMessage({ from, to }: Release, { need, dependent }: Dependency): string {
@@ -184,8 +201,9 @@ function matcherOf({ version: needed }: Need): (version: string) => boolean {
  * dependency may still come from an upstream.
  */
 async function isMissing(
-  { stored, repositories }: NeedsParts,
-  { from, to, isVisible, ownsHostedArtifacts }: Release,
+  { stored }: NeedsParts,
+  { to, isVisible, ownsHostedArtifacts }: Release,
+  candidates: readonly Candidate[],
   { need, dependent }: Dependency,
 ): Promise<Result<boolean, Refusal>> {
   const { version, role, isTransitive } = need
@@ -194,23 +212,16 @@ async function isMissing(
   const isSameBuild =
     version === dependent.version && isSameOrganisation(need.groupId, groupIdOf(dependent))
   if (!isVisible(to, artifactDirectory)) return ok(false)
-  const groupsWithDestination = repositories
-    .all()
-    .map((repository) => membersOf(repository).map(({ name }) => name))
-    .filter((names) => names.includes(to))
-  const isHosted = (repository: string) =>
-    repositories.hosted().some(({ name }) => name === repository)
-  let wasRemoved = false
-  for (const repository of new Set([from, to, ...groupsWithDestination.flat()])) {
-    if (!isVisible(repository, artifactDirectory)) continue
+  const visible = candidates.filter(({ name }) => isVisible(name, artifactDirectory))
+  for (const { name: repository } of visible) {
     const isStored = await stored.has({ repository, artifactDirectory, version })
     if (!isStored.ok) return isStored
     if (isStored.value) return ok(false)
-    const removed = await stored.wasRemoved({ repository, artifactDirectory, version })
-    if (!removed.ok) return removed
-    if (removed.value && isHosted(repository)) wasRemoved = true
   }
-  if (wasRemoved) return ok(true)
+  for (const { name: repository } of visible.filter(({ isHosted }) => isHosted)) {
+    const removed = await stored.wasRemoved({ repository, artifactDirectory, version })
+    if (!removed.ok || removed.value) return removed
+  }
   if (isSameBuild) return ok(true)
   // A parent is our own if it is in the module's group, or has other versions in the destination.
   if (role === 'parent' && need.groupId === groupIdOf(dependent)) return ok(true)

@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import { StoredNeeds } from '../../../../src/maven/dependencies/stored-needs.ts'
 import { openLifecycle } from '../../lifecycle-fixture.ts'
 
 const APP = 'g:app:2'
@@ -94,6 +95,20 @@ test("a dependency may come from the destination's group, but not from the sourc
   expect(await promote()).toMatchObject({ kind: 'promotion-faults' })
   await deployProjects({ 'h:lib:1': {} }, 'vendor')
   expect((await promote()).leftBehind).toEqual([])
+})
+
+test('a dependency that a repository has is not looked up among removals', async () => {
+  const { promote, repositories, deployProjects } = await open(needing('h:lib:1'))
+  const settings = { type: 'hosted', versions: 'any', adminOnly: false }
+  const members = ['r', 'first', 'second', 'vendor']
+  repositories.use([
+    ...['staging', ...members.slice(1)].map((name) => ({ name, settings })),
+    { name: 'all', settings: { type: 'group', members } },
+  ])
+  await deployProjects({ 'h:lib:1': {} }, 'vendor')
+  using wasRemoved = vi.spyOn(StoredNeeds.prototype, 'wasRemoved')
+  expect((await promote()).artifacts).toHaveLength(1)
+  expect(wasRemoved).not.toHaveBeenCalled()
 })
 
 test('a classifier can follow a release that was promoted with an option', async () => {
