@@ -3,6 +3,7 @@
  * cleanup, stages and promotion.
  */
 
+import { boundedMap } from '../../base/bounded-map.ts'
 import { INFRA_REPOSITORY } from '../../base/names.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { METADATA_FILE, parseLayout } from '../model/layout.ts'
@@ -85,9 +86,17 @@ export function resolutionRulesOf(parts: {
   }
 }
 
+type Order = ReturnType<typeof searchOrderOf>
+
+/** The dependencies of a large application have about a hundred roots. */
+const ROOTS_MAX = 1_000
+
+/** It never invalidates its cache, so use an instance only for seconds. */
 export class Resolver {
   readonly #parts: ResolverParts
-  readonly #order: readonly (readonly Member[])[]
+  readonly #order: Order
+  /** Most repositories have nothing under a root such as `org/apache`, so they are not read. */
+  readonly #holdersByRoot = boundedMap<string, Promise<Result<Order, Refusal>>>(ROOTS_MAX)
 
   /** `origin` is the repository or stage of the dependent version. The default is `public`. */
   constructor(parts: ResolverParts, origin?: Member) {
@@ -108,16 +117,25 @@ export class Resolver {
   ): Promise<Result<readonly VersionFile[], Refusal>> {
     const isServed = ({ layout, stored }: VersionFile) =>
       this.#parts.policy.restrictionOnCopy(layout, stored.record) === undefined
-    for (const members of this.#order) {
-      const reads = members.map((member) => readMember(member))
-      const files: VersionFile[] = []
-      for (const read of await Promise.all(reads)) {
-        if (!read.ok) return read
-        files.push(...read.value.filter(isServed))
+    const readFrom = async (order: Result<Order, Refusal>) => {
+      if (!order.ok) return order
+      for (const members of order.value) {
+        const files: VersionFile[] = []
+        for (const read of await Promise.all(members.map((member) => readMember(member)))) {
+          if (!read.ok) return read
+          files.push(...read.value.filter(isServed))
+        }
+        if (files.length > 0) return ok(files)
       }
-      if (files.length > 0) return ok(files)
+      return ok([])
     }
-    return ok([])
+    const root = artifactDirectory.split('/', 2).join('/')
+    const holders = this.#holdersByRoot.get(root) ?? this.#holdersOf(root)
+    this.#holdersByRoot.set(root, holders)
+    const found = await readFrom(await holders)
+    if (!found.ok || found.value.length > 0) return found
+    // Another repository may have gained the root since.
+    return readFrom(await this.#holdersOf(artifactDirectory))
   }
 
   /**
@@ -126,19 +144,27 @@ export class Resolver {
    * fails, the list is empty.
    */
   async versions(artifactDirectory: string): Promise<Result<Listing, Refusal>> {
-    for (const candidates of this.#order) {
-      const members: Member[] = []
-      for (const member of candidates) {
-        const hasArtifact = await this.#parts.tree.has(member.name, artifactDirectory)
-        if (!hasArtifact.ok) return hasArtifact
-        if (hasArtifact.value) members.push(member)
-      }
+    const holders = await this.#holdersOf(artifactDirectory)
+    if (!holders.ok) return holders
+    for (const members of holders.value) {
       if (members.length === 0) continue
       const listed = await this.#listedBy(members, artifactDirectory)
       if (!listed.ok && members.every(({ type }) => type === 'hosted')) return listed
       return ok({ versions: listed.ok ? listed.value : [], members })
     }
     return ok({ versions: [], members: [] })
+  }
+
+  /** Returns the search order without the repositories that lack the directory. */
+  async #holdersOf(directory: string): Promise<Result<Order, Refusal>> {
+    const members = this.#order.flat()
+    const found = await Promise.all(
+      members.map(({ name }) => this.#parts.tree.has(name, directory)),
+    )
+    const failure = found.find((has) => !has.ok)
+    if (failure !== undefined) return failure
+    const holders = new Set(members.filter((_, at) => found[at]?.ok && found[at].value))
+    return ok(this.#order.map((tier) => tier.filter((member) => holders.has(member))))
   }
 
   async #listedBy(
