@@ -56,7 +56,17 @@ export function advisoriesFeature(parts: Parts, catalog: ArtifactCatalog) {
     }),
   })
   catalog.follower = contents.index
-  const findings = { store, reader, policy, repositories, advisories, contents, search, sleep }
+  const findings = {
+    store,
+    tree: parts.tree,
+    reader,
+    policy,
+    repositories,
+    advisories,
+    contents,
+    search,
+    sleep,
+  }
   const closed = new AbortController()
   return {
     updates,

@@ -28,7 +28,6 @@ import { type AnalysisSubject, analyse } from './analyser.ts'
 import { type Analysis, mayRead, NOT_HERE, visibleTo } from './analysis.ts'
 import { areCurrent } from './analysis-inputs.ts'
 import { ContentsIndex, type ContentsIndexParts } from './contents-index.ts'
-import { HOLDS } from './contents-store.ts'
 import { isEntryFor } from './contents-update.ts'
 import { storedPackages } from './identifier.ts'
 import {
@@ -235,14 +234,6 @@ export class ContentsService {
     const query = { principal: scope.principal, limit }
     const versions = await orRefusal(partlyKnownVersions(this.index.store, partlyKnown, query))
     return versions.ok ? ok({ versions: versions.value, coverage, isIndexing }) : versions
-  }
-
-  /**
-   * Filters `g:a` names to the libraries that occur in the index. Much cheaper than calling
-   * `libraryUses` for each.
-   */
-  filterIndexed(libraries: Iterable<string>): AsyncResult<readonly string[]> {
-    return orRefusal(this.index.store.namesWithPostings(HOLDS, libraries))
   }
 
   libraryUses(

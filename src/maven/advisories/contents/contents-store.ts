@@ -35,6 +35,7 @@ import type { ArtifactKey } from '../../store/partition-key.ts'
 import { orThrow, ReadFailure } from '../../store/read-failure.ts'
 import { streamPages } from '../../store/walk.ts'
 import type { Analysis, WithPlaces } from './analysis.ts'
+import { AscendingScans, type Scanned } from './ascending-scans.ts'
 
 /**
  * Index state of an artifact. `versions`, `files` and `updatedMs` equal the catalog's values when
@@ -253,8 +254,6 @@ export function compressJson(value: object): Uint8Array {
 export const UNPACKED_BYTES_MAX = 16 * VALUE_BYTES_MAX
 
 /** A scanned entry. `rest` is the part of its key after the prefix. */
-type Scanned = { readonly rest: string; readonly value: Uint8Array }
-
 /** Read access to the contents index. All methods reject with `ReadFailure`. */
 export class ContentsStore {
   readonly #space: MapSpace
@@ -317,6 +316,10 @@ export class ContentsStore {
    */
   async scanAllBuckets<T>(prefix: string, read: (entry: Scanned) => T | undefined): Promise<T[]> {
     return (await Promise.all(BUCKETS.map((bucket) => this.#scan(bucket, prefix, read)))).flat()
+  }
+
+  ascendingScans(kind: PostingKind): AscendingScans {
+    return new AscendingScans(this.#space, kind)
   }
 
   /**

@@ -61,7 +61,7 @@ const CACHED_OCCURRENCES_MAX = 1_000
  * suggest the `artifactId`.
  */
 export async function findLibraryUses(
-  index: ContentsStore,
+  index: Pick<ContentsStore, 'scanAllBuckets'>,
   scope: Scope,
   { groupId, artifactId }: Ids,
   includes: (version: string) => boolean = () => true,

@@ -11,7 +11,7 @@ import type { Member } from '../../repositories/repository.ts'
 import type { LibraryParts } from '../library/library-versions.ts'
 import type { Matcher } from '../osv/matcher.ts'
 
-type Parts = Pick<LibraryParts, 'reader' | 'sleep'>
+type Parts = Pick<LibraryParts, 'reader' | 'tree' | 'sleep'>
 
 /** A listing does not wait longer for upstreams. Late version lists are cached for the next one. */
 const UPSTREAM_WAIT_MS = 3_000
@@ -71,12 +71,14 @@ async function listVersions(parts: Parts, scope: Scope, libraries: ReadonlySet<s
 }
 
 /** Asks only the repositories that have the library already, so no upstream learns a new name. */
-async function versionsOf({ reader }: Parts, scope: Scope, library: string) {
+async function versionsOf({ reader, tree }: Parts, scope: Scope, library: string) {
   const ids = parseGav(library)
   const directory = artifactDirectoryOf(ids)
   const layout = parseLayout(`${directory}/${METADATA_FILE}`)
   const members: Member[] = []
   for (const member of scope.membersFor(directory)) {
+    const mayHave = await tree.has(member.name, directory)
+    if (mayHave.ok && !mayHave.value) continue
     const stored = await reader.versions(member, ids, 'any')
     if (stored.ok && stored.value.length > 0) members.push(member)
   }

@@ -4,7 +4,12 @@ import type { Gav } from '../../model/coordinates.ts'
 import type { Scope } from '../../policy/access/scope.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { ContentsService } from '../contents/contents-service.ts'
-import type { LibraryUse, UsingVersionGroup } from '../contents/library-uses.ts'
+import { HOLDS } from '../contents/contents-store.ts'
+import {
+  findLibraryUses,
+  type LibraryUse,
+  type UsingVersionGroup,
+} from '../contents/library-uses.ts'
 import type { AdvisorySet } from '../osv/advisory-set.ts'
 
 /**
@@ -34,15 +39,21 @@ export async function* scanUsingVersions(
 ): AsyncGenerator<readonly UsingVersionGroup[]> {
   const names = [...set.packages('low')]
   // The index lists an unidentified jar as `:<artifactId>`, guessed from the jar's file name.
-  const namesWithoutGroup = new Set(names.map((name) => name.slice(name.indexOf(':'))))
-  const libraries = orThrow(await contents.filterIndexed([...names, ...namesWithoutGroup]))
+  const namesWithoutGroup = names.map((name) => name.slice(name.indexOf(':')))
+  const prefixOf = (name: string) => {
+    const [groupId, artifactId = ''] = name.split(':')
+    return `${groupId}:${artifactId}:`
+  }
+  // The libraries are visited in the order of their postings.
+  const libraries = [...new Set([...names, ...namesWithoutGroup].map(prefixOf))].sort()
+  const postings = contents.index.store.ascendingScans(HOLDS)
   let uses: LibraryUse[] = []
   for (const [index, name] of libraries.entries()) {
     if (signal.aborted) return
     const [groupId = '', artifactId = ''] = name.split(':')
     const includes = (version: string) => isWanted({ groupId, artifactId, version })
-    const found = orThrow(await contents.libraryUses(scope, { groupId, artifactId }, includes))
-    uses = uses.concat(found)
+    const found = await findLibraryUses(postings, scope, { groupId, artifactId }, includes)
+    for (const use of found) uses.push(use)
     const isLast = index === libraries.length - 1
     if (uses.length < BUFFERED_USES_MAX && !isLast) continue
     const artifacts = [...Map.groupBy(uses, (it) => it.artifact.artifactDirectory).values()]

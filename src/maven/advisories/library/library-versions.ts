@@ -17,6 +17,7 @@ import { parseArtifact } from '../../search/details/artifact-details.ts'
 import { listDependents } from '../../search/details/dependents.ts'
 import type { SearchParts } from '../../search/search.ts'
 import type { ArtifactStore } from '../../store/store.ts'
+import type { Tree } from '../../store/tree.ts'
 import type { ContentsService } from '../contents/contents-service.ts'
 import { isOpen } from '../findings/checked.ts'
 import type { AdvisoryStore } from '../osv/advisory-store.ts'
@@ -25,6 +26,7 @@ import { newestRelease } from './newest-release.ts'
 
 export type LibraryParts = {
   readonly store: ArtifactStore
+  readonly tree: Tree
   readonly reader: Reader
   readonly policy: DownloadPolicy
   readonly repositories: Repositories

@@ -110,6 +110,33 @@ test('tells which of many libraries have a posting', async () => {
   expect(found.sort()).toEqual(['x:lib', 'x:lib-more', 'z:last'])
 })
 
+test('ascending scans find what single scans find, with few reads', async () => {
+  const { map, close } = await openIndex()
+  onTestFinished(close)
+  const space = map.space('postings')
+  const names = Array.from({ length: 300 }, (_, at) => `${HOLDS}x:lib${at}:`).sort()
+  // Two of three libraries have a posting, and one has more than a page of them.
+  const keys = names.flatMap((name, at) =>
+    Array.from({ length: at === 100 ? 250 : Math.min(1, at % 3) }, (_, index) => name + index),
+  )
+  for (const [at, sortKey] of keys.entries()) {
+    const operation = { kind: 'put', sortKey, value: new Uint8Array() }
+    await space.write(at % 10 === 0 ? '7' : '3', [operation], { requestId: sortKey })
+  }
+  const index = new ContentsStore(space)
+  const findAll = async (scans, prefixes) => {
+    const found = []
+    for (const prefix of prefixes)
+      found.push(...(await scans.scanAllBuckets(prefix, ({ rest }) => prefix + rest)))
+    return found.sort()
+  }
+  using scan = vi.spyOn(space, 'scan')
+  expect(await findAll(index.ascendingScans(HOLDS), names)).toEqual(keys.toSorted())
+  expect(scan.mock.calls.length).toBeLessThan(25)
+  const few = [names[1], names[99], names[101], names[299], `${HOLDS}z:beyond:`]
+  expect(await findAll(index.ascendingScans(HOLDS), few)).toEqual(await findAll(index, few))
+})
+
 test.each([
   ['version', contentsKey('version', KEY, '1')],
   ['summary', summaryKey(KEY)],
