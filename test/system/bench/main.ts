@@ -7,6 +7,7 @@ const BENCHMARKS = {
   cache: () => import('./cache.ts'),
   'cache-links': () => import('./cache-links.ts'),
   calls: () => import('./calls.ts'),
+  changes: () => import('./changes.ts'),
   cluster: () => import('./cluster.ts'),
   company: () => import('./company.ts'),
   compare: () => import('./compare.ts'),
@@ -37,6 +38,7 @@ const BENCHMARKS = {
   soak: () => import('./soak.ts'),
   stages: () => import('./stages.ts'),
   storage: () => import('./storage.ts'),
+  sweep: () => import('./sweep.ts'),
   upgrades: () => import('./upgrades.ts'),
   year: () => import('./year.ts'),
 }

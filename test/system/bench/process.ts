@@ -1,6 +1,6 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync, readlinkSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs'
 
 /** The core that the measured server has to itself. */
 export const SERVER_CORE = 0
@@ -16,6 +16,7 @@ const TICK_MS = 10
 export type SpawnOptions = {
   /** Any if absent. */
   readonly core?: number
+  readonly cwd?: string
   readonly env?: Readonly<Record<string, string>>
   readonly stdout?: number | 'ignore' | 'pipe'
   readonly stderr?: number | 'ignore' | 'pipe'
@@ -35,6 +36,7 @@ export class PinnedProcess {
     const [program = '', ...args] = pinned
     this.child = spawn(program, args, {
       stdio: ['ignore', options.stdout ?? 'ignore', options.stderr ?? 'ignore'],
+      cwd: options.cwd,
       env: { ...process.env, ...options.env },
     })
     if (this.child.pid === undefined) throw new Error(`${command[0]} cannot be started`)
@@ -94,6 +96,19 @@ export function comeFirst(pid: number): void {
 /** Processor time that a process and its children have used so far. */
 export function cpuMsOf(pid: number): number {
   return sum(treeOf(pid).map(cpuMs))
+}
+
+/** Processor time of a process's running threads, without its children, finer than a tick. */
+export function threadsCpuMsOf(pid: number): number {
+  const nanosecondsOf = (thread: string) => {
+    try {
+      return Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'), 10)
+    } catch {
+      // The thread has just ended.
+      return 0
+    }
+  }
+  return sum(readdirSync(`/proc/${pid}/task`).map(nanosecondsOf)) / 1e6
 }
 
 /** Resident memory of a process and its children now. */
