@@ -12,6 +12,7 @@ const FIXED_LIMITS = [
   'compare/linking/class-reader.ts',
   'compare/linking/path-linker.ts',
   'compare/sources/own-classes.ts',
+  'dependencies/resolver.ts',
   'lifecycle/cleanup/rule-check.ts',
   'model/layout.ts',
   'model/path.ts',
