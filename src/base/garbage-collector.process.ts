@@ -50,6 +50,9 @@ const BYTES_AT_START = 40 * 1_024 ** 2
 /** Growth of the heap and buffers above which an idle process runs a full collection. */
 const GROWTH_BYTES_MAX = 8 * 1_024 ** 2
 
+/** Once a process has used this share of the memory, it always releases what `malloc` has kept. */
+const SCARCE_MEMORY_SHARE = 0.7
+
 let uploadMs = -Infinity
 
 /**
@@ -68,9 +71,10 @@ export function noteUpload(): void {
  *
  * With `isHeapSmall`, the whole heap is also collected once it or its buffers have grown, which
  * pauses the process for about a millisecond per live megabyte. Heap growth under load is then
- * limited too.
+ * limited too. If `memoryBytes` is scarce, a busy process releases freed buffers too, since the heap
+ * cannot reuse their memory.
  */
-export function releaseMemoryWhenIdle({ isHeapSmall } = { isHeapSmall: false }): void {
+export function releaseMemoryWhenIdle({ isHeapSmall = false, memoryBytes = Infinity } = {}): void {
   let bytesAtRest = BYTES_AT_START
   let cpuMsBefore = 0
   let idleChecks = 0
@@ -82,6 +86,8 @@ export function releaseMemoryWhenIdle({ isHeapSmall } = { isHeapSmall: false }):
     idleChecks = isIdle ? idleChecks + 1 : 0
     cpuMsBefore = cpuMs
     if (isHeapSmall) limitHeapGrowth()
+    // Reading the current size instead would throw when the process has no file descriptor left.
+    if (process.resourceUsage().maxRSS * 1_024 > memoryBytes * SCARCE_MEMORY_SHARE) trimMalloc()
     if (idleChecks < IDLE_CHECKS_MIN) return
     const mayCollect = isHeapSmall && sinceUploadMs > BUILD_PAUSE_MS_MAX
     if (mayCollect && heapAndBufferBytes() > bytesAtRest + GROWTH_BYTES_MAX) {

@@ -8,6 +8,7 @@ import { limitMallocReserve } from '../base/malloc.process.ts'
 import { keepNextTickFast } from '../base/next-tick.driver.ts'
 import { retainModules } from '../base/retained-modules.disk.ts'
 import { notEnrolled } from '../cluster/membership/enrollment.disk.ts'
+import { machineMemoryBytes } from '../platform/agent/memory-budget.process.ts'
 import {
   ownIdentity,
   recordNode,
@@ -122,7 +123,7 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
   countBuffersAsHeap()
   limitMallocReserve()
   keepNextTickFast()
-  releaseMemoryWhenIdle({ isHeapSmall: true })
+  releaseMemoryWhenIdle({ isHeapSmall: true, memoryBytes: machineMemoryBytes() })
   // Only this user may read the data, even if the data directory is accessible to others.
   process.umask(0o077)
   const log = openLogFor(config.value, options)
