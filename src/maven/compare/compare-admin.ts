@@ -1,5 +1,4 @@
 /** The admin methods behind `aether diff`, and the console's comparison and source viewer. */
-
 import {
   type Comparison,
   compareJar,
@@ -66,8 +65,7 @@ export function compareMethods(parts: () => CompareParts): AdminMethod[] {
       return work(pause, current)
     }
     comparisons.resize(concurrentComparisons())
-    if (queue === comparisons && queue.isFull)
-      progress({ message: 'waiting for another comparison' })
+    if (queue.isFull) progress({ message: 'waiting for other requests to finish' })
     const result = await queue.run(() => orRefusal(begin()))
     return result ?? err(BUSY)
   }

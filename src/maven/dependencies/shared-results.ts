@@ -6,7 +6,6 @@
  * expressions, and other shared objects. Nothing is ever invalidated, and a caller can reach only
  * results of POMs whose bytes it has read itself.
  */
-
 import type { Result } from '../../base/result.ts'
 import { budgeted } from '../store/heap-budget.ts'
 

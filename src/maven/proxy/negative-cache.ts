@@ -1,5 +1,4 @@
 /** The negative cache of proxy repositories: the files that count as missing at an upstream. */
-
 import { backOffMs } from '../../base/back-off.ts'
 import { boundedMap } from '../../base/bounded-map.ts'
 import { isMainFile } from '../model/file-fact.ts'

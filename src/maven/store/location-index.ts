@@ -12,7 +12,6 @@
  * The index only decides which members are searched first. A file is reported as missing only after
  * the other members have been searched too.
  */
-
 import { boundedMap } from '../../base/bounded-map.ts'
 import { text } from '../../base/bytes.ts'
 import type { DistributedMap, MapSpace, Versioned } from '../../base/port.ts'

@@ -11,8 +11,8 @@ export type Shape = { readonly methods: number; readonly nameLength: number }
 /** A generated SDK with about 400,000 members, and the two extremes that the limit allows. */
 export const SHAPES = {
   sdk: { methods: 40, nameLength: 30 },
-  'many classes': { methods: 1, nameLength: 110 },
   'long names': { methods: 40, nameLength: 1_000 },
+  'many classes': { methods: 1, nameLength: 110 },
 } satisfies Record<string, Shape>
 
 const PUBLIC_ABSTRACT = 0x401

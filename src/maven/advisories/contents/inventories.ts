@@ -1,5 +1,4 @@
 /** Scans stored files and caches their inventories. Only a few files are scanned at a time. */
-
 import type { Inventory } from '../../../api-types/contents.ts'
 import { boundedMap } from '../../../base/bounded-map.ts'
 import type { Digest } from '../../../base/ids.ts'

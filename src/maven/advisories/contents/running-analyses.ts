@@ -2,7 +2,6 @@
  * Analyses the jars of applications, reading them from the platform's blobs, and caches the
  * results.
  */
-
 import { boundedMap } from '../../../base/bounded-map.ts'
 import { sha256Hex } from '../../../base/hash.ts'
 import type { PinnedJar, RunningBuild } from '../../../slice/index.ts'

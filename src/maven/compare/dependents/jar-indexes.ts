@@ -1,5 +1,4 @@
 /** Indexes the jars of class paths, and reads each jar that dependents share once. */
-
 import { boundedMap } from '../../../base/bounded-map.ts'
 import { budgeted } from '../../store/heap-budget.ts'
 import { orRefusal } from '../../store/read-failure.ts'

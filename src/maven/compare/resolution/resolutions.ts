@@ -1,5 +1,4 @@
 /** Resolves dependencies as Maven does, but with chosen versions of some libraries. */
-
 import type { Requirement } from '../../../api-types/compare.ts'
 import { boundedMap } from '../../../base/bounded-map.ts'
 import { faultIn, needsPom } from '../../dependencies/class-path.ts'

@@ -1,5 +1,4 @@
 /** Caches the zip directories of recently browsed jars. A Javadoc page makes a dozen requests. */
-
 import { boundedMap } from '../../../base/bounded-map.ts'
 import type { Result } from '../../../base/result.ts'
 import type { Refusal } from '../../model/refusal.ts'
@@ -36,9 +35,8 @@ export class OpenJars {
     this.#cache.set(sha256, { reading, entries: 0 })
     void this.#expireLater(sha256)
     const jar = await reading
-    if (!jar.ok) this.#cache.delete(sha256)
-    else if (this.#cache.has(sha256))
-      this.#cache.set(sha256, { reading, entries: jar.value.entries.size })
+    const wasCached = this.#cache.delete(sha256)
+    if (jar.ok && wasCached) this.#cache.set(sha256, { reading, entries: jar.value.entries.size })
     return jar
   }
 
