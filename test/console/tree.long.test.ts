@@ -8,8 +8,8 @@ import { deploy, pomOf } from './sample.ts'
 const APP = 'com.acme:app:1'
 const range = (length) => Array.from({ length }, (_, at) => at)
 
-async function openApp(admin, tab) {
-  const options = { token: admin.token }
+async function openApp(admin, tab, refusals = []) {
+  const options = { token: admin.token, refusals }
   const page = await openConsole(admin.url, `/artifacts/com.acme/app/1?tab=${tab}`, options)
   return { page, lines: page.locator('.dependency-tree li') }
 }
