@@ -22,7 +22,7 @@ test('an administrator sees what fills the disk, and reaches each remedy', async
   await page.getByRole('img', { name: 'Content by type' }).locator('canvas').waitFor()
   await checkPage(page, 'storage')
   const remedies = {
-    'Clean up snapshots': 'Rules select the versions to keep',
+    'Clean up snapshots': 'Rules select the versions and raw files to keep',
     'Purge trash': 'Empty the trash',
     'Review com.acme:billing': '2.0-SNAPSHOT',
   }
