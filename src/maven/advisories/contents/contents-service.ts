@@ -65,6 +65,8 @@ type VersionRequest = {
   readonly version: string
   readonly ownOnly?: boolean | undefined
   readonly fetchMissing?: boolean | undefined
+  /** Lets the checks of one caller share their lookups, by repository. Start with an empty map. */
+  readonly shared?: Map<string, StoredLibraries>
 }
 
 /** `fetch` is set for a gate, which fetches the dependencies that are not stored. */
@@ -135,7 +137,11 @@ export class ContentsService {
     const analysis = await orRefusal(
       request.ownOnly
         ? this.#analyseWithoutDependencies(found.value, caller)
-        : this.#findOrAnalyse(found.value, this.#viewOf(caller, request.fetchMissing)),
+        : this.#findOrAnalyse(
+            found.value,
+            this.#viewOf(caller, request.fetchMissing),
+            request.shared,
+          ),
     )
     return analysis.ok ? ok(contentsForCheck(caller, analysis.value)) : analysis
   }
@@ -290,11 +296,17 @@ export class ContentsService {
    * Returns the indexed analysis if it has no gaps, awaits no library, and the version's files and
    * inputs are unchanged. Otherwise analyses the version.
    */
-  async #findOrAnalyse({ origin, own, content }: FoundVersion, view: View = {}): Promise<Analysis> {
+  async #findOrAnalyse(
+    { origin, own, content }: FoundVersion,
+    view: View,
+    shared?: VersionRequest['shared'],
+  ): Promise<Analysis> {
     const { inventories, refresh } = this.#parts
     const { store: index } = this.index
     const key = { repository: origin.name, artifactDirectory: artifactDirectoryOf(own) }
-    const libraries = new StoredLibraries(this.#parts, { ...view, origin })
+    const libraries =
+      shared?.get(origin.name) ?? new StoredLibraries(this.#parts, { ...view, origin })
+    shared?.set(origin.name, libraries)
     const entry = await index.version(key, own.version)
     if (entry !== undefined && isEntryFor(entry, content) && !entry.isOpen) {
       const indexed = await index.analysis(key, own.version, entry)

@@ -62,9 +62,10 @@ export class FindingWarnings {
 
   /** Returns the warnings for versions in a repository, given as `g:a:v`. */
   ofVersions(names: readonly string[], requester: Requester): Promise<readonly string[]> {
+    const shared = new Map()
     const subjects = names.map((name) => {
       const gav = parseGav(name)
-      const request = { artifact: formatGa(gav), version: gav.version }
+      const request = { artifact: formatGa(gav), version: gav.version, shared }
       const contents = (scope: Scope) => this.#options.contents.ofCheckedVersion(scope, request)
       return { artifact: name, checkTarget: name, contents }
     })
