@@ -77,7 +77,7 @@ test('a router whose internal port is in use serves public routes, and apply rej
   await node.apply('shop', shop('first', false))
   expect(await node.get('/stock/')).toContain('first')
   expect((await tryApply(node, shop('first'))).stderr).toContain('has no listener for internal')
-  expect((await node.ok('logs http-routing')).stdout).toContain('set internal_port in [routing]')
+  expect((await node.ok('logs http-routing')).stdout).toContain('Set internal_port in [routing]')
 })
 
 test.skipIf(lacks('prometheus'))(
