@@ -77,7 +77,9 @@ export class AdminResponse implements Disposable {
 
   /** Writes the latest progress, or an empty line if nothing was written for `HEARTBEAT_MS`. */
   #flush(): void {
-    const { response } = this.#exchange
+    const { request, response } = this.#exchange
+    // Clients and proxies stop sending the body when a response begins.
+    if (!request.complete) return
     const progress = this.#pendingProgress
     const hasNothingToSend =
       progress === undefined && performance.now() - this.#lastWriteMs < HEARTBEAT_MS
