@@ -14,7 +14,7 @@ test('the data of 0.2.0 opens whole, and its backup restores', async () => {
   const home = temporaryDirectory()
   const opened = await start(home, (directory) => unpackReleasedSample('0.2.0', 'data', directory))
   expect(opened.server.token).toBeUndefined()
-  await expectWhole(opened, NOTES)
+  await expectWhole(opened)
   await opened.admin.untilBackupsWork()
   await opened.admin.json('backup', 'create', 'out')
   await opened.stop()
@@ -23,8 +23,7 @@ test('the data of 0.2.0 opens whole, and its backup restores', async () => {
   const fresh = new Admin(restored.server.url, restored.server.token!, home)
   await fresh.untilBackupsWork()
   await fresh.json('backup', 'restore', 'out', '--take-over')
-  // Caches are not part of a backup.
-  await expectWhole(restored, { map: NOTES.map, secret: NOTES.secret })
+  await expectWhole(restored)
 })
 
 async function start(home: string, dataIn: (directory: string) => string) {
@@ -46,7 +45,7 @@ async function start(home: string, dataIn: (directory: string) => string) {
   return { server, admin, router: `http://127.0.0.1:${port}`, stop }
 }
 
-async function expectWhole({ admin, router }: Awaited<ReturnType<typeof start>>, notes: object) {
+async function expectWhole({ admin, router }: Awaited<ReturnType<typeof start>>) {
   const builder = new Admin(admin.url, tokens.release, '')
   expect(await builder.digest('/repository/public/com/acme/lib/2.0/lib-2.0.jar')).toBe(libSha256)
   expect(await builder.digest('/repository/public/org/x/big/1/big-1.jar')).toBe(
@@ -59,5 +58,5 @@ async function expectWhole({ admin, router }: Awaited<ReturnType<typeof start>>,
   expect((await admin.run('repo', 'list')).stdout).toMatch(/libs +hosted[\s\S]*partner +proxy/)
   expect((await admin.run('audit', '--json')).stdout).toContain('blueprint notes')
   const answer = () => fetch(`${router}/notes/`).then((response) => response.json())
-  await expect.poll(answer, { timeout: 120_000 }).toEqual(notes)
+  await expect.poll(answer, { timeout: 120_000 }).toEqual(NOTES)
 }
