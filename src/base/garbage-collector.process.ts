@@ -27,6 +27,12 @@ const IDLE_CHECKS_MIN = 6
 const BUILD_PAUSE_MS_MAX = 2 * 60_000
 
 /**
+ * Time after which V8 itself may shrink a heap that has grown. By default it takes a pause of 8 s
+ * for idleness. This leaves it the processes that never become idle.
+ */
+const V8_REDUCER_DELAY_MS = 10 * 60_000
+
+/**
  * Idle checks between two `malloc` trims. The trim is repeated because V8 frees old buffers at
  * unpredictable times.
  */
@@ -75,6 +81,7 @@ export function noteUpload(): void {
  * cannot reuse their memory.
  */
 export function releaseMemoryWhenIdle({ isHeapSmall = false, memoryBytes = Infinity } = {}): void {
+  if (isHeapSmall) setFlagsFromString(`--memory-reducer-delay-ms=${V8_REDUCER_DELAY_MS}`)
   let bytesAtRest = BYTES_AT_START
   let cpuMsBefore = 0
   let idleChecks = 0

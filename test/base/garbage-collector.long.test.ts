@@ -41,18 +41,20 @@ test('an idle process with a small heap gives back what its old objects took', a
 
 test('a pause between the modules of a build causes no full collection', async () => {
   const fullCount = await printedBy(`
-    const { NODE_PERFORMANCE_GC_FLAGS_ALL_AVAILABLE_GARBAGE: LAST_RESORT } = perf_hooks.constants
+    const { NODE_PERFORMANCE_GC_MAJOR: MAJOR } = perf_hooks.constants
+    collector.releaseMemoryWhenIdle({ isHeapSmall: true })
+    globalThis.kept = Array.from({ length: 2_000_000 }, (_, at) => ({ at }))
+    collector.runCollector('major')
+    collector.noteUpload()
     let fullCount = 0
     new PerformanceObserver((list) => {
-      fullCount += list.getEntries().filter(({ detail }) => detail.flags & LAST_RESORT).length
+      fullCount += list.getEntries().filter(({ detail }) => detail.kind === MAJOR).length
     }).observe({ type: 'gc' })
-    globalThis.kept = Array.from({ length: 2_000_000 }, (_, at) => ({ at }))
-    collector.releaseMemoryWhenIdle({ isHeapSmall: true })
-    collector.noteUpload()
-    await new Promise((resolve) => setTimeout(resolve, 22_000))
+    // V8 first looks for idleness 30 s after the start.
+    await new Promise((resolve) => setTimeout(resolve, 36_000))
     console.log(fullCount)`)
   expect(fullCount).toBe(0)
-}, 30_000)
+}, 60_000)
 
 test('an idle process with a small heap frees the buffers of dead objects', async () => {
   const busyBytes = await printedBy(`
