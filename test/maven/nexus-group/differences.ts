@@ -28,7 +28,7 @@ export const DIFFERENCES = {
     )
   },
 
-  'A proxy with credentials has supplied the artifact': (situation) => {
+  'A proxy with credentials or an in-house upstream has supplied the artifact': (situation) => {
     const { step, nexus, aether, isKept, finalMember, hasOutage } = situation
     if (!isKept || nexus.status !== 200) return false
     if (aether.status !== 200) return aether.status === (hasOutage ? 503 : 404) && !finalMember
@@ -47,8 +47,10 @@ export const DIFFERENCES = {
   "A file does not match the upstream's checksum": ({ aether, finalMember }) =>
     aether.status === 503 && finalMember?.state === WRONG_CHECKSUMS,
 
-  'An upstream with credentials is down': ({ aether, finalMember }) =>
-    aether.status === 503 && OUTAGES.includes(finalMember?.state),
+  "An upstream with credentials, or the artifact's in-house upstream, is down": ({
+    aether,
+    finalMember,
+  }) => aether.status === 503 && OUTAGES.includes(finalMember?.state),
 
   'An upstream is down, and no other member has the file': (situation) => {
     const { step, nexus, aether, isAnyMemberDown, fetchableVersions } = situation
