@@ -1,4 +1,5 @@
 import { assert } from '../base/assert.ts'
+import { freeBuffer } from '../base/transient.ts'
 import { pageMemory } from './file-system.ts'
 
 /**
@@ -7,7 +8,7 @@ import { pageMemory } from './file-system.ts'
  */
 export const SEGMENT_BYTES = 256 * 1_024
 
-/** Memory that each pool keeps for reuse. Further buffers are left to the garbage collector. */
+/** Memory that each pool keeps for reuse. Further buffers are freed. */
 const IDLE_BYTES_MAX = 16 * 1_024 * 1_024
 
 /** Reuses buffers of one size, since allocating and clearing them costs as much as reading. */
@@ -31,5 +32,7 @@ export class SegmentPool {
     assert(buffer.length === this.#sizeBytes, 'a buffer of the wrong size was returned to the pool')
     const idleBytes = this.#idle.length * this.#sizeBytes
     if (idleBytes + buffer.length <= IDLE_BYTES_MAX) this.#idle.push(buffer)
+    // A buffer that has survived a long transfer would stay until the next full collection.
+    else freeBuffer(buffer)
   }
 }
