@@ -1,4 +1,5 @@
 import { setImmediate } from 'node:timers/promises'
+import { noteDiscardedBuffer } from '../../base/garbage-collector.process.ts'
 import type { AuditRecorder, Hosting, InlineContext } from '../../slice/index.ts'
 import type { ArtifactCatalog, CatalogParts } from '../search/feature.driver.ts'
 import { UNPACKERS } from './archive/unpackers.driver.ts'
@@ -52,7 +53,11 @@ export function advisoriesFeature(parts: Parts, catalog: ArtifactCatalog) {
     onNewInputs: (key, versions) => catalog.index.updateDependencies(key, versions),
     inventories: new Inventories(store, {
       ...UNPACKERS,
-      pause: (bytes) => (bytes < SHORT_SCAN_BYTES ? setImmediate() : parts.pace.pause()),
+      pause(bytes, newBytes) {
+        if (bytes < SHORT_SCAN_BYTES) return setImmediate()
+        noteDiscardedBuffer(newBytes)
+        return parts.pace.pause()
+      },
     }),
   })
   catalog.follower = contents.index

@@ -3,6 +3,7 @@ import { concat } from '../../base/bytes.ts'
 import type { Digest } from '../../base/ids.ts'
 import type { BlobStore, ByteRange, Corrupt, Missing, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { freeBuffer } from '../../base/transient.ts'
 import type { ChecksumAlgorithm } from '../model/checksum.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { ReadFailure } from './read-failure.ts'
@@ -53,8 +54,16 @@ export async function readContent(
 ): Promise<Result<Uint8Array, Refusal>> {
   if (source.kind === 'inline') return ok(sliceRange(source.bytes, range))
   const copies: Uint8Array[] = []
-  const read = await forEachPiece(blobs, source, (piece) => copies.push(piece.slice()), range)
-  return read.ok ? ok(concat(copies)) : read
+  const read = await forEachPiece(
+    blobs,
+    source,
+    (piece) => copies.push(new Uint8Array(piece)),
+    range,
+  )
+  if (!read.ok) return read
+  const content = concat(copies)
+  copies.forEach(freeBuffer)
+  return ok(content)
 }
 
 /**

@@ -24,8 +24,8 @@ import { seekZipRecord, zipEntries } from './zip-entries.ts'
 export type InventoryParts = {
   readonly inflate: Inflate
   readonly tarEntries: (reader: ByteReader) => AsyncIterable<ArchiveEntry>
-  /** Yields to other work in the process. */
-  readonly pause: (unpackedBytes: number) => Promise<void>
+  /** Yields to other work in the process. `newBytes` were unpacked since the last pause. */
+  readonly pause: (unpackedBytes: number, newBytes: number) => Promise<void>
 }
 
 /**
@@ -292,9 +292,10 @@ class Scan {
     this.#unpackedBytes += bytes
     if (this.#unpackedBytes > this.#bytesMax) throw new LimitReached('is too large when unpacked')
     if (this.#nameCount > NAMES_MAX) throw new LimitReached('lists too many libraries and packages')
-    if (this.#unpackedBytes - this.#pausedAtBytes < PAUSE_INTERVAL_BYTES) return
+    const newBytes = this.#unpackedBytes - this.#pausedAtBytes
+    if (newBytes < PAUSE_INTERVAL_BYTES) return
     this.#pausedAtBytes = this.#unpackedBytes
-    await this.#parts.pause(this.#unpackedBytes)
+    await this.#parts.pause(this.#unpackedBytes, newBytes)
   }
 
   #addGap(path: readonly string[], reason: string): void {
