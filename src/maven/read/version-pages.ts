@@ -86,7 +86,8 @@ export async function readPage<Each extends HeldVersion>(
 
 /**
  * Reads the files of some versions. Most versions of a page have adjacent keys, so each scan begins
- * at the next unfinished version, and is twice as long as the useful part of the scan before it.
+ * at the next unfinished version, and is twice as long as the useful part of the scan before it, or
+ * as long as the remaining versions should need.
  */
 async function readChosenVersions(
   store: ArtifactStore,
@@ -103,11 +104,14 @@ async function readChosenVersions(
     .sort((a, b) => compareBytes(a.bytes, b.bytes))
   const files: VersionFile[] = []
   let usefulCount = versions.length
+  let usefulTotal = 0
   let reached = base
-  for (const { directory, bytes } of inKeyOrder) {
+  for (const [at, { directory, bytes }] of inKeyOrder.entries()) {
     while (reached.startsWith(directory) || compareBytes(utf8(reached), bytes) < 0) {
       const after = reached.startsWith(directory) ? reached : directory
-      const limit = Math.min(SCAN_LIMIT_MAX, Math.max(SCAN_ENTRIES_MIN, 2 * usefulCount))
+      const expected = Math.ceil((usefulTotal / (at + 1)) * (inKeyOrder.length - at)) || Infinity
+      const wanted = Math.min(2 * usefulCount, expected + SCAN_ENTRIES_MIN)
+      const limit = Math.min(SCAN_LIMIT_MAX, Math.max(SCAN_ENTRIES_MIN, wanted))
       const page = await store.artifacts.scan(partitionKey, base, { after, limit })
       if (!page.ok) return err(storeRefusal(page.error))
       const useful = page.value.entries.filter(({ sortKey }) => isWanted(sortKey))
@@ -115,6 +119,7 @@ async function readChosenVersions(
       if (page.value.next === undefined) return ok(files)
       reached = page.value.next
       usefulCount = useful.length
+      usefulTotal += usefulCount
     }
   }
   return ok(files)

@@ -185,6 +185,12 @@ test('a page reads only the versions that it shows, also after a deploy', async 
     expect(read.map(({ files }) => files)).toEqual(page.map(({ version }) => all.get(version)))
   }
 
+  const newest = versions.slice(1, 51)
+  for (const { version } of newest) await put(`g/app/${version}/app-${version}.jar`, 'jar')
+  records = 0
+  await readPage(store, newest)
+  expect(records).toBeLessThan(130)
+
   const metadata = async () =>
     unwrap(await reader.metadata(group, parseLayout('g/app/maven-metadata.xml')))
   expect(await metadata()).toBe(await metadata())
