@@ -4,6 +4,7 @@ import type { SecureContext } from 'node:tls'
 import got, { type Got, type Request, RequestError, type Response } from 'got'
 import { sha256Hex } from '../base/hash.ts'
 import { err, ok, type Result } from '../base/result.ts'
+import { freeSocketBuffers } from '../base/socket-buffers.http.ts'
 import { errorMessage } from '../base/text.ts'
 import { decodeUserText } from '../base/user-text.ts'
 import { isUnknownAuthority, trustAuthority } from '../outbound/authority.ts'
@@ -108,6 +109,7 @@ export class HttpRemotes implements Omit<Remotes, 'credentialsId'> {
       headers: { ...headers, ...authorization.value },
       hooks: { beforeRedirect: [(options) => checkRedirect(remote, String(options.url))] },
     })
+    stream.on('request', freeSocketBuffers)
     const waitMs = QUEUE_MS_MAX + (remote.timeoutMs ?? RESPONSE_MS_MAX)
     const deadline = setTimeout(() => {
       const message = `timeout after ${waitMs / 1_000} s while waiting for a free connection or a response`

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { ok, type Result } from '../../../base/result.ts'
+import { freeSocketBuffers } from '../../../base/socket-buffers.http.ts'
 import { freeBuffer } from '../../../base/transient.ts'
 import type { Failure } from '../../../client/failure.ts'
 import type { Server } from '../../../client/server.ts'
@@ -55,12 +56,7 @@ function getDirectly(
   const request = transport
     .request(url, { headers, timeout: IDLE_TIMEOUT_MS })
     .on('response', receive)
-  // Free socket buffers once the HTTP parser has copied them. Leaving them to the garbage collector
-  // takes 90 MB more memory.
-  request.on('socket', (socket) => {
-    socket.on('data', freeBuffer)
-    request.on('close', () => socket.off('data', freeBuffer))
-  })
+  freeSocketBuffers(request)
   request.on('timeout', () => request.destroy())
   request.on('error', () => resolve(undefined))
   request.end()
