@@ -38,7 +38,10 @@ test.skipIf(missing !== undefined).each([
     applyChange(project, change, inside.directory)
     expect((await inside.build()).code, change).toBe(1)
     writeFileSync(list, await inside.mirror('wanted', '.'))
-    await outside.json('mirror', 'fetch', '--closure', 'site', list)
+    // The list foresees versions that no build here requests. This upstream lacks them, so the
+    // command exits with 1 after it has recorded the rest.
+    const fetched = await outside.run(['--json', 'mirror', 'fetch', '--closure', 'site', list])
+    expect(JSON.parse(fetched.stdout).files, fetched.stderr).toBeGreaterThan(0)
     const parts = await outside.export('site')
     await inside.mirror('import', ...parts)
     allParts.push(...parts)
