@@ -15,13 +15,20 @@ const ENTRY_OVERHEAD_BYTES = 256
 /** Factor by which a blob's read count must exceed that of the blob that it would evict. */
 const ADMISSION_FACTOR = 2
 
+/**
+ * What a read from disk costs apart from its bytes, as the number of bytes that take as long to read
+ * and verify.
+ */
+const READ_OVERHEAD_BYTES = 128 * 1_024
+
 type Entry = { readonly bytes: Uint8Array; pinCount: number }
 
 /**
  * An off-heap cache of small blobs, with a hard memory limit that includes reservations. The least
  * recently used blob is evicted, but only for a blob that is read far more often (TinyLFU; Einziger
  * et al., 2017). Plain LRU would thrash: builds read more than fits, always in the same order, and
- * admitting a blob costs more than serving it from disk.
+ * admitting a blob costs more than serving it from disk. Reads are weighted by the time that they
+ * save for each byte of the cache, so POMs are kept before jars.
  *
  * The cache never reuses memory, so returned bytes stay valid after an eviction. Pin a blob whose
  * bytes are used for a long time. Otherwise the memory held by slow clients is not counted against
@@ -86,7 +93,10 @@ export class BlobCache {
     if (!this.#fits(sizeBytes)) return false
     const isFull = this.#usedBytes + sizeBytes + ENTRY_OVERHEAD_BYTES > this.#capacityBytes
     const victim = isFull ? this.#findVictim() : undefined
-    const victimReads = victim === undefined ? 0 : this.#reads.of(victim[0])
+    const victimWeight = victim
+      ? savingPerByte(victim[1].bytes.length) / savingPerByte(sizeBytes)
+      : 0
+    const victimReads = victim ? this.#reads.of(victim[0]) * victimWeight : 0
     const reads = this.#reads.add(digest)
     // The added 1 keeps a blob out on its first read, even if nothing has to be evicted.
     return reads >= ADMISSION_FACTOR * (victimReads + 1)
@@ -149,4 +159,8 @@ export class BlobCache {
     this.#entries.delete(digest)
     this.#usedBytes -= bytes.length + ENTRY_OVERHEAD_BYTES
   }
+}
+
+function savingPerByte(sizeBytes: number): number {
+  return (sizeBytes + READ_OVERHEAD_BYTES) / (sizeBytes + ENTRY_OVERHEAD_BYTES)
 }

@@ -5,7 +5,7 @@ import type { Digest } from '../base/ids.ts'
  * 1 are then dropped, so the number of tracked blobs is at most twice the number of reads per
  * halving.
  */
-const READS_PER_HALVING_MIN = 8_192
+const READS_PER_HALVING_MIN = 32_768
 
 /**
  * Cache capacity that adds one read to the halving interval. A larger cache needs a longer history,

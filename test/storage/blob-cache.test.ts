@@ -113,18 +113,18 @@ test('wants a blob at its second read and forgets old first reads', () => {
   const cache = new BlobCache(64 * 1_024 ** 2)
   expect([1, 1].map((i) => cache.shouldCache(name(i), 10))).toEqual([false, true])
   cache.shouldCache(name(0), 10)
-  for (let i = 1_000; i < 10_000; i++) cache.shouldCache(name(i), 10)
+  for (let i = 1_000; i < 40_000; i++) cache.shouldCache(name(i), 10)
   expect(cache.shouldCache(name(0), 10)).toBe(false)
-  expect(cache.shouldCache(name(9_999), 10)).toBe(true)
+  expect(cache.shouldCache(name(39_999), 10)).toBe(true)
 })
 
 /** Reads as a download does. Returns how many blobs were cached, and how many were admitted. */
-function download(cache: BlobCache, first: number, count: number) {
+function download(cache: BlobCache, first: number, count: number, sizeBytes = 1_000) {
   const outcome = { hits: 0, admissions: 0 }
   for (let index = first; index < first + count; index++) {
     if (cache.get(name(index)) !== undefined) outcome.hits++
-    else if (cache.shouldCache(name(index), 1_000)) {
-      put(cache, index, 1_000)
+    else if (cache.shouldCache(name(index), sizeBytes)) {
+      put(cache, index, sizeBytes)
       outcome.admissions++
     }
   }
@@ -144,4 +144,19 @@ test('replaces blobs that are no longer read', () => {
   for (let build = 0; build < 20; build++) download(cache, 0, 100)
   for (let build = 0; build < 50; build++) download(cache, 500, 100)
   expect(download(cache, 500, 100).hits).toBe(100)
+})
+
+test('keeps small blobs before large ones that are read as often', () => {
+  const cache = new BlobCache(2_000_000)
+  const build = () => [download(cache, 0, 40, 100_000), download(cache, 100, 500, 2_000)]
+  for (let count = 0; count < 20; count++) build()
+  const [jars, poms] = build()
+  expect([jars.admissions, poms.hits]).toEqual([0, 500])
+})
+
+test('replaces small blobs that are no longer read by large ones', () => {
+  const cache = new BlobCache(1_000_000)
+  for (let build = 0; build < 20; build++) download(cache, 100, 1_000)
+  for (let build = 0; build < 20_000; build++) download(cache, 0, 9, 100_000)
+  expect(download(cache, 0, 9, 100_000).hits).toBe(9)
 })
