@@ -31,7 +31,8 @@ export function isReleasePom(layout: LayoutPath): layout is ArtifactPath & { sna
   return layout.coordinates.extension === 'pom' && layout.coordinates.classifier === undefined
 }
 
-const CACHED_PATHS_MAX = 2_048
+/** As many as the cached URLs of requests. */
+const CACHED_PATHS_MAX = 8_192
 
 /**
  * Parses a path that has passed `checkPath`. Cached, because each request parses the same few paths

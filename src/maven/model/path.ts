@@ -13,7 +13,8 @@ export function parseRequestUrl(rawUrl: string): Result<RequestPath, PathRefusal
   return rawUrl.length <= SEGMENT_BYTES_MAX ? parseCachedUrl(rawUrl) : parseWithAllChecks(rawUrl)
 }
 
-const CACHED_URLS_MAX = 2_048
+/** A few projects' builds, which request up to 2,000 files each. An entry takes about 500 bytes. */
+const CACHED_URLS_MAX = 8_192
 
 /** `parseShortUrl` with a cache, because builds request the same files repeatedly. */
 const parseCachedUrl = /* @__PURE__ */ memoize(CACHED_URLS_MAX, parseShortUrl)

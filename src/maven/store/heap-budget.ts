@@ -9,7 +9,7 @@ const MiB = 1_024 ** 2
 const USABLE_HEAP_SHARE = 0.85
 
 /** The program, the small caches with fixed limits, and the requests in flight. */
-const RESERVED_BYTES = 48 * MiB
+const RESERVED_BYTES = 54 * MiB
 
 /** Below the 512 MB that a node needs, smaller caches would only make it slower. */
 const CACHES_BYTES_MIN = 32 * MiB
