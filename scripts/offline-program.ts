@@ -10,7 +10,6 @@ import {
   globSync,
   mkdirSync,
   mkdtempSync,
-  readFileSync,
   renameSync,
   rmSync,
   writeFileSync,
@@ -60,7 +59,6 @@ export async function withOfflinePrograms(
         `the Java library cannot be built: install a JDK ${JAVA_LIBRARY.javaLeast} or newer`,
       )
     }
-    removeDeadLinks(program)
     for (const platform of platforms) {
       const home = join(work, platform, `aether-${VERSION}`)
       assemble(platform, program, home)
@@ -82,19 +80,6 @@ export function selectPlatforms(args: readonly string[], supported: readonly str
   }
   return named.length > 0 ? named : [...supported]
 }
-
-/** Turns links to files that only a clone has, such as examples and source, into plain text. */
-function removeDeadLinks(program: string): void {
-  for (const page of globSync(['*.md', 'docs/**/*.md'], { cwd: program })) {
-    const path = join(program, page)
-    const text = readFileSync(path, 'utf8').replace(RELATIVE_LINK, (link, label, file) =>
-      existsSync(join(dirname(path), file)) ? link : label,
-    )
-    writeFileSync(path, text)
-  }
-}
-
-const RELATIVE_LINK = /\[([^[\]]*)\]\(([\w./@-]+)(?:#[^)]*)?\)/g
 
 function assemble(platform: string, program: string, home: string): void {
   const node = pinnedNodes().get(platform)

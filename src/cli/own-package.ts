@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process'
 import {
   cpSync,
   existsSync,
+  globSync,
   mkdtempSync,
   readFileSync,
   realpathSync,
@@ -94,12 +95,26 @@ export async function stageProgram(): Promise<string> {
   }
   // When running from source, the compiled output may be stale.
   if (import.meta.url.endsWith('.ts')) await build(stage)
+  removeDeadLinks(stage)
   const { scripts: _, devDependencies: __, ...manifest } = readManifest()
   const dependencies = UNBUNDLED.map((name) => [name, manifest.dependencies[name]])
   const packed = { ...manifest, files: FILES, dependencies: Object.fromEntries(dependencies) }
   writeFileSync(join(stage, 'package.json'), `${JSON.stringify(packed, null, 2)}\n`)
   return stage
 }
+
+/** Turns links to files that only a clone has, such as examples and source, into plain text. */
+function removeDeadLinks(program: string): void {
+  for (const page of globSync(['*.md', 'docs/**/*.md'], { cwd: program })) {
+    const path = join(program, page)
+    const text = readFileSync(path, 'utf8').replace(RELATIVE_LINK, (link, label, file) =>
+      existsSync(join(dirname(path), file)) ? link : label,
+    )
+    writeFileSync(path, text)
+  }
+}
+
+const RELATIVE_LINK = /\[([^[\]]*)\]\(([\w./@-]+)(?:#[^)]*)?\)/g
 
 async function build(stage: string): Promise<void> {
   const script = join(BUILD_ROOT, 'scripts/build.ts')
