@@ -2,6 +2,7 @@
  * Controls when glibc's `malloc` returns memory to the system. These functions do nothing with
  * another C library, or if Node forbids native calls.
  */
+import { openLibrary } from './native-library.process.ts'
 
 type Malloc = {
   readonly malloc_trim: (padBytes: bigint) => unknown
@@ -42,17 +43,12 @@ export function limitMallocReserve(): void {
 }
 
 function loadMalloc(): Malloc {
-  const { emitWarning } = process
-  // Suppress Node's warning about the experimental module, which would appear in the log.
-  process.emitWarning = () => {}
   try {
-    return process.getBuiltinModule('node:ffi').dlopen(null, {
+    return openLibrary<Malloc>(null, {
       malloc_trim: { arguments: ['u64'], return: 'i32' },
       mallopt: { arguments: ['i32', 'i32'], return: 'i32' },
-    }).functions
+    })
   } catch {
     return { malloc_trim: () => {}, mallopt: () => {} }
-  } finally {
-    process.emitWarning = emitWarning
   }
 }

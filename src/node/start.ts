@@ -111,7 +111,8 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
   const config = readConfig(flags, env)
   if (!config.ok) {
     stderr.write(`aether: ${config.error.detail}\n`)
-    return { stopped: systemd.show(config.error.detail).then(() => EXIT_BAD_USAGE) }
+    systemd.show(config.error.detail)
+    return { stopped: Promise.resolve(EXIT_BAD_USAGE) }
   }
   const slices = env['AETHER_INFRA']
   if (options.check) return { stopped: check(config.value, slices, options) }
@@ -162,7 +163,8 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
     await log.close()
     const diagnosed = diagnose(cause, config.value)
     stderr.write(`aether: ${explain(diagnosed)}\n`)
-    return { stopped: systemd.show(explain(diagnosed)).then(() => exitCodeOfStart(diagnosed, env)) }
+    systemd.show(explain(diagnosed))
+    return { stopped: Promise.resolve(exitCodeOfStart(diagnosed, env)) }
   }
 }
 
@@ -199,7 +201,7 @@ async function startOnceEnrolled(
   options.stderr.write(`aether: waiting, since ${explain(reason)}\n`)
   systemd.started(() => `Not ready: ${reason.message}`)
   if (!(await enrolled)) return 0
-  await systemd.show('Starting')
+  systemd.show('Starting')
   return (await startNode(options)).stopped
 }
 
@@ -290,7 +292,7 @@ async function close(running: Running, cause: StopCause | 'restart'): Promise<nu
   const { logger } = running.log
   // A restart replaces the program within this process, so systemd is not told of a stop.
   if (cause === 'restart') {
-    void systemd.show('Restarting')
+    systemd.show('Restarting')
     logger.info("restarting at an administrator's request; requests in flight can finish")
   } else {
     systemd.stopping('Stopping', stopMsOf(node, cause))
@@ -305,7 +307,7 @@ async function close(running: Running, cause: StopCause | 'restart'): Promise<nu
   if (keepsInstances(finalCause)) releaseCgroup()
   else await stopRunner(data)
   logger.info('stopped')
-  await systemd.show(finalCause === 'restart' ? 'Restarting' : '')
+  systemd.show(finalCause === 'restart' ? 'Restarting' : '')
   return finalCause === 'restart' ? EXIT_RESTART : 0
 }
 
@@ -356,9 +358,7 @@ async function exitOnFailure(
   }
   await log.close()
   setTimeout(() => process.exit(exitCode), FINAL_MESSAGE_TIMEOUT_MS)
-  const notified = systemd.show(explain(diagnosed))
-  options.stderr.write(`aether: ${explain(diagnosed)}\n`, () => {
-    void notified.then(() => process.exit(exitCode))
-  })
+  systemd.show(explain(diagnosed))
+  options.stderr.write(`aether: ${explain(diagnosed)}\n`, () => process.exit(exitCode))
   return new Promise(() => {})
 }

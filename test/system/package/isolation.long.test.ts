@@ -187,6 +187,15 @@ describe('isolation under the package', SUITE, () => {
     expect(map.split(/\s+/)).toEqual(['0', await run('id -u aether'), '1', '60578', '60578', '606'])
   })
 
+  test("systemd ignores the messages of an application's process", async () => {
+    const [{ pid }] = await instances()
+    await run(`group=/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/${pid}/cgroup)
+      sh -ec "echo 0 >$group/cgroup.procs; exec setpriv --reuid ${await userOf(pid)} \\
+        env NOTIFY_SOCKET=/run/systemd/notify systemd-notify STATUS=forged STOPPING=1"`)
+    expect(await run('systemctl show --value -p StatusText aether')).toMatch(/^Serving/)
+    expect(await run('systemctl is-active aether')).toBe('active')
+  })
+
   test('Java gets its archive of shared classes', async () => {
     await machine().until('grep -q SharedArchiveFile /var/lib/aether/jars/*/*.options')
   })
