@@ -103,7 +103,7 @@ describe('a node with several Javas', { shuffle: false }, () => {
   })
 
   test('runs on the Java of --java, and rolls back to the recorded Java', async () => {
-    await succeed(`${RUN} --route /shop --java 99`)
+    await succeed(`${RUN} --route /shop --java 99 --replace`)
     expect(await lastJava()).toBe('99')
     await succeed('blueprint rollback shop --revision 1')
     expect(await lastJava()).toBe(`${real.version}`)
