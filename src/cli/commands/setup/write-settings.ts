@@ -118,12 +118,14 @@ export async function writeSettings(
     ...backups.map((path) => `The previous version was saved to ${path}.`),
     ...(files.length === 0 ? ['Your settings files are already up to date.'] : []),
     ...changes.flatMap(({ notes }) => notes),
-    ...(request.access.proxies.hasCentral ? [] : [NO_CENTRAL]),
+    ...(request.access.proxies.hasCentral ? [] : [NO_CENTRAL, ADD_CENTRAL]),
     ...tools.map((tool) => `To undo, run: ${undoCommand(tool, request.access.id)}`),
   ]
   const exitCode = changes.some(({ isBypassed }) => isBypassed) ? 1 : 0
   return ok({ files: files.map(({ path }) => path), text: lines.join('\n'), exitCode })
 }
+
+const ADD_CENTRAL = 'To add that proxy, run as an administrator: aether repo add central'
 
 function undoCommand(tool: BuildTool, id: string): string {
   const command = `aether setup ${shellWord(tool)} --undo`

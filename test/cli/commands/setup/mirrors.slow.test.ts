@@ -71,6 +71,16 @@ describe.skipIf(isSlapdMissing)('aether login and mirrors', () => {
     expect([bob.mirrors(), existsSync(join(bob.home, SCRIPT))]).toEqual([[], false])
   })
 
+  test('a mirror that stays without a proxy of Central is explained, with the fix', async () => {
+    const own = mirror('aether', 'external:*').replace(
+      'https://old.test/all',
+      `${company.admin.url}/repository/public`,
+    )
+    const bob = userWith({ [SETTINGS]: settingsWith(own) }, 'bob')
+    expect((await bob.login()).stdout).toMatch(/get no new public libraries.*repo add central/s)
+    expect(bob.mirrors()).toEqual([ALL])
+  })
+
   test('a later login keeps the choice of central, and says how to change it', async () => {
     const user = userWith({})
     for (const flags of [[], ['--mirror-of', 'central']]) await user.login(...flags)
