@@ -147,7 +147,8 @@ describe('the HTTPS guide', { ...SUITE, skip: SUITE.skip || isPebbleMissing }, (
     await onClient(`echo '${PASSWORD}' | aether login --link '${link}'`)
     await useRepository(URL, '1')
     expect(pebble.log.orders).toBe(1)
-    for (const port of [80, 8000, 8080]) {
+    expect(await onClient(`curl -sS -w '%{redirect_url}' repo.example.com/a`)).toContain(`${URL}/a`)
+    for (const port of [8000, 8080]) {
       await expect(onClient(`curl -sS repo.example.com:${port}`)).rejects.toThrow('(7)')
     }
     const { output } = await machine().try('sudo aether doctor', USER)

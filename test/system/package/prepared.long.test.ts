@@ -44,14 +44,14 @@ describe('the .deb on a machine with a history', SUITE, () => {
     secrets.add(token).add(key)
   }
 
-  test('an upgrade from 0.11.0 does not restart a node whose settings have lost the key', async () => {
+  test('an upgrade from 0.11.0 does not restart a node that has lost its key', async () => {
     await machine().install(await releasedDeb('0.11.0'))
     await machine().run('echo kept >a.txt; aether deploy a.txt --group a --artifact a --version 1')
     await machine().until('aether versions dev.aether.infra:artifact-repo --repository infra')
-    const [settings, pid] = [readSettings(machine()), await machine().nodePid()]
-    machine().write(SETTINGS, 'require_tokens = true\n')
+    const pid = await machine().nodePid()
+    await machine().run('mv /etc/aether/encryption.key /root')
     const output = await machine().install(await testPackage('nextDeb'))
-    machine().write(SETTINGS, settings)
+    await machine().run('test ! -e /etc/aether/encryption.key; mv /root/encryption.key /etc/aether')
     expect(output).toMatch(/encryption_key_file.*would not start/s)
     expect(await machine().nodePid()).toBe(pid)
     expect(await repository()).toMatchObject({ version: '0.11.0' })
@@ -59,8 +59,10 @@ describe('the .deb on a machine with a history', SUITE, () => {
 
   test('nor one that was open on loopback, whose step it prints', async () => {
     const [settings, pid] = [readSettings(machine()), await machine().nodePid()]
-    machine().write(SETTINGS, settings.replace('require_tokens = true', ''))
-    const output = await machine().run('dpkg-reconfigure aether 2>&1')
+    // Data from before the package's defaults has no marker, and needed no tokens.
+    machine().write(SETTINGS, 'encryption_key_file = "/etc/aether/encryption.key"\n')
+    const output = await machine().run(`mv /var/lib/aether/package-defaults /root
+      dpkg-reconfigure aether 2>&1; mv /root/package-defaults /var/lib/aether`)
     machine().write(SETTINGS, settings)
     expect(output).toMatch(/action required.*require_tokens = false.*systemctl restart aether/s)
     expect(await machine().nodePid()).toBe(pid)
