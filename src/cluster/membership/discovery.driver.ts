@@ -70,7 +70,7 @@ async function findMember(options: DiscoveryOptions): Promise<NodeId | undefined
     requiresTls: () => false,
     onRefused: (peer, reason, epoch) => {
       if (epoch > 0 && reason !== 'foreign-cluster') found.resolve(peer)
-      else reachability.refused(peer, reason, epoch)
+      else reachability.refused(peer, reason, epoch, { isNew: true })
     },
     onUnreachable: (peer, reason) => {
       if (awaitedPeers.has(peer)) reachability.failed(peer, reason)

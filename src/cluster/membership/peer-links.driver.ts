@@ -181,7 +181,7 @@ export class PeerLinks {
       onUnencryptedPeer: (peer) => this.#reachability.rejectedUnencrypted(peer),
       onDuplicate: (node, host) => liveness.refusedDuplicate({ node, host }),
       onRefused: (peer, reason, epoch) => {
-        this.#reachability.refused(peer, reason, epoch)
+        this.#reachability.refused(peer, reason, epoch, { isNew: hello().isJoining })
         onRefused(peer, reason, epoch)
       },
     }

@@ -95,11 +95,14 @@ export class Reachability {
     this.#report('warn', UNENCRYPTED_MESSAGE, { peer })
   }
 
-  refused(peer: NodeId, reason: RefusalReason, epoch: number): void {
-    if (this.#refusals.get(peer) !== reason) {
-      const message = reason === 'duplicate' ? DUPLICATE_MESSAGE : 'a peer rejected this node'
-      this.#report('warn', message, { peer, reason, epoch })
-    }
+  refused(peer: NodeId, reason: RefusalReason, epoch: number, { isNew }: { isNew: boolean }): void {
+    if (this.#refusals.get(peer) === reason) return
     this.#refusals.set(peer, reason)
+    if (isNew && reason === 'not-a-member') {
+      this.#report('info', 'this node is not a member yet', { peer })
+      return
+    }
+    const message = reason === 'duplicate' ? DUPLICATE_MESSAGE : 'a peer rejected this node'
+    this.#report('warn', message, { peer, reason, epoch })
   }
 }

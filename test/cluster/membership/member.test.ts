@@ -102,6 +102,28 @@ test('a node that was told to join says so, a founder does not', async () => {
   expect(joins).toEqual([false, true])
 })
 
+test.each([
+  { kind: 'join', reason: 'not-a-member', level: 'info' },
+  { kind: 'join', reason: 'other-incarnation', level: 'warn' },
+  { kind: 'form', reason: 'not-a-member', level: 'warn' },
+] as const)('a node that is to $kind logs $reason as $level', async ({ kind, reason, level }) => {
+  const { promise, resolve } = Promise.withResolvers<TransportCallbacks>()
+  const said: string[] = []
+  const { close } = await started({
+    report: (severity) => said.push(severity),
+    connect(callbacks) {
+      resolve(callbacks)
+      return transportOf(callbacks)
+    },
+    ...(kind === 'join' && { founding: { kind, contacts: new Map([[n2, '127.0.0.1:2']]) } }),
+  })
+  const callbacks = await promise
+  said.length = 0
+  callbacks.onRefused(n2, reason, 1)
+  expect(said).toEqual([level])
+  await close()
+})
+
 test('a node that was removed is told how to come back, and not to remove it again', async () => {
   const { promise, resolve } = Promise.withResolvers<TransportCallbacks>()
   const connect = (callbacks: TransportCallbacks) => {
