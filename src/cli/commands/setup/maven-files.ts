@@ -30,6 +30,10 @@ import { type Changes, readUserFile, type WriteRequest } from './user-files.ts'
 import { withSettingsOptions } from './write-command.ts'
 import { commentOut } from './xml-edit.ts'
 
+/** Without the mirror, Maven asked this server first for everything, and then used Central. */
+const CACHED_404_NOTE =
+  'Maven remembers for a day which files this server lacked. Until then, build with: mvn -U'
+
 export function mavenSettingsPath(env: Variables): string {
   return join(homeOf(env), '.m2', 'settings.xml')
 }
@@ -64,6 +68,8 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
   }
   const notes = [`Maven uses this server for repositories with <id>${id}</id>.`]
   if (mirror) notes.push(plain(`Maven uses this server as the mirror of: ${mirror.mirrorOf}`))
+  const hadProfile = before.value.entry('profiles', id) !== undefined
+  if (mirror && hadProfile && !ownMirror(before.value, plan)) notes.push(CACHED_404_NOTE)
   if (proxies.hasCentral && mirror && !mirror.mirrorOf.includes('*')) {
     const mirrorAll = withSettingsOptions(command, { ...access, mirrorOf: ALL_EXTERNAL })
     notes.push(

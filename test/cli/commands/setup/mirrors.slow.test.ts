@@ -129,6 +129,16 @@ describe.skipIf(isSlapdMissing)('aether login and mirrors', () => {
     expect(user.read(SETTINGS)).toContain('https://old.test/all')
   })
 
+  test('a user who built without Central is told once that Maven remembers the 404s', async () => {
+    const earlier = userWith({}, 'bob')
+    await earlier.login()
+    const withoutToken = earlier.read(SETTINGS).replace(/<servers>.*<\/servers>/s, '')
+    const user = userWith({ [SETTINGS]: withoutToken })
+    expect((await user.login()).stdout).toContain('mvn -U')
+    expect((await user.login()).stdout).not.toContain('mvn -U')
+    expect((await userWith({}).login()).stdout).not.toContain('mvn -U')
+  })
+
   test('mirrors of other repositories, and the blocker of HTTP, stay behind ours', async () => {
     const others = [
       mirror('p', 'partner'),
