@@ -87,7 +87,7 @@ export function skipReasons(
   const advised = spared.map((it) => (it === lastOffline ? { ...it, remedy: OFFLINE_REMEDY } : it))
   return advised.map(({ repository, reason, remedy }) => ({
     kind: 'skipped',
-    text: `${repository} is not queried, since ${reason}.`,
+    text: `${repository} is not queried: ${reason}.`,
     remedy: withRemedies ? remedy : undefined,
   }))
 }

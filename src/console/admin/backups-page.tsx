@@ -55,7 +55,7 @@ export function BackupsPage() {
         {({ schedules, silent, isHeld, excluded = [] }) => (
           <>
             <SilentNodes nodes={silent} />
-            {isHeld && <Notice tone="bad">{`For now, ${HOLD_TEXT}; ${TAKE_OVER_ADVICE}`}</Notice>}
+            {isHeld && <Notice tone="bad">{`Note: ${HOLD_TEXT}; ${TAKE_OVER_ADVICE}`}</Notice>}
             {excluded.map((item) => (
               <Notice key={item} tone="bad">{`The last backup lacks ${item}`}</Notice>
             ))}

@@ -113,7 +113,7 @@ export async function restore(
       isHeld = false
       lines.push(TAKEN_OVER)
     } else if (isHeld) {
-      lines.push(`For now, ${HOLD_TEXT}. Leave it so in a drill, but ${TAKE_OVER_ADVICE}`)
+      lines.push(`Note: ${HOLD_TEXT}. Leave it so in a drill, but ${TAKE_OVER_ADVICE}`)
     } else {
       lines.push(NOT_HELD_NOTE)
     }

@@ -231,7 +231,7 @@ function describeAdded(
   if (type === 'proxy') {
     const text = `Added ${name} (${plain(url)}). Builds use it through ${repositoriesUrl}/public.`
     const grant = `To let every signed-in user read it, run: ${grantReadCommand(name)}`
-    const setup = `To stop builds from contacting the upstream directly, use the build settings shown at ${serverUrl}/`
+    const setup = `To send builds through this server, run aether setup, or use the settings shown at ${serverUrl}/`
     return [
       text,
       ...(mirroredIn === undefined ? [grant] : []),

@@ -30,7 +30,7 @@ export async function describeUnproxied(
 }
 
 const HEADING =
-  'Maven asks this server instead of these repositories. Unless one has a proxy with a login, an administrator must add it:'
+  'Maven now asks this server instead of the repositories below, so each needs a proxy. An administrator adds any that is missing:'
 
 async function readRepositories({ env, cwd }: CliEnvironment) {
   const command = await readMavenCommand({ words: ['mvn'], env }, cwd)

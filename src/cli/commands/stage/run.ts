@@ -106,7 +106,9 @@ async function abandon(
   const dropped = await dropOrWarn(stage, session)
   if (!buildResult.ok) return buildResult
   const exitCode = buildResult.value
-  const text = plain(`The build failed (exit code ${exitCode}), so stage ${id} was not published.`)
+  const text = plain(
+    `The build failed (exit code ${exitCode}), so stage ${id} was not published. Run the whole build again: a resumed build would lack the earlier modules.`,
+  )
   return ok({ data: { ...dropped, exitCode }, text, exitCode })
 }
 
