@@ -140,12 +140,6 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     'hasAllRecords',
   ),
   mutant(
-    'keep keys that a copied page lacks',
-    FETCH,
-    '!sourceKeys.has(hex(key))',
-    'sourceKeys.has(hex(key))',
-  ),
-  mutant(
     'keep keys that a compared range lacks',
     RANGE_HASH,
     'for (const entry of unmatched.values()) {',

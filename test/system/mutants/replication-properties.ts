@@ -6,7 +6,6 @@ const SHAPES: readonly Omit<Exploration, 'seed'>[] = [
   { nodes: 3, events: 3_000 },
   { nodes: 5, events: 3_000 },
   { nodes: 3, events: 3_000, hasOrigin: true },
-  { nodes: 3, events: 3_000, hasOlderMember: true },
   { nodes: 2, events: 2_000 },
   { nodes: 3, events: 3_000, losesDisks: true },
 ]

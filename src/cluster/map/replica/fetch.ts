@@ -1,4 +1,4 @@
-import { compareBytes, hex, keyAfter } from '../../../base/bytes.ts'
+import { compareBytes, keyAfter } from '../../../base/bytes.ts'
 import type { NodeId, PartitionId } from '../../../base/ids.ts'
 import type { Version } from '../../../base/port.ts'
 import {
@@ -19,7 +19,6 @@ import {
   type Difference,
   differencesOf,
   earlierOf,
-  entriesIn,
   hashRanges,
   type KeyWindow,
   takeBatch,
@@ -196,12 +195,10 @@ export class Fetch {
     this.#requestNext()
   }
 
+  /** Copies entries into a window in which this replica has none, so there is nothing to delete. */
   #applyEntries({ at, entries, next }: EntryPage, localWindow: KeyWindow): void {
     const end = next === undefined ? localWindow.end : earlierOf(keyAfter(next), localWindow.end)
-    const sourceKeys = new Set(entries.map(({ key }) => hex(key)))
-    const operations: EngineOperation[] = entriesIn(localWindow, { start: localWindow.start, end })
-      .filter(({ key }) => !sourceKeys.has(hex(key)))
-      .map(({ key }) => ({ kind: 'delete', key }))
+    const operations: EngineOperation[] = []
     for (const { key, value } of entries) {
       operations.push({ kind: 'put', key, value })
       this.#raiseRequiredVersion(decodeEntry(value).version)
