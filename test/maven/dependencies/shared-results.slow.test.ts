@@ -143,7 +143,11 @@ test('sharing changes no answer while parents are deployed, replaced, deleted an
       const opened = await openLifecycle()
       await deployLibrary(opened, 'com.lib:x')
       for (const each of first) await apply(opened, each)
+      let blocked = []
       for (const each of [{ kind: 'block', names: [] }, ...later]) {
+        // The server refuses to store a blocked version.
+        if (each.kind === 'deploy' && blocked.includes(each.name)) continue
+        if (each.kind === 'block') blocked = each.names
         await apply(opened, each)
         const answers = await answersOf(opened, opened.map)
         expect(answers).toEqual(await modelAnswersOf(opened))

@@ -156,7 +156,8 @@ test('one slow disk of three does not stall the cluster, and two slow disks redu
     expect(withOne).toBeGreaterThan(40)
     expect(appliedBy(play, [n2])).toBeGreaterThan(before + 40)
     play.cluster.machine(n2).disk.slowness = 3_000
-    play.run(12)
+    // A slot now takes about four seconds, and the first may take three times as long.
+    play.run(30)
     const withTwo = play.checker.slots - before - withOne
     expect(withTwo).toBeGreaterThan(0)
     expect(withTwo).toBeLessThan(withOne / 2)
