@@ -5,8 +5,7 @@
 
 /** A value or an expected error. Programming errors throw instead. */
 export type Result<T, E> =
-  | { readonly ok: true; readonly value: T }
-  | { readonly ok: false; readonly error: E }
+  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: E }
 
 /** The id of a write, from `context.newRequestId()`. Reuse it for all retries of that write. */
 export type RequestId = string & { readonly __brand: 'RequestId' }
@@ -189,13 +188,7 @@ export type Interrupted = { readonly kind: 'interrupted'; readonly reason: strin
 
 /** The reason why a blob was not stored. */
 export type PutRefusal =
-  | DigestMismatch
-  | SizeMismatch
-  | TooLarge
-  | Interrupted
-  | Unavailable
-  | OutcomeUnknown
-  | NoSpace
+  DigestMismatch | SizeMismatch | TooLarge | Interrupted | Unavailable | OutcomeUnknown | NoSpace
 
 export type BlobExpectation = {
   readonly digest?: Digest

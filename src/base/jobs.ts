@@ -34,8 +34,7 @@ export type JobOptions = {
 
 /** Result of a run. Undefined counts as success. */
 export type JobResult =
-  | Result<unknown, { readonly reason: string } | { readonly detail: string }>
-  | undefined
+  Result<unknown, { readonly reason: string } | { readonly detail: string }> | undefined
 
 export type { JobStatus }
 

@@ -78,7 +78,7 @@ class Scanner {
   /** Skips a block comment. Only Kotlin's can nest. */
   #skipComment(): boolean {
     if (!this.#skip('/*')) return false
-    for (let depth = 1; depth > 0 && this.#at < this.#script.length; ) {
+    for (let depth = 1; depth > 0 && this.#at < this.#script.length;) {
       if (this.#skip('*/')) depth--
       else if (!this.#isGroovy && this.#skip('/*')) depth++
       else this.#at++
@@ -115,7 +115,7 @@ class Scanner {
 
   #skipPlaceholder(nesting: number): void {
     let lexeme: Lexeme | undefined
-    for (let depth = 1; depth > 0; ) {
+    for (let depth = 1; depth > 0;) {
       lexeme = this.next(lexeme, nesting)
       if (lexeme === undefined) return
       if (lexeme.kind === 'symbol' && lexeme.text === '{') depth++

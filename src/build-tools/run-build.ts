@@ -14,7 +14,7 @@ import {
 import { constants, tmpdir } from 'node:os'
 import { basename, dirname, join, sep } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import spawn from 'cross-spawn'
+import { spawn } from 'cross-spawn'
 import { err, ok, type Result } from '../base/result.ts'
 import type { Environment } from '../client/caller.ts'
 import { describeFileError, type Failure, refused } from '../client/failure.ts'

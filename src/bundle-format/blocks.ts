@@ -10,7 +10,7 @@ export async function* inBlocks(
   let block = new Uint8Array(blockBytes)
   let filled = 0
   for await (const piece of pieces) {
-    for (let offset = 0; offset < piece.length; ) {
+    for (let offset = 0; offset < piece.length;) {
       const chunk = piece.subarray(offset, offset + blockBytes - filled)
       block.set(chunk, filled)
       filled += chunk.length

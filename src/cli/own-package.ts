@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import spawn from 'cross-spawn'
+import { spawnSync } from 'cross-spawn'
 import { successor } from './successor.ts'
 
 /**
@@ -57,7 +57,7 @@ export async function packProgram(directory: string): Promise<string> {
   try {
     const args = ['pack', stage, '--pack-destination', directory, '--json', '--ignore-scripts']
     // On Windows npm is a batch file, which Node's own functions cannot start.
-    const { error, status, stdout, stderr } = spawn.sync('npm', args, {
+    const { error, status, stdout, stderr } = spawnSync('npm', args, {
       encoding: 'utf8',
       maxBuffer: OUTPUT_BYTES_MAX,
     })

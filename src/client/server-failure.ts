@@ -6,7 +6,8 @@ import { describeRoute } from '../outbound/transport.ts'
 import { ACTIONS } from '../slice/index.ts'
 import type { Failure, ServerProblem } from './failure.ts'
 
-type ErrorResponse = Pick<Response, 'statusCode' | 'statusMessage' | 'body' | 'url'> & {
+type ErrorResponse = Pick<Response, 'statusCode' | 'statusMessage' | 'url'> & {
+  readonly body?: unknown
   readonly request: { readonly options: { readonly method: string } }
 }
 

@@ -99,7 +99,7 @@ export class PartWriter {
 
 /** Writes all bytes at `offset`. It loops because a write to a nearly full disk may be partial. */
 export async function writeAt(file: FileHandle, bytes: Uint8Array, offset: number): Promise<void> {
-  for (let done = 0; done < bytes.length; ) {
+  for (let done = 0; done < bytes.length;) {
     const { bytesWritten } = await file.write(bytes, done, bytes.length - done, offset + done)
     done += bytesWritten
   }

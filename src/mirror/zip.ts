@@ -41,7 +41,7 @@ export class StoredZip {
     const headerBytes = localHeaderLength(await this.#readAt(entry.offset, LOCAL_HEADER.bytes))
     if (headerBytes === undefined) throw new DamagedZipError(`${name} has an invalid ZIP header`)
     const contentOffset = entry.offset + headerBytes
-    for (let doneBytes = 0; doneBytes < entry.sizeBytes; ) {
+    for (let doneBytes = 0; doneBytes < entry.sizeBytes;) {
       const piece = await this.#readAt(contentOffset + doneBytes, 1, entry.sizeBytes - doneBytes)
       doneBytes += piece.length
       yield piece

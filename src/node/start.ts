@@ -5,7 +5,6 @@ import { EXIT_RESTART } from '../base/exit-code.ts'
 import { AetherError } from '../base/fault.ts'
 import { countBuffersAsHeap, releaseMemoryWhenIdle } from '../base/garbage-collector.process.ts'
 import { limitMallocReserve } from '../base/malloc.process.ts'
-import { keepNextTickFast } from '../base/next-tick.driver.ts'
 import { retainModules } from '../base/retained-modules.disk.ts'
 import { notEnrolled } from '../cluster/membership/enrollment.disk.ts'
 import { machineMemoryBytes } from '../platform/agent/memory-budget.process.ts'
@@ -123,7 +122,6 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
   }
   countBuffersAsHeap()
   limitMallocReserve()
-  keepNextTickFast()
   releaseMemoryWhenIdle({ isHeapSmall: true, memoryBytes: machineMemoryBytes() })
   // Only this user may read the data, even if the data directory is accessible to others.
   process.umask(0o077)

@@ -15,8 +15,7 @@ export type Schema<T> = {
 }
 
 export type SchemaResult<T> =
-  | { readonly value: T; readonly issues?: undefined }
-  | { readonly issues: readonly SchemaIssue[] }
+  { readonly value: T; readonly issues?: undefined } | { readonly issues: readonly SchemaIssue[] }
 
 export type SchemaIssue = {
   readonly message: string

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'vitest'
 import { rounds, SEED } from '../support/fixture/seed.ts'
 import { openWorld } from './model-world.ts'
@@ -17,7 +17,9 @@ const EPISODES = [
 ]
 
 const anyOrder = fc.shuffledSubarray(EPISODES, { minLength: EPISODES.length })
-const RUNS = fc.sample(anyOrder, { seed: SEED, numRuns: rounds(1, 3) }).map((run) => [run.flat()])
+const RUNS = (await fc.sample(anyOrder, { seed: SEED, numRuns: rounds(1, 3) })).map((run) => [
+  run.flat(),
+])
 
 // Only root can mount the small disk.
 test.skipIf(process.getuid?.() !== 0).each(RUNS)(

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { listBlobs } from '../../src/backup/blob-list.ts'
 import {
@@ -29,8 +29,8 @@ test('a page has the documented bytes', () => {
   expect(hex(encodePage([entry('k', 2, 'v')]))).toBe(documented.replaceAll(' ', ''))
 })
 
-test('entries come back from their page, and a page that is cut inside one is refused', () => {
-  fc.assert(
+test('entries come back from their page, and a page that is cut inside one is refused', async () => {
+  await fc.assert(
     fc.property(fc.array(anyEntry, { minLength: 1 }), (entries) => {
       const page = encodePage(entries)
       expect(decodePage(page)).toEqual(entries)
@@ -39,8 +39,8 @@ test('entries come back from their page, and a page that is cut inside one is re
   )
 })
 
-test('any other bytes are a page or are refused', () => {
-  fc.assert(
+test('any other bytes are a page or are refused', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ max: 3 }), (bytes) => {
       const entries = decodePage(bytes)
       if (entries !== undefined) expect(encodePage(entries)).toEqual(bytes)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BinaryReader, encodeBinary } from '../../src/base/binary.ts'
 import { hex, utf8 } from '../../src/base/bytes.ts'
@@ -15,9 +15,9 @@ test('numbers have their most significant byte first', () => {
   expect(hex(bytes)).toBe('01000200000003010000000004')
 })
 
-test('a reader gives back what was written', () => {
+test('a reader gives back what was written', async () => {
   const number = fc.nat({ max: 2 ** 48 - 1 })
-  fc.assert(
+  await fc.assert(
     fc.property(number, fc.string({ unit: codePoint }), fc.uint8Array(), (count, word, rest) => {
       const bytes = encodeBinary((writer) => writer.uint48(count).sizedText(word).bytes(rest))
       const reader = new BinaryReader(bytes)

@@ -1,10 +1,10 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { compareBytes, concat, hex, text, utf8 } from '../../src/base/bytes.ts'
 import { codePoint } from '../support/fixture/unicode.ts'
 
-test('utf8 and text are inverse', () => {
-  fc.assert(
+test('utf8 and text are inverse', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: codePoint }), (value) => {
       expect(text(utf8(value))).toBe(value)
     }),
@@ -17,8 +17,8 @@ test('text keeps a byte order mark, wherever it is', () => {
   }
 })
 
-test('compareBytes agrees with Buffer.compare', () => {
-  fc.assert(
+test('compareBytes agrees with Buffer.compare', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), fc.uint8Array(), (a, b) => {
       expect(Math.sign(compareBytes(a, b))).toBe(Buffer.compare(a, b))
     }),

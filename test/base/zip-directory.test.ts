@@ -1,5 +1,5 @@
 import { buffer } from 'node:stream/consumers'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ZipFile } from 'yazl'
 import { locateData, readDirectory } from '../../src/base/zip-reader.ts'
@@ -53,7 +53,7 @@ test.each([false, true])('never throws on a damaged file (zip64: %s)', async (fo
   const zip = await zipOf({ forceZip64Format })
   const damage = fc.array(fc.tuple(fc.nat(zip.length - 1), fc.constantFrom(0, 1, 8, 255)))
   await fc.assert(
-    fc.asyncProperty(damage, fc.nat(40), async (changes, cut) => {
+    fc.property(damage, fc.nat(40), async (changes, cut) => {
       const damaged = Buffer.from(zip)
       for (const [at, byte] of changes) damaged[at] = byte
       expect(Object.keys(await filesIn(damaged.subarray(cut))).length).toBeLessThan(5)

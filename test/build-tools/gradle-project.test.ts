@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { callsIn } from '../../src/build-tools/gradle-calls.ts'
 import { readGradleBuild } from '../../src/build-tools/gradle-project.ts'
@@ -128,7 +128,7 @@ test("follows a catalog's references, strict versions and accessors", async () =
   expect(artifacts).toContainEqual(expect.objectContaining({ classifier: 'test-fixtures' }))
 })
 
-test('any text is read without an error', () => {
+test('any text is read without an error', async () => {
   const pieces = [
     '"',
     "'",
@@ -146,6 +146,6 @@ test('any text is read without an error', () => {
   ]
   const scripts = fc.array(fc.constantFrom(...pieces), { size: 'medium' })
   const isRead = (parts, language) => Array.isArray(callsIn(parts.join(''), language))
-  fc.assert(fc.property(scripts, fc.constantFrom('groovy', 'kotlin'), isRead))
+  await fc.assert(fc.property(scripts, fc.constantFrom('groovy', 'kotlin'), isRead))
   expect(callsIn('"${'.repeat(10_000), 'groovy').length).toBe(1)
 })

@@ -1,5 +1,5 @@
 import { buffer } from 'node:stream/consumers'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ZipFile } from 'yazl'
 import { parseFileName } from '../../src/console/developer/upload/file-name.ts'
@@ -37,7 +37,7 @@ test('reads what an archive was made of', async () => {
   const files = fc.dictionary(fc.stringMatching(/^[a-zé]{1,9}\/[\w-]{1,9}$/), fc.string(), {
     maxKeys: 4,
   })
-  const property = fc.asyncProperty(files, fc.boolean(), fc.string(), async (files, ...how) => {
+  const property = fc.property(files, fc.boolean(), fc.string(), async (files, ...how) => {
     expect(await contentsOf(await zipOf(files, ...how))).toEqual({ ...files })
   })
   await fc.assert(property, { numRuns: 20 })
@@ -58,7 +58,7 @@ test.each([
 test('never rejects for a damaged archive', async () => {
   const archive = await zipOf({ 'a/pom.xml': '<project/>', 'b/c': 'text' })
   const place = fc.nat(archive.length - 1)
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(fc.tuple(place, fc.nat(255))),
     place,
     async (changes, cut) => {

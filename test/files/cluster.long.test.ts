@@ -75,7 +75,7 @@ test('three nodes add to one object without losing an update', async () => {
   await site.client('n1').createBucket({ Bucket: name.Bucket })
   await site.client('n1').putObject({ ...name, Body: '0' })
   const add = async (s3) => {
-    for (let added = 0; added < 10; ) {
+    for (let added = 0; added < 10;) {
       const { ETag, Body } = await s3.getObject(name)
       const next = `${Number(await Body.transformToString()) + 1}`
       const outcome = await outcomeOf(s3.putObject({ ...name, Body: next, IfMatch: ETag }))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { list } from '../../src/files/store/listing.ts'
 import { OBJECTS } from '../../src/files/store/records.ts'
@@ -24,7 +24,7 @@ test('the pages together are what filtering and grouping all keys gives', async 
   // In UTF-16 the last two are in the other order.
   const unit = fc.constantFrom('a', 'b', '/', '0', '\0', '\uffff', '\u{10ffff}')
   const text = (maxLength) => fc.string({ unit, maxLength })
-  const keys = [...new Set(fc.sample(fc.string({ unit, minLength: 1, maxLength: 5 }), 300))]
+  const keys = [...new Set(await fc.sample(fc.string({ unit, minLength: 1, maxLength: 5 }), 300))]
   const bucket = await bucketWith(keys)
   await files.bucket(`${bucket}0`)
   await putBytes(files.service.storeOf('shop'), { bucket: `${bucket}0`, key: 'a' }, Buffer.alloc(0))
@@ -36,7 +36,7 @@ test('the pages together are what filtering and grouping all keys gives', async 
     after: text(3),
     countMax: fc.integer({ min: 1, max: 60 }),
   })
-  const property = fc.asyncProperty(queries, async (query) => {
+  const property = fc.property(queries, async (query) => {
     const { prefix, delimiter, countMax } = query
     const names = keys
       .filter((key) => key.startsWith(prefix))
@@ -45,7 +45,7 @@ test('the pages together are what filtering and grouping all keys gives', async 
         return at < 0 ? key : key.slice(0, at + delimiter.length)
       })
     const expected = [...new Set(names)].filter((it) => compare(it, query.after) > 0).sort(compare)
-    for (let { after } = query; after !== undefined; ) {
+    for (let { after } = query; after !== undefined;) {
       const { value: page } = await list(partition, OBJECTS, { ...query, bucket, after })
       const listed = [...page.rows.map(({ key }) => key), ...page.commonPrefixes].sort(compare)
       expect(listed).toEqual(expected.splice(0, countMax))

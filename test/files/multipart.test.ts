@@ -146,7 +146,7 @@ test('lists uploads in pages, by key and then by age', async () => {
     created.push(`${key} ${(await s3.createMultipartUpload({ Bucket, Key: key })).UploadId}`)
   }
   const listed = []
-  for (let page = { IsTruncated: true }; page.IsTruncated; ) {
+  for (let page = { IsTruncated: true }; page.IsTruncated;) {
     const markers = { KeyMarker: page.NextKeyMarker, UploadIdMarker: page.NextUploadIdMarker }
     page = await s3.listMultipartUploads({ Bucket, Delimiter: '/', MaxUploads: 1, ...markers })
     const [upload] = page.Uploads ?? []

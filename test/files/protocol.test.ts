@@ -1,6 +1,6 @@
 /** The parsers and signatures, against the examples of S3's reference and against random input. */
 import { crc32 } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { AwsChunkedDecoder } from '../../src/files/protocol/aws-chunked.ts'
 import { parseRange } from '../../src/files/protocol/conditions.ts'
@@ -72,7 +72,7 @@ test('takes signed chunks with a signed trailer, and no change to them', async (
   expect(await readChunked(lines.slice(0, 4))).toBe('IncompleteBody')
 })
 
-test('takes the presigned URL of the reference, and none with a changed character', () => {
+test('takes the presigned URL of the reference, and none with a changed character', async () => {
   const target =
     `/test.txt?X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential=${SCOPE.replace('example', 'AKIAIOSFODNN7EXAMPLE')}` +
     '&X-Amz-Date=20130524T000000Z&X-Amz-Expires=86400&X-Amz-SignedHeaders=host' +
@@ -84,7 +84,7 @@ test('takes the presigned URL of the reference, and none with a changed characte
     const changed = target.slice(0, at) + character + target.slice(at + 1)
     return verify('GET', changed, headers).ok === (changed === target)
   })
-  fc.assert(property, { numRuns: 500 })
+  await fc.assert(property, { numRuns: 500 })
 })
 
 test('rejects a signing time that is not in the calendar', () => {
@@ -95,7 +95,7 @@ test('rejects a signing time that is not in the calendar', () => {
   expect(verify('GET', '/', headers).error.kind).toBe('AccessDenied')
 })
 
-test('refuses random targets and authorizations without throwing', () => {
+test('refuses random targets and authorizations without throwing', async () => {
   const words = ['/', '?', '&', '=', '%', '%ff', '%00', 'AWS4-HMAC-SHA256 ', 'Credential=', SCOPE]
   words.push(',', 'SignedHeaders=', 'host', 'Signature=', 'X-Amz-Algorithm=', '20130524T000000Z')
   const text = fc.string({ unit: fc.oneof(fc.constantFrom(...words), fc.string()), maxLength: 14 })
@@ -103,10 +103,10 @@ test('refuses random targets and authorizations without throwing', () => {
     const headers = { authorization, date, host: 'h', 'x-amz-content-sha256': date }
     return !verify('GET', `/${target}`, headers).ok
   })
-  fc.assert(property, { numRuns: 500 })
+  await fc.assert(property, { numRuns: 500 })
 })
 
-test('reads any key from its path, and a bucket from the host', () => {
+test('reads any key from its path, and a bucket from the host', async () => {
   const property = fc.property(TEXT, (key) => {
     const head = (target, host) => ({ method: 'GET', target, headers: new Map([['host', host]]) })
     const path = `/${percentEncodePath(key)}`
@@ -114,7 +114,7 @@ test('reads any key from its path, and a bucket from the host', () => {
       expect(parseRequest(each, ['localhost']).value).toMatchObject({ bucket: 'a.b', key })
     }
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
 function decode(bytes: Uint8Array, cuts: readonly number[]) {
@@ -132,7 +132,7 @@ function decode(bytes: Uint8Array, cuts: readonly number[]) {
     : trailer.error.kind
 }
 
-test('decodes chunks the same wherever the bytes are cut, also damaged ones', () => {
+test('decodes chunks the same wherever the bytes are cut, also damaged ones', async () => {
   const chunks = fc.array(fc.uint8Array({ minLength: 1, maxLength: 40 }), { maxLength: 5 })
   const property = fc.property(
     chunks,
@@ -152,39 +152,39 @@ test('decodes chunks the same wherever the bytes are cut, also damaged ones', ()
       expect(decode(bytes, cuts)).toEqual(decode(bytes, []))
     },
   )
-  fc.assert(property, { numRuns: 300 })
+  await fc.assert(property, { numRuns: 300 })
   expect(decode(Buffer.alloc(100_000, '1'), [])).toBe('IncompleteBody')
   expect(decode(Buffer.from(`0\r\n${'a:b\r\n'.repeat(100)}`), [])).toBe('IncompleteBody')
 })
 
-test('reads the XML that it writes, and refuses other text without throwing', () => {
+test('reads the XML that it writes, and refuses other text without throwing', async () => {
   const property = fc.property(TEXT, fc.nat(), fc.nat(255), (Key, at, byte) => {
     const bytes = formatXml('Delete', { Key })
     expect(childText(parseXml(bytes, 'Delete').value, 'Key')).toBe(Key)
     bytes[at % bytes.length] = byte
     expect(parseXml(bytes, 'Delete').error?.kind ?? 'MalformedXML').toBe('MalformedXML')
   })
-  fc.assert(property, { numRuns: 300 })
+  await fc.assert(property, { numRuns: 300 })
   const parse = (text) => parseXml(Buffer.from(text), 'Delete')
   expect(parse('\ufeff<s3:Delete/>\r\n').ok).toBe(true)
   expect(parse('<!DOCTYPE a [<!ENTITY b "c">]><Delete>&b;</Delete>').ok).toBe(false)
   expect(parse(`<Delete>${'<a>'.repeat(100_000)}`).error.detail).toContain('60000 elements')
 })
 
-test('a range is inside its object, whatever the header says', () => {
+test('a range is inside its object, whatever the header says', async () => {
   const number = fc.oneof(fc.constantFrom('', '9'.repeat(400), '-1', 'x'), fc.nat(30).map(String))
   const property = fc.property(number, number, fc.nat(20), (first, last, sizeBytes) => {
     const { value } = parseRange(new Map([['range', `bytes=${first}-${last}`]]), { sizeBytes })
     return !value || (value.start >= 0 && value.start < value.end && value.end <= sizeBytes)
   })
-  fc.assert(property, { numRuns: 500 })
+  await fc.assert(property, { numRuns: 500 })
 })
 
 test.each([
   ['CRC32', 0xcbf4_3926n],
   ['CRC32C', 0xe306_9283n],
   ['CRC64NVME', 0xae8b_1486_0a79_9888n],
-])('%s has its check value, and is the same continued or combined', (name, check) => {
+])('%s has its check value, and is the same continued or combined', async (name, check) => {
   const crc = CRCS[name]
   expect(crc.update(Buffer.from('123456789'))).toBe(check)
   const property = fc.property(fc.array(fc.uint8Array({ maxLength: 50, size: 'max' })), (parts) => {
@@ -194,5 +194,5 @@ test.each([
     expect(crc.combine(known)).toBe(whole)
     if (name === 'CRC32') expect(Number(whole)).toBe(crc32(Buffer.concat(parts)))
   })
-  fc.assert(property, { numRuns: 30 })
+  await fc.assert(property, { numRuns: 30 })
 })

@@ -2,7 +2,7 @@
 import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CallError } from 'aether/slice'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { aether } from '../cli/fixture.ts'
 import { until } from '../platform/cluster/site.ts'
@@ -117,7 +117,7 @@ describe.skipIf(isMissing)('the Java library', () => {
           if (value === Infinity || value === -Infinity) throw new RangeError()
           return value === 0 ? 0 : value
         })
-      const property = fc.asyncProperty(texts, async (body) => {
+      const property = fc.property(texts, async (body) => {
         fc.pre(!/\d[eE][+-]?(?:\d{4}|9\d\d)/.test(body))
         const headers = { 'Content-Type': 'application/json' }
         const answer = await sendTo(router, `${router}/json`, { method: 'PUT', headers, body })

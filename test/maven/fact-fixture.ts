@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { artifactPath } from '../../src/maven/model/coordinates.ts'
 import type { FileFact } from '../../src/maven/model/file-fact.ts'
 import { parseLayout } from '../../src/maven/model/layout.ts'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { utf8 } from '../../src/base/bytes.ts'
 import type { NodeId, RequestId } from '../../src/base/ids.ts'
 import { Jobs } from '../../src/base/jobs.ts'

@@ -128,7 +128,7 @@ export function batchOf(records, options = {}): Uint8Array {
 export async function readAll(log, from = log.startOffset, maxBytes = 1_024 ** 2) {
   const lines: string[] = []
   const textOf = (bytes) => (bytes === null ? '-' : `${Buffer.from(bytes.subarray(0, 8))}`.trim())
-  for (let next = from; next < log.endOffset; ) {
+  for (let next = from; next < log.endOffset;) {
     const batches = got(await log.read(next, maxBytes)).flatMap(splitBatches)
     const records = batches.flatMap(decodeRecords).filter(({ offset }) => offset >= next)
     lines.push(

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { err } from '../../src/base/result.ts'
 import { batchOf, got, logOf, readAll, World } from './fixture.ts'
@@ -35,36 +35,33 @@ test('a log is what was appended, whatever is sealed, deleted and taken over', a
     fc.record({ share: fc.double({ min: 0, max: 1, noNaN: true }) }),
   )
   let topics = 0
-  const property = fc.asyncProperty(
-    fc.array(step, { minLength: 8, maxLength: 20 }),
-    async (steps) => {
-      const name = `t${topics++}`
-      let broker = await world.takeOver()
-      let log = await logOf(broker, name)
-      const model: string[] = []
-      let start = 0
-      for (const step of steps) {
-        if (step === 'seal') got(await log.seal())
-        else if (step === 'takeover') {
-          broker = await world.takeOver()
-          log = await logOf(broker, name)
-        } else if ('share' in step) {
-          start = Math.max(start, Math.floor(step.share * model.length))
-          expect(got(await log.deleteBefore(Math.floor(step.share * model.length)))).toBe(start)
-        } else {
-          const values = Array.from({ length: step.count }, (_, at) => `v${model.length + at}`)
-          const batch = batchOf(values.map((it) => it.padEnd(step.isLarge ? 90_000 : 0)))
-          expect(got(await log.append(batch))).toBe(model.length)
-          model.push(...values.map((it) => `${it.slice(1)} - ${it}`))
-        }
+  const property = fc.property(fc.array(step, { minLength: 8, maxLength: 20 }), async (steps) => {
+    const name = `t${topics++}`
+    let broker = await world.takeOver()
+    let log = await logOf(broker, name)
+    const model: string[] = []
+    let start = 0
+    for (const step of steps) {
+      if (step === 'seal') got(await log.seal())
+      else if (step === 'takeover') {
+        broker = await world.takeOver()
+        log = await logOf(broker, name)
+      } else if ('share' in step) {
+        start = Math.max(start, Math.floor(step.share * model.length))
+        expect(got(await log.deleteBefore(Math.floor(step.share * model.length)))).toBe(start)
+      } else {
+        const values = Array.from({ length: step.count }, (_, at) => `v${model.length + at}`)
+        const batch = batchOf(values.map((it) => it.padEnd(step.isLarge ? 90_000 : 0)))
+        expect(got(await log.append(batch))).toBe(model.length)
+        model.push(...values.map((it) => `${it.slice(1)} - ${it}`))
       }
-      for (const maxBytes of [1, 200_000, 2 ** 30]) {
-        expect(await readAll(log, start, maxBytes)).toEqual(model.slice(start))
-      }
-      expect(kindOf(await log.read(start - 1, 1))).toBe('offset-out-of-range')
-      got(await broker.deleteTopic(name))
-    },
-  )
+    }
+    for (const maxBytes of [1, 200_000, 2 ** 30]) {
+      expect(await readAll(log, start, maxBytes)).toEqual(model.slice(start))
+    }
+    expect(kindOf(await log.read(start - 1, 1))).toBe('offset-out-of-range')
+    got(await broker.deleteTopic(name))
+  })
   await fc.assert(property, { numRuns: 12 })
 })
 

@@ -92,7 +92,7 @@ async function expectMessages({ messaging }: Node) {
     return (await fetch(`${messaging}/v1/${path}`, request)).json()
   }
   const keys: string[] = []
-  for (let from = 0, end = 1; from < end; ) {
+  for (let from = 0, end = 1; from < end;) {
     const read = await call('streams/events/read', { partition: 0, from, max: 1_000 })
     keys.push(...read.messages.map(({ key }) => key))
     from = read.nextOffset

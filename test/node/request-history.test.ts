@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   HISTORY_STEP_MS,
@@ -21,9 +21,9 @@ test('requests and server errors are counted by step, and idle steps are left ou
   })
 })
 
-test('percentiles are within a tenth of the true ones', () => {
+test('percentiles are within a tenth of the true ones', async () => {
   const durations = fc.array(fc.double({ min: 0.05, max: 3e6, noNaN: true }), { minLength: 1 })
-  fc.assert(
+  await fc.assert(
     fc.property(durations, (all) => {
       const history = new RequestHistory(START_MS)
       for (const durationMs of all) history.record(200, durationMs, START_MS)

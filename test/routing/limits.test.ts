@@ -61,7 +61,8 @@ test('a body that is too long is refused: at once when its length is told, else 
   const client = place.client(port, head('Transfer-Encoding: chunked'))
   const chunk = `400\r\n${'a'.repeat(1_024)}\r\n`
   client.socket.write(chunk + chunk)
-  await expect.poll(() => received).toContain(chunk + chunk)
+  // The parser may join the chunks.
+  await expect.poll(() => received.match(/a{1024}/g)).toHaveLength(2)
   client.socket.write('1\r\na\r\n')
   expect(await client.until('\r\n\r\n')).toMatch(/^HTTP\/1.1 413 /)
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   ACTIONS,
@@ -46,8 +46,8 @@ const permission = fc.record({
 })
 const allows = (held, wanted) => principalWith(held).may(wanted.action, targetOf(wanted))
 
-test('permissions only add, in any order', () => {
-  fc.assert(
+test('permissions only add, in any order', async () => {
+  await fc.assert(
     fc.property(fc.array(permission), permission, (held, wanted) => {
       const byOne = held.some((each) => allows(each, wanted))
       expect(principalWith(...held).may(wanted.action, targetOf(wanted))).toBe(byOne)
@@ -55,8 +55,8 @@ test('permissions only add, in any order', () => {
   )
 })
 
-test('an intersection allows exactly what both permissions allow', () => {
-  fc.assert(
+test('an intersection allows exactly what both permissions allow', async () => {
+  await fc.assert(
     fc.property(permission, permission, permission, (a, b, wanted) => {
       const both = intersect(a, b)
       const isAllowed = both !== undefined && allows(both, wanted)
@@ -66,11 +66,11 @@ test('an intersection allows exactly what both permissions allow', () => {
   )
 })
 
-test('an action is allowed somewhere in a target when it is allowed on a part of it', () => {
+test('an action is allowed somewhere in a target when it is allowed on a part of it', async () => {
   const parts = REPOSITORIES.flatMap((repository) =>
     GROUPS.map((groupId) => ({ repository, groupId })),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(permission, permission, (held, { action, ...target }) => {
       const isAllowed = parts.some(
         (part) =>

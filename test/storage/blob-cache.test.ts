@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Digest } from '../../src/base/ids.ts'
 import { BlobCache, CACHED_BLOB_BYTES_MAX } from '../../src/storage/blob-cache.ts'
@@ -19,8 +19,8 @@ test('gives back what was admitted', () => {
   expect(cache.get(name(8))).toBeUndefined()
 })
 
-test('never exceeds its capacity, and counts what is in it', () => {
-  fc.assert(
+test('never exceeds its capacity, and counts what is in it', async () => {
+  await fc.assert(
     fc.property(
       fc.array(
         fc.record({

@@ -24,7 +24,7 @@ type Model = Map<string, number>
 /** Reads a part in pages, as a backup does. */
 async function readPart(source: Pick<EngineSnapshot, 'scan'>, part: number) {
   const found: string[] = []
-  for (let { gte, lt } = boundsOf(part); ; ) {
+  for (let { gte, lt } = boundsOf(part); ;) {
     const page = await source.scan({ gte, lt, limit: 200 })
     if (page.length === 0) return found
     found.push(...page.map(({ key, value }) => `${text(key)}=${versionOf(value)}`))

@@ -214,7 +214,7 @@ describe('the engine twin', () => {
     const disk = new DiskTwin({ capacityBytes: 2_000_000 })
     const { engine } = await openEngineTwin(disk, { valueFileBytes: 64_000 })
     const keys: Uint8Array[] = []
-    for (let sizeBytes = 5_000; sizeBytes >= 1_024; ) {
+    for (let sizeBytes = 5_000; sizeBytes >= 1_024;) {
       const key = utf8(`${keys.length}`)
       const value = new Uint8Array(sizeBytes)
       if ((await engine.commit([{ kind: 'put', key, value }])).ok) keys.push(key)

@@ -25,7 +25,7 @@ async function open(disk = new DiskTwin()) {
 /** Lets a collection that a commit has begun come to its end. */
 async function settle(disk: DiskTwin): Promise<readonly string[]> {
   let before: readonly string[] = []
-  for (let quiet = 0; quiet < 3; ) {
+  for (let quiet = 0; quiet < 3;) {
     await new Promise((resolve) => setImmediate(resolve))
     const now = await disk.list('/values')
     quiet = now.join() === before.join() ? quiet + 1 : 0

@@ -103,7 +103,7 @@ export function eachNode(
     if (startsAtFirstEntry && state instanceof Table && setters.length <= 2) {
       return eachEntry(frame, state, setters, body)
     }
-    for (let control = first; ; ) {
+    for (let control = first; ;) {
       run.site = site
       const result = listOf(callAt(run, iterator, [state, control], ''))
       control = result[0]

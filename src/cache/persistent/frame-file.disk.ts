@@ -69,7 +69,7 @@ export class FrameFile {
   }
 
   append(frame: Uint8Array): void {
-    for (let written = 0; written < frame.length; ) {
+    for (let written = 0; written < frame.length;) {
       const at = this.sizeBytes + written
       written += fs.writeSync(this.#descriptor, frame, written, frame.length - written, at)
     }

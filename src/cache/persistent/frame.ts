@@ -171,7 +171,7 @@ export function isIntact(frame: Uint8Array): boolean {
 /** Passes a verified frame's changes to `reader`, and returns the cache's history after them. */
 export function readFrame(frame: Uint8Array, reader: FrameReader): History {
   const view = viewOf(frame)
-  for (let at = CHANGES_OFFSET; at < frame.length; ) at = readChange(frame, view, at, reader)
+  for (let at = CHANGES_OFFSET; at < frame.length;) at = readChange(frame, view, at, reader)
   return {
     epoch: view.getFloat64(EPOCH_OFFSET),
     number: view.getFloat64(NUMBER_OFFSET),

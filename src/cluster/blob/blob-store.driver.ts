@@ -408,7 +408,7 @@ async function fill(
   reader: BlobReader,
 ): Promise<Result<void, Missing | Corrupt | Unavailable>> {
   try {
-    for (let offset = 0; offset < memory.length; ) {
+    for (let offset = 0; offset < memory.length;) {
       const piece = await reader.next()
       if (!piece.ok) return piece
       assert(piece.value !== undefined, 'the blob is shorter than its declared size')

@@ -71,7 +71,7 @@ export class BlobUpload {
 
   /** Appends a copy of `piece` to the upload. */
   async take(piece: Uint8Array): Promise<Result<void, NoSpace | Unavailable>> {
-    for (let offset = 0; offset < piece.length; ) {
+    for (let offset = 0; offset < piece.length;) {
       const freeBytes = this.#buffer.length - this.#bufferedBytes
       const part = piece.subarray(offset, offset + freeBytes)
       this.#buffer.set(part, this.#bufferedBytes)

@@ -57,7 +57,7 @@ const PAGE_ENTRIES = 64
 
 async function readAll(engine: Engine, { gte, lt }: Range): Promise<EngineEntry[]> {
   const all: EngineEntry[] = []
-  for (let from = gte; ; ) {
+  for (let from = gte; ;) {
     const page = await engine.scan({ gte: from, lt, limit: PAGE_ENTRIES })
     all.push(...page)
     const last = page.at(-1)

@@ -42,7 +42,7 @@ export async function* entriesIn(
       ? spacePrefix(partition, space)
       : entryPrefix(partition, space, onlyPartitionKey)
   const lt = prefixEnd(prefix)
-  for (let gte = prefix; ; ) {
+  for (let gte = prefix; ;) {
     const found = await engine.scan({ gte, lt, limit: BATCH_VALUES })
     for (const { key, value: bytes } of found) {
       const { value } = decodeEntry(bytes)
@@ -60,7 +60,7 @@ export async function* entriesIn(
 export async function partitionsWith(engine: Engine, space: string): Promise<PartitionId[]> {
   const partitions: PartitionId[] = []
   const lt = spacePrefix(PARTITIONS_MAX as PartitionId, space)
-  for (let next = 0; next < PARTITIONS_MAX; ) {
+  for (let next = 0; next < PARTITIONS_MAX;) {
     const gte = spacePrefix(next as PartitionId, space)
     const [first] = await engine.scan({ gte, lt, limit: 1, keysOnly: true })
     if (first === undefined) break

@@ -199,7 +199,7 @@ function setUint48(view: DataView, offset: number, value: number): void {
 function parseMessages(body: Uint8Array): readonly Message[] | undefined {
   const view = new DataView(body.buffer, body.byteOffset, body.byteLength)
   const messages: Message[] = []
-  for (let offset = 0; offset < body.length; ) {
+  for (let offset = 0; offset < body.length;) {
     const start = offset + LABEL_BYTES
     if (start > body.length) return undefined
     const end = start + view.getUint32(offset + CHANNEL_BYTES)

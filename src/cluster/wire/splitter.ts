@@ -69,7 +69,7 @@ export class Splitter {
 
   /** Fills `piece` with the next bytes, and frees the chunks that are fully consumed. */
   #readInto(piece: Uint8Array): Uint8Array {
-    for (let filled = 0; filled < piece.length; ) {
+    for (let filled = 0; filled < piece.length;) {
       const chunk = this.#chunks[0] as Uint8Array
       const missingBytes = piece.length - filled
       const part = chunk.subarray(this.#firstChunkOffset, this.#firstChunkOffset + missingBytes)

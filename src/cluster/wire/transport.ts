@@ -162,8 +162,7 @@ export type Hello = {
 }
 
 export type Admission =
-  | { readonly admit: true }
-  | { readonly admit: false; readonly reason: RefusalReason }
+  { readonly admit: true } | { readonly admit: false; readonly reason: RefusalReason }
 
 export type RefusalReason = (typeof REFUSAL_REASONS)[number]
 

@@ -47,7 +47,7 @@ export class AwsChunkedDecoder {
    */
   push(bytes: Uint8Array): S3Result<Uint8Array[]> {
     const data: Uint8Array[] = []
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       if (this.#state === 'data') {
         const piece = bytes.subarray(at, at + this.#remainingBytes)
         data.push(piece)

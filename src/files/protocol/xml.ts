@@ -2,6 +2,7 @@
 import sax from 'sax'
 import { text, utf8 } from '../../base/bytes.ts'
 import { ok } from '../../base/result.ts'
+import { blankDeclaration } from '../../base/xml-declaration.ts'
 import { refuse, type S3Result } from '../refusal.ts'
 
 /** Child elements by name. An array repeats the element, and undefined omits it. */
@@ -62,7 +63,7 @@ export function parseXml(bytes: Uint8Array, root: string): S3Result<XmlElement> 
     throw error
   }
   try {
-    parser.write(text(bytes)).close()
+    parser.write(blankDeclaration(text(bytes))).close()
   } catch (error) {
     const message = error instanceof Error ? error.message : ''
     return malformedXml(message.split('\n')[0] ?? '')

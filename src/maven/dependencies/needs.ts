@@ -13,13 +13,7 @@ import type { EffectivePom } from './effective-poms.ts'
 import { sharedResults } from './shared-results.ts'
 
 export type Role =
-  | 'parent'
-  | 'BOM'
-  | 'dependency'
-  | 'managed dependency'
-  | 'plugin'
-  | 'relocation'
-  | 'variant'
+  'parent' | 'BOM' | 'dependency' | 'managed dependency' | 'plugin' | 'relocation' | 'variant'
 
 /**
  * A reference to another version. `version` may be a range, empty, or an unresolved property. For a

@@ -4,7 +4,7 @@
 import sax from 'sax'
 import type { LayoutPath } from './layout.ts'
 import { escapeXml } from './pom.ts'
-import { ILLEGAL_CHARACTERS, xmlDecoder } from './xml.ts'
+import { ILLEGAL_CHARACTERS, XmlDecoder } from './xml.ts'
 
 export const ARCHETYPE_CATALOG = 'archetype-catalog.xml'
 
@@ -44,7 +44,7 @@ export class CatalogParser {
   #entry: Partial<Record<Field, string>> = {}
   #text = ''
   #completed: Archetype[] = []
-  #decoder: TextDecoder | undefined
+  readonly #decoder = new XmlDecoder()
   #hasFailed = false
 
   constructor() {
@@ -69,8 +69,7 @@ export class CatalogParser {
     if (this.#hasFailed) return []
     this.#completed = []
     try {
-      this.#decoder ??= xmlDecoder(piece)
-      this.#parser.write(this.#decoder.decode(piece, { stream: true }))
+      this.#parser.write(this.#decoder.decode(piece))
     } catch {
       this.#hasFailed = true
     }

@@ -8,6 +8,7 @@ import sniffEncoding from 'html-encoding-sniffer'
 import sax from 'sax'
 import { err, ok, type Result } from '../../base/result.ts'
 import { decodeUserText } from '../../base/user-text.ts'
+import { blankDeclaration } from '../../base/xml-declaration.ts'
 
 /**
  * Parses a document, and returns its root element, which must have the name `root`. A POM may
@@ -128,7 +129,7 @@ function parse(source: string, isPom: boolean): Result<XmlElement, XmlRefusal> {
     parser.resume()
   }
   try {
-    parser.write(source).close()
+    parser.write(blankDeclaration(source)).close()
   } catch (error) {
     const reason = reasonOf(error)
     if (reason === 'Invalid character entity') return malformed(UNKNOWN_ENTITY)
@@ -222,13 +223,7 @@ const TEXT_OUTSIDE = 'has text outside its root element'
  * sections, processing instructions and the DOCTYPE may contain text that looks like tags.
  */
 type Markup =
-  | 'open'
-  | 'close'
-  | 'comment'
-  | 'cdata'
-  | 'instruction'
-  | 'document-type'
-  | 'declaration'
+  'open' | 'close' | 'comment' | 'cdata' | 'instruction' | 'document-type' | 'declaration'
 
 /** Classifies the markup at `start`. It allocates nothing, because a POM has hundreds of tags. */
 function kindAt(source: string, start: number): Markup {
@@ -281,7 +276,7 @@ function indexAfter(source: string, closing: string, from: number): number {
 
 /** Returns the index after the first `>` outside an attribute value, or -1. */
 function endOfTag(source: string, start: number): number {
-  for (let at = start; at >= 0; ) {
+  for (let at = start; at >= 0;) {
     END_OR_QUOTE.lastIndex = at
     if (!END_OR_QUOTE.test(source)) return -1
     const end = END_OR_QUOTE.lastIndex
@@ -297,7 +292,7 @@ const END_OR_QUOTE = /[>"']/g
 /** Returns the index after the first `>` outside the DOCTYPE's internal subset (`[…]`), or -1. */
 function endOfDocumentType(source: string, start: number): number {
   let isInSubset = false
-  for (let at = start + 1; at >= 0; ) {
+  for (let at = start + 1; at >= 0;) {
     DELIMITER.lastIndex = at
     const [delimiter] = DELIMITER.exec(source) ?? []
     const end = DELIMITER.lastIndex
@@ -328,9 +323,15 @@ export function decodeXml(bytes: Uint8Array): string {
   return decodeUserText(bytes, encodingOf(bytes))
 }
 
-/** Creates a streaming decoder for a document that begins with these bytes. */
-export function xmlDecoder(bytes: Uint8Array): TextDecoder {
-  return new TextDecoder(encodingOf(bytes))
+/** Decodes a document in pieces for the parser. The first piece must contain any declaration. */
+export class XmlDecoder {
+  #decoder: TextDecoder | undefined
+
+  decode(piece: Uint8Array): string {
+    if (this.#decoder !== undefined) return this.#decoder.decode(piece, { stream: true })
+    this.#decoder = new TextDecoder(encodingOf(piece))
+    return blankDeclaration(this.decode(piece))
+  }
 }
 
 /** Bytes searched for the encoding. The XML declaration comes first, and is much shorter. */

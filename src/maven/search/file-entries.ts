@@ -197,7 +197,7 @@ export async function versionsWithFileEntries(
 ): Promise<Set<string>> {
   const prefix = postingKey('file', key)
   const versions = new Set<string>()
-  for (let after = prefix; ; ) {
+  for (let after = prefix; ;) {
     const page = await space.scan(bucketOf(key.artifactDirectory), prefix, { after, limit: 1 })
     if (!page.ok) throw new ReadFailure(storeRefusal(page.error))
     const sortKey = page.value.entries[0]?.sortKey

@@ -145,7 +145,7 @@ async function readRange(
   let spare = 0
   while (components.length < count) {
     const page: RankedVersion[] = []
-    for (let expected = components.length; expected < toSkip + count + spare; ) {
+    for (let expected = components.length; expected < toSkip + count + spare;) {
       const next = remaining.next()
       if (next.done) break
       const known = counts.of(next.value)

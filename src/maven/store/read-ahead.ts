@@ -13,7 +13,7 @@ import type { Stream } from './walk.ts'
  */
 const READS_AHEAD = 8
 
-type Values<T> = Stream<T> | Iterable<Result<T, Refusal>>
+export type Values<T> = Stream<T> | Iterable<Result<T, Refusal>>
 
 /**
  * Yields the result of `read` for each value, in order. All reads settle before the stream ends.

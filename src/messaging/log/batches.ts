@@ -3,7 +3,7 @@ import { type BatchHeader, batchHeader } from '../records/index.ts'
 
 /** Yields a view of each batch with its header. */
 export function* batchesOf(bytes: Uint8Array): Generator<[batch: Uint8Array, header: BatchHeader]> {
-  for (let position = 0; position < bytes.length; ) {
+  for (let position = 0; position < bytes.length;) {
     const header = batchHeader(bytes, position)
     yield [bytes.subarray(position, position + header.sizeBytes), header]
     position += header.sizeBytes

@@ -79,7 +79,7 @@ export async function readBlock(
   if (!opened.ok) return unreadable(digest, opened.error.kind)
   const bytes = new Uint8Array(end - start)
   try {
-    for (let position = 0; position < bytes.length; ) {
+    for (let position = 0; position < bytes.length;) {
       const piece = await opened.value.next()
       if (!piece.ok) return unreadable(digest, piece.error.kind)
       if (piece.value === undefined) return unreadable(digest, 'corrupt')

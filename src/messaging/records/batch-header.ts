@@ -73,7 +73,7 @@ function batchSizeBytes(header: DataView): number {
 /** Splits `bytes` into consecutive batches, without copying. Omits a truncated last batch. */
 export function splitBatches(bytes: Uint8Array): Uint8Array[] {
   const batches: Uint8Array[] = []
-  for (let at = 0; at + BATCH_HEADER_BYTES <= bytes.length; ) {
+  for (let at = 0; at + BATCH_HEADER_BYTES <= bytes.length;) {
     const sizeBytes = batchSizeBytes(headerView(bytes, at))
     const end = at + sizeBytes
     if (sizeBytes < BATCH_HEADER_BYTES || end > bytes.length) break

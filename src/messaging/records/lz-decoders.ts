@@ -75,7 +75,7 @@ function decodeLz4Block(input: WireReader, output: OutputBuffer): void {
 /** Reads a length that starts as `nibble`. If that is 15, adds bytes until one is below 255. */
 function readLz4Length(input: WireReader, nibble: number): number {
   let length = nibble
-  for (let hasMore = nibble === 15; hasMore; ) {
+  for (let hasMore = nibble === 15; hasMore;) {
     const byte = readLittleEndian(input, 1)
     length += byte
     hasMore = byte === 255

@@ -75,7 +75,7 @@ export class Comparison {
   async findExtra(server: Server): Promise<Result<void, Failure>> {
     for (const repository of this.#hostedRepositories) {
       const query = new URLSearchParams({ repository })
-      for (let hasMore = true; hasMore; ) {
+      for (let hasMore = true; hasMore;) {
         const response = await server.request('GET', `/service/rest/v1/assets?${query}`)
         if (!response.ok) return response
         const { items, continuationToken } = Page.parse(response.value)

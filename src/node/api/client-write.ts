@@ -63,10 +63,7 @@ export function preconditionFailed(etag: string | undefined): ApiRefusal {
 
 /** Error of a write that failed or whose outcome is unknown. */
 export type WriteFailure =
-  | Unavailable
-  | OutcomeUnknown
-  | NoSpace
-  | { readonly kind: 'full'; readonly detail: string }
+  Unavailable | OutcomeUnknown | NoSpace | { readonly kind: 'full'; readonly detail: string }
 
 export function writeRefusal(error: WriteFailure, idempotencyKey: string): ApiRefusal {
   switch (error.kind) {

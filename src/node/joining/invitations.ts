@@ -59,9 +59,7 @@ type ClusterParts = {
 }
 
 export type InviteRefusal =
-  | { readonly kind: 'single-node' | 'own-certificates' }
-  | Unavailable
-  | OutcomeUnknown
+  { readonly kind: 'single-node' | 'own-certificates' } | Unavailable | OutcomeUnknown
 
 /** Poll interval for adding invited nodes that have started. An idle run reads one key. */
 const ADD_INTERVAL_MS = 1_000

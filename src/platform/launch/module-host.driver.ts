@@ -21,7 +21,6 @@ import { pathToFileURL } from 'node:url'
 import type { HttpRoutes, Slice } from 'aether/slice'
 import type { RouteRegistry } from '#route-registry'
 import { releaseMemoryWhenIdle } from '../../base/garbage-collector.process.ts'
-import { keepNextTickFast } from '../../base/next-tick.driver.ts'
 import { retainModules } from '../../base/retained-modules.disk.ts'
 import { errorStack } from '../../base/text.ts'
 import type { CallServer } from '../../slice/calls/call-server.http.ts'
@@ -57,7 +56,6 @@ const STOP_TIMEOUT_MS = Number(process.env['AETHER_STOP_TIMEOUT_MS'] ?? 10_000)
 const DRAIN_TIMEOUT_MS = 0.7 * STOP_TIMEOUT_MS
 
 async function main(): Promise<void> {
-  keepNextTickFast()
   // An instance keeps running while Aether is upgraded, which replaces the module files.
   retainModules(import.meta.url)
   const host = new ModuleHost()

@@ -13,8 +13,7 @@ const ZONES_MIN = 3
 type Member = Pick<ClusterStatus['members'][number], 'id' | 'role' | 'zone'>
 
 type VoteStep =
-  | { readonly kind: 'add'; readonly zone: string }
-  | { readonly kind: 'drain'; readonly id: string }
+  { readonly kind: 'add'; readonly zone: string } | { readonly kind: 'drain'; readonly id: string }
 
 export function checkZones({ cluster }: Facts): Finding[] {
   if (!cluster.ok) return []

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { pack } from 'msgpackr'
 import { expect, test } from 'vitest'
 import { bytesOfText, textOfBytes } from '../../../src/cache/byte-text.ts'
@@ -27,7 +27,7 @@ const WORDS = [
   ...['[', ']', '.', ':', '1', '0x', '1e5', '"a"', "'", '[[', ']]', '--', '--[[', '\n', '\\', '@'],
 ]
 
-test('whatever is written, it runs or is refused', () => {
+test('whatever is written, it runs or is refused', async () => {
   const source = fc.array(fc.constantFrom(...WORDS), { maxLength: 30 })
   const whole = fc.constantFrom('a = function() ? end', 'return ?', 'for a = 1, 2 do ? end', '?')
   const property = fc.property(source, whole, (words, frame) => {
@@ -37,7 +37,7 @@ test('whatever is written, it runs or is refused', () => {
       expect(cause).toBeInstanceOf(ScriptFault)
     }
   })
-  fc.assert(property, { numRuns: 2_000 })
+  await fc.assert(property, { numRuns: 2_000 })
 })
 
 /** Parts of patterns, and the same as regular expressions. */
@@ -48,7 +48,7 @@ const LETTERS = [
 const REPEATS = [['', ''] as const, ['*', '*'] as const, ['+', '+'] as const]
 const MORE_REPEATS = [['?', '?'] as const, ['-', '*?'] as const]
 
-test('patterns find what regular expressions do', () => {
+test('patterns find what regular expressions do', async () => {
   const part = fc.tuple(
     fc.constantFrom(...LETTERS),
     fc.constantFrom(...REPEATS, ...MORE_REPEATS),
@@ -73,7 +73,7 @@ test('patterns find what regular expressions do', () => {
       return table.concat(found, '|')`
     expect(resultOf(source, of, written(0))).toBe(expected)
   })
-  fc.assert(property, RUNS)
+  await fc.assert(property, RUNS)
 })
 
 /** What both formats and a script can keep: an empty list would come back as an object. */
@@ -91,7 +91,7 @@ const { value: json } = fc.letrec<{ value: unknown }>((tie) => ({
 
 const decoder = new TextDecoder('utf-8')
 
-test('JSON comes back as it was', () => {
+test('JSON comes back as it was', async () => {
   const property = fc.property(json, fc.boolean(), (value, isEscaped) => {
     const written = JSON.stringify(value)
     const ascii = written.replace(/[^ -~]/g, (letter) => {
@@ -101,14 +101,14 @@ test('JSON comes back as it was', () => {
     const back = resultOf('return cjson.encode(cjson.decode(ARGV[1]))', text)
     expect(JSON.parse(decoder.decode(bytesOfText(`${back}`)))).toEqual(value)
   })
-  fc.assert(property, RUNS)
+  await fc.assert(property, RUNS)
 })
 
-test('a script reads the MessagePack of others, and its own', () => {
+test('a script reads the MessagePack of others, and its own', async () => {
   const source = 'return cjson.encode(cmsgpack.unpack(cmsgpack.pack(cmsgpack.unpack(ARGV[1]))))'
   const property = fc.property(json, (value) => {
     const back = resultOf(source, textOfBytes(pack(value)))
     expect(JSON.parse(decoder.decode(bytesOfText(`${back}`)))).toEqual(value)
   })
-  fc.assert(property, RUNS)
+  await fc.assert(property, RUNS)
 })

@@ -1,5 +1,5 @@
 /** An exception in a command would end the process, and with it the caches of all blueprints. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Caches } from '../../../src/cache/caches.ts'
 import { Reply } from '../../../src/cache/redis/protocol/reply.ts'
@@ -32,7 +32,7 @@ function serviceOf(): Service {
   return new Service({ caches, valueBytesMax: 1_024 ** 2, userOf: () => undefined, random })
 }
 
-test('every request gets exactly one reply, whatever its arguments', () => {
+test('every request gets exactly one reply, whatever its arguments', async () => {
   const argument = fc.oneof(...[KEYS, NUMBERS, NUMBERS, WORDS].map((it) => fc.constantFrom(...it)))
   const commands = Object.entries(serviceOf().commands).filter(([name]) => !/subscribe/.test(name))
   const requests = commands.map(([name, { arity, keys }]) => {
@@ -56,10 +56,10 @@ test('every request gets exactly one reply, whatever its arguments', () => {
       reply.size = 0
     }
   })
-  fc.assert(property, { numRuns: 300 })
+  await fc.assert(property, { numRuns: 300 })
 })
 
-test('requests are read as they were sent, however they are cut', () => {
+test('requests are read as they were sent, however they are cut', async () => {
   const request = fc.array(fc.string({ unit: 'binary', maxLength: 40 }), { minLength: 1 })
   const property = fc.property(
     fc.array(request),
@@ -81,5 +81,5 @@ test('requests are read as they were sent, however they are cut', () => {
       expect(reader.bufferedBytes).toBe(0)
     },
   )
-  fc.assert(property)
+  await fc.assert(property)
 })

@@ -1,6 +1,6 @@
 /** A script runs to its end, or is stopped at a limit and undone. */
 import { Queue } from 'bullmq'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, expect, test } from 'vitest'
 import { collectGarbage, SCRIPT_LIMITS } from '../../../src/cache/script-guard.driver.ts'
 import { rounds } from '../../support/fixture/seed.ts'
@@ -140,7 +140,7 @@ test('whatever a stopped script has done is undone', async () => {
     .oneof(...commands.map((command) => fc.tuple(...wordsOf(command))))
     .map((words) => `redis.pcall('${words.join("', '")}')`)
   const script = fc.array(call, { maxLength: 25, size: 'max' }).map((calls) => calls.join('\n'))
-  const property = fc.asyncProperty(script, script, async (kept, undone) => {
+  const property = fc.property(script, script, async (kept, undone) => {
     await client.ask('flushall')
     await client.ask('eval', kept, '0')
     const before = await client.ask('eval', DUMP, '0')

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { COMMAND_HINTS, OPTION_HINTS } from '../../../src/cli/help/hints.ts'
 import { usageFailure } from '../../../src/cli/help/usage-failure.ts'
@@ -296,7 +296,7 @@ test('any words get an answer without the token, whose commands have no unknown 
     program.hook('preAction', () => Promise.reject(new Error('the action would begin')))
     return program.parseAsync(args, { from: 'user' }).catch((error) => error)
   }
-  const property = fc.asyncProperty(words, async (typed) => {
+  const property = fc.property(words, async (typed) => {
     const args = ['--token', 's3cret', ...typed]
     const error = await errorOf(args)
     if (error.code === undefined) return

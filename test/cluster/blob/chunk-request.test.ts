@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Digest } from '../../../src/base/ids.ts'
 import {
@@ -92,8 +92,8 @@ test('what is no answer is refused', () => {
   expect(decodeReadResponse(new Uint8Array(), 1)).toBeUndefined()
 })
 
-test('no bytes make it throw', () => {
-  fc.assert(
+test('no bytes make it throw', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 80 }), fc.integer({ min: 0, max: 5 }), (bytes, kind) => {
       decodeRequest(Uint8Array.of(kind, ...bytes))
       decodeReadResponse(bytes, 3)

@@ -20,7 +20,7 @@ beforeEach(async () => {
 })
 
 afterEach(async () => {
-  for (const pause of pauses.splice(0)) pause.close()
+  for (const pause of pauses.splice(0)) await pause.close()
   await map.close()
   await storage.close()
 })

@@ -1,23 +1,23 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { hex, utf8 } from '../../../src/base/bytes.ts'
 import type { RequestId } from '../../../src/base/ids.ts'
 import { decodeEntry, encodeEntry } from '../../../src/cluster/map/entry.ts'
 import { decodeRecord, encodeRecord } from '../../../src/cluster/map/replica/record.ts'
 
-test('an entry comes back as it was written', () => {
+test('an entry comes back as it was written', async () => {
   const version = fc.record({ epoch: fc.nat(), seq: fc.nat({ max: 2 ** 48 - 1 }) })
-  fc.assert(
+  await fc.assert(
     fc.property(version, fc.option(fc.uint8Array(), { nil: undefined }), (at, value) => {
       expect(decodeEntry(encodeEntry({ version: at, value }))).toEqual({ version: at, value })
     }),
   )
 })
 
-test('a record comes back as it was written', () => {
+test('a record comes back as it was written', async () => {
   const version = { epoch: 7, seq: 2 ** 40 }
   const name = fc.string({ unit: 'grapheme' })
-  fc.assert(
+  await fc.assert(
     fc.property(name, name, name, fc.array(name), (id, space, partitionKey, sortKeys) => {
       const record = { version, requestId: id as RequestId, space, partitionKey, sortKeys }
       expect(decodeRecord(encodeRecord(record))).toEqual(record)

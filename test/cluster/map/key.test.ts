@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { compareBytes, hex, keyAfter, utf8 } from '../../../src/base/bytes.ts'
 import type { PartitionId } from '../../../src/base/ids.ts'
@@ -25,8 +25,8 @@ function keyOf([spaceName, partitionKey, sortKey]: [string, string, string]): Ui
   return entryKey(entryPrefix(partition, spaceName, partitionKey), sortKey)
 }
 
-test('different entries have different keys and names', () => {
-  fc.assert(
+test('different entries have different keys and names', async () => {
+  await fc.assert(
     fc.property(place, place, (a, b) => {
       const isSame = a.every((value, index) => value === b[index])
       expect(hex(keyOf(a)) === hex(keyOf(b))).toBe(isSame)
@@ -36,8 +36,8 @@ test('different entries have different keys and names', () => {
   )
 })
 
-test('an entry lies within the prefix of its own partition key only', () => {
-  fc.assert(
+test('an entry lies within the prefix of its own partition key only', async () => {
+  await fc.assert(
     fc.property(place, place, (a, b) => {
       const prefix = entryPrefix(partition, a[0], a[1])
       const key = keyOf(b)
@@ -49,8 +49,8 @@ test('an entry lies within the prefix of its own partition key only', () => {
   )
 })
 
-test('entries of a partition key lie in the order of the UTF-8 bytes of their sort keys', () => {
-  fc.assert(
+test('entries of a partition key lie in the order of the UTF-8 bytes of their sort keys', async () => {
+  await fc.assert(
     fc.property(part, part, (a, b) => {
       const prefix = entryPrefix(partition, 'space', 'key')
       const order = compareBytes(entryKey(prefix, a), entryKey(prefix, b))
@@ -59,8 +59,8 @@ test('entries of a partition key lie in the order of the UTF-8 bytes of their so
   )
 })
 
-test('a record takes the place of the one that the partition does not keep any more', () => {
-  fc.assert(
+test('a record takes the place of the one that the partition does not keep any more', async () => {
+  await fc.assert(
     fc.property(fc.nat({ max: 2 ** 48 - 200 }), fc.integer({ min: 1, max: 127 }), (seq, later) => {
       const key = recordKey(partition, seq, 128)
       expect(recordKey(partition, seq + 128, 128)).toEqual(key)

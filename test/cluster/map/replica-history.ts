@@ -50,7 +50,7 @@ export class ReplicaHistory {
   of(engine: EngineTwin): readonly Link[] {
     const last = engine.records().at(-1)
     const links: Link[] = []
-    for (let name = last === undefined ? '' : nameOf(last.version); name !== ''; ) {
+    for (let name = last === undefined ? '' : nameOf(last.version); name !== '';) {
       const link = this.#links.get(name)
       if (link === undefined) throw new Error(`prefix: nobody has seen ${name}`)
       links.push(link)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
 import {
@@ -174,8 +174,8 @@ describe('any conditions', () => {
   const condition = fc.constantFrom<MemberCondition>('steady', 'present', 'full', 'leaving', 'down')
   const all = fc.tuple(condition, condition, condition, condition, condition)
 
-  test('lead in one step to a table that does not change until they do', () => {
-    fc.assert(
+  test('lead in one step to a table that does not change until they do', async () => {
+    await fc.assert(
       fc.property(fc.array(all, { minLength: 1, maxLength: 4 }), (history) => {
         let table = tableOf(5)
         for (const each of history) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { hex, utf8 } from '../../../src/base/bytes.ts'
 import { sha256 } from '../../../src/base/hash.ts'
@@ -98,8 +98,8 @@ describe('zones', () => {
 })
 
 describe('a change', () => {
-  test('of nothing moves nothing', () => {
-    fc.assert(
+  test('of nothing moves nothing', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 12 }),
         fc.integer({ min: 1, max: 3 }),
@@ -139,9 +139,9 @@ describe('a change', () => {
     }
   })
 
-  test('from any placement ends within the bounds, and keeps who leads where that is possible', () => {
+  test('from any placement ends within the bounds, and keeps who leads where that is possible', async () => {
     const step = fc.tuple(fc.boolean(), fc.nat({ max: 30 }))
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 3, max: 8 }),
         fc.array(step, { maxLength: 4 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { NodeId, PartitionId } from '../../../src/base/ids.ts'
 import {
@@ -67,9 +67,9 @@ describe('its text', () => {
       return { replicas, primary, epoch, target, origin }
     })
 
-  test('is the table', () => {
+  test('is the table', async () => {
     const rows = fc.array(row, { minLength: PARTITION_COUNT, maxLength: PARTITION_COUNT })
-    fc.assert(
+    await fc.assert(
       fc.property(rows, fc.integer({ min: 1 }), (rows, version) => {
         const table = { factor: 3, version, rows }
         expect(decodeTable(encodeTable(table))).toEqual({ ok: true, value: table })
@@ -119,7 +119,7 @@ describe('its text', () => {
     expect(decodeTable(newer)).toMatchObject({ ok: false, error: { kind: 'newer' } })
   })
 
-  test('never throws, whatever it is', () => {
-    fc.assert(fc.property(fc.string({ maxLength: 50 }), (text) => !decodeTable(text).ok))
+  test('never throws, whatever it is', async () => {
+    await fc.assert(fc.property(fc.string({ maxLength: 50 }), (text) => !decodeTable(text).ok))
   })
 })

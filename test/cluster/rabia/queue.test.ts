@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
 import { type Batch, batchId } from '../../../src/cluster/rabia/batch.ts'
@@ -18,7 +18,7 @@ const batches = fc
   )
   .map((parts) => batch(...parts))
 
-test('the order does not depend on the order of arrival (R11)', () => {
+test('the order does not depend on the order of arrival (R11)', async () => {
   const few = fc.uniqueArray(batches, { selector: ({ id }) => id, maxLength: 8 })
   const twice = few.chain((all) =>
     fc.tuple(
@@ -26,7 +26,7 @@ test('the order does not depend on the order of arrival (R11)', () => {
       fc.shuffledSubarray(all, { minLength: all.length }),
     ),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(twice, ([one, other]) => {
       expect(drained(one)).toEqual(drained(other))
     }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { markMinorityZones, plan } from '../../../src/cluster/partition/index.ts'
 import { diskCapacity } from '../../../src/cluster/rebalance/disk-capacity.ts'
@@ -35,7 +35,7 @@ const bytesOn = (placement, sizes, id) =>
 
 const added = (from, to) => to.flatMap((set, at) => set.filter((id) => !from[at].includes(id)))
 
-test('between any sizes from 1 to 12, no node gets 1.15 times the mean of bytes or primaries', () => {
+test('between any sizes from 1 to 12, no node gets 1.15 times the mean of bytes or primaries', async () => {
   const count = fc.integer({ min: 1, max: 12 })
   const property = fc.property(
     count,
@@ -55,7 +55,7 @@ test('between any sizes from 1 to 12, no node gets 1.15 times the mean of bytes 
       expect(planRebalance({ members, factor, current: next, sizes })).toEqual(next)
     },
   )
-  fc.assert(property, { numRuns: rounds(8, 150) })
+  await fc.assert(property, { numRuns: rounds(8, 150) })
 })
 
 test.each([3, 4, 11])('a node added to %d takes its share, and nothing else moves', (count) => {
@@ -151,7 +151,7 @@ const countDependent = (placement, members, zone) =>
     .map((set) => members.filter(({ id }) => set.includes(id)))
     .filter((replicas) => !keepsMajority(replicas, zone)).length
 
-test('every partition survives the loss of each zone that the voters survive', () => {
+test('every partition survives the loss of each zone that the voters survive', async () => {
   const property = fc.property(
     fc.array(fc.integer({ min: 1, max: 7 }), { minLength: 1, maxLength: 3 }),
     fc.array(fc.nat(100), { minLength: 21, maxLength: 21 }),
@@ -173,7 +173,7 @@ test('every partition survives the loss of each zone that the voters survive', (
     // Nodes that were added to the zones in turn, so that the voters survive the loss of each.
     [[3, 3, 3], [0, 3, 6, 1, 4, 7, 2, 5, 8], 5, 5],
   ]
-  fc.assert(property, { numRuns: rounds(15, 40), examples })
+  await fc.assert(property, { numRuns: rounds(15, 40), examples })
 })
 
 test('without zones, the voters do not affect the plan', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   decodeTable,
@@ -248,8 +248,8 @@ test('the status says what moves, how fast, and for how long', () => {
   expect(cluster.table.rows.some((row) => followsPartition(row, 'n3'))).toBe(false)
 })
 
-test('other bytes are no report', () => {
-  fc.assert(fc.property(fc.uint8Array(), (bytes) => decodeMoveReport(bytes) === undefined))
+test('other bytes are no report', async () => {
+  await fc.assert(fc.property(fc.uint8Array(), (bytes) => decodeMoveReport(bytes) === undefined))
 })
 
 function failOver(cluster: Cluster, from: string): void {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { ClusterClock } from '../../../src/cluster/time/cluster-clock.ts'
 
@@ -43,11 +43,11 @@ class World {
 const THREE = ['n1', 'n2', 'n3']
 
 describe('in a cluster', () => {
-  test('wrong clocks of a minority never make data older than it is, whoever is silent', () => {
+  test('wrong clocks of a minority never make data older than it is, whoever is silent', async () => {
     const errors = fc.array(fc.integer({ min: -400 * DAY, max: 400 * DAY }), { maxLength: 2 })
     const order = (voters) => fc.shuffledSubarray(voters, { minLength: voters.length })
     const shapes = fc.oneof(order(THREE), order([...THREE, 'n4']), order([...THREE, 'n4', 'n5']))
-    fc.assert(
+    await fc.assert(
       fc.property(
         shapes,
         errors,

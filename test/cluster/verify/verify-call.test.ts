@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { utf8 } from '../../../src/base/bytes.ts'
 import {
@@ -18,9 +18,9 @@ test('requests and answers go there and back', () => {
   expect(decodeResponse('holders', encodeResponse('holders', output))).toEqual(output)
 })
 
-test('anything else is refused', () => {
+test('anything else is refused', async () => {
   const name = fc.constantFrom('holders', 'toString', '__proto__', 'other')
-  fc.assert(
+  await fc.assert(
     fc.property(name, fc.jsonValue({ maxDepth: 0 }), (name, value) => {
       expect(decodeRequest(utf8(JSON.stringify([name, value])))).toBeUndefined()
       expect(decodeResponse('check', utf8(JSON.stringify(value)))).toBeUndefined()

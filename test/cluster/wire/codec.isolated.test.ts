@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { pack } from 'msgpackr'
 import { expect, test } from 'vitest'
 import type { Digest, NodeId } from '../../../src/base/ids.ts'
@@ -105,18 +105,21 @@ const MESSAGES: { [K in Message['kind']]: fc.Arbitrary<Extract<Message, { kind: 
 
 const anyMessage: fc.Arbitrary<Message> = fc.oneof(...Object.values(MESSAGES))
 
-test.each(Object.entries(MESSAGES))('a message of kind %s is read as it was written', (_, kind) => {
-  fc.assert(
-    fc.property(kind as fc.Arbitrary<Message>, (message) => {
-      expect(reread(message)).toEqual(message)
-    }),
-  )
-})
+test.each(Object.entries(MESSAGES))(
+  'a message of kind %s is read as it was written',
+  async (_, kind) => {
+    await fc.assert(
+      fc.property(kind as fc.Arbitrary<Message>, (message) => {
+        expect(reread(message)).toEqual(message)
+      }),
+    )
+  },
+)
 
-test('whatever replicas say to each other on a lossy network is read as it was written', () => {
+test('whatever replicas say to each other on a lossy network is read as it was written', async () => {
   const kinds = new Set<string>()
-  fc.assert(
-    fc.property(fc.infiniteStream(fc.nat(9)), (dice) => {
+  await fc.assert(
+    fc.property(fc.iterator(fc.nat(9), { minLength: Number.POSITIVE_INFINITY }), (dice) => {
       const roll = () => dice.next().value as number
       const cluster = new Cluster([a, b, c], { limits: { decisions: 4, batchRequests: 2 } })
       cluster.link = ({ message }) => {
@@ -138,8 +141,8 @@ test('whatever replicas say to each other on a lossy network is read as it was w
   }
 })
 
-test('a message that is cut off is malformed, and so is one with more behind it', () => {
-  fc.assert(
+test('a message that is cut off is malformed, and so is one with more behind it', async () => {
+  await fc.assert(
     fc.property(anyMessage, fc.nat(), (message, place) => {
       const bytes = encodeMessage(message)
       const cut = bytes.subarray(0, place % bytes.length)
@@ -150,7 +153,7 @@ test('a message that is cut off is malformed, and so is one with more behind it'
   )
 })
 
-test('no bytes make the decoder throw, and what it lets pass is a message', () => {
+test('no bytes make the decoder throw, and what it lets pass is a message', async () => {
   const garbage = fc.oneof(
     fc.uint8Array({ maxLength: 200 }),
     fc.anything({ withBigInt: true, withDate: true, withMap: true, withSet: true }).map(packed),
@@ -161,7 +164,7 @@ test('no bytes make the decoder throw, and what it lets pass is a message', () =
       return bytes
     }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(garbage, (bytes) => {
       const decoded = decodeMessage(bytes)
       if (decoded.ok) expect(reread(decoded.value)).toEqual(asPlain(decoded.value))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { concat, utf8 } from '../../../src/base/bytes.ts'
 import {
@@ -14,10 +14,10 @@ import { Splitter } from '../../../src/cluster/wire/splitter.ts'
 const KEY = new Uint8Array(32).fill(7)
 const OTHER_KEY = new Uint8Array(32).fill(8)
 
-test('frames of any messages, cut anywhere, come out as they went in', () => {
+test('frames of any messages, cut anywhere, come out as they went in', async () => {
   const message = fc.record({ channel: fc.nat(255), payload: fc.uint8Array({ maxLength: 300 }) })
   const cuts = fc.array(fc.nat(400), { minLength: 1 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.array(message)), cuts, (frames, cuts) => {
       const writer = new FrameWriter(KEY)
       const stream = concat(frames.flatMap((messages) => writer.frame(messages)))

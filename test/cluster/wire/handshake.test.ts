@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { utf8 } from '../../../src/base/bytes.ts'
 import type { NodeId } from '../../../src/base/ids.ts'
@@ -97,8 +97,8 @@ test('a word with any bit flipped is refused', () => {
   }
 })
 
-test('no bytes make either side throw', () => {
-  fc.assert(
+test('no bytes make either side throw', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       expect(new AcceptingHandshake(ACCEPTOR).verifyIntroduction(bytes).ok).toBe(false)
       const dialer = new DialingHandshake(DIALER)

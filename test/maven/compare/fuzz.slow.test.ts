@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeAll, expect, test } from 'vitest'
 import { ClassOutline } from '../../../src/api-types/compare.ts'
 import { compareApis } from '../../../src/maven/compare/classes/api-changes.ts'
@@ -49,7 +49,7 @@ test('every truncated class is rejected', () => {
 test('a damaged class is either rejected, or can be compared and linked', async () => {
   const intact = new Map([['Sample', parseClass(sample, 'code').outline]])
   const outcomes = new Set()
-  const property = fc.asyncProperty(edits, async (changes) => {
+  const property = fc.property(edits, async (changes) => {
     const parsed = parseClass(damage(sample, changes), 'code')
     outcomes.add(parsed === undefined)
     if (parsed === undefined) return
@@ -67,7 +67,7 @@ test('a damaged class is either rejected, or can be compared and linked', async 
 test('a damaged jar never yields a different class', async () => {
   const jar = await zipOf({ 'Sample.class': sample })
   const intact = (await classesOf(jar)).classes.get('Sample')
-  const property = fc.asyncProperty(edits, async (changes) => {
+  const property = fc.property(edits, async (changes) => {
     const read = await readClasses(await archiveOf(damage(jar, changes)), noPause)
     for (const outline of read.value?.classes.values() ?? []) expect(outline).toEqual(intact)
   })

@@ -1,5 +1,5 @@
 /** Generates two versions of a library, and callers that each execute all their references. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 /** `Leaf` extends `Mid`, which extends `Top` and implements `Face`. */
 const CLASSES = ['Top', 'Mid', 'Leaf']

@@ -1,5 +1,5 @@
 import { delimiter, join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { compareApis } from '../../../src/maven/compare/classes/api-changes.ts'
 import { Hierarchy } from '../../../src/maven/compare/classes/hierarchy.ts'
@@ -61,7 +61,11 @@ const CASES = [
 
 test('a caller is named if and only if the JVM throws a linkage error', async () => {
   const [before, after, callers] = [{}, {}, {}]
-  const libraries = fc.sample(library, { seed: SEED, numRuns: rounds(20, 60), unbiased: true })
+  const libraries = await fc.sample(library, {
+    seed: SEED,
+    numRuns: rounds(20, 60),
+    unbiased: true,
+  })
   for (const [index, generated] of libraries.entries()) {
     Object.assign(before, sourcesOf(`g${index}`, generated, false))
     Object.assign(after, sourcesOf(`g${index}`, generated, true))

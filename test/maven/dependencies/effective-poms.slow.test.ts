@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { EffectivePoms } from '../../../src/maven/dependencies/effective-poms.ts'
 import { systemPropertiesOf } from '../../../src/maven/dependencies/profile-activation.ts'
@@ -129,7 +129,7 @@ test('reads a damaged POM as far as it can, and never throws', async () => {
   })
   const place = fc.nat(whole.length)
   await fc.assert(
-    fc.asyncProperty(place, fc.nat(30), fc.string(), async (at, length, text) => {
+    fc.property(place, fc.nat(30), fc.string(), async (at, length, text) => {
       const pom = await effective({
         'g:app:1': whole.slice(0, at) + text + whole.slice(at + length),
       })

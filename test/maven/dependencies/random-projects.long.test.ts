@@ -1,7 +1,7 @@
 /** Small generated projects, full of conflicts that real ones rarely have, resolved by both. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { resolveClassPath } from '../../../src/maven/dependencies/class-path.ts'
 import { artifactPath } from '../../../src/maven/index.ts'
@@ -81,7 +81,7 @@ withMaven.each([3, 4])('Maven %i agrees on generated projects', async (major) =>
   onTestFinished(() =>
     rmSync(join(LOCAL_REPOSITORY, ...group.split('.')), { recursive: true, force: true }),
   )
-  const samples = fc.sample(universe, { seed: SEED, numRuns: PROJECTS, unbiased: true })
+  const samples = await fc.sample(fc.noBias(universe), { seed: SEED, numRuns: PROJECTS })
   const universes = samples.map((sample, at): Record<string, Project> => {
     const each = isMaven4 ? withoutDuplicates(sample) : sample
     return JSON.parse(JSON.stringify(each).replace(/\bG(?=[:<])/g, `${group}.u${at}`))

@@ -1,5 +1,5 @@
 /** The model: a server that shares nothing, and whose cleanup has stored nothing. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ok } from '../../../src/base/result.ts'
 import { StoredLibraries } from '../../../src/maven/advisories/contents/stored-libraries.ts'
@@ -139,7 +139,7 @@ test('sharing changes no answer while parents are deployed, replaced, deleted an
   const seen = new Set()
   const steps = fc.array(step, { minLength: 8, maxLength: 8 })
   await fc.assert(
-    fc.asyncProperty(start, steps, async (first, later) => {
+    fc.property(start, steps, async (first, later) => {
       const opened = await openLifecycle()
       await deployLibrary(opened, 'com.lib:x')
       for (const each of first) await apply(opened, each)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { rangeOf } from '../../../src/maven/dependencies/needs.ts'
 import { VersionChoice } from '../../../src/maven/dependencies/version-choice.ts'
@@ -26,8 +26,8 @@ const wanted = fc.oneof(
   version,
 )
 
-test('chooses the highest version and the highest release of all that are within', () => {
-  fc.assert(
+test('chooses the highest version and the highest release of all that are within', async () => {
+  await fc.assert(
     fc.property(fc.array(version, { maxLength: 40, size: 'max' }), wanted, (versions, text) => {
       const within = sortVersions(versions).filter(rangeOf(text) ?? ((it) => it === text))
       const highest = [within.at(-1), within.findLast((it) => !isSnapshot(it))]

@@ -41,7 +41,7 @@ async function shrink(difference: Difference, setting): Promise<Difference> {
   const last = difference.history.at(-1).step
   await tryWithout(({ artifact }) => artifact && last.artifact && artifact !== last.artifact)
   await tryWithout((step) => step !== last && ['restart', 'backUpAndRestore'].includes(step.kind))
-  for (let count = shortest.history.length; count > 1; ) {
+  for (let count = shortest.history.length; count > 1;) {
     count = Math.ceil(Math.min(count, shortest.history.length) / 2)
     for (let end = shortest.history.length; end > 0; end -= count) {
       await tryWithout((_, at) => at >= end - count && at < end)

@@ -1,5 +1,5 @@
 /** The words in which `sequences.ts` is written. Steps always come as lists, so that they join. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Step } from './universe.ts'
 
 type Steps = fc.Arbitrary<Step[]>

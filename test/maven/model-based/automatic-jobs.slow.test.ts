@@ -2,7 +2,7 @@
  * After any automatic job, each kept version still resolves. The model only remembers what each POM
  * names. It does not predict what a job removes.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { rounds } from '../../support/fixture/seed.ts'
 import { buildLimitOf } from '../build-limit-fixture.ts'
@@ -131,7 +131,7 @@ const OLD_BUILD_OF_A_GUESS = [
 
 test('each kept version still resolves after any automatic job', async () => {
   let removed = 0
-  const property = fc.asyncProperty(fc.array(anyStep, { minLength: 30 }), async (sequence) => {
+  const property = fc.property(fc.array(anyStep, { minLength: 30 }), async (sequence) => {
     const { steps, check } = await openWorld()
     for (const [name, ...values] of sequence) {
       removed += (await steps[name](...values)) ?? 0

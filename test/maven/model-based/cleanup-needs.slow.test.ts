@@ -3,7 +3,7 @@
  * have cached. No indexer runs here, so files change as they do under an older release: nothing
  * updates or invalidates the cache.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { SEARCH_SPACE } from '../../../src/base/stored-names.ts'
 import { BUCKETS } from '../../../src/maven/search/index-store.ts'
@@ -138,7 +138,7 @@ const EACH_INPUT = [
 ]
 
 test('keeps what the current POMs need, whether the cache is current, stale or missing', async () => {
-  const property = fc.asyncProperty(fc.array(anyStep, { minLength: 10 }), async (sequence) => {
+  const property = fc.property(fc.array(anyStep, { minLength: 10 }), async (sequence) => {
     const { steps, check } = await openWorld()
     for (const [name, ...values] of sequence) {
       await steps[name](...values)

@@ -8,6 +8,6 @@ test.each(Object.keys(COMBINATIONS))('every request obeys %s', (rules) =>
   expectAgreement(COMBINATIONS[rules]),
 )
 
-test.each(seeds(rounds(1, 15)))('a node does what the model does in sequence %i', (seed) =>
-  expectAgreement(sequenceOf(seed)),
+test.each(seeds(rounds(1, 15)))('a node does what the model does in sequence %i', async (seed) =>
+  expectAgreement(await sequenceOf(seed)),
 )

@@ -2,7 +2,7 @@
  * Random sequences. One consists of episodes, whose steps mostly concern one version in one
  * repository: steps that were drawn independently would rarely meet.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { fields, inOrder, mostly, repeated, sometimes, step, weighted } from './arbitraries.ts'
 import {
   AMPLE_QUOTA_BYTES,
@@ -28,14 +28,14 @@ const via = mostly(pick('GET'), pick('HEAD', 'HEAD', 'sha1', 'md5', 'sha256', 's
 /** In longer sequences every artifact is claimed and most versions exist, so little happens. */
 const EPISODES = 10
 
-export function sequenceOf(seed: number): Step[] {
+export async function sequenceOf(seed: number): Promise<Step[]> {
   const artifact = pick(...ARTIFACTS)
   const focus = weighted(
     [7, fields({ repository: pick('releases', 'staging'), artifact, version: pick(...RELEASES) })],
     [1, fields({ repository: pick('snapshots', 'staging'), artifact, version: SNAPSHOT })],
   )
   const sequence = repeated(focus.chain(episode), EPISODES)
-  return fc.sample(sequence, { seed, numRuns: 1, unbiased: true })[0]
+  return (await fc.sample(fc.noBias(sequence), { seed, numRuns: 1 }))[0]
 }
 
 function episode(focus) {

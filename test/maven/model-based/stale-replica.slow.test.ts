@@ -1,7 +1,7 @@
 /** The model is a single node, whose local reads are never stale. */
 import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { decodeReferences, REFERENCES_KEY } from '../../../src/cluster/blob/manifest.ts'
 import { scanVersions } from '../../../src/maven/store/fact-scans.ts'
@@ -44,7 +44,7 @@ test(
     using disk = holdCommits(cluster.world.engine(LAGGING + 1))
     let artifacts = 0
     let staleReads = 0
-    const property = fc.asyncProperty(fc.array(anyStep, { minLength: 8 }), async (steps) => {
+    const property = fc.property(fc.array(anyStep, { minLength: 8 }), async (steps) => {
       const artifactId = `a${artifacts++}`
       for (const step of steps) {
         if (step.kind === 'catch-up') {

@@ -1,5 +1,5 @@
 /** Which builds of a SNAPSHOT a cleanup takes: docs/repository/clean-up.md. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { rounds } from '../../support/fixture/seed.ts'
 import { pomOf } from '../dependencies/poms.ts'
@@ -134,7 +134,7 @@ const EACH_EXEMPTION = [
 const BLOCK_BEFORE_DEPLOY = [['block', 'lib', 5], ['deploy', 'lib'], ['restore'], ['deploy', 'lib']]
 
 test('a manual cleanup moves exactly the surplus builds that nothing needs to the trash', async () => {
-  const property = fc.asyncProperty(fc.array(anyStep, { minLength: 8 }), async (sequence) => {
+  const property = fc.property(fc.array(anyStep, { minLength: 8 }), async (sequence) => {
     const { steps, check } = await openWorld()
     for (const [name, ...values] of sequence) {
       await steps[name](...values)

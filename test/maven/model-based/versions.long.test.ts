@@ -5,6 +5,7 @@ import { expectVersionsAgree, KNOWN_FAULTS, versionSequenceOf } from './versions
 for (const [title, steps] of Object.entries(KNOWN_FAULTS))
   test(title, () => expectVersionsAgree(steps))
 
-test.each(seeds(rounds(1, 10)))('whole versions behave as in the model in sequence %i', (seed) =>
-  expectVersionsAgree(versionSequenceOf(seed)),
+test.each(seeds(rounds(1, 10)))(
+  'whole versions behave as in the model in sequence %i',
+  async (seed) => expectVersionsAgree(await versionSequenceOf(seed)),
 )

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   artifactPath,
@@ -70,9 +70,9 @@ describe('parseCoordinates', () => {
     expect(!parsed.ok && parsed.error.detail).toContain(detail)
   })
 
-  it('takes every version that the path of a request may have', () => {
+  it('takes every version that the path of a request may have', async () => {
     const unit = fc.constantFrom(...'1a.-+~$@!%\'(),={}[]^` \\;?#:<>|*"', 'é', '\u0301')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit, minLength: 1, maxLength: 5 }), (version) => {
         fc.pre(!version.includes(':') && !/^[[(].*[\])]$/.test(version))
         const coordinates = { ...app, version, extension: 'jar' }
@@ -84,8 +84,8 @@ describe('parseCoordinates', () => {
     )
   })
 
-  it('gives back all coordinates that were formatted', () => {
-    fc.assert(
+  it('gives back all coordinates that were formatted', async () => {
+    await fc.assert(
       fc.property(anyCoordinates, (coordinates) => {
         expect(parseCoordinates(formatCoordinates(coordinates))).toEqual({
           ok: true,
@@ -108,7 +108,9 @@ describe('artifactPath', () => {
     expect(parsed.ok && artifactPath(parsed.value)).toBe(path)
   })
 
-  it('is a path that requests may have', () => {
-    fc.assert(fc.property(anyCoordinates, (coordinates) => checkPath(artifactPath(coordinates)).ok))
+  it('is a path that requests may have', async () => {
+    await fc.assert(
+      fc.property(anyCoordinates, (coordinates) => checkPath(artifactPath(coordinates)).ok),
+    )
   })
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { artifactPath } from '../../../src/maven/model/coordinates.ts'
 import { type LayoutPath, parseLayout } from '../../../src/maven/model/layout.ts'
@@ -198,8 +198,8 @@ describe('parseLayout', () => {
     expect(describePath(parseLayout(path))).toBe('other')
   })
 
-  it('gives back the coordinates of every path made from them', () => {
-    fc.assert(
+  it('gives back the coordinates of every path made from them', async () => {
+    await fc.assert(
       fc.property(anyCoordinates, (coordinates) => {
         const path = artifactPath(coordinates)
         expect(parseLayout(path)).toMatchObject({ kind: 'artifact', path, coordinates })
@@ -207,7 +207,7 @@ describe('parseLayout', () => {
     )
   })
 
-  it('never reads two paths as the same artifact', () => {
+  it('never reads two paths as the same artifact', async () => {
     const word = fc.constantFrom('a', 'a.b', '1', '1.0', '1-SNAPSHOT', 'SNAPSHOT', 'x-1')
     const ending = fc.constantFrom(
       '.jar',
@@ -221,7 +221,7 @@ describe('parseLayout', () => {
       '.',
     )
     const middle = fc.constantFrom('1', '1.0', '1-SNAPSHOT', '1-20240102.030405-06', 'SNAPSHOT')
-    fc.assert(
+    await fc.assert(
       fc.property(word, word, word, middle, ending, (group, artifact, base, version, end) => {
         const path = `g/${group}/${artifact}/${base}/${artifact}-${version}${end}`
         const layout = parseLayout(path)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { checkPath, encodePath, parseRequestUrl } from '../../../src/maven/model/path.ts'
 
@@ -195,8 +195,8 @@ describe('parseRequestUrl', () => {
     expect(parseRequestUrl(ROOT + longest)).toMatchObject({ ok: true, value: { path: longest } })
   })
 
-  it('gives back every path that was encoded', () => {
-    fc.assert(
+  it('gives back every path that was encoded', async () => {
+    await fc.assert(
       fc.property(path, fc.boolean(), (path, isDirectory) => {
         const parsed = parseRequestUrl(`${ROOT}${encodePath(path)}${isDirectory ? '/' : ''}`)
         expect(parsed).toMatchObject({
@@ -207,7 +207,7 @@ describe('parseRequestUrl', () => {
     )
   })
 
-  it('accepts only what checkPath accepts, whatever is sent', () => {
+  it('accepts only what checkPath accepts, whatever is sent', async () => {
     const fragment = fc.constantFrom(
       'a',
       '.',
@@ -222,7 +222,7 @@ describe('parseRequestUrl', () => {
       '%',
       ';',
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fragment, { maxLength: 8 }), (fragments) => {
         const parsed = parseRequestUrl(ROOT + fragments.join(''))
         if (!parsed.ok || parsed.value.path === '') return
@@ -233,14 +233,14 @@ describe('parseRequestUrl', () => {
     )
   })
 
-  it('agrees with itself on plain and on percent-encoded spellings', () => {
+  it('agrees with itself on plain and on percent-encoded spellings', async () => {
     const plainPath = fc
       .array(fc.string({ unit: fc.constantFrom(...'aZ09._-+~$@!'), minLength: 1, maxLength: 9 }), {
         minLength: 1,
         maxLength: 5,
       })
       .map((segments) => segments.join('/'))
-    fc.assert(
+    await fc.assert(
       fc.property(plainPath, (path) => {
         const encoded = path.replace(/[a9]/g, (char) => `%${char.charCodeAt(0).toString(16)}`)
         expect(parseRequestUrl(ROOT + encoded)).toEqual(parseRequestUrl(ROOT + path))

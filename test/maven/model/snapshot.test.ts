@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { FileFact, VersionMark } from '../../../src/maven/model/file-fact.ts'
 import {
@@ -116,8 +116,8 @@ describe('the metadata of a SNAPSHOT', () => {
     expect(buildsOf([fact('1-SNAPSHOT.jar'), fact('1.jar')]).metadata).toBeUndefined()
   })
 
-  it('does not depend on the order of the records', () => {
-    fc.assert(
+  it('does not depend on the order of the records', async () => {
+    await fc.assert(
       fc.property(anyFacts, (facts) => {
         for (const { baseVersion } of facts) {
           expect(buildsOf(facts.toReversed(), [], baseVersion).metadata).toEqual(
@@ -153,8 +153,8 @@ describe('a literal SNAPSHOT name', () => {
     expect(buildsOf([first, { ...second, quarantined: true }]).newest(jar)).toBe(first)
   })
 
-  it('stands for the file that the metadata name', () => {
-    fc.assert(
+  it('stands for the file that the metadata name', async () => {
+    await fc.assert(
       fc.property(anyFacts, (facts) => {
         const timestamped = facts.filter(({ snapshot }) => snapshot?.kind === 'timestamped')
         for (const { baseVersion } of timestamped) {
@@ -255,8 +255,8 @@ describe('nextSnapshotBuild', () => {
     })
   })
 
-  it('makes what is uploaded literally the file that its literal name stands for', () => {
-    fc.assert(
+  it('makes what is uploaded literally the file that its literal name stands for', async () => {
+    await fc.assert(
       fc.property(anyFacts, fc.constantFrom(jar, pom), (facts, file) => {
         const before = facts.filter(
           ({ snapshot, baseVersion }) =>

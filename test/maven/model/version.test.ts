@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   baseVersionOf,
@@ -81,14 +81,14 @@ describe('compareVersions', () => {
     expect(sign(b, a)).toBe(expected === 0 ? 0 : -expected)
   })
 
-  it('is antisymmetric for any texts', () => {
-    fc.assert(fc.property(odd, odd, (a, b) => sign(a, b) + sign(b, a) === 0))
-    fc.assert(fc.property(odd, (a) => sign(a, a) === 0))
+  it('is antisymmetric for any texts', async () => {
+    await fc.assert(fc.property(odd, odd, (a, b) => sign(a, b) + sign(b, a) === 0))
+    await fc.assert(fc.property(odd, (a) => sign(a, a) === 0))
   })
 
-  it('is transitive', () => {
+  it('is transitive', async () => {
     const any = fc.oneof(ordinary, odd)
-    fc.assert(
+    await fc.assert(
       fc.property(any, any, any, (a, b, c) => {
         const [low, middle, high] = [a, b, c].sort(compareVersions) as [string, string, string]
         return sign(low, middle) <= 0 && sign(middle, high) <= 0 && sign(low, high) <= 0
@@ -110,8 +110,8 @@ describe('sortVersions', () => {
     ])
   })
 
-  it('does not depend on the order of its input', () => {
-    fc.assert(
+  it('does not depend on the order of its input', async () => {
+    await fc.assert(
       fc.property(fc.array(odd), (versions) => {
         expect(sortVersions(versions.toReversed())).toEqual(sortVersions(versions))
       }),

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { utf8 } from '../../../src/base/bytes.ts'
+import { BuildListParser } from '../../../src/maven/model/metadata/build-list-parser.ts'
 import {
   childrenOf,
   parseXml,
@@ -20,6 +21,14 @@ function parsed(source: string | Uint8Array): XmlElement {
 }
 
 describe('parseXml', () => {
+  it('accepts a line end before the declaration, as Maven does, also in a stream', () => {
+    const source = '\r\n<?xml version="1.0" encoding="UTF-8"?><metadata/>'
+    expect(parseXml(utf8(source), { root: 'metadata', bytesMax: 100 }).ok).toBe(true)
+    const stream = new BuildListParser()
+    stream.write(utf8(source))
+    expect(stream.end().ok).toBe(true)
+  })
+
   it('reads children, texts and nothing of attributes', () => {
     const root = parsed(
       '<?xml version="1.0"?><!-- > --><a x="1>2"><b y=\'"\'> 1 </b><b/><b><![CDATA[<2>]]></b><c>t<d>3</d></c></a>\n',

@@ -25,7 +25,7 @@ describe.skipIf(isSkipped).concurrent('a group responds as Nexus does', () => {
   test.each(seeds(rounds(5, 12)))(
     'with seed %i, except for the listed differences',
     async (seed) => {
-      const steps = sequenceOf(seed)
+      const steps = await sequenceOf(seed)
       const seen = await Promise.all([runOnNexus(nexus, `s${seed}-`, steps), runOnAether(steps)])
       expect(compare(steps, ...seen).filter(({ row }) => row === undefined)).toEqual([])
     },

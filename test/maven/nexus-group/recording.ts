@@ -23,7 +23,7 @@ if (import.meta.main) {
   const nexus = await startNexus()
   const lines = []
   for (const seed of SEEDS) {
-    const steps = sequenceOf(seed)
+    const steps = await sequenceOf(seed)
     const seen = await runOnNexus(nexus, `s${seed}-`, steps)
     lines.push(...steps.map((step, index) => JSON.stringify({ seed, step, nexus: seen[index] })))
   }

@@ -1,5 +1,5 @@
 /** Seeded sequences of what happens to a repository group: deploys, downloads and outages. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 /** The group's proxies, in order. They follow its hosted members `releases` and `snapshots`. */
 export const PROXIES = [
@@ -46,10 +46,10 @@ const step = weighted(
   [2, record('snapshot', { artifact, version: fc.constant(SNAPSHOT) })],
 )
 
-export function sequenceOf(seed: number) {
+export async function sequenceOf(seed: number) {
   const drawn = [
-    ...fc.sample(fc.noBias(publish), { seed, numRuns: PUBLISHED_AT_START }),
-    ...fc.sample(fc.noBias(step), { seed: -seed, numRuns: STEPS }),
+    ...(await fc.sample(fc.noBias(publish), { seed, numRuns: PUBLISHED_AT_START })),
+    ...(await fc.sample(fc.noBias(step), { seed: -seed, numRuns: STEPS })),
   ]
   const existing = []
   const steps = drawn.map(({ known, ...drawnStep }, index) => {

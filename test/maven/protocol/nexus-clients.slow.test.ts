@@ -102,7 +102,7 @@ test.each(['/service/local/staging/profiles', `${API}/tags`])(
 /** Calls `visit` for each item before the next page is asked for, as scripts do. */
 async function list(actor: Actor, kind: string, repository: string, visit = async (_item) => {}) {
   const items = []
-  for (let token = ''; token !== null; ) {
+  for (let token = ''; token !== null;) {
     const query = `repository=${repository}&continuationToken=${token}`
     const page = JSON.parse((await actor.get(`${API}/${kind}?${query}`)).text)
     for (const item of page.items) await visit(item)

@@ -39,7 +39,7 @@ function upload(directory: string, files: Record<string, string>, by = admin, mo
 /** Follows the continuation tokens. */
 async function itemsAt(target: string, by = admin) {
   const items = []
-  for (let token = ''; token !== null; ) {
+  for (let token = ''; token !== null;) {
     const { status, text } = await by.get(`${API}/${target}&continuationToken=${token}`)
     expect(status, text).toBe(200)
     const page = JSON.parse(text)

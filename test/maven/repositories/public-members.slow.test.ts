@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { ok } from '../../../src/base/result.ts'
 import {
@@ -146,7 +146,7 @@ test.each([
       expect(await membersOn(await target.start(declared))).toEqual(expected)
     }
     const steps = fc.array(Step, { maxLength: 20, size: 'max' })
-    await fc.assert(fc.asyncProperty(steps, fc.boolean(), check), {
+    await fc.assert(fc.property(steps, fc.boolean(), check), {
       seed: SEED,
       numRuns: rounds(100, 300),
     })

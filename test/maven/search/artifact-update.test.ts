@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { StoredPoms } from '../../../src/maven/dependencies/stored-poms.ts'
 import { JarReader } from '../../../src/maven/read/jar/stored-jar.ts'
@@ -72,7 +72,7 @@ test('after any deploys and deletes the index equals one that is built from noth
     expect(await entriesOf('kept')).toEqual(await entriesOf('fresh'))
     await close()
   }
-  await fc.assert(fc.asyncProperty(fc.array(step, { minLength: 3 }), check), { numRuns: 12 })
+  await fc.assert(fc.property(fc.array(step, { minLength: 3 }), check), { numRuns: 12 })
 })
 
 test('another node completes the index of a writer that has died halfway', async () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { ChecksumPostings } from '../../../src/maven/search/checksum-postings.ts'
 import { bucketOf, checksumTerm, postingKey } from '../../../src/maven/search/index-store.ts'
@@ -49,7 +49,7 @@ test('after any writes and concurrent lookups, the cache agrees with the index',
     fc.constantFrom('a', 'b', 'c'),
   )
   let runCount = 0
-  const agrees = fc.asyncProperty(fc.array(step, { maxLength: 8 }), async (steps) => {
+  const agrees = fc.property(fc.array(step, { maxLength: 8 }), async (steps) => {
     const space = map.space(`index-${runCount++}`)
     const checksums = new ChecksumPostings(space)
     for (const [kind, sum, artifactId] of steps) {

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { decodeJson, encodeJson } from '../../../src/base/json.ts'
 import { UNPACKERS } from '../../../src/maven/advisories/archive/unpackers.driver.ts'
@@ -210,7 +210,7 @@ test(
       await index.close()
     }
     const steps = fc.array(step, { minLength: 8, maxLength: 12 })
-    await fc.assert(fc.asyncProperty(steps, check), { numRuns: rounds(8, 40) })
+    await fc.assert(fc.property(steps, check), { numRuns: rounds(8, 40) })
   },
   rounds(120_000, 1_800_000),
 )

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { concurrently } from '../../../src/base/concurrently.ts'
 import { parseLayout } from '../../../src/maven/model/layout.ts'
@@ -107,7 +107,7 @@ test('pages show what reading all versions finds, while versions change and are 
     maxLength: 30,
   })
   await fc.assert(
-    fc.asyncProperty(steps, async (all) => {
+    fc.property(steps, async (all) => {
       const opened = await open()
       const { store, policy, scope, search, details } = opened
       await opened.put('g/app/0/app-0.jar', 'jar')

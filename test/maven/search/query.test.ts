@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { matchesWildcard } from '../../../src/maven/model/wildcard.ts'
 import { parseQuery } from '../../../src/maven/search/query.ts'
@@ -84,7 +84,7 @@ test('takes everything else as words', () => {
   expect(parseQuery('')).toEqual({ kind: 'words', words: [] })
 })
 
-test('reads any text', () => {
+test('reads any text', async () => {
   const piece = fc.constantFrom(
     ...'aA1.:/"\'%<>@$ \n-é',
     '<groupId>',
@@ -92,16 +92,16 @@ test('reads any text', () => {
     'name=',
     '.jar',
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: piece, maxLength: 40 }), (text) => {
       expect(['words', 'class', 'coordinates']).toContain(parseQuery(text).kind)
     }),
   )
 })
 
-test('a star in a pattern of Nexus stands for any text', () => {
+test('a star in a pattern of Nexus stands for any text', async () => {
   const textOf = (letters: string) => fc.string({ unit: fc.constantFrom(...letters), maxLength: 6 })
-  fc.assert(
+  await fc.assert(
     fc.property(textOf('ab*'), textOf('ab'), (pattern, text) => {
       expect(matchesWildcard(pattern, text)).toBe(
         new RegExp(`^${pattern.replaceAll('*', '.*')}$`).test(text),

@@ -40,7 +40,8 @@ async function startFilled() {
 test('aether storage shows what takes the space, and each remedy works', async () => {
   const { admin, stage, measure } = await startFilled()
   const { consumers, largestArtifacts, disks } = await measure()
-  const rows = consumers.filter(({ repository }) => repository !== 'infra')
+  const isOurs = ({ repository }) => repository !== 'infra'
+  const rows = consumers.filter(isOurs)
   expect(rows.map((it) => [it.kind, it.repository, it.bytes / KB])).toEqual([
     ['hosted', 'snapshots', 900],
     ['hosted', 'releases', 807],
@@ -73,7 +74,7 @@ test('aether storage shows what takes the space, and each remedy works', async (
   const kindsLeft = async () =>
     new Set((await measure()).consumers.flatMap(({ kind, bytes }) => (bytes > 0 ? kind : [])))
   await expect.poll(kindsLeft).toEqual(new Set(['hosted', 'cache', 'proxy']))
-  expect((await measure()).consumers.slice(0, 2)).toMatchObject(rows.slice(0, 2))
+  expect((await measure()).consumers.filter(isOurs).slice(0, 2)).toMatchObject(rows.slice(0, 2))
 
   const reader = await admin.createToken('reader --role read')
   expect(await reader.run('storage')).toMatchObject({ stdout: '', exitCode: 1 })

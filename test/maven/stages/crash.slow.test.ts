@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { rounds, SEED } from '../../support/fixture/seed.ts'
 import { DAY_MINUTES, large } from '../lifecycle-fixture.ts'
@@ -75,7 +75,7 @@ test.each(Object.keys(WAYS))('a backup during %s restores to whole or absent', a
     fc.integer({ min: begun, max: writes.length }),
     fc.constant(writes.length),
   )
-  const schedules = fc.sample(fc.array(moment, { minLength: 4, maxLength: 4 }), {
+  const schedules = await fc.sample(fc.array(moment, { minLength: 4, maxLength: 4 }), {
     seed: SEED,
     numRuns: rounds(12, 30),
   })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { endingOf } from '../../../src/maven/model/coordinates.ts'
 import { parseLayout } from '../../../src/maven/model/layout.ts'
@@ -75,7 +75,7 @@ function derived(facts, recentBuilds: readonly string[]) {
   }
 }
 
-test('a version without its old builds gives the same results as the whole version', () => {
+test('a version without its old builds gives the same results as the whole version', async () => {
   let reduced = 0
   const history = fc.array(anyBuild, { minLength: 40, maxLength: 110, size: 'max' })
   const property = fc.property(history, fc.subarray(['.pom', '.jar']), (builds, leftOut) => {
@@ -103,6 +103,6 @@ test('a version without its old builds gives the same results as the whole versi
     expect(derived(recent.value, recentBuilds)).toEqual(derived(whole.value, recentBuilds))
     if (recent.value.files.length < whole.value.files.length) reduced++
   })
-  fc.assert(property, { numRuns: 40 })
+  await fc.assert(property, { numRuns: 40 })
   expect(reduced).toBeGreaterThan(5)
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { concat } from '../../../src/base/bytes.ts'
 import { DEFINITIONS } from '../../../src/messaging/kafka/definitions.ts'
@@ -44,8 +44,8 @@ const requests = fc.oneof(
 
 const frameOf = ({ name, version, body }) => requestOf(name, version, body).subarray(4)
 
-test('decodes every request in every version', () => {
-  fc.assert(
+test('decodes every request in every version', async () => {
+  await fc.assert(
     fc.property(requests, (request) => {
       expect(decodeRequest(frameOf(request)).value).toMatchObject(request)
     }),
@@ -53,10 +53,10 @@ test('decodes every request in every version', () => {
   )
 })
 
-test('a damaged request is refused with a reason or decoded, and never throws', () => {
+test('a damaged request is refused with a reason or decoded, and never throws', async () => {
   const bytes = fc.oneof(fc.constantFrom(0, 0x7f, 0x80, 0xff), fc.nat(255))
   const changes = fc.array(fc.tuple(fc.nat(), bytes), { maxLength: 4 })
-  fc.assert(
+  await fc.assert(
     fc.property(requests, changes, fc.nat(3), (request, changed, cut) => {
       const frame = frameOf(request)
       for (const [at, byte] of changed) frame[at % frame.length] = byte
@@ -68,9 +68,9 @@ test('a damaged request is refused with a reason or decoded, and never throws', 
   )
 })
 
-test('gives the same frames however the stream is cut', () => {
+test('gives the same frames however the stream is cut', async () => {
   const frames = fc.array(fc.uint8Array({ maxLength: 40 }))
-  fc.assert(
+  await fc.assert(
     fc.property(frames, fc.array(fc.nat(20)), (sent, sizes) => {
       const splitter = new FrameSplitter(40)
       let rest = concat(sent.map(sized))

@@ -1,5 +1,5 @@
 /** What needs the passing of time. The rest of the protocol is compared with Kafka's answers. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ERROR } from '../../../src/messaging/kafka/errors.ts'
 import { Group, INITIAL_DELAY_MS } from '../../../src/messaging/kafka/group/group.ts'
@@ -145,13 +145,13 @@ test('after a takeover the members go on in their generation, with their partiti
   expect(world.sync('b', 1).assignment).toEqual(Uint8Array.of(1))
 })
 
-test('whatever members do, each request is answered once, and a silent group ends empty', () => {
+test('whatever members do, each request is answered once, and a silent group ends empty', async () => {
   const action = fc.record({
     kind: fc.constantFrom('new', 'static', 'join', 'sync', 'heartbeat', 'leave', 'pass', 'take'),
     who: fc.nat(3),
     number: fc.nat(5),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(action, { maxLength: 60, size: 'max' }), (actions) => {
       const world = new World()
       const joins = []

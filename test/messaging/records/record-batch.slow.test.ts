@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { concat, utf8 } from '../../../src/base/bytes.ts'
 import { FIELD_OFFSET, headerView } from '../../../src/messaging/records/batch-header.ts'
@@ -48,8 +48,8 @@ function withChecksum(batch) {
   return batch
 }
 
-test('a batch is valid and gives its records back, in every compression', () => {
-  fc.assert(
+test('a batch is valid and gives its records back, in every compression', async () => {
+  await fc.assert(
     fc.property(records, compressions, fc.nat(), (given, compression, base) => {
       const batch = encodeBatch(given, { compression })
       expect(validateBatch(batch)).toMatchObject({ ok: true, value: { compression } })
@@ -62,8 +62,8 @@ test('a batch is valid and gives its records back, in every compression', () => 
   )
 })
 
-test('filtering keeps the offsets, the producer and a right checksum', () => {
-  fc.assert(
+test('filtering keeps the offsets, the producer and a right checksum', async () => {
+  await fc.assert(
     fc.property(records, compressions, fc.nat(63), (given, compression, mask) => {
       const producer = { id: 2 ** 52, epoch: 3, sequence: 9 }
       const batch = encodeBatch(given, { compression, producer })
@@ -83,9 +83,9 @@ test('filtering keeps the offsets, the producer and a right checksum', () => {
   )
 })
 
-test('a damaged batch with a right checksum is refused, or can be read', () => {
+test('a damaged batch with a right checksum is refused, or can be read', async () => {
   const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 4 })
-  fc.assert(
+  await fc.assert(
     fc.property(records, compressions, changes, (given, compression, changed) => {
       const batch = encodeBatch(given, { compression })
       for (const [at, byte] of changed) batch[at % batch.length] = byte

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { AccessPolicy } from '../../../src/node/access/policy.ts'
 import { ACTIONS, createPrincipal } from '../../../src/slice/index.ts'
@@ -37,9 +37,9 @@ const action = fc.constantFrom(...ACTIONS)
 const subject = fc.constantFrom('user:al', 'user:bo', 'group:dev', 'group:al', 'authenticated')
 const listOf = (entry) => entry.map((each) => each && [each])
 
-test('a personal token never has a right that its owner lacks', () => {
+test('a personal token never has a right that its owner lacks', async () => {
   const role = fc.constantFrom('read', 'deploy', 'admin')
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.record({ subject, action, repository, groupId })),
       fc.record({ role, repositories: listOf(repository), groupIds: listOf(groupId) }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { systemJobs } from '../../../src/base/system-clock.driver.ts'
 import { openReplicatedMap } from '../../../src/cluster/map/map.driver.ts'
@@ -66,7 +66,7 @@ test('pages give each matching entry once, newest first, from both formats', asy
     sinceMs: time,
     untilMs: time,
   })
-  const property = fc.asyncProperty(query, async (asked) => {
+  const property = fc.property(query, async (asked) => {
     const { action, sinceMs = 0, untilMs = NOW_MS } = asked
     const expected = entries
       .filter((it) => (action ?? it.action) === it.action)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { LoadMeter } from '../../../src/platform/autoscaler/load-meter.ts'
 import {
@@ -60,10 +60,10 @@ test.each([0, 9])('nothing is decided on %d cores with gaps in the figures', (cp
   expect(follow((second) => (second % 30 < 18 ? { cpuCores } : undefined), 600)).toEqual([])
 })
 
-test('a steady load with a tenth of noise never changes direction', () => {
+test('a steady load with a tenth of noise never changes direction', async () => {
   const noises = fc.array(fc.double({ min: 0.9, max: 1.1, noNaN: true }), { minLength: 7 })
   const loads = fc.double({ min: 0, max: 16, noNaN: true })
-  fc.assert(
+  await fc.assert(
     fc.property(loads, noises, fc.integer({ min: 1, max: 20 }), (cores, noise, from) => {
       // Each level of the noise lasts longer than the cool-down.
       const curve = (second) => ({

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { stringify } from 'smol-toml'
 import { expect, test } from 'vitest'
 import {
@@ -117,7 +117,7 @@ test('a syntax error hides no other', () => {
   expect(faults.map(({ line }) => line)).toEqual([4, 5, 6])
 })
 
-test('whatever is changed in a file, it is read or refused with a fault', () => {
+test('whatever is changed in a file, it is read or refused with a fault', async () => {
   const lines = FULL.split('\n')
   const values = ['1', '1.0', '[1]', '{}', '[{}]', '"', 'true', '2020-01-01', '{ a.b = 1.0 }']
   const change = fc.tuple(fc.nat(lines.length - 1), fc.constantFrom(...values))
@@ -129,5 +129,5 @@ test('whatever is changed in a file, it is read or refused with a fault', () => 
     const result = read(changed.join('\n'))
     expect(result.name ?? result[0].detail).toEqual(expect.any(String))
   })
-  fc.assert(property, { numRuns: 100 })
+  await fc.assert(property, { numRuns: 100 })
 })

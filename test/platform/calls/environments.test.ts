@@ -1,5 +1,5 @@
 /** Random deployments, compared with what the manual says a short name means. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
 import { parseBlueprint } from '../../../src/platform/blueprint/index.ts'
 import { CallNames, environmentsOf } from '../../../src/platform/calls/call-names.ts'
@@ -129,7 +129,7 @@ const Step = fc.record({
   slices: fc.subarray(SLICES),
 })
 
-test('short names never cross environments, and stay with their first owner', () => {
+test('short names never cross environments, and stay with their first owner', async () => {
   const property = fc.property(fc.array(Step, { maxLength: 25, size: 'max' }), (steps) => {
     const cluster = new Cluster()
     const model = new Model()
@@ -139,7 +139,7 @@ test('short names never cross environments, and stay with their first owner', ()
       expectOwners(cluster.names(), model)
     }
   })
-  fc.assert(property, { seed: SEED, numRuns: rounds(100, 500) })
+  await fc.assert(property, { seed: SEED, numRuns: rounds(100, 500) })
 })
 
 test('a caller whose environment is unknown reaches nothing by short name', () => {

@@ -34,7 +34,7 @@ const METHODS = {
   async check() {
     const { control, blobs, map } = context
     let entries = 0
-    for (let after = ''; after !== undefined; ) {
+    for (let after = ''; after !== undefined;) {
       const page = await retried(() => map.space('entries').scan('all', '', { after }))
       entries += page.entries.length
       after = page.next

@@ -55,7 +55,7 @@ class MessagingSite extends Site {
 
   async values(at: string, stream: string): Promise<string[]> {
     const values: string[] = []
-    for (let from = 0; ; ) {
+    for (let from = 0; ;) {
       const read = await this.post(at, `/streams/${stream}/read`, { from, max: 1_000 })
       if (read.messages.length === 0) return values
       values.push(...read.messages.map(({ value }) => value.trim()))

@@ -28,7 +28,7 @@ const shape = ({ method, path, host }: { method: string; path: string; host: unk
 
 test('an instance takes the same of its routes as the router', async () => {
   const lists = fc.uniqueArray(given, { selector: shape, minLength: 1, maxLength: 12 })
-  const property = fc.asyncProperty(lists, request, async (list, { method, path, host }) => {
+  const property = fc.property(lists, request, async (list, { method, path, host }) => {
     let taken: number | undefined
     const routes = list.map(({ method, path, host }, at): Route => {
       const take = () => {

@@ -1,5 +1,5 @@
 /** The change of a service from one version to the next, interrupted anywhere. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { BlobReference, Digest, NodeId } from '../../../src/base/ids.ts'
 import type { InstanceHealth } from '../../../src/platform/blueprint/index.ts'
@@ -129,14 +129,14 @@ test('a node that is down holds no process back, and has the new version when it
   expect(world.running()).toEqual(['2', '2', '2'])
 })
 
-test('nobody leaves what serves, whatever happens in between, and in the end all run one version', () => {
+test('nobody leaves what serves, whatever happens in between, and in the end all run one version', async () => {
   const event = fc.oneof(
     fc.constant({ kind: 'step' } as const),
     fc.record({ kind: fc.constant('wish' as const), version: fc.constantFrom(ONE, TWO, BAD) }),
     fc.record({ kind: fc.constant('restart' as const), node: fc.constantFrom(...NODES) }),
     fc.record({ kind: fc.constant('power' as const), node: fc.constantFrom(...NODES) }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.boolean(), fc.array(event, { maxLength: 40 }), (isInside, events) => {
       const world = new World(isInside)
       for (const it of events) {

@@ -52,7 +52,7 @@ test('a log is read across its files, with a notice for files that were rotated 
   writeFileSync(join(directory, '2.log'), many.map(lineOf).join(''))
   writeFileSync(join(directory, '3.log'), lineOf('last') + lineOf('unfinished').trimEnd())
   const texts = []
-  for (let page = { next: { file: 1, offset: 7 }, hasMore: true }; page.hasMore; ) {
+  for (let page = { next: { file: 1, offset: 7 }, hasMore: true }; page.hasMore;) {
     page = await readLogPage(directory, page.next)
     texts.push(...page.lines.map(({ text }) => text))
   }

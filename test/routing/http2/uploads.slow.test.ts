@@ -8,7 +8,9 @@ import { STREAM_WINDOW_BYTES, Uploads } from '../../../src/routing/http2/uploads
 const MIB = 1_024 * 1_024
 
 test('unread uploads wait at their limit, and continue when they are read', async () => {
-  const server = createServer({ settings: { initialWindowSize: STREAM_WINDOW_BYTES } })
+  // As in the router, Node's own limit on a session's memory is far above this one.
+  const settings = { initialWindowSize: STREAM_WINDOW_BYTES }
+  const server = createServer({ settings, maxSessionMemory: 256 })
   const received = []
   server.on('session', (session) => {
     const uploads = new Uploads(session)

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   FRAME,
@@ -29,11 +29,11 @@ test('the examples in the manual are what is sent', () => {
   expect(written([[FRAME.result, 1, 0, '', '{"left":9}']]).toString('hex')).toBe(hex(result))
 })
 
-test('frames arrive whole, however they are cut on their way', () => {
+test('frames arrive whole, however they are cut on their way', async () => {
   const body = fc.oneof(fc.string({ unit: 'grapheme' }), fc.constant('ü'.repeat(40_000)))
   const name = fc.stringMatching(/^[a-z/]{0,40}$/)
   const frame = fc.tuple(fc.constantFrom(1, 2), fc.maxSafeNat(), fc.nat(), name, body)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(frame), fc.array(fc.integer({ min: 1, max: 9_000 })), (given, cuts) => {
       const frames = given.map(
         ([kind, number, ...rest]) => [kind, number % 2 ** 48, ...rest] as const,

@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { requestUpgrade } from '../../../src/slice/calls/upgrade.http.ts'
 import { Channel, encode } from '../../../src/slice/context/channel.tcp.ts'
@@ -210,7 +210,7 @@ describe('a client with mistakes', () => {
     const fields = 'space isEventual partitionKey sortKey digest reader start key prefix call'
     const json = fc.record(Object.fromEntries(fields.split(' ').map((name) => [name, field])))
     await fc.assert(
-      fc.asyncProperty(fc.constantFrom(...names), json, async (name, json) => {
+      fc.property(fc.constantFrom(...names), json, async (name, json) => {
         expect(await channel.call(name, encode({ json })).catch((cause) => cause)).toBeDefined()
       }),
       { numRuns: rounds(200, 1_500) },
@@ -222,7 +222,7 @@ describe('a client with mistakes', () => {
   test('loses only its own connection when it sends no frames', async () => {
     const space = node.client().map.space('values')
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ minLength: 1, maxLength: 60 }), async (bytes) => {
+      fc.property(fc.uint8Array({ minLength: 1, maxLength: 60 }), async (bytes) => {
         const { socket } = await connect()
         socket.end(Buffer.concat([Buffer.of(0, 0, 0, bytes.length), bytes]))
         await once(socket, 'close')

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type Route, RouteFinder } from '../../../src/slice/route-table/index.ts'
 
@@ -88,8 +88,8 @@ function takes({ method, host, path }: Pattern, asked: Required<Pattern>): boole
   return isMethod && isHost && new RegExp(`^${expression}$`).test(asked.path.replace(/\/+/g, '/'))
 }
 
-test('the route that is found is the best of all that take the request', () => {
-  fc.assert(
+test('the route that is found is the best of all that take the request', async () => {
+  await fc.assert(
     fc.property(fc.array(pattern, { maxLength: 12 }), request, (patterns, asked) => {
       const best = patterns
         .filter((it) => takes(it, { ...asked, source: 'blueprint' }))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { stringify } from 'smol-toml'
 import { expect, test } from 'vitest'
 import { readSettings } from '../../../src/slice/index.ts'
@@ -68,14 +68,14 @@ test.each([
   expect(parse(text).error.detail).toContain(fault)
 })
 
-test('any table is read or refused, and what is read survives JSON', () => {
+test('any table is read or refused, and what is read survives JSON', async () => {
   const words = 'settings listeners variables on_delete type default min port bytes port_offset a'
   const word = fc.constantFrom(...words.split(' '), 'constructor')
   const { table } = fc.letrec((tie) => ({
     table: fc.dictionary(word, tie('value'), { maxKeys: 2 }),
     value: fc.oneof({ maxDepth: 3 }, word, fc.nat(), fc.boolean(), tie('table')),
   }))
-  fc.assert(
+  await fc.assert(
     fc.property(table, (given) => {
       const read = parse(stringify(given))
       if (read.ok) expect(JSON.parse(JSON.stringify(read.value))).toEqual(read.value)

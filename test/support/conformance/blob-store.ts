@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Digest } from '../../../src/base/ids.ts'
 import type { BlobStore, ByteRange, PartialBlob } from '../../../src/base/port.ts'
@@ -55,7 +55,7 @@ export function blobStoreConformance(open: () => Promise<BlobStore>): void {
     const blobs = [blobOf(1, 1_000), blobOf(2, MIB + 7), blobOf(3, 5 * MIB + 7)]
     for (const { bytes } of blobs) await store.put(inPieces(bytes, 300_000))
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.constantFrom(...blobs),
         fc.double({ min: 0, max: 1, noNaN: true }),
         fc.double({ min: 0, max: 1, noNaN: true }),

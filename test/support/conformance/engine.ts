@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { compareBytes, utf8 } from '../../../src/base/bytes.ts'
 import { type Engine, type EngineOperation, isTruncated } from '../../../src/storage/engine.ts'
@@ -125,7 +125,7 @@ export function engineConformance(harness: {
   test('scans in the order of unsigned bytes, either way, up to the limit', async () => {
     const engine = await open()
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.uniqueArray(fc.uint8Array({ minLength: 1, maxLength: 4 }), {
           maxLength: 20,
           selector: (bytes) => Buffer.from(bytes).toString('hex'),

@@ -23,7 +23,7 @@ export class File {
     this.#current = grown(this.#current, end)
     this.#current.set(bytes, position)
     this.sizeBytes = Math.max(this.sizeBytes, end)
-    for (let start = position; start < end; ) {
+    for (let start = position; start < end;) {
       const sector = Math.floor(start / SECTOR_BYTES)
       const extent = { start, end: Math.min(end, (sector + 1) * SECTOR_BYTES) }
       const before = this.#dirty.get(sector) ?? extent

@@ -104,7 +104,7 @@ async function* frames(disk: DiskTwin, path: string): AsyncGenerator<unknown> {
   const bytes = Buffer.alloc(file.sizeBytes)
   await file.read(bytes, 0)
   await file.close()
-  for (let offset = 0; offset + 8 <= bytes.length; ) {
+  for (let offset = 0; offset + 8 <= bytes.length;) {
     const end = offset + 8 + bytes.readUInt32BE(offset + 4)
     const body = bytes.subarray(offset + 8, end)
     const isWhole = end <= bytes.length && crc32(body) === bytes.readUInt32BE(offset)

@@ -109,7 +109,7 @@ async function measureDeploys(node: Server, large: Buffer) {
   const put = (name: string, body: Buffer) =>
     send(node, 'PUT', `/repository/releases/g/${name}/${++version}/${name}-${version}.bin`, body)
   const untilIndexed = async () => {
-    for (let isBehind = true; isBehind; ) {
+    for (let isBehind = true; isBehind;) {
       const { coverage, isIndexing } = JSON.parse(
         await send(node, 'GET', '/api/v1/affected?target=g:a'),
       )

@@ -167,7 +167,7 @@ function download({ server, agent, piece, client, sizeBytes }: Stream): Promise<
       }
       let received = 0
       response.on('data', (chunk: Buffer) => {
-        for (let at = 0; at < chunk.length; ) {
+        for (let at = 0; at < chunk.length;) {
           const expected = pieceAt(piece, client, received + at, sizeBytes)
           const length = Math.min(expected.length, chunk.length - at)
           if (expected.compare(chunk, at, at + length, 0, length) !== 0) {

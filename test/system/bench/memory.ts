@@ -127,7 +127,7 @@ async function startLimitedNode(
 /** Prints a line each minute until the end. Rejects if the node ends. */
 async function watch(node: AetherServer, tally: Tally, directory: string) {
   const startMs = performance.now()
-  for (let minute = 1; minute <= minutes; ) {
+  for (let minute = 1; minute <= minutes;) {
     await sleep(1_000)
     assertRunning(node, directory)
     if (performance.now() - startMs < minute * 60_000) continue

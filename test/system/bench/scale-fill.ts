@@ -133,7 +133,7 @@ function writeVersions(root: string, versions: Iterator<ScaleVersion>): number {
 
 /** Polls until the indexes of search and contents are complete. */
 export async function untilIndexed(node: Server): Promise<void> {
-  for (let pauseMs = POLL_MS; ; ) {
+  for (let pauseMs = POLL_MS; ;) {
     await sleep(pauseMs)
     const startMs = performance.now()
     const answer = await fetchBytes(node, '/api/v1/affected?target=no:library')

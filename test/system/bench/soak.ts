@@ -90,7 +90,7 @@ members = ["releases", "snapshots", "central"]
 async function watch(nodes: readonly ClusterNode[], tally: Tally): Promise<Sample[]> {
   const startMs = performance.now()
   const samples: Sample[] = []
-  for (let minute = 1; (samples.at(-1)?.atS ?? 0) < minutes * 60; ) {
+  for (let minute = 1; (samples.at(-1)?.atS ?? 0) < minutes * 60;) {
     await sleep(SAMPLE_MS)
     const ended = nodes.find(({ isRunning }) => !isRunning)
     if (ended !== undefined) throw new Error(`${ended.id} has ended:\n${ended.logTail()}`)

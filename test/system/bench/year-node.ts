@@ -88,7 +88,7 @@ export class YearNode {
   }
 
   async untilIdle(seconds = QUIET_SECONDS): Promise<void> {
-    for (let quiet = 0; quiet < seconds; ) {
+    for (let quiet = 0; quiet < seconds;) {
       const { utilization, cpuMs } = await this.control('activity', 1_000)
       quiet = utilization < QUIET_UTILIZATION && cpuMs < QUIET_CPU_MS ? quiet + 1 : 0
     }

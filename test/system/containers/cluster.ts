@@ -211,7 +211,7 @@ async function connectAs(name: string, container: string, network: PeerNetwork):
 /** An engine sends both streams in frames: which one, three bytes of nothing, the size, the text. */
 function textOf(frames: Buffer): string {
   let text = ''
-  for (let at = 0; at < frames.length; ) {
+  for (let at = 0; at < frames.length;) {
     const start = at + 8
     at = start + frames.readUInt32BE(at + 4)
     text += frames.toString('utf8', start, at)

@@ -53,7 +53,7 @@ export class Clients {
 
   async messages(via: string): Promise<{ offset: number; value: string }[]> {
     const found = []
-    for (let from = 0; ; ) {
+    for (let from = 0; ;) {
       const { messages, nextOffset } = await this.#stream(via, 'read', { from, max: 500 })
       if (messages.length === 0) return found
       found.push(...messages)

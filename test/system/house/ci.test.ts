@@ -261,7 +261,7 @@ async function run(
   for (const folder of ['bin', 'test/maven', 'test/system/sim']) {
     mkdirSync(join(root, folder), { recursive: true })
   }
-  writeFileSync(join(root, 'test/maven/seeded.test.ts'), "import fc from 'fast-check'")
+  writeFileSync(join(root, 'test/maven/seeded.test.ts'), "import * as fc from 'fast-check'")
   writeFileSync(join(root, 'test/maven/fixed.long.test.ts'), '')
   writeFileSync(join(root, 'test/system/sim/world.test.ts'), '')
   const script = (name: string, text: string) =>

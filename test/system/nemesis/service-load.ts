@@ -142,7 +142,7 @@ export class ServiceLoad {
 
   async #readStream(node: string): Promise<Message[]> {
     const found: Message[] = []
-    for (let from = 0; ; ) {
+    for (let from = 0; ;) {
       const { messages, nextOffset } = await this.#demand(node, `${STREAM}/read`, {
         from,
         max: 500,

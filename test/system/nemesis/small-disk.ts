@@ -24,7 +24,7 @@ export class SmallDisk {
     const file = openSync(this.#ballast, 'w')
     try {
       let takenBytes = 0
-      for (const goal = bavail * frsize - leftBytes; takenBytes < goal; )
+      for (const goal = bavail * frsize - leftBytes; takenBytes < goal;)
         takenBytes += writeSync(file, piece, 0, Math.min(PIECE_BYTES, goal - takenBytes))
     } catch (cause) {
       // Somebody else has had the rest.

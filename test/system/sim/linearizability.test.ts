@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { checkLinearizability, type Operation, type SequentialModel } from './linearizability.ts'
 
@@ -115,7 +115,7 @@ function naive(history: Operation<Input, Output>[]): boolean {
   return extend(history, 0)
 }
 
-test('agrees with trying every order', () => {
+test('agrees with trying every order', async () => {
   const value = fc.integer({ min: 0, max: 2 })
   const times = fc.tuple(fc.integer({ min: 0, max: 12 }), fc.integer({ min: 0, max: 6 }))
   const operation = fc.oneof(
@@ -126,7 +126,7 @@ test('agrees with trying every order', () => {
       .map(([[at, ms], from, to, done]) => swap(at, at + ms, from, to, done)),
   )
   const seen = { linearizable: 0, violation: 0, undecided: 0 }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(operation, { maxLength: 6 }), (history) => {
       const { kind } = checkLinearizability(register, history)
       seen[kind]++

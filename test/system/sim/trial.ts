@@ -42,7 +42,7 @@ export async function shrink(
     size >= 1;
     size = size === 1 ? 0 : Math.ceil(size / 2)
   )
-    for (let from = 0; from < kept.length; ) {
+    for (let from = 0; from < kept.length;) {
       const fewer = kept.filter((_, i) => i < from || i >= from + size)
       if (await fails(fewer)) kept = fewer
       else from += size

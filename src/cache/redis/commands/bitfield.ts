@@ -50,7 +50,7 @@ function bitfield(client: Client, { isReadOnly }: { readonly isReadOnly: boolean
 function parseSteps(client: Client): readonly Step[] | string {
   const steps: Step[] = []
   let overflow = 'wrap'
-  for (let at = 2; at < client.count; ) {
+  for (let at = 2; at < client.count;) {
     const subcommand = decodeLatin1(client.arg(at++)).toLowerCase()
     const argCount = ARGUMENT_COUNTS.get(subcommand)
     if (argCount === undefined || at + argCount > client.count) return SYNTAX

@@ -338,7 +338,7 @@ function randomKey(client: Client): undefined {
   let cursor = client.service.random()
   let found: Uint8Array | undefined
   // Allow a second pass, since the random cursor may start after the last entry.
-  for (let passes = 0; found === undefined && passes < 2; ) {
+  for (let passes = 0; found === undefined && passes < 2;) {
     cursor = engine.scan(cursor, (entry) => {
       found ??= engine.keyOf(entry)
     })

@@ -4,14 +4,7 @@ import { parseDouble } from './number.ts'
 
 /** A parsed Redis reply: a bulk string, number, null, boolean, status, error or array. */
 export type ReplyValue =
-  | Uint8Array
-  | number
-  | bigint
-  | null
-  | boolean
-  | Status
-  | ReplyError
-  | readonly ReplyValue[]
+  Uint8Array | number | bigint | null | boolean | Status | ReplyError | readonly ReplyValue[]
 
 export type Status = { readonly status: string }
 

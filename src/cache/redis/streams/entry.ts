@@ -76,7 +76,7 @@ export function replyEntry(reply: Reply, { id, fields }: StreamEntry): undefined
 /** Decodes the output of `encodeFields`. */
 function decodeFields(bytes: Uint8Array): readonly Span[] {
   const parts: Span[] = []
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     let size = 0
     for (let shift = 0; ; shift += 7) {
       const byte = bytes[at] as number

@@ -3,6 +3,7 @@
 import sax from 'sax'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { errorMessage } from '../../../base/text.ts'
+import { blankDeclaration } from '../../../base/xml-declaration.ts'
 
 export type XmlElement = {
   readonly name: string
@@ -38,7 +39,7 @@ export function parseXml(xml: string): Result<XmlElement, string> {
   }
   try {
     // The text was decoded as Latin-1, so a UTF-8 byte order mark appears as three characters.
-    parser.write(xml.replace(/^\xef\xbb\xbf/, '   ')).close()
+    parser.write(blankDeclaration(xml.replace(/^\xef\xbb\xbf/, '   '))).close()
   } catch (cause) {
     return err(`line ${parser.line + 1}: ${errorMessage(cause).split('\n')[0]}`)
   }

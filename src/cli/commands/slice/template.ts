@@ -41,7 +41,7 @@ export function projectFiles(name: string, program: string): Readonly<Record<str
 /** A compiler configuration that allows only the syntax that Node can run by stripping types. */
 const TSCONFIG = `{
   "compilerOptions": {
-    "target": "es2024",
+    "target": "es2025",
     "module": "nodenext",
     "types": ["node"],
     "strict": true,

@@ -87,7 +87,7 @@ function checkWrittenKeys(
 async function findNewestEntryVersion(engine: Engine, partition: PartitionId): Promise<Version> {
   const { start, end } = partitionRange(partition)
   let newest = VERSION_NONE
-  for (let gte = start; ; ) {
+  for (let gte = start; ;) {
     const entries = await engine.scan({ gte, lt: end, limit: SCAN_ENTRIES })
     const last = entries.at(-1)
     if (last === undefined) return newest

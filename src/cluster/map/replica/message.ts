@@ -10,15 +10,7 @@ import type { RangeDifferences, RangeHashes } from './range-hash.ts'
 import type { WriteRecord } from './record.ts'
 
 export type ReplicaMessage =
-  | Append
-  | Appended
-  | Seal
-  | Sealed
-  | Confirm
-  | Confirmed
-  | FetchRequest
-  | Page
-  | Fenced
+  Append | Appended | Seal | Sealed | Confirm | Confirmed | FetchRequest | Page | Fenced
 
 /**
  * A primary's request to append a write. `history` describes the primary's log, including this

@@ -277,7 +277,7 @@ export class Primary {
   version(): Version {
     const { partition, view, bounds } = this.#options
     let visible = this.#committed
-    for (let index = 0; index < this.#inFlight.length; ) {
+    for (let index = 0; index < this.#inFlight.length;) {
       const { version } = this.#inFlight[index] as InFlightWrite
       const isStored = findRecord(view, partition, version, bounds.retained) !== undefined
       if (isStored) visible = version

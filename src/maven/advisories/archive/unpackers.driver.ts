@@ -1,7 +1,6 @@
 /** Unpackers that rely on libraries: zlib for deflate and gzip, and node-tar for tar. */
 import { createGunzip, createInflateRaw } from 'node:zlib'
-import { Header } from 'tar/header'
-import { Pax } from 'tar/pax'
+import { Header, Pax } from 'tar/core/raw'
 import {
   type ArchiveEntry,
   type ByteReader,

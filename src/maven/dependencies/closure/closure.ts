@@ -214,7 +214,7 @@ class Closure {
 
   /** Adds the companions and native libraries of all winners, and then of the new winners. */
   async #addFollowUps(): Promise<void> {
-    for (let done = 0; done < this.#parts.winners.all.size; ) {
+    for (let done = 0; done < this.#parts.winners.all.size;) {
       const winners = this.#winners().slice(done)
       done += winners.length
       await this.#addGuesses(winners, async (node) => [

@@ -33,7 +33,7 @@ export async function walkGraph(
       .filter((child) => !isExcluded(child, exclusions))
       .map((child) => ({ ...child, exclusions: [...exclusions, ...child.exclusions] }))
   }
-  for (let level = roots; level.length > 0; ) {
+  for (let level = roots; level.length > 0;) {
     const isRoot = level === roots
     level = (await Promise.all(level.map((each) => visit(each, isRoot)))).flat()
   }

@@ -71,7 +71,7 @@ export async function readLayers(
   layersMax = PARENTS_MAX,
 ): Promise<readonly Layer[]> {
   const layers: Layer[] = []
-  for (let gav = first; isValidGav(gav) && layers.length < layersMax; ) {
+  for (let gav = first; isValidGav(gav) && layers.length < layersMax;) {
     const bytes = await source.pom(gav)
     if (!(bytes instanceof Uint8Array)) break
     const pom = sharedResults.parsed('xml', bytes, () => readPom(bytes))

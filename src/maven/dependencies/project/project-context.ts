@@ -17,7 +17,7 @@ export async function contextOf(
   const select = async (first: readonly Gav[], partsOf: (pom: EffectivePom) => readonly Gav[]) => {
     const selected: EffectivePom[] = []
     const seen = new Set<string>()
-    for (let level = first; level.length > 0; ) {
+    for (let level = first; level.length > 0;) {
       const unseen = level.filter((gav) => isValidGav(gav) && !seen.has(formatGav(gav)))
       const byName = new Map(unseen.map((gav) => [formatGav(gav), gav]))
       const allowed = new Set(await mentionable([...byName.keys()]))

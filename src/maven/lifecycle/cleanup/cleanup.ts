@@ -9,7 +9,7 @@ import { hasFileRules } from '../../repositories/cleanup-rules.ts'
 import { warningsOn } from '../../repositories/warnings.ts'
 import { type Amount, addAmounts, NOTHING } from '../../store/entry-move.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
-import { mapAhead, walkAllDirectories } from '../../store/read-ahead.ts'
+import { mapAhead, type Values, walkAllDirectories } from '../../store/read-ahead.ts'
 import { checkNotRestoring } from '../../store/restore-state.ts'
 import type { Stream, VersionFiles } from '../../store/walk.ts'
 import { streamWholeVersions, type WholeVersion } from '../../store/whole-versions.ts'
@@ -166,7 +166,7 @@ export class Cleanup {
 
   async #findCandidates(): Promise<Result<void, Refusal>> {
     const { repository, onProgress, limitOnly } = this.#options
-    const directories =
+    const directories: Values<Selection> =
       limitOnly?.versions.map(ok) ?? walkAllDirectories(this.#parts.tree, repository.name)
     for await (const examined of mapAhead(directories, (each) => this.#examine(each))) {
       if (!examined.ok) return examined

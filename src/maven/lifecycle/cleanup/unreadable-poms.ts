@@ -76,7 +76,7 @@ export class UnreadablePoms {
   /** Yields the builds that are kept for an unreadable POM, until reading them keeps no more. */
   async *keptBuilds(parts: VersionSources): Stream<Dependent> {
     const seen = new Set<string>()
-    for (let sizeBefore = -1; seen.size > sizeBefore; ) {
+    for (let sizeBefore = -1; seen.size > sizeBefore;) {
       sizeBefore = seen.size
       for (const [name, key] of this.#withUnreadBuilds) {
         if (seen.has(name) || this.reasonToKeep(key.artifactDirectory) === undefined) continue

@@ -163,7 +163,7 @@ export class Publisher {
     const sortKey = reservationKey(key)
     const value = encodeReservation({ publication: publication.id, hides: presence !== 'listed' })
     let reservationVersion: Version | undefined
-    for (let at = 0; at < files.length; ) {
+    for (let at = 0; at < files.length;) {
       const reservationOperation: MapOperation =
         reservationVersion === undefined
           ? { kind: 'put', sortKey, value, condition: 'absent' }

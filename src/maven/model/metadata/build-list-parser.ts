@@ -3,7 +3,7 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { compareText, errorMessage } from '../../../base/text.ts'
 import { checksumExtension } from '../checksum.ts'
 import { endingOf } from '../coordinates.ts'
-import { ILLEGAL_CHARACTER, type XmlElement, xmlDecoder } from '../xml.ts'
+import { ILLEGAL_CHARACTER, XmlDecoder, type XmlElement } from '../xml.ts'
 import type { Metadata, SnapshotVersion } from './metadata.ts'
 import { extractMetadata, parseSnapshotVersion } from './metadata-hint.ts'
 
@@ -47,7 +47,7 @@ export class BuildListParser {
   readonly #openElements = [this.#document]
   /** Entries by file kind, newest first. */
   readonly #entries = new Map<string, Entry[]>()
-  #decoder: TextDecoder | undefined
+  readonly #decoder = new XmlDecoder()
   #elementCount = 0
   #lastTagPosition = 0
   #error: string | undefined
@@ -65,8 +65,7 @@ export class BuildListParser {
   /** Parses the next piece. The first piece must contain the XML declaration, if there is one. */
   write(piece: Uint8Array): void {
     this.#runUnlessFailed(() => {
-      this.#decoder ??= xmlDecoder(piece)
-      this.#parser.write(this.#decoder.decode(piece, { stream: true }))
+      this.#parser.write(this.#decoder.decode(piece))
       const lengthSinceTag = this.#parser.position - this.#lastTagPosition
       if (lengthSinceTag > TEXT_SINCE_TAG_LENGTH_MAX)
         throw new Error('A tag or text node is too long')

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { matchesOf } from '../../../../src/cache/redis/collections/sequence-matches.ts'
 
@@ -19,8 +19,8 @@ function lengthOf(a: Uint8Array, b: Uint8Array): number {
 /** Few different bytes, so that there is much in common, and more than a word of them. */
 const text = fc.uint8Array({ max: 3, maxLength: 100 })
 
-test('the longest common sequence is found, its runs from the last to the first', () => {
-  fc.assert(
+test('the longest common sequence is found, its runs from the last to the first', async () => {
+  await fc.assert(
     fc.property(text, text, (a, b) => {
       let [endA, endB, length] = [a.length, b.length, 0]
       for (const match of matchesOf(a, b)) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseSelector } from '../../../../src/migration/nexus/content-selector.ts'
 import { matchOfRegex } from '../../../../src/migration/nexus/path-patterns.ts'
@@ -23,7 +23,7 @@ test.each([
   expect(parseSelector(expression)).toEqual({ directories, fit })
 })
 
-test('an expression matches all below its directories, and nothing else if they fit exactly', () => {
+test('an expression matches all below its directories, and nothing else if they fit exactly', async () => {
   const pieces = '/ /a /b a b .* .+ ( ) (?: )? | ^ $ \\/ . ? * (/a|/b) (/.*)? /.* /a/.*'.split(' ')
   const files = ['a', 'b', 'ab', 'a/a', 'a/b', 'b/a', 'a/ab', 'a/b/a'].map((it) => `/${it}/1/x.jar`)
   const expression = fc.array(fc.constantFrom(...pieces), { minLength: 1, maxLength: 5 })
@@ -37,7 +37,7 @@ test('an expression matches all below its directories, and nothing else if they 
       if (isBelow || fit === 'exact') expect(regex.test(file), file).toBe(isBelow)
     }
   })
-  fc.assert(property, { numRuns: 3_000 })
+  await fc.assert(property, { numRuns: 3_000 })
 })
 
 function compiled(source: string): RegExp | undefined {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseProperties } from '../../../../src/base/properties.ts'
 import { withProperties } from '../../../../src/cli/commands/setup/gradle-properties.ts'
@@ -75,9 +75,9 @@ test('gradle.properties keeps its comments and gets each entry once', () => {
   )
 })
 
-test('whatever gradle.properties has, the entry is read from it afterwards', () => {
+test('whatever gradle.properties has, the entry is read from it afterwards', async () => {
   const piece = fc.constantFrom('a', 'key', '=', ' ', '\\', '\n', '\r\n', '#', '\xfc')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece), (pieces) => {
       const text = withProperties(pieces.join(''), { key: 'value' })
       expect(parseProperties(Buffer.from(text, 'latin1')).get('key')).toBe('value')

@@ -1,7 +1,6 @@
 /** Archives in all the shapes that writers give them, the same bytes in every run. */
 import { crc32, deflateRawSync } from 'node:zlib'
-import { Header } from 'tar/header'
-import { Pax } from 'tar/pax'
+import { Header, Pax } from 'tar/core/raw'
 import { takeInventory } from '../../../../src/maven/advisories/archive/inventory.ts'
 import { UNPACKERS } from '../../../../src/maven/advisories/archive/unpackers.driver.ts'
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { gzipSync, zstdCompressSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ZipFile } from 'yazl'
 import { readLocalJar } from '../../../../src/cli/input/local-jar.ts'
@@ -99,7 +99,7 @@ test('a jar with any bytes changed has all its libraries, or a gap', async () =>
     const { archives, gaps } = await inventoryOf(bytes)
     if (gaps.length === 0) expect(archives.flatMap((it) => it.declared)).toEqual(['a:b:1', 'a:c:1'])
   }
-  await fc.assert(fc.asyncProperty(changes, check), { numRuns: rounds(100, 1_500) })
+  await fc.assert(fc.property(changes, check), { numRuns: rounds(100, 1_500) })
 })
 
 test('reads a local file behind a launch script, and refuses one that is no jar', async () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { UNPACKERS } from '../../../../src/maven/advisories/archive/unpackers.driver.ts'
 import {
@@ -68,7 +68,7 @@ test(
       expect(await entriesOf('kept')).toEqual(await entriesOf('fresh'))
       await close()
     }
-    const property = fc.asyncProperty(fc.array(step, { maxLength: 8 }), check)
+    const property = fc.property(fc.array(step, { maxLength: 8 }), check)
     await fc.assert(property, { numRuns: rounds(15, 100) })
   },
   rounds(60_000, 900_000),

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { gzipSync, zstdCompressSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { UNPACKERS } from '../../../../src/maven/advisories/archive/unpackers.driver.ts'
 import { analyse } from '../../../../src/maven/advisories/contents/analyser.ts'
@@ -162,7 +162,7 @@ test(
       ...CLASSES,
       ...propertiesOf(MARKED),
     })
-    const property = fc.asyncProperty(library, anyLayers, ways, async (files, layers, way) => {
+    const property = fc.property(library, anyLayers, ways, async (files, layers, way) => {
       expect(await resultOf(packed(files, layers), way)).not.toEqual({
         isFound: false,
         gap: undefined,
@@ -176,7 +176,7 @@ test(
 test(
   'in intact archives it is found without a gap, and without its metadata is one',
   async () => {
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.boolean(),
       intactLayers,
       ways,

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { nextAllowedVersion } from '../../../../src/maven/advisories/osv/advisory-policy.ts'
 import { AdvisorySet } from '../../../../src/maven/advisories/osv/advisory-set.ts'
@@ -79,10 +79,10 @@ test.each([
   expect(hit(ranged(...events), versions)).toBe(expected)
 })
 
-test("agrees with the evaluation in OSV's specification for any events", () => {
+test("agrees with the evaluation in OSV's specification for any events", async () => {
   const kind = fc.constantFrom('introduced', 'fixed', 'last_affected')
   const events = fc.uniqueArray(fc.tuple(kind, fc.nat(12)), { selector: ([, it]) => it })
-  fc.assert(
+  await fc.assert(
     fc.property(events, fc.integer({ min: 1, max: 13 }), (given, version) => {
       let isAffected = false
       for (const [name, at] of given.toSorted(([, a], [, b]) => a - b)) {

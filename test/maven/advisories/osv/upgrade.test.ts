@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { AdvisorySet } from '../../../../src/maven/advisories/osv/advisory-set.ts'
 import { Dismissals } from '../../../../src/maven/advisories/osv/dismissals.ts'
@@ -14,9 +14,9 @@ function matcherOf(intervals) {
   return new Matcher({ set, dismissals: new Dismissals([]), nowMs: () => 0 })
 }
 
-test('the upgrade is the lowest higher version without an advisory', () => {
+test('the upgrade is the lowest higher version without an advisory', async () => {
   const interval = fc.tuple(fc.nat(12), fc.integer({ min: 1, max: 5 }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(interval, { maxLength: 6 }), fc.nat(12), (intervals, used) => {
       let clean = used
       while (intervals.some(([from, length]) => from <= clean && clean < from + length)) clean++

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseArtifactList } from '../../../../src/maven/dependencies/lists/list.ts'
 import { artifactPath, checkPath } from '../../../../src/maven/index.ts'
@@ -162,9 +162,9 @@ test.each([
   expect(parseArtifactList(text)).toMatchObject({ error: { detail: expect.stringContaining(why) } })
 })
 
-test('any mix of what lists are made of gives artifacts or a refusal', () => {
+test('any mix of what lists are made of gives artifacts or a refusal', async () => {
   const words = ['[INFO] ', '+- ', 'a', '1', ':', '@', '/', '..', ' -> ', '\n', '{', '<', PURL, '%']
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom(...words), { maxLength: 20 }), (pieces) => {
       const read = parseArtifactList(pieces.join(''))
       for (const wanted of read.ok ? read.value : []) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   CleanupSchedule,
@@ -112,9 +112,9 @@ test('of several nodes one runs it each day, and again an hour after a failure',
   expect(failing).toEqual([1, 1, 0, 0, 0])
 })
 
-test('the newest of any versions are those with fewer than so many above them', () => {
+test('the newest of any versions are those with fewer than so many above them', async () => {
   const versions = fc.uniqueArray(anyVersion, { maxLength: 30 })
-  fc.assert(
+  await fc.assert(
     fc.property(versions, fc.integer({ min: 1, max: 5 }), (all, count) => {
       const newest = new NewestVersions(count)
       for (const version of all) newest.add(version)

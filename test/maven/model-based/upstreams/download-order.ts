@@ -1,5 +1,5 @@
 /** Sends random downloads to a group of healthy upstreams, and then observes what it serves. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { openGroup } from './group.ts'
 import { SERVERS } from './stand-ins.ts'
 
@@ -39,7 +39,10 @@ const anyPlan = fc.record({
 
 /** Returns the served versions and files, and the model's: all that any upstream has. */
 export async function runDownloadOrder(seed: number) {
-  const [{ members, published, history }] = fc.sample(fc.noBias(anyPlan), { seed, numRuns: 1 })
+  const [{ members, published, history }] = await fc.sample(fc.noBias(anyPlan), {
+    seed,
+    numRuns: 1,
+  })
   const group = await openGroup(members)
   for (const { server, library, version, endings } of published) {
     group.standIns.publish(server, library, version, { endings })

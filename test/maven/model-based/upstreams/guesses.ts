@@ -1,5 +1,5 @@
 /** Resolves random dependency graphs through a group of healthy upstreams, with all its rules. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parseLayout } from '../../../../src/maven/model/layout.ts'
 import { targetsCovering } from '../../../../src/maven/policy/claims/claim-target.ts'
 import { recordKeyOf } from '../../../../src/maven/store/partition-key.ts'
@@ -46,7 +46,7 @@ const anyPlan = fc.record({
 })
 
 export async function runBuilds(seed: number, prefetch: 'on' | 'off') {
-  const [{ members, published, builds }] = fc.sample(fc.noBias(anyPlan), { seed, numRuns: 1 })
+  const [{ members, published, builds }] = await fc.sample(fc.noBias(anyPlan), { seed, numRuns: 1 })
   const settings = Object.fromEntries(SERVERS.map((name) => [name, { prefetch }]))
   settings.vendor.exclusive = ['com.vendor']
   const group = await openGroup(['r', ...members], settings)

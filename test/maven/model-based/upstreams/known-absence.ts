@@ -1,5 +1,5 @@
 /** Sends the same requests to a group whose member `vendor` is healthy, and then failing. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { openGroup } from './group.ts'
 
 export const ABSENCE_INVARIANT =
@@ -37,7 +37,7 @@ const anyPlan = fc.record({
 
 /** Returns the responses. `evidence` says how the group knows that `vendor` lacks the files. */
 export async function runKnownAbsence(seed: number, evidence: 'exclusive' | '404', fault?) {
-  const [{ members, login, requests }] = fc.sample(fc.noBias(anyPlan), { seed, numRuns: 1 })
+  const [{ members, login, requests }] = await fc.sample(fc.noBias(anyPlan), { seed, numRuns: 1 })
   const exclusive = evidence === 'exclusive' ? ['com.vendor'] : []
   const group = await openGroup(members, { vendor: { ...login, exclusive }, central: LOGIN })
   const { run, clock, network, standIns } = group

@@ -1,5 +1,5 @@
 /** Runs concurrent builds against failing upstreams, and compares each response with a model. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { DENIED_GROUP, openGroup, TODAY_MS } from './group.ts'
 import { SERVERS } from './stand-ins.ts'
 
@@ -72,7 +72,7 @@ const anyPlan = fc.record({
 
 /** Returns the violations, each with the key of its invariant. */
 export async function runScenario(seed: number) {
-  const [plan] = fc.sample(fc.noBias(anyPlan), { seed, numRuns: 1 })
+  const [plan] = await fc.sample(fc.noBias(anyPlan), { seed, numRuns: 1 })
   const group = await openGroup([...plan.order, 'bucket'], {
     mixed: { versions: plan.mixedVersions },
   })

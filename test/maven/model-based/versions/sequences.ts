@@ -1,5 +1,5 @@
 /** Sequences for the model of whole versions: random ones, and those in which a server once failed. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expectAgreement } from '../agreement.ts'
 import { fields, inOrder, repeated, sometimes, step, weighted } from '../arbitraries.ts'
 import { set } from '../steps.ts'
@@ -103,10 +103,10 @@ const race = inOrder(
   fc.constant([DELETE_CHAIN]),
 )
 
-export function versionSequenceOf(seed: number) {
+export async function versionSequenceOf(seed: number) {
   const episode = weighted([4, deployed], [3, staged], [1, race])
   const sequence = inOrder(repeated(newLibrary, 6), repeated(episode, 8))
-  return fc.sample(sequence, { seed, numRuns: 1, unbiased: true })[0]
+  return (await fc.sample(fc.noBias(sequence), { seed, numRuns: 1 }))[0]
 }
 
 const SHOP = `${APP}:5.0`

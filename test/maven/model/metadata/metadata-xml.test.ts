@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { text, utf8 } from '../../../../src/base/bytes.ts'
 import type { Metadata } from '../../../../src/maven/model/metadata/metadata.ts'
@@ -113,8 +113,8 @@ describe('renderMetadata', () => {
     expect(rendered.match(/<version>1\.0\.\d+<\/version>/g)).toHaveLength(50_000)
   })
 
-  it('gives equal bytes for equal metadata, however their keys are ordered', () => {
-    fc.assert(
+  it('gives equal bytes for equal metadata, however their keys are ordered', async () => {
+    await fc.assert(
       fc.property(anyMetadata, (metadata) => {
         const reversed = JSON.parse(JSON.stringify(metadata), (_, value) =>
           value && typeof value === 'object' && !Array.isArray(value)
@@ -128,8 +128,8 @@ describe('renderMetadata', () => {
 })
 
 describe('parseMetadataHint', () => {
-  it('gives back all metadata that were rendered', () => {
-    fc.assert(
+  it('gives back all metadata that were rendered', async () => {
+    await fc.assert(
       fc.property(anyMetadata, (metadata) => {
         expect(parseMetadataHint(renderMetadata(metadata))).toEqual({ ok: true, value: metadata })
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { FileFact } from '../../../../src/maven/model/file-fact.ts'
 import {
@@ -113,9 +113,9 @@ describe('artifactMetadata', () => {
     expect(artifactMetadata(APP, [fact('1.0.pom')], [])).toBeUndefined()
   })
 
-  it('does not depend on the order of the records', () => {
+  it('does not depend on the order of the records', async () => {
     const anyMarks = fc.array(fc.record({ version: anyFactVersion, timeMs: fc.constant(T0) }))
-    fc.assert(
+    await fc.assert(
       fc.property(anyFacts, anyMarks, (facts, marks) => {
         expect(artifactMetadata(APP, facts.toReversed(), marks.toReversed())).toEqual(
           artifactMetadata(APP, facts, marks),
@@ -184,8 +184,8 @@ describe('mergeMetadata', () => {
     expect(mergeMetadata([])).toBeUndefined()
   })
 
-  it('is commutative and associative, and the same for members given twice', () => {
-    fc.assert(
+  it('is commutative and associative, and the same for members given twice', async () => {
+    await fc.assert(
       fc.property(anyMetadata, anyMetadata, anyMetadata, (a, b, c) => {
         const all = merge(a, b, c)
         expect(merge(c, a, b)).toEqual(all)
@@ -198,8 +198,8 @@ describe('mergeMetadata', () => {
     )
   })
 
-  it('changes nothing in what is derived from records', () => {
-    fc.assert(
+  it('changes nothing in what is derived from records', async () => {
+    await fc.assert(
       fc.property(anyFacts, (facts) => {
         const metadata = artifactMetadata(APP, facts, [])
         expect(merge(metadata, metadata)).toEqual(metadata)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { SANDBOX_SCRIPT, withSandboxScript } from '../../../../src/maven/read/jar/sandbox-script.ts'
 
@@ -18,7 +18,7 @@ test.each([
 ])('puts the script into %s, however the page is cut', async (expected) => {
   const page = Buffer.from(expected.replace('|', ''))
   await fc.assert(
-    fc.asyncProperty(fc.integer({ min: 1, max: page.length }), async (pieceBytes) => {
+    fc.property(fc.integer({ min: 1, max: page.length }), async (pieceBytes) => {
       expect(await inserted(page, pieceBytes)).toBe(expected)
     }),
   )

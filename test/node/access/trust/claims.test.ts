@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { matchesClaims } from '../../../../src/node/access/trust/claims.ts'
 
@@ -20,10 +20,10 @@ test('a claim that every object inherits is not in the token', () => {
   expect(matches('*', 'any', 'constructor')).toBe(false)
 })
 
-test('a pattern matches as the regular expression with .* for each star', () => {
+test('a pattern matches as the regular expression with .* for each star', async () => {
   const textOf = (...letters: string[]) =>
     fc.string({ unit: fc.constantFrom(...letters), maxLength: 6 })
-  fc.assert(
+  await fc.assert(
     fc.property(textOf('a', 'b', '*'), textOf('a', 'b'), (pattern, text) => {
       expect(matches(pattern, text)).toBe(
         new RegExp(`^${pattern.replaceAll('*', '.*')}$`).test(text),
