@@ -2,9 +2,9 @@
 #
 #   docker build --tag aether .
 #
-# BASE is a Debian or Ubuntu image with Node.js 20 or newer. Only the libraries that Node.js loads
+# BASE is a Debian or Ubuntu image with Node.js 26 or newer. Only the libraries that Node.js loads
 # are copied from it, so the final image has no shell and no package manager.
-ARG BASE=node:24-bookworm-slim
+ARG BASE=node:26-bookworm-slim
 
 FROM ${BASE} AS build
 # The JDK compiles the Java library that the repository serves. Aether's own Node.js needs libatomic.

@@ -48,7 +48,7 @@ jobs:
     # The tests need Debian 12's old Maven and Gradle, and a checkout that other users can enter.
     # The runner itself has newer tools, and a private home directory.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       # Privileged for namespaces, systemd and Docker. The init process reaps orphaned processes.
       options: --privileged --init --shm-size 1g
       # Container engines cannot keep their layers on the container's own layered file system.

@@ -17,7 +17,7 @@ jobs:
     timeout-minutes: 45
     # The image gets its system libraries from here, so this is the system that ci.yml tests.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
       volumes: [/tmp]
     steps:

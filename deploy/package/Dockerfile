@@ -2,9 +2,9 @@
 #
 #   docker build --file deploy/package/Dockerfile --output . .
 #
-# BASE is a Debian or Ubuntu image with Node.js 20 or newer. PLATFORM is linux-x64 or linux-arm64,
+# BASE is a Debian or Ubuntu image with Node.js 26 or newer. PLATFORM is linux-x64 or linux-arm64,
 # and by default this machine's.
-ARG BASE=node:24-bookworm-slim
+ARG BASE=node:26-bookworm-slim
 
 FROM ${BASE} AS build
 # The JDK's package needs the folder of manual pages, which a slim image may lack.

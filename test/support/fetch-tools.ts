@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import { MAVEN_VERSIONS, Maven, PLUGIN_CACHE, type Run, run } from '../system/clients/maven.ts'
 import { fetchDeployPlugin } from '../system/hosts/builds.ts'
 import { afterEveryFile, runAll } from './fixture/cleanup.ts'
-import { installNode, NODE_20 } from './fixture/fresh-machine.ts'
+import { installNode, OLDEST_NODE } from './fixture/fresh-machine.ts'
 import { buildRelease } from './fixture/release-build.ts'
 import { findRelease, PREVIOUS_RELEASE, programCacheOf } from './fixture/released.ts'
 import { temporaryDirectory } from './fixture/server.ts'
@@ -57,7 +57,7 @@ function startJobs(args: readonly string[]): Promise<unknown>[] {
     return [buildReleases(args.includes('--releases') ? [PREVIOUS_RELEASE] : args)]
   }
   const releases = buildReleases([PREVIOUS_RELEASE])
-  return [releases, fetchMavens(), fetchSpring(), installNode(NODE_20)]
+  return [releases, fetchMavens(), fetchSpring(), installNode(OLDEST_NODE)]
 }
 
 const results = await Promise.allSettled(startJobs(process.argv.slice(2)))

@@ -4,7 +4,7 @@ import { cpSync, globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { sendRequest } from '../../support/fixture/cluster.ts'
-import { copyTrackedFiles, installNode, NODE_20 } from '../../support/fixture/fresh-machine.ts'
+import { copyTrackedFiles, installNode, OLDEST_NODE } from '../../support/fixture/fresh-machine.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { ROOT } from '../deploy/tools.ts'
 import { composeIn, docker, run, settingsWithExamples } from './docker.ts'
@@ -14,7 +14,7 @@ const PATIENCE = { timeout: 2 * MINUTE, interval: 1_000 }
 const FILE = '/repository/releases/com/acme/app/1.0/app-1.0.jar'
 const TOKEN = /aether_[\w-]{20,}/
 
-const BASE = `aether-test-base:${NODE_20.node}`
+const BASE = `aether-test-base:${OLDEST_NODE.node}`
 const BUILT = `aether-test-${randomUUID()}`
 
 /** The test's engine has no default bridge, so the build uses the machine's network. */
@@ -115,11 +115,14 @@ async function statusOf(url: string, options = {}): Promise<number> {
   return (await sendRequest(url, options)).status
 }
 
-/** Builds a stand-in for Node's official image: a minimal Debian, with Node 20 and its npm. */
+/** Builds a stand-in for Node's official image: a minimal Debian, with Node 26 and its npm. */
 async function buildBase(): Promise<void> {
   const cwd = temporaryDirectory()
   await run('mmdebstrap', ['--variant=apt', 'bookworm', 'debian.tar'], { cwd })
-  cpSync(await installNode(NODE_20), join(cwd, 'node'), { recursive: true, verbatimSymlinks: true })
+  cpSync(await installNode(OLDEST_NODE), join(cwd, 'node'), {
+    recursive: true,
+    verbatimSymlinks: true,
+  })
   cpSync('/etc/ssl/certs/ca-certificates.crt', join(cwd, 'authorities.crt'))
   const dockerfile = `FROM scratch
 ADD debian.tar /

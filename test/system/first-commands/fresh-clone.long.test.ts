@@ -10,8 +10,8 @@ import { sendRequest } from '../../support/fixture/cluster.ts'
 import {
   copyTrackedFiles,
   installNode,
-  NODE_20,
   type NodeRelease,
+  OLDEST_NODE,
   registryVariables,
 } from '../../support/fixture/fresh-machine.ts'
 import { freePort } from '../../support/fixture/port.ts'
@@ -23,17 +23,9 @@ const MINUTE = 60_000
 /** The programs that the machine must not have, since the test brings its own Node and no Java. */
 const LEFT_OUT = /^(node|nodejs|npm|npx|java.*|jar|jshell|keytool|mvn|gradle)$/
 
-const OLDEST = { node: '20.0.0', npm: '9.6.4', tags: [] }
-const NEWEST = { node: '>=26', npm: 'latest', tags: [] }
-
-/** All but the newest have the npm that they are shipped with. */
 const RELEASES = [
-  { ...NODE_20, tags: ['ci'] },
-  OLDEST,
-  { node: '22.11.0', npm: '10.9.0', tags: [] },
-  { node: '24.0.0', npm: '11.3.0', tags: [] },
-  { node: '26.0.0', npm: '11.12.1', tags: [] },
-  NEWEST,
+  { ...OLDEST_NODE, tags: ['ci'] },
+  { node: '>=26', npm: 'latest', tags: [] },
 ]
 
 describe.each(RELEASES)('with Node $node and npm $npm', { shuffle: false }, (release) => {
@@ -89,8 +81,6 @@ describe.each(RELEASES)('with Node $node and npm $npm', { shuffle: false }, (rel
     const output = await machine.run(`npx aether slice new ~/demo && cd ~/demo && ${command}`)
     expect(output).toMatch(/ pass 1$/m)
   })
-
-  if (release !== OLDEST && release !== NEWEST) return
 
   test('the linter and the other checks run', async () => {
     await machine.run('git init --quiet && npm run lint && npm run unused && npm run types')

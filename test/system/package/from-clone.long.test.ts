@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest'
 import {
   copyTrackedFiles,
   installNode,
-  NODE_20,
+  OLDEST_NODE,
   registryVariables,
 } from '../../support/fixture/fresh-machine.ts'
 import { type SystemdMachine, USER } from './machine.ts'
@@ -32,7 +32,7 @@ describe('a bare system with a clone', SUITE, () => {
 
     const variables = await connect(machine())
     const options = { recursive: true, verbatimSymlinks: true }
-    cpSync(await installNode(NODE_20), machine().path('/usr/local'), options)
+    cpSync(await installNode(OLDEST_NODE), machine().path('/usr/local'), options)
     cpSync(await copyTrackedFiles(), machine().path(`/home/${USER}/aether`), options)
     await machine().run(`chown -R ${USER}: /home/${USER}`)
     // Unlike a real system, the test's has no manual pages, whose folder the JDK's package needs.

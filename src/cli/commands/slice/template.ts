@@ -121,7 +121,7 @@ function readme(name: string, method: string, program: string): string {
 A slice for Aether.
 
 \`\`\`sh
-npm install && npm test     # needs Node 20 or newer
+npm install && npm test     # needs Node 26
 npm run dev                 # runs it on this machine, and restarts it after each change
 curl --json '{"item":"book"}' http://127.0.0.1:8000/api/${shellWord(name)}
 npm run aether call ${shellWord(name)} ${shellWord(method)} '{"item":"book"}'
