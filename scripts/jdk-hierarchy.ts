@@ -1,7 +1,7 @@
 /**
  * Writes src/maven/compare/classes/jdk-hierarchy.ts from the modules of a JDK.
  *
- *     node scripts/jdk-hierarchy.ts /usr/lib/jvm/java-17-openjdk-amd64
+ *     node scripts/jdk-hierarchy.ts /usr/lib/jvm/java-25-openjdk-amd64
  */
 import { execFileSync } from 'node:child_process'
 import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -12,6 +12,10 @@
   <artifactId>bookstore</artifactId>
   <version>1.0.0</version>
 
+  <properties>
+    <java.version>25</java.version>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.springframework.boot</groupId>

@@ -20,7 +20,7 @@
 
   <properties>
     <revision>1.0.0</revision>
-    <java.version>17</java.version>
+    <java.version>25</java.version>
     <!-- With H2 2.5.252, a kill can lose committed rows despite WRITE_DELAY=0. -->
     <h2.version>2.4.240</h2.version>
     <!-- Where the node is. -->

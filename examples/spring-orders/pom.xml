@@ -20,7 +20,7 @@
 
   <properties>
     <revision>1.0.0</revision>
-    <java.version>17</java.version>
+    <java.version>25</java.version>
     <!-- The node's URL. -->
     <aether>http://127.0.0.1:8080</aether>
   </properties>

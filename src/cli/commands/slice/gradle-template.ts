@@ -1,4 +1,5 @@
 import { JAVA_LIBRARY } from '../../../base/java-library.ts'
+import { CURRENT_JAVA } from '../../../base/java-version.ts'
 
 export type GradleTemplate = {
   readonly group: string
@@ -24,7 +25,7 @@ export function gradleFiles(template: GradleTemplate): Readonly<Record<string, s
  * jar is packed.
  */
 function buildScript({ group, version, sliceClass, libraryVersion }: GradleTemplate): string {
-  const { groupId, artifactId, javaLeast } = JAVA_LIBRARY
+  const { groupId, artifactId } = JAVA_LIBRARY
   return `plugins {
     java
     \`maven-publish\`
@@ -52,12 +53,12 @@ repositories {
 
 dependencies {
     implementation("${groupId}:${artifactId}:${libraryVersion}")
-    testImplementation("org.junit.jupiter:junit-jupiter:5.14.5")
+    testImplementation("org.junit.jupiter:junit-jupiter:6.1.3")
     testRuntimeOnly("org.junit.platform:junit-platform-launcher")
 }
 
 tasks.withType<JavaCompile> {
-    options.release = ${javaLeast}
+    options.release = ${CURRENT_JAVA}
     options.encoding = "UTF-8"
 }
 

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { existsSync, globSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { delimiter, join, sep } from 'node:path'
-import { JAVA_LIBRARY } from '../../../base/java-library.ts'
+import { CURRENT_JAVA } from '../../../base/java-version.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { readFromJar } from '../../../build-tools/jar.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
@@ -96,7 +96,7 @@ export class JavaBuild {
           resolve(ok(undefined))
         } else if (error.code === 'ENOENT') {
           const message = `${command} is not on the PATH, but is required to build ${artifactId}`
-          const next = `Install ${tool} and JDK ${JAVA_LIBRARY.javaLeast} or newer, or add the ${tool} wrapper to the project.`
+          const next = `Install ${tool} and JDK ${CURRENT_JAVA} or newer, or add the ${tool} wrapper to the project.`
           resolve(err(refused(message, next)))
         } else {
           const lines = extractErrors(`${stdout}${stderr}`, folder)

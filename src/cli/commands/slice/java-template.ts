@@ -1,4 +1,5 @@
 import { JAVA_LIBRARY } from '../../../base/java-library.ts'
+import { CURRENT_JAVA } from '../../../base/java-version.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { gradleFiles } from './gradle-template.ts'
 
@@ -75,7 +76,7 @@ function pom({ name, version, serverUrl }: JavaTemplate, className: string): str
 
   <properties>
     <aether.url>${url}</aether.url>
-    <maven.compiler.release>${JAVA_LIBRARY.javaLeast}</maven.compiler.release>
+    <maven.compiler.release>${CURRENT_JAVA}</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
 
@@ -88,7 +89,7 @@ function pom({ name, version, serverUrl }: JavaTemplate, className: string): str
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
-      <version>5.14.5</version>
+      <version>6.1.3</version>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -97,7 +98,7 @@ function pom({ name, version, serverUrl }: JavaTemplate, className: string): str
     <plugins>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
-        <version>3.4.2</version>
+        <version>3.5.1</version>
         <configuration>
           <archive>
             <manifestEntries>
@@ -108,11 +109,11 @@ function pom({ name, version, serverUrl }: JavaTemplate, className: string): str
       </plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <version>3.16.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.6</version>
+        <version>3.6.1</version>
       </plugin>
     </plugins>
   </build>
@@ -252,7 +253,7 @@ function readme(name: string, { test, setup, deploy, urlSetting }: BuildTool): s
 A slice for Aether.
 
 \`\`\`sh
-${test.padEnd(27)} # needs JDK ${JAVA_LIBRARY.javaLeast} or newer
+${test.padEnd(27)} # needs JDK ${CURRENT_JAVA} or newer
 aether slice dev            # runs it on this machine, and restarts it after each change
 curl --json '{"item":"book"}' http://127.0.0.1:8000/api/${shellWord(name)}
 aether call ${shellWord(name)} placeOrder '{"item":"book"}'

@@ -1,5 +1,7 @@
 /** Looks up stored libraries as a build would resolve them from one repository or stage. */
+
 import { boundedMap } from '../../../base/bounded-map.ts'
+import { CURRENT_JAVA } from '../../../base/java-version.ts'
 import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import type { MapSpace } from '../../../base/port.ts'
 import { ok } from '../../../base/result.ts'
@@ -58,7 +60,7 @@ export type StoredCopy = Gav & {
 }
 
 /** System properties of a typical server, used to activate JDK and OS profiles. */
-const SYSTEM = systemPropertiesOf(17, 'linux', 'x64')
+const SYSTEM = systemPropertiesOf(CURRENT_JAVA, 'linux', 'x64')
 
 /**
  * Limits on checksum lookups. The same jar may be deployed in thousands of versions, and a few of

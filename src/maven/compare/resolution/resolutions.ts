@@ -1,6 +1,8 @@
 /** Resolves dependencies as Maven does, but with chosen versions of some libraries. */
+
 import type { Requirement } from '../../../api-types/compare.ts'
 import { boundedMap } from '../../../base/bounded-map.ts'
+import { CURRENT_JAVA } from '../../../base/java-version.ts'
 import { faultIn, needsPom } from '../../dependencies/class-path.ts'
 import { type Dependency, dependencyOn, fileOf } from '../../dependencies/dependency.ts'
 import { type Conflict, resolveTree, type TreeRoot } from '../../dependencies/dependency-tree.ts'
@@ -42,7 +44,7 @@ export function slotOf(jar: Ids & { readonly classifier?: string | undefined }):
 }
 
 /** The same typical server as in the index, which supplies today's class path. */
-const SYSTEM = systemPropertiesOf(17, 'linux', 'x64')
+const SYSTEM = systemPropertiesOf(CURRENT_JAVA, 'linux', 'x64')
 
 /** A comparison substitutes the old and the new version of a BOM, and rarely more. */
 const SUBSTITUTIONS_MAX = 4

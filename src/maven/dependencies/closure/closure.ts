@@ -1,5 +1,7 @@
 /** Fetches everything that a build may need because it declares or has requested an artifact. */
+
 import { concurrently } from '../../../base/concurrently.ts'
+import { CURRENT_JAVA } from '../../../base/java-version.ts'
 import { compareText } from '../../../base/text.ts'
 import { formatGa, formatGav, type Gav } from '../../model/coordinates.ts'
 import { type Dependency, dependencyOn, fileOf } from '../dependency.ts'
@@ -31,8 +33,8 @@ import { Resolution, type ResolutionParts } from './resolution.ts'
 import { type Surroundings, surroundingsOf } from './surroundings.ts'
 import { type Winner, Winners } from './winners.ts'
 
-/** The JDKs for which profiles are activated. Nearly all profiles distinguish 8 from later ones. */
-const JAVA_VERSIONS = [8, 21]
+/** The JDKs for which profiles are activated. Most profiles distinguish only 8 from later ones. */
+const JAVA_VERSIONS = [8, 21, CURRENT_JAVA]
 
 /** Entries that are resolved concurrently, so that the narrow top of a tree leaves no idle time. */
 const ENTRIES_MAX = 4

@@ -1,6 +1,7 @@
 /** Collects what a project's builds will request, as far as the POMs of its site can tell. */
 
 import { utf8 } from '../../../base/bytes.ts'
+import { CURRENT_JAVA } from '../../../base/java-version.ts'
 import { formatCoordinates, formatGa, formatGav, type Gav } from '../../model/coordinates.ts'
 import { hasBomName } from '../closure/boms.ts'
 import { once } from '../closure/closure-files.ts'
@@ -60,7 +61,10 @@ export class ProjectNeeds {
   readonly #used = new Map<string, Gav>()
 
   constructor(source: PomSource) {
-    const system = new Map([...systemPropertiesOf(21, 'linux', 'x64'), ...DETECTED_PROPERTIES])
+    const system = new Map([
+      ...systemPropertiesOf(CURRENT_JAVA, 'linux', 'x64'),
+      ...DETECTED_PROPERTIES,
+    ])
     this.#source = source
     this.#poms = new EffectivePoms(source, system)
     this.#descriptors = new Descriptors(this.#poms, source)

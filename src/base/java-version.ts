@@ -1,0 +1,2 @@
+/** The current Java LTS. New projects use it, and POMs are read as a build on it reads them. */
+export const CURRENT_JAVA = 25
