@@ -220,7 +220,8 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
     proxy.close()
     expect(code).not.toBe(0)
     expect(output).toContain('BUILD FAILURE')
-    expect(output).toMatch(/maven-metadata\.xml.*409 Checksum does not match/)
+    // Maven 3.8 ignores a refused checksum, and fails only at the metadata.
+    expect(output).toMatch(/Failed to execute goal.*409.*Checksum does not match/)
     const stem = `releases/${GROUP_PATH}/tampered/1.0/tampered-1.0`
     expect((await client.get(`${stem}.jar`)).status).toBe(404)
     expect(await versionsOf('tampered')).toEqual([])
@@ -304,8 +305,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
       const settings = join(directory, `settings-${password?.length}.xml`)
       const server = `<id>aether</id><username>ci</username><password>${password}</password>`
       writeFileSync(settings, `<settings><servers><server>${server}</server></servers></settings>`)
-      // The plugins are all there; without the user's settings Maven would not know where they came from.
-      return ['-s', settings, '-llr']
+      return ['-s', settings]
     }
     const project = maven.project({
       'pom.xml': maven.pom({ artifactId: 'private', version: '1.0', url: shut.url }),
@@ -313,7 +313,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
     const refused = await maven.mvn(project, ['deploy', ...settingsWith('${env.UNSET_TOKEN}')])
     expect(refused.code).not.toBe(0)
     expect(refused.output).toMatch(
-      /401 Wrong credentials - the environment variable for the token is not set/,
+      /401.*Wrong credentials - the environment variable for the token is not set/,
     )
     const withToken = settingsWith(shut.token)
     succeeded(await maven.mvn(project, ['deploy', ...withToken]))

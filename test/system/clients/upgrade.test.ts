@@ -155,7 +155,7 @@ async function buildWithMaven(maven: Maven, { url, token, name, version, needed 
     </mirror></mirrors></settings>`,
   })
   const local = maven.localRepository()
-  succeeded(await maven.mvn(project, ['deploy', '-C', '-s', 'settings.xml', '-llr'], local))
+  succeeded(await maven.mvn(project, ['deploy', '-C', '-s', 'settings.xml'], local))
   return {
     jar: join(project, 'target', `${name}-${version}.jar`),
     resolved: (each) => join(local, jarPath(each)),
