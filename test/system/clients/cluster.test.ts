@@ -13,11 +13,12 @@ const MODULES = Array.from({ length: 12 }, (_, at) => `module-${at + 1}`)
 const LIBRARIES = Array.from({ length: 120 }, (_, at) => `library-${at + 1}`)
 
 /**
- * Maven 3.8 by itself repeats a request whose connection broke, three times and at once, but neither one whose connection
- * was refused nor one that was answered 503. With these settings of its HTTP transport it does: without a pause while
+ * Maven by itself repeats a request whose connection broke, three times and at once, but neither one whose connection
+ * was refused nor one that was answered 503. With these settings of its older HTTP transport it does: without a pause while
  * nobody listens, hence the count, and with one second between two answers of 503.
  */
 const PATIENCE = [
+  '-Dmaven.resolver.transport=wagon',
   '-Dmaven.wagon.http.retryHandler.class=default',
   '-Dmaven.wagon.http.retryHandler.nonRetryableClasses=java.net.UnknownHostException',
   '-Dmaven.wagon.http.retryHandler.count=200000',
