@@ -49,7 +49,9 @@ export async function findCentral(
     const property = properties.get('maven.repo.central')?.trim() ?? ''
     const maven4Url = interpolate(property, properties)
     if (maven4Url && !isSameServer(maven4Url, server)) return ok({ url: maven4Url })
-    const defaultUrl = mavenDirectory && (await readSuperPomUrl(join(mavenDirectory, 'lib')))
+    const override = env['MAVEN_REPO_CENTRAL']
+    const usableOverride = override && !isSameServer(override, server) ? override : undefined
+    const defaultUrl = mavenDirectory && (await readSuperPomUrl(mavenDirectory, usableOverride))
     if (defaultUrl) return ok({ url: defaultUrl })
     if (maven4Url) {
       return err(refused("Maven's maven.repo.central points to this server", SPECIFY_URL_ADVICE))
@@ -211,23 +213,29 @@ async function noMavenFailure(env: Variables): Promise<Failure> {
   )
 }
 
-/** Extracts Gradle's `MAVEN_CENTRAL_URL` constant, which its class file contains as plain text. */
 async function readGradleUrl(lib: string): Promise<string | undefined> {
   const classFile = /^org\/gradle\/api\/artifacts\/ArtifactRepositoryContainer\.class$/
   for (const jar of await findFiles(lib, /^gradle-core-.*\.jar$/)) {
-    const bytes = await readFromJar(jar, classFile)
-    const text = Buffer.from(bytes ?? []).toString('latin1')
-    const url = /https?:\/\/[\w.:-]+\/maven2\b/.exec(text)?.[0]
+    const url = await readUrlConstant(jar, classFile)
     if (url !== undefined) return url
   }
   return undefined
 }
 
-async function readSuperPomUrl(lib: string): Promise<string | undefined> {
+/** Extracts the constant for Central's URL, which a class file contains as plain text. */
+async function readUrlConstant(jar: string, classFile: RegExp): Promise<string | undefined> {
+  const text = Buffer.from((await readFromJar(jar, classFile)) ?? []).toString('latin1')
+  return /https?:\/\/[\w.:-]+\/maven2\b/.exec(text)?.[0]
+}
+
+/** In Maven 3.10, the super POM has a variable, whose value is `override` or a constant. */
+async function readSuperPomUrl(home: string, override?: string): Promise<string | undefined> {
+  const lib = join(home, 'lib')
   for (const jar of await findFiles(lib, /^maven-(?:model-builder|.*impl)\b.*\.jar$/)) {
     const pom = await readFromJar(jar, /^org\/apache\/maven\/model\/pom-4[\d.]*\.xml$/)
     const [central] = centralRepositories(tryReadPom(pom, ['repositories']))
     const url = textOf(central, 'url')
+    if (url?.includes('${')) return override ?? readUrlConstant(jar, /\/ModelInterpolator\.class$/)
     if (url !== undefined) return url
   }
   return undefined

@@ -168,3 +168,16 @@ test('with Gradle alone the whole command is printed', async () => {
   })
   expect(await found()).toMatch(new RegExp(`: aether repo add central --url ${USUAL}$`))
 })
+
+test('Maven 3.10 keeps the address in a class, and the environment may replace it', async () => {
+  write('maven/bin/mvn', '#!/bin/sh\n')
+  link('bin/mvn', 'maven/bin/mvn')
+  mkdirSync(join(home, 'maven/lib'))
+  await writeJar(join(home, 'maven/lib'), 'maven-model-builder-3.10.3.jar', {
+    'org/apache/maven/model/pom-4.0.0.xml': `<project>${central(property('maven.repo.central'))}</project>`,
+    'org/apache/maven/model/interpolation/ModelInterpolator.class': `\x01\x00$${USUAL}\x01`,
+  })
+  expect(await found()).toBe(USUAL)
+  expect(await found({ MAVEN_REPO_CENTRAL: OWN })).toBe(OWN)
+  expect(await found({ MAVEN_REPO_CENTRAL: `${NODE}/maven` })).toBe(USUAL)
+})

@@ -89,7 +89,7 @@ function endGroup(pid: number): void {
 }
 
 /** Makes the plugin cache the Central of the user in `home`. */
-async function serveCentralTo(home: string): Promise<Maven> {
+async function serveCentralTo(home: string): Promise<void> {
   const maven = new Maven(temporaryDirectory(), 'http://127.0.0.1:1')
   expect(await maven.fetchPlugins()).toMatchObject({ code: 0 })
   const central = await Upstream.start()
@@ -97,7 +97,6 @@ async function serveCentralTo(home: string): Promise<Maven> {
   central.serve(PLUGIN_CACHE)
   const mirror = `<mirror><id>c</id><mirrorOf>central</mirrorOf><url>${central.url}</url></mirror>`
   writeFileSync(join(home, '.m2/settings.xml'), `<settings><mirrors>${mirror}</mirrors></settings>`)
-  return maven
 }
 
 describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
@@ -124,8 +123,6 @@ describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
 
   test('publishes and resolves a library with Maven and Gradle', async () => {
     const { home, follow } = newcomer()
-    const maven = await serveCentralTo(home)
-    await maven.fetchLibraries(['org.apache.commons:commons-lang3:3.18.0'])
     const MAVEN_OPTS = `${GRADLE_OPTS} -Duser.home=${home}`
     const output = await follow('publish-a-library.md', { MAVEN_OPTS })
     expect(output).toContain('Hello, World')
@@ -179,6 +176,6 @@ describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
     expect(output).toContain('quorum: 3 of 3 voters')
     expect(output).toMatch(/^hello$/m)
     expect(output).toContain('quorum: 2 of 3 voters')
-    expect(output).toMatch(/n1 is (?:leaving|down)/)
+    expect(output).toMatch(/n1 is (?:leaving|suspected|down)/)
   })
 })

@@ -1,7 +1,10 @@
 /** The commands that change Maven's settings or flags, with each supported Maven. */
+import { dirname } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { findCentral } from '../../../src/build-tools/maven-central.ts'
 import { pomOf } from '../../maven/dependencies/poms.ts'
 import { type Actor, pomPath, startCompany } from '../../node/access/fixture.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Developer } from './developer.ts'
 import { MAVEN_VERSIONS } from './maven.ts'
 import { AETHER, installMaven, isSkipped, maven } from './parallel-fixture.ts'
@@ -22,6 +25,11 @@ describe.skipIf(isSkipped).each(MAVEN_VERSIONS)('Maven %s', (version) => {
   /** A parent is resolved without any plugin. */
   const childOf = (parent: string) =>
     maven.project({ 'pom.xml': pomOf('org.user:app:1', { packaging: 'pom', parent }) })
+
+  test("has a URL for Central that 'repo add central' finds", async () => {
+    const env = { HOME: temporaryDirectory(), PATH: dirname(await installMaven(version)) }
+    expect((await findCentral(env, admin.url)).value.url).toMatch(/^https:.*\/maven2$/)
+  })
 
   test('resolves with the settings of setup --write', async () => {
     const user = new Developer(await admin.createToken('dev --role read'))
