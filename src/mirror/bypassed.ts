@@ -21,8 +21,7 @@ export async function recordBypassed(
   for await (const file of walkFiles(tree, root)) {
     if (!('path' in file) || typeof file.origin !== 'object') continue
     const { remote } = file.origin
-    // Newer Maven versions append a hash of the URL to the id.
-    if (remote.startsWith(MIRROR_ID)) continue
+    if (remote === MIRROR_ID) continue
     const found = await server.stat(server.urlOf(repository, file.path))
     const isRecorded = found.ok && found.value !== undefined
     if (!isRecorded) missingCounts.set(remote, (missingCounts.get(remote) ?? 0) + 1)

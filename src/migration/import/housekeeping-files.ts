@@ -43,7 +43,7 @@ const TRACKER_BYTES_MAX = 4 * 1_024 * 1_024
  * Reads the origin of each file in a directory of a local Maven repository. Returns undefined if
  * the directory has no readable tracker file. A line is `app-1.0.jar>central=` for a downloaded
  * file, and `app-1.0.jar>=` for an installed file (see maven-resolver's
- * EnhancedLocalRepositoryManager).
+ * EnhancedLocalRepositoryManager). Maven 3.10 appends a hash of the repository's URL to its id.
  */
 export async function readOrigins<At>(
   tree: FileTree<At>,
@@ -54,7 +54,7 @@ export async function readOrigins<At>(
   if (bytes === undefined) return undefined
   const origins = new Map<string, Origin>()
   for (const line of parseProperties(bytes).keys()) {
-    const [, name = line, remote] = /^(.*)>(.*)$/.exec(line) ?? []
+    const [, name = line, remote] = /^(.*)>(.*?)(?:-[0-9a-f]{40})?$/.exec(line) ?? []
     // An install overwrites a downloaded file, so the install entry takes precedence.
     const isInstalled = remote === ''
     if (isInstalled || !origins.has(name)) origins.set(name, remote ? { remote } : 'deployed')

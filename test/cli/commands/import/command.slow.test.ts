@@ -189,7 +189,8 @@ test('keeps what Maven has fetched apart from what it has installed', async () =
   const root = treeOf({
     'org/lib/lib/1.0/lib-1.0.pom': lib,
     'org/lib/lib/1.0/lib-1.0.pom.sha1': hash('sha1', lib),
-    'org/lib/lib/1.0/_remote.repositories': '#NOTE\nlib-1.0.pom>central=\n',
+    'org/lib/lib/1.0/_remote.repositories': `#NOTE\nlib-1.0.pom>central=\nlib-1.0.txt>central-${hash('sha1', 'its URL')}=\n`,
+    'org/lib/lib/1.0/lib-1.0.txt': 'notes',
     'org/lib/lib/1.1/lib-1.1.pom.lastUpdated': '#NOTE',
     'org/lib/lib/maven-metadata-central.xml':
       '<metadata><groupId>org.lib</groupId><artifactId>lib</artifactId><versioning><versions><version>1.0</version></versions></versioning></metadata>',
@@ -201,6 +202,7 @@ test('keeps what Maven has fetched apart from what it has installed', async () =
   })
   expect(await run('import', root)).toMatchObject({ exitCode: 0, stderr: '' })
   expect(await got('org/lib/lib/1.0/lib-1.0.pom', 'central')).toBe(lib)
+  expect(await got('org/lib/lib/1.0/lib-1.0.txt', 'central')).toBe('notes')
   expect(await got('org/lib/lib/1.0/lib-1.0.pom', 'releases')).toBe(404)
   expect(await got('org/lib/lib/maven-metadata.xml', 'central')).toContain('<version>1.0<')
   expect(await got('com/f/app/1-SNAPSHOT/app-1-SNAPSHOT.pom', 'snapshots')).toBe(app)
