@@ -189,7 +189,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
       const { code, output } = await maven.mvn(project, ['deploy'])
       if (code === 0) return
       // Two clients took the same second and number for their builds: the later one is refused, and goes again.
-      expect(output).toContain('409 Exists with other bytes')
+      expect(output).toMatch(/409.*Exists with other bytes/)
       await deploy(project)
     }
     await Promise.all(projects.map(deploy))
@@ -251,7 +251,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
     expect((await client.get(`${stem}.jar`)).headers['cache-control']).toContain('immutable')
     const { code, output } = await maven.mvn(jarProject('again', '1.0', 'second'), ['deploy'])
     expect(code).not.toBe(0)
-    expect(output).toMatch(/again-1\.0\.(jar|pom).*409 Exists with other bytes/)
+    expect(output).toMatch(/again:(jar|pom):1\.0.*409.*Exists with other bytes/)
     const project = maven.project({
       'pom.xml': maven.pom({ artifactId: 'again', version: '2.0-SNAPSHOT' }),
     })

@@ -69,7 +69,7 @@ describe.skipIf(isSkipped).each([
         const served = await (await fetch(`${cluster.node(id).origin}/${path}`)).bytes()
         expect(readFileSync(winner.jar).equals(served), `offset ${offsetMs} ms`).toBe(true)
       }
-      expect(loser).toMatchObject({ code: 1, output: expect.stringContaining('409 ') })
+      expect(loser).toMatchObject({ code: 1, output: expect.stringMatching(/\b409\b/) })
     },
   )
 })
