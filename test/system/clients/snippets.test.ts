@@ -112,7 +112,7 @@ describe.skipIf(missing !== undefined && !isRequired)('The snippets of real libr
       join(directory, 'local'),
     )
     expect(code, output).toBe(0)
-    expect(output).toContain('build-helper-maven-plugin:3.6.0')
+    expect(output).toMatch(/build-helper(?:-maven-plugin)?:3\.6\.0/)
     const classPath = output.slice(output.indexOf('Dependencies classpath'))
     for (const file of RESOLVED) expect(classPath).toContain(file)
   })

@@ -3,7 +3,7 @@
  * a consumer with `aether stage test`. `stage.test.ts` has the failures of nodes.
  */
 import { chmodSync, globSync, mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { pomOf } from '../../maven/dependencies/poms.ts'
 import { pathOf } from '../../maven/stages/release.ts'
@@ -127,7 +127,8 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
   }
 
   test("a script's Maven 3.8 is staged, unless its own headers would replace the marker", async () => {
-    const command = `${AETHER} stage run --hold -- sh -c 'mvn -B deploy'`
+    const bin = dirname((await maven.fetchMaven('3.8.8')).program)
+    const command = `PATH=${bin}:$PATH ${AETHER} stage run --hold -- sh -c 'mvn -B deploy'`
     const pom = pomFor('com.old:a:1', deployingTo(`${ci.url}/repository/payroll`))
     const staged = await withPlugins(maven.project({ 'pom.xml': pom }), command)
     expect(staged.output).toContain('for payroll is open')

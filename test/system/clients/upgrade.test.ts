@@ -151,7 +151,7 @@ async function buildWithMaven(maven: Maven, { url, token, name, version, needed 
     'settings.xml': `<settings><servers><server>
       <id>aether</id><username>ci</username><password>${token}</password>
     </server></servers><mirrors><mirror>
-      <id>aether</id><mirrorOf>*</mirrorOf><url>${url}/repository/public</url>
+      <id>aether</id><mirrorOf>aether</mirrorOf><url>${url}/repository/public</url>
     </mirror></mirrors></settings>`,
   })
   const local = maven.localRepository()
