@@ -258,7 +258,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
     const alternative = `-DaltDeploymentRepository=${target('releases')}`
     const misplaced = await maven.mvn(project, ['deploy', alternative])
     expect(misplaced.code).not.toBe(0)
-    expect(misplaced.output).toMatch(/again-2\.0-.*400/)
+    expect(misplaced.output).toMatch(/again:(jar|pom):2\.0-.*400/)
   })
 
   it('deploys single files with deploy-file, the same ones again too', async () => {

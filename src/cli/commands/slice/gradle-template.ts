@@ -45,7 +45,7 @@ fun RepositoryHandler.aether(repository: String) = maven {
 repositories {
     // The first build works without a running node: the library is installed locally, and JUnit comes from Maven Central.
     mavenLocal { content { includeGroup("${groupId}") } }
-    val junit = "org[.](junit.*|opentest4j|apiguardian)"
+    val junit = "org[.](junit.*|opentest4j|apiguardian|jspecify)"
     mavenCentral { content { includeGroupByRegex(junit) } }
     // Everything else comes only from the server. For public libraries: aether repo add central
     aether("public").content { excludeGroupByRegex(junit) }
