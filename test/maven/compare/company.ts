@@ -10,7 +10,7 @@ import { kotlinLibrary } from './kotlin-library.ts'
 /** What the builds have downloaded. The test's proxy uses it as its upstream. */
 export const DOWNLOADS = join(tmpdir(), 'aether-test-company', 'downloads')
 
-const KOTLIN = '2.0.21'
+const KOTLIN = '2.4.21'
 const STDLIB = `org.jetbrains.kotlin:kotlin-stdlib:${KOTLIN}`
 const BOOT = 'org.springframework.boot:spring-boot'
 const START = 'org.springframework.boot.SpringApplication.run(Main.class, args);'
