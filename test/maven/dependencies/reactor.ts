@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { delimiter, join, relative } from 'node:path'
 import { withLock } from '../../support/fixture/port.ts'
-import { MAVEN_VERSIONS, Maven, run } from '../../system/clients/maven.ts'
+import { Maven, run } from '../../system/clients/maven.ts'
 
 const BUILD_CLASSPATH = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath'
 
@@ -15,13 +15,13 @@ export const LOCAL_REPOSITORY = join(tmpdir(), 'aether-test-maven-class-paths')
  */
 export async function classPathsOfMaven(
   poms: Record<string, string>,
-  isMaven4 = false,
+  version: string | undefined = undefined,
   moreFlags = [],
 ) {
   const directory = mkdtempSync(join(tmpdir(), 'aether-reactor-'))
   try {
-    const { program } = isMaven4
-      ? await new Maven(directory, '').fetchMaven(MAVEN_VERSIONS.at(-1))
+    const { program } = version
+      ? await new Maven(directory, '').fetchMaven(version)
       : { program: 'mvn' }
     const names = Object.keys(poms)
     for (const name of names) {

@@ -7,7 +7,7 @@ import { aether } from '../../cli/fixture.ts'
 import { jarOf } from '../../support/fixture/jar.ts'
 import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
-import { missingMaven, run } from '../../system/clients/maven.ts'
+import { MAVEN_VERSIONS, missingMaven, run } from '../../system/clients/maven.ts'
 import { type Project, pomOf } from './poms.ts'
 import { classPathsOfMaven, LOCAL_REPOSITORY } from './reactor.ts'
 import { ALL_PROJECTS, FEW_PROJECTS } from './real-projects.ts'
@@ -35,7 +35,8 @@ async function compareWithMaven(
     name,
     pomOf(`com.example:${name}:1`, it),
   ])
-  const { classPaths, output } = await classPathsOfMaven(Object.fromEntries(poms), isMaven4)
+  const version = isMaven4 ? MAVEN_VERSIONS.at(-1) : undefined
+  const { classPaths, output } = await classPathsOfMaven(Object.fromEntries(poms), version)
   expect(Object.keys(classPaths), output).toEqual(Object.keys(projects))
 
   const directory = temporaryDirectory()
