@@ -21,7 +21,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { cycloneDxSerialNumber } from '../src/base/cyclonedx.ts'
 import { neededPackages, ROOT, UNUSED_FILE, VERSION } from './packages.ts'
@@ -149,7 +149,11 @@ function copyRuntime(to: string, nativeModules: readonly string[]): string[] {
   const libc = loaded.find((path) => path.endsWith('/libc.so.6'))
   const onDemand = RESOLVER_LIBRARIES.map((name) => join(dirname(libc ?? '/'), name))
   const libraries = [...new Set([...loaded, ...onDemand.filter(existsSync)])]
-  for (const path of libraries) copyIntoImage(path, join(to, path))
+  for (const path of libraries) {
+    // The image has no ld.so.cache, so the loader searches only its default directories.
+    const isLoader = basename(path).startsWith('ld-')
+    copyIntoImage(path, join(to, dirname(isLoader ? path : (libc ?? path)), basename(path)))
+  }
   writeFileWithMode(join(to, 'etc/passwd'), `aether:x:${USER_ID}:${USER_ID}::/var/lib/aether:\n`)
   writeFileWithMode(join(to, 'etc/group'), `aether:x:${USER_ID}:\n`)
   writeFileWithMode(join(to, 'etc/nsswitch.conf'), 'hosts: files dns\n')
