@@ -8,7 +8,7 @@ import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Actor, startCompany } from './fixture.ts'
 import { login } from './openid-provider.ts'
 
-const VERSION = '26.0.7'
+const VERSION = '26.7.3'
 const SECRET = 'a-b_c.d'
 
 const isMavenMissing = spawnSync('mvn', ['--version']).error !== undefined

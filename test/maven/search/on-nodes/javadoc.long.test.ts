@@ -28,7 +28,7 @@ test('real Javadoc works in a browser without credentials, and reaches no sessio
   await page.goto(`${server.url}/${javadocPath}`)
   await page.waitForURL(/package-summary/)
   await page.locator('#search-input').pressSequentially('empty')
-  await page.locator('.ui-autocomplete').getByText('Cart').click()
+  await page.locator('.ui-autocomplete').getByText('Cart').first().click()
   await page.getByText('Holds goods.').waitFor()
   expect(refused).toEqual([])
   expect(await page.evaluate('origin')).toBe('null')
