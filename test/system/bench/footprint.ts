@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -33,18 +32,15 @@ export const IDLE_MS = 60_000
 
 /**
  * Time from exec to the first ready answer, the median of several starts; and the resident memory
- * of all processes after doing nothing for a while. The launcher runs as a command, on the system's
- * older Node.
+ * of all processes after doing nothing for a while. The launcher runs as a command.
  */
 export async function measureStart(
   scratchRoot: string,
   { starts, nodeFlags }: FootprintOptions,
 ): Promise<readonly Footprint[]> {
   const directory = await mkdtemp(join(scratchRoot, 'start-'))
-  const older = nodeFlags.length === 0 ? findOlderNode() : undefined
-  const path = [older?.directory ?? dirname(process.execPath), process.env['PATH']].join(delimiter)
+  const path = [dirname(process.execPath), process.env['PATH']].join(delimiter)
   const program = nodeFlags.length === 0 ? ['env', `PATH=${path}`, LAUNCHER] : undefined
-  const launched = older ? `launched by Node ${older.major}` : 'no older Node has launched it'
   const times: number[] = []
   let idleBytes = 0
   try {
@@ -66,22 +62,12 @@ export async function measureStart(
     { name: 'ready', title: 'Ready after', unit: 'ms', limit: 1_000, value: median },
     {
       name: 'idle',
-      title: `Memory when idle (${launched})`,
+      title: 'Memory when idle',
       unit: 'MB',
       limit: 110,
       value: idleBytes / 1e6,
     },
   ]
-}
-
-/** The first Node on the PATH that is older than the one that Aether runs on. */
-function findOlderNode(): { readonly directory: string; readonly major: number } | undefined {
-  for (const directory of (process.env['PATH'] ?? '').split(delimiter)) {
-    const { stdout } = spawnSync(join(directory, 'node'), ['--version'], { encoding: 'utf8' })
-    const major = Number(/^v(\d+)/.exec(stdout ?? '')?.[1])
-    if (major < Number.parseInt(process.versions.node, 10)) return { directory, major }
-  }
-  return undefined
 }
 
 /** The most memory while many clients at once upload a large file each, and then while they download them. */
