@@ -22,14 +22,20 @@ export type Group = (typeof GROUPS)[number]
 
 export const Sha256 = z.custom<Digest>((value) => typeof value === 'string' && isDigest(value))
 
+/**
+ * Value of a section's `updates` at which the section is read in full again, even if it has not
+ * changed since. That read drops all deleted and replaced values.
+ */
+export const UPDATES_MAX = 16
+
 const Section = z.object({
   partition: z.int().nonnegative(),
   /** Opaque server token that identifies the partition state that was read. */
   cursor: z.string(),
   pages: z.array(Sha256).readonly(),
   /**
-   * Number of backups since the first update (a page of changes) was appended to the pages,
-   * including the backup that appended it. 0 without updates.
+   * Number of backups in a row, including this one, whose pages may contain deleted or replaced
+   * values: they have an update (a page of changes), or a reused page with such a value.
    */
   updates: z.int().nonnegative(),
   sizeBytes: z.int().nonnegative(),

@@ -1,7 +1,14 @@
 import { concurrently } from '../base/concurrently.ts'
 import type { Digest } from '../base/ids.ts'
 import { CHUNK_BYTES_MAX, type Chunk } from './blob-list.ts'
-import { type Contents, FORMATS, type Group, type Section, type Unreadable } from './contents.ts'
+import {
+  type Contents,
+  FORMATS,
+  type Group,
+  type Section,
+  type Unreadable,
+  UPDATES_MAX,
+} from './contents.ts'
 import { type BackupDirectory, hashObject, type ListedObjects } from './directory.driver.ts'
 import { backupFailure } from './failure.ts'
 import type { BackupSource, OnProgress, PageQuery, SourcePage } from './port.ts'
@@ -16,12 +23,6 @@ export type CopyOptions = {
   readonly onProgress?: OnProgress
   readonly signal?: AbortSignal
 }
-
-/**
- * Number of backups after a section's first update at which the section is read in full again, even
- * if it has not changed since. A full read drops the values of deleted entries.
- */
-const UPDATES_MAX = 16
 
 /**
  * Maximum attempts to read a section. An attempt fails if the partition's primary changes or its
@@ -173,7 +174,7 @@ export class BackupCopy {
         await writer.add(page.bytes)
         if (page.next === undefined) {
           const cursor = isComplete ? page.cursor : CURSOR_DAMAGED
-          return { partition, cursor, updates: 0, ...(await writer.finish()) }
+          return { partition, cursor, ...(await writer.finish()) }
         }
         signal?.throwIfAborted()
         page = await this.#readPage({ group, partition, after: page.next })

@@ -25,8 +25,16 @@ export type StoredPage = { readonly digest: Digest; readonly sizeBytes: number }
 type OldPage = StoredPage & {
   /** Keys that have a value in this page, even if a later page replaces the value. */
   readonly keys: KeyState[]
-  /** Size of the page's entries that are unchanged in the partition. */
+  /** Size and number of the page's entries that are unchanged in the partition. */
   currentBytes: number
+  currentCount: number
+}
+
+type Plan = {
+  readonly kept: readonly StoredPage[]
+  /** Pages that are not kept, and whose current entries have to be written again. */
+  readonly dropped: readonly StoredPage[]
+  readonly keepsReplacedValues: boolean
 }
 
 type KeyState = {
@@ -49,7 +57,7 @@ export class PageReuse {
   }
 
   addOld(stored: StoredPage, entries: readonly Entry[]): void {
-    const page: OldPage = { ...stored, keys: [], currentBytes: 0 }
+    const page: OldPage = { ...stored, keys: [], currentBytes: 0, currentCount: 0 }
     this.#pages.push(page)
     for (const entry of entries) {
       const name = entryName(entry)
@@ -75,25 +83,26 @@ export class PageReuse {
       isSameVersion(last.version, entry.version) &&
       last.checksum === crc32(entry.value)
     key.state = isSame ? 'unchanged' : 'changed'
-    if (isSame) last.page.currentBytes += encodedBytes(entry)
+    if (isSame) {
+      last.page.currentBytes += encodedBytes(entry)
+      last.page.currentCount++
+    }
     return !isSame
   }
 
-  /**
-   * Returns the pages to keep, and the dropped pages whose current entries have to be written
-   * again. A page that contains the value of a deleted key is never kept.
-   */
-  plan(): { readonly kept: readonly StoredPage[]; readonly dropped: readonly StoredPage[] } {
+  /** Chooses the pages to keep. A page that contains the value of a deleted key is never kept. */
+  plan({ dropsReplacedValues }: { readonly dropsReplacedValues: boolean }): Plan {
     const usable = this.#pages.filter(
-      ({ keys, currentBytes, sizeBytes }) =>
-        currentBytes >= CURRENT_SHARE_MIN * sizeBytes &&
-        keys.every(({ state }) => state !== 'deleted'),
+      (page) =>
+        page.currentBytes >= CURRENT_SHARE_MIN * page.sizeBytes &&
+        page.keys.every(({ state }) => state !== 'deleted') &&
+        !(dropsReplacedValues && hasReplacedValues(page)),
     )
     const large = usable.filter(({ sizeBytes }) => sizeBytes >= SMALL_PAGE_BYTES)
     const hasTooManySmallPages = usable.length - large.length > SMALL_PAGES_MAX
     const kept = new Set(hasTooManySmallPages ? large : usable)
     const dropped = this.#pages.filter((page) => !kept.has(page) && page.currentBytes > 0)
-    return { kept: [...kept], dropped }
+    return { kept: [...kept], dropped, keepsReplacedValues: kept.values().some(hasReplacedValues) }
   }
 
   /** Selects the current entries of a page that `plan` has dropped. */
@@ -103,4 +112,8 @@ export class PageReuse {
       return key?.state === 'unchanged' && key.last?.page === page
     })
   }
+}
+
+function hasReplacedValues({ keys, currentCount }: OldPage): boolean {
+  return currentCount < keys.length
 }

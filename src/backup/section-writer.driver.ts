@@ -1,5 +1,5 @@
 import type { Digest } from '../base/ids.ts'
-import type { Section } from './contents.ts'
+import { type Section, UPDATES_MAX } from './contents.ts'
 import type { BackupDirectory } from './directory.driver.ts'
 import { backupFailure } from './failure.ts'
 import { decodePage, type Entry, encodedBytes, encodePage } from './page.ts'
@@ -26,6 +26,7 @@ export class SectionWriter {
   readonly #written: StoredPage[] = []
   #overwrites: boolean
   #reuse: PageReuse | undefined
+  #previousUpdates = 0
   #pending: Entry[] = []
   #pendingBytes = 0
 
@@ -39,7 +40,8 @@ export class SectionWriter {
    * Reads the previous section, so that its pages can be reused. Call it before `add`. Gives up if
    * the section has more than `COMPARED_KEYS_MAX` keys.
    */
-  async compareWith({ pages }: Section): Promise<void> {
+  async compareWith({ pages, updates }: Section): Promise<void> {
+    this.#previousUpdates = updates
     const reuse = new PageReuse()
     for (const digest of pages) {
       const page = await this.#directory.readPage(digest)
@@ -65,16 +67,22 @@ export class SectionWriter {
     await this.#append(entries.filter((entry) => reuse.isChanged(entry)))
   }
 
-  async finish(): Promise<Pick<Section, 'pages' | 'sizeBytes'>> {
-    const kept = this.#reuse === undefined ? [] : await this.#keepPages(this.#reuse)
-    const pages = [...kept, ...this.#written]
-    const sizeBytes = pages.reduce((sum, page) => sum + page.sizeBytes, 0)
-    return { pages: pages.map(({ digest }) => digest), sizeBytes }
+  async finish(): Promise<Pick<Section, 'pages' | 'sizeBytes' | 'updates'>> {
+    const reuse = this.#reuse
+    const plan = reuse?.plan({ dropsReplacedValues: this.#previousUpdates >= UPDATES_MAX })
+    if (reuse && plan) await this.#rewrite(reuse, plan.dropped)
+    const pages = [...(plan?.kept ?? []), ...this.#written]
+    return {
+      pages: pages.map(({ digest }) => digest),
+      sizeBytes: pages.reduce((sum, page) => sum + page.sizeBytes, 0),
+      updates: plan?.keepsReplacedValues ? this.#previousUpdates + 1 : 0,
+    }
   }
 
-  /** Returns the old pages to keep, and rewrites the current entries of the other old pages. */
-  async #keepPages(reuse: PageReuse): Promise<readonly StoredPage[]> {
-    const { kept, dropped } = reuse.plan()
+  /** Writes the current entries of the old pages that are not kept. */
+  async #rewrite(reuse: PageReuse, dropped: readonly StoredPage[]): Promise<void> {
+    // Changed entries tend to change again, and should not take unchanged ones with them.
+    await this.#flush()
     for (const old of dropped) {
       const page = await this.#directory.readPage(old.digest)
       if (!page.ok) {
@@ -84,7 +92,6 @@ export class SectionWriter {
       await this.#append(reuse.selectCurrent(old, page.value.entries))
     }
     await this.#flush()
-    return kept
   }
 
   async #append(entries: readonly Entry[]): Promise<void> {

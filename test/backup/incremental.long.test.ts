@@ -22,6 +22,10 @@ async function deployAndSettle(node: Admin, first: number, last: number): Promis
   await expect.poll(drainedMs).toBeGreaterThan(deployedMs)
 }
 
+function isInBackups(node: Admin, bytes: Buffer): boolean {
+  return filesIn(join(node.home, 'out')).some((file) => readFileSync(file).includes(bytes))
+}
+
 /** Restores a backup, and checks that it has these of the versions up to `last`. */
 async function expectVersions(node: Admin, id: string, last: number, has: (at: number) => boolean) {
   const restored = await startNode(node.home)
@@ -59,12 +63,22 @@ test('a backup adds about what was deployed, after few writes or many', async ()
 test('the bytes of a deleted small file leave the backups of an unchanged partition', async () => {
   const node = await startNode()
   await deploy(node, 1, 3)
-  const isStored = () =>
-    filesIn(join(node.home, 'out')).some((file) => readFileSync(file).includes(jarOf(2)))
   await node.json('backup', 'create', 'out')
   await node.json('delete', 'com.acme:lib:1.2', '--purge')
   for (let count = 0; count < 16; count++) await node.json('backup', 'create', 'out', '--keep', '1')
   const { id } = await node.json('backup', 'create', 'out', '--keep', '1')
-  expect(isStored()).toBe(false)
+  expect(isInBackups(node, jarOf(2))).toBe(false)
   await expectVersions(node, id, 3, (at) => at !== 2)
+})
+
+test('the bytes of a small file leave the backups if it was deleted and deployed again', async () => {
+  const node = await startNode()
+  await deploy(node, 1, 9)
+  await node.json('backup', 'create', 'out')
+  await node.json('delete', 'com.acme:lib:1.2', '--purge')
+  await node.deploy(pathOf(2), jarOf(20))
+  for (let count = 0; count <= 16; count++)
+    await node.json('backup', 'create', 'out', '--keep', '1')
+  expect(isInBackups(node, jarOf(2))).toBe(false)
+  expect(isInBackups(node, jarOf(20))).toBe(true)
 })

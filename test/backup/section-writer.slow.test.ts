@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import type { Section } from '../../src/backup/contents.ts'
+import { type Section, UPDATES_MAX } from '../../src/backup/contents.ts'
 import { BackupDirectory, hashObject } from '../../src/backup/directory.driver.ts'
 import { byPartitionKey, deletionOf, type Entry, encodePage } from '../../src/backup/page.ts'
 import { SectionWriter } from '../../src/backup/section-writer.driver.ts'
@@ -43,7 +43,7 @@ class Partition {
     for (let at = 0; at < sorted.length; at += 20) {
       await writer.add(encodePage(sorted.slice(at, at + 20)))
     }
-    this.section = { partition: 0, cursor: 'c', updates: 0, ...(await writer.finish()) }
+    this.section = { partition: 0, cursor: 'c', ...(await writer.finish()) }
   }
 
   async stored(): Promise<Entry[]> {
@@ -78,6 +78,21 @@ test('a deletion rewrites only the page that had the entry', async () => {
   partition.entries.delete('150')
   await partition.readWhole()
   expect(partition.addedBytes).toBeLessThan(20 * 10_000)
+  await partition.expectRestorable()
+})
+
+test('a replaced value leaves after a number of whole reads, for the price of one page', async () => {
+  const partition = await filledPartition()
+  const valuesOf150 = async () => (await partition.stored()).filter((it) => it.sortKey === '150')
+  partition.put('150', 100)
+  for (let count = 0; count < UPDATES_MAX; count++) {
+    await partition.readWhole()
+    expect(partition.addedBytes).toBeLessThan(1_000)
+  }
+  await partition.readWhole()
+  expect(await valuesOf150()).toHaveLength(1)
+  expect(partition.addedBytes).toBeLessThan(20 * 10_000)
+  expect(partition.section.updates).toBe(0)
   await partition.expectRestorable()
 })
 
@@ -118,6 +133,7 @@ test.each(seeds(rounds(3, 15)))(
         await partition.readWhole()
         const values = (await partition.stored()).filter(({ isDeleted }) => !isDeleted)
         expect(values.filter(({ sortKey }) => !partition.entries.has(sortKey))).toEqual([])
+        if (partition.section.updates === 0) expect(values).toHaveLength(partition.entries.size)
         const liveBytes = encodePage([...partition.entries.values()]).length
         expect(partition.section.sizeBytes).toBeLessThanOrEqual(2 * liveBytes)
         expect(partition.section.pages.length).toBeLessThanOrEqual(10 + liveBytes / 65_536)
