@@ -104,7 +104,7 @@ describe('metadata of an artifact', () => {
     expect(listOf(xml, 'version')).toEqual(['1.0'])
     const run = (...args: string[]) => aether([...args, '--server', server.url])
     const listed = await run('versions', 'org.meta:curled')
-    expect(listed.stdout).toBe('1.0  (release, latest)\n2.0é\n')
+    expect(listed.stdout).toBe('1.0  (release, latest)\n2.0é  (not in maven-metadata.xml)\n')
     const resolved = await run('resolve', 'org.meta:curled:[2.0,)', '-o', '-')
     expect(resolved).toEqual({ exitCode: 0, stdout: 'two', stderr: '' })
   })

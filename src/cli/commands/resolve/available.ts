@@ -10,6 +10,8 @@ const CONCURRENT_REQUESTS_MAX = 16
 
 type AvailableVersions = {
   readonly all: readonly string[]
+  /** Stored versions that have no POM, or that a rule such as a claim hides from builds. */
+  readonly notInMetadata: ReadonlySet<string>
   /**
    * Returns the highest matching version in the metadata, as a build would choose it. If there is
    * none, returns the highest matching version that was not cached from an upstream.
@@ -63,6 +65,7 @@ export async function availableVersions(
   const all = sortVersions(versions)
   return ok({
     all,
+    notInMetadata: new Set(all).difference(new Set(metadataVersions.value ?? all)),
     newest: async (matches) => inMetadata.findLast(matches) ?? highestDeployed(all.filter(matches)),
   })
 
@@ -92,15 +95,15 @@ export async function availableVersions(
   }
 }
 
-/** Parses the versions in a `maven-metadata.xml`. Fails only if the file is malformed. */
+/** Parses the versions in a `maven-metadata.xml`. Returns undefined if it is too large to read. */
 function parseVersions(
   bytes: Uint8Array | undefined,
   url: string,
-): Result<readonly string[], Failure> {
+): Result<readonly string[] | undefined, Failure> {
   if (bytes === undefined) return ok([])
   const metadata = parseMetadataHint(bytes)
   if (metadata.ok) return ok(metadata.value.versions)
-  if (metadata.error.kind !== 'malformed') return ok([])
+  if (metadata.error.kind !== 'malformed') return ok(undefined)
   return err(refused(`${url} is not valid Maven metadata: ${metadata.error.detail}`))
 }
 

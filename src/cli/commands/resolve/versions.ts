@@ -23,7 +23,7 @@ export async function versions(artifact: string, session: Session): CommandOutco
   const repository = session.repository ?? 'public'
   const found = await availableVersions(groupId, artifactId, repository, session)
   if (!found.ok) return found
-  const { all: ascending, newest } = found.value
+  const { all: ascending, notInMetadata, newest } = found.value
   if (ascending.length === 0) {
     const failure = refused(
       `${artifact} has no versions in the repository ${repository} of ${session.server.url}`,
@@ -34,10 +34,22 @@ export async function versions(artifact: string, session: Session): CommandOutco
   const latest = await newest(() => true)
   const release = await newest((version) => !isSnapshot(version))
   const lines = ascending.map((version) => {
-    const marks = [version === release && 'release', version === latest && 'latest'].filter(Boolean)
+    const marks = [
+      version === release && 'release',
+      version === latest && 'latest',
+      notInMetadata.has(version) && 'not in maven-metadata.xml',
+    ].filter(Boolean)
     return marks.length === 0 ? version : `${version}  (${marks.join(', ')})`
   })
-  const data = { groupId, artifactId, repository, versions: ascending, release, latest }
+  const data = {
+    groupId,
+    artifactId,
+    repository,
+    versions: ascending,
+    notInMetadata: [...notInMetadata],
+    release,
+    latest,
+  }
   return ok({ data, text: lines.join('\n') })
 }
 

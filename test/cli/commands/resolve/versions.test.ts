@@ -40,12 +40,13 @@ test('prints one JSON document with --json', async () => {
     artifactId: 'app',
     repository: 'public',
     versions: ['1.2', '1.10-rc-1', '1.10', '1.11-SNAPSHOT'],
+    notInMetadata: [],
     release: '1.10',
     latest: '1.11-SNAPSHOT',
   })
 })
 
-test('lists versions too that have no POM, and no other artifacts beside them', async () => {
+test('marks stored versions that the metadata lacks, and lists no other artifacts', async () => {
   const server = await startServer()
   server.files.set(METADATA, XML)
   const directory = '/repository/public/org/acme/app'
@@ -54,7 +55,15 @@ test('lists versions too that have no POM, and no other artifacts beside them', 
   }
   const ran = await aether(['versions', 'org.acme:app', '--server', server.url])
   expect(ran).toMatchObject({ exitCode: 0, stderr: '' })
-  const lines = ['v2', '1.2', '1.3', '1.10-rc-1', '1.10  (release)', '1.11-SNAPSHOT  (latest)', '']
+  const lines = [
+    'v2  (not in maven-metadata.xml)',
+    '1.2',
+    '1.3  (not in maven-metadata.xml)',
+    '1.10-rc-1',
+    '1.10  (release)',
+    '1.11-SNAPSHOT  (latest)',
+    '',
+  ]
   expect(ran.stdout.split('\n')).toEqual(lines)
 })
 
@@ -68,7 +77,7 @@ test('lists more versions than metadata are read with', async () => {
   )
   server.files.set('/repository/public/org/acme/app/', Buffer.from(page))
   const args = ['versions', 'org.acme:app', '--json', '--server', server.url]
-  expect(JSON.parse((await aether(args)).stdout).versions).toEqual(versions)
+  expect(JSON.parse((await aether(args)).stdout)).toMatchObject({ versions, notInMetadata: [] })
 })
 
 test('an unknown artifact is a refusal that says what to do', async () => {
