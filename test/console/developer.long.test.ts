@@ -34,7 +34,7 @@ test('finds an artifact while it is typed, and opens it, by keyboard alone', {
   tags: ['ci'],
 }, async () => {
   const page = await open(developer)
-  await see(page, 'checkout')
+  await see(page, 'refunds')
   await page.keyboard.press('/')
   await page.keyboard.type('ledg')
   await see(page, '1 artifact found')
@@ -129,7 +129,7 @@ test('an anonymous reader browses, and must sign in to see the cluster', async (
   await admin.ok('grant anonymous read')
   onTestFinished(() => admin.ok('access revoke anonymous read'))
   const page = await openConsole(admin.url, '/')
-  await see(page, 'checkout')
+  await see(page, 'refunds')
   expect(await page.getByRole('link', { name: 'Cluster' }).count()).toBe(0)
   await page.goto(`${admin.url}/console${LEDGER_PAGE}`)
   await see(page, 'Books payments')
@@ -225,7 +225,7 @@ test('browses by group down to an artifact', async () => {
 
 test('shows and offers a reader only what the token allows', { tags: ['ci'] }, async () => {
   const page = await open(reader, '/', [404])
-  await see(page, 'checkout')
+  await see(page, 'refunds')
   expect(await page.locator('main').textContent()).not.toContain('ledger')
   const links = await page
     .getByRole('navigation', { name: 'Pages' })
