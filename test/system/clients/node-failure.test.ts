@@ -11,7 +11,7 @@ import { installMaven, maven } from './parallel-fixture.ts'
 const missing = missingForBed() ?? missingMaven()
 const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
 
-const [MAVEN_3_8, MAVEN_3_9] = MAVEN_VERSIONS
+const [MAVEN_3_8, MAVEN_3_9, MAVEN_3_10] = MAVEN_VERSIONS
 const GRADLE = 'gradle-current'
 
 /** By chance, a build may send no request to the failed node before its health check fails. */
@@ -40,12 +40,13 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
     })
 
     test.for(Object.keys(NODE_FAILURES))(
-      'with Maven 3.8, Maven 3.9 and Gradle when a node %s',
+      'with Maven 3.8, 3.9 and 3.10, and Gradle when a node %s',
       async (name, { skip }) => {
         skip(!isRequired && !isInstalled(GRADLE, '--version'), `${GRADLE} is not installed`)
         await expectSuccess(startAll, NODE_FAILURES[name], home, [
           'Maven/3.8',
           'Maven/3.9',
+          'Maven/3.10',
           'Gradle',
         ])
       },
@@ -69,7 +70,9 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
   describe('on five nodes in two zones', () => {
     useBed(TWO_ZONES)
 
-    test('with Maven 3.8, Maven 3.9 and Gradle when the smaller zone is lost', async ({ skip }) => {
+    test('with Maven 3.8, 3.9 and 3.10, and Gradle when the smaller zone is lost', async ({
+      skip,
+    }) => {
       skip(!isRequired && !isInstalled(GRADLE, '--version'), `${GRADLE} is not installed`)
       await bed.untilFullStrength()
       expect(JSON.parse(await bed.aether('cluster', 'status', '--json')).zones).toEqual([
@@ -118,6 +121,7 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
   async function startAll(): Promise<HeldBuild[]> {
     const held = await Promise.all([
       builds.downloadAndDeployWithGradle(GRADLE),
+      startMaven(MAVEN_3_10),
       startMaven(MAVEN_3_9),
       startMaven(MAVEN_3_8),
     ])
