@@ -14,7 +14,10 @@ export const programOf = (version) => `
     await fetch(env.WITNESS + '/' + env.AETHER_TASK + (args.includes('wait') ? '?wait' : ''))
     const valueOf = (name) => Number(args.find((it) => it.startsWith(name + '='))?.split('=')[1] ?? 0)
     const lines = Array.from({ length: valueOf('lines') }, (_, line) => 'line ' + line + '\\n')
-    await new Promise((resolve) => process.stdout.write(lines.join('') + 'done'.padEnd(valueOf('width')), resolve))
+    const write = (text) => new Promise((resolve) => process.stdout.write(text, resolve))
+    await write(lines.join('') + 'done')
+    // In pieces, since a wide line in one string would take the task to its memory limit.
+    for (let rest = valueOf('width'); rest > 0; rest -= 65536) await write(' '.repeat(Math.min(rest, 65536)))
     process.exit(valueOf('exit'))
   }
   export default () => new Response('${version}')`
