@@ -42,14 +42,15 @@ async function buildWithMaven(maven: Maven, repositories: string) {
       `<dependency><groupId>${group}</groupId><artifactId>${name}</artifactId><version>${version}</version></dependency>`,
   )
   const project = maven.project({
-    // It replaces the repository that each POM inherits, which would be asked for the ranges.
     'pom.xml': `<project><modelVersion>4.0.0</modelVersion>
       <groupId>com.acme</groupId><artifactId>app</artifactId><version>1</version>
-      <repositories><repository><id>central</id><url>${repositories}/maven-public</url></repository></repositories>
       <dependencies>${dependencies.join('')}</dependencies></project>`,
+    // The profile replaces the repository that each POM inherits, which would be asked for the ranges.
     'settings.xml': `<settings><servers><server>
       <id>central</id><username>${CI.name}</username><password>${CI.password}</password>
-      </server></servers></settings>`,
+      </server></servers><profiles><profile><id>nexus</id>
+      <repositories><repository><id>central</id><url>${repositories}/maven-public</url></repository></repositories>
+      </profile></profiles><activeProfiles><activeProfile>nexus</activeProfile></activeProfiles></settings>`,
   })
   const local = maven.localRepository()
   const ran = await maven.mvn(project, ['-C', '-s', 'settings.xml', 'compile'], local)
