@@ -34,7 +34,7 @@ export const FILES_MAX = 1_000
 export const NO_VALID_TOKEN = 'The build sent no token, or a token that is not valid.'
 
 export const TOKEN_ADVICE =
-  "In Maven's settings, the id of the server must be the id of the repository or mirror. sbt reads the token from its credentials file, whose realm and host must match."
+  "In Maven's settings, the id of the server must be the id of the repository or mirror. Maven 3.10 also needs the same host and port in the POM as in the settings. sbt reads the token from its credentials file, whose realm and host must match."
 
 /** Explains sbt's log for a wrong token, which has neither a status nor an artifact. */
 export function explainLoginLoop(log: string): string | undefined {

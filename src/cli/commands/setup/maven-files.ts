@@ -22,7 +22,13 @@ import {
   withoutConflictingMirrors,
 } from './maven-mirrors.ts'
 import { describeParallel, withParallelProfile } from './maven-parallel.ts'
-import { foreignProfile, storedPasswordIn, withProfile, withToken } from './maven-settings.ts'
+import {
+  foreignProfile,
+  otherOriginIn,
+  storedPasswordIn,
+  withProfile,
+  withToken,
+} from './maven-settings.ts'
 import { describeUnproxied } from './project-repositories.ts'
 import { SettingsFile } from './settings-file.ts'
 import { ID_IS_TAKEN, mayStoreToken } from './stored-password.ts'
@@ -64,6 +70,13 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
     warn(
       { environment },
       `${describeMirror(mirror)} points to this server, but Maven will not send it your token. ${next}`,
+    )
+  }
+  const origin = otherOriginIn(settings, plan)
+  if (origin !== undefined) {
+    warn(
+      { environment },
+      `${file.value.path} keeps ${origin} for this server. Use that in your POMs too: Maven 3.10 does not send your token to ${baseUrl}.`,
     )
   }
   const notes = [`Maven uses this server for repositories with <id>${id}</id>.`]

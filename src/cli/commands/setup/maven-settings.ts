@@ -35,11 +35,29 @@ export function storedPasswordIn(
 ): Omit<StoredPassword, 'path'> {
   const entry = file.entry('servers', id)
   const password = entry && textIn(entry, 'password')
-  const sources = [...file.entries('mirrors'), ...file.entries('profiles').flatMap(repositoriesIn)]
-  const urls = sources.filter((source) => textIn(source, 'id') === id).map(urlOf)
+  const urls = urlsWithId(file, id)
   if (urls.some((url) => isForeign(url, baseUrl))) return { password, server: 'other' }
   const isThisServer = urls.some((url) => isSameServer(url, baseUrl))
   return { password, server: isThisServer ? 'this' : 'unknown' }
+}
+
+/**
+ * Returns the origin that the file has for this server, if it has only other names than `baseUrl`,
+ * such as `localhost` for `127.0.0.1`. Maven 3.10 sends the token only to the file's origins.
+ */
+export function otherOriginIn(
+  file: SettingsFile,
+  { id, baseUrl }: MavenServer,
+): string | undefined {
+  const origins = urlsWithId(file, id)
+    .filter((url) => isSameServer(url, baseUrl))
+    .map((url) => new URL(url).origin)
+  return origins.includes(new URL(baseUrl).origin) ? undefined : origins[0]
+}
+
+function urlsWithId(file: SettingsFile, id: string): readonly string[] {
+  const sources = [...file.entries('mirrors'), ...file.entries('profiles').flatMap(repositoriesIn)]
+  return sources.filter((source) => textIn(source, 'id') === id).map(urlOf)
 }
 
 /**

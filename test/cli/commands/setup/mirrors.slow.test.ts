@@ -71,6 +71,15 @@ describe.skipIf(isSlapdMissing)('aether login and mirrors', () => {
     expect([bob.mirrors(), existsSync(join(bob.home, SCRIPT))]).toEqual([[], false])
   })
 
+  test('settings that have another name for this server are kept, with a warning', async () => {
+    const localhost = company.admin.url.replace('127.0.0.1', 'localhost')
+    const { login, read } = userWith({})
+    expect((await login('--server', localhost)).stderr).not.toContain('Maven 3.10')
+    const { stderr } = await login()
+    expect(stderr).toContain(`keeps ${localhost} for this server. Use that in your POMs too`)
+    expect(read(SETTINGS)).not.toContain(company.admin.url)
+  })
+
   test('a mirror that stays without a proxy of Central is explained, with the fix', async () => {
     const own = mirror('aether', 'external:*').replace(
       'https://old.test/all',
