@@ -121,6 +121,7 @@ export class Rabia {
         break
       case 'connected':
         this.#peers.forgetApplied(input.peer)
+        this.#transfer.connected(input.peer)
         this.#repeatTo([input.peer])
         break
       case 'message':

@@ -1,4 +1,5 @@
 import type { NodeId } from '../../base/ids.ts'
+import { AnswerPacer } from './answer-pacer.ts'
 import { SnapshotArchive } from './archive.ts'
 import type { Batch } from './batch.ts'
 import { CatchUp } from './catch-up.ts'
@@ -20,6 +21,7 @@ export class SnapshotTransfer {
   readonly #out: EffectList
   readonly #archive = new SnapshotArchive()
   readonly #catchUp = new CatchUp()
+  readonly #pacer = new AnswerPacer()
   /** A complete snapshot from another node that is waiting to be saved. */
   #receivedSnapshot: Snapshot | undefined
   /** Number of slots, and their size in UTF-16 units, applied since the last snapshot. */
@@ -83,9 +85,15 @@ export class SnapshotTransfer {
   /** Sends decisions or a snapshot offer to a node that needs slot `first`, if it is decided. */
   serveDecisions(from: NodeId, first: SlotNumber): void {
     const { history } = this.#ledger
-    if (first >= history.end) return
+    if (first >= history.end || this.#pacer.isAnswered(from, first)) return
     const message = first < history.first ? this.#archive.offer() : history.decisionsFrom(first)
+    if (message?.kind === 'decided') this.#pacer.recordAnswer(from, message)
     if (message) this.#out.send([from], message)
+  }
+
+  /** Handles a new connection to `peer`. Earlier answers may have been lost. */
+  connected(peer: NodeId): void {
+    this.#pacer.forget(peer)
   }
 
   /** Responds to a node that is fetching a snapshot. */
@@ -150,6 +158,7 @@ export class SnapshotTransfer {
 
   /** Advances the timers. `agreed` is the last slot that n − f members have applied. */
   tick(agreed: SlotNumber): void {
+    this.#pacer.tick()
     const save = this.#archive.tick()
     if (save) this.#out.push(save)
     const retry = this.#catchUp.tick(this.#ledger.slot)

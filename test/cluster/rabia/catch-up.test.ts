@@ -295,3 +295,50 @@ test('a node without a vote says no ballot, keeps up tick by tick, and has its r
   const known = [a, c].map((node) => cluster.host(node).rabia.status().applied.get(b) ?? 0)
   expect(Math.max(...known)).toBe(cluster.applied(b).length)
 })
+
+test('a member behind a slow link catches up at the speed of that link, while the others go on', () => {
+  const slots = 80
+  const command = 'x'.repeat(60_000)
+  const bytesPerTick = 50_000
+  const cluster = new Cluster([a, b, c])
+  cluster.settle()
+  cluster.crash(c)
+  write(cluster, a, slots, command)
+  const queued: { packet: Cluster['packets'][number]; dueTick: number }[] = []
+  let tick = 0
+  cluster.link = (packet) => {
+    if (packet.to !== c) return true
+    const sendTicks = JSON.stringify(packet.message).length / bytesPerTick
+    queued.push({ packet, dueTick: Math.max(tick, queued.at(-1)?.dueTick ?? 0) + sendTicks })
+    return false
+  }
+  cluster.start(c)
+  // Each of the two peers may send everything once.
+  const ticksMax = (2 * slots * command.length) / bytesPerTick + 10
+  for (; tick < ticksMax && cluster.applied(c).length < slots; tick++) {
+    write(cluster, a, 1)
+    cluster.tick()
+    while (queued[0] && queued[0].dueTick <= tick) {
+      const { from, message } = queued.shift()!.packet
+      cluster.input(c, { kind: 'message', from, message })
+    }
+    cluster.settle()
+  }
+  expect(cluster.applied(c).length).toBeGreaterThanOrEqual(slots)
+})
+
+test.each([
+  ['after a pause', (cluster: Cluster) => Array.from({ length: 40 }, () => cluster.tick([a]))],
+  ['after a reconnect', (cluster: Cluster) => cluster.input(a, { kind: 'connected', peer: c })],
+])('a large answer that was lost is sent again %s', (_, recover) => {
+  const cluster = new Cluster([a, b, c])
+  cluster.settle()
+  cluster.crash(c)
+  write(cluster, a, 2, LONG)
+  const answers = () =>
+    cluster.input(a, { kind: 'message', from: c, message: { kind: 'fetch', slot: 1 } })
+  expect(answers()).toMatchObject([{ message: { kind: 'decided', first: 1 } }])
+  expect(answers()).toEqual([])
+  recover(cluster)
+  expect(answers()).toMatchObject([{ message: { kind: 'decided', first: 1 } }])
+})

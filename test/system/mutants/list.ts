@@ -237,8 +237,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'forget R5: do not help with decided slots',
     'src/cluster/rabia/transfer.ts',
-    'if (first >= history.end) return',
-    'if (first >= 0 * history.end) return',
+    'if (first >= history.end ||',
+    'if (first >= 0 * history.end ||',
   ),
   mutant(
     'forget R6: only take part with a batch',

@@ -1,0 +1,40 @@
+import type { NodeId } from '../../base/ids.ts'
+import { sizeOf } from './history.ts'
+import type { Decided } from './message.ts'
+import type { SlotNumber } from './slot-number.ts'
+
+/**
+ * Keeps a replica from resending decisions that are probably still on their way. A lagging member
+ * repeats its request in every tick. If each repeat were answered, duplicates would fill a slow
+ * link or occupy a busy processor, and the member would never catch up.
+ */
+export class AnswerPacer {
+  readonly #inFlight = new Map<NodeId, { readonly end: SlotNumber; ticks: number }>()
+
+  /** Reports whether a request from `peer` for `slot` has just been answered. */
+  isAnswered(peer: NodeId, slot: SlotNumber): boolean {
+    return slot < (this.#inFlight.get(peer)?.end ?? 0)
+  }
+
+  recordAnswer(peer: NodeId, { first, decisions }: Decided): void {
+    let units = 0
+    for (const batch of decisions) units += batch ? sizeOf(batch) : 0
+    const ticks = Math.floor(units / REPEATED_UNITS_PER_TICK)
+    if (ticks > 0) this.#inFlight.set(peer, { end: first + decisions.length, ticks })
+  }
+
+  /** Forgets the last answer to `peer`, which may have been lost with its connection. */
+  forget(peer: NodeId): void {
+    this.#inFlight.delete(peer)
+  }
+
+  tick(): void {
+    for (const [peer, answer] of this.#inFlight) {
+      answer.ticks--
+      if (answer.ticks === 0) this.forget(peer)
+    }
+  }
+}
+
+/** About 400 KB per second. Smaller answers, which are the usual ones, are repeated at once. */
+const REPEATED_UNITS_PER_TICK = 8 * 1_024
