@@ -126,11 +126,16 @@ async function freshMachine(release: NodeRelease) {
     return { shell, exited: once(shell, 'close'), output: () => stripVTControlCharacters(text) }
   }
 
+  /** Returns standard output only, since npm 12 announces each command on standard error. */
   async function run(script: string): Promise<string> {
-    const { exited, output } = start(script)
+    const { shell, exited, output } = start(script)
+    let printed = ''
+    shell.stdout.on('data', (chunk) => {
+      printed += chunk
+    })
     const [exitCode] = await exited
     expect(exitCode, output()).toBe(0)
-    return output().trim()
+    return stripVTControlCharacters(printed).trim()
   }
 
   function remove(): void {
