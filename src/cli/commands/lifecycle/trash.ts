@@ -156,6 +156,7 @@ export async function restore(
       `Only the latest deletion of ${target} was undone. To see earlier deletions: aether trash list ${shellWord(target)}`,
     )
   }
+  if (items > 0) lines.push('If a build missed them, run Maven with -U: it caches failed lookups.')
   const text = lines.map(plain).join('\n')
   return ok({ data: restored.value, text, exitCode: skippedItems > 0 ? 1 : 0 })
 }

@@ -53,7 +53,7 @@ test('delete, trash and restore', async () => {
   )
   expect(await node.get(jar)).toBe(404)
   expect(await output('trash')).toMatch(/com.trash:app:1.0 +releases +1.0 KB .* admin /)
-  expect(await output('trash', 'restore', 'com.trash:app:1.0')).toContain('Restored 1 item')
+  expect(await output('trash', 'restore', 'com.trash:app:1.0')).toMatch(/Restored 1 item.* -U/s)
   expect(await node.get(jar)).toContain('com.trash:app:1.0')
 
   expect((await node.client.delete('releases/com/trash/')).status).toBe(204)
