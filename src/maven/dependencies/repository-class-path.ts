@@ -165,7 +165,9 @@ class RepositorySource implements JarSource {
       return 'Only artifacts that this token can read were searched'
     }
     const hasUpstream = this.#parts.repositories.proxies().length > 0
-    return hasUpstream ? 'Deploy it' : 'Deploy it, or add an upstream: aether repo add central'
+    return hasUpstream
+      ? "Deploy it, or ask 'aether why' why no upstream supplies it"
+      : 'Deploy it, or add an upstream: aether repo add central'
   }
 
   async #read(gav: Gav, repository: Repository): Promise<Uint8Array | Withheld | undefined> {

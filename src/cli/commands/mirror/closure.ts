@@ -3,6 +3,7 @@ import { describeSite } from '../../../api-types/mirror.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
@@ -85,11 +86,12 @@ export async function recordClosure(
       skipped,
       additions: additions.value,
     }
-    const lacking = entries.filter((entry) => isLacking(entry, skipped, sizes)).map(formatEntry)
-    if (lacking.length === 0) return ok({ data, text: lines.map(plain).join('\n') })
-    const message = `no repository has these listed artifacts: ${abbreviateList(lacking)}`
-    const next = 'Correct the list, or add a proxy that has them. The rest is ready for export.'
-    return err({ ...refused(plain(message), next), lines: lines.map(plain), data })
+    const lacking = entries.filter((entry) => isLacking(entry, skipped, sizes))
+    const [first] = lacking
+    if (first === undefined) return ok({ data, text: lines.map(plain).join('\n') })
+    const message = `this server does not supply these listed artifacts: ${abbreviateList(lacking.map(formatEntry))}`
+    const next = `The rest is ready for export. The cause may be a typo, a missing proxy or a claim. To see which: aether why ${shellWord(formatGav(first))}`
+    return err({ ...refused(plain(message), plain(next)), lines: lines.map(plain), data })
   })
   return recorded.ok ? ok(recorded.value.result) : recorded
 }

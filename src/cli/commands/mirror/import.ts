@@ -7,7 +7,7 @@ import {
 import { addRepository, changeRepository } from '../../../api-types/repositories.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
-import { showCount } from '../../../base/text.ts'
+import { showCount, showNumber } from '../../../base/text.ts'
 import { ADVISORIES, frameHead, inBlocks, nameOf, SET } from '../../../bundle-format/index.ts'
 import { callRepository, repositoryUrl } from '../../../client/api.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
@@ -70,7 +70,7 @@ export async function importParts(
   const lines = parts.map(({ path, files, taken, advisories }) => {
     const outcome = advisories
       ? ADVISORY_OUTCOMES[advisories]
-      : `${showCount(files, 'file')}, ${taken} of them new`
+      : `${showCount(files, 'file')}, ${showNumber(taken)} of them new`
     return `${path}  ${outcome}`
   })
   lines.unshift(...removalLines(parts.flatMap((part) => part.removed)))

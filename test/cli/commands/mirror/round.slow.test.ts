@@ -102,6 +102,17 @@ test('a closure succeeds without blocked versions and missing dependencies', asy
   expect(fetched).toMatchObject({ exitCode: 0, artifacts: 3 })
 })
 
+test('a listed library that a claim hides leads to the claim', async () => {
+  central.artifact('org.forked:lib:1')
+  await outside.json('claim', 'add', 'org.forked')
+  const list = join(temporaryDirectory(), 'wanted.txt')
+  writeFileSync(list, 'org.forked:lib:1')
+  const { exitCode, stderr } = await outside.run(['mirror', 'fetch', '--closure', 'fork', list])
+  expect(exitCode).toBe(1)
+  const command = /: aether (why \S+)/.exec(stderr)?.[1] ?? expect.fail(stderr)
+  expect((await outside.run(command.split(' '))).stdout).toContain('is claimed as your own')
+})
+
 test('a misspelt repository does not declare a library nonexistent', async () => {
   const [recorded, lib] = ['recorded', 'lib'].map((name) => central.artifact(`org.m:${name}:1`))
   await outside.record('m', recorded.pom, recorded.jar)
