@@ -37,7 +37,7 @@ const { values: flags } = parseArgs({
     ...FLAGS,
     only: { type: 'string', multiple: true, default: ['near', 'far'] },
     nexus: { type: 'boolean', default: false },
-    maven: { type: 'string', default: '3.9.16' },
+    maven: { type: 'string', default: '3.10.3' },
     project: { type: 'string', default: 'bookstore' },
     recording: { type: 'string' },
   },
