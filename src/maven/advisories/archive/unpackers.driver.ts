@@ -80,9 +80,8 @@ async function* tarEntries(reader: ByteReader): AsyncGenerator<ArchiveEntry> {
     if (type === 'ExtendedHeader' || type === 'NextFileHasLongPath') {
       if (size > EXTENDED_BYTES_MAX) throw new Unreadable(DAMAGED)
       await reader.peek(size)
-      const text = Buffer.from(reader.take(size)).toString()
-      extended =
-        type === 'ExtendedHeader' ? Pax.parse(text) : new Pax({ path: text.replace(/\0.*/s, '') })
+      const body = reader.take(size)
+      extended = type === 'ExtendedHeader' ? parseExtendedHeader(body) : parseLongPath(body)
     } else {
       const name = String(extended?.path ?? path)
       if (size > 0) yield { name, content: reader.until(reader.position + size) }
@@ -107,4 +106,17 @@ function parseHeader(block: Uint8Array, extended: Pax | undefined): Header {
   const { cksumValid, size = 0 } = header
   if (!cksumValid || !Number.isSafeInteger(size) || size < 0) throw new Unreadable(DAMAGED)
   return header
+}
+
+/** Takes bytes, because a record's length counts bytes, and attributes may be binary. */
+function parseExtendedHeader(body: Uint8Array): Pax {
+  try {
+    return Pax.parseBytes(body)
+  } catch {
+    throw new Unreadable(TRUNCATED_OR_DAMAGED)
+  }
+}
+
+function parseLongPath(body: Uint8Array): Pax {
+  return new Pax({ path: Buffer.from(body).toString().replace(/\0.*/s, '') })
 }

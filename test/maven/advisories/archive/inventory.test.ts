@@ -5,6 +5,7 @@ import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { gzipSync, zstdCompressSync } from 'node:zlib'
 import * as fc from 'fast-check'
+import { Header } from 'tar/core/raw'
 import { expect, test } from 'vitest'
 import { ZipFile } from 'yazl'
 import { readLocalJar } from '../../../../src/cli/input/local-jar.ts'
@@ -177,4 +178,29 @@ test('a zip file does not stand for what lies before or behind it', async () => 
   expect((await read('#!/bin/sh\n', hidden, plain)).gaps[0]).toContain('was only partly read')
   expect((await read('JM\x01\0', plain)).gaps).toEqual([])
   expect((await read(packZip({}))).gaps).toEqual([])
+})
+
+/** A tar file whose only entry has an extended header with `value`, of six bytes, as an attribute. */
+function tarWithAttribute(value: Buffer, lengthField = '25'): Buffer {
+  const record = Buffer.concat([
+    Buffer.from(`${lengthField} SCHILY.xattr.a=`),
+    value,
+    Buffer.of(10),
+  ])
+  const header = new Header({ path: 'PaxHeader', type: 'ExtendedHeader', size: record.length })
+  header.encode()
+  const entry = packTar({ 'lib.jar': packZip(propertiesOf('org.log:core:2.14')) })
+  return Buffer.concat([header.block, record, Buffer.alloc(512 - record.length), entry])
+}
+
+test('reads a tar file with a binary attribute, as macOS writes them', async () => {
+  const tar = tarWithAttribute(Buffer.from('0102fffe80c3', 'hex'))
+  const { archives, gaps } = await inventoryOf(tar, 'app.tar')
+  expect(gaps).toEqual([])
+  expect(archives.at(-1).path).toEqual(['lib.jar'])
+})
+
+test('a damaged extended header of a tar file is a gap', async () => {
+  const { gaps } = await inventoryOf(tarWithAttribute(Buffer.from('binary'), '99'), 'app.tar')
+  expect(JSON.stringify(gaps)).toContain('is truncated or damaged')
 })
