@@ -51,6 +51,25 @@ const CASES = [
       `L.call(${implementation})`,
     ]),
   ),
+  // A method reference, unlike a call, needs access to the class that declares the method.
+  ...[
+    ['public static void m() {}', 'class B', 'extends', 'Runnable r = L.A::m; r.run()'],
+    ['public static void m() {}', 'class B', 'extends', 'L.A.m()'],
+    ['public final void m() {}', 'class B', 'extends', 'Runnable r = new L.A()::m; r.run()'],
+    ['public void m() {}', 'class B', 'extends', 'Runnable r = new L.A()::m; r.run()'],
+    ['public void m() {}', 'interface B', 'implements', 'Runnable r = new L.A()::m; r.run()'],
+  ].map(([method, base, relation, code]) => [
+    `public static class A { ${method} }`,
+    `static ${base} { ${relation === 'implements' ? 'default ' : ''}${method} }
+      public static class A ${relation} B {}`,
+    code,
+  ]),
+  [
+    'public interface I { default void m() {} } public static I make() { return new I() {}; }',
+    `interface B { default void m() {} } public interface I extends B {}
+      public static I make() { return new I() {}; }`,
+    'Runnable r = L.make()::m; r.run()',
+  ],
   [
     'public static void größe𝒳() {}',
     'public static void größe𝒴() {}',

@@ -9,6 +9,7 @@ import type {
   Declaration,
 } from '../../../api-types/compare.ts'
 import {
+  allowsMethodReference,
   CONSTRUCTOR,
   declarationOf,
   dotted,
@@ -18,6 +19,7 @@ import {
   isExposed,
   isLessVisible,
   isMethod,
+  NOT_FOR_METHOD_REFERENCES,
   showMember,
   visibilityOf,
 } from './declarations.ts'
@@ -193,7 +195,9 @@ function* compareMembers(old: Side, now: Side): Steps<Change> {
   for (const member of oldMembers) {
     const current = now.hierarchy.resolve(now.type, member)?.member
     if (current === undefined) missing.push(member)
-    const difference = current && compareMemberFlags(member, current, canOverride)
+    const difference =
+      current &&
+      (compareMemberFlags(member, current, canOverride) ?? compareOwners(old, now, member))
     const doubt = difference?.kind === 'now-abstract' ? doubtOf(now, member, current) : {}
     yield difference && { ...declarationOf(name, member), ...difference, ...doubt }
   }
@@ -218,6 +222,15 @@ function doubtOf({ type, hierarchy }: Side, member: ClassMember, found?: ClassMe
   if (found !== undefined && hierarchy.resolve(type, found)?.owner === type) return {}
   const supplier = hierarchy.possibleSupplier(type, member, has(member, 'static'))
   return { unlessInheritedFrom: supplier && dotted(supplier) }
+}
+
+/** Detects a public method that has moved to a supertype that is not public. */
+function compareOwners(old: Side, now: Side, member: ClassMember): Difference | undefined {
+  if (!isMethod(member) || !has(member, 'public')) return undefined
+  const isReferable = ({ type, hierarchy }: Side) =>
+    allowsMethodReference(type, hierarchy.resolve(type, member)?.owner ?? type)
+  if (isReferable(now) || !isReferable(old)) return undefined
+  return { kind: 'less-visible', detail: NOT_FOR_METHOD_REFERENCES }
 }
 
 function compareMemberFlags(

@@ -127,3 +127,15 @@ export function showMember(owner: string, member: MemberName, showClass = withou
 function withoutPackage(className: string): string {
   return className.slice(className.lastIndexOf('/') + 1)
 }
+
+/**
+ * Reports whether other packages can use a method reference to a method that `type` has from
+ * `owner`. Unlike a call, it needs access to the declaring class. For this check, the JVM attributes
+ * an interface's method to the class that inherits it.
+ */
+export function allowsMethodReference(type: ClassOutline, owner: ClassOutline): boolean {
+  return has(owner, 'public') || (has(owner, 'interface') && !has(type, 'interface'))
+}
+
+/** The detail of a method that has lost only that use. */
+export const NOT_FOR_METHOD_REFERENCES = 'inaccessible to method references'

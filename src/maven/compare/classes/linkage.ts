@@ -2,6 +2,7 @@
 import type { BreakKind } from '../../../api-types/break-kinds.ts'
 import type { BrokenReference, ClassMember, ClassOutline } from '../../../api-types/compare.ts'
 import {
+  allowsMethodReference,
   CONSTRUCTOR,
   declarationOf,
   dotted,
@@ -9,6 +10,7 @@ import {
   isExposed,
   isMethod,
   type MemberName,
+  NOT_FOR_METHOD_REFERENCES,
   packageOf,
 } from './declarations.ts'
 import type { Hierarchy, Resolved } from './hierarchy.ts'
@@ -157,7 +159,7 @@ class Linker {
       return { kind: 'removed', owner, member, supplier }
     }
     const kind = this.#checkMember(type, member, resolved)
-    if (kind === undefined) return undefined
+    if (kind === undefined) return member.isHandle ? this.#checkHandle(type, resolved) : undefined
     const needsVerifier = kind === 'less-visible' && has(resolved.member, 'protected')
     const mayBeImplemented = kind === 'now-abstract' && has(resolved.owner, 'interface')
     const supplier = mayBeImplemented
@@ -207,6 +209,11 @@ class Linker {
     if (expectsInterface === undefined || expectsInterface === has(type, 'interface'))
       return undefined
     return { kind: expectsInterface ? 'now-class' : 'now-interface', owner }
+  }
+
+  #checkHandle(type: ClassOutline, { owner, member }: Resolved): Fault | undefined {
+    if (allowsMethodReference(type, owner) || this.#sharesPackage(owner)) return undefined
+    return { kind: 'less-visible', owner: owner.name, member, detail: NOT_FOR_METHOD_REFERENCES }
   }
 
   #checkMember(type: ClassOutline, use: MemberReference, found: Resolved): BreakKind | undefined {

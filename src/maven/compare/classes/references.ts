@@ -14,6 +14,8 @@ export type MemberReference = {
   readonly descriptor: string
   readonly usage: Usage
   readonly isInterfaceMethod: boolean
+  /** Whether the use is a method handle, such as `List::of`, instead of an instruction. */
+  readonly isHandle: boolean
 }
 
 export type Reference = {
@@ -182,7 +184,7 @@ class ReferenceCollector {
       if (tag === TAG.methodHandle) {
         const handle = constants.open(index, tag)
         const usage = USAGE_BY_HANDLE_KIND[handle.uint8()] ?? 'instance'
-        this.#descriptors.add(this.#addMember(handle.uint16(), usage).descriptor)
+        this.#descriptors.add(this.#addMember(handle.uint16(), usage, true).descriptor)
       } else if (tag === TAG.methodType) {
         this.#descriptors.add(constants.text(constants.open(index, tag).uint16()))
       } else if (tag === TAG.invokeDynamic) {
@@ -233,15 +235,20 @@ class ReferenceCollector {
     return this.#constants.nameAndType(constant.uint16()).name === '<init>'
   }
 
-  #addMember(index: number, usage: Usage): MemberReference {
-    const key = `${index} ${usage}`
+  #addMember(index: number, usage: Usage, isHandle = false): MemberReference {
+    const key = `${index} ${usage} ${isHandle}`
     const known = this.#members.get(key)
     if (known !== undefined) return known.member
     const constants = this.#constants
     const constant = constants.open(index, TAG.field, TAG.method, TAG.interfaceMethod)
     const owner = constants.className(constant.uint16())
     const isInterfaceMethod = constants.tagOf(index) === TAG.interfaceMethod
-    const member = { ...constants.nameAndType(constant.uint16()), usage, isInterfaceMethod }
+    const member = {
+      ...constants.nameAndType(constant.uint16()),
+      usage,
+      isInterfaceMethod,
+      isHandle,
+    }
     this.#members.set(key, { owner, member })
     return member
   }
