@@ -23,7 +23,7 @@ RUN . scripts/use-node.sh \
 FROM scratch
 LABEL org.opencontainers.image.title=Aether \
   org.opencontainers.image.description="A Maven repository that runs what you deploy to it" \
-  org.opencontainers.image.version=0.12.0 \
+  org.opencontainers.image.version=0.13.0 \
   org.opencontainers.image.licenses=Apache-2.0
 COPY --from=build /image/runtime /
 COPY --from=build /image/packages /

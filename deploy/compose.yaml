@@ -22,7 +22,7 @@ x-settings: &settings
   AETHER_CLUSTER_PEERS: n1=n1:8090${COMPOSE_PROFILES:+,n2=n2:8090,n3=n3:8090}
 
 x-node: &node
-  image: ${IMAGE:-aether:0.12.0}
+  image: ${IMAGE:-aether:0.13.0}
   restart: unless-stopped
   # Load balancers get 7 seconds to notice the stop, and requests in flight 30.
   stop_grace_period: 45s

@@ -4,7 +4,7 @@
 
   <groupId>dev.aether</groupId>
   <artifactId>aether-slice</artifactId>
-  <version>0.12.0</version>
+  <version>0.13.0</version>
 
   <name>Aether slices</name>
   <description>Slices for Aether in Java, and a client for other programs.</description>

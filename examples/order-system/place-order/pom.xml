@@ -18,7 +18,7 @@
     <dependency>
       <groupId>dev.aether</groupId>
       <artifactId>aether-slice</artifactId>
-      <version>0.12.0</version>
+      <version>0.13.0</version>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
