@@ -14,11 +14,11 @@ import {
 import { constants, tmpdir } from 'node:os'
 import { basename, dirname, join, sep } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { spawn } from 'cross-spawn'
-import { err, ok, type Result } from '../base/result.ts'
+import { ok, type Result } from '../base/result.ts'
 import type { Environment } from '../client/caller.ts'
-import { describeFileError, type Failure, refused } from '../client/failure.ts'
+import { describeFileError, type Failure } from '../client/failure.ts'
 import { GRADLE, type Variables } from './installations.ts'
+import { startProgram } from './start-program.ts'
 
 export type BuildCommand = { readonly words: readonly string[]; readonly env: Variables }
 
@@ -37,9 +37,9 @@ export async function runBuild(
   // With `--json`, stdout is reserved for the JSON document.
   stdio: StdioOptions = ['inherit', json ? STDERR_FD : 'inherit', 'inherit'],
 ): Promise<Result<number, Failure>> {
-  // cross-spawn is needed on Windows, where `mvn` and `gradlew` are batch files, which Node's
-  // built-in `spawn` rejects.
-  const build = spawn(program, args, { env, cwd, stdio })
+  const started = await startProgram(program, args, { env, cwd, stdio })
+  if (!started.ok) return started
+  const build = started.value
   let signalExitCode: number | undefined
   const stop = (signal: NodeJS.Signals) => {
     signalExitCode = SIGNAL_EXIT_BASE + constants.signals[signal]
@@ -49,9 +49,6 @@ export async function runBuild(
   process.on('SIGINT', stop).on('SIGTERM', stop)
   try {
     return await new Promise((resolve) => {
-      build.once('error', ({ message }) =>
-        resolve(err(refused(`${program} cannot be started: ${message}`))),
-      )
       build.once('close', (code) => resolve(ok(signalExitCode ?? code ?? 1)))
     })
   } finally {

@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { spawnSync } from 'cross-spawn'
+import { captureProgram } from '../build-tools/start-program.ts'
 import { successor } from './successor.ts'
 
 /**
@@ -56,15 +56,10 @@ export async function packProgram(directory: string): Promise<string> {
   const stage = await stageProgram()
   try {
     const args = ['pack', stage, '--pack-destination', directory, '--json', '--ignore-scripts']
-    // On Windows npm is a batch file, which Node's own functions cannot start.
-    const { error, status, stdout, stderr } = spawnSync('npm', args, {
-      encoding: 'utf8',
-      maxBuffer: OUTPUT_BYTES_MAX,
-    })
-    if (error && 'code' in error && error.code === 'ENOENT') {
-      throw new Error('npm was not found; it is normally installed with Node')
-    }
-    if (status !== 0) throw error ?? new Error(`npm pack failed: ${stderr.trim()}`)
+    const npm = await captureProgram('npm', args, {})
+    if (!npm.ok) throw new Error(npm.error.message)
+    const { exitCode, stdout, stderr } = npm.value
+    if (exitCode !== 0) throw new Error(`npm pack failed: ${stderr.trim()}`)
     return parsePackOutput(stdout).filename
   } finally {
     rmSync(stage, { recursive: true })
@@ -120,9 +115,6 @@ async function build(stage: string): Promise<void> {
   const script = join(BUILD_ROOT, 'scripts/build.ts')
   await promisify(execFile)(process.execPath, [script, '--quiet', '--release', stage])
 }
-
-/** Output limit for `npm pack`, which lists several hundred files. */
-const OUTPUT_BYTES_MAX = 16 * 1_024 * 1_024
 
 type Manifest = {
   readonly dependencies: Readonly<Record<string, string>>

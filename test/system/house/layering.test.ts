@@ -206,7 +206,7 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   },
   busboy: { in: ['base', 'maven', 'files'], doesIo: true },
   commander: { in: ['cli'], doesIo: true },
-  'cross-spawn': { in: ['build-tools', 'cli'], doesIo: true },
+  'cross-spawn': { in: ['build-tools'], doesIo: true },
   diff: { in: ['console', 'cli'] },
   'dot-properties': { in: ['base'] },
   esbuild: { in: ['cli'], doesIo: true },

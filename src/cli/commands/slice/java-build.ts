@@ -1,9 +1,9 @@
-import { execFile } from 'node:child_process'
 import { existsSync, globSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { delimiter, join, sep } from 'node:path'
 import { CURRENT_JAVA } from '../../../base/java-version.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { readFromJar } from '../../../build-tools/jar.ts'
+import { captureProgram, PROGRAM_NOT_FOUND } from '../../../build-tools/start-program.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import type { Session } from '../../session/session.ts'
@@ -78,11 +78,12 @@ export class JavaBuild {
   }
 
   /** Runs the build tool. Prefers a wrapper script in the project folder or its parent. */
-  #execute(command: string, args: readonly string[]): Promise<Result<void, Failure>> {
+  async #execute(command: string, args: readonly string[]): Promise<Result<void, Failure>> {
     const { project, session, signal } = this.#options
     const { folder, artifactId, tool } = project
     const { env } = session.environment
-    const wrapperName = `${command}w`
+    const batchSuffix = tool === 'Maven' ? '.cmd' : '.bat'
+    const wrapperName = `${command}w${process.platform === 'win32' ? batchSuffix : ''}`
     const wrapper = [join(folder, wrapperName), join(folder, '..', wrapperName)].find(existsSync)
     const options = {
       cwd: folder,
@@ -90,20 +91,17 @@ export class JavaBuild {
       env: { ...env, MAVEN_OPTS: `-XX:TieredStopAtLevel=1 ${env['MAVEN_OPTS'] ?? ''}` },
       signal,
     }
-    return new Promise((resolve) => {
-      execFile(wrapper ?? command, args, options, (error, stdout, stderr) => {
-        if (error === null) {
-          resolve(ok(undefined))
-        } else if (error.code === 'ENOENT') {
-          const message = `${command} is not on the PATH, but is required to build ${artifactId}`
-          const next = `Install ${tool} and JDK ${CURRENT_JAVA} or newer, or add the ${tool} wrapper to the project.`
-          resolve(err(refused(message, next)))
-        } else {
-          const lines = extractErrors(`${stdout}${stderr}`, folder)
-          resolve(err({ ...refused(`${artifactId} cannot be built:`), lines }))
-        }
-      })
-    })
+    const ran = await captureProgram(wrapper ?? command, args, options)
+    if (!ran.ok) {
+      if (ran.error.cause !== PROGRAM_NOT_FOUND) return ran
+      const message = `${command} is not on the PATH, but is required to build ${artifactId}`
+      const next = `Install ${tool} and JDK ${CURRENT_JAVA} or newer, or add the ${tool} wrapper to the project.`
+      return err(refused(message, next))
+    }
+    const { exitCode, stdout, stderr } = ran.value
+    if (exitCode === 0) return ok(undefined)
+    const lines = extractErrors(`${stdout}${stderr}`, folder)
+    return err({ ...refused(`${artifactId} cannot be built:`), lines })
   }
 }
 
