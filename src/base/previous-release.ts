@@ -1,5 +1,5 @@
 /** The oldest release whose nodes, services and servers work together with this one. */
-export const PREVIOUS_RELEASE = '0.11.0'
+export const PREVIOUS_RELEASE = '0.12.0'
 
 /** The only way to upgrade a cluster whose nodes are older than `PREVIOUS_RELEASE`. */
 export const STOP_ALL_NODES =

@@ -49,7 +49,7 @@ export const FIRST_LEVEL = 1
  * The level of `PREVIOUS_RELEASE`. A node serves nothing until its cluster has reached it, so
  * features up to this level need no gate.
  */
-export const FLOOR_LEVEL = 12
+export const FLOOR_LEVEL = 13
 
 /** The level of this release, which supports all features above. */
 export const LEVEL = Math.max(FIRST_LEVEL, ...Object.values(FEATURES))

@@ -32,7 +32,7 @@ test.each([
 test.each([
   ['0.8.0', 200, 1],
   ['0.8.0', 404, 1],
-  ['0.11.0', 404, 0],
+  ['0.12.0', 404, 0],
 ])('a server of %s that responds with %d causes %d warnings', async (version, status, count) => {
   const server = await startServer((_, response) => {
     response.writeHead(status).end('{"entries":[]}')

@@ -8,7 +8,7 @@ import { findRelease, releasedFile, releasedToken } from '../support/fixture/rel
 import { Actor, pomPath } from './access/fixture.ts'
 import { digestOf, openReleasedData, restoreReleasedBackup } from './released-samples.ts'
 
-const VERSIONS = ['0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0']
+const VERSIONS = ['0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0']
 
 test.each(VERSIONS)('the data directory of %s opens whole with its settings', async (version) => {
   const { admin, router } = await openReleasedData(version)
@@ -32,7 +32,7 @@ test('the wanted list of 0.9.0 is kept, also by the upgraded repository', async 
   expect(await wanted()).toContain('org.other:lib:2.1')
 })
 
-test.each(['0.10.0', '0.11.0'])(
+test.each(['0.10.0', '0.11.0', '0.12.0'])(
   'the site of %s is served with its certificate',
   async (version) => {
     const { httpsPort: port } = await openReleasedData(version)
