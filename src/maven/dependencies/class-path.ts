@@ -45,7 +45,7 @@ export async function resolveClassPath(
   isMaven4 = false,
 ): Promise<Result<ClassPath, Unresolvable>> {
   const poms = new EffectivePoms(source, system)
-  const project = await poms.of(gav)
+  const project = await poms.ofProject(gav)
   if (project === undefined) {
     return refuse(`${formatGav(gav)} has no POM: deploy it together with a POM`)
   }

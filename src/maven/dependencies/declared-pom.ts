@@ -170,14 +170,17 @@ function parseDependencies(element: XmlElement | undefined): readonly DeclaredDe
 
 function parseActivation(element: XmlElement | undefined): Activation {
   const [os, property, file] = ['os', 'property', 'file'].map((name) => childOf(element, name))
+  // An empty element is a condition too: `<jdk/>` matches every version.
+  const conditionOf = (parent: XmlElement | undefined, name: string) =>
+    childOf(parent, name)?.text.trim()
   return {
     isDefault: textOf(element, 'activeByDefault')?.toLowerCase() === 'true',
-    jdk: textOf(element, 'jdk'),
+    jdk: conditionOf(element, 'jdk'),
     os: os && {
-      name: textOf(os, 'name'),
-      family: textOf(os, 'family'),
-      arch: textOf(os, 'arch'),
-      version: textOf(os, 'version'),
+      name: conditionOf(os, 'name'),
+      family: conditionOf(os, 'family'),
+      arch: conditionOf(os, 'arch'),
+      version: conditionOf(os, 'version'),
     },
     property: property && {
       name: textOf(property, 'name') ?? '',

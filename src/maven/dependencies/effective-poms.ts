@@ -28,7 +28,7 @@ import {
   withSharedManaged,
 } from './management.ts'
 import { describeInvalid, isValidGav, type PomSource } from './pom-source.ts'
-import type { SystemProperties } from './profile-activation.ts'
+import type { Project, SystemProperties } from './profile-activation.ts'
 import { sharedResults } from './shared-results.ts'
 
 /** A POM with its profiles, parents, properties and imported BOMs applied. */
@@ -89,13 +89,15 @@ const READ_CONCURRENCY = 16
  */
 type Parsed = DeclaredPom | string | undefined
 
-type ReadPom = { readonly pom: Parsed; readonly sizeBytes: number }
+/** `declared` is the POM before its profiles were applied as a library's. */
+type ReadPom = { readonly pom: Parsed; readonly sizeBytes: number; readonly declared?: DeclaredPom }
 
 /** State collected while one effective POM is built. Imported BOMs share the budget. */
 type BuildState = {
   readonly budget: Budget
   readonly faults: PomFault[]
   readonly sources: Set<string>
+  readonly project?: Project | undefined
 }
 
 /**
@@ -131,6 +133,18 @@ export class EffectivePoms {
    */
   async of(gav: Gav, bytes?: Uint8Array): Promise<EffectivePom | undefined> {
     return this.#resolveRoot(gav, await this.#readRoot(gav, bytes))
+  }
+
+  /** Returns the effective POM as the project's own build sees it, and not as a dependency. */
+  async ofProject(gav: Gav): Promise<EffectivePom | undefined> {
+    const read = await this.#readRoot(gav, undefined)
+    const project = { packaging: read.declared?.packaging ?? 'jar' }
+    return this.#resolveRoot(gav, this.#within(project, read), project)
+  }
+
+  #within(project: Project | undefined, read: ReadPom): ReadPom {
+    if (project === undefined || read.declared === undefined) return read
+    return { ...read, pom: withProfiles(read.declared, this.#system, project) }
   }
 
   /**
@@ -169,21 +183,22 @@ export class EffectivePoms {
   async #resolveRoot(
     { groupId, artifactId, version }: Gav,
     read: ReadPom,
+    project?: Project,
   ): Promise<EffectivePom | undefined> {
     const gav = { groupId, artifactId, version }
     try {
       const budget = new Budget()
       const own = chargeBudget(budget, gav, read)
-      return own === undefined ? undefined : await this.#resolve(gav, own, budget)
+      if (own === undefined) return undefined
+      return await this.#resolve(gav, own, { ...newBuild(gav, budget), project })
     } catch (cause) {
       if (!(cause instanceof OverBudget)) throw cause
       const fault = `the POM of ${formatGav(gav)} and its parents and BOMs are too large: ${cause.message} in total`
-      return this.#resolve(gav, fault, new Budget())
+      return this.#resolve(gav, fault, newBuild(gav, new Budget()))
     }
   }
 
-  async #resolve(gav: Gav, own: DeclaredPom | string, budget: Budget): Promise<EffectivePom> {
-    const build = newBuild(gav, budget)
+  async #resolve(gav: Gav, own: DeclaredPom | string, build: BuildState): Promise<EffectivePom> {
     if (typeof own === 'string') build.faults.push({ detail: own, isOwn: true })
     const pom = typeof own === 'string' ? EMPTY_POM : await this.#inherit(own, build)
     return this.#complete(gav, pom, build)
@@ -241,7 +256,7 @@ export class EffectivePoms {
       return pom
     }
     const gav = await this.#resolveParentRange(pom.parent)
-    const parent = await this.#read(gav, budget)
+    const parent = await this.#read(gav, budget, build.project)
     if (typeof parent !== 'object') {
       faults.push(parent === undefined ? missingPom('parent', gav) : { detail: parent })
       return pom
@@ -312,8 +327,8 @@ export class EffectivePoms {
     return { management, sources: build.sources, faults: distinct(build.faults) }
   }
 
-  async #read(gav: Gav, budget: Budget): Promise<Parsed> {
-    return chargeBudget(budget, gav, await this.#readCached(gav))
+  async #read(gav: Gav, budget: Budget, project?: Project): Promise<Parsed> {
+    return chargeBudget(budget, gav, this.#within(project, await this.#readCached(gav)))
   }
 
   #readRoot(
@@ -344,10 +359,10 @@ export class EffectivePoms {
     const parse = () => parseDeclaredPom(found, needsPlugins)
     // A POM that the caller supplies is one of thousands of versions, and is rarely needed again.
     const parsed = bytes === undefined ? sharedResults.parsed('pom', found, parse) : parse()
-    const pom = parsed.ok
-      ? withProfiles(bytes ? withSharedManaged(parsed.value) : parsed.value, this.#system)
-      : cannotRead(`the POM of ${name}`, parsed.error)
-    return { pom, sizeBytes: found.length }
+    const sizeBytes = found.length
+    if (!parsed.ok) return { pom: cannotRead(`the POM of ${name}`, parsed.error), sizeBytes }
+    const declared = bytes ? withSharedManaged(parsed.value) : parsed.value
+    return { pom: withProfiles(declared, this.#system), sizeBytes, declared }
   }
 }
 

@@ -1,7 +1,8 @@
 /** Merges a POM with its active profiles and with its parent, before properties are replaced. */
 import type { DeclaredDependency, DeclaredPom, Sections } from './declared-pom.ts'
 import { type Keyed, managementKey } from './dependency.ts'
-import { activeProfiles, type SystemProperties } from './profile-activation.ts'
+import { conditionInterpolator } from './interpolation.ts'
+import { activeProfiles, type Project, type SystemProperties } from './profile-activation.ts'
 import { sharedResults } from './shared-results.ts'
 
 /** A POM merged with its parents, except for their managed dependencies. See `management.ts`. */
@@ -14,8 +15,13 @@ export type InheritedPom = DeclaredPom & {
 export const REFERENCE_BYTES = 32
 
 /** Applies the active profiles. Inactive profiles remain in `profiles`. */
-export function withProfiles(pom: DeclaredPom, system: SystemProperties): DeclaredPom {
-  const active = activeProfiles(pom.profiles, system)
+export function withProfiles(
+  pom: DeclaredPom,
+  system: SystemProperties,
+  project?: Project,
+): DeclaredPom {
+  const interpolate = conditionInterpolator(pom, system)
+  const active = activeProfiles(pom.profiles, { system, interpolate, project })
   const profiles = pom.profiles.filter((profile) => !active.includes(profile))
   return { ...withSections(pom, active), profiles }
 }

@@ -1,5 +1,5 @@
 import type { Gav } from '../model/coordinates.ts'
-import type { Budget } from './budget.ts'
+import { Budget, OverBudget } from './budget.ts'
 import type { DeclaredDependency, DeclaredPom } from './declared-pom.ts'
 import type { Dependency } from './dependency.ts'
 import type { SystemProperties } from './profile-activation.ts'
@@ -139,6 +139,27 @@ export class Interpolation {
       this.#system.get(name) ??
       this.#model.get(name)
     )
+  }
+}
+
+/**
+ * Returns the function that replaces expressions in the conditions of a POM's profiles. Maven does
+ * that before inheritance, so the properties of parents do not apply.
+ */
+export function conditionInterpolator(
+  pom: Model,
+  system: SystemProperties,
+): (raw: string) => string {
+  let interpolation: Interpolation | undefined
+  return (raw) => {
+    if (!raw.includes('${')) return raw
+    interpolation ??= new Interpolation(pom, system, new Budget())
+    try {
+      return interpolation.text(raw)
+    } catch (cause) {
+      if (cause instanceof OverBudget) return raw
+      throw cause
+    }
   }
 }
 

@@ -1,4 +1,4 @@
-/** Decides which profiles of a repository POM are active, following Maven 3. */
+/** Decides which profiles of a repository POM are active, following Maven 3.10. */
 
 /** Java's system properties, such as `java.version` and `os.name`. */
 export type SystemProperties = ReadonlyMap<string, string>
@@ -14,16 +14,35 @@ export type Activation = {
 
 type OsCondition = 'name' | 'family' | 'arch' | 'version'
 
+/** Java 8 writes class files of version 52. */
+const CLASS_VERSION_OFFSET = 44
+
+/** Properties that every build has, with values that depend on its machine. */
+const ALWAYS_DEFINED =
+  /^(?:java\.(?:home|vendor|io\.tmpdir|(?:vm|runtime)\.(?:name|version)|vm\.vendor)|os\.version|user\.(?:name|home|dir)|file\.encoding|line\.separator|maven\.(?:home|version|build\.version)|env\.PATH)$/
+
+/** The project that Maven builds. Its POM and its parents have other rules than a library's. */
+export type Project = { readonly packaging: string }
+
+export type ActivationContext = {
+  readonly system: SystemProperties
+  /** Replaces the expressions in a condition. */
+  readonly interpolate: (text: string) => string
+  /** Undefined for a library or a BOM, and for their parents. */
+  readonly project: Project | undefined
+}
+
 /**
  * Returns the profiles whose conditions match or, if none match, the profiles that are active by
- * default.
+ * default. A library's profile with a `<file>` is never active, not even by default.
  */
 export function activeProfiles<Profile extends { readonly activation: Activation }>(
   profiles: readonly Profile[],
-  system: SystemProperties,
+  context: ActivationContext,
 ): readonly Profile[] {
-  const active = profiles.filter(({ activation }) => isActive(activation, system))
-  return active.length > 0 ? active : profiles.filter(({ activation }) => activation.isDefault)
+  const eligible = context.project ? profiles : profiles.filter((it) => !it.activation.file)
+  const active = eligible.filter(({ activation }) => isActive(activation, context))
+  return active.length > 0 ? active : eligible.filter(({ activation }) => activation.isDefault)
 }
 
 /**
@@ -39,16 +58,22 @@ export function systemPropertiesOf(java: number, platform: string, arch: string)
     // Include an update number, because a range such as `(17,)` should match all Java 17 updates.
     ['java.version', java <= 8 ? `${specification}.0_1` : `${specification}.0.1`],
     ['java.specification.version', specification],
+    ['java.vm.specification.version', specification],
+    ['java.class.version', `${java + CLASS_VERSION_OFFSET}.0`],
+    ['sun.arch.data.model', '64'],
+    ['file.separator', platform === 'win32' ? '\\' : '/'],
+    ['path.separator', platform === 'win32' ? ';' : ':'],
     ['os.name', isMac ? 'Mac OS X' : otherName],
     ['os.arch', arch === 'arm64' ? 'aarch64' : intelArch],
   ])
 }
 
-function isActive({ jdk, os, property, file }: Activation, system: SystemProperties): boolean {
+function isActive({ jdk, os, property, file }: Activation, context: ActivationContext): boolean {
+  const { system, interpolate } = context
   const conditions = [
-    jdk === undefined ? undefined : matchesJdk(jdk, system.get('java.version')),
-    os && matchesOs(os, system),
-    property && matchesProperty(property, system),
+    jdk === undefined ? undefined : matchesJdk(interpolate(jdk), system.get('java.version')),
+    os && matchesOs(os, context),
+    property && matchesProperty(property, context),
     file && matchesFile(file),
   ]
   return conditions.includes(true) && !conditions.includes(false)
@@ -57,55 +82,59 @@ function isActive({ jdk, os, property, file }: Activation, system: SystemPropert
 function matchesJdk(expected: string, version: string | undefined): boolean {
   if (version === undefined) return false
   if (!/^[[(]/.test(expected)) return evaluate(expected, (prefix) => version.startsWith(prefix))
-  // Maven reads only the first interval.
-  const [low = '', high = ''] = expected.split(',').map((bound) => bound.trim())
-  // A bound without a number, such as the upper bound of `[17,)`, excludes nothing.
-  const fromLow = compareJava(version, low)
+  // Maven reads only the first interval, and skips an upper bound without a bracket.
+  const [low = '', ...rest] = expected.split(',')
+  const high = rest.find((bound) => /^[[(]|[\])]$|^$/.test(bound)) ?? ''
+  const fromLow = compareJava(version, low.slice(1)) ?? 1
   if (fromLow === 0) return low.startsWith('[')
-  if (fromLow !== undefined && fromLow < 0) return false
-  const fromHigh = compareJava(version, high)
-  if (fromHigh === 0) return high.endsWith(']')
-  return fromHigh === undefined || fromHigh < 0
+  const fromHigh = compareJava(version, high.replace(/^[[(]|[\])]$/, '')) ?? -1
+  return fromLow > 0 && (fromHigh < 0 || (fromHigh === 0 && /^\[|\]$/.test(high)))
 }
 
 /**
- * Compares Java versions by their first three numbers. Returns undefined if either has no number.
+ * Compares Java versions by their first three numbers. Returns undefined for an empty bound, as in
+ * `[17,)`, and NaN if the comparison reaches a part that is no number, as in `[1.8.0_40,)`.
  */
 function compareJava(version: string, bound: string): number | undefined {
-  const [left, right] = [version, bound].map((text) => text.match(/\d+/g)?.map(Number))
-  if (left === undefined || right === undefined) return undefined
-  const differences = [0, 1, 2].map((at) => (left[at] ?? 0) - (right[at] ?? 0))
+  if (bound.trim() === '') return undefined
+  const left = version.split(/[._-]/)
+  const right = bound.trim().split('.')
+  const differences = [0, 1, 2].map((at) => Number(left[at] ?? 0) - Number(right[at] ?? 0))
   return differences.find((difference) => difference !== 0) ?? 0
 }
 
-function matchesOs(os: NonNullable<Activation['os']>, system: SystemProperties): boolean {
-  const actual = (name: string) => system.get(`os.${name}`)?.toLowerCase()
-  const specified = Object.entries(os).filter((entry): entry is [string, string] => !!entry[1])
+/** The version of a build's operating system is unknown, so it equals no value. */
+function matchesOs(os: NonNullable<Activation['os']>, context: ActivationContext): boolean {
+  const actual = (name: string) => context.system.get(`os.${name}`)?.toLowerCase()
+  const specified = Object.entries(os).filter((it): it is [string, string] => it[1] !== undefined)
   const matches = ([condition, expected]: [string, string]) =>
-    evaluate(expected.toLowerCase(), (text) =>
+    evaluate(context.interpolate(expected).toLowerCase(), (text) =>
       condition === 'family' ? isOfFamily(actual('name'), text) : actual(condition) === text,
     )
   return specified.length > 0 && specified.every(matches)
 }
 
 function isOfFamily(name: string | undefined, family: string): boolean {
-  return (
-    name !== undefined && (family === 'unix' ? !name.includes('windows') : name.includes(family))
-  )
+  if (name === undefined) return false
+  if (family === 'unix') return !name.includes('windows')
+  return name.includes(family === 'winnt' ? 'windows' : family)
 }
 
 function matchesProperty(
-  { name, value }: NonNullable<Activation['property']>,
-  system: SystemProperties,
+  property: NonNullable<Activation['property']>,
+  { system, interpolate, project }: ActivationContext,
 ): boolean {
-  if (value === undefined) return evaluate(name, (plain) => system.has(plain))
-  return evaluate(value, (plain) => system.get(name.replace(/^!/, '')) === plain)
+  const name = interpolate(property.name)
+  const value = interpolate(property.value ?? '')
+  const plainName = name.replace(/^!/, '')
+  const actual = plainName === 'packaging' ? project?.packaging : system.get(plainName)
+  if (value !== '') return evaluate(value, (plain) => actual === plain)
+  return evaluate(name, (plain) => actual !== undefined || ALWAYS_DEFINED.test(plain))
 }
 
 /**
- * Evaluates a `<file>` condition. A POM from a repository has no base directory, so Maven ignores
- * relative paths. Absolute paths, such as `${java.home}/../lib/tools.jar`, refer to a build machine
- * and count as missing.
+ * Evaluates a project's `<file>` condition. Its directory is unknown, so a relative path matches
+ * nothing. Absolute paths, such as `${java.home}/../lib/tools.jar`, count as missing.
  */
 function matchesFile({ exists, missing = '' }: NonNullable<Activation['file']>): boolean {
   return exists === undefined && isAbsolutePath(missing)

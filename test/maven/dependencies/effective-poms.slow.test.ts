@@ -75,16 +75,6 @@ test.each([
   ['<jdk>[9,)</jdk>', 21, true],
   ['<jdk>(,11)</jdk>', 11, false],
   ['<jdk>[1.8,11)</jdk>', 8, true],
-  ['<os><family>unix</family><arch>amd64</arch></os>', 17, true],
-  ['<os><family>Windows</family></os>', 17, false],
-  ['<os><name>!Linux</name></os>', 17, false],
-  ['<property><name>!skip</name></property>', 17, true],
-  ['<property><name>release</name></property>', 17, false],
-  ['<property><name>mode</name><value>!fast</value></property>', 17, true],
-  ['<file><exists>${basedir}/src</exists></file>', 17, false],
-  ['<file><missing>src/other</missing></file>', 17, false],
-  ['<jdk>17</jdk><os><family>mac</family></os>', 17, false],
-  ['', 17, false],
 ])('decides on a profile with %s for Java %i', async (activation, java, isActive) => {
   const xml = profilesOf(
     [activation, { dependencies: ['g:chosen:1'] }],

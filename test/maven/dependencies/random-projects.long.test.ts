@@ -8,6 +8,7 @@ import { artifactPath } from '../../../src/maven/index.ts'
 import { SEED } from '../../support/fixture/seed.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { MAVEN_VERSIONS, missingMaven } from '../../system/clients/maven.ts'
+import { ACTIVATIONS, expectedOf, profilesIn, projectsWith } from './activations.ts'
 import { type Project, pomOf, relocationTo, sourceOf } from './poms.ts'
 import { classPathsOfMaven, LOCAL_REPOSITORY } from './reactor.ts'
 
@@ -113,6 +114,33 @@ withMaven.each(MAVEN_VERSIONS.slice(1))(
     }
   },
 )
+
+withMaven('the installed Maven activates the profiles that the quick test expects', async () => {
+  const remote = temporaryDirectory()
+  const group = `com.example.activated.p${process.pid}`
+  onTestFinished(() =>
+    rmSync(join(LOCAL_REPOSITORY, ...group.split('.')), { recursive: true, force: true }),
+  )
+  const repositories = `<repositories><repository><id>central</id><url>file://${remote}</url></repository></repositories>`
+  const cases = ACTIVATIONS.flatMap((row, at) => {
+    const projects = projectsWith(row[0], `${group}.u${at}`)
+    writeRepository(remote, projects)
+    return Object.entries(expectedOf(row)).map(([artifactId, expected]) => {
+      const project = projects[`${group}.u${at}:${artifactId}:1`]
+      const xml = (project.xml ?? '') + repositories
+      // Another version, or the reactor would supply this project in place of the library.
+      const pom = pomOf(`${group}.u${at}:${artifactId}:2`, { ...project, xml })
+      return { name: `u${at}-${artifactId}`, pom, expected, activation: row[0] }
+    })
+  })
+  const { classPaths, output } = await classPathsOfMaven(
+    Object.fromEntries(cases.map(({ name, pom }) => [name, pom])),
+  )
+  expect(Object.keys(classPaths).length, output).toBe(cases.length)
+  for (const { name, expected, activation } of cases) {
+    expect.soft(profilesIn(classPaths[name]), `${name}: ${activation}`).toBe(expected)
+  }
+})
 
 /** Maven 3.10 and 4 refuse duplicates in their own project, and differ on those of libraries. */
 function withoutDuplicates(projects: Record<string, Project>): Record<string, Project> {
