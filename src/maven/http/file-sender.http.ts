@@ -62,7 +62,7 @@ export class FileSender {
   metadata(exchange: Exchange, generated: Generated): undefined {
     let head = this.#metadataHeads.get(generated)
     if (head === undefined) {
-      head = generatedHead('application/xml', generated.bytes, generated.modifiedMs)
+      head = generatedHead('application/xml', generated.bytes)
       this.#metadataHeads.set(generated, head)
     }
     sendBytes(exchange, head, generated.bytes)

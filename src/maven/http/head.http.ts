@@ -54,7 +54,7 @@ export function fileHead(layout: LayoutPath, record: FileRecord, isFinal: boolea
     'Content-Security-Policy',
     sandboxFor(mediaType),
   ]
-  return { fields, validators: { etag: sums.sha256, modifiedMs, isDated: true, sizeBytes } }
+  return { fields, validators: { etag: sums.sha256, modifiedMs, sizeBytes } }
 }
 
 /** Returns the headers for a file that is still being fetched, with the checksums known so far. */
@@ -70,20 +70,24 @@ export function arrivingHead(layout: LayoutPath, file: ArrivingFile): Head {
     sandboxFor(mediaType),
   ]
   const etag = sums.sha256 ?? ''
-  return { fields, validators: { etag, modifiedMs, isDated: true, sizeBytes } }
+  return { fields, validators: { etag, modifiedMs, sizeBytes } }
 }
 
-/** Returns the headers for generated content, such as metadata, a checksum or a listing. */
-export function generatedHead(mediaType: string, bytes: Uint8Array, modifiedMs?: number): Head {
+/**
+ * Returns the headers for generated content, such as metadata, a checksum or a listing. It has no
+ * date: Coursier keeps its copy unless the date is later, and a block or a delete leaves no record
+ * that could advance it.
+ */
+export function generatedHead(mediaType: string, bytes: Uint8Array): Head {
   const sums = computeSums(bytes)
   const fields = [
-    ...commonFields(mediaType, sums, modifiedMs, bytes.length),
+    ...commonFields(mediaType, sums, undefined, bytes.length),
     'Cache-Control',
     REVALIDATE,
     'Content-Security-Policy',
     SANDBOX,
   ]
-  const validators = { etag: sums.sha256, modifiedMs, isDated: false, sizeBytes: bytes.length }
+  const validators = { etag: sums.sha256, modifiedMs: undefined, sizeBytes: bytes.length }
   return { fields, validators }
 }
 
@@ -99,7 +103,7 @@ export function cachedOutputHead(sizeBytes: number): Head {
     'Content-Security-Policy',
     SANDBOX,
   ]
-  return { fields, validators: { etag: '', modifiedMs: undefined, isDated: false, sizeBytes } }
+  return { fields, validators: { etag: '', modifiedMs: undefined, sizeBytes } }
 }
 
 function commonFields(

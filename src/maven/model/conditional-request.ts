@@ -9,11 +9,6 @@ export type Validators = {
   readonly etag: string
   /** Modification time, if known. It is compared in whole seconds, the precision of HTTP dates. */
   readonly modifiedMs: number | undefined
-  /**
-   * Whether `modifiedMs` changes whenever the content does. False for generated content such as
-   * metadata, whose time does not change when a version is deleted.
-   */
-  readonly isDated: boolean
   readonly sizeBytes: number
 }
 
@@ -90,8 +85,8 @@ function matchesIfRange(ifRange: string, validators: Validators): boolean {
  * Reports whether the date is exactly the content's modification time. A later date proves nothing:
  * when the newest build of a SNAPSHOT is deleted, the `-SNAPSHOT` name refers to an older build.
  */
-function matchesDate(date: string, { isDated, modifiedMs }: Validators): boolean {
-  return isDated && toSeconds(Date.parse(date)) === toSeconds(modifiedMs)
+function matchesDate(date: string, { modifiedMs }: Validators): boolean {
+  return toSeconds(Date.parse(date)) === toSeconds(modifiedMs)
 }
 
 /**

@@ -8,7 +8,6 @@ import {
   type Metadata,
   mergeMetadata,
   metadataOfVersions,
-  parseTime,
 } from '../model/metadata/metadata.ts'
 import { renderMetadata } from '../model/metadata/metadata-xml.ts'
 import { SnapshotBuilds, type SnapshotDirectory } from '../model/metadata/snapshot-builds.ts'
@@ -38,8 +37,8 @@ export type ReaderParts = {
   readonly bundled?: BundledLibrary | undefined
 }
 
-/** A file generated from records. `modifiedMs` is the newest record's Unix time in milliseconds. */
-export type Generated = { readonly bytes: Uint8Array; readonly modifiedMs: number | undefined }
+/** A file generated from records. It is the same object while its content is unchanged. */
+export type Generated = { readonly bytes: Uint8Array }
 
 /**
  * Selects the artifacts for which `versions` returns a result:
@@ -172,7 +171,7 @@ export class MetadataReader {
     if (generated === undefined) {
       const fitting = withoutNonXmlEntries(metadata)
       if (fitting === undefined) return notFound(repository, layout)
-      generated = { bytes: renderMetadata(fitting), modifiedMs: parseTime(metadata.lastUpdated) }
+      generated = { bytes: renderMetadata(fitting) }
       this.#rendered.set(metadata, generated)
     }
     return ok(generated)

@@ -188,7 +188,7 @@ export class Archetypes {
       })
       if (!read.ok) return read
     }
-    return ok({ bytes: concat([...pieces, utf8(CATALOG_END)]), modifiedMs: undefined })
+    return ok({ bytes: concat([...pieces, utf8(CATALOG_END)]) })
   }
 
   async #parse(

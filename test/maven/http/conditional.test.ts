@@ -7,12 +7,12 @@ import {
 
 const etag = 'e'.repeat(64)
 const modifiedMs = Date.UTC(2026, 0, 2, 3, 4, 5, 678)
-const validators = { etag, modifiedMs, isDated: true, sizeBytes: 100 }
+const validators = { etag, modifiedMs, sizeBytes: 100 }
 const modified = new Date(modifiedMs).toUTCString()
 const earlier = new Date(modifiedMs - 1_000).toUTCString()
 const later = new Date(modifiedMs + 1_000).toUTCString()
 
-function decideOn(conditions: Partial<RequestConditions>, isDated = true): Decision {
+function decideOn(conditions: Partial<RequestConditions>, dated = {}): Decision {
   const none: RequestConditions = {
     ifMatch: undefined,
     ifNoneMatch: undefined,
@@ -21,7 +21,7 @@ function decideOn(conditions: Partial<RequestConditions>, isDated = true): Decis
     ifRange: undefined,
     range: undefined,
   }
-  return decide({ ...none, ...conditions }, { ...validators, isDated })
+  return decide({ ...none, ...conditions }, { ...validators, ...dated })
 }
 
 test.each([
@@ -67,8 +67,9 @@ test('If-Modified-Since answers not modified to the exact second only', () => {
 })
 
 test('ignores date conditions for undated content', () => {
-  expect(decideOn({ ifModifiedSince: modified }, false)).toEqual({ kind: 'full' })
-  expect(decideOn({ range: 'bytes=50-', ifRange: modified }, false)).toEqual({ kind: 'full' })
+  const undated = { modifiedMs: undefined }
+  expect(decideOn({ ifModifiedSince: modified }, undated)).toEqual({ kind: 'full' })
+  expect(decideOn({ range: 'bytes=50-', ifRange: modified }, undated)).toEqual({ kind: 'full' })
 })
 
 test('If-Match compares strongly', () => {

@@ -82,7 +82,7 @@ test.each(['memory', 'disk'])(
 )
 
 function headOf(digest: Digest): Head {
-  const validators = { etag: digest, modifiedMs: 0, isDated: true, sizeBytes: SIZE_BYTES }
+  const validators = { etag: digest, modifiedMs: 0, sizeBytes: SIZE_BYTES }
   return { fields: ['Content-Length', String(SIZE_BYTES)], validators }
 }
 

@@ -37,7 +37,9 @@ describe('a client that knows only the time of what it has', () => {
     const { headers, body } = await client.get(metadata)
     expect(body.toString()).toContain(`<version>${deleted}</version>`)
     expect((await client.delete(`${app}/${deleted}`)).status).toBe(204)
-    const [status, list] = await getSince(metadata, headers['last-modified'])
+    // Coursier keeps a dated list unless the date is later, which it cannot be after a delete.
+    expect(headers['last-modified']).toBeUndefined()
+    const [status, list] = await getSince(metadata, headers.date)
     expect(status).toBe(200)
     expect(list).not.toContain(`<version>${deleted}</version>`)
   })

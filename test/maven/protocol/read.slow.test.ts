@@ -197,7 +197,7 @@ describe('reading', () => {
       'cache-control': 'no-cache',
       'accept-ranges': 'bytes',
     })
-    expect(headers['last-modified']).toBeDefined()
+    expect(headers['last-modified']).toBeUndefined()
     for (const algorithm of ['sha1', 'md5', 'sha256', 'sha512']) {
       const sum = await client.get(`${path}.${algorithm}`)
       expect(sum.body.toString()).toBe(hex(algorithm, body))
