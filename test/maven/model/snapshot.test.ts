@@ -211,13 +211,38 @@ describe('a build of a client', () => {
     expect(whole.map((file) => builds.resolve(SECOND, file)?.fileVersion)).toEqual(expected)
   })
 
-  it('inherits nothing if it is complete, and passes on no older signature', () => {
+  it('inherits classifiers even if it is complete, and passes on no older signature', () => {
     const sources = came(`${FIRST}-sources.jar`)
     const later = [came(`${SECOND}.jar`), came(`${SECOND}.pom`), came(`${THIRD}-linux.jar`)]
     const builds = buildsOf([...whole, sources, ...later], marks)
-    expect(builds.resolve(SECOND, sources)).toBeUndefined()
+    expect(builds.resolve(SECOND, sources)).toBe(sources)
+    expect(builds.resolve(SECOND, later[2])).toBeUndefined()
     expect(builds.resolve(THIRD, jar)).toBe(later[0])
     expect(builds.resolve(THIRD, signature)).toBeUndefined()
+  })
+
+  it.each([
+    ['-linux.jar', FIRST],
+    ['.jar .pom', undefined],
+  ])("with %s inherits Gradle's module file only together with the POM", (endings, expected) => {
+    const described = [came(`${FIRST}.module`), came(`${FIRST}.module.asc`)]
+    const own = endings.split(' ').map((ending) => came(SECOND + ending))
+    const builds = buildsOf([...whole, ...described, ...own], marks)
+    for (const file of described) expect(builds.resolve(SECOND, file)?.fileVersion).toBe(expected)
+  })
+
+  it('has, if it is the newest, each jar and POM that the metadata lists', async () => {
+    await fc.assert(
+      fc.property(anyFacts, (facts) => {
+        const builds = buildsOf(facts.filter(({ quarantined }) => !quarantined))
+        const { newest, finished } = builds.order
+        if (newest === undefined || newest !== finished.at(-1)) return
+        for (const listed of builds.metadata.snapshotVersions) {
+          if (!['jar', 'pom'].includes(listed.extension)) continue
+          expect(builds.resolve(newest.version, listed)?.fileVersion).toBe(listed.value)
+        }
+      }),
+    )
   })
 
   it('inherits no substitute for its own quarantined file', () => {

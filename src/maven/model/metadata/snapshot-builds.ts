@@ -3,9 +3,9 @@
  * the name of the next build.
  *
  * Usually a client names a build and deploys all its files. A file with a literal name such as
- * `app-1.0-SNAPSHOT.jar` instead gets its own server-assigned build. That build inherits all other
- * files from earlier builds, as if the file were replaced in a directory. So does a client's
- * finished build without a POM or main file, such as one that only adds a classifier.
+ * `app-1.0-SNAPSHOT.jar` instead gets its own server-assigned build. Each finished build inherits
+ * the files that it lacks from earlier builds, as if its files were replaced in a directory. Gradle
+ * and Coursier need that, because they request all files under the newest build's name.
  *
  * Builds are ordered by timestamp. A future timestamp, from a client whose clock is ahead, is
  * replaced by the arrival time. Build numbers cannot define the order, because they restart for
@@ -49,6 +49,7 @@ export class SnapshotBuilds {
   readonly #quarantinedFiles: readonly FileFact[]
   readonly #kinds: FileKinds
   #metadata: Metadata | undefined
+  #histories: ReadonlyMap<string, readonly CurrentFile[]> | undefined
 
   constructor({ files, marks }: ArtifactFacts, directory: SnapshotDirectory) {
     const { baseVersion } = directory
@@ -112,28 +113,45 @@ export class SnapshotBuilds {
   }
 
   /**
-   * Returns one file of a build that inherits, either its own or inherited from an earlier build.
-   * `version` is the build's timestamped version.
+   * Returns one file of a finished build, either its own or an inherited file. `version` is the
+   * build's timestamped version.
    */
   inherited(version: string, file: FileKind): FileFact | undefined {
     return this.inheritedBy(version).find((fact) => endingOf(fact) === endingOf(file))
   }
 
   /**
-   * Returns all files of a build that inherits, both its own and the inherited files. Returns no
-   * files for any other build.
+   * Returns all files of a finished build, both its own and the inherited files. Returns no files
+   * for any other build.
    */
   inheritedBy(version: string): readonly FileFact[] {
-    const at = this.#finished.findIndex((each) => each.version === version)
-    const build = this.#finished[at]
-    if (build === undefined || !inherits(build)) return []
-    const files = newestFilesByEnding(this.#finished.slice(0, at + 1))
+    const build = this.#finished.findLast((each) => each.version === version)
+    if (build === undefined) return []
+    const files = new Map<string, CurrentFile>()
+    for (const [ending, listed] of this.#currentFiles) {
+      const history = this.#historyOf(ending)
+      // The metadata also lists a file that only an unfinished build has.
+      const isOnlyListed = history.length === 0 && build === this.#newest && !describedBy(ending)
+      const file = isOnlyListed
+        ? listed
+        : history.findLast((each) => compareBuilds(each.build, build) <= 0)
+      if (file !== undefined) files.set(ending, file)
+    }
     const quarantined = this.#quarantinedFiles
       .filter(({ fileVersion }) => fileVersion === version)
       .map(endingOf)
     return [...files]
-      .filter(([ending, file]) => !quarantined.includes(ending) && !isStaleSignature(file, files))
+      .filter(([ending]) => !quarantined.includes(ending) && !isStale(ending, files))
       .map(([, { fact }]) => fact)
+  }
+
+  /** Returns the files of finished builds that have this ending, oldest first. */
+  #historyOf(ending: string): readonly CurrentFile[] {
+    this.#histories ??= Map.groupBy(
+      this.#finished.flatMap((build) => build.files.map((fact) => ({ fact, build }))),
+      ({ fact }) => endingOf(fact),
+    )
+    return this.#histories.get(ending) ?? []
   }
 
   /**
@@ -271,20 +289,25 @@ function publicationsOf(builds: readonly Build[]): readonly (readonly Build[])[]
   return publications
 }
 
-function inherits({ isServerAssigned, files }: Build): boolean {
-  return isServerAssigned || !isComplete(files)
-}
-
 const SIGNATURE_SUFFIX = /\.(?:asc|sigstore|sigstore\.json)$/
 
+/** Returns the ending of the file that a signature signs, or of the POM for Gradle's module file. */
+function describedBy(ending: string): string | undefined {
+  if (ending === '.module') return '.pom'
+  return SIGNATURE_SUFFIX.test(ending) ? ending.replace(SIGNATURE_SUFFIX, '') : undefined
+}
+
 /**
- * Reports whether the file is a signature, and a client's later build has replaced the signed file.
- * Files with literal names arrive in any order, so their signatures may be older.
+ * Reports whether the file describes another, which a client's later build has replaced. Files with
+ * literal names arrive in any order, so their signatures may be older.
  */
-function isStaleSignature(file: CurrentFile, files: ReadonlyMap<string, CurrentFile>): boolean {
-  const signed = files.get(endingOf(file.fact).replace(SIGNATURE_SUFFIX, ''))
-  if (signed === undefined || signed.build.isServerAssigned) return false
-  return compareBuilds(file.build, signed.build) < 0
+function isStale(ending: string, files: ReadonlyMap<string, CurrentFile>): boolean {
+  const describedEnding = describedBy(ending) ?? ''
+  const [file, described] = [files.get(ending), files.get(describedEnding)]
+  if (describedEnding === '' || file === undefined || described === undefined) return false
+  const isReplaced =
+    !described.build.isServerAssigned && compareBuilds(file.build, described.build) < 0
+  return isReplaced || isStale(describedEnding, files)
 }
 
 function compareBuilds(a: Build, b: Build): number {
