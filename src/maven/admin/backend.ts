@@ -82,7 +82,7 @@ export function createBackend(parts: BackendParts, { registry, catalog, mirror }
         ? sources.explain(repository, artifact)
         : sources.explainTo(caller, repository, artifact),
     async refresh({ artifact }: { artifact: string }) {
-      const artifactDirectory = await sources.expireMetadata(artifact)
+      const artifactDirectory = await sources.expire(artifact)
       return artifactDirectory.ok
         ? registry.broadcasts.refresh(artifactDirectory.value)
         : artifactDirectory

@@ -3,7 +3,7 @@ import type { Principal } from '../../slice/index.ts'
 import { idsOf } from '../model/artifact-ids.ts'
 import { artifactPath, formatGa, formatGav, parseCoordinates } from '../model/coordinates.ts'
 import type { ArtifactFacts } from '../model/file-fact.ts'
-import { type ArtifactPath, isRelease, METADATA_FILE, parseLayout } from '../model/layout.ts'
+import { type ArtifactPath, isRelease, parseLayout } from '../model/layout.ts'
 import { invalidValue, type Refusal } from '../model/refusal.ts'
 import { mayUseFile } from '../policy/access/group-id.ts'
 import { maySeeBlockOn } from '../policy/access/hidden-blocks.ts'
@@ -20,11 +20,12 @@ import {
 } from '../repositories/repository.ts'
 import type { FactSource } from '../store/facts.ts'
 import { partitionKeyOf, recordKeyOf } from '../store/partition-key.ts'
-import { isFileKey, type Origin } from '../store/record.ts'
+import type { Origin } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { walkDirectories } from '../store/walk.ts'
 import { type ClaimAdviceParts, type ExcludedUpstream, withClaimAdvice } from './claim-advice.ts'
+import { expireCopies, inMavenAndIvyLayout } from './mutable-copies.ts'
 import type { Ownership } from './ownership.ts'
 
 type ArtifactSourcesParts = ClaimAdviceParts & {
@@ -73,7 +74,7 @@ const DIRECTORIES_MAX = 2_000
 
 const FROM_ELSEWHERE = 'this artifact or its groupId comes from another repository'
 
-/** Reports where artifacts come from, lists the deployed artifacts, and expires cached metadata. */
+/** Reports where artifacts come from, lists the deployed artifacts, and expires cached files. */
 export class ArtifactSources {
   readonly #parts: ArtifactSourcesParts
 
@@ -254,33 +255,21 @@ export class ArtifactSources {
   }
 
   /**
-   * Expires the cached metadata of an artifact (`groupId:artifactId`), so that the next request
-   * revalidates it with the upstreams. Returns the artifact's directory.
+   * Expires all cached files of an artifact (`groupId:artifactId`) that can change, so that the next
+   * request revalidates them with the upstreams. Returns the artifact's directory.
    */
-  async expireMetadata(artifact: string): Promise<Result<string, Refusal>> {
+  async expire(artifact: string): Promise<Result<string, Refusal>> {
     // The parser requires a version, which does not affect the artifact's directory.
     const layout = parseArtifactLayout(`${artifact}:1`)
     if (!layout.ok) return layout
-    const { artifactDirectory } = layout.value
-    const { repositories, store } = this.#parts
-    for (const { name } of repositories.proxies()) {
-      const partitionKey = partitionKeyOf(name, artifactDirectory)
-      const scanned = await store.scan(
-        partitionKey,
-        `${artifactDirectory}/`,
-        ({ sortKey }) => sortKey,
-      )
-      if (!scanned.ok) return scanned
-      const isMetadata = (path: string) => path.endsWith(`/${METADATA_FILE}`) && isFileKey(path)
-      for (const path of scanned.value.entries.filter(isMetadata)) {
-        const changed = await store.changeFile(
-          { partitionKey, path },
-          (record) => record.origin && { ...record, origin: { ...record.origin, checkedMs: 0 } },
-        )
-        if (!changed.ok) return changed
+    const directories = inMavenAndIvyLayout(layout.value.artifactDirectory)
+    for (const { name: repository } of this.#parts.repositories.proxies()) {
+      for (const artifactDirectory of directories) {
+        const expired = await expireCopies(this.#parts, { repository, artifactDirectory })
+        if (!expired.ok) return expired
       }
     }
-    return ok(artifactDirectory)
+    return ok(layout.value.artifactDirectory)
   }
 }
 

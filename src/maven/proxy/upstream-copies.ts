@@ -21,6 +21,7 @@ import { ABSENT, COPIED, type FetchOutcome } from './fetch-outcome.ts'
 import { GuessTraffic } from './guess-traffic.ts'
 import { createGuessMemory } from './guessed-responses.ts'
 import { InterruptibleBody } from './interruptible-body.ts'
+import { copyAgeMsMax, inMavenAndIvyLayout } from './mutable-copies.ts'
 import { type LastResponse, NegativeCache } from './negative-cache.ts'
 import type { ProxyStorage } from './proxy-storage.ts'
 import { SharedFetch } from './shared-fetch.ts'
@@ -212,7 +213,9 @@ export class UpstreamCopies {
 
   /** Removes all files of an artifact from the negative cache. */
   forget(artifactDirectory: string): void {
-    this.#negativeCache.forgetArtifact(artifactDirectory)
+    for (const directory of inMavenAndIvyLayout(artifactDirectory)) {
+      this.#negativeCache.forgetArtifact(directory)
+    }
   }
 
   /**
@@ -315,7 +318,7 @@ export class UpstreamCopies {
     if (isImmutable(path) || proxy.offline) return true
     if (!isFromUpstreamOf(proxy, copy)) return false
     const ageMs = this.#clock.nowMs() - (copy.record.origin?.checkedMs ?? 0)
-    return ageMs >= 0 && ageMs < proxy.metadataAgeMsMax
+    return ageMs >= 0 && ageMs < copyAgeMsMax(proxy, path)
   }
 
   /** Requests and stores the file. The request is conditional if a copy exists. */

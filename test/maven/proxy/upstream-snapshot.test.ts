@@ -82,6 +82,64 @@ test('has files that the other server keeps without timestamps, and refreshes th
   expect(proxy.remotes.requests.at(-1)?.headers).toMatchObject({ 'if-none-match': '"1"' })
 })
 
+const MUTABLE_SNAPSHOTS = [
+  ['org.lib:lib', LITERAL],
+  ['org.lib:tool_2.12_1.0', 'org/lib/tool_2.12_1.0/1.0-SNAPSHOT/tool-1.0-SNAPSHOT.jar'],
+  ['org.lib:ivy', 'org.lib/ivy/1.0-SNAPSHOT/jars/ivy.jar'],
+]
+
+/** Caches a file in a proxy of all versions, and then changes it at the upstream. */
+async function cacheAndChange(path: string, settings = {}): Promise<void> {
+  proxy.restart({ central: proxySettings({ url, versions: 'any', ...settings }) })
+  proxy.remotes.answer(path, file('one'))
+  expect(await proxy.get(path)).toBe('one')
+  proxy.remotes.answer(path, file('two'))
+  expect(await proxy.get(path)).toBe('one')
+}
+
+test.each([...MUTABLE_SNAPSHOTS, ['org.lib:lib', 'org/lib/lib/1.0/notes.txt']])(
+  'a refresh of %s expires %s',
+  async (artifact, path) => {
+    await cacheAndChange(path)
+    await proxy.core.sources.expire('org.lib:other')
+    expect(await proxy.get(path)).toBe('one')
+    await proxy.core.sources.expire(artifact)
+    expect(await proxy.get(path)).toBe('two')
+  },
+)
+
+test("a refresh forgets that a file in Ivy's layout was missing", async () => {
+  const path = 'org.lib/ivy/1.0-SNAPSHOT/jars/ivy.jar'
+  expect(await proxy.get(path)).toBe('not-found')
+  proxy.remotes.answer(path, file('one'))
+  proxy.core.proxies.forget('org/lib/ivy')
+  expect(await proxy.get(path)).toBe('one')
+})
+
+test.each(MUTABLE_SNAPSHOTS)('a proxy of all versions caches %s briefly', async (_, path) => {
+  await cacheAndChange(path)
+  proxy.pass(6)
+  expect(await proxy.get(path)).toBe('two')
+})
+
+test("a proxy of all versions caches a SNAPSHOT's metadata briefly, but not other files", async () => {
+  await cacheAndChange('index.txt')
+  publish(FIRST)
+  await proxy.get(METADATA)
+  publish(SECOND)
+  proxy.pass(6)
+  expect(await proxy.get(METADATA)).toContain('<buildNumber>7</buildNumber>')
+  expect(await proxy.get('index.txt')).toBe('one')
+})
+
+test('a configured age applies to SNAPSHOTs too', async () => {
+  await cacheAndChange(LITERAL, { metadataAgeMsMax: 30 * 60_000 })
+  proxy.pass(6)
+  expect(await proxy.get(LITERAL)).toBe('one')
+  proxy.pass(25)
+  expect(await proxy.get(LITERAL)).toBe('two')
+})
+
 test('takes the newest build of several servers', async () => {
   const other = proxySettings({ url: 'https://other.example', versions: 'any' })
   proxy.restart({ other, public: { type: 'group', members: ['r', 'other', 'central'] } })
