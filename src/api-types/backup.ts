@@ -52,8 +52,8 @@ export const beginBackup = endpoint({
     origin: z.string(),
     aetherVersion: z.string(),
     nowMs: z.optional(z.number()),
-    excluded: z.optional(z.array(z.string())),
     lastPartitions: z.optional(z.array(z.number())),
+    /** Always true. Without it, the command line of 0.12.0 would not encrypt users. */
     encryptsUsers: z.optional(z.boolean()),
   }),
 })

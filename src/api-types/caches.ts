@@ -10,8 +10,8 @@ export const CacheSummary = z.object({
   misses: z.int(),
   evictions: z.int(),
   expirations: z.int(),
-  /** How full a cache without eviction is. At 1, it refuses writes. Absent up to 0.11.0. */
-  fillRatio: z.optional(z.number()),
+  /** How full a cache without eviction is. At 1, it refuses writes. */
+  fillRatio: z.number(),
   /** The cache's settings, in the format that slices use. */
   settings: z.record(z.string(), z.unknown()),
 })

@@ -11,7 +11,6 @@ const CertificateObstacle = z.object({
     'unapproved',
     'file',
     'restored',
-    'old-node',
     'old-router',
     'settings',
     'no-router',

@@ -56,11 +56,7 @@ export const getDiagnostics = endpoint({
     oldS3Keys: z.array(z.string()),
     /** Whether passwords, private keys, or the secrets of webhooks or applications are stored. */
     hasSecrets: z.optional(z.boolean()),
-    /** Nodes that still use the runner of an older version, with the features that they lack. */
-    outdatedRunners: z.optional(
-      z.array(z.object({ node: z.string(), missing: z.array(z.string()) })),
-    ),
-    /** Absent if there are no blueprints, and before 0.12.0. */
+    /** Absent if there are no blueprints. */
     isolation: z.optional(
       z.object({
         /** Describes the nodes that run all applications as their own user. */

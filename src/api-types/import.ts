@@ -68,8 +68,8 @@ export const lookUpFiles = adminSpec({
     sha1s: z.array(z.nullable(z.string())),
     /** The details of each entry of `files`, in order. */
     details: z.optional(z.array(PathDetails)),
-    /** Always true. The command line of 0.11.0 reads it. */
-    keepsHistory: z.boolean(),
+    /** Always true. The command line of 0.12.0 requires it. */
+    keepsHistory: z.optional(z.boolean()),
   }),
   // The alias uses PUT, because clients retry a PUT when a node cannot respond.
   aliases: [{ method: 'PUT', path: '/import/lookups' }],
@@ -137,7 +137,6 @@ export const getMigrationRecord = adminSpec({
   input: z.strictObject({ source: MigrationSource }),
   output: z.object({
     /** Whether all nodes know the repository setting `raw`. */
-    supportsRaw: z.optional(z.boolean()),
     entries: z.array(z.tuple([z.string(), z.string()])),
   }),
 })

@@ -24,8 +24,6 @@ export const REFUSABLE = ['malicious', 'critical', 'high', 'moderate', 'low'] as
 
 const MINUTES_PER_YEAR = 365 * 24 * 60
 
-const SINCE_0_12 = { enforcedSince: '0.12.0', feature: 'retention-settings' } as const
-
 export const REPOSITORY_SETTINGS = {
   url: {
     type: 'url',
@@ -269,7 +267,6 @@ export const REPOSITORY_SETTINGS = {
     of: ['hosted'],
     help: 'nobody may deploy or delete, not even an administrator, and cleanup removes nothing',
     field: { label: 'Read-only, for administrators too', form: 'edit' },
-    ...SINCE_0_12,
   },
   raw: {
     type: 'switch',
@@ -305,7 +302,6 @@ export const REPOSITORY_SETTINGS = {
     of: ['hosted'],
     help: 'cleanup keeps all final releases, so the other rules remove only SNAPSHOTs and pre-releases such as 2.0-rc1',
     field: { label: 'Keep all final releases', form: 'cleanup' },
-    ...SINCE_0_12,
   },
   keepMatching: {
     type: 'list',
@@ -314,7 +310,6 @@ export const REPOSITORY_SETTINGS = {
     argument: 'patterns',
     help: 'cleanup keeps the versions and raw files that match, such as *-lts,com.acme:app:1.*,docs/*',
     field: { label: 'Keep what matches', form: 'cleanup' },
-    ...SINCE_0_12,
   },
   dropReleasedSnapshots: {
     type: 'switch',
@@ -331,21 +326,18 @@ export const REPOSITORY_SETTINGS = {
       form: 'cleanup',
       hint: 'A grace period after its release is deployed, such as 7d.',
     },
-    ...SINCE_0_12,
   },
   keepFilesAge: {
     type: 'duration',
     of: ['hosted', 'proxy'],
     help: "cleanup keeps raw files, or a proxy's cached files, that were stored within this time, such as 90d",
     field: { label: 'Keep files stored within', form: 'cleanup' },
-    ...SINCE_0_12,
   },
   keepFilesUsed: {
     type: 'duration',
     of: ['hosted', 'proxy'],
     help: "cleanup keeps raw files, or a proxy's cached files, that were downloaded or stored within this time",
     field: { label: 'Keep files downloaded within', form: 'cleanup' },
-    ...SINCE_0_12,
   },
   cleanupInclude: {
     type: 'list',

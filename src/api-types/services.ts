@@ -80,7 +80,7 @@ export const upgradeService = endpoint({
     version: z.string().check(z.minLength(1)),
     /** Keeps even the bundled version when another program is installed. */
     pin: z.optional(z.boolean()),
-    /** Accepts that persistent caches without an `eviction` begin to refuse writes when full. */
+    /** Has no effect. The command line of 0.12.0 may send it. */
     stopEviction: z.optional(z.boolean()),
   }),
   usage: 'The request body must specify the version: {"version":"1.2.0"}.',

@@ -55,13 +55,6 @@ export type SettingDeclaration = {
     /** Console text that replaces `help`, which is written for the command line. */
     readonly hint?: string
   }
-  /**
-   * First `artifact-repo` version that enforces the setting. While it is set, no older version may
-   * run.
-   */
-  readonly enforcedSince?: '0.12.0'
-  /** The feature that all nodes must support before the setting can be used. */
-  readonly feature?: 'retention-settings'
 }
 
 export const GROUP_IDS = {

@@ -168,7 +168,7 @@ export const listTokens = endpoint({
   summary: 'List cluster tokens',
   right: 'administer',
   response: z.extend(TokenList, {
-    /** Includes personal tokens. Absent if the last uses cannot be read, and up to 0.11.0. */
+    /** Includes personal tokens. Absent if the last uses cannot be read. */
     expiring: z.optional(z.array(ExpiringToken)),
   }),
 })
@@ -218,7 +218,6 @@ export const rotateToken = endpoint({
   response: NewToken,
 })
 
-/** A route of its own, since 0.11.0 would ignore a parameter, and end the old secret at once. */
 export const rotateTokenWithOverlap = endpoint({
   ...rotateToken,
   path: '/tokens/{name}/rotate-with-overlap',

@@ -17,8 +17,8 @@ import { SectionWriter } from './section-writer.driver.ts'
 
 export type CopyOptions = {
   readonly source: BackupSource
-  /** Encrypts the secret entries. Undefined for a backup of format 1 or 2. */
-  readonly cipher: ValueCipher | undefined
+  /** Encrypts the secret entries. */
+  readonly cipher: ValueCipher
   readonly concurrency: number
   readonly onProgress?: OnProgress
   readonly signal?: AbortSignal
@@ -60,7 +60,6 @@ export class BackupCopy {
   readonly #archived: ReadonlySet<Digest>
   readonly #unreadableBlobs = new Set<Digest>()
   readonly #unreadableRecords = new Set<string>()
-  #hasDeletions = false
 
   /**
    * Creates a copy that takes ownership of `present`. Archived objects count as absent, and are
@@ -107,7 +106,7 @@ export class BackupCopy {
     }
     for (const section of [...records, ...directories, ...blobs]) sizeBytes += section.sizeBytes
     return {
-      format: this.#formatAfter(previous),
+      format: FORMATS.withEncryptedUsers,
       sizeBytes,
       sections: { records, directories, blobs },
       unreadableBlobs: [...this.#unreadableBlobs].sort(),
@@ -115,23 +114,17 @@ export class BackupCopy {
     }
   }
 
-  #formatAfter(previous: Contents | undefined): Contents['format'] {
-    if (this.#options.cipher !== undefined) return FORMATS.withEncryptedUsers
-    if (this.#hasDeletions) return FORMATS.withDeletions
-    return previous?.format ?? FORMATS.withoutDeletions
-  }
-
   async #copyGroup(
     group: Group,
     previous: Contents | undefined,
     { skips, accept = async () => true }: GroupOptions = {},
   ): Promise<Section[]> {
-    const { source, cipher, concurrency, signal } = this.#options
+    const { source, concurrency, signal } = this.#options
     const intact = (previous?.sections[group] ?? []).filter(({ pages }) =>
       pages.every((page) => this.#isPresent(page)),
     )
     // The first backup that encrypts reads all records in full, which drops unencrypted secrets.
-    const rereads = group === 'records' && cipher && previous?.format !== FORMATS.withEncryptedUsers
+    const rereads = group === 'records' && previous?.format !== FORMATS.withEncryptedUsers
     const previousByPartition = new Map(
       intact.map((it) => [it.partition, rereads ? { ...it, updates: UPDATES_MAX } : it]),
     )
@@ -189,13 +182,12 @@ export class BackupCopy {
   async #readPage(query: PageQuery): Promise<SourcePage | undefined> {
     const { source, cipher } = this.#options
     const page = await source.page(query)
-    return page && cipher ? { ...page, bytes: encryptSecrets(page.bytes, cipher) } : page
+    return page && { ...page, bytes: encryptSecrets(page.bytes, cipher) }
   }
 
   /** Appends an update to a section. An update is always a single page. */
-  async #appendUpdate(old: Section, { cursor, bytes, hasDeletions }: SourcePage): Promise<Section> {
+  async #appendUpdate(old: Section, { cursor, bytes }: SourcePage): Promise<Section> {
     if (bytes.length === 0) return { ...carryOver(old), cursor }
-    if (hasDeletions) this.#hasDeletions = true
     const pages = [...old.pages, await this.#storePage(bytes)]
     const sizeBytes = old.sizeBytes + bytes.length
     return { partition: old.partition, cursor, pages, updates: old.updates + 1, sizeBytes }

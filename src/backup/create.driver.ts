@@ -6,13 +6,7 @@
 import { randomUUID } from 'node:crypto'
 import { shellWord } from '../base/shell-word.ts'
 import type { ObjectStore } from '../storage/s3-client/index.ts'
-import {
-  type Backup,
-  type Contents,
-  type ControlRecord,
-  countUnreadable,
-  FORMATS,
-} from './contents.ts'
+import { type Backup, type Contents, type ControlRecord, countUnreadable } from './contents.ts'
 import { BackupCopy } from './copy.driver.ts'
 import { removeMark } from './destination-mark.ts'
 import type { BackupDirectory } from './directory.driver.ts'
@@ -61,6 +55,7 @@ export type CreatedBackup = PruneResult & {
 
 /** Data that is read from the server before the backup directory is accessed. */
 type InitialState = BackupStart & {
+  readonly excluded: readonly string[] | undefined
   readonly createdMs: number
   readonly control: readonly ControlRecord[]
 }
@@ -82,8 +77,7 @@ export async function createBackup(options: CreateOptions): Promise<CreatedBacku
   }
   // The lease would keep the replaced parts of the copies, and bring them into this backup.
   const { excluded, durationMs } = await copyData(options)
-  const begun = await source.begin()
-  const start = { ...begun, excluded: excluded ?? begun.excluded }
+  const start = { ...(await source.begin()), excluded }
   let lock: DirectoryLock | undefined
   let created: CreatedBackup | undefined
   // Failed renewals are ignored here. Only the final renewal, before completion, must succeed.
@@ -147,13 +141,11 @@ async function pruneAndWrite(
   const key = existingKey ?? (await BackupKey.create(keyFile))
   const isOwn = (backup: Backup) => belongsTo(server, backup, key)
   const pruner = new Pruner({ directory, lock, keep, isOwn, onRemoved })
-  const encrypts = state.encryptsUsers || previous?.format === FORMATS.withEncryptedUsers
-  const cipher = encrypts ? key : undefined
   await directory.storage.removePartial()
   await pruner.beforeBackup()
   for (let isRetry = false; ; isRetry = true) {
     const present = await directory.listObjects()
-    const copy = new BackupCopy(directory, present, { ...options, cipher })
+    const copy = new BackupCopy(directory, present, { ...options, cipher: key })
     let backup: Backup
     try {
       backup = await writeBackup({ copy, previous, key, lock }, state, options)

@@ -37,7 +37,7 @@ export interface BackupSource {
 
 export type DataCopyProgress = {
   readonly isDone: boolean
-  /** What could not be copied. It replaces `BackupStart.excluded`. */
+  /** What could not be copied. */
   readonly excluded?: readonly string[] | undefined
 }
 
@@ -47,12 +47,8 @@ export type BackupStart = {
   readonly aetherVersion: string
   /** Cluster time. It becomes the backup's `createdMs`, from which the backup's id is derived. */
   readonly nowMs?: number | undefined
-  /** Persistent caches and data directories that the backup omits. */
-  readonly excluded?: readonly string[] | undefined
   /** Partitions that must be read last, because entries move into them from other partitions. */
   readonly lastPartitions?: readonly number[] | undefined
-  /** Whether every node can read format 3. Absent from servers up to 0.11.0. */
-  readonly encryptsUsers?: boolean | undefined
 }
 
 export type PageQuery = {
@@ -76,7 +72,6 @@ export type SourcePage = {
   readonly cursor: string
   /** True if the page holds the changes after `since`, instead of starting a full listing. */
   readonly isUpdate: boolean
-  readonly hasDeletions?: boolean | undefined
   readonly next?: string | undefined
   readonly bytes: Uint8Array
   /** File paths and other records that are missing from the page because they are damaged. */
@@ -120,7 +115,7 @@ export type RestoreEnd = {
   /** Existing tokens that were renamed because a restored token has their name. They stay valid. */
   readonly renamedTokens: readonly { readonly from: string; readonly to: string }[]
   readonly isSchedulePaused?: boolean | undefined
-  /** Whether applications and webhooks wait for a take-over. Absent from servers up to 0.11.0. */
+  /** Whether applications and webhooks wait for a take-over. */
   readonly isHeld?: boolean | undefined
 }
 

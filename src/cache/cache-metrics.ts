@@ -43,7 +43,7 @@ export class CacheMetrics {
       sums.set(cache, {
         entries: entries + report.entries,
         sizeBytes: sizeBytes + report.sizeBytes,
-        fillRatio: Math.max(fillRatio, report.fillRatio ?? 0),
+        fillRatio: Math.max(fillRatio, report.fillRatio),
       })
     }
     for (const [cache, sum] of sums) {

@@ -80,7 +80,10 @@ export type Cluster = {
   readonly verifier: Verifier
   /** The control store. It responds once this node has started and reaches a quorum. */
   readonly control: ControlStore &
-    Pick<ClusterMember['control'], 'applied' | 'revision' | 'writesAfter' | 'hasReachedFloor'>
+    Pick<
+      ClusterMember['control'],
+      'applied' | 'revision' | 'writesAfter' | 'level' | 'hasReachedFloor'
+    >
   /** Decides whether this node may answer from memory, and takes withdrawals to all nodes. */
   readonly lease: Omit<ReadLease, 'start' | 'close'>
   readonly members: ClusterAdmin

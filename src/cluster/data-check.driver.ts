@@ -11,12 +11,11 @@ import type { Peering } from './peering.driver.ts'
 import { offlineOptions } from './recovery.driver.ts'
 
 /** The control state as a node has stored it. */
-export type StoredControl = Pick<ReplicatedControlStore, 'applied' | 'isKnownByAll'>
+export type StoredControl = Pick<ReplicatedControlStore, 'applied' | 'level'>
 
 /** A `StoredControl`, and where its cluster stands. */
 export type CheckedControl = StoredControl & {
   readonly hasPeers: boolean
-  readonly hasReachedFloor: boolean
 }
 
 type DataCheck = {
@@ -49,9 +48,8 @@ export async function checkControlState(check: DataCheck): Promise<CheckedContro
     if (consensus.stalled === undefined) {
       return {
         applied: control.applied,
-        isKnownByAll: (feature) => control.isKnownByAll(feature),
+        level: control.level,
         hasPeers: machine.membership.members.length > 1,
-        hasReachedFloor: control.hasReachedFloor,
       }
     }
     const next = 'Use the Aether version that this node last ran.'

@@ -7,38 +7,7 @@
  * `ReplicatedControlStore.isKnownByAll` returns true, but accept it at any time. Parts marked
  * "ungated" are sent or written without that check, for the reason given.
  */
-export const FEATURES = {
-  /** Orders for the names in `hosts`, which older nodes would neither validate nor serve. */
-  'repository-aliases': 13,
-  /** Tokens with `oldSha256`, which older nodes would reject, together with their user. */
-  'token-overlap': 13,
-  /** Control keys below `acme/url/`. Ungated: older nodes never read them. */
-  'acme-account-urls': 13,
-  /** Control keys below `access/sign-in-link/`. Ungated: older nodes never read them. */
-  'sign-in-links': 13,
-  /** Backups of format 3, which would make an older node's backup schedule fail. */
-  'encrypted-users': 13,
-  /** `isRestored` in records. Ungated: an older node's cleanup just removes the version again. */
-  'restored-versions': 13,
-  /** `expiresEarly` in the trash, and the schedule `build-limit:`. Ungated: older nodes ignore both. */
-  'hourly-build-limit': 13,
-  /** `sealedMs` and `activeMs` in file records. Ungated: older nodes keep and ignore both. */
-  'release-seals': 13,
-  /** The control key `platform/hold`, despite which an older leader would start applications. */
-  'restore-hold': 13,
-  /** Claims on `<organisation>.*`, and `isBuilt` in records. Ungated: older nodes ignore both. */
-  'organisation-claims': 13,
-  /** The request `copy-data`, the `copy` of a data directory, and slices with `backup`. */
-  'data-copies': 13,
-  /** `failOn` in stage records. Ungated: older nodes keep it, and check what the request names. */
-  'stage-gates': 13,
-  /** `READ_LEASE_CHANNEL`. Older nodes neither grant leases nor confirm withdrawals. */
-  'read-leases': 13,
-  /** Repositories with `readOnly` or the newer cleanup rules, which older nodes would ignore. */
-  'retention-settings': 13,
-  /** The `plan` of a change to a blueprint, which an older node would ignore. */
-  plans: 13,
-} as const
+export const FEATURES = {} as const
 
 export type Feature = keyof typeof FEATURES
 
@@ -52,7 +21,7 @@ export const FIRST_LEVEL = 1
 export const FLOOR_LEVEL = 13
 
 /** The level of this release, which supports all features above. */
-export const LEVEL = Math.max(FIRST_LEVEL, ...Object.values(FEATURES))
+export const LEVEL = Math.max(FLOOR_LEVEL, ...Object.values<number>(FEATURES))
 
 /** The format of the command `add` that resets the level announced by an earlier node with its id. */
 export const FRESH_MEMBER_FORMAT = 2

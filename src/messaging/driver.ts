@@ -165,8 +165,6 @@ class Messaging {
       // All data is in the cluster's stores. There is nothing to copy to other processes, so every
       // placement epoch is settled immediately.
       settled: view.placement?.epoch,
-      // Without these, 0.11.0 would use a protocol that this process does not have.
-      features: view.tls?.cluster ? ['peer-handshake', 'tls'] : ['peer-handshake'],
     }
     this.#reportStatus()
   }

@@ -91,7 +91,6 @@ export function createApplications(
     blobs: cluster.blobs,
     members: cluster.members,
     network: cluster.network,
-    isKnownByAll: cluster.isKnownByAll,
     jobs: cluster.jobs,
     audit: auditor,
     inside: repository.name,

@@ -35,7 +35,6 @@ export function createAccess(
     map: cluster.map,
     lease: cluster.lease,
     reachedMs: () => cluster.deletionClock.reachedMs(),
-    isKnownByAll: (feature) => cluster.isKnownByAll(feature),
     onChange: (state) => {
       http.useAccess(state)
       accessChanges.notify()

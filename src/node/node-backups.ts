@@ -7,14 +7,13 @@ import { VERSION } from './program-version.ts'
 import { newRequestId } from './request-id.ts'
 
 export function backupPartsOf(
-  { control, map, transfer, deletionClock, isKnownByAll }: Cluster,
+  { control, map, transfer, deletionClock }: Cluster,
   dataCopies: BackupParts['dataCopies'],
 ): BackupParts {
   return {
     control,
     transfer,
     deletionClock,
-    isKnownByAll,
     map,
     version: VERSION,
     newRequestId,

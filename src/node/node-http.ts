@@ -97,7 +97,6 @@ export function mountApi(
     members: cluster.members,
     transfer: cluster.transfer,
     deletionClock: cluster.deletionClock,
-    isKnownByAll: cluster.isKnownByAll,
     verifier: cluster.verifier,
     clockStatus: cluster.clockStatus,
     keyStatus: cluster.keyStatus,

@@ -146,8 +146,7 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
     report,
   })
   try {
-    const stored = { applied: cluster.control.applied, isKnownByAll: cluster.isKnownByAll }
-    for (const step of upgradeSteps(config, stored, loaded.bundled)) {
+    for (const step of upgradeSteps(cluster.control)) {
       logger.warn(`action required: ${step}`)
     }
     const auditor = createAuditor(cluster, newRequestId, logger)

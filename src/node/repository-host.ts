@@ -59,23 +59,8 @@ export function repositoryHost({
   }
 }
 
-/** The features without a gate that the repository of 0.11.0 asks for. */
-const FLOOR_FEATURES: ReadonlySet<string> = new Set([
-  'build-caches',
-  'exclusive-groups',
-  'file-history',
-  'group-challenges',
-  'mirror-keys',
-  'mirrors',
-  'pom-prefetch',
-  'raw-repositories',
-  'repositories',
-  'repository-settings',
-  'stage-runs',
-  'stages',
-  'upstream-reset',
-  'upstream-settings',
-])
+/** The features without a gate that the repository of the previous release asks for. */
+const FLOOR_FEATURES: ReadonlySet<string> = new Set(['retention-settings'])
 
 /**
  * Reports whether this node knows the feature. A newer jar may query a feature that was added after

@@ -9,7 +9,7 @@ import type { NodeId } from '../base/ids.ts'
 import { parseJson } from '../base/json.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
-import { FEATURES, type Feature, FLOOR_LEVEL } from '../cluster/index.ts'
+import { FLOOR_LEVEL } from '../cluster/index.ts'
 import type { Platform } from '../platform/platform.driver.ts'
 import type { StartupCheckResult } from './api/restart-requests.ts'
 import type { Config } from './config/config.ts'
@@ -67,7 +67,7 @@ export async function checkRestart(
   if (!successor.ok) return { problem: successor.error }
   const program = successor.value?.program
   if (successor.value === undefined || program === undefined) return tooOld('an old release')
-  if (usesFeatureAbove(program.level, cluster)) return tooOld(program.version)
+  if (program.level < Math.max(FLOOR_LEVEL, cluster.control.level)) return tooOld(program.version)
   const running = {
     ...identityOf(config),
     hasPeers: cluster.members.status().members.length > 1,
@@ -80,13 +80,6 @@ function tooOld(version: string): RestartCheck {
   return {
     problem: `after a restart, the node would run ${version}. That version is too old for the data and features that this cluster already uses: install ${VERSION} or later`,
   }
-}
-
-function usesFeatureAbove(level: number, { isKnownByAll }: Cluster): boolean {
-  if (level < FLOOR_LEVEL) return true
-  return Object.entries(FEATURES).some(
-    ([name, featureLevel]) => featureLevel > level && isKnownByAll(name as Feature),
-  )
 }
 
 /**

@@ -2,6 +2,7 @@
 import { AetherError } from '../base/fault.ts'
 import { PREVIOUS_RELEASE, STOP_ALL_NODES } from '../base/previous-release.ts'
 import type { CheckedControl } from '../cluster/data-check.driver.ts'
+import { FLOOR_LEVEL } from '../cluster/index.ts'
 import { isRunning, readNode } from '../platform/agent/shutdown.process.ts'
 import { decodeRecords, PLATFORM, replacementFor, requiredServices } from '../platform/index.ts'
 import type { Bundled } from '../platform/services/catalog.driver.ts'
@@ -27,7 +28,7 @@ export async function checkUpgrade(
 }
 
 function findObstacle(control: CheckedControl, bundled: readonly Bundled[]) {
-  if (!control.hasReachedFloor) {
+  if (control.level < FLOOR_LEVEL) {
     const problem = `a rolling upgrade to ${VERSION} needs ${PREVIOUS_RELEASE} on all members, and this cluster has not run it on all of them.`
     return new AetherError('member-too-old', problem, STOP_ALL_NODES)
   }

@@ -11,7 +11,7 @@ export { runningJars } from './deployments/running-jars.ts'
 export { pinsIn, secretsFor, versionKey } from './deployments/secret-versions.ts'
 export type { PlatformRefusal } from './refusal.ts'
 export { type MetricsTarget, metricsTargetsOf } from './routes/metrics-targets.ts'
-export { describeCutOffRoutes, type RouteHost, routeHostsOf } from './routes/route-hosts.ts'
+export { type RouteHost, routeHostsOf } from './routes/route-hosts.ts'
 export {
   listedRoutes,
   parseRouteQuery,

@@ -4,7 +4,6 @@ import type { ArtifactLocations } from '../slice/index.ts'
 import type { StatusReportsOptions } from './agent/status-reports.driver.ts'
 import type { AgedFigure } from './autoscaler/load-meter.ts'
 import type { DeploymentsOptions } from './deployments/deployments.driver.ts'
-import type { PlatformFeature } from './refusal.ts'
 import type { ServiceOptions } from './services/service-parts.driver.ts'
 import type { NodeTopic } from './state/peers.driver.ts'
 
@@ -16,7 +15,6 @@ export type PlatformOptions = ServiceOptions & {
   readonly trustsReleaseTokens: boolean
   readonly map: DistributedMap
   readonly network: PeerNetwork
-  readonly isKnownByAll: (feature: PlatformFeature) => boolean
   readonly audit: DeploymentsOptions['audit']
   readonly answer: (topic: NodeTopic) => Promise<unknown>
   readonly learnLocations: (locations: ArtifactLocations) => Promise<unknown>

@@ -256,7 +256,7 @@ export class Platform {
   }
 
   #createDeployments(services: ServiceParts): Deployments {
-    const { control, blobs, sources, audit, isKnownByAll, newRequestId, report } = this.#options
+    const { control, blobs, sources, audit, newRequestId, report } = this.#options
     return new Deployments({
       control,
       blobs,
@@ -270,7 +270,6 @@ export class Platform {
       directories: this.directories,
       maps: this.maps,
       deleteData: (blueprint) => services.dataDeletion.start(blueprint),
-      isKnownByAll,
       newRequestId,
       report,
     })
@@ -459,7 +458,6 @@ export class Platform {
         withoutUsers: isolation.reasonForNone,
         refusesReleaseTokens: !isolation.hasUsers && !trustsReleaseTokens,
         exposed: isolation.exposedAmong(instances),
-        runnerLevel: this.#local.connection.runner?.level,
         router: this.routes.url,
         https: this.feed.https,
         services: this.feed.statuses,

@@ -37,23 +37,3 @@ export function writeFailure(
 ): Result<never, PlatformRefusal> | 'conflict' {
   return error.kind === 'conflict' ? 'conflict' : err({ kind: error.kind, detail: error.reason })
 }
-
-/**
- * Error text for each feature that older releases do not support. An older node would misread the
- * feature's records, and it might be the leader.
- */
-const UNSUPPORTED = {
-  'data-copies': 'does not support the backup setting of slices yet',
-  plans: 'does not check the plan of an apply yet',
-}
-
-export type PlatformFeature = keyof typeof UNSUPPORTED
-
-/** Returns the error for a feature that some nodes do not support. */
-export function mixedCluster(feature: PlatformFeature): PlatformRefusal {
-  return {
-    kind: 'unavailable',
-    detail: `some nodes are down, or run a version of Aether that ${UNSUPPORTED[feature]}`,
-    next: 'aether cluster status',
-  }
-}

@@ -5,8 +5,8 @@ import type { Result } from '../base/result.ts'
 
 /** The functions that the node and the platform provide to a service that they run. */
 export type Hosting = {
-  /** The size to which the node's heap may grow. A node of the previous release does not say. */
-  readonly heapBytes?: number
+  /** The size to which the node's heap may grow. */
+  readonly heapBytes: number
   /**
    * Returns the disk space on which to base deletions that free space. A majority of the members is
    * at least this short of space.
@@ -35,7 +35,7 @@ export type Hosting = {
   readonly isBackupRunning: () => Promise<boolean>
   /**
    * Prevents older versions of this service from running, until it is called with undefined. Fails
-   * while an older version is running.
+   * while an older version is running. `artifact-repo` 0.12.0 calls it.
    */
   requireVersion(version: string | undefined): Promise<Result<void, VersionRefusal>>
 }

@@ -16,9 +16,9 @@ export interface Remotes {
   credentialsId(remote: Remote): Promise<string>
   /**
    * Reports whether the remote is on a private address, without contacting it. A name that does not
-   * resolve counts as private, unless an HTTP proxy resolves it. Absent on nodes up to 0.11.0.
+   * resolve counts as private, unless an HTTP proxy resolves it.
    */
-  isInternal?(remote: Remote): Promise<boolean>
+  isInternal(remote: Remote): Promise<boolean>
 }
 
 export type Remote = {

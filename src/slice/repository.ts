@@ -121,9 +121,9 @@ export type RepositoryHost = {
     readonly announceLocations: (locations: ArtifactLocations) => Promise<void>
     /**
      * Resolves once no node answers from a state before the committed writes to these partition
-     * keys, or to any, or before a control write that this node has seen. Absent on 0.11.0 nodes.
+     * keys, or to any, or before a control write that this node has seen.
      */
-    readonly withdraw?: (
+    readonly withdraw: (
       space: string,
       partitionKeys?: Iterable<string>,
     ) => Promise<Result<void, OutcomeUnknown>>

@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { killRunner } from '../../src/platform/runner/start.process.ts'
 import { TeamNode } from '../platform/team-node.ts'
-import { unpackReleasedProgram } from '../support/fixture/released.ts'
 import { startServer } from '../support/fixture/server.ts'
 
 const PATIENCE = { timeout: 60_000 }
@@ -141,20 +140,4 @@ test('persistent caches come back once, with the options of their slices', async
   await expect.poll(() => get(third, 'jobs', 'a'), PATIENCE).toBe(2)
   const { caches } = await third.json('cache list')
   expect(caches.filter(({ entries }) => entries > 0).map(({ name }) => name)).toEqual(['shop/jobs'])
-})
-
-test('after a backup of 0.11.0, an instance waits until its data is put back or given up', async () => {
-  const source = await startShop('[slices."com.acme:db:1"]\ndata = true\ninstances = 2', (home) =>
-    join(unpackReleasedProgram('0.11.0', home), 'bin/aether.mjs'),
-  )
-  const backup = backupOf(source)
-  expect((await source.ok(`backup create ${backup}`)).stdout).toMatch(/Not in this.*\n.*shop.db.1/)
-
-  const target = await restore(backup)
-  const reasons = async () => (await statusOf(target)).instances.map(({ reason }) => reason)
-  const waiting = expect.stringContaining('waits for its data directory')
-  await expect.poll(reasons, PATIENCE).toEqual([waiting, waiting])
-  fs.mkdirSync(dataOf(target, 'shop.db.1'))
-  await target.ok('blueprint delete-data shop.db.2')
-  await untilHealthy(target)
 })

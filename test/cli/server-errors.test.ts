@@ -79,11 +79,6 @@ test.each([
   ['shop/files', { kind: 'forbidden', detail: 'shop does not require files' }, false],
   ['orders', { kind: 'forbidden', detail: 'The order has no payment token.' }, false],
   ['orders', { kind: 'forbidden', detail: 'Not today.', needed: { action: 'administer' } }, true],
-  [
-    'orders',
-    { kind: 'forbidden', detail: "The token 'ci' is not allowed to make this request." },
-    true,
-  ],
   ['artifact-repo', { kind: 'forbidden', detail: 'Not today.' }, true],
 ])('a call of %s that is denied with %j suggests a token: %s', async (name, fields, isToken) => {
   const error = await errorOf(['call', name, 'get'], { status: 403, title: 'Forbidden', ...fields })

@@ -31,6 +31,7 @@ export const DEPLOYER = createPrincipal({
 
 /** A node with an empty disk that runs nothing, and was never restored. */
 const IDLE_HOST = {
+  heapBytes: Number.MAX_SAFE_INTEGER,
   freeSpace: async () => ({ freeBytes: 2 ** 40, totalBytes: 2 ** 40 }),
   reclaim: { isAllowed: async () => true, freesDisk: async () => true },
   artifactsInUse: async () => ok([]),
@@ -40,7 +41,6 @@ const IDLE_HOST = {
   localRestoreState: () => undefined,
   generation: () => undefined,
   isBackupRunning: async () => false,
-  requireVersion: async () => ok(undefined),
 }
 
 export function deployerNamed(name: string) {
@@ -100,7 +100,11 @@ export async function openRepository(
         log: { info() {}, warn() {}, error() {} },
         metrics: { counter: () => () => {}, gauge() {} },
         hosting: { ...IDLE_HOST, ...hosting },
-        cluster: { announceLocations: async () => {}, ...cluster },
+        cluster: {
+          announceLocations: async () => {},
+          withdraw: async () => ok(undefined),
+          ...cluster,
+        },
         rightsOn: async () => ok([]),
         configuration: {
           repositories: { r: repository },

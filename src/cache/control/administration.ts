@@ -14,8 +14,8 @@ export type CacheReport = {
   readonly misses: number
   readonly evictions: number
   readonly expirations: number
-  /** See `Engine.fillRatio`. Absent from processes up to 0.11.0. */
-  readonly fillRatio?: number
+  /** See `Engine.fillRatio`. */
+  readonly fillRatio: number
   /** Settings in the format of a slice's cache options. */
   readonly settings: Readonly<Record<string, unknown>>
 }
@@ -46,7 +46,7 @@ export function reportOf({ name, engine, settings }: NamedCache): CacheReport {
 export function mergePartitions(reports: readonly CacheReport[]): readonly CacheReport[] {
   const groups = Map.groupBy(reports, ({ name }) => wholeCacheOf(name))
   const all = [...groups].map(([name, parts]) => {
-    const fillRatio = Math.max(...parts.map((part) => part.fillRatio ?? 0))
+    const fillRatio = Math.max(...parts.map((part) => part.fillRatio))
     return { name, ...totalOf(parts), fillRatio, settings: parts[0]?.settings ?? {} }
   })
   return all.sort((a, b) => (a.name < b.name ? -1 : 1))

@@ -42,9 +42,8 @@ export function cachePlacementOf(placement: ServiceView['placement']): CachePlac
   return { ...placement, colocatesDatabases }
 }
 
-/** 0.11.0 needs these features to partition caches, and to use TLS with this process. */
 export function statusOf(report: CachesReport): ServiceStatus {
-  return { ...report, features: [COLOCATION, 'partitioned-caches', 'tls'] }
+  return { ...report, features: [COLOCATION] }
 }
 
 function clusterOf({ self, placement, members }: ServiceView): ClusterView {

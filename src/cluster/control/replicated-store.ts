@@ -105,6 +105,11 @@ export class ReplicatedControlStore implements ControlStore {
     return this.#options.machine.level >= FEATURES[feature]
   }
 
+  /** The cluster's level, which never decreases. */
+  get level(): number {
+    return this.#options.machine.level
+  }
+
   /** Whether the cluster has reached `FLOOR_LEVEL`. New clusters and old data start below it. */
   get hasReachedFloor(): boolean {
     return this.#options.machine.level >= FLOOR_LEVEL

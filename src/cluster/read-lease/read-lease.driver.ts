@@ -169,7 +169,7 @@ export class ReadLease {
   }
 
   get #isInForce(): boolean {
-    return !this.#isAlone && this.#member.control.isKnownByAll('read-leases')
+    return !this.#isAlone && this.#member.control.hasReachedFloor
   }
 
   get #members(): readonly NodeId[] {

@@ -24,7 +24,7 @@ export function startTls(socket: Socket, secret: Uint8Array): TLSSocket {
 
 /**
  * Reports whether frames need MACs. They do without TLS, and also with custom certificates, where
- * 0.11.0 expects them.
+ * the previous release expects them.
  */
 export function needsMacs(isEncrypted: boolean, { tls }: TransportOptions): boolean {
   return !isEncrypted || tls !== undefined

@@ -69,7 +69,6 @@ function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
     const purge = values.isChecked('purge') || undefined
     try {
       await confirmPlan(preview.value ?? {}, {
-        preview: dryRun,
         act: (plan) =>
           callRepository<typeof deleteArtifacts>('delete', { ...input, force, purge, plan }),
         refresh: preview.reload,

@@ -33,5 +33,5 @@ async function isPublic({ remotes }: Parts, name: string, given: Settings): Prom
   if (typeof url !== 'string' || !URL.canParse(url) || hasCredentials(given)) return false
   if (Array.isArray(exclusive)) return exclusive.length === 0
   const remote = { url, ...(typeof httpProxy === 'string' && { httpProxy }) }
-  return isNamedCentral(name) || !(await remotes.isInternal?.(remote))
+  return isNamedCentral(name) || !(await remotes.isInternal(remote))
 }

@@ -21,8 +21,7 @@ export function migrationRecordMethods(parts: () => AdminParts): readonly AdminM
         sortKey,
         text(value),
       ])
-      // The command line of 0.11.0 migrates raw repositories only with `supportsRaw`.
-      return ok({ entries, supportsRaw: true })
+      return ok({ entries })
     }),
     defineAdminMethod(updateMigrationRecord, async ({ source, entries }) => {
       const operations = [...new Map(entries)].map(

@@ -43,10 +43,3 @@ export function withNextStep<T>(result: Result<T, BackendError>): Result<T, Admi
       return err({ kind: 'unavailable', detail, next })
   }
 }
-
-/** Error for a change that not all nodes are known to support. */
-export const MIXED_CLUSTER = err({
-  kind: 'unavailable',
-  detail: 'Some nodes are down, or run an Aether version that does not support this.',
-  next: 'Check the nodes: aether cluster status',
-})

@@ -1,5 +1,5 @@
 import { err, ok, type Result } from '../../base/result.ts'
-import type { Hosting, Log } from '../../slice/index.ts'
+import type { Log } from '../../slice/index.ts'
 import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
 import { warnOfRawFiles, warnOfUnmatchedPatterns } from '../lifecycle/cleanup/rule-limits.ts'
 import type { Refusal } from '../model/refusal.ts'
@@ -15,13 +15,11 @@ import {
   type RepositoryRegistryParts,
   type SettingsHooks,
 } from '../repositories/repository-registry.ts'
-import { writeGuarded } from '../repositories/version-guard.ts'
 import { warningsOn } from '../repositories/warnings.ts'
 import { checkLeftovers, inheritanceRefusal, type LeftoverParts } from './leftovers.ts'
 
 type Parts = Pick<RepositoryRegistryParts, 'control' | 'repositories' | 'newRequestId' | 'sleep'> &
   LeftoverParts & {
-    readonly hosting: Hosting
     readonly quotas: Quotas
     readonly advisories: AdvisoryStore
     readonly proxies: Proxies
@@ -69,7 +67,7 @@ export function registryFeature(parts: Parts, caches: Caches) {
 }
 
 function settingsHooks(
-  { repositories, store, tree, hosting, quotas, advisories }: Parts,
+  { repositories, store, tree, quotas, advisories }: Parts,
   caches: Caches,
 ): SettingsHooks {
   const findHosted = (name: string) => repositories.hosted().find((each) => each.name === name)
@@ -81,7 +79,7 @@ function settingsHooks(
         if (!unused.ok) return unused
       }
       const previousQuota = findHosted(name)?.quota
-      const written = await writeGuarded({ hosting, repositories }, settings, write)
+      const written = await write()
       const after = findHosted(name)
       const hasNewQuota = after?.quota && after.quota !== previousQuota
       if (written.ok && hasNewQuota) await quotas.recount(after)

@@ -1,11 +1,10 @@
 import * as api from '../../api-types/repositories.ts'
-import { ALL_SETTINGS } from '../../api-types/repository-settings.ts'
 import { ok } from '../../base/result.ts'
-import { type AdminMethod, defineAdminMethod, isSameName } from '../../slice/index.ts'
+import { type AdminMethod, defineAdminMethod } from '../../slice/index.ts'
 import type { OnStored } from '../repositories/repository-registry.ts'
 import { type Amount, addAmounts, describeAmount, NOTHING } from '../store/entry-move.ts'
 import { isInTrouble, withExclusiveAdvice } from './exclusive-advice.ts'
-import { type AdminParts, MIXED_CLUSTER, withNextStep } from './parts.ts'
+import { type AdminParts, withNextStep } from './parts.ts'
 import { errorsFor, summariseUpstreams } from './upstream-summary.ts'
 
 /**
@@ -20,14 +19,12 @@ export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
     }),
 
     defineAdminMethod(api.addRepository, async ({ name, inherit, ...settings }, { audit }) => {
-      if (!(await isSupported(parts(), settings))) return MIXED_CLUSTER
       const request = { name, settings: { ...settings, ...(inherit && { inherit }) } }
       const onStored: OnStored = (detail) => audit(`repository ${name}`, { detail })
       return withNextStep(await parts().backend.addRepository(request, onStored))
     }),
 
     defineAdminMethod(api.changeRepository, async (change, call) => {
-      if (!(await isSupported(parts(), change.settings))) return MIXED_CLUSTER
       const confirmed =
         change.plan === undefined ? undefined : await parts().confirmRules(change, call)
       if (confirmed?.ok === false) return confirmed
@@ -133,14 +130,4 @@ export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
       return found.ok ? ok({ sha1: found.value ?? null }) : withNextStep(found)
     }),
   ]
-}
-
-/** Reports whether all nodes know the settings. A node of the previous release ignores new ones. */
-async function isSupported({ context }: AdminParts, settings: object): Promise<boolean> {
-  const specified = Object.entries(settings).filter(([, value]) => value !== null)
-  for (const { name, feature } of ALL_SETTINGS) {
-    if (feature === undefined || !specified.some(([key]) => isSameName(name, key))) continue
-    if (!(await context.cluster.supports(feature))) return false
-  }
-  return true
 }

@@ -48,7 +48,7 @@ let comparisonsBytes = Infinity
 let cachesBytes = Infinity
 
 /** Sets the budget for what is created from now on. Without a limit, all have their full size. */
-export function divideHeap(heapBytes = Number.MAX_SAFE_INTEGER): void {
+export function divideHeap(heapBytes: number): void {
   const budgetBytes = heapBytes * USABLE_HEAP_SHARE - RESERVED_BYTES
   comparisonsBytes = Math.max(COMPARISONS.leastBytes, budgetBytes * COMPARISONS.share)
   cachesBytes = Math.max(CACHES_BYTES_MIN, budgetBytes - comparisonsBytes)

@@ -23,14 +23,11 @@ export class Withdrawals {
     result: Result<T, Refusal>,
     artifacts: Iterable<PartitionKey> | 'all',
   ): Promise<Result<T, Refusal>> {
-    const waiting = this.#cluster.withdraw?.(
-      FILE_SPACE,
-      artifacts === 'all' ? undefined : artifacts,
-    )
+    const waiting = this.#cluster.withdraw(FILE_SPACE, artifacts === 'all' ? undefined : artifacts)
     // This node has just waited for the others in vain, and should not do that twice.
     const kind = result.ok ? undefined : result.error.kind
     if (kind === 'unavailable' || kind === 'outcome-unknown') return result
     const withdrawn = await waiting
-    return withdrawn?.ok === false ? err(storeRefusal(withdrawn.error)) : result
+    return withdrawn.ok ? result : err(storeRefusal(withdrawn.error))
   }
 }

@@ -3,7 +3,6 @@ import type { Jobs } from '../../base/jobs.ts'
 import type { DistributedMap, OutcomeUnknown } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { USER_SPACE } from '../../base/stored-names.ts'
-import type { Feature } from '../../cluster/index.ts'
 import type { ReadLease } from '../../cluster/read-lease/read-lease.driver.ts'
 import type { Log } from '../../slice/index.ts'
 import type { AccessState } from './authenticator.ts'
@@ -43,7 +42,6 @@ export type AccessControlOptions = {
   readonly lease: Pick<ReadLease, 'withdraw' | 'onKeyWithdrawn'>
   /** Returns the cluster time used to delete expired tokens. See `DeletionClock`. */
   readonly reachedMs: () => number
-  readonly isKnownByAll: (feature: Feature) => boolean
   /** Called once the initial state is loaded, and after each change that can affect a request. */
   readonly onChange: (state: AccessState) => void
   /** Writes an audit entry for a change that no request caused. */
@@ -65,7 +63,6 @@ export class AccessControl {
   readonly localAccounts: LocalAccounts
   readonly jobTokens: JobTokens
   readonly exchangedTokens: ExchangedTokens
-  readonly isKnownByAll: (feature: Feature) => boolean
   readonly #options: AccessControlOptions
   readonly #personalTokens: PersonalTokens
   readonly #verifiers: readonly TokenVerifier[]
@@ -75,11 +72,10 @@ export class AccessControl {
   #rules: readonly TrustRule[] = []
 
   constructor(options: AccessControlOptions) {
-    const { settings, control, map, isKnownByAll, reachedMs, audit, log } = options
+    const { settings, control, map, reachedMs, audit, log } = options
     const { anonymousRead, signIn = SignInSection.parse({}) } = settings
     const { newRequestId } = control
     this.#options = options
-    this.isKnownByAll = isKnownByAll
     this.#policy = new AccessPolicy([], anonymousRead)
     this.tokens = new TokenStore(control, (tokens) => {
       this.#tokens = tokens

@@ -237,7 +237,6 @@ export class RouteCertificates {
       repository: this.#repository && {
         ...this.#repository,
         aliases: own.slice(1),
-        areAliasesKnown: cluster.isKnownByAll('repository-aliases'),
       },
       isRepositoryOnly: !isOnForRoutes,
       nodes: cluster.members.status().members.map(({ id, state }) => ({

@@ -33,8 +33,6 @@ export type SurveyedRepository = {
   readonly host: string
   /** The further names in the `hosts` of any node. */
   readonly aliases: readonly string[]
-  /** Whether all nodes serve such names. */
-  readonly areAliasesKnown: boolean
   /** Whether its listener is on port 443, where an authority can validate it without a router. */
   readonly hasDefaultPort: boolean
 }
@@ -141,15 +139,8 @@ export function findObstacle(host: string, survey: Survey): CertificateObstacle 
     }
   }
   const { repository } = survey
-  if (isAlias(host, survey) && !repository?.areAliasesKnown) return OLD_NODE
   if (repository && isRepository(host, survey)) return findRepositoryObstacle(repository, survey)
   return findDisagreement(survey) ?? findMissingRouters(survey)
-}
-
-const OLD_NODE: CertificateObstacle = {
-  kind: 'old-node',
-  reason: 'orders begin when all nodes have run version 0.12.0 or newer',
-  next: 'aether cluster status',
 }
 
 /** Requires all nodes until `public_url` has a certificate. Later, a node may be down. */

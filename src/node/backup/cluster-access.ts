@@ -14,10 +14,7 @@ import type { Cluster } from '../../cluster/cluster.driver.ts'
 import type { Platform } from '../../platform/platform.driver.ts'
 import { RESTORE } from './control-keys.ts'
 
-export type BackupParts = Pick<
-  Cluster,
-  'control' | 'map' | 'transfer' | 'deletionClock' | 'isKnownByAll'
-> & {
+export type BackupParts = Pick<Cluster, 'control' | 'map' | 'transfer' | 'deletionClock'> & {
   readonly version: string
   readonly dataCopies: Platform['dataCopies']
   /** Returns the partitions that receive new audit log entries at `nowMs`. */

@@ -24,10 +24,6 @@ import {
 import { isBackedUp, LAST_BACKUP, OMISSIONS, ORIGIN } from './control-keys.ts'
 import { recordName } from './record-name.ts'
 
-/** What a backup lacks unless it has called `copyData`. */
-const OUTDATED_COPIES =
-  'the current data directories and persistent caches, which need the CLI of 0.12.0 or newer'
-
 /** Limits that keep the omissions within one value of the control state. */
 const OMISSIONS_MAX = 30
 const OMISSION_LENGTH_MAX = 300
@@ -57,14 +53,12 @@ export class ClusterSource implements BackupSource {
     const { transfer, deletionClock, version } = this.#parts
     requireFinished(await readRestore(this.#parts))
     const origin = await this.#readOrCreateOrigin()
-    const excluded = this.#parts.dataCopies.hasData ? [OUTDATED_COPIES] : []
     const lease = unwrap(await transfer.pause.acquire())
     const nowMs = deletionClock.stampMs()
     // Audit events are first stored with their artifact, and then moved to the audit log. Read the
     // log last, so that an event that moves during the backup is not missed.
     const lastPartitions = this.#parts.auditPartitions(nowMs)
-    const encryptsUsers = this.#parts.isKnownByAll('encrypted-users')
-    return { lease, origin, aetherVersion: version, nowMs, excluded, lastPartitions, encryptsUsers }
+    return { lease, origin, aetherVersion: version, nowMs, lastPartitions }
   }
 
   async renew(lease: string): Promise<boolean> {
@@ -108,7 +102,7 @@ export class ClusterSource implements BackupSource {
     const page = unwrap(await transfer.map.page(partition as PartitionId, query))
     if (page === undefined) return undefined
     const { cursor, isUpdate, next, entries, damaged = [], deleted = [] } = page
-    const head = { cursor, isUpdate, next, hasDeletions: deleted.length > 0 }
+    const head = { cursor, isUpdate, next }
     const encode = (live: readonly Entry[]) => encodePage([...live, ...deleted.map(deletionOf)])
     if (group !== 'blobs') {
       return { ...head, bytes: encode(entries), unreadableRecords: damaged.map(recordName) }

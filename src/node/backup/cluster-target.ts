@@ -118,15 +118,11 @@ export class ClusterTarget implements RestoreTarget {
       // An earlier backup of this server has none of the restored data.
       { kind: 'delete', key: LAST_BACKUP },
     ] as const
-    const isHeld = this.#parts.isKnownByAll('restore-hold')
-    if (isHeld) {
-      const hold = { kind: 'put', key: HOLD, value: backup } as const
-      unwrap(await control.write([hold], { requestId: newRequestId() }))
-    }
-    for (const operations of [...writes, markFinished]) {
+    const hold = [{ kind: 'put', key: HOLD, value: backup }] as const
+    for (const operations of [hold, ...writes, markFinished]) {
       unwrap(await control.write(operations, { requestId: newRequestId() }))
     }
-    return { renamedTokens, isSchedulePaused: true, isHeld }
+    return { renamedTokens, isSchedulePaused: true, isHeld: true }
   }
 
   /** Declares a restored server the real one. Reports whether it was held. */

@@ -32,8 +32,10 @@ export const Offer = z.object({
   members: z.array(z.object({ id: Name, address: Address, isUp: z.boolean() })),
   /** The member's `hosts` setting. */
   hosts: z.array(z.string()),
-  /** The member's `public_url` and `trusted_proxies` settings, which 0.11.0 guests require. */
-  proxy: z.object({ publicUrl: z.string().optional(), trustedProxies: z.array(z.string()) }),
+  /** The member's `public_url` and `trusted_proxies` settings, which 0.12.0 guests require. */
+  proxy: z
+    .object({ publicUrl: z.string().optional(), trustedProxies: z.array(z.string()) })
+    .optional(),
   /** Names of the settings that are set on the member. */
   settings: z.array(z.string()),
   encryptionKeyId: z.string().optional(),

@@ -50,19 +50,13 @@ export class DataCopies {
     this.#parts = parts
   }
 
-  get hasData(): boolean {
-    const { records } = this.#parts.state
-    return directoriesIn(records).length + servicesIn(records).length > 0
-  }
-
   /** Starts the copies on all nodes, unless `run` has started them, and waits briefly for them. */
   async poll(run: string): Promise<Omissions> {
-    const { self, members, isKnownByAll } = this.#options
+    const { self, members } = this.#options
     const { state, peers } = this.#parts
     // A node that has just started has no records yet. If this fails, the nodes report why.
     await state.read()
     if (state.records.key === undefined) return []
-    if (!isKnownByAll('data-copies')) return this.hasData ? [OLD_NODES] : []
     const answers = members.status().members.map(async ({ id, state: health }) => {
       if (id === self) return this.pollLocal(run)
       const request = { kind: 'copy-data', run } as const
@@ -162,5 +156,3 @@ function describeOmission({ id, node, copy }: DataDirectory, reason: string): st
 function describeServiceOmission(name: string, node: string, reason: string): string {
   return `any recent data of the service ${name} on ${node}: ${reason}`
 }
-
-const OLD_NODES = 'data directories and persistent caches, until all nodes run 0.12.0 or newer'

@@ -103,7 +103,7 @@ export class Deployments {
     author: Author,
     { isDryRun = false, percent, plan: confirmed, ...inheritance }: ApplyOptions = {},
   ): Promise<Result<Applied, PlatformRefusal>> {
-    const { isKnownByAll, jars, blobs, artifacts, state, maps } = this.#options
+    const { jars, blobs, artifacts, state, maps } = this.#options
     const { written: parsed, faults } = examineBlueprint(file)
     const invalid = err<PlatformRefusal>({ kind: 'invalid', detail: CANNOT_BE_APPLIED, faults })
     if (parsed === undefined) return invalid
@@ -136,7 +136,7 @@ export class Deployments {
       await release()
       const canary = records.blueprints.get(blueprint.name)?.record.canary
       const { id } = planOf({ desired: admitted.value, canary }, submission)
-      return ok({ ...deployment, ...plan, plan: isKnownByAll('plans') ? id : undefined })
+      return ok({ ...deployment, ...plan, plan: id })
     }
     const written = await this.#commit({ ...submission, plan: confirmed }, task)
     if (!written.ok) {
@@ -155,10 +155,9 @@ export class Deployments {
     return ok({ ...version, ...plan, startedTask: task?.id })
   }
 
-  /** Returns the plan of promoting or deleting the blueprint, once every node can check it. */
-  currentPlan(name: string): string | undefined {
-    const { isKnownByAll, state } = this.#options
-    return isKnownByAll('plans') ? planOf(state.records.blueprints.get(name)?.record).id : undefined
+  /** Returns the plan of promoting or deleting the blueprint. */
+  currentPlan(name: string): string {
+    return planOf(this.#options.state.records.blueprints.get(name)?.record).id
   }
 
   /** Makes the canary the desired version. */

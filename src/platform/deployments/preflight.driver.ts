@@ -9,12 +9,7 @@ import {
   reservedName,
   sortByLine,
 } from '../blueprint/index.ts'
-import {
-  mixedCluster,
-  type PlatformFeature,
-  type PlatformRefusal,
-  unavailable,
-} from '../refusal.ts'
+import { type PlatformRefusal, unavailable } from '../refusal.ts'
 import { missingRouter, unservedInternalRoutes } from '../routes/internal-routes.ts'
 import { takenRoutes } from '../routes/owned-routes.ts'
 import type { Artifacts } from '../services/catalog.driver.ts'
@@ -43,7 +38,6 @@ export type PreflightOptions = {
   readonly statusReports: StatusReports
   readonly services: Services
   readonly artifacts: Artifacts
-  readonly isKnownByAll: (feature: PlatformFeature) => boolean
   readonly newRequestId: () => RequestId
 }
 
@@ -73,17 +67,12 @@ export class Preflight {
     this.#keptJars = kept
   }
 
-  /**
-   * Rejects a blueprint that the author may not apply, or that uses features which some node does
-   * not support. Returns the current version otherwise.
-   */
+  /** Rejects a blueprint that the author may not apply. Returns the current version otherwise. */
   async admit(
     blueprint: Blueprint,
     author: Author,
   ): Promise<Result<Deployment | undefined, PlatformRefusal>> {
-    const { state, statusReports, isKnownByAll } = this.#options
-    const unsupported = featuresUsedBy(blueprint).find((feature) => !isKnownByAll(feature))
-    if (unsupported !== undefined) return err(mixedCluster(unsupported))
+    const { state, statusReports } = this.#options
     const read = await state.read()
     if (!read.ok) return err(unavailable(read.error.reason))
     const record = read.value.blueprints.get(blueprint.name)?.record
@@ -176,11 +165,6 @@ export class Preflight {
       fileFaults.length > 0 ? CANNOT_BE_APPLIED : `${blueprint.name} cannot run as configured`
     return err({ kind: 'invalid', detail, faults })
   }
-}
-
-/** Returns the features that every node must support to run the blueprint. */
-function featuresUsedBy({ slices }: Blueprint): readonly PlatformFeature[] {
-  return slices.some((slice) => slice.skipsBackup) ? ['data-copies'] : []
 }
 
 /** Reports whether the blueprint caused an error. Such errors are reported with its other errors. */

@@ -36,7 +36,6 @@ export class Runner {
   readonly #watchdog: NodeJS.Timeout
   /** Whether a runner started by this process is running, or has only just failed. */
   #isStarting = false
-  #level: number | undefined
   /** Time since the last message, counted while a runner is expected to respond. */
   #silentMs = 0
   #isClosed = false
@@ -66,11 +65,6 @@ export class Runner {
     this.#options = options
     this.#renewal = new LeaseRenewal(options, systemClock)
     this.#watchdog = setInterval(() => this.#replaceIfSilent(), ALIVE_MS)
-  }
-
-  /** The runner's protocol level, or undefined without a runner. */
-  get level(): number | undefined {
-    return this.#socket === undefined ? undefined : this.#level
   }
 
   /** Sets the complete list of instances. The list is sent only while the node's lease is valid. */
@@ -151,10 +145,7 @@ export class Runner {
           return sendMessage(socket, { kind: 'quit' })
         }
         this.#silentMs = 0
-        if (kind === 'state' && !this.#isClosed) {
-          this.#level = level
-          this.#options.onState(instances)
-        }
+        if (kind === 'state' && !this.#isClosed) this.#options.onState(instances)
         resolve()
       })
       socket.on('error', ({ code }: NodeJS.ErrnoException) => {

@@ -57,10 +57,6 @@ export class Runners {
     this.#retired = retired
   }
 
-  get level(): number | undefined {
-    return this.#current.runner?.level
-  }
-
   /** Sets the complete list of instances. */
   run(specs: readonly InstanceSpec[]): void {
     this.#specs = specs

@@ -47,12 +47,10 @@ export type HostReport = {
    * data of the node and of other slices.
    */
   readonly withoutUsers?: string | undefined
-  /** Whether only administrators may release code for this node. Absent before 0.12.0. */
+  /** Whether only administrators may release code for this node. */
   readonly refusesReleaseTokens?: boolean | undefined
   /** The instances that still run as the node's user, although the node isolates new ones. */
   readonly exposed?: readonly string[] | undefined
-  /** The runner's `RUNNER_LEVEL`, which 0.11.0 nodes read. Absent without a runner. */
-  readonly runnerLevel?: number | undefined
   /** URL at which other nodes reach this node's HTTP router, if it runs one. */
   readonly router?: string | undefined
   readonly https?: HttpsReport | undefined
@@ -75,8 +73,8 @@ export type HttpsReport = {
 type RepositoryHttps = {
   /** The setting `public_url`. */
   readonly url: string
-  /** The further names that need a certificate. Absent in reports of 0.11.0. */
-  readonly aliases?: readonly string[] | undefined
+  /** The further names that need a certificate. */
+  readonly aliases: readonly string[]
   readonly acmeDirectory: string
   /** The tokens of the challenges that the node's listener answers. */
   readonly challenges: readonly string[]

@@ -1,6 +1,6 @@
 /**
  * The stored form of a placement. It has the feature `colocated-databases` also as a flag, which
- * takes precedence: 0.2.0 stored only the flag, and 0.11.0 drops the feature without it.
+ * takes precedence: 0.2.0 stored only the flag, and the previous release drops the feature without it.
  */
 import type { Placement } from '../../slice/service/index.ts'
 

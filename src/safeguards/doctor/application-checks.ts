@@ -1,5 +1,4 @@
-/** Checks the applications, and the runners that start them. */
-import { RUNNER_UPDATE_ADVICE } from '../../base/runner-advice.ts'
+/** Checks the applications, and their isolation. */
 import { shellWord } from '../../base/shell-word.ts'
 import type { Facts } from './facts.ts'
 import { type Finding, orGood, warning, withResponse } from './finding.ts'
@@ -33,17 +32,6 @@ export function checkApplications({ blueprints: listed, nowMs }: Facts): Finding
       `all slices are healthy, and no rollout has lasted ${LONG_ROLLOUT_MINUTES} minutes`,
     )
   })
-}
-
-export function checkRunners({ diagnostics }: Facts): Finding[] {
-  // The check of the versions reports a failed request.
-  const outdated = diagnostics.ok ? (diagnostics.value.outdatedRunners ?? []) : []
-  return outdated.map(({ node, missing }) =>
-    warning(
-      `${node}: the aether-runner process is from an older version, and lacks ${missing.join(', and ')}`,
-      RUNNER_UPDATE_ADVICE,
-    ),
-  )
 }
 
 export function checkIsolation({ diagnostics }: Facts): Finding[] {

@@ -1,4 +1,4 @@
-import { checkApplications, checkIsolation, checkRunners } from './application-checks.ts'
+import { checkApplications, checkIsolation } from './application-checks.ts'
 import { checkBackup, checkBackupKey } from './backup-checks.ts'
 import { checkRouteCertificates } from './certificate-check.ts'
 import { checkClaims, checkStoppedCopies } from './claim-checks.ts'
@@ -50,7 +50,6 @@ const CHECKLIST: Readonly<Record<string, Check>> = {
   limits: checkLimits,
   jobs: checkJobs,
   versions: checkVersions,
-  runners: checkRunners,
   isolation: checkIsolation,
   applications: checkApplications,
   certificates: checkRouteCertificates,

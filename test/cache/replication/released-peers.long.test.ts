@@ -38,7 +38,7 @@ test.each([
   const listener = new ServiceListener({ acceptPeer: (socket) => socket.once('data', resolve) })
   const [port, ownPort] = [await freePort(), await listener.listen([{ host, port: 0 }])]
   onTestFinished(() => listener.close())
-  const status = { address: `${host}:${ownPort}`, boot: listener.boot, features: ['tls'] }
+  const status = { address: `${host}:${ownPort}`, boot: listener.boot }
   const members = [{ node: 'current', isUp: true, status }]
   const placement = { epoch: 1, members: [{ node: 'current', boot: listener.boot }], rows: ['0'] }
   const view = { self: 'released', peerSecret: 'mellon', tls, members, placement, blueprints: {} }

@@ -10,7 +10,7 @@ async function startComparisons(heapMiB: number, length: number) {
   const repository = await openRepository('any')
   onTestFinished(repository.close)
   divideHeap(heapMiB * 1_024 ** 2)
-  onTestFinished(() => divideHeap())
+  onTestFinished(() => divideHeap(Number.MAX_SAFE_INTEGER))
   const parts = { ...repository, pace: { pause: noPause }, noteGarbage() {} }
   const method = compareMethods(() => parts).find((it) => it.describe().name === 'compare-jar')
   const calls = Array.from({ length }, () => {

@@ -8,7 +8,7 @@ import {
 
 const MiB = 1_024 ** 2
 
-afterEach(() => divideHeap())
+afterEach(() => divideHeap(Number.MAX_SAFE_INTEGER))
 
 const cachesBytes = () =>
   Object.entries(SHARES).reduce((sum, [name, { fullBytes }]) => sum + budgeted(name, fullBytes), 0)
@@ -29,12 +29,9 @@ test('a heap that is too small still has caches, and runs a comparison', () => {
   expect(concurrentComparisons()).toBe(1)
 })
 
-test.each([2_048 * MiB, undefined])(
-  'with a heap of %s, nothing is limited further',
-  (heapBytes) => {
-    divideHeap(heapBytes)
-    for (const name of [...Object.keys(SHARES), 'comparison'])
-      expect(budgeted(name, 1_000), name).toBe(1_000)
-    expect(concurrentComparisons()).toBe(2)
-  },
-)
+test.each([2_048 * MiB])('with a heap of %s, nothing is limited further', (heapBytes) => {
+  divideHeap(heapBytes)
+  for (const name of [...Object.keys(SHARES), 'comparison'])
+    expect(budgeted(name, 1_000), name).toBe(1_000)
+  expect(concurrentComparisons()).toBe(2)
+})

@@ -111,17 +111,14 @@ test.each([
   expect(findObstacle('repo.test', repositorySurvey({ nodes, records }))?.kind).toBe(later)
 })
 
-const withAlias = { ...repository, aliases: ['nexus.test'], areAliasesKnown: true }
+const withAlias = { ...repository, aliases: ['nexus.test'] }
 
-test('a name in hosts is ordered like that of public_url, once all nodes can serve it', () => {
+test('a name in hosts is ordered like that of public_url', () => {
   const changes = { hosts: approved('repo.test', 'nexus.test'), repository: withAlias }
   const current = repositorySurvey(changes)
   expect(hostsToOrder(current)).toEqual(['repo.test', 'nexus.test'])
   expect(findObstacle('nexus.test', current)).toBeUndefined()
   expect(challengeTypesOf('nexus.test', current)).toEqual(['tls-alpn-01'])
-  const mixed = { ...current, repository: { ...withAlias, areAliasesKnown: false } }
-  expect(findObstacle('nexus.test', mixed).kind).toBe('old-node')
-  expect(findObstacle('repo.test', mixed)).toBeUndefined()
 })
 
 test('a name in hosts that the authority must not see is listed, but raises no alert', () => {

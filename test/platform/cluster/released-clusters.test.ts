@@ -29,7 +29,8 @@ async function unpack(version: string) {
 test.each([
   ['0.2.0', manifest.version],
   ['0.8.0', manifest.version],
-  ['0.11.0', '0.11.0'],
+  ['0.11.0', manifest.version],
+  ['0.12.0', '0.12.0'],
 ])('a cluster of %s opens whole, with the services of %s', async (release, expected) => {
   const { sample, json, expectWhole } = await unpack(release)
   await sample.start()

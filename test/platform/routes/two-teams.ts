@@ -40,7 +40,7 @@ export async function twoTeams() {
   const host = hostReplicated(1)
   onTestFinished(() => host.close())
   const state = new PlatformState(host.tenant)
-  const parts = { control: host.tenant, state, newRequestId, isKnownByAll: () => true }
+  const parts = { control: host.tenant, state, newRequestId }
   const registry = new RouteRegistry(parts)
   const store = new BlueprintStore(parts)
   let version = 0

@@ -46,15 +46,14 @@ async function installation(firstVersion: string) {
 }
 
 test('a refused or failing version is not used, and doctor says why', async () => {
-  const { admin, install, stored, running, doctor } = await installation('1.0.0')
+  const { install, stored, running, doctor } = await installation('1.0.0')
   await install('1.1.0', "slice.start = async () => { throw new Error('a bad release') }")
   expect(await running()).toBe('1.0.0')
   expect(await doctor()).toMatch(/1\.1\.0 .*a bad release/)
 
-  await admin.json('repo', 'set', 'releases', '--read-only')
   await install('0.11.5')
   expect(await running()).toBe('1.0.0')
-  expect(await doctor()).toMatch(/cannot move to 0\.11\.5: .*would ignore/)
+  expect(await doctor()).toMatch(/cannot move to 0\.11\.5: .*too old/)
 
   await install('1.2.0')
   expect(await running()).toBe('1.2.0')

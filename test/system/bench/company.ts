@@ -3,7 +3,7 @@
  * At its usual size, it has 50 modules and a service with 500 versions, all under Spring Boot's
  * parent. It is also measured at ten times that size, except with `--quick`.
  *
- * `--server` chooses among `aether`, `0.11.0` and `nexus`. The default is the first two. `--only`
+ * `--server` chooses among `aether`, `0.12.0` and `nexus`. The default is the first two. `--only`
  * chooses among `modules`, `pages`, `cleanup` and `wanted`; the cleanup covers what the first two
  * have deployed. `--size` sets the factor. All three can be repeated.
  * Nexus first takes deploys until its rate stops rising, which takes five to ten minutes.

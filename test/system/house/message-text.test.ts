@@ -5,9 +5,6 @@ import { factsOf, readSources, type SourceFile } from './source.ts'
 const MESSAGE =
   /^(?:message|detail|title|reason|warning|advice|sentence|fault|why|summary)$|(?:Message|Detail|Reason|Warning|Problem)$/
 
-/** The only file that may match our own wording: that of released versions, which cannot change. */
-const RELEASED_WORDING = 'src/base/released-wording.ts'
-
 /** The number of matches on the text of other programs, by file. */
 const FOREIGN_TEXT = {
   // The error code that begins a reply in the Redis protocol.
@@ -48,7 +45,6 @@ function linesWithMatches(file: SourceFile): number[] {
 test('no decision depends on the wording of a message', () => {
   const allowed: Record<string, number> = { ...FOREIGN_TEXT, ...PUBLIC_NAMES }
   const violations = readSources('src')
-    .filter(({ path }) => path !== RELEASED_WORDING)
     .map((file) => ({ path: file.path, lines: linesWithMatches(file) }))
     .filter(({ path, lines }) => lines.length !== (allowed[path] ?? 0))
     .map(({ path, lines }) => `${path}:${lines}: ${lines.length}, not ${allowed[path] ?? 0}`)

@@ -1,6 +1,6 @@
 /**
  * `build-packages.ts DIRECTORY FORMAT NEXT_VERSION`: builds this checkout's package, and a package
- * of the next version, unless they exist. For `deb`, also rebuilds the packages of 0.7.0 and 0.11.0.
+ * of the next version, unless they exist. For `deb`, also rebuilds the previous release's.
  * Deletes the packages of other states of the source.
  */
 import {
@@ -17,7 +17,7 @@ import { basename, dirname, join } from 'node:path'
 import { buildLinuxPackage, type PackageFormat } from '../../../scripts/linux-package.ts'
 import { withOfflinePrograms } from '../../../scripts/offline-program.ts'
 import { packModules, RETAINED_MODULES } from '../../../src/base/retained-modules.disk.ts'
-import { builtProgram, releasedFile } from '../../support/fixture/released.ts'
+import { builtProgram, PREVIOUS_RELEASE, releasedFile } from '../../support/fixture/released.ts'
 import { writeServiceJar } from '../../support/fixture/service-jar.ts'
 
 /** The end of a module's file name, which changes with its content. */
@@ -34,7 +34,8 @@ if (!existsSync(join(state, format))) {
     turnIntoNextVersion(home)
     await replaceRepository(join(home, 'lib/infra'))
     buildLinuxPackage({ home, platform, format, directory, isQuick: true })
-    if (format === 'deb') buildReleased('0.11.0', home, platform, join(directory, 'released'))
+    if (format === 'deb')
+      buildReleased(PREVIOUS_RELEASE, home, platform, join(directory, 'released'))
   })
   renameSync(directory, join(state, format))
 }

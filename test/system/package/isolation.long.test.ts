@@ -1,4 +1,4 @@
-/** Applications under the package run as separate users, also after an upgrade from 0.11.0. */
+/** Applications under the package run as separate users, also after an upgrade. */
 import { execFileSync } from 'node:child_process'
 import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -101,7 +101,7 @@ describe('isolation under the package', SUITE, () => {
   }
 
   beforeAll(async () => {
-    await machine().install(await releasedDeb('0.11.0'))
+    await machine().install(await releasedDeb())
     await writeJar(machine().path('/root'), 'ledger.jar', {
       'META-INF/MANIFEST.MF': 'Slice-Artifact: com.acme:ledger:1\nSlice-Main: main.mjs\n\n',
       'main.mjs': LEDGER,
@@ -135,17 +135,8 @@ describe('isolation under the package', SUITE, () => {
     expect(await instances()).toMatchObject([{ pid }])
   })
 
-  test("doctor names the instances with the node's user, and its command replaces them", async () => {
-    const [{ id }] = await instances()
-    const exposed = await findings('isolation')
-    expect(exposed.map(({ summary }) => summary).join()).toContain('http-routing.')
-    expect(await findings('keys')).toEqual([])
-    const { next } = exposed.find(({ summary }) => summary.includes(id))
-    // An instance with data always stops before its successor starts.
-    const responses = await whileWriting(() => run(next))
-    expectNoGaps(responses.filter((response) => !response.endsWith('error: 503')))
-
-    const [{ pid }] = await instances()
+  test('an instance has its own user, which owns its data', async () => {
+    const [{ id, pid }] = await instances()
     const user = await userOf(pid)
     expect(user).toBeGreaterThanOrEqual(FIRST_SLICE_USER)
     expect(await run(`find ${DATA} ! -uid ${user}`)).toBe('')

@@ -3,6 +3,7 @@ import { hash } from 'node:crypto'
 import { globSync, mkdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { ROOT, VERSION } from '../../../scripts/packages.ts'
+import { PREVIOUS_RELEASE } from '../../support/fixture/released.ts'
 import { run } from '../clients/maven.ts'
 
 const CACHE = join(ROOT, '.aether/test-packages')
@@ -32,9 +33,11 @@ export async function testPackage(name: PackageName): Promise<string> {
   return globSync(join(directory, format, `aether?${version}[_-]*`))[0]!
 }
 
-/** Resolves with the path of a release's .deb. */
-export async function releasedDeb(version: '0.11.0'): Promise<string> {
-  return globSync(join(dirname(await testPackage('deb')), `released/aether?${version}[_-]*`))[0]!
+/** Resolves with the path of the previous release's .deb. */
+export async function releasedDeb(): Promise<string> {
+  return globSync(
+    join(dirname(await testPackage('deb')), `released/aether?${PREVIOUS_RELEASE}[_-]*`),
+  )[0]!
 }
 
 function sourceDigest(): string {

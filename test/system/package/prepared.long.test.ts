@@ -1,7 +1,8 @@
-/** Machines that were prepared before the package was installed, or that ran the package of 0.11.0. */
+/** Machines that were prepared before the package was installed, or that ran an older package. */
 import { execFileSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
 import { VERSION } from '../../../scripts/packages.ts'
+import { PREVIOUS_RELEASE } from '../../support/fixture/released.ts'
 import { USER } from './machine.ts'
 import { NEXT_VERSION, releasedDeb, testPackage } from './packages.ts'
 import { machineForSuite, readSettings, SUITE } from './steps.ts'
@@ -44,8 +45,8 @@ describe('the .deb on a machine with a history', SUITE, () => {
     secrets.add(token).add(key)
   }
 
-  test('an upgrade from 0.11.0 does not restart a node that has lost its key', async () => {
-    await machine().install(await releasedDeb('0.11.0'))
+  test('an upgrade does not restart a node that has lost its key', async () => {
+    await machine().install(await releasedDeb())
     await machine().run('echo kept >a.txt; aether deploy a.txt --group a --artifact a --version 1')
     await machine().until('aether versions dev.aether.infra:artifact-repo --repository infra')
     const pid = await machine().nodePid()
@@ -54,7 +55,7 @@ describe('the .deb on a machine with a history', SUITE, () => {
     await machine().run('test ! -e /etc/aether/encryption.key; mv /root/encryption.key /etc/aether')
     expect(output).toMatch(/encryption_key_file.*would not start/s)
     expect(await machine().nodePid()).toBe(pid)
-    expect(await repository()).toMatchObject({ version: '0.11.0' })
+    expect(await repository()).toMatchObject({ version: PREVIOUS_RELEASE })
   })
 
   test('nor one that was open on loopback, whose step it prints', async () => {

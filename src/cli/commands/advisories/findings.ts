@@ -187,10 +187,7 @@ async function checkStoredVersion(
     )
   }
   const input = { artifact: formatGa({ groupId, artifactId }), version, repository }
-  const checked = await callAdmin(session, ARTIFACT_REPO, checkVersion, { ...input, fetchMissing })
-  // `artifact-repo` 0.11.0 rejects the option.
-  const isRejected = fetchMissing && !checked.ok && checked.error.statusCode === 400
-  return isRejected ? callAdmin(session, ARTIFACT_REPO, checkVersion, input) : checked
+  return callAdmin(session, ARTIFACT_REPO, checkVersion, { ...input, fetchMissing })
 }
 
 function libraryCells(listed: ListedLibrary): string[] {

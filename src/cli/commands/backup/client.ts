@@ -23,11 +23,7 @@ export class RequestFailed extends Error {
 
 export function sourceOf(server: Server): BackupSource {
   return {
-    async copyData(run) {
-      const copied = await callApi(server, api.copyData, { query: { run } })
-      // Servers up to 0.11.0 copy nothing, and `begin` says so.
-      return !copied.ok && copied.error.statusCode === 404 ? { isDone: true } : unwrap(copied)
-    },
+    copyData: (run) => call(server, api.copyData, { query: { run } }),
     begin: () => call(server, api.beginBackup),
     renew: async (lease) => (await call(server, api.renewBackup, { query: { lease } })).isHeld,
     async end(lease, createdMs) {

@@ -1,6 +1,6 @@
+import { takeOver } from '../../../api-types/backup.ts'
 import { HOLD_TEXT, resumeAdvice, TAKE_OVER_ADVICE } from '../../../api-types/backup-pause-text.ts'
 import { listCertificates } from '../../../api-types/certificates.ts'
-import { ORDER_COMMAND } from '../../../api-types/certificates-text.ts'
 import type { Damage } from '../../../backup/directory.driver.ts'
 import {
   type Backup,
@@ -32,7 +32,7 @@ import {
   truncateLines,
   unreadableLines,
 } from './run.ts'
-import { requestTakeOver, TAKEN_OVER } from './take-over.ts'
+import { TAKEN_OVER } from './take-over.ts'
 
 export type RestoreFlags = {
   readonly key?: string
@@ -108,14 +108,12 @@ export async function restore(
     }
     let { isHeld } = completion
     if (flags.takeOver) {
-      const taken = await requestTakeOver(session)
+      const taken = await callApi(session.server, takeOver)
       if (!taken.ok) return err({ ...taken.error, lines, next: 'aether backup take-over' })
       isHeld = false
       lines.push(TAKEN_OVER)
     } else if (isHeld) {
       lines.push(`Note: ${HOLD_TEXT}. Leave it so in a drill, but ${TAKE_OVER_ADVICE}`)
-    } else {
-      lines.push(NOT_HELD_NOTE)
     }
     const areOrdersPaused = (!flags.takeOver && (await usesAcme(control, session))) || undefined
     return ok({
@@ -170,8 +168,6 @@ async function decrypt(backup: Backup, keyFile: string | undefined) {
 }
 
 const NEW_DIRECTORY_ADVICE = 'otherwise run on the server: aether backup setup <new directory>'
-
-const NOT_HELD_NOTE = `Some nodes run an older version, so applications and webhooks start at once. If this is the production server and it orders certificates, run: ${ORDER_COMMAND}`
 
 function withoutKeyNote({ format }: Backup): string {
   const users = format >= FORMATS.withEncryptedUsers ? 'users, ' : ''

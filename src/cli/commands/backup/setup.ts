@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { takeOver } from '../../../api-types/backup.ts'
 import {
   type BackupStatus,
   getBackupStatus,
@@ -21,7 +22,7 @@ import type { CommandOutcome, Session } from '../../session/session.ts'
 import { localFailure } from '../cluster/local-failure.ts'
 import { findSettings } from './configured.ts'
 import { excludedLines, findKeyFile } from './run.ts'
-import { requestTakeOver, TAKEN_OVER } from './take-over.ts'
+import { TAKEN_OVER } from './take-over.ts'
 
 export type SetupFlags = { readonly config?: string; readonly key?: string }
 
@@ -65,7 +66,7 @@ export async function setup(
   const watched = await watchFirstBackup(session.server, configured)
   const reported = watched.ok ? watched.value : undefined
   // Only a server that has confirmed the schedule is the one that these settings belong to.
-  const taken = reported && (await requestTakeOver(session))
+  const taken = reported && (await callApi(session.server, takeOver))
   if (taken?.ok === false) return taken
   const notes = taken?.value.wasHeld ? [TAKEN_OVER] : []
   const data = {

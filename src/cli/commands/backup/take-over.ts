@@ -6,15 +6,9 @@ import type { CommandOutcome, Session } from '../../session/session.ts'
 export const TAKEN_OVER =
   'This restored server has taken over: it runs applications, sends webhooks and orders certificates.'
 
-/** Asks the server to take over. A server up to 0.11.0 holds nothing, and lacks the route. */
-export async function requestTakeOver({ server }: Session) {
-  const taken = await callApi(server, api.takeOver)
-  return !taken.ok && taken.error.statusCode === 404 ? ok({ wasHeld: false }) : taken
-}
-
 /** Runs `aether backup take-over`. */
 export async function takeOver(session: Session): CommandOutcome {
-  const taken = await requestTakeOver(session)
+  const taken = await callApi(session.server, api.takeOver)
   if (!taken.ok) return taken
   const text = taken.value.wasHeld
     ? `${TAKEN_OVER}\nTo resume its scheduled backups, run on it: aether backup setup <directory>`

@@ -212,10 +212,6 @@ function defineInfra(program: Command, run: Run): void {
       'before upgrading, wait up to this long for all nodes to run the same Aether version as this CLI',
       numberFlag(1, 86_400),
     )
-    .option(
-      '--stop-eviction',
-      'accept that persistent caches without an eviction setting begin to refuse writes when they are full',
-    )
     .action((name: string | undefined, version: string | undefined, flags: UpgradeFlags) =>
       run(async (session) => (await admin()).upgrade(name, version, flags, session)),
     )

@@ -2,7 +2,6 @@ import { text } from 'node:stream/consumers'
 import { callMethod } from '../../../api-types/calls.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { parseJson } from '../../../base/json.ts'
-import { isReleasedTokenDenial } from '../../../base/released-wording.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { targetOf } from '../../../client/api.ts'
@@ -37,10 +36,7 @@ function callFailure(service: string, method: string, failure: Failure): Failure
   if (failure.cause !== 'forbidden') return { ...failure, message }
   // The advice is about the token, which only the node and the repository check. Drop it if another
   // service denied the call by its own rules.
-  const isTokenDenied =
-    service === ARTIFACT_REPO ||
-    failure.problem?.needed !== undefined ||
-    isReleasedTokenDenial(detail)
+  const isTokenDenied = service === ARTIFACT_REPO || failure.problem?.needed !== undefined
   return { ...failure, message, next: isTokenDenied ? failure.next : undefined }
 }
 

@@ -40,7 +40,7 @@ export async function cacheList(session: Session): CommandOutcome {
   } else if (rows.length === 0) {
     lines.push('No caches are in use yet.')
   }
-  for (const { name, fillRatio = 0 } of listed.value.caches) {
+  for (const { name, fillRatio } of listed.value.caches) {
     if (fillRatio < FILL_WARNING_RATIO) continue
     lines.push(`${plain(name)} is ${showPercent(fillRatio)} full, and refuses writes at 100%.`)
   }

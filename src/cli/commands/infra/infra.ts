@@ -22,7 +22,6 @@ import { changeVersion, fetchServices, type VersionChange } from './service-vers
 export type UpgradeFlags = {
   /** Seconds to wait for all nodes to run the same version as this CLI. */
   readonly waitForNodes?: number
-  readonly stopEviction?: boolean
 }
 
 /** Implements `aether infra list`, which lists the services that a blueprint can require. */
@@ -72,7 +71,7 @@ export async function install(nameOrJar: string, session: Session): CommandOutco
 export async function upgrade(
   name: string | undefined,
   version: string | undefined,
-  { waitForNodes, stopEviction }: UpgradeFlags,
+  { waitForNodes }: UpgradeFlags,
   session: Session,
 ): CommandOutcome {
   if (waitForNodes !== undefined) {
@@ -104,7 +103,7 @@ export async function upgrade(
     const namesUnused = isNamed && service.state === 'AVAILABLE'
     if (isRunning && !changesPin && !namesUnused) continue
     if (!isRunning) restart.print(`${service.name}: ${service.version} → ${targetVersion}`)
-    const changed = await changeVersion(service, targetVersion, session, isNamed, stopEviction)
+    const changed = await changeVersion(service, targetVersion, session, isNamed)
     if (!changed.ok) return changed
     if (!isRunning) changes.push(changed.value)
     if (changesPin) pinNotes.push(describePin(service.name, pins))

@@ -31,11 +31,10 @@ export async function changeVersion(
   to: string,
   session: Session,
   isNamed = false,
-  stopEviction?: boolean,
 ): Promise<Result<VersionChange, Failure>> {
   // Only a service that reports `isPinned` can be pinned.
   const pin = isPinned === undefined ? undefined : isNamed
-  const args = { params: { name }, body: { version: to, pin, stopEviction } }
+  const args = { params: { name }, body: { version: to, pin } }
   const requested = await callApi(session.server, upgradeService, args)
   if (!requested.ok) return requested
   const change = { name, from, to, isInside }

@@ -43,10 +43,7 @@ type Additions = {
 const LARGEST_MAX = 10
 const LINES_MAX = 2
 
-/**
- * Has the files that a site's own list names sent again, and returns what is due. Returns undefined
- * for a server before 0.11.0, which can do neither.
- */
+/** Has the files that a site's own list names sent again, and returns what is due. */
 export async function settleAdditions(
   site: string,
   list: TransferList,

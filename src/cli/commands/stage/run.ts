@@ -54,14 +54,10 @@ type OpenedRun = { readonly stage: Stage; readonly target: RunTarget }
 
 async function openRun(flags: RunFlags, session: Session): Promise<Result<OpenedRun, Failure>> {
   const input = await openInput(flags, session)
-  let run = await callAdmin(session, ARTIFACT_REPO, openStageRun, {
+  const run = await callAdmin(session, ARTIFACT_REPO, openStageRun, {
     ...input,
     failOn: flags.failOn,
   })
-  // 0.11.0 rejects `failOn` here, and obeys it when this command publishes.
-  if (!run.ok && run.error.statusCode === 400 && flags.failOn) {
-    run = await callAdmin(session, ARTIFACT_REPO, openStageRun, input)
-  }
   if (!run.ok) return run
   const stage = run.value
   const { id, path, destinations } = stage

@@ -68,7 +68,7 @@ function ApplyDialog(props: ApplyProps & { readonly onClose: () => void }) {
     const refresh = async () => setChecked({ input, plan: await preview() })
     if (checked?.input !== input) return refresh()
     const act = (plan: string | undefined) => apply(text, { ...options, plan })
-    const { name, revision } = await confirmPlan(checked.plan, { preview, act, refresh })
+    const { name, revision } = await confirmPlan(checked.plan, { act, refresh })
     toast(`Applied revision ${revision} of ${name}.`)
     onClose()
     onApplied?.()

@@ -20,7 +20,7 @@ export function PlanButton<Shown extends Preview>(props: PlanProps<Shown>) {
   const loading = useLoad(async () => (openings > 0 ? preview() : undefined), [openings])
   const { value, reload: refresh } = loading
   const confirm = (values: FormValues) =>
-    confirmPlan(value ?? {}, { preview, act: (plan) => onConfirm(plan, values), refresh })
+    confirmPlan(value ?? {}, { act: (plan) => onConfirm(plan, values), refresh })
   const onOpen = () => setOpenings(openings + 1)
   return (
     <DialogButton isDangerous {...button} isDisabled={!value} onOpen={onOpen} onSubmit={confirm}>

@@ -54,7 +54,6 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
   }
   const run = async (shown: Report) => {
     const report = await confirmPlan(shown, {
-      preview: () => previewRules(name, {}),
       act: (plan) => callRepository<typeof cleanUp>('clean-up', { repository: name, plan }),
       refresh: () => refresh({}),
     })
@@ -131,7 +130,6 @@ export function previewRules(repository: string, settings: Changes): Promise<Rep
 export function saveRules(shown: Report, settings: Changes, refresh: () => unknown) {
   const name = shown.repository
   return confirmPlan(shown, {
-    preview: () => previewRules(name, settings),
     act: (plan) =>
       callRepository<typeof changeRepository>('change-repository', { name, settings, plan }),
     refresh,

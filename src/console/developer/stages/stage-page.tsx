@@ -17,7 +17,7 @@ import { announceWarnings, WarningList } from '../../components/warning-list.tsx
 import { showBytes, showCount } from '../../format.ts'
 import type { PageProps } from '../../page-route.ts'
 import { CheckFields } from '../check-fields.tsx'
-import { loadStage, StageState, useStage } from './shown-stage.tsx'
+import { StageState, useStage } from './shown-stage.tsx'
 
 export function StagePage({ params: { id } }: PageProps<'id'>) {
   const [checks, setChecks] = useState<StageChecks>({})
@@ -67,7 +67,7 @@ type ActionsProps = StageProps & {
 function Actions({ stage, checks, isChecked, onDone }: ActionsProps) {
   const { id, repository, artifacts, faults } = stage
   const confirm = <Outcome,>(act: (plan: string | undefined) => Promise<Outcome>) =>
-    confirmPlan(stage, { preview: () => loadStage(id, checks), act, refresh: onDone })
+    confirmPlan(stage, { act, refresh: onDone })
   const publish = async () => {
     const published = await confirm((plan) =>
       callRepository<typeof publishStage>('publish-stage', { id, ...checks, plan }),

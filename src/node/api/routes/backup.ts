@@ -43,7 +43,7 @@ function sourceRoutes(source: ClusterSource, partitionCount: number): Route[] {
   return [
     route(backup.copyData, async ({ query }) => ok(await source.copyData(query.run))),
 
-    route(backup.beginBackup, async () => ok(await source.begin())),
+    route(backup.beginBackup, async () => ok({ ...(await source.begin()), encryptsUsers: true })),
 
     route(backup.renewBackup, async ({ query }) => ok({ isHeld: await source.renew(query.lease) })),
 

@@ -6,9 +6,7 @@ import { leafRepositories } from '../../../../api-types/group-members.ts'
 import { listRepositories } from '../../../../api-types/repositories.ts'
 import type { ScopedRole } from '../../../../api-types/tokens.ts'
 import { err, ok, type Result } from '../../../../base/result.ts'
-import type { Feature } from '../../../../cluster/index.ts'
 import type { Platform } from '../../../../platform/platform.driver.ts'
-import { waitForFeature } from '../../../../platform/state/wait-for-feature.driver.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
 import { validateRole } from '../../../access/rule-faults.ts'
 import { type InlineService, readMethod } from '../../admin/read-method.ts'
@@ -20,22 +18,6 @@ export type AccessRouteParts = {
   readonly platform: Platform
   /** Returns the node's public URL, or undefined if `public_url` is not set. */
   readonly publicUrlFor: (request: IncomingMessage) => string | undefined
-}
-
-/**
- * Returns a 503 unless all nodes support the feature. Older nodes would reject the new tokens or
- * grants, which would make builds fail intermittently.
- */
-export async function requireUpgrade(
-  access: AccessControl,
-  feature: Feature,
-): Promise<ApiRefusal | undefined> {
-  if (await waitForFeature(() => access.isKnownByAll(feature))) return undefined
-  const reason = 'Some nodes are down, or run an Aether version that does not support this feature'
-  return clusterFailure(
-    { kind: 'unavailable', reason },
-    'See their versions: aether cluster status',
-  )
 }
 
 export function checkRole(scoped: ScopedRole, allGroups = false): ApiRefusal | undefined {

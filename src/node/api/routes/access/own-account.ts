@@ -16,7 +16,7 @@ import { userIdOf } from '../../../access/users/user-store.ts'
 import { badRequest, clusterFailure } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
 import { accountRefusal, NO_PROVIDER } from './account-refusal.ts'
-import { type AccessRouteParts, checkRepositories, checkRole, requireUpgrade } from './checks.ts'
+import { type AccessRouteParts, checkRepositories, checkRole } from './checks.ts'
 
 /** Returns the routes with which users view their own account and manage their personal tokens. */
 export function ownAccountRoutes(parts: AccessRouteParts): Route[] {
@@ -71,10 +71,9 @@ export function ownAccountRoutes(parts: AccessRouteParts): Route[] {
 
     route(rotateOwnToken, ({ principal, params }) => rotate(params.name, principal)),
 
-    route(rotateOwnTokenWithOverlap, async ({ principal, params, body }) => {
-      const refusal = await requireUpgrade(parts.access, 'token-overlap')
-      return refusal ? err(refusal) : rotate(params.name, principal, body.overlapMs)
-    }),
+    route(rotateOwnTokenWithOverlap, ({ principal, params, body }) =>
+      rotate(params.name, principal, body.overlapMs),
+    ),
 
     route(revokeOwnToken, async ({ principal: { login }, params: { name } }) => {
       if (login === undefined) return err(NO_PROVIDER)

@@ -19,7 +19,7 @@ import { secretsOf, showToken, type TokenRecord } from '../../../access/token.ts
 import type { LastAdministrator, NameTaken, UnknownToken } from '../../../access/token-store.ts'
 import { type ApiRefusal, clusterFailure, conflict, notFound } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
-import { type AccessRouteParts, checkRepositories, checkRole, requireUpgrade } from './checks.ts'
+import { type AccessRouteParts, checkRepositories, checkRole } from './checks.ts'
 
 /** Returns the routes for cluster tokens. They respond once a change is in effect on this node. */
 export function tokenRoutes(parts: AccessRouteParts): Route[] {
@@ -90,10 +90,9 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
 
     route(rotateToken, ({ params, principal }) => rotate(params.name, principal)),
 
-    route(rotateTokenWithOverlap, async ({ params, principal, body }) => {
-      const refusal = await requireUpgrade(access, 'token-overlap')
-      return refusal ? err(refusal) : rotate(params.name, principal, body.overlapMs)
-    }),
+    route(rotateTokenWithOverlap, ({ params, principal, body }) =>
+      rotate(params.name, principal, body.overlapMs),
+    ),
 
     route(revokeToken, ({ params: { name }, audit }) =>
       revokeWithGrants(access, name, () => audit(`token ${name}`)),
