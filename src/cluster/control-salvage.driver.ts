@@ -51,10 +51,6 @@ export async function salvageControl(options: ControlSalvageOptions): Promise<Co
   if (copy === undefined) return discardControlState(options)
   const { consensus } = copy
   try {
-    if (consensus.stalled !== undefined) {
-      const next = 'Use the Aether version that this node last ran.'
-      throw new AetherError('data-format-newer', consensus.stalled, next)
-    }
     if (hasDiverged(copy)) return acceptDiverged(peering)
     const isAlone = consensus.machine.membership.members.length === 1
     // A member may have been added in the lost part of the log.

@@ -1,6 +1,5 @@
 /** Compares a node's settings with its data directory, which a running node may be using. */
 import { cp } from 'node:fs/promises'
-import { AetherError } from '../base/fault.ts'
 import { localDisk } from '../storage/disk.ts'
 import { openLevelStore } from '../storage/level.disk.ts'
 import { openStorage } from '../storage/storage.disk.ts'
@@ -45,15 +44,11 @@ export async function checkControlState(check: DataCheck): Promise<CheckedContro
     })
     await consensus.close()
     const { control, machine } = consensus
-    if (consensus.stalled === undefined) {
-      return {
-        applied: control.applied,
-        level: control.level,
-        hasPeers: machine.membership.members.length > 1,
-      }
+    return {
+      applied: control.applied,
+      level: control.level,
+      hasPeers: machine.membership.members.length > 1,
     }
-    const next = 'Use the Aether version that this node last ran.'
-    throw new AetherError('data-format-newer', consensus.stalled, next)
   } finally {
     await storage.close()
   }

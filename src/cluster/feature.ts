@@ -7,7 +7,10 @@
  * `ReplicatedControlStore.isKnownByAll` returns true, but accept it at any time. Parts marked
  * "ungated" are sent or written without that check, for the reason given.
  */
-export const FEATURES = {} as const
+export const FEATURES = {
+  /** The identity file in format 2. Each node writes its own. See `membership/level-guard.ts`. */
+  'level-guard': 14,
+} as const
 
 export type Feature = keyof typeof FEATURES
 
@@ -21,7 +24,10 @@ export const FIRST_LEVEL = 1
 export const FLOOR_LEVEL = 13
 
 /** The level of this release, which supports all features above. */
-export const LEVEL = Math.max(FLOOR_LEVEL, ...Object.values<number>(FEATURES))
+export const LEVEL = Math.max(FLOOR_LEVEL, ...Object.values(FEATURES))
+
+/** The first level whose nodes refuse data above their own level. */
+export const GUARDED_LEVEL = 14
 
 /** The format of the command `add` that resets the level announced by an earlier node with its id. */
 export const FRESH_MEMBER_FORMAT = 2

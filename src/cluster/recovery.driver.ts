@@ -93,14 +93,7 @@ async function beginRecovery(storage: Storage, options: RecoveryOptions): Promis
   const directoryOptions = offlineOptions(directory, storage, peering)
   const old = await openConsensusDirectory({ ...directoryOptions, acceptsRollback: true })
   await old.consensus.close()
-  const { machine, stalled } = old.consensus
-  if (stalled !== undefined) {
-    throw new AetherError(
-      'data-format-newer',
-      stalled,
-      'Use the Aether version that this node last ran.',
-    )
-  }
+  const { machine } = old.consensus
   const oldTable = decodeTable(machine.state.get(TABLE_KEY)?.value ?? '')
   if (!oldTable.ok) throw noDataError(directory)
   const table = recoveredTable(oldTable.value, self, await inspectCopies(storage))

@@ -35,8 +35,8 @@ export class SnapshotFile {
     await removeTemporary(disk, path)
     await disk.syncDirectory(parentDirectory(path))
     const bytes = (await disk.exists(path)) ? await readWhole(disk, path) : undefined
-    const content = bytes === undefined ? undefined : decodeFile(bytes, path)
-    return { file: new SnapshotFile(options), content }
+    const content = bytes === undefined ? undefined : decodeFile(bytes, options)
+    return { file: new SnapshotFile(options), content, format: bytes?.[0] ?? FORMAT }
   }
 
   private constructor(options: SnapshotFileOptions) {
@@ -49,14 +49,14 @@ export class SnapshotFile {
    * with `disk-failed`, which is final. Calls must not overlap, and the bytes must not change until
    * the call resolves.
    */
-  async save(content: Uint8Array): Promise<Result<void, NoSpace>> {
+  async save(content: Uint8Array, format = FORMAT): Promise<Result<void, NoSpace>> {
     assert(!this.#isSaving, 'a snapshot is already being saved')
     const { disk, path, failStop, admit } = this.#options
     this.#isSaving = true
     try {
       failStop.check()
       if (!(await admit(HEADER_BYTES + content.length))) return err({ kind: 'no-space' })
-      await replaceFile(disk, path, encodeFile(content))
+      await replaceFile(disk, path, encodeFile(content, format))
       return ok(undefined)
     } catch (error) {
       if (isNoSpace(error)) return err({ kind: 'no-space' })
@@ -74,11 +74,14 @@ export type SnapshotFileOptions = {
   readonly failStop: FailStop
   /** Reports whether there is room for this many bytes. */
   readonly admit: (sizeBytes: number) => Promise<boolean>
+  /** The highest format to accept, if not 1. All formats have the same layout. */
+  readonly formatMax?: number
 }
 
 export type OpenedSnapshot = {
   readonly file: SnapshotFile
   readonly content: Uint8Array | undefined
+  readonly format: number
 }
 
 const FORMAT = 1
@@ -102,12 +105,15 @@ async function readWhole(disk: Disk, path: string): Promise<Uint8Array> {
   }
 }
 
-function encodeFile(content: Uint8Array): Uint8Array {
-  const format = Uint8Array.of(FORMAT)
+function encodeFile(content: Uint8Array, formatNumber: number): Uint8Array {
+  const format = Uint8Array.of(formatNumber)
   return concat([format, digestOf(format, content), content])
 }
 
-function decodeFile(bytes: Uint8Array, path: string): Uint8Array {
+function decodeFile(
+  bytes: Uint8Array,
+  { path, formatMax = FORMAT }: SnapshotFileOptions,
+): Uint8Array {
   const format = bytes.subarray(0, 1)
   const content = bytes.subarray(HEADER_BYTES)
   const digest = bytes.subarray(1, HEADER_BYTES)
@@ -118,10 +124,10 @@ function decodeFile(bytes: Uint8Array, path: string): Uint8Array {
       'check the disk; restore the data directory from a backup. In a cluster, you can instead move the directory aside and add the node again',
     )
   }
-  if (format[0] !== FORMAT) {
+  if ((format[0] ?? 0) > formatMax) {
     throw new AetherError(
       'data-format-newer',
-      `${path} has format ${format[0]}, but this version of Aether supports format ${FORMAT}`,
+      `${path} has format ${format[0]}, but this version of Aether supports format ${formatMax}`,
       'start the version of Aether that wrote this data directory, or a later one',
     )
   }

@@ -24,6 +24,7 @@ import { diskName } from './disk-clock.ts'
 import { DiskClocksFile } from './disk-clocks.disk.ts'
 import { notEnrolled, readEnrollment } from './enrollment.disk.ts'
 import { IdentityFile } from './identity.disk.ts'
+import { checkLevel } from './level-guard.ts'
 import { type SeedPeers, seedPeersHash } from './seed-peers.ts'
 import { ownEpoch } from './view.ts'
 
@@ -129,6 +130,7 @@ export async function openConsensusDirectory(
     markRolledBack: () => identity.markRolledBack(),
   })
   try {
+    checkLevel(consensus.machine.level)
     await ensureIdentity(decided, identity, consensus)
     checkFounding(decided, identity, consensus)
     const path = `${directory}/disk-clocks`

@@ -16,6 +16,9 @@ export type Identity = {
   readonly roster: string | undefined
 }
 
+/** The file's format from `GUARDED_LEVEL` on. Its content is the same as in format 1. */
+const GUARDED_FORMAT = 2
+
 /**
  * The `identity` file of a data directory. It also stores a pin for each other founder, which is
  * the first incarnation seen of that founder. A new node writes it only after it has created its
@@ -29,17 +32,20 @@ export class IdentityFile {
   #hasJoined = false
   #isRolledBack = false
   #identity: Identity | undefined
+  #format: number
   readonly #saveMutex = new Mutex()
 
   /** Opens the file. Rejects with `data-damaged` or `data-format-newer`. */
   static async open(options: SnapshotFileOptions): Promise<IdentityFile> {
-    const { file, content } = await SnapshotFile.open(options)
-    return new IdentityFile(file, content === undefined ? undefined : decode(content))
+    const opened = await SnapshotFile.open({ ...options, formatMax: GUARDED_FORMAT })
+    const { file, content, format } = opened
+    return new IdentityFile(file, format, content === undefined ? undefined : decode(content))
   }
 
   /** Use `open`. */
-  private constructor(file: SnapshotFile, content: Content | undefined) {
+  private constructor(file: SnapshotFile, format: number, content: Content | undefined) {
     this.#file = file
+    this.#format = format
     if (content === undefined) return
     const { pins, hasJoined, isRolledBack = false, ...identity } = content
     this.#hasJoined = hasJoined
@@ -116,6 +122,16 @@ export class IdentityFile {
     await this.#save()
   }
 
+  /**
+   * Saves the file in `GUARDED_FORMAT`. If the disk is full, the next start has to do that again.
+   * Rejects with `disk-failed`.
+   */
+  async useGuardedFormat(): Promise<void> {
+    if (this.#format === GUARDED_FORMAT) return
+    this.#format = GUARDED_FORMAT
+    await this.#save()
+  }
+
   #save(): Promise<boolean> {
     return this.#saveMutex.run(async () => {
       const content = {
@@ -124,7 +140,7 @@ export class IdentityFile {
         isRolledBack: this.#isRolledBack,
         pins: Object.fromEntries(this.#requestedPins),
       }
-      const saved = await this.#file.save(utf8(JSON.stringify(content)))
+      const saved = await this.#file.save(utf8(JSON.stringify(content)), this.#format)
       return saved.ok
     })
   }

@@ -38,6 +38,7 @@ import {
 import { Eviction } from './eviction.driver.ts'
 import { explainBarrier, tooOldMemberError } from './floor.ts'
 import { Gate } from './gate.driver.ts'
+import { guardLevel } from './level-guard.ts'
 import { MemberChanges } from './member-changes.driver.ts'
 import { MemberReadiness } from './member-readiness.ts'
 import { nodeLinks } from './node-links.ts'
@@ -83,6 +84,8 @@ export class ClusterMember implements ClusterAdmin {
   /** The slot that this node had applied when it handled that epoch. */
   #epochSlot = 0
   #tick = 0
+  /** The level that was last handled; 0 before the start. */
+  #level = 0
 
   /**
    * Opens the consensus directory. Makes no connections until `start` is called. Rejects with an
@@ -372,10 +375,17 @@ export class ClusterMember implements ClusterAdmin {
 
   #stateMayHaveChanged(): void {
     this.guard.noteWrite()
+    this.#levelMayHaveChanged()
     this.#membersMayHaveChanged()
     // A joining node replays tables from before it was added, which may refer to its earlier disk.
     if (this.#consensusDirectory.identity.hasJoined) this.roles.partitions.refresh()
     this.progress.notify()
+  }
+
+  #levelMayHaveChanged(): void {
+    if (this.control.level === this.#level) return
+    this.#level = this.control.level
+    guardLevel(this.#level, this.#consensusDirectory.identity).catch(this.#fail)
   }
 
   /** Connects to the current members, and detects whether this node was removed. */

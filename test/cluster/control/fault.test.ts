@@ -69,7 +69,7 @@ test('the write that finds the disk full names it, like the writes after it', as
 /** The level of a program that comes after this one. */
 const NEXT = LEVEL + 1
 
-test('a replica that has stopped at a command says so after a restart, too', async () => {
+test('a replica that has stopped at a command says so, and does not open again', async () => {
   const disk = new DiskTwin()
   const storage = await openTwinStorage(disk)
   const { consensus } = await open(disk, storage)
@@ -82,13 +82,10 @@ test('a replica that has stopped at a command says so after a restart, too', asy
   while (consensus.stalled === undefined) await once(ticks, 'tick')
   // The decision goes to the log.
   await once(ticks, 'tick')
-  const { stalled } = consensus
-  expect(stalled).toContain(`format ${NEXT}`)
+  expect(consensus.stalled).toContain(`format ${NEXT}`)
   await consensus.close()
   expect(await unknown).toMatchObject({ ok: false, error: { kind: 'outcome-unknown' } })
-  const again = await open(disk, storage)
-  expect(again.consensus.stalled).toBe(stalled)
-  await again.consensus.close()
+  await expect(open(disk, storage)).rejects.toMatchObject({ code: 'data-format-newer' })
   await storage.close()
 })
 
