@@ -86,6 +86,7 @@ export class ClusterMember implements ClusterAdmin {
   #tick = 0
   /** The level that was last handled; 0 before the start. */
   #level = 0
+  #levelGuarded: Promise<void> | undefined
 
   /**
    * Opens the consensus directory. Makes no connections until `start` is called. Rejects with an
@@ -286,6 +287,7 @@ export class ClusterMember implements ClusterAdmin {
       () => this.#links.close(),
       () => this.guard.close(),
       () => this.consensus.close(),
+      async () => this.#levelGuarded,
     ])
   }
 
@@ -385,7 +387,9 @@ export class ClusterMember implements ClusterAdmin {
   #levelMayHaveChanged(): void {
     if (this.control.level === this.#level) return
     this.#level = this.control.level
-    guardLevel(this.#level, this.#consensusDirectory.identity).catch(this.#fail)
+    this.#levelGuarded = guardLevel(this.#level, this.#consensusDirectory.identity).catch(
+      this.#fail,
+    )
   }
 
   /** Connects to the current members, and detects whether this node was removed. */
