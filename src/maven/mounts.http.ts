@@ -37,6 +37,7 @@ export function mountAll(core: Core, { catalog, mirror, caches }: Features): voi
     deployer,
     remover,
     archetypes,
+    locations: core.locations,
     guesser: core.guesser,
     wanted: mirror.wanted,
     cacheImport: core.cacheImport,

@@ -24,10 +24,12 @@ import type { DownloadPolicy } from '../policy/download-policy.ts'
 import { type CacheImport, hasPassed, viaOf, withVia } from '../proxy/index.ts'
 import { isVisibleDirectory } from '../read/listing.ts'
 import type { LocalResult } from '../read/member-search.ts'
+import { explainOutsideGroup } from '../read/outside-group.ts'
 import type { Reader } from '../read/reader.ts'
 import type { HostedRepository, Repository } from '../repositories/repository.ts'
 import type { Archetypes } from '../search/archetypes.ts'
 import type { FactSource } from '../store/facts.ts'
+import type { LocationIndex } from '../store/location-index.ts'
 import { preconditionOf } from '../store/precondition.ts'
 import type { Tree } from '../store/tree.ts'
 import {
@@ -47,6 +49,7 @@ import { type DeleteRequestParts, handleDelete } from './delete.http.ts'
 import { DirectoryHttp, redirectToListing } from './directory.http.ts'
 import { useOf } from './download-count.http.ts'
 import { FileSender, type SendResult } from './file-sender.http.ts'
+import { generatedFileAt } from './generated-files.ts'
 import { mayBeBuild } from './guess.http.ts'
 import { arrivingHead, generatedHead } from './head.http.ts'
 import { refuse } from './problem.http.ts'
@@ -61,6 +64,7 @@ export type MavenHttpParts = DeleteRequestParts & {
   readonly wanted: WantedFiles
   readonly facts: FactSource
   readonly tree: Tree
+  readonly locations: LocationIndex
   readonly policy: DownloadPolicy
   /** Reports whether all nodes can store the original dates of imported files. */
   /** The id of this server in `Via` headers. See `via.ts`. */
@@ -72,14 +76,6 @@ export type MavenHttpParts = DeleteRequestParts & {
  * kilobytes.
  */
 const UPLOADS_MAX = 512
-
-/**
- * Maven 4 requests this list of a repository's groupIds, and never queries the repository for other
- * groupIds, so a stale list would hide artifacts. Aether's response declares the list unsupported
- * (see maven-resolver's PrefixesSource).
- */
-const PREFIXES_PATH = '.meta/prefixes.txt'
-const NO_PREFIXES = Buffer.from('## repository-prefixes/2.0\n@ unsupported\n')
 
 const METHODS = 'GET, HEAD, PUT, DELETE'
 
@@ -173,10 +169,10 @@ export class MavenHttp {
     const { repository: name, path } = target
     if (target.isDirectory) return this.#readDirectory(exchange, target)
     const layout = parseLayout(path)
-    const prefixesContent = prefixesContentFor(layout)
-    // The root and the prefixes file belong to the whole repository, and reveal nothing about its
-    // files.
-    const isRepositoryWide = path === '' || prefixesContent !== undefined
+    const generated = generatedFileAt(layout)
+    if (generated?.needsToken && principal.isAnonymous) return forbidden()
+    // The root and the generated files belong to the whole repository.
+    const isRepositoryWide = path === '' || generated !== undefined
     const found = isRepositoryWide
       ? findBrowsable(repositories, principal, name, '')
       : await findReadableFor(this.#parts, principal, name, layout)
@@ -189,8 +185,9 @@ export class MavenHttp {
       )
     }
     if (path === '') return redirectToListing(exchange, name)
-    if (prefixesContent !== undefined) {
-      sendBytes(exchange, generatedHead('text/plain', prefixesContent), prefixesContent)
+    if (generated !== undefined) {
+      const bytes = Buffer.from(generated.text(found.value))
+      sendBytes(exchange, generatedHead(generated.mediaType, bytes), bytes)
       return undefined
     }
     const repository = via === undefined ? found.value : withVia(found.value, via)
@@ -207,7 +204,8 @@ export class MavenHttp {
     const isMiss = redacted.kind === 'not-found' || redacted.kind === 'withheld'
     if (isMiss && needsCredentials(repositories, principal, found.value)) return forbidden()
     this.#parts.wanted.note(found.value, layout, failure)
-    return redacted
+    if (redacted.kind !== 'not-found') return redacted
+    return (await explainOutsideGroup(this.#parts, principal, { name, layout })) ?? redacted
   }
 
   async #readFile(
@@ -299,7 +297,7 @@ export class MavenHttp {
     if (target.isDirectory || target.path === '') {
       return refusal('invalid', 'This is a directory. Add the name of the file.')
     }
-    if (prefixesContentFor(parseLayout(target.path)) !== undefined) {
+    if (generatedFileAt(parseLayout(target.path)) !== undefined) {
       return refusal('read-only', 'The server generates this file itself.')
     }
     const announced = parseUploadHeaders(exchange)
@@ -357,13 +355,6 @@ export class MavenHttp {
     const storeError = isExistingBodyUnreadable ? SEND_THE_FILE : stored.error
     return err(body.refusal ?? storeError)
   }
-}
-
-/** Returns the generated `.meta/prefixes.txt` or its checksum, or undefined for other paths. */
-function prefixesContentFor(layout: LayoutPath): Buffer | undefined {
-  if (layout.path === PREFIXES_PATH) return NO_PREFIXES
-  if (layout.kind !== 'checksum' || layout.target.path !== PREFIXES_PATH) return undefined
-  return Buffer.from(hash(layout.algorithm, NO_PREFIXES, 'hex'))
 }
 
 /** Matches `/repository/` without a repository name, which lists the repositories. */
