@@ -8,12 +8,18 @@ import { gradleCacheSnippets, mavenCacheSnippets } from './build-settings/build-
 import { gradleSnippets } from './build-settings/gradle.ts'
 import { mavenSnippets } from './build-settings/maven.ts'
 import { sbtSnippets } from './build-settings/sbt.ts'
-import type { BuildAccess, BuildTool, SetupSnippet } from './build-settings/snippet.ts'
+import {
+  type BuildAccess,
+  type BuildTool,
+  idFor,
+  type SetupSnippet,
+} from './build-settings/snippet.ts'
 
 export { NO_PROXIES, type PublicProxies } from './build-settings/snippet.ts'
 
 /** Returns all snippets for a build tool, starting with the user's own files. */
-export function setupSnippets(tool: BuildTool, access: BuildAccess): readonly SetupSnippet[] {
+export function setupSnippets(tool: BuildTool, requested: BuildAccess): readonly SetupSnippet[] {
+  const access = { ...requested, id: idFor(tool, requested.id) }
   const { buildCache } = access.proxies
   const cache = buildCache && { url: `${access.baseUrl}/repository/${buildCache}`, id: access.id }
   switch (tool) {

@@ -5,7 +5,7 @@ import { delimiter, dirname, join } from 'node:path'
 
 export type Variables = Readonly<Record<string, string | undefined>>
 
-type Tool = {
+export type Tool = {
   /** The tool's name in version managers. */
   readonly name: string
   readonly program: string
@@ -63,17 +63,27 @@ function* findCandidates(tool: Tool, env: Variables): Generator<string> {
   yield* findHomesBelow(join(tool.userHome(env), 'wrapper', 'dists'))
 }
 
+/** Returns the path of a program on the PATH. */
+export function findOnPath(name: string, env: Variables): string | undefined {
+  return findProgram(name, (env['PATH'] ?? env['Path'] ?? '').split(delimiter))
+}
+
+/** Returns the first program with this name. Windows cannot start the script without extension. */
+export function findProgram(name: string, directories: readonly string[]): string | undefined {
+  const extensions =
+    process.platform === 'win32' ? ['.cmd', '.bat', '.exe', ''] : ['', '.cmd', '.bat']
+  return directories
+    .filter((directory) => directory !== '')
+    .flatMap((directory) => extensions.map((extension) => join(directory, name + extension)))
+    .find((path) => readFileSize(path) !== undefined)
+}
+
 /**
  * Returns candidate home directories for a program on the PATH: the parent of its `bin` directory
  * and, if it is a wrapper script, the same for each program that the script starts.
  */
 function findHomesOnPath(name: string, env: Variables): readonly string[] {
-  const program = (env['PATH'] ?? env['Path'] ?? '')
-    .split(delimiter)
-    .flatMap((directory) =>
-      ['', '.cmd', '.bat'].map((extension) => join(directory, name + extension)),
-    )
-    .find((path) => readFileSize(path) !== undefined)
+  const program = findOnPath(name, env)
   if (program === undefined) return []
   // Matches `<home>/bin/<name>` with or without quotes, and captures the home directory.
   const invocation = new RegExp(`"(/[^"\\n]+)/bin/${name}"|\\s(/\\S+)/bin/${name}\\s`, 'g')

@@ -12,6 +12,8 @@ export type MavenSettings = {
    */
   readonly text: string
   readonly root: XmlElement
+  /** Undefined if there is no file. */
+  readonly path?: string
 }
 
 /** Size limit for a settings.xml, far above that of any handwritten file. */
@@ -44,7 +46,7 @@ export async function readSettingsFile(file: string): Promise<Result<MavenSettin
     .replace(SPECIAL_MARKUP, (_, cdata = '') => escapeXml(cdata))
     .replace(SELF_CLOSING_SECTION, '<$1$2></$1>')
     .replace(/<\/settings\s+>/, '</settings>')
-  return ok({ text, root: root.value })
+  return ok({ text, root: root.value, path: file })
 }
 
 /** Appends an entry to a section of `MavenSettings.text`, creating the section if it is missing. */

@@ -85,7 +85,7 @@ export function locationLines(dialect: Dialect, location: Location): readonly st
   ]
 }
 
-function publicRepositoryLines(
+export function publicRepositoryLines(
   dialect: Dialect,
   { id, baseUrl, mayRead }: BuildAccess,
   owner: Owner,

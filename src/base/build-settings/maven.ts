@@ -1,13 +1,22 @@
 /** Settings snippets for Maven and its wrapper. */
 import { shellWord } from '../shell-word.ts'
 import { PARALLEL_PROFILE, parallelProfileLines } from './maven-parallel.ts'
-import { ALL_EXTERNAL, type BuildAccess, element, type SetupSnippet } from './snippet.ts'
+import { ALL_EXTERNAL, type BuildAccess, element, type SetupSnippet, xmlText } from './snippet.ts'
 
 /** This server, as a `settings.xml` refers to it. */
 export type MavenServer = { readonly id: string; readonly baseUrl: string }
 
 /** Reference to the token's environment variable, which Maven expands. */
 export const TOKEN_FROM_VARIABLE = `\${env.AETHER_TOKEN}`
+
+/**
+ * Returns the id of the server's mirror, through which Maven reads. Maven caches one version list
+ * for each id, so a deploy with the same id would replace the list of `public` with its own. The
+ * profile keeps the deploy id, because Maven 3.10 then sends that id's token only to this server.
+ */
+export function mirrorIdOf(id: string): string {
+  return `${id}-public`
+}
 
 export function mavenSnippets(access: BuildAccess): readonly SetupSnippet[] {
   const wrapper = access.proxies.hasCentral ? [wrapperVariables(access)] : []
@@ -17,7 +26,7 @@ export function mavenSnippets(access: BuildAccess): readonly SetupSnippet[] {
 /** Returns a `<server>` element. The user name is arbitrary, and `password` is not escaped. */
 export function serverLines(id: string, password: string): readonly string[] {
   const login = ['<username>token</username>', `<password>${password}</password>`]
-  return element('server', [`<id>${id}</id>`, ...login])
+  return element('server', [idLine(id), ...login])
 }
 
 /**
@@ -26,36 +35,31 @@ export function serverLines(id: string, password: string): readonly string[] {
  */
 export function profileLines(server: MavenServer): readonly string[] {
   const source = [
-    `<id>${server.id}</id>`,
+    idLine(server.id),
     urlLine(server),
     '<releases><enabled>true</enabled></releases>',
     '<snapshots><enabled>true</enabled></snapshots>',
   ]
   return element('profile', [
-    `<id>${server.id}</id>`,
+    idLine(server.id),
     ...element('repositories', element('repository', source)),
     ...element('pluginRepositories', element('pluginRepository', source)),
   ])
 }
 
 export function activeProfileLine(id: string): string {
-  return `<activeProfile>${id}</activeProfile>`
+  return `<activeProfile>${xmlText(id)}</activeProfile>`
 }
 
 /**
- * Returns the `<mirrorOf>` value for the `wanted` repositories, or undefined if no mirror is
- * needed. Since 3.8.1, Maven blocks plain HTTP to remote hosts unless a mirror of that repository
- * allows it, so the value for such a server also covers the server's own id. So does `external:*`
- * for a server on localhost: if that remains a second repository, Maven 4 takes valid POMs for
- * invalid, and omits their dependencies.
+ * Returns the `<mirrorOf>` value for the `wanted` repositories. It always covers the server's own
+ * id, which `external:*` omits on localhost. See `mirrorIdOf`.
  */
-export function mirrorOfFor(server: MavenServer, wanted: string | undefined): string | undefined {
-  const names = wanted?.split(',').map((name) => name.trim()) ?? []
-  const needsOwnId = names.includes(ALL_EXTERNAL)
-    ? !isExternalUrl(server.baseUrl)
-    : !SECURE_FOR_MAVEN.test(server.baseUrl)
-  const isCovered = names.includes('*') || names.includes(server.id)
-  return needsOwnId && !isCovered ? [...names, server.id].join(',') : wanted
+export function mirrorOfFor(server: MavenServer, wanted: string | undefined): string {
+  if (wanted === undefined) return server.id
+  const names = wanted.split(',').map((name) => name.trim())
+  const covering = ['*', server.id, ...(isExternalUrl(server.baseUrl) ? [ALL_EXTERNAL] : [])]
+  return covering.some((name) => names.includes(name)) ? wanted : [...names, server.id].join(',')
 }
 
 /** Reports whether `external:*` matches a repository with this URL. */
@@ -68,11 +72,16 @@ export function mirrorLines(
   mirrorOf: string,
   repository = 'public',
 ): readonly string[] {
+  return mirrorLinesAt(`${server.baseUrl}/repository/${repository}`, server.id, mirrorOf)
+}
+
+/** Returns a `<mirror>`. Since 3.8.1, Maven blocks plain HTTP unless a mirror allows it. */
+export function mirrorLinesAt(url: string, id: string, mirrorOf: string): readonly string[] {
   return element('mirror', [
-    `<id>${server.id}</id>`,
-    `<mirrorOf>${mirrorOf}</mirrorOf>`,
-    urlLine(server, repository),
-    ...(SECURE_FOR_MAVEN.test(server.baseUrl) ? [] : ['<blocked>false</blocked>']),
+    idLine(id),
+    `<mirrorOf>${xmlText(mirrorOf)}</mirrorOf>`,
+    `<url>${xmlText(url)}</url>`,
+    ...(SECURE_FOR_MAVEN.test(url) ? [] : ['<blocked>false</blocked>']),
   ])
 }
 
@@ -94,12 +103,15 @@ export function deployFlag(
 const SECURE_FOR_MAVEN = /^(?:https:|http:\/\/(?:localhost|127\.0\.0\.1)(?:[:/]|$))/i
 
 function urlLine({ baseUrl }: MavenServer, repository = 'public'): string {
-  const escaped = baseUrl.replaceAll('&', '&amp;').replaceAll('<', '&lt;')
-  return `<url>${escaped}/repository/${repository}</url>`
+  return `<url>${xmlText(baseUrl)}/repository/${repository}</url>`
+}
+
+function idLine(id: string): string {
+  return `<id>${xmlText(id)}</id>`
 }
 
 function pomXml(server: MavenServer): SetupSnippet {
-  const id = `<id>${server.id}</id>`
+  const id = idLine(server.id)
   const lines = element('distributionManagement', [
     ...element('repository', [id, urlLine(server, 'releases')]),
     ...element('snapshotRepository', [id, urlLine(server, 'snapshots')]),
@@ -110,13 +122,15 @@ function pomXml(server: MavenServer): SetupSnippet {
 function settingsXml(access: BuildAccess): SetupSnippet {
   const { id, mayDeploy, token = TOKEN_FROM_VARIABLE, proxies, isParallel } = access
   const wanted = access.mirrorOf ?? (proxies.hasCentral ? ALL_EXTERNAL : undefined)
-  const mirrorOf = mirrorOfFor(access, wanted)
+  const mirrorId = mirrorIdOf(id)
+  const mirror = mirrorLines({ ...access, id: mirrorId }, mirrorOfFor(access, wanted))
+  const logins = [id, mirrorId].flatMap((each) => serverLines(each, token))
   const hint = wanted === ALL_EXTERNAL ? [MIRROR_HINT] : []
   const parallelProfile = isParallel ? parallelProfileLines() : []
   const activeIds = isParallel ? [id, PARALLEL_PROFILE] : [id]
   const lines = element('settings', [
-    ...(mayDeploy ? [] : element('servers', serverLines(id, token))),
-    ...(mirrorOf ? element('mirrors', [...hint, ...mirrorLines(access, mirrorOf)]) : []),
+    ...(mayDeploy ? [] : element('servers', logins)),
+    ...element('mirrors', [...hint, ...mirror]),
     ...element('profiles', [...parallelProfile, ...profileLines(access)]),
     ...element('activeProfiles', activeIds.map(activeProfileLine)),
   ])

@@ -6,6 +6,16 @@ export type BuildTool = (typeof BUILD_TOOLS)[number]
 /** Default server id in build settings. */
 export const DEFAULT_ID = 'aether'
 
+/**
+ * Returns the id in a tool's settings. Gradle and sbt derive property and file names from it, so
+ * `nexus-releases` becomes `nexusReleases`.
+ */
+export function idFor(tool: BuildTool, id: string): string {
+  if (tool === 'maven') return id
+  const camelCase = id.replace(/[^a-z0-9]+([a-z0-9]?)/gi, (_, next: string) => next.toUpperCase())
+  return /^[a-z]/i.test(camelCase) ? camelCase : DEFAULT_ID + camelCase
+}
+
 /** Maven's `mirrorOf` pattern for all remote repositories. */
 export const ALL_EXTERNAL = 'external:*'
 
@@ -66,6 +76,14 @@ export function indented(lines: readonly string[]): readonly string[] {
 /** Returns the lines of a Groovy, Kotlin or Scala block. */
 export function block(head: string, lines: readonly string[]): readonly string[] {
   return [`${head} {`, ...indented(lines), '}']
+}
+
+/** Escapes text for an XML file of any encoding. */
+export function xmlText(text: string): string {
+  return text
+    .replaceAll('&', '&amp;')
+    .replaceAll('<', '&lt;')
+    .replace(/[^\s -~]/gu, (character) => `&#${character.codePointAt(0)};`)
 }
 
 export function element(name: string, lines: readonly string[]): readonly string[] {

@@ -9,7 +9,7 @@ test('shows what to paste without a token where none is needed', () => {
     anonymous,
   })
   expect(text).toContain('<url>http://127.0.0.1:8080/repository/releases</url>')
-  expect(text).not.toMatch(/token|mirror/i)
+  expect(text).not.toMatch(/token|external/i)
 })
 
 test('lets builds find plugins too, for which Maven has a list of its own', () => {

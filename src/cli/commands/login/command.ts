@@ -35,10 +35,13 @@ export function defineLogin(
         'remote repositories that builds should download through this server (default: your earlier choice, or else external:* if the server has a proxy of Central)',
       ).choices(['central', 'external:*']),
     )
-    .option('--replace-mirror', 'replace an existing mirror in settings.xml without prompting')
+    .option(
+      '--replace-mirror',
+      "replace an existing mirror in settings.xml, and exempt the project's repositories on this server from the mirror, without prompting",
+    )
     .option(
       '--replace-password',
-      'replace the stored password without prompting, even if it is encrypted, refers to a variable or is not recognized',
+      'store the token without prompting, even in place of an encrypted, variable or unknown password, and for the IDs with which the current POM uses this server',
     )
     .option('--id <id>', 'repository ID in build settings', 'aether')
     .action((flags: LoginFlags) =>

@@ -80,7 +80,7 @@ export async function login(flags: LoginFlags, { server, environment }: Session)
     return ok({ data: { ...data, files: [] }, text: SETUP_HINT })
   }
   const setUp = await setUpBuildTools(connect(url, token, environment), flags, environment)
-  if (!setUp.ok) return err({ ...setUp.error, data })
+  if (!setUp.ok) return err({ ...setUp.error, data: { ...data, ...setUp.error.data } })
   const { files, ...report } = setUp.value
   return ok({ ...report, data: { ...data, files } })
 }

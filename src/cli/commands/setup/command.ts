@@ -20,7 +20,7 @@ export function defineSetup(
     .addArgument(new Argument('<tool>', 'the build tool').choices(BUILD_TOOLS))
     .option(
       '--write',
-      "add this server and a token for builds to the build tool's user settings files",
+      "add this server and a token for builds to the build tool's user settings files, and test them",
     )
     .addOption(
       new Option('--undo', 'remove what --write added, and restore what it replaced').conflicts([
@@ -38,10 +38,13 @@ export function defineSetup(
         'remote repositories that builds should download through this server (default: your earlier choice, or else external:* if the server has a proxy of Central)',
       ).choices(['central', ALL_EXTERNAL]),
     )
-    .option('--replace-mirror', 'replace an existing mirror or server without prompting')
+    .option(
+      '--replace-mirror',
+      "replace an existing mirror or server, and exempt the project's repositories on this server from the mirror, without prompting",
+    )
     .option(
       '--replace-password',
-      'replace the stored password without prompting, even if it is encrypted, refers to a variable or is not recognized',
+      'store the token without prompting, even in place of an encrypted, variable or unknown password, and for the IDs with which the current POM uses this server',
     )
     .option('--id <id>', 'repository ID in build settings', DEFAULT_ID)
     .action((tool: BuildTool, flags: SetupFlags) =>

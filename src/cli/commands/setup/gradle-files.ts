@@ -11,7 +11,7 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { GRADLE, type Variables } from '../../../build-tools/installations.ts'
 import { isSameServer } from '../../../build-tools/same-server.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
-import { warn } from '../../output/warn.ts'
+import { checkGradle } from './check/gradle.ts'
 import { propertiesIn, withProperties } from './gradle-properties.ts'
 import { mavenPassword } from './maven-files.ts'
 import { ID_IS_TAKEN, mayStoreToken } from './stored-password.ts'
@@ -67,7 +67,19 @@ export async function gradleChanges(request: WriteRequest): Promise<Result<Chang
   }
   const notes = scripts.map((each) => describeScript(each, request))
   const isBypassed = script === undefined && request.access.proxies.hasCentral
-  return ok({ files, storesToken: storesToken.value, stored: login, notes, isBypassed })
+  const problem = refused(
+    `${oldScript.value.path} was not created by Aether, so it was not replaced`,
+    'Rename that file, and run this command again.',
+  )
+  const written = { path, properties: stored, hasScript: script !== undefined }
+  return ok({
+    files,
+    storesToken: storesToken.value,
+    stored: login,
+    notes,
+    problems: isBypassed ? [problem] : [],
+    check: () => checkGradle({ ...written, storesToken: storesToken.value }, request),
+  })
 }
 
 /** Matches an init script that leaves repositories without a proxy alone. */
@@ -103,16 +115,10 @@ async function passwordOwner(
  */
 function initScript(
   { path, text }: UserFile,
-  { access: { id, baseUrl, mirrorOf, proxies }, environment }: WriteRequest,
+  { access: { id, baseUrl, mirrorOf, proxies } }: WriteRequest,
 ): UserFile | undefined {
   if (!proxies.hasCentral && mirrorOf === undefined) return undefined
-  if (text !== '' && !text.startsWith(INIT_SCRIPT_TITLE)) {
-    warn(
-      { environment },
-      `${path} was not created by Aether, so it was not replaced. Gradle may still download directly from Maven Central.`,
-    )
-    return undefined
-  }
+  if (text !== '' && !text.startsWith(INIT_SCRIPT_TITLE)) return undefined
   const redirectsAll = mirrorOf ? mirrorOf === ALL_EXTERNAL : !ONLY_PROXIED.test(text)
   const script = gradleInitScript({ id, baseUrl, urls: proxies.urls, redirectsAll })
   return { path, text: `${script}\n`, encoding: 'latin1' }

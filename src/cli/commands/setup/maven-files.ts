@@ -1,35 +1,45 @@
 /** The changes that `--write` makes to the user's `settings.xml`. */
 
 import { join } from 'node:path'
+import { mirrorIdOf } from '../../../base/build-settings/maven.ts'
 import { ALL_EXTERNAL } from '../../../base/build-settings/snippet.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { homeOf, type Variables } from '../../../build-tools/installations.ts'
-import { findMavenHome } from '../../../build-tools/maven-central.ts'
 import type { MirroredRepository } from '../../../build-tools/mirror-of.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
+import { selectProxy } from '../../../outbound/proxy-selection.ts'
 import { promptYesNo } from '../../input/prompt.ts'
 import { warn } from '../../output/warn.ts'
 import type { CliEnvironment } from '../../session/session.ts'
+import { checkMaven } from './check/maven.ts'
+import { REPLACED_NOTE } from './marks.ts'
+import { type MavenContext, readMavenContext, tryReadSettings } from './maven-context.ts'
+import { isOwnMirrorId, offerExemptions } from './maven-exemptions.ts'
+import { chooseOtherLogins, withOtherLogin } from './maven-logins.ts'
 import {
   conflictingMirrors,
+  describeMirror,
   type Mirror,
   type MirrorPlan,
+  mirrorsOf,
   ownMirror,
-  REPLACED_NOTE,
   winningMirrors,
   withMirror,
   withoutConflictingMirrors,
 } from './maven-mirrors.ts'
 import { describeParallel, withParallelProfile } from './maven-parallel.ts'
+import { withDirectHost } from './maven-proxies.ts'
 import {
   foreignProfile,
   otherOriginIn,
   storedPasswordIn,
   withProfile,
+  withSameLogin,
   withToken,
 } from './maven-settings.ts'
 import { describeUnproxied } from './project-repositories.ts'
+import { repositoryAt, withVariables } from './server-urls.ts'
 import { SettingsFile } from './settings-file.ts'
 import { ID_IS_TAKEN, mayStoreToken } from './stored-password.ts'
 import { type Changes, readUserFile, type WriteRequest } from './user-files.ts'
@@ -56,34 +66,93 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
   }
   const before = withoutForeignProfile(parsed.value, request)
   if (!before.ok) return before
-  const global = await readGlobalSettings(environment.env)
-  const plan = { id, baseUrl, hasCentral: proxies.hasCentral, mirrorOf, global }
+  const context = await readMavenContext(environment, request.server)
+  const plan = {
+    id,
+    baseUrl,
+    hasCentral: proxies.hasCentral,
+    mirrorOf,
+    global: context.global,
+    deployIds: context.deployTargets.map((target) => target.id),
+    env: environment.env,
+  }
   const chosen = await chooseSettings(before.value, plan, request)
   if (!chosen.ok) return chosen
-  const settings = access.isParallel ? withParallelProfile(chosen.value) : chosen.value
-  const stored = { path: file.value.path, ...storedPasswordIn(parsed.value, access) }
-  const storesToken = await mayStoreToken(stored, request)
-  if (!storesToken.ok) return storesToken
-  const mirror = ownMirror(settings, plan)
-  if (mirror !== undefined && mirror.id !== id) {
-    const next = `If downloads require your token, change the mirror ID to ${id}.`
-    warn(
-      { environment },
-      `${describeMirror(mirror)} points to this server, but Maven will not send it your token. ${next}`,
-    )
-  }
+  const exempted = await offerExemptions(chosen.value, plan, context, request)
+  const direct = withoutProxies(exempted.settings, plan)
+  const settings = access.isParallel ? withParallelProfile(direct) : direct
+  const { path } = file.value
+  const stored = { path, ...storedPasswordIn(parsed.value, access) }
+  const storesOwn = await mayStoreToken(stored, request)
+  if (!storesOwn.ok) return storesOwn
+  const others = await chooseOtherLogins(settings, plan, context, request)
   const origin = otherOriginIn(settings, plan)
   if (origin !== undefined) {
     warn(
       { environment },
-      `${file.value.path} keeps ${origin} for this server. Use that in your POMs too: Maven 3.10 does not send your token to ${baseUrl}.`,
+      `${path} keeps ${origin} for this server. Use that in your POMs too: Maven 3.10 does not send your token to ${baseUrl}.`,
     )
   }
-  const notes = [`Maven uses this server for repositories with <id>${id}</id>.`]
-  if (mirror) notes.push(plain(`Maven uses this server as the mirror of: ${mirror.mirrorOf}`))
-  const hadProfile = before.value.entry('profiles', id) !== undefined
-  if (mirror && hadProfile && !ownMirror(before.value, plan)) notes.push(CACHED_404_NOTE)
-  if (proxies.hasCentral && mirror && !mirror.mirrorOf.includes('*')) {
+  const notes = [
+    ...describeRepositories(settings, before.value, plan, context, request),
+    ...exempted.notes,
+    ...others.accepted.map((other) => `The <server> ${other} has your token too.`),
+    ...(!storesOwn.value && request.token ? [`The password for ${id} was kept.`] : []),
+    ...(direct.text === exempted.settings.text ? [] : [DIRECT_NOTE]),
+    ...describeParallel(settings, access),
+  ]
+  const files = (token: string | undefined) => {
+    const ownToken = storesOwn.value ? token : undefined
+    const needsNoLogin = ownToken === undefined && access.mayDeploy
+    let changed = needsNoLogin ? settings : withToken(settings, id, ownToken)
+    for (const mirror of mirrorsOf(settings, plan)) {
+      if (isOwnMirrorId(mirror.id, id)) changed = withSameLogin(changed, id, mirror.id)
+    }
+    for (const other of others.accepted) {
+      if (token !== undefined) changed = withOtherLogin(changed, other, token, plan)
+    }
+    return [{ ...file.value, text: changed.text }]
+  }
+  // A user's own mirror may serve the check's download, and leave a kept password untested.
+  const isOwnUntested =
+    !storesOwn.value && request.token && !settings.entry('mirrors', mirrorIdOf(id))
+  const ids = [...(isOwnUntested ? [id] : []), ...others.untested]
+  return ok({
+    files,
+    storesToken: storesOwn.value || others.accepted.length > 0,
+    stored,
+    notes: notes.map(plain),
+    problems: [...describeBypasses(settings, plan, request), ...others.problems],
+    check: () => checkMaven({ path, plan, context, ids }, request),
+  })
+}
+
+const DIRECT_NOTE = 'Maven reaches this server without its <proxy>: the host is in <nonProxyHosts>.'
+
+/** Lets Maven reach the server directly if this command does. */
+function withoutProxies(file: SettingsFile, plan: MirrorPlan): SettingsFile {
+  const mirrorUrls = mirrorsOf(file, plan)
+    .filter(({ url }) => repositoryAt(url, plan) !== undefined)
+    .map(({ url }) => withVariables(url, plan.env))
+  return [plan.baseUrl, ...mirrorUrls]
+    .map((url) => new URL(url))
+    .filter((url) => selectProxy({ client: 'command-line', env: plan.env }, url).kind === 'direct')
+    .reduce((changed, url) => withDirectHost(changed, url, plan), file)
+}
+
+function describeRepositories(
+  settings: SettingsFile,
+  before: SettingsFile,
+  plan: MirrorPlan,
+  context: MavenContext,
+  { access, command }: WriteRequest,
+): readonly string[] {
+  const mirror = ownMirror(settings, plan)
+  const notes = [`Maven uses this server for repositories with <id>${plan.id}</id>.`]
+  if (mirror) notes.push(`Maven uses this server as the mirror of: ${mirror.mirrorOf}`)
+  const hadProfile = before.entry('profiles', plan.id) !== undefined
+  if (mirror && hadProfile && !ownMirror(before, plan)) notes.push(CACHED_404_NOTE)
+  if (plan.hasCentral && mirror && !mirror.mirrorOf.includes('*')) {
     const mirrorAll = withSettingsOptions(command, { ...access, mirrorOf: ALL_EXTERNAL })
     notes.push(
       `Builds can get blocked versions from other repositories. To mirror those too, run: ${mirrorAll}`,
@@ -91,15 +160,18 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
   }
   const isMirrored = (repository: MirroredRepository) =>
     ownMirror(settings, plan, repository) !== undefined
-  notes.push(...(await describeUnproxied(access, isMirrored, environment)))
-  notes.push(...describeParallel(settings, access).map(plain))
-  const isBypassed = winningMirrors(settings, plan).length > 0
-  const files = (token: string | undefined) => {
-    const needsNoLogin = token === undefined && access.mayDeploy
-    const { text } = needsNoLogin ? settings : withToken(settings, id, token)
-    return [{ ...file.value, text }]
-  }
-  return ok({ files, storesToken: storesToken.value, stored, notes, isBypassed })
+  return [...notes, ...describeUnproxied(access, isMirrored, context)]
+}
+
+function describeBypasses(
+  settings: SettingsFile,
+  plan: MirrorPlan,
+  { access, command }: WriteRequest,
+): readonly Failure[] {
+  const next = `To replace it: ${withSettingsOptions(command, access)} --replace-mirror`
+  return winningMirrors(settings, plan).map((mirror) =>
+    refused(plain(`Maven still uses ${describeMirror(mirror)} instead of this server`), next),
+  )
 }
 
 /** Returns Maven's password for this server. `aether login` gives Gradle the same token. */
@@ -131,7 +203,7 @@ function withoutForeignProfile(
 async function chooseSettings(
   file: SettingsFile,
   plan: MirrorPlan,
-  { access, replaceMirror, command, environment }: WriteRequest,
+  { replaceMirror, environment }: WriteRequest,
 ): Promise<Result<SettingsFile, Failure>> {
   const added = withMirror(withProfile(file, plan), plan, [])
   const conflicting = conflictingMirrors(file, plan)
@@ -139,28 +211,20 @@ async function chooseSettings(
   const hasConflict = hasUserMirror || winningMirrors(added, plan).length > 0
   if (!hasConflict) return ok(added)
   const shouldReplace = replaceMirror ?? (await confirmReplacement(conflicting, environment))
-  const sameIdMirror = conflicting.find(({ id, isGlobal }) => id === plan.id && !isGlobal)
+  const sameIdMirror = conflicting.find(
+    ({ id, isGlobal }) => [plan.id, mirrorIdOf(plan.id)].includes(id) && !isGlobal,
+  )
   if (!shouldReplace && sameIdMirror !== undefined) {
     return err(
       refused(
         plain(
-          `${describeMirror(sameIdMirror)} already uses the server ID ${plan.id}, so Maven would send your token to that mirror`,
+          `${describeMirror(sameIdMirror)} already uses the server ID ${sameIdMirror.id}, so Maven would send your token to that mirror`,
         ),
         ID_IS_TAKEN,
       ),
     )
   }
-  const changed = shouldReplace ? replaceMirrors(file, plan, conflicting) : withProfile(file, plan)
-  for (const mirror of winningMirrors(changed, plan)) {
-    const next = shouldReplace
-      ? 'Remove the mirror from that file.'
-      : `To replace it: ${withSettingsOptions(command, access)} --replace-mirror`
-    warn(
-      { environment },
-      `Maven still uses ${describeMirror(mirror)} instead of this server. ${next}`,
-    )
-  }
-  return ok(changed)
+  return ok(shouldReplace ? replaceMirrors(file, plan, conflicting) : withProfile(file, plan))
 }
 
 function replaceMirrors(
@@ -178,24 +242,4 @@ function confirmReplacement(
 ): Promise<boolean> {
   const mirrors = plain(conflicting.map(describeMirror).join(' and '))
   return promptYesNo(`Maven would use ${mirrors} instead of this server. Replace it?`, environment)
-}
-
-/** Describes a mirror. Credentials are removed from its URL. */
-function describeMirror({ id, mirrorOf, url, isGlobal }: Mirror): string {
-  const where = isGlobal ? " in conf/settings.xml of Maven's installation" : ''
-  return `the mirror ${id} of ${mirrorOf} (${url.replace(/\/\/[^/]*@/, '//')})${where}`
-}
-
-async function readGlobalSettings(env: Variables): Promise<SettingsFile | undefined> {
-  const home = findMavenHome(env)
-  if (home === undefined) return undefined
-  return tryReadSettings(join(home, 'conf/settings.xml'))
-}
-
-/** Reads a `settings.xml`. Returns undefined if it is unreadable or invalid. */
-async function tryReadSettings(path: string): Promise<SettingsFile | undefined> {
-  const file = await readUserFile(path)
-  if (!file.ok) return undefined
-  const parsed = SettingsFile.parse(file.value.text)
-  return parsed.ok ? parsed.value : undefined
 }

@@ -6,20 +6,22 @@
 import {
   isExternalUrl,
   type MavenServer,
-  mirrorLines,
+  mirrorIdOf,
+  mirrorLinesAt,
   mirrorOfFor,
 } from '../../../base/build-settings/maven.ts'
-import { ALL_EXTERNAL } from '../../../base/build-settings/snippet.ts'
+import { ALL_EXTERNAL, xmlText } from '../../../base/build-settings/snippet.ts'
+import type { Variables } from '../../../build-tools/installations.ts'
 import {
   isMirrorOf,
   MAVEN_CENTRAL,
   type MirroredRepository,
   mirrorFor,
 } from '../../../build-tools/mirror-of.ts'
-import { isSameServer } from '../../../build-tools/same-server.ts'
-import { escapeXml } from '../../../maven/index.ts'
+import { addedMark, REPLACED_NOTE } from './marks.ts'
+import { repositoryAt } from './server-urls.ts'
 import { type SettingsFile, textIn } from './settings-file.ts'
-import { commentOut, setChild, type XmlElement } from './xml-edit.ts'
+import { commentOut, setChild, supersede, type XmlElement } from './xml-edit.ts'
 
 export type Mirror = {
   readonly id: string
@@ -36,10 +38,13 @@ export type MirrorPlan = MavenServer & {
   readonly mirrorOf: string | undefined
   /** The Maven installation's settings. */
   readonly global: SettingsFile | undefined
+  /** The IDs with which the current project deploys. */
+  readonly deployIds: readonly string[]
+  readonly env: Variables
 }
 
-/** Start of the XML comment that wraps a replaced mirror or profile. `--undo` searches for it. */
-export const REPLACED_NOTE = 'Replaced by aether'
+/** A `<mirrorOf>` value that matches no repository. */
+export const NOTHING = '!*'
 
 /** Returns the mirrors of other servers that could intercept requests meant for this server. */
 export function conflictingMirrors(file: SettingsFile, plan: MirrorPlan): readonly Mirror[] {
@@ -65,22 +70,13 @@ export function ownMirror(
   return mirror && pointsToServer(mirror, plan) ? mirror : undefined
 }
 
-/**
- * Comments out the conflicting mirrors. If this server will not mirror anything, a mirror with
- * another ID is kept instead, with this server excluded from its `<mirrorOf>`.
- */
 export function withoutConflictingMirrors(file: SettingsFile, plan: MirrorPlan): SettingsFile {
   const conflicting = file
     .entries('mirrors')
     .filter((each) => isUnblocked(each) && isConflicting(parseMirror(each), plan))
   // Edit the last mirror first, so that the offsets of the others stay valid.
   return file.edit((xml) =>
-    conflicting.reduceRight((text, entry) => {
-      const { id, mirrorOf } = parseMirror(entry)
-      const isKept = desiredMirrorOf(plan) === undefined && id !== plan.id
-      if (!isKept) return commentOut(text, entry, REPLACED_NOTE)
-      return setChild(text, entry, 'mirrorOf', escapeXml(`!${plan.id},${mirrorOf}`))
-    }, xml),
+    conflicting.reduceRight((text, entry) => commentOut(text, entry, REPLACED_NOTE), xml),
   )
 }
 
@@ -89,23 +85,61 @@ export function withoutConflictingMirrors(file: SettingsFile, plan: MirrorPlan):
  * the existing mirror.
  */
 export function withMirror(
-  file: SettingsFile,
+  before: SettingsFile,
   plan: MirrorPlan,
   replaced: readonly Mirror[],
 ): SettingsFile {
-  const own = file.entry('mirrors', plan.id)
+  const file = withoutDeployIds(before, plan)
+  const mirrorId = mirrorIdOf(plan.id)
+  const own = file.entry('mirrors', mirrorId)
   const currentPattern = own && parseMirror(own).mirrorOf
-  const mirrorOf = mirrorOfFor(plan, choosePattern(plan, currentPattern, replaced))
-  if (mirrorOf === undefined) return file
-  const text = escapeXml(mirrorOf)
-  if (own !== undefined) {
-    return mirrorOf === currentPattern
-      ? file
-      : file.edit((xml) => setChild(xml, own, 'mirrorOf', text))
-  }
   const usesDefaults = plan.mirrorOf === undefined && replaced.length === 0
-  if (usesDefaults && ownMirror(file, plan) !== undefined) return file
-  return file.addFirst('mirrors', mirrorLines(plan, text))
+  const keepsUsersMirror = usesDefaults && (ownMirror(file, plan)?.id ?? mirrorId) !== mirrorId
+  if (keepsUsersMirror && ownMirror(file, plan, profileRepository(plan))) return file
+  const wanted = keepsUsersMirror ? currentPattern : choosePattern(plan, currentPattern, replaced)
+  const mirrorOf = mirrorOfFor(plan, wanted)
+  const url = `${plan.baseUrl}/repository/public`
+  const changed = own
+    ? file.edit((xml) => setChild(xml, own, 'mirrorOf', xmlText(mirrorOf)))
+    : file.addFirst('mirrors', mirrorLinesAt(url, mirrorId, mirrorOf))
+  return isMirrorOf(mirrorOf, MAVEN_CENTRAL) ? withoutGlobalCentral(changed, plan) : changed
+}
+
+/**
+ * Moves the mirror through which Maven reads from this server to the ID for reading, if builds also
+ * deploy with its ID. See `mirrorIdOf`.
+ */
+function withoutDeployIds(before: SettingsFile, plan: MirrorPlan): SettingsFile {
+  const mirrorId = mirrorIdOf(plan.id)
+  const shared = [MAVEN_CENTRAL, profileRepository(plan)]
+    .flatMap((repository) => ownMirror(before, plan, repository) ?? [])
+    .find(({ id }) => id !== mirrorId && [plan.id, ...plan.deployIds].includes(id))
+  if (shared === undefined) return before
+  const own = before.entry('mirrors', mirrorId)
+  if (own !== undefined && isMirrorOf(textIn(own, 'mirrorOf'), MAVEN_CENTRAL)) return before
+  const file = own ? before.remove('mirrors', own) : before
+  const lines = mirrorLinesAt(shared.url, mirrorId, shared.mirrorOf)
+  const entry = file.entry('mirrors', shared.id)
+  if (entry === undefined) return file.add('mirrors', lines)
+  const isFromSetup = shared.id === plan.id && shared.url.endsWith('/repository/public')
+  return file.edit((xml) =>
+    isFromSetup
+      ? setChild(xml, entry, 'id', xmlText(mirrorId))
+      : supersede(xml, entry, lines, REPLACED_NOTE),
+  )
+}
+
+/**
+ * Disables the installation's mirrors of exactly `central`, which Maven prefers to any pattern. A
+ * user mirror with the same ID hides them.
+ */
+function withoutGlobalCentral(file: SettingsFile, plan: MirrorPlan): SettingsFile {
+  return mirrorsOf(file, plan)
+    .filter(({ isGlobal, mirrorOf }) => isGlobal && mirrorOf === MAVEN_CENTRAL.id)
+    .reduce((changed, { id, url }) => {
+      const lines = mirrorLinesAt(url, id, NOTHING).toSpliced(1, 0, `  ${addedMark(plan.id)}`)
+      return changed.add('mirrors', lines)
+    }, file)
 }
 
 /**
@@ -124,47 +158,46 @@ function choosePattern(
   )
   if (plan.hasCentral && wildcardMirror !== undefined) return wildcardMirror.mirrorOf
   if (currentPattern && isMirrorOf(currentPattern, MAVEN_CENTRAL)) return currentPattern
-  // Maven prefers a mirror of the exact id to any pattern, even a mirror of its installation.
-  const isCentralTaken = plan.global
-    ?.entries('mirrors')
-    .some((each) => textIn(each, 'mirrorOf') === MAVEN_CENTRAL.id)
-  if (plan.hasCentral) return isCentralTaken ? MAVEN_CENTRAL.id : ALL_EXTERNAL
-  // A global mirror cannot be edited, so override it with a user mirror for this server's ID.
-  return replaced.some(({ isGlobal }) => isGlobal) ? plan.id : undefined
+  return plan.hasCentral ? ALL_EXTERNAL : currentPattern
 }
 
-/**
- * Reports whether a mirror points to this server. The path is compared too, because another server
- * may share the host.
- */
-function pointsToServer({ url }: Mirror, { baseUrl }: MirrorPlan): boolean {
-  const { pathname } = new URL(`${baseUrl}/repository/`)
-  return isSameServer(url, baseUrl) && URL.parse(url)?.pathname.startsWith(pathname) === true
+function pointsToServer({ url }: Mirror, plan: MirrorPlan): boolean {
+  return repositoryAt(url, plan) !== undefined
 }
 
 function isConflicting(mirror: Mirror, plan: MirrorPlan): boolean {
   if (pointsToServer(mirror, plan)) return false
   // Maven would send this server's token to a mirror with the same ID.
-  if (mirror.id === plan.id) return true
+  if ([plan.id, mirrorIdOf(plan.id)].includes(mirror.id)) return true
+  // A mirror of only the server's own ID wins over every pattern.
+  if (!servesCentral(plan)) return false
   return repositoriesToServe(plan).some((repository) => isMirrorOf(mirror.mirrorOf, repository))
 }
 
-function desiredMirrorOf({ mirrorOf, hasCentral }: MirrorPlan): string | undefined {
-  return mirrorOf ?? (hasCentral ? ALL_EXTERNAL : undefined)
+function servesCentral({ mirrorOf, hasCentral }: MirrorPlan): boolean {
+  return mirrorOf !== undefined || hasCentral
 }
 
 /** Returns the repositories whose requests should reach this server. */
 function repositoriesToServe(plan: MirrorPlan): readonly MirroredRepository[] {
-  const own = { id: plan.id, isExternal: isExternalUrl(plan.baseUrl) }
-  return isMirrorOf(desiredMirrorOf(plan) ?? '', MAVEN_CENTRAL) ? [own, MAVEN_CENTRAL] : [own]
+  return [profileRepository(plan), ...(servesCentral(plan) ? [MAVEN_CENTRAL] : [])]
+}
+
+export function profileRepository({ id, baseUrl }: MavenServer): MirroredRepository {
+  return { id, isExternal: isExternalUrl(baseUrl) }
 }
 
 /** Returns the mirrors in Maven's order. A user mirror hides a global mirror with the same ID. */
-function mirrorsOf(file: SettingsFile, { global }: MirrorPlan): readonly Mirror[] {
+export function mirrorsOf(file: SettingsFile, { global }: MirrorPlan): readonly Mirror[] {
   const userMirrors = file.entries('mirrors').filter(isUnblocked).map(parseMirror)
   const globalMirrors = (global?.entries('mirrors') ?? []).filter(isUnblocked).map(parseMirror)
   const visible = globalMirrors.filter(({ id }) => file.entry('mirrors', id) === undefined)
   return [...userMirrors, ...visible.map((mirror) => ({ ...mirror, isGlobal: true }))]
+}
+
+/** Describes a mirror. Credentials are removed from its URL. */
+export function describeMirror({ id, mirrorOf, url }: Mirror): string {
+  return `the mirror ${id} of ${mirrorOf} (${url.replace(/\/\/[^/]*@/, '//')})`
 }
 
 /** Reports whether a mirror is not blocked. Maven uses a blocked mirror to forbid plain HTTP. */

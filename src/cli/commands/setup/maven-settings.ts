@@ -1,23 +1,24 @@
 import {
   activeProfileLine,
   type MavenServer,
+  mirrorIdOf,
   profileLines,
   serverLines,
   TOKEN_FROM_VARIABLE,
 } from '../../../base/build-settings/maven.ts'
+import { xmlText } from '../../../base/build-settings/snippet.ts'
 import { STAGE_PREFIX } from '../../../base/stage-marker.ts'
 import { isSameServer } from '../../../build-tools/same-server.ts'
-import { escapeXml } from '../../../maven/index.ts'
-import { type SettingsFile, textIn } from './settings-file.ts'
+import { decoded, type SettingsFile, textIn } from './settings-file.ts'
 import type { StoredPassword } from './user-files.ts'
-import { childOf, setChild, type XmlElement } from './xml-edit.ts'
+import { childOf, replace, setChild, type XmlElement } from './xml-edit.ts'
 
 /**
  * Stores the token in the `<server>` entry with this ID, and leaves the rest of the file unchanged.
  * Without a token, a new entry refers to an environment variable, and an existing entry is kept.
  */
 export function withToken(file: SettingsFile, id: string, token: string | undefined): SettingsFile {
-  const password = token === undefined ? TOKEN_FROM_VARIABLE : escapeXml(token)
+  const password = token === undefined ? TOKEN_FROM_VARIABLE : xmlText(token)
   if (file.entry('servers', id) === undefined) return file.add('servers', serverLines(id, password))
   if (token === undefined) return file
   let changed = file
@@ -26,6 +27,17 @@ export function withToken(file: SettingsFile, id: string, token: string | undefi
     if (entry !== undefined) changed = changed.edit((xml) => setChild(xml, entry, name, value))
   }
   return changed
+}
+
+/** Gives the `<server>` with the ID `to` the login of the one with the ID `from`. */
+export function withSameLogin(file: SettingsFile, from: string, to: string): SettingsFile {
+  const source = file.entry('servers', from)
+  if (source === undefined) return file
+  const { start, end } = childOf(source, 'id') ?? source
+  const { text } = file
+  const copy = `${text.slice(source.start, start)}<id>${xmlText(to)}</id>${text.slice(end, source.end)}`
+  const target = file.entry('servers', to)
+  return target ? file.edit((xml) => replace(xml, target, copy)) : file.add('servers', [copy])
 }
 
 /** Returns the password stored for the server ID, and which server the file uses that ID for. */
@@ -57,7 +69,7 @@ export function otherOriginIn(
 
 function urlsWithId(file: SettingsFile, id: string): readonly string[] {
   const sources = [...file.entries('mirrors'), ...file.entries('profiles').flatMap(repositoriesIn)]
-  return sources.filter((source) => textIn(source, 'id') === id).map(urlOf)
+  return sources.filter((source) => [id, mirrorIdOf(id)].includes(textIn(source, 'id'))).map(urlOf)
 }
 
 /**
@@ -108,7 +120,7 @@ function isAlwaysActive(file: SettingsFile, profile: XmlElement): boolean {
 }
 
 export function isActivated(file: SettingsFile, id: string): boolean {
-  return file.entries('activeProfiles').some(({ text }) => text.trim() === id)
+  return file.entries('activeProfiles').some(({ text }) => decoded(text.trim()) === id)
 }
 
 export function repositoriesIn({ children }: XmlElement): readonly XmlElement[] {

@@ -56,7 +56,12 @@ export async function sbtChanges(request: WriteRequest): Promise<Result<Changes,
     const text = withProperties(credentials.value.text, sbtLogin(access, token))
     return [repositoriesFile, { ...credentials.value, text }]
   }
-  return ok({ files, storesToken: storesToken.value, stored, notes: [] })
+  return ok({
+    files,
+    storesToken: storesToken.value,
+    stored,
+    notes: ["sbt's settings were not checked."],
+  })
 }
 
 const SECTION_HEADER = '[repositories]'

@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer'
 import { assert } from '../../../base/assert.ts'
 import { element } from '../../../base/build-settings/snippet.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
@@ -30,6 +31,11 @@ export class SettingsFile {
 
   entry(section: string, id: string): XmlElement | undefined {
     return this.entries(section).find((entry) => textIn(entry, 'id') === id)
+  }
+
+  /** Returns the XML of an element of this file. */
+  xmlOf({ start, end }: XmlElement): string {
+    return this.text.slice(start, end)
   }
 
   /** Adds an entry at the end of a section, and creates the section if it is missing. */
@@ -73,5 +79,11 @@ export class SettingsFile {
 
 /** Returns the trimmed text of a child element, or an empty string if the child is missing. */
 export function textIn(parent: XmlElement, name: string): string {
-  return childOf(parent, name)?.text.trim() ?? ''
+  return decoded(childOf(parent, name)?.text.trim() ?? '')
+}
+
+/** Decodes text that was read as Latin-1, if it is UTF-8. */
+export function decoded(text: string): string {
+  const bytes = Buffer.from(text, 'latin1')
+  return bytes.toString('latin1') === text && isUtf8(bytes) ? bytes.toString() : text
 }

@@ -14,6 +14,7 @@ import { badUsage, type Failure, refused } from '../../../client/failure.ts'
 import { warn } from '../../output/warn.ts'
 import { savedToken } from '../../session/kept-tokens.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
+import { readMavenContext } from './maven-context.ts'
 import { checkMavenVersion, parallelOffer } from './maven-parallel.ts'
 import { describeUnproxied } from './project-repositories.ts'
 import { undoSetup } from './undo/undo.ts'
@@ -41,7 +42,13 @@ export async function setup(tool: BuildTool, flags: SetupFlags, session: Session
     const mirrorsAll =
       tool === 'maven' && access.value.proxies.hasCentral && flags.mirrorOf !== 'central'
     const closing = [
-      ...(mirrorsAll ? await describeUnproxied(access.value, () => true, environment) : []),
+      ...(mirrorsAll
+        ? describeUnproxied(
+            access.value,
+            () => true,
+            await readMavenContext(environment, session.server),
+          )
+        : []),
       ...(access.value.mayDeploy ? [] : [TOKEN_SOURCE_NOTE]),
       `To merge these settings into your existing files, run: ${withSettingsOptions(command, access.value)}`,
       ...(tool === 'maven' && !flags.parallel ? [parallelOffer(access.value)] : []),
@@ -61,15 +68,15 @@ export async function setup(tool: BuildTool, flags: SetupFlags, session: Session
     replacePassword,
     command,
     environment,
+    server: session.server,
   } as const
-  const written = await writeSettings([tool], request, session.server)
+  const written = await writeSettings([tool], request)
   if (!written.ok) return written
   const remainingSnippets = snippets.filter(({ kind }) => kind !== 'user')
   const text = `${written.value.text}\n\nAdd the remaining settings to your project or shell.`
   return ok({
     data: { tool, files: written.value.files, snippets: remainingSnippets },
     text: `${text}\n\n${formatSnippets(remainingSnippets)}`,
-    exitCode: written.value.exitCode,
   })
 }
 

@@ -2,14 +2,15 @@
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { promptYesNo } from '../../input/prompt.ts'
-import { warn } from '../../output/warn.ts'
 import type { StoredPassword, WriteRequest } from './user-files.ts'
 
 export const ID_IS_TAKEN =
   'Nothing was changed. Add --replace-mirror, or choose another ID with --id.'
 
-/** Pattern for a `${variable}`, or a Maven `{encrypted}` password with optional text around it. */
-const PROTECTED = /\{.+\}/s
+/** Reports whether a password is a `${variable}`, or `{encrypted}` with optional text around it. */
+export function isProtectedPassword(password: string): boolean {
+  return /\{.+\}/s.test(password)
+}
 
 /**
  * Pattern for a JWT. A stored JWT is assumed to be the token of an earlier CI job on this machine,
@@ -27,7 +28,7 @@ export async function mayStoreToken(
 ): Promise<Result<boolean, Failure>> {
   if (token === undefined) return ok(false)
   if (!password || password === token || replacePassword) return ok(true)
-  const isProtected = PROTECTED.test(password)
+  const isProtected = isProtectedPassword(password)
   const isThisServerOrExpired =
     server === 'this' || (server === 'unknown' && JOB_TOKEN.test(password))
   if (!isProtected && (isThisServerOrExpired || replaceMirror)) return ok(true)
@@ -38,13 +39,8 @@ export async function mayStoreToken(
   const problem = `password for ${access.id} in ${path} ${reason}`
   const question = `The ${problem}. Replace it with your token in plain text?`
   if (await promptYesNo(question, environment)) return ok(true)
-  if (isKeepable) {
-    warn(
-      { environment },
-      `the ${problem}, so it was not replaced. To store your token, add --replace-password.`,
-    )
-    return ok(false)
-  }
+  // The final check shows whether the kept password works.
+  if (isKeepable) return ok(false)
   const next = 'Nothing was changed. Add --replace-password, or choose another ID with --id.'
   return err(refused(`the ${problem}`, next))
 }

@@ -6,6 +6,7 @@ import type { BuildAccess } from '../../../base/build-settings/snippet.ts'
 import { writeDurably } from '../../../base/durable-file.disk.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Failure, fileFailure } from '../../../client/failure.ts'
+import type { Server } from '../../../client/server.ts'
 import type { CliEnvironment } from '../../session/session.ts'
 
 /** Placeholder for a new personal token, which is created only if a file will store it. */
@@ -29,6 +30,7 @@ export type WriteRequest = {
   /** The command to quote in advice, without the options that `withSettingsOptions` adds. */
   readonly command: string
   readonly environment: CliEnvironment
+  readonly server: Server
 }
 
 /**
@@ -40,8 +42,10 @@ export type Changes = {
   readonly storesToken: boolean
   readonly stored: StoredPassword
   readonly notes: readonly string[]
-  /** Whether a setting of the user's, which stays, still leads the tool past this server. */
-  readonly isBypassed?: boolean
+  /** The user's settings that stay, and are known to make builds fail or bypass this server. */
+  readonly problems?: readonly Failure[]
+  /** Lets the installed tool prove the written settings. */
+  readonly check?: () => Promise<Result<string, Failure>>
 }
 
 /**

@@ -5,10 +5,11 @@ import {
   type BuildAccess,
   type BuildTool,
   DEFAULT_ID,
+  idFor,
   NO_PROXIES,
   type PublicProxies,
 } from '../../../base/build-settings/snippet.ts'
-import { ok, type Result } from '../../../base/result.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { callApi, callRepository } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
@@ -16,6 +17,7 @@ import { fetchPublicUrl } from '../../../client/public-url.ts'
 import { Server } from '../../../client/server.ts'
 import { NO_CENTRAL } from '../../../safeguards/bypass.ts'
 import { PermissionIndex } from '../../../slice/index.ts'
+import { warn } from '../../output/warn.ts'
 import type { CliEnvironment } from '../../session/session.ts'
 import { obtainBuildToken } from './build-token.ts'
 import { gradleChanges, gradlePropertiesPath } from './gradle-files.ts'
@@ -35,7 +37,6 @@ export type BuildFlags = {
 type Written = {
   readonly files: readonly string[]
   readonly text: string
-  readonly exitCode: number
 }
 
 const PLANNERS = {
@@ -45,11 +46,17 @@ const PLANNERS = {
   sbt: sbtChanges,
 } as const
 
-/** Validates `--id`. The rule is strict because Gradle derives property names from the id. */
+/**
+ * Validates `--id`. Maven forbids the characters that are special in file names, and `<mirrorOf>`
+ * gives a meaning to `,` and a leading `!`.
+ */
 export function checkId(id: string): Failure | undefined {
-  return /^[a-z][a-z0-9]*$/i.test(id)
-    ? undefined
-    : badUsage('--id must start with a letter, and contain only letters and digits')
+  if (id === '' || id === 'local' || id !== id.trim()) {
+    return badUsage('--id must not be empty or "local", or start or end with a space')
+  }
+  return /[\\/:"<>|?*,\p{Cc}]|^!/u.test(id)
+    ? badUsage('--id must not start with ! or contain any of \\ / : " < > | ? * ,')
+    : undefined
 }
 
 /** Returns the files that `aether login` offers to write. */
@@ -74,8 +81,9 @@ export async function setUpBuildTools(
     replacePassword,
     command,
     environment,
+    server,
   }
-  const written = await writeSettings(['maven', 'gradle'], request, server)
+  const written = await writeSettings(['maven', 'gradle'], request)
   if (!written.ok) return written
   return ok({ ...written.value, text: `${written.value.text}\n${PROJECT_SETTINGS_HINT}` })
 }
@@ -85,21 +93,23 @@ const PROJECT_SETTINGS_HINT =
 
 /**
  * Updates the user's settings files for `tools`, preserving unrelated content. Creates no token and
- * writes nothing unless all files can be read.
+ * writes nothing unless all files can be read. Then checks that each tool reaches the server.
  */
 export async function writeSettings(
   tools: readonly BuildTool[],
   request: WriteRequest,
-  server: Server,
 ): Promise<Result<Written, Failure>> {
   const changes: Changes[] = []
   for (const tool of tools) {
-    const planned = await PLANNERS[tool](request)
+    const planned = await PLANNERS[tool]({
+      ...request,
+      access: { ...request.access, id: idFor(tool, request.access.id) },
+    })
     if (!planned.ok) return planned
     changes.push(planned.value)
   }
   const requestedToken = changes.some(({ storesToken }) => storesToken) ? request.token : undefined
-  const buildToken = await obtainBuildToken(requestedToken, changes, server)
+  const buildToken = await obtainBuildToken(requestedToken, changes, request.server)
   if (!buildToken.ok) return buildToken
   const { token, name } = buildToken.value
   const files = changes.flatMap((each) => each.files(each.storesToken ? token : undefined))
@@ -121,8 +131,34 @@ export async function writeSettings(
     ...(request.access.proxies.hasCentral ? [] : [NO_CENTRAL, ADD_CENTRAL]),
     ...tools.map((tool) => `To undo, run: ${undoCommand(tool, request.access.id)}`),
   ]
-  const exitCode = changes.some(({ isBypassed }) => isBypassed) ? 1 : 0
-  return ok({ files: files.map(({ path }) => path), text: lines.join('\n'), exitCode })
+  return checkSettings(
+    changes,
+    { files: files.map(({ path }) => path), text: lines.join('\n') },
+    request.environment,
+  )
+}
+
+/** Runs the tools' checks. If there is a problem, prints the report and fails with that problem. */
+async function checkSettings(
+  changes: readonly Changes[],
+  { files, text }: Written,
+  environment: CliEnvironment,
+): Promise<Result<Written, Failure>> {
+  const checked = await Promise.all(
+    changes.map(({ problems = [], check }) => (problems.length > 0 ? undefined : check?.())),
+  )
+  const report = [text, ...checked.flatMap((result) => (result?.ok ? result.value : []))].join('\n')
+  const problems = [
+    ...changes.flatMap((each) => each.problems ?? []),
+    ...checked.flatMap((result) => (result?.ok === false ? result.error : [])),
+  ]
+  const last = problems.at(-1)
+  if (last === undefined) return ok({ files, text: report })
+  environment.stderr.write(`${report}\n`)
+  for (const { message, next = '' } of problems.slice(0, -1)) {
+    warn({ environment }, `${message}. ${next}`)
+  }
+  return err({ ...last, data: { files } })
 }
 
 const ADD_CENTRAL = 'To add that proxy, run as an administrator: aether repo add central'

@@ -90,6 +90,18 @@ export function commentOut(xml: string, { start, end }: XmlElement, note: string
   return `${xml.slice(0, start)}<!-- ${text} -->${xml.slice(end)}`
 }
 
+/** Comments out an element, and inserts XML lines after it. */
+export function supersede(
+  xml: string,
+  element: XmlElement,
+  lines: readonly string[],
+  note: string,
+): string {
+  const gap = lineEndOf(xml) + indentAt(xml, element.start)
+  const added = xml.slice(0, element.end) + gap + lines.join(gap) + xml.slice(element.end)
+  return commentOut(added, element, note)
+}
+
 type Span = Pick<XmlElement, 'start' | 'end'>
 
 type CommentedOut = Span & { readonly xml: string; readonly element: XmlElement }

@@ -6,7 +6,13 @@ import { withMirror } from '../../../../src/cli/commands/setup/maven-mirrors.ts'
 import { withProfile, withToken } from '../../../../src/cli/commands/setup/maven-settings.ts'
 import { SettingsFile } from '../../../../src/cli/commands/setup/settings-file.ts'
 
-const SERVER = { id: 'aether', baseUrl: 'https://repo.test', token: 'aether_new' }
+const SERVER = {
+  id: 'aether',
+  baseUrl: 'https://repo.test',
+  token: 'aether_new',
+  deployIds: [],
+  env: {},
+}
 
 function edit(text: string, server = SERVER) {
   const file = withToken(SettingsFile.parse(text).value, server.id, server.token)
@@ -17,7 +23,7 @@ test('a new settings.xml has the credentials and an active profile', () => {
   expect(edit('').replace(/>\s+</g, '><')).toMatch(
     /<servers><server><id>aether<\/id><username>token<\/username><password>aether_new<\/password><\/server><\/servers><profiles>.*repo.test\/repository\/public.*<activeProfile>aether</,
   )
-  expect(edit('')).not.toContain('<mirror>')
+  expect(edit('')).toMatch(/<id>aether-public<\/id>\s*<mirrorOf>aether</)
   expect(edit('', { ...SERVER, baseUrl: 'http://repo.test' })).toContain('<blocked>false</blocked>')
 })
 
@@ -37,6 +43,7 @@ test('comments, other servers, line ends and bytes of any encoding stay', () => 
     '\t</servers>',
     '\t<profiles><profile><repositories><repository><url>https://repo.test/repository/public</url>',
     '\t</repository></repositories></profile></profiles>',
+    '\t<mirrors><mirror><id>m</id><mirrorOf>*</mirrorOf><url>https://repo.test/repository/all</url></mirror></mirrors>',
     '</settings>',
   ]
   const before = lines.join('\r\n')

@@ -10,7 +10,7 @@ const mirror = (id: string, of: string, more = '') =>
   `<mirror><id>${id}</id><mirrorOf>${of}</mirrorOf><url>https://old.test/all</url>${more}</mirror>`
 
 /** The server is on localhost, which `external:*` leaves out. */
-const ALL = 'aether external:*,aether'
+const ALL = 'aether-public external:*,aether'
 
 const settingsWith = (...mirrors: string[]) =>
   `<settings><mirrors>${mirrors.join('')}</mirrors></settings>`
@@ -68,7 +68,10 @@ describe.skipIf(isSlapdMissing)('aether login and mirrors', () => {
     expect(alice.read(SCRIPT)).toContain('def all = true')
     expect(alice.read(SCRIPT)).toContain('"https://upstream.test/maven2"]')
     expect((await bob.login()).stdout).toContain('no proxy named central that you can read')
-    expect([bob.mirrors(), existsSync(join(bob.home, SCRIPT))]).toEqual([[], false])
+    expect([bob.mirrors(), existsSync(join(bob.home, SCRIPT))]).toEqual([
+      ['aether-public aether'],
+      false,
+    ])
   })
 
   test('settings that have another name for this server are kept, with a warning', async () => {
@@ -94,7 +97,7 @@ describe.skipIf(isSlapdMissing)('aether login and mirrors', () => {
     const user = userWith({})
     for (const flags of [[], ['--mirror-of', 'central']]) await user.login(...flags)
     expect((await user.login()).stdout).toContain("--mirror-of 'external:*'")
-    expect(user.mirrors()).toEqual(['aether central'])
+    expect(user.mirrors()).toEqual(['aether-public central,aether'])
     expect(user.read(SCRIPT)).toContain('def all = false')
     await user.login('--mirror-of', 'external:*')
     expect(user.mirrors()).toEqual([ALL])
@@ -123,14 +126,13 @@ describe.skipIf(isSlapdMissing)('aether login and mirrors', () => {
   })
 
   test.each([
-    ['alice', mirror('nexus', '*', '<!-- a comment -->'), ['aether *']],
-    ['alice', mirror('nexus', 'external:*,!partner'), ['aether external:*,!partner,aether']],
+    ['alice', mirror('nexus', '*', '<!-- a comment -->'), ['aether-public *']],
+    ['alice', mirror('nexus', 'external:*,!partner'), ['aether-public external:*,!partner,aether']],
     ['alice', mirror('nexus', '*,!central'), [ALL]],
     ['alice', mirror('nexus', 'central'), [ALL]],
-    ['bob', mirror('nexus', '*'), ['nexus !aether,*']],
   ])('%s is told of an older mirror, which goes only on request (%#)', async (name, old, after) => {
     const user = userWith({ [SETTINGS]: settingsWith(old) }, name)
-    const warning = expect.stringMatching(/still uses the mirror nexus.*--replace-mirror/)
+    const warning = expect.stringMatching(/still uses the mirror nexus.*--replace-mirror/s)
     expect(await user.login()).toMatchObject({ exitCode: 1, stderr: warning })
     expect(user.read(SETTINGS)).toContain(old)
     expect((await user.login('--replace-mirror')).stderr).not.toContain('mirror')
@@ -159,27 +161,28 @@ describe.skipIf(isSlapdMissing)('aether login and mirrors', () => {
   })
 
   test.each([
-    ['*', ALL],
-    ['central', 'aether central'],
+    ['*', [ALL]],
+    ['central', [ALL, 'nexus !*']],
   ])("a mirror of %s in Maven's installation is preceded", async (of, own) => {
     const user = userWith({ 'maven/conf/settings.xml': settingsWith(mirror('nexus', of)) })
     expect((await user.login()).exitCode).toBe(0)
-    expect(user.mirrors()).toEqual([own])
+    expect(user.mirrors()).toEqual(own)
   })
 
-  test("without Central, a mirror in Maven's installation is preceded on request", async () => {
-    const user = userWith({ 'maven/conf/settings.xml': settingsWith(mirror('nexus', '*')) }, 'bob')
-    expect((await user.login()).stderr).toContain("conf/settings.xml of Maven's installation")
-    expect((await user.login('--replace-mirror')).stderr).not.toContain('mirror')
-    expect(user.mirrors()).toEqual(['aether aether'])
+  test('without Central, a mirror of another server stays for all other repositories', async () => {
+    const user = userWith({ [SETTINGS]: settingsWith(mirror('nexus', '*')) }, 'bob')
+    expect((await user.login()).exitCode).toBe(0)
+    expect(user.mirrors()).toEqual(['aether-public aether', 'nexus *'])
   })
 
-  test('a mirror on the same host is this server only below its path', async () => {
+  test('a mirror on the same host is this server only below its paths', async () => {
     const at = (path: string) =>
       settingsWith(mirror('all', '*').replace('https://old.test/all', company.admin.url + path))
-    const own = await userWith({ [SETTINGS]: at('/repository/public') }).login()
-    expect(own.stderr).toContain('this server, but Maven will not send it your token')
-    const other = await userWith({ [SETTINGS]: at('/nexus/repository/public') }).login()
+    for (const path of ['/repository/public', '/nexus/content/groups/all', '/artifactory/all']) {
+      const user = userWith({ [SETTINGS]: at(path) })
+      expect([(await user.login()).exitCode, user.mirrors()]).toEqual([0, ['all *']])
+    }
+    const other = await userWith({ [SETTINGS]: at('/other/repository/public') }).login()
     expect(other.stderr).toContain('still uses the mirror all')
   })
 

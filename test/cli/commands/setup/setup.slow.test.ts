@@ -245,8 +245,9 @@ test.each([
   ['sbt', '.sbt/aether.credentials', 1, 'host=other.test\npassword=secret'],
 ])('a password of %s is replaced only with consent (%#)', async (tool, path, exitCode, text) => {
   const { user, read } = userWith({ [path]: text })
-  const stderr = expect.stringContaining('--replace-password')
-  expect(await user.run(`setup ${tool} --write`)).toMatchObject({ exitCode, stderr })
+  const ran = await user.run(`setup ${tool} --write`)
+  expect(ran.exitCode).toBe(exitCode)
+  expect(ran.stdout + ran.stderr).toContain(exitCode ? '--replace-password' : 'aether was kept')
   expect(read(path)).not.toContain(token)
   expect(await user.ok(`setup ${tool} --write --replace-password`)).toContain('.aether-backup')
   expect(read(path)).toContain(token)

@@ -82,6 +82,7 @@ test.each([
   ['no files', {}, 'aether'],
   ['the files for another server', NEXUS_FILES, 'aether'],
   ['the files for another server with the same ID', NEXUS_FILES, 'nexus'],
+  ['an ID that only Maven accepts', NEXUS_FILES, 'nexus.acme-releases'],
   ['CRLF', { [SETTINGS]: NEXUS_SETTINGS.replaceAll('\n', '\r\n') }, 'aether'],
   ['Central turned off', { [REPOSITORIES]: '[repositories]\nlocal\n# maven-central\n' }, 'aether'],
 ])('with %s, the command that --write prints restores every byte', async (_, files, id) => {
@@ -98,10 +99,10 @@ test.each([
   }
 })
 
-test('a mirror that --write has only narrowed applies to all repositories again', async () => {
+test('a mirror that release 0.12.0 has narrowed applies to all repositories again', async () => {
   const user = userWith(NEXUS_FILES, await withoutCentral.admin.createToken('bob --role deploy'))
-  await user.ok('setup maven --write --replace-mirror')
-  expect(filesOf(user)[SETTINGS]).toContain('!aether,*')
+  await user.ok('setup maven --write')
+  userWith({ [SETTINGS]: filesOf(user)[SETTINGS].replace('>*<', '>!aether,*<') }, user)
   await user.ok('setup maven --undo')
   expect(filesOf(user)).toEqual(NEXUS_FILES)
 })
@@ -112,7 +113,7 @@ test("the user's later changes stay, and the output lists what was changed", asy
   const edit = (text: string) => text.replace('<!-- mine -->', '<offline>true</offline>')
   userWith({ [SETTINGS]: edit(filesOf(user)[SETTINGS]) }, user)
   expect(await user.ok('setup maven --undo')).toContain(
-    '  removed the server aether\n  removed the profile aether\n  removed the mirror aether\n  restored the mirror nexus\n',
+    '  removed the server aether\n  removed the server aether-public\n  removed the profile aether\n  removed the mirror aether-public\n  restored the mirror nexus\n',
   )
   expect(filesOf(user)[SETTINGS]).toBe(edit(NEXUS_SETTINGS))
 })
@@ -125,8 +126,7 @@ test('the entries of another Aether server stay', async () => {
   const other = userWith({}, await withoutCentral.admin.createToken('cy --role deploy'))
   const both = new Actor(other.url, other.token, user.home)
   for (const tool of BUILD_TOOLS) {
-    const { exitCode } = await both.run(`setup ${tool} --write --id second`)
-    expect(exitCode, "the first server is Maven's mirror of *").toBe(tool === 'maven' ? 1 : 0)
+    await both.ok(`setup ${tool} --write --id second`)
     await both.ok(`setup ${tool} --undo --id second`)
   }
   expect(filesOf(user)).toEqual(before)

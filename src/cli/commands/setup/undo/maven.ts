@@ -1,11 +1,14 @@
 /** Reverts `--write` in a `settings.xml`: removes added entries, and restores replaced entries. */
-import { TOKEN_FROM_VARIABLE } from '../../../../base/build-settings/maven.ts'
+import { mirrorIdOf, TOKEN_FROM_VARIABLE } from '../../../../base/build-settings/maven.ts'
 import { PARALLEL_PROFILE } from '../../../../base/build-settings/maven-parallel.ts'
 import { ok, type Result } from '../../../../base/result.ts'
+import { isMirrorOf, MAVEN_CENTRAL } from '../../../../build-tools/mirror-of.ts'
 import { escapeXml } from '../../../../maven/index.ts'
-import { REPLACED_NOTE } from '../maven-mirrors.ts'
+import { addedMark, REPLACED_NOTE } from '../marks.ts'
+import { isOwnMirrorId } from '../maven-exemptions.ts'
+import { withoutDirectHosts } from '../maven-proxies.ts'
 import { isActivated, repositoriesIn } from '../maven-settings.ts'
-import { SettingsFile, textIn } from '../settings-file.ts'
+import { decoded, SettingsFile, textIn } from '../settings-file.ts'
 import { findCommentedOut, replace, setChild, type XmlElement } from '../xml-edit.ts'
 import { type FileVersions, PUBLIC_PATH, TOKEN_USER, type UndoResult } from './undone.ts'
 
@@ -34,10 +37,14 @@ class MavenUndo {
 
   run(): UndoResult {
     const hadToken = this.#undoLogin()
+    const hadOtherLogin = this.#removeAdded('servers')
     const profile = this.#file.entry('profiles', this.#id)
     if (profile !== undefined && isAetherProfile(profile)) this.#removeProfile(this.#id)
     const mirror = this.#file.entry('mirrors', this.#id)
     if (mirror !== undefined && isAetherSource(mirror)) this.#remove('mirrors', mirror)
+    this.#removeAdded('mirrors')
+    this.#removeAdded('proxies')
+    this.#undoDirectHosts()
     if (this.#steps.length > 0) {
       if (!this.#file.entries('profiles').some(isAetherProfile)) {
         this.#removeProfile(PARALLEL_PROFILE)
@@ -45,7 +52,32 @@ class MavenUndo {
       this.#restoreReplaced()
       this.#restoreMirrorOf()
     }
-    return { text: this.#file.isBlank ? '' : this.#file.text, steps: this.#steps, hadToken }
+    const text = this.#file.isBlank ? '' : this.#file.text
+    return { text, steps: this.#steps, hadToken: hadToken || hadOtherLogin }
+  }
+
+  /**
+   * Removes the entries of this server's mirrors, and those that `--write` has marked. Reports
+   * whether one had the user name of a token.
+   */
+  #removeAdded(section: string): boolean {
+    const isAdded = (entry: XmlElement) =>
+      isOwnMirrorId(textIn(entry, 'id'), this.#id) ||
+      this.#file.xmlOf(entry).includes(addedMark(this.#id))
+    let hadToken = false
+    for (;;) {
+      const entry = this.#file.entries(section).find(isAdded)
+      if (entry === undefined) return hadToken
+      const password = textIn(entry, 'password')
+      hadToken ||= textIn(entry, 'username') === TOKEN_USER && password !== TOKEN_FROM_VARIABLE
+      this.#remove(section, entry)
+    }
+  }
+
+  #undoDirectHosts(): void {
+    const changed = withoutDirectHosts(this.#file, this.#id)
+    if (changed.text !== this.#file.text) this.#steps.push('restored <nonProxyHosts>')
+    this.#file = changed
   }
 
   /** Removes Aether's login or restores the earlier login. Reports whether it held a token. */
@@ -79,7 +111,9 @@ class MavenUndo {
     const hadOwnProfile = originalProfile !== undefined && !isAetherProfile(originalProfile)
     // The user's own profile is about to be restored, so keep it active.
     if (hadOwnProfile && wasActive) return
-    const line = this.#file.entries('activeProfiles').find(({ text }) => text.trim() === id)
+    const line = this.#file
+      .entries('activeProfiles')
+      .find(({ text }) => decoded(text.trim()) === id)
     if (line !== undefined) this.#file = this.#file.remove('activeProfiles', line)
   }
 
@@ -89,24 +123,33 @@ class MavenUndo {
   }
 
   /**
-   * Uncomments the mirrors and profiles that `--write` replaced. Skips entries that may have been
+   * Uncomments the entries that `--write` replaced. Skips entries that may have been
    * replaced for another Aether server.
    */
   #restoreReplaced(): void {
-    const hasOtherAetherMirror = this.#file.entries('mirrors').some(isAetherSource)
+    const hasOtherAetherMirror = this.#file.entries('mirrors').some((mirror) => {
+      const isFromSetup = this.#file.entries('profiles').some((profile) => {
+        const id = textIn(profile, 'id')
+        return isAetherProfile(profile) && [id, mirrorIdOf(id)].includes(textIn(mirror, 'id'))
+      })
+      return isFromSetup && isMirrorOf(textIn(mirror, 'mirrorOf'), MAVEN_CENTRAL)
+    })
     // Edit the last comment first, so that the offsets of the others stay valid.
     for (const comment of findCommentedOut(this.#file.text, REPLACED_NOTE).toReversed()) {
       const { element, xml } = comment
       const id = textIn(element, 'id')
       const isIdTaken = this.#file.entry(`${element.name}s`, id) !== undefined
-      const shouldRestore = element.name === 'mirror' ? !hasOtherAetherMirror : id === this.#id
+      const shouldRestore =
+        element.name === 'mirror'
+          ? !hasOtherAetherMirror
+          : element.name === 'server' || id === this.#id
       if (isIdTaken || !shouldRestore) continue
       this.#file = this.#file.edit((text) => replace(text, comment, xml))
       this.#steps.push(`restored the ${element.name} ${id}`)
     }
   }
 
-  /** Removes the exclusion of this server that `--write` added to other mirrors. */
+  /** Removes the exclusion of this server that `--write` of 0.12.0 and older added to other mirrors. */
   #restoreMirrorOf(): void {
     const exclusion = `!${this.#id},`
     for (const mirror of this.#file.entries('mirrors').toReversed()) {

@@ -5,7 +5,7 @@
 import { dirname, join } from 'node:path'
 import { gradleLogin } from '../../../../base/build-settings/gradle.ts'
 import { INIT_SCRIPT_TITLE } from '../../../../base/build-settings/gradle-init-script.ts'
-import type { BuildTool } from '../../../../base/build-settings/snippet.ts'
+import { type BuildTool, idFor } from '../../../../base/build-settings/snippet.ts'
 import { err, ok, type Result } from '../../../../base/result.ts'
 import { homeOf, type Variables } from '../../../../build-tools/installations.ts'
 import { type Failure, refused } from '../../../../client/failure.ts'
@@ -33,7 +33,7 @@ const TOKEN_STILL_VALID_NOTE =
 /** Reverts the settings of one build tool. Changes nothing unless all files can be read. */
 export async function undoSetup(tool: BuildTool, id: string, env: Variables): CommandOutcome {
   const changes: Change[] = []
-  for (const reversal of reversalsFor(tool, id, env)) {
+  for (const reversal of reversalsFor(tool, idFor(tool, id), env)) {
     const change = await planChange(reversal)
     if (!change.ok) return change
     if (change.value.steps.length > 0) changes.push(change.value)
