@@ -135,6 +135,8 @@ export type LinkReport = {
 export type NodeTls = {
   readonly cluster?: (KeyPair & { readonly authority: string }) | undefined
   readonly http?: KeyPair | undefined
+  /** Whether the node has `auto_https`, whose certificate services do not get. */
+  readonly hasAutoHttps?: boolean | undefined
 }
 
 export type KeyPair = { readonly certificate: string; readonly key: string }

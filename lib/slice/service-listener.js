@@ -51,8 +51,8 @@ export class ServiceListener {
    */
   #sockets = new Set()
   /**
-   * The plain clients on other machines that `plainRefusal` will apply to once there is a
-   * certificate. A service keeps running while its node restarts with one.
+   * The plain clients on other machines that `plainRefusal` will apply to once the node serves
+   * HTTPS. A service keeps running while its node restarts with that setting.
    * @type {WeakSet<Socket>}
    */
   #tolerated = new WeakSet()
@@ -83,7 +83,7 @@ export class ServiceListener {
     if (JSON.stringify(tls) === JSON.stringify(this.#tls)) return
     this.#tlsServer = this.#createTlsServer(tls)
     this.#tls = tls
-    if (tls.http === undefined) return
+    if (!servesHttps(tls)) return
     for (const socket of this.#sockets) if (this.#tolerated.has(socket)) socket.destroy()
   }
 
@@ -202,11 +202,16 @@ export class ServiceListener {
     const { accept, plainRefusal } = this.#options
     const isPrivate = socket.encrypted || LOOPBACK_ADDRESS.test(socket.remoteAddress ?? '')
     if (isPrivate || plainRefusal === undefined) return accept(socket, first)
-    if (this.#tls.http === undefined) {
+    if (!servesHttps(this.#tls)) {
       this.#tolerated.add(socket)
       return accept(socket, first)
     }
     socket.resume().end(plainRefusal(socket, first))
     setTimeout(() => socket.destroy(), REFUSAL_LINGER_MS).unref()
   }
+}
+
+/** @param {NodeTls} tls */
+function servesHttps({ http, hasAutoHttps }) {
+  return http !== undefined || hasAutoHttps === true
 }

@@ -146,7 +146,7 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
     report,
   })
   try {
-    for (const step of upgradeSteps(cluster.control)) {
+    for (const step of upgradeSteps(config, cluster.control, loaded.bundled)) {
       logger.warn(`action required: ${step}`)
     }
     const auditor = createAuditor(cluster, newRequestId, logger)

@@ -101,7 +101,7 @@ export async function checkStart(
       ...(await checkHttpsAddress(config)),
     ]
     const { steps, refusal } = await checkUpgrade(config.data, stored.control, bundled)
-    steps.push(...upgradeSteps(stored.control))
+    steps.push(...upgradeSteps(config, stored.control, bundled))
     return { warnings, steps, refusal }
   } finally {
     rmSync(data, { recursive: true, force: true })

@@ -80,6 +80,14 @@ test.each(['192.0.2.1', '::ffff:192.0.2.1', '2001:db8::1'])(
   },
 )
 
+test('with auto_https, a plain client on another machine is refused', async () => {
+  comeFrom('192.0.2.1')
+  const { port } = await start({ ...PLAIN, tls: { hasAutoHttps: true } }, REFUSING)
+  const plain = connect(port, host)
+  plain.write('hi')
+  expect(await text(plain)).toBe('no hi')
+})
+
 test.each([
   ['over loopback', '127.0.0.6', SECURE, REFUSING],
   ['over mapped loopback', '::ffff:127.0.0.1', SECURE, REFUSING],

@@ -22,7 +22,7 @@ export type NodeAddresses = {
   readonly cluster: { readonly listen: string; readonly address: string } | undefined
 }
 
-const LOOPBACK = '127.0.0.1'
+export const LOOPBACK = '127.0.0.1'
 
 /**
  * Number of consecutive ports to try: one for each node that users might start on a single machine.

@@ -23,7 +23,7 @@ import { publicHostOf } from '../config/public-url.ts'
 import { Certificates } from '../http/certificates.ts'
 import { CertificateSources } from './certificate-sources.ts'
 import { bindListeners, fixedPortOf, reachableHost } from './listeners.ts'
-import { findRouterAddresses } from './router-address.ts'
+import { findRouterAddresses, isRouterHeldBack, routerHostOf } from './router-address.ts'
 import { checkRouterSettings, ROUTER_SETTINGS, withTlsListener } from './router-settings.ts'
 import {
   checkSettings,
@@ -174,6 +174,7 @@ export class NodeServices implements ServiceHost {
         authority: text(clusterTls.authority),
       },
       http: http && { certificate: http.chain, key: http.key },
+      hasAutoHttps: this.#options.config.autoHttps || undefined,
     }
   }
 
@@ -243,8 +244,10 @@ export class NodeServices implements ServiceHost {
     if (!values.ok) throw new AetherError('settings-refused', values.error.detail, '')
     checkRouterSettings(config, table.path, values.value)
     // With `auto_https`, a member's `host` stays on loopback, where no other router reaches it.
-    const privateHost = config.autoHttps && isLoopback(config.host) ? config.host : undefined
-    this.#routerHost = (values.value['host'] as string | undefined) ?? privateHost
+    const isPrivate = isRouterHeldBack(config) || (config.autoHttps && isLoopback(config.host))
+    this.#routerHost = isPrivate
+      ? routerHostOf(config)
+      : (values.value['host'] as string | undefined)
     this.https.acmeDirectory = values.value['acme'] ? authorityOf(config).directory : undefined
   }
 

@@ -2,6 +2,7 @@ import { isIPv6 } from 'node:net'
 import { httpsAddressOf } from '../config/automatic-https.ts'
 import type { Config } from '../config/config.ts'
 import { routerSettingOf } from '../config/router-setting.ts'
+import { routerHostOf } from './router-address.ts'
 
 /** Describes a port that both the repository and the router need, and the ways out. */
 export function findPortConflict(config: Config): string | undefined {
@@ -23,7 +24,7 @@ export function findPortConflict(config: Config): string | undefined {
 
 /** Returns the key in `[routing]` with which the router needs this port of `host`, if any. */
 export function findRouterPort(config: Config, host: string, port: number): string | undefined {
-  if (!overlap(host, `${routerSettingOf(config, 'host') ?? config.host}`)) return undefined
+  if (!overlap(host, routerHostOf(config))) return undefined
   return ['port', 'https_port'].find((it) => Number(routerSettingOf(config, it)) === port)
 }
 

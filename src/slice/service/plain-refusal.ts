@@ -3,7 +3,7 @@
 /** Explains the refusal. `section` is the service's section in `aether.toml`. */
 export function describePlainRefusal(section: string): string {
   const setting = `set allow_plain = true in [${section}] of aether.toml`
-  return `This port requires TLS from other machines. Turn on TLS in the client, or ${setting}.`
+  return `This port requires TLS from other machines. Turn on TLS in the client, which needs tls_certificate on the node, or ${setting}.`
 }
 
 /** Returns a complete HTTP response with the status 403. */

@@ -121,3 +121,35 @@ test('a certificate in a file wins over an issued one, also as a wildcard', asyn
   ])
   expect(services.reloadedSettings('http-routing')).toBe(settings)
 })
+
+const OWN_CERTIFICATE = 'host = "0.0.0.0"\ntls_certificate = "a.pem"\ntls_key = "a.key"'
+const autoHttps = (port: number) =>
+  `host = "192.0.2.1"\nauto_https = true\npublic_url = "https://repo.test:${port}"`
+
+test.each([
+  ['host = "0.0.0.0"', '', '0.0.0.0'],
+  [OWN_CERTIFICATE, '', '127.0.0.1'],
+  [OWN_CERTIFICATE, 'port = 80\nacme = false', '127.0.0.1'],
+  [OWN_CERTIFICATE, 'host = "192.0.2.2"', '192.0.2.2'],
+  [OWN_CERTIFICATE, 'acme = true', '0.0.0.0'],
+  [OWN_CERTIFICATE, 'certificates = "later.pem"\nacme_port = 8888', '0.0.0.0'],
+  [autoHttps(443), 'port = 80', '127.0.0.1'],
+  [autoHttps(9443), '', '127.0.0.1'],
+  [autoHttps(9443), 'port = 80', '192.0.2.1'],
+])('with %j and [routing] %j, the router listens on %s', async (node, routing, host) => {
+  const { services } = await open(node, '[routing]', routing)
+  expect((await services.setUp('http-routing', ROUTING)).value.listen.host).toBe(host)
+})
+
+test('a router that stays on loopback has a socket for the routers of other members', async () => {
+  const secret = join(temporaryDirectory(), 'secret')
+  writeFileSync(secret, 'a'.repeat(64), { mode: 0o600 })
+  const cluster = `[cluster]\nid = "n1"\nsecret_file = "${secret}"\npeers.n1 = "192.0.2.1:8090"`
+  const { services } = await open(OWN_CERTIFICATE, cluster)
+  const { listen } = (await services.setUp('http-routing', ROUTING)).value
+  expect(listen).toMatchObject({ host: '127.0.0.1', peerHost: '192.0.2.1' })
+})
+
+test('services learn that the node has auto_https', async () => {
+  expect((await open(autoHttps(443))).services.tls().hasAutoHttps).toBe(true)
+})

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
 import { VERSION } from '../../../scripts/packages.ts'
+import { moduleJarOf } from '../../support/fixture/jar.ts'
 import { PREVIOUS_RELEASE } from '../../support/fixture/released.ts'
 import { USER } from './machine.ts'
 import { NEXT_VERSION, releasedDeb, testPackage } from './packages.ts'
@@ -9,6 +10,7 @@ import { machineForSuite, readSettings, SUITE } from './steps.ts'
 
 const SETTINGS = '/etc/aether/aether.toml'
 const DROP_INS = '/etc/systemd/system/aether.service.d'
+const SHOP = '[blueprint]\nname = "shop"\nrequires = ["http-routing"]\n[slices]\n"g:web:1" = 0'
 const ANONYMOUS_DEPLOY = `curl -s -o /dev/null -w '%{http_code}' -T /etc/hostname \
   127.0.0.1:8080/repository/releases/com/acme/a/1/a-1.txt`
 
@@ -58,14 +60,18 @@ describe('the .deb on a machine with a history', SUITE, () => {
     expect(await repository()).toMatchObject({ version: PREVIOUS_RELEASE })
   })
 
-  test('nor one that was open on loopback, whose step it prints', async () => {
+  test('nor one whose router would close, whose step it prints', async () => {
     const [settings, pid] = [readSettings(machine()), await machine().nodePid()]
-    // Data from before the package's defaults has no marker, and needed no tokens.
-    machine().write(SETTINGS, 'encryption_key_file = "/etc/aether/encryption.key"\n')
-    const output = await machine().run(`mv /var/lib/aether/package-defaults /root
-      dpkg-reconfigure aether 2>&1; mv /root/package-defaults /var/lib/aether`)
+    machine().write('/root/web.jar', await moduleJarOf('export default () => {}'))
+    machine().write('/root/shop.toml', SHOP)
+    await machine().run(`aether deploy web.jar --group g --artifact web --version 1
+      aether blueprint apply shop.toml`)
+    const https = 'host = "0.0.0.0"\npublic_url = "https://repo.test"\nauto_https = true\n'
+    machine().write(SETTINGS, https + settings)
+    const output = await machine().run('dpkg-reconfigure aether 2>&1')
     machine().write(SETTINGS, settings)
-    expect(output).toMatch(/action required.*require_tokens = false.*systemctl restart aether/s)
+    await machine().run('aether blueprint delete shop')
+    expect(output).toMatch(/action required.*in \[routing].*systemctl restart aether/s)
     expect(await machine().nodePid()).toBe(pid)
   })
 
