@@ -14,7 +14,9 @@ export function useOf(exchange: Exchange): Use | undefined {
   }
   // Anonymous users can be told apart only by their address.
   const user = principal.isAnonymous ? anonymousName(exchange) : principal.name
-  return { principal, user, isDownload: request.method === 'GET' && !isConditional(request) }
+  const isGet = request.method === 'GET'
+  const isDownload = isGet && !isConditional(request)
+  return { principal, user, isDownload, isConditional: isGet && !isDownload }
 }
 
 /**

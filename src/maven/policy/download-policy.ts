@@ -51,6 +51,8 @@ export type Use = {
   readonly user?: string
   /** False if the request does not count as a download, such as a HEAD or a conditional request. */
   readonly isDownload: boolean
+  /** Set for a conditional GET. It is not counted, but its client may receive the file. */
+  readonly isConditional?: boolean
 }
 
 /** What readers see of a block or of a restriction on a cached copy. Undefined if there is none. */
@@ -279,7 +281,7 @@ export class DownloadPolicy {
 
   /** Makes a release immutable before it is served. Fails if the file has just been replaced. */
   async sealForDownload(use: Use, found: FoundFile): Promise<Refusal | undefined> {
-    if (!use.isDownload || found.isFinal) return undefined
+    if (found.isFinal || !(use.isDownload || use.isConditional)) return undefined
     return (await this.#parts.firstDownloads.record(found)) ? undefined : FILE_CONTENDED.error
   }
 }

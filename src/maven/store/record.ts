@@ -80,6 +80,11 @@ export type FileRecord = {
    * upload that is complete by itself, such as a form.
    */
   readonly isDownloaded?: true
+  /**
+   * Set if the file was downloaded while its release lacked its POM or main file. The seal then
+   * covers only this file, so that an interrupted deploy can still be repeated.
+   */
+  readonly isSealedAlone?: true | undefined
   /** Time of the seal. Absent in records written by early releases. */
   readonly sealedMs?: number
   /** Latest time at which the bytes of a slow upload were arriving after this file. */

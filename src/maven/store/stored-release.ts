@@ -66,12 +66,15 @@ export async function sealFile(
   store: ArtifactStore,
   place: RecordKey,
   sha256: string,
+  scope: 'release' | 'file' = 'release',
 ): Promise<Result<'sealed' | 'replaced', Refusal>> {
   let isReplaced = false
   const written = await store.changeFile(place, (record) => {
     isReplaced = record.sums.sha256 !== sha256
-    const needsSeal = !isReplaced && !record.isDownloaded && !isQuarantined(record)
-    return needsSeal ? { ...record, isDownloaded: true, sealedMs: store.nowMs() } : undefined
+    const isSealed = record.isDownloaded && (scope === 'file' || !record.isSealedAlone)
+    if (isReplaced || isSealed || isQuarantined(record)) return undefined
+    const isSealedAlone = scope === 'file' || undefined
+    return { ...record, isDownloaded: true, isSealedAlone, sealedMs: store.nowMs() }
   })
   return written.ok ? ok(isReplaced ? 'replaced' : 'sealed') : written
 }

@@ -21,7 +21,7 @@ import type { Source } from '../store/content.ts'
 import { type Amount, addAmounts, NOTHING } from '../store/entry-move.ts'
 import type { LocationIndex } from '../store/location-index.ts'
 import { partitionKeyOf, recordKeyOf } from '../store/partition-key.ts'
-import { type FileRecord, reservationKey, type Sums } from '../store/record.ts'
+import { type FileRecord, isQuarantined, reservationKey, type Sums } from '../store/record.ts'
 import { recordOperations } from '../store/record-operations.ts'
 import type { ArtifactStore, StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
@@ -29,6 +29,7 @@ import type { Withdrawals } from '../store/withdrawals.ts'
 import type { Accounting } from './accounting.ts'
 import { type Actor, ADMISSION_RULES, type AdmissionEntryPoint } from './entry-points.ts'
 import { type ChangedFiles, fileEvent, versionEvent } from './events.ts'
+import { GroupConflicts } from './group-conflicts.ts'
 import type { AuditedWrite, Outbox } from './outbox.ts'
 import type { ModuleKey, Reservations } from './reservations.ts'
 
@@ -43,7 +44,7 @@ export type AdmissionParts = {
   readonly outbox: Outbox
   readonly reservations: Reservations
   readonly withdrawals: Withdrawals
-  readonly counter: Pick<DownloadCounter, 'noteUse'>
+  readonly counter: Pick<DownloadCounter, 'noteUse' | 'mayBeUsed'>
 }
 
 /** The actor that adds files, and the repository that receives them. */
@@ -54,7 +55,7 @@ export type Destination = {
 
 export type NewFile = {
   readonly layout: LayoutPath
-  readonly record: Pick<FileRecord, 'sizeBytes' | 'sums' | 'origin' | 'isBuilt'>
+  readonly record: Pick<FileRecord, 'sizeBytes' | 'sums' | 'origin' | 'imported' | 'isBuilt'>
   readonly replaces?: FileRecord | undefined
   /** Set if the write moves the replaced record to the trash, with its blob reference. */
   readonly keepsReplacedBlob?: boolean | undefined
@@ -95,9 +96,11 @@ export const ADMITTED_OPERATIONS_MAX = OPERATIONS_MAX - 2
 /** The single step through which files enter a repository, from every entry point. */
 export class Admission {
   readonly #parts: AdmissionParts
+  readonly #groupConflicts: GroupConflicts
 
   constructor(parts: AdmissionParts) {
     this.#parts = parts
+    this.#groupConflicts = new GroupConflicts(parts)
   }
 
   /**
@@ -129,6 +132,23 @@ export class Admission {
     return blocked === undefined ? ok(undefined) : err(blocked)
   }
 
+  /** Returns an error for each file that would change a release in a group. */
+  async findGroupConflicts(
+    { actor, repository }: Destination,
+    files: readonly NewFile[],
+  ): Promise<Result<readonly Refusal[], Refusal>> {
+    const conflicts: Refusal[] = []
+    // A node cannot run without its own services.
+    if (repository.type !== 'hosted' || actor.entryPoint === 'server') return ok(conflicts)
+    for (const { layout, record, replaces } of files) {
+      if (replaces?.sums.sha256 === record.sums.sha256 && !isQuarantined(replaces)) continue
+      const found = await this.#groupConflicts.find(actor, repository, layout, record)
+      if (!found.ok) return found
+      if (found.value !== undefined) conflicts.push(found.value)
+    }
+    return ok(conflicts)
+  }
+
   /** Checks the quota early, as `check` does for the other rules. */
   checkQuota(repository: Member, bytes: number): Promise<Result<void, Refusal>> {
     return this.#parts.accounting.check(repository, bytes)
@@ -142,13 +162,17 @@ export class Admission {
   async admit(request: AdmissionRequest): Promise<Admitted> {
     const { accounting } = this.#parts
     const { repository, writes } = request
-    for (const { layout, record } of writes.flatMap(({ files }) => files)) {
+    const files = writes.flatMap((write) => write.files)
+    for (const { layout, record } of files) {
       const allowed = this.check(request, layout, record.sums)
       if (!allowed.ok) return allowed
       const isDeployed = record.origin === undefined
       const isHosted = repository.type === 'hosted'
       if (isDeployed !== isHosted) return err(wrongRepositoryType(repository, layout))
     }
+    const conflicts = await this.findGroupConflicts(request, files)
+    if (!conflicts.ok) return conflicts
+    if (conflicts.value[0] !== undefined) return err(conflicts.value[0])
     const reserved = await accounting.reserve(repository, growthOf(writes))
     if (!reserved.ok) return reserved
     for (const [at, write] of writes.entries()) {

@@ -103,6 +103,22 @@ export const COMBINATIONS: Record<string, Step[]> = {
       PURGE,
     ]),
   ],
+  'the rule that a downloaded file never changes, alone or in a group': [
+    { kind: 'put', ...JAR },
+    get(artifact),
+    ...['put', 'callDeploy', 'importBatch'].map((kind) => ({ kind, ...JAR, build: 'second' })),
+    ...deploy(),
+    ...[
+      ...withoutMetadata('second'),
+      { kind: 'uploadForm', ...VERSION, build: 'second' },
+      ...['callDeploy', 'importBatch'].map((kind) => ({ kind, ...JAR, build: 'second' })),
+      ...staged('other', 'admin', 'second'),
+    ].map((step) => ({ ...step, repository: 'releases' })),
+    publish('other'),
+    get(artifact),
+    { kind: 'promote', ...VERSION, to: 'releases' },
+    get(artifact),
+  ],
   claims: [
     { kind: 'versions', by: 'admin', repository: 'public', artifact },
     ...deploy(),

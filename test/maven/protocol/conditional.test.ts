@@ -59,6 +59,13 @@ describe('a client that knows only the time of what it has', () => {
   })
 })
 
+it('a jar that a conditional request has received cannot be replaced', async () => {
+  const path = `${APP}/1.0/app-1.0.jar`
+  await client.put(path, 'first')
+  expect(await getSince(path, new Date(0).toUTCString())).toEqual([200, 'first'])
+  expect((await client.put(path, 'second')).status).toBe(409)
+})
+
 describe('a condition on a change', () => {
   const path = 'releases/notes/today.txt'
 

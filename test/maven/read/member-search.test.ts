@@ -38,10 +38,10 @@ async function openGroup() {
     node,
     state,
     /** Its version is complete, as it is seven hours later. */
-    async deploy(name: string, path = JAR) {
+    async deploy(name: string, path = JAR, body = `from ${name}`) {
       const request = { repository: find(name), path, actor: deployerNamed('someone') }
       const upload = await node.deployer.begin(request)
-      expect((await upload.value.receive(Readable.from([utf8(`from ${name}`)]))).ok).toBe(true)
+      expect((await upload.value.receive(Readable.from([utf8(body)]))).ok).toBe(true)
       opened.pass(8 * 60)
     },
     backfill: () => new LocationBackfill({ ...node, pace }).run(new AbortController().signal),
@@ -73,9 +73,9 @@ test('an earlier member that gets the same path wins from then on', async () => 
   const { deploy, backfill, atHand, read } = await openGroup()
   await backfill()
   await deploy('third')
-  await deploy('second')
+  await deploy('second', JAR, 'from third')
   expect(await atHand()).toBe('second')
-  expect(await read()).toBe('from second')
+  expect(await read()).toBe('from third')
 })
 
 test('a later member serves the versions that an earlier one with the artifact lacks', async () => {
@@ -96,18 +96,19 @@ test('builds of a SNAPSHOT in an earlier member leave a release at hand', async 
 })
 
 test('a second repository gets no release of an artifact before all nodes are told', async () => {
-  const { deploy, backfill, read, state } = await openGroup()
+  const { deploy, backfill, atHand, read, state } = await openGroup()
   await backfill()
   await deploy('third')
   state.isAcknowledged = false
-  const deployed = deploy('first')
+  const deployed = deploy('first', JAR, 'from third')
   await expect
     .poll(() => state.announced)
     .toEqual([{ artifactDirectory: 'com/acme/app', repositories: ['third', 'first'] }])
   expect(await read()).toBe('from third')
+  expect(await atHand()).not.toBe('first')
   state.isAcknowledged = true
   await deployed
-  expect(await read()).toBe('from first')
+  expect(await atHand()).toBe('first')
 })
 
 test('a node whose replica lags goes by what it was told', async () => {

@@ -115,7 +115,7 @@ describe('without metadata', () => {
     ['is complete once somebody else has downloaded it', 'ann', true, true, 'exists'],
     ['is complete once its publisher has downloaded it', 'ci', true, true, 'exists'],
     ['stays open after a HEAD', 'ann', false, true, 'replaced'],
-    ['stays open while it lacks its POM', 'ann', true, false, 'replaced'],
+    ['keeps a downloaded jar although it lacks its POM', 'ann', true, false, 'exists'],
   ])('a release %s', async (_, name, isDownload, hasPom, outcome) => {
     const { put, reader, repository } = await openLifecycle()
     await put(JAR, 'first')

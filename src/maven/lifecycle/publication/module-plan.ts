@@ -46,7 +46,7 @@ export type ModulePlan = {
   readonly incomplete: Refusal | undefined
   /** Errors for files that violate the destination's rules. */
   readonly refusals: readonly Refusal[]
-  /** Errors for files that the destination has with different content, or in quarantine. */
+  /** Errors for files that the destination or a group has with other content, or in quarantine. */
   readonly clashes: readonly Refusal[]
 }
 
@@ -95,6 +95,13 @@ export async function planModule(
     )
     return allowed.ok ? [] : allowed.error
   })
+  const inGroups = await admission.findGroupConflicts(
+    { actor, repository: to },
+    files
+      .filter(isNew)
+      .map(({ to: { path }, stored: { record } }) => ({ layout: parseLayout(path), record })),
+  )
+  if (!inGroups.ok) return inGroups
   const isDamaged = files.some(({ stored }) => isQuarantined(stored.record))
   const isIncomplete = isDamaged || (version !== undefined && !isUsable.value)
   return ok({
@@ -105,7 +112,7 @@ export async function planModule(
     presence: presenceOf(isListedAtDestination.value, destinationFiles.value),
     incomplete: isIncomplete ? incompleteRefusal(from, module) : undefined,
     refusals,
-    clashes: files.filter(isClash).map((file) => clashRefusal(to, file)),
+    clashes: [...files.filter(isClash).map((file) => clashRefusal(to, file)), ...inGroups.value],
   })
 }
 

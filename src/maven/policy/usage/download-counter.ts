@@ -6,7 +6,12 @@ import type { ArtifactPath, LayoutPath } from '../../model/layout.ts'
 import { versionOfFile, withCoordinates } from '../../model/version-membership.ts'
 import { type PartitionKey, parsePartitionKey, partitionKeyOf } from '../../store/partition-key.ts'
 import type { CountGaps } from './count-gaps.ts'
-import { type DownloadStore, sortKeyOf, type VersionCounts } from './download-store.ts'
+import {
+  type DownloadStore,
+  sortKeyOf,
+  type VersionCounts,
+  type VersionKey,
+} from './download-store.ts'
 import { type Downloads, mergeDownloads, NO_DOWNLOADS, USERS_MAX } from './downloads.ts'
 
 /** The requests for one version since the last flush. */
@@ -92,6 +97,16 @@ export class DownloadCounter {
    */
   flush(): Promise<boolean> {
     return this.#flushes.run(() => this.#write())
+  }
+
+  /**
+   * Reports whether a version may have been requested. It misses the requests that other nodes
+   * have not written yet.
+   */
+  async mayBeUsed(key: VersionKey): Promise<boolean> {
+    if (!(await this.flush())) return true
+    const counts = await this.#store.of(key)
+    return !counts.ok || counts.value !== undefined
   }
 
   #recordUse(partitionKey: PartitionKey, version: string, user: string): Tally | undefined {

@@ -10,8 +10,8 @@ import type { VersionSources } from '../../store/whole-versions.ts'
 const PENDING_MAX = 10_000
 
 /**
- * Seals a file of a usable release before its first download, whoever makes it. This makes a
- * release immutable even if its client sends no metadata.
+ * Seals a release file before its first download, whoever makes it. This makes the file immutable
+ * even if its client sends no metadata, and with it the whole release if that is usable.
  */
 export class FirstDownloads {
   readonly #parts: VersionSources
@@ -57,7 +57,9 @@ export class FirstDownloads {
   }: FoundFile): Promise<Result<'open' | 'sealed' | 'replaced', Refusal>> {
     const release = await readRelease(this.#parts, repository, parseLayout(place.path))
     if (!release.ok) return release
-    if (release.value === undefined || !isUsable(release.value)) return ok('open')
-    return sealFile(this.#parts.store, place, stored.record.sums.sha256)
+    if (release.value === undefined) return ok('open')
+    const scope = isUsable(release.value) ? 'release' : 'file'
+    if (scope === 'file' && stored.record.isSealedAlone) return ok('sealed')
+    return sealFile(this.#parts.store, place, stored.record.sums.sha256, scope)
   }
 }

@@ -4,21 +4,19 @@
  * deploy has also ended once the release has a sealed file (`FileRecord.isDownloaded`), or no file
  * has arrived for an hour. Until then its publisher may upload rebuilt files, for example after an
  * interrupted deploy. Such an upload first waits for other deploys of the version; see
- * `replacement-wait.ts`.
+ * `replacement-wait.ts`. A sealed file itself is immutable even if its release is not complete.
  *
  * There are two exceptions. Staged files can always be replaced, and a file that is hidden because
  * of a checksum mismatch can be replaced by its publisher.
  */
 import type { MapOperation } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { shellWord } from '../../../base/shell-word.ts'
 import { isNamed } from '../../model/completeness.ts'
 import type { VersionMark } from '../../model/file-fact.ts'
 import type { ArtifactPath, OtherPath } from '../../model/layout.ts'
 import { isImmutable } from '../../model/media-type.ts'
 import { newestTimeMs } from '../../model/metadata/metadata.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
-import { parentOf, versionName } from '../../model/selector.ts'
 import { isSnapshot } from '../../model/version.ts'
 import { versionOfFile } from '../../model/version-membership.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
@@ -31,6 +29,7 @@ import {
   type StoredRelease,
 } from '../../store/stored-release.ts'
 import type { VersionSources } from '../../store/whole-versions.ts'
+import { newVersionAdvice } from '../new-version-advice.ts'
 import type { UploadOf } from './upload.ts'
 
 /** Longest pause that a deploy is assumed to make between two files of one version. */
@@ -44,14 +43,14 @@ const DEPLOY_MS_MAX = 6 * 60 * 60_000
 /** Age at which readers treat a file as immutable. It has a margin, because node clocks differ. */
 const FINAL_AFTER_MS = DEPLOY_MS_MAX + PAUSE_MS_MAX
 
-/** Reports whether a release file is immutable, based on its record and its version's mark. */
+/** Reports whether a release file is immutable and needs no further seal, by its record and mark. */
 export function isFinal(
-  { timeMs, origin, isDownloaded }: FileRecord,
+  { timeMs, origin, isDownloaded, isSealedAlone }: FileRecord,
   mark: VersionMark | undefined,
   nowMs: number,
 ): boolean {
   // A fetched file was already complete at its upstream.
-  if (origin !== undefined || isDownloaded) return true
+  if (origin !== undefined || (isDownloaded && !isSealedAlone)) return true
   return nowMs - timeMs > FINAL_AFTER_MS || isNamed([{ timeMs }], mark)
 }
 
@@ -115,17 +114,19 @@ export async function readReleaseMark(
 }
 
 /**
- * Reports whether a file was part of its release when that became immutable. A file that was added
- * later cannot be replaced either, but a wrong checksum may still hide it.
+ * Reports whether a file is sealed, or was part of its release when that became immutable. A file
+ * that was added later cannot be replaced either, but a wrong checksum may still hide it.
  */
 export function isSettled(file: FileRecord, release: StoredRelease, nowMs: number): boolean {
-  if (isFinal(file, release.mark, nowMs) || !isRecent(file, release.files, nowMs)) return true
+  if (file.isDownloaded || isFinal(file, release.mark, nowMs)) return true
+  if (!isRecent(file, release.files, nowMs)) return true
   return sealsOf(release).some(({ record }) => file.timeMs <= (record.sealedMs ?? file.timeMs))
 }
 
 /** Returns the sealed files that make the whole release immutable. */
 function sealsOf(release: StoredRelease): readonly ReleaseFile[] {
-  return isUsable(release) ? release.files.filter(({ record }) => record.isDownloaded) : []
+  if (!isUsable(release)) return []
+  return release.files.filter(({ record }) => record.isDownloaded && !record.isSealedAlone)
 }
 
 /**
@@ -172,11 +173,6 @@ export function existsRefusal(
     const advice = 'If that deploy fails, run this one again. Otherwise deploy a new version.'
     return { ...refusal('exists', `${problem} ${advice}`), summary: REASON_CLAUSES[reason] }
   }
-  const quotedTarget =
-    layout.kind === 'artifact'
-      ? `${shellWord(versionName(layout.artifactDirectory, layout.baseVersion))} --modules`
-      : shellWord(parentOf(layout.path))
-  const advice = `Deploy a new version. If nobody uses this version, an administrator can delete it: aether delete ${quotedTarget} --repository ${shellWord(name)}`
   const summary = 'deploy a new version, or ask an administrator to delete this one'
-  return { ...refusal('exists', `${problem} ${advice}`), summary }
+  return { ...refusal('exists', `${problem} ${newVersionAdvice(name, layout)}`), summary }
 }

@@ -191,3 +191,24 @@ test('a spool returns long lists whole and in order', async () => {
   expect(await Array.fromAsync(spool.values())).toEqual(values)
   spool.close()
 })
+
+test('one release in two members is imported, unless a build has received the other', async () => {
+  for (const name of ['archive', 'patched']) await admin.ok(`repo add ${name} --type hosted`)
+  await admin.ok('repo add both --members patched,archive')
+  const filesOf = (version: string, ...repositories: string[]) => {
+    const name = `com.twice:lib:${version}`
+    const bodyIn = (repository: string) => `${pomOf(name)}<!--${repository}-->`
+    return Object.fromEntries(repositories.map((it) => [`${it}/${pomPath(name)}`, bodyIn(it)]))
+  }
+  const served = async (version: string) =>
+    (await admin.get(`both/${pomPath(`com.twice:lib:${version}`)}`)).text
+  await admin.ok(`import ${treeOf(filesOf('1', 'archive', 'patched'))}`)
+  expect(await served('1')).toContain('patched')
+
+  await admin.ok(`import ${treeOf(filesOf('2', 'archive'))}`)
+  expect(await served('2')).toContain('archive')
+  const { exitCode, stdout, stderr } = await admin.run(`import ${treeOf(filesOf('2', 'patched'))}`)
+  expect(exitCode).toBe(1)
+  expect(stdout + stderr).toContain("'both' already serves com/twice/lib/2/lib-2.pom")
+  expect(await served('2')).toContain('archive')
+})

@@ -96,8 +96,8 @@ export const ADMISSION_RULES = {
   },
 }
 
-/** The rules for every way into a hosted repository: version policy, blocks and quota. */
-export function contentRefusals(site: Site, files: Stored[]): number[] {
+/** The rules for every way into a hosted repository: version policy, blocks, groups and quota. */
+export function contentRefusals(site: Site, files: Stored[], leaving: Stored[] = []): number[] {
   if (files.length === 0) return []
   const growthBytes = sizeOf(files) - sizeOf(files.flatMap((file) => site.filesAt(file)))
   return [
@@ -108,6 +108,10 @@ export function contentRefusals(site: Site, files: Stored[]): number[] {
     ...when(
       files.some((file) => site.isBlocked(file)),
       403,
+    ),
+    ...when(
+      files.some((file) => isNew(site, file) && site.changesGroup(file, leaving)),
+      409,
     ),
     ...when(!hasRoom(site, files[0].repository, growthBytes), 507),
   ]
@@ -138,7 +142,10 @@ function deploy(site: Site, files: Stored[], answer: unknown): Outcome[] {
   const refusals = [
     ...writerRefusals(site, first),
     ...contentRefusals(site, files),
-    ...when(replaced.some(isFinal), 409),
+    ...when(
+      replaced.some((stored) => stored.isServed || isFinal(stored)),
+      409,
+    ),
   ]
   const effect = () => {
     if (first.complete !== 'no') doubtCompleteness(siblings)

@@ -30,19 +30,15 @@ export const BUNDLE_RULES = {
     const withdrawn = outside.exported.filter(
       (file) => isNew(outside, file) || outside.isBlocked(file),
     )
-    const isFreed = (file) => inside.filesAt(file).some((old) => isAmong(withdrawn, old))
+    const leaving = inside.files.filter((file) => isAmong(withdrawn, file))
     const arrives = (file) =>
-      isFreed(file) ? contentRefusals(inside, [file]).length === 0 : isTaken(inside, file)
+      contentRefusals(inside, [file], leaving).length === 0 &&
+      replacedBy(inside, [file]).every((old) => leaving.includes(old))
     const effect = () => {
       for (const { effect } of served) effect()
       outside.exported = [...outside.exported.filter((file) => !withdrawn.includes(file)), ...sent]
       outside.bundles.push(sent)
-      discard(
-        inside,
-        inside.files.filter((file) => isAmong(withdrawn, file)),
-        IMPORTER,
-        'delete',
-      )
+      discard(inside, leaving, IMPORTER, 'delete')
       importFiles(inside, sent)
     }
     return [{ answer: { exitCode: sent.every(arrives) ? 0 : 1 }, effect }]

@@ -22,8 +22,9 @@ export function download(site: Site, step, _answer, world): (Outcome & { file?: 
     if (site.isBlocked(file)) return anyOf(403)
     const effect = () => {
       const isDownload = (step.via ?? 'GET') === 'GET'
-      if (!isDownload || file.repository === PROXY || !site.isWhole(file)) return
+      if (!isDownload || file.repository === PROXY) return
       file.isServed = true
+      if (!site.isWhole(file)) return
       for (const part of site.filesAt(versionOf(file))) part.complete = 'yes'
     }
     return [{ answer: file.build, effect, file }]

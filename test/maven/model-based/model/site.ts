@@ -8,6 +8,7 @@ import {
   isAt,
   type Place,
   PROXY,
+  SNAPSHOT,
   sizeOf,
   VERSIONS,
   versionOf,
@@ -18,7 +19,7 @@ export type Stored = File & {
   by?: string
   /** `perhaps` where that depends on time, or the manual does not say. */
   complete?: 'yes' | 'no' | 'perhaps'
-  /** Its bytes were served while its release was whole. */
+  /** Its bytes were downloaded. */
   isServed?: boolean
 }
 
@@ -74,6 +75,21 @@ export class Site {
   /** Whether the file's version has its POM and its jar. */
   isWhole(file: File): boolean {
     return this.filesAt(versionOf(file)).length === EXTENSIONS.length
+  }
+
+  /** Whether a group would serve this release file in place of a hosted member's other bytes. */
+  changesGroup(file: File, without: readonly File[] = []): boolean {
+    if (file.version === SNAPSHOT || file.repository === PROXY) return false
+    return Object.keys(this.repositories).some((name) => {
+      const members = this.membersOf(name).filter((member) => member !== PROXY)
+      const [first] = members
+        .filter((repository) => repository !== file.repository)
+        .flatMap((repository) => this.filesAt({ ...file, repository }))
+        .filter((other) => !without.includes(other))
+      if (first === undefined || !members.includes(file.repository)) return false
+      const isEarlier = members.indexOf(file.repository) < members.indexOf(first.repository)
+      return isEarlier && first.build !== file.build
+    })
   }
 
   isRecorded({ artifact, version }: Place): boolean {

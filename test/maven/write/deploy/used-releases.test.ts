@@ -49,13 +49,15 @@ describe.each(Object.entries(LAYOUTS))('a release in the layout of %s', (_, path
     for (const path of paths) expect(await put(path, 'other')).toBe('exists')
   })
 
-  test('is not made immutable by a download while its main file is missing', async () => {
+  test('keeps only the downloaded file while its main file is missing', async () => {
     const { put, download } = await openWith([descriptor, attachment])
     await download(descriptor)
-    await download(attachment)
-    await put(main, 'other')
-    expect(await put(descriptor, 'other')).toBe('replaced')
+    expect(await put(descriptor, 'other')).toBe('exists')
+    expect(await put(descriptor, 'first')).toBe('unchanged')
+    expect(await put(main, 'other')).toBe('created')
     expect(await put(attachment, 'other')).toBe('replaced')
+    await download(descriptor)
+    expect(await put(main, 'third')).toBe('exists')
   })
 
   test('takes a further file and a signature after a download', async () => {
