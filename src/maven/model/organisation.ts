@@ -1,23 +1,15 @@
 /**
- * Says who publishes a name. An organisation is a reversed domain, such as `com.acme` or
- * `uk.co.acme`, or an account at a code host or foundation, such as `io.github.alice`.
+ * Says who publishes a groupId. An organisation is a reversed domain, such as `com.acme` or
+ * `fr.gouv.culture`, an account at a code host or foundation, such as `io.github.alice`, or a name
+ * of one word.
  */
+import { parse } from 'tldts'
+import { isOfLargePublisher, rootOf } from './name-root.ts'
 
-/** Matches prefixes that many organisations share, such as `org.apache.` and `io.github.`. */
-export const SHARED_ROOT =
-  /^(?:org\.(?:apache|eclipse|codehaus|jboss|glassfish)|\w+\.(?:github|gitlab|gitee|bitbucket|codeberg|sourceforge|sf|googlecode)|[a-z]{2}\.(?:co|com|org|net|ac|edu|gov|go|or|ne))\./
-
-const TOP_LEVEL_DOMAIN =
-  /^(?:[a-z]{2,3}|info|javax?|jakarta|cloud|tech|software|tools|systems|network|digital|online|studio|team|group|name|page|site|space|zone|works|world|rocks|build|community|solutions|services)\./
-
-/** Publishers whose libraries companies patch or extend, and of which builds need many others. */
-const LARGE_PUBLISHER =
-  /^(?:org\.(?:apache|eclipse|codehaus|jboss|glassfish|springframework|hibernate|jetbrains|junit|slf4j|ow2|sonatype|gradle|webjars|jenkins-ci|scala-lang|wildfly|keycloak)|com\.(?:google|android|ibm|oracle|sun|microsoft|azure|amazonaws|sap|adobe|alibaba|atlassian|netflix|fasterxml|squareup|typesafe)|io\.(?:netty|quarkus|micronaut|projectreactor|opentelemetry|jenkins|confluent)|software\.amazon|androidx|javax|jakarta)\./
-
-/** Returns the organisation of a groupId or package, such as `com.acme` or `org.apache.kafka`. */
-export function organisationOf(name: string): string {
-  const segments = SHARED_ROOT.test(name) ? 3 : isReverseDomain(name) ? 2 : 1
-  return name.split('.', segments).join('.')
+export function organisationOf(groupId: string): string {
+  const root = rootOf(groupId)
+  const domain = groupId.split('.', suffixLengthOf(groupId) + 1).join('.')
+  return domain.length > root.length ? domain : root
 }
 
 export function organisationAt(directory: string): string {
@@ -28,16 +20,30 @@ export function isSameOrganisation(a: string, b: string): boolean {
   return organisationOf(a) === organisationOf(b)
 }
 
-export function isReverseDomain(name: string): boolean {
-  return TOP_LEVEL_DOMAIN.test(name)
-}
-
 /** Reports whether this is a large publisher, or a mere prefix. */
 export function isPublicEverywhere(organisation: string): boolean {
-  return LARGE_PUBLISHER.test(`${organisation}.`) || isPrefixOnly(organisation)
+  return isOfLargePublisher(organisation) || isPrefixOnly(organisation)
 }
 
 /** Reports whether the name's subgroups are separate organisations, as in `com` or `io.github`. */
 export function isPrefixOnly(name: string): boolean {
   return !isSameOrganisation(name, `${name}._`)
+}
+
+/**
+ * Returns the start of a groupId that is only a domain or an account, and so reveals nothing. It is
+ * empty for `acme.shop`, and for `data.pipeline`, whose first word need not mean the domain `data`.
+ */
+export function publicPartOf(groupId: string): string {
+  const segments = organisationOf(groupId).split('.')
+  if (suffixLengthOf(groupId) === 0 || !/^[a-z]{2,3}\./.test(groupId)) return ''
+  // A foundation's projects are no accounts: `org.eclipse.acme` may be an internal name.
+  return segments.slice(0, isOfLargePublisher(groupId) ? 2 : undefined).join('.')
+}
+
+/** Counts the leading segments that are a suffix in the public suffix list's ICANN section. */
+function suffixLengthOf(groupId: string): number {
+  const host = groupId.toLowerCase().split('.').reverse().join('.')
+  const { isIcann, publicSuffix } = parse(host, { extractHostname: false, detectIp: false })
+  return isIcann && publicSuffix ? publicSuffix.split('.').length : 0
 }

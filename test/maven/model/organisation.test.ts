@@ -9,6 +9,11 @@ test.each([
   ['io.github.alice.tools', 'io.github.alice'],
   ['org.bitbucket.bob', 'org.bitbucket.bob'],
   ['org.apache.kafka.streams', 'org.apache.kafka'],
+  ['fr.gouv.culture.shop', 'fr.gouv.culture'],
+  ['technology.acme.shop', 'technology.acme'],
+  ['us.ca.k12.acme.shop', 'us.ca.k12.acme'],
+  ['Fr.Gouv.Culture.Shop', 'Fr.Gouv.Culture'],
+  ['javax.mail.glassfish', 'javax.mail'],
   ['acme.shop', 'acme'],
   ['commons-io', 'commons-io'],
 ])('%s belongs to %s', (groupId, organisation) => {
@@ -16,7 +21,15 @@ test.each([
 })
 
 test('large publishers and mere prefixes are public on every server', () => {
-  const everywhere = ['org.apache.kafka', 'com.ibm', 'javax.mail', 'com', 'io.github', 'uk.co']
+  const everywhere = [
+    'org.apache.kafka',
+    'com.ibm',
+    'javax.mail',
+    'com',
+    'io.github',
+    'uk.co',
+    'fr.gouv',
+  ]
   const others = ['com.ibmx', 'io.github.alice', 'uk.co.acme', 'acme']
   expect([...everywhere, ...others].filter(isPublicEverywhere)).toEqual(everywhere)
 })

@@ -233,7 +233,7 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   semver: { in: ['slice', 'bootstrap', 'node', 'maven'] },
   'smol-toml': { in: ['base', 'configuration', 'migration', 'cli'] },
   tar: { in: ['maven'], doesIo: true },
-  tldts: { in: ['node'] },
+  tldts: { in: ['node', 'maven'] },
   uplot: { in: ['console'] },
   'wouter-preact': { in: ['console'] },
   xml2js: { in: ['maven'] },

@@ -27,7 +27,10 @@ export async function confirmedGroups(source: Source, session: Session): Promise
   if (!claims.ok) return claims
   const organisations = await organisationsIn(source)
   for (const { target, isClaimed } of claims.value.claims) {
-    if (isClaimed && target.endsWith('.*')) organisations.delete(target.slice(0, -2))
+    if (!isClaimed || !target.endsWith('.*')) continue
+    for (const each of organisations) {
+      if (`${each}.`.startsWith(target.slice(0, -1))) organisations.delete(each)
+    }
   }
   const names = plain([...organisations].sort().join(','))
   const question = `The import sends the names in these groupIds to the upstreams, except those in private_groups:\n${names}\nMay they be sent?`

@@ -7,7 +7,7 @@ import { showCount } from '../../../base/text.ts'
 import { decodeUserText } from '../../../base/user-text.ts'
 import { parseSbom, unlistedComponentsOf } from '../../dependencies/lists/sbom-list.ts'
 import { formatGav, type Gav, parseGav } from '../../model/coordinates.ts'
-import { organisationOf } from '../../model/organisation.ts'
+import { rootOf } from '../../model/name-root.ts'
 import { decodeXml } from '../../model/xml.ts'
 import { findByFileName, isFileOf, isIndexable } from '../contents/names.ts'
 import { Unreadable } from './byte-reader.ts'
@@ -127,8 +127,8 @@ export class ArchiveFacts {
     // Build tools write the project's own classes first.
     const [firstPackage] = this.#packages
     for (const javaName of [entryClass, firstPackage]) {
-      const organisation = organisationOf(javaName ?? '')
-      const candidates = roots.filter(({ groupId }) => organisationOf(groupId) === organisation)
+      const organisation = rootOf(javaName ?? '')
+      const candidates = roots.filter(({ groupId }) => rootOf(groupId) === organisation)
       if (candidates.length > 0) return findByFileName(candidates, fileName) ?? candidates[0]
     }
 

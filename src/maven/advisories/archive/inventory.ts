@@ -8,7 +8,7 @@
 import { createHash } from 'node:crypto'
 import type { Inventory } from '../../../api-types/contents.ts'
 import { showCount } from '../../../base/text.ts'
-import { organisationOf } from '../../model/organisation.ts'
+import { rootOf } from '../../model/name-root.ts'
 import { ArchiveFacts, copySubstring, METADATA_BYTES_MAX } from './archive-facts.ts'
 import {
   type ArchiveEntry,
@@ -123,7 +123,7 @@ class Scan {
     if (omittedGaps > 0) gaps.push(`${name} has ${showCount(omittedGaps, 'more unreadable file')}`)
     const [outermost] = this.#archives
     const archives = this.#archives.map((facts) => facts.result())
-    const organisations = new Set(archives[0]?.packages?.map(organisationOf))
+    const organisations = new Set(archives[0]?.packages?.map(rootOf))
     const pom = outermost?.ownPom(name)
     return {
       name,

@@ -16,7 +16,7 @@
 import type { Evidence, Inventory } from '../../../api-types/contents.ts'
 import { artifactDirectoryOf } from '../../model/artifact-ids.ts'
 import { formatGav, type Gav, parseGav } from '../../model/coordinates.ts'
-import { organisationOf } from '../../model/organisation.ts'
+import { rootOf } from '../../model/name-root.ts'
 import { baseVersionOf } from '../../model/version.ts'
 import { fileOfKind } from '../../read/stored-versions.ts'
 import { joinPlaces, type WithPlaces } from './analysis.ts'
@@ -218,7 +218,7 @@ export class LibraryIdentifier {
     unknownPackages: readonly string[],
     { chain, places }: ArchivePosition,
   ): void {
-    for (const [organisation, all] of Map.groupBy(unknownPackages, organisationOf)) {
+    for (const [organisation, all] of Map.groupBy(unknownPackages, rootOf)) {
       this.#draft.addUnidentified({
         chain: [...chain, `classes in ${organisation}`],
         packages: shortenPackages(all),
@@ -299,7 +299,7 @@ function foreignPackages(
   const own = new Set(
     identities.flatMap((it) => ownPackages(it, packages, it.isFromUpstream === true)),
   )
-  const roots = startClass === undefined ? [] : [BOOT_LAUNCHER, organisationOf(startClass)]
+  const roots = startClass === undefined ? [] : [BOOT_LAUNCHER, rootOf(startClass)]
   return packages.filter((name) => !own.has(name) && !roots.some((root) => isWithin(name, root)))
 }
 

@@ -3,7 +3,7 @@
 import { parseSliceArtifact } from '../../../slice/index.ts'
 import { isValidGav } from '../../dependencies/pom-source.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
-import { organisationOf } from '../../model/organisation.ts'
+import { rootOf } from '../../model/name-root.ts'
 
 /** Length limit of `g:a:v`, which keeps posting keys within their size limit. */
 const GAV_LENGTH_MAX = 250
@@ -90,5 +90,5 @@ function stemOf(path: string): string {
 
 /** Truncates a package name to `levels` levels below its organisation. */
 export function shortPackage(name: string, levels: number): string {
-  return name.split('.', organisationOf(name).split('.').length + levels).join('.')
+  return name.split('.', rootOf(name).split('.').length + levels).join('.')
 }

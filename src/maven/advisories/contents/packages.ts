@@ -2,7 +2,7 @@
 
 import type { Ids } from '../../model/artifact-ids.ts'
 import { formatGa } from '../../model/coordinates.ts'
-import { isReverseDomain, organisationOf, SHARED_ROOT } from '../../model/organisation.ts'
+import { isReverseDomain, rootOf, SHARED_ROOT } from '../../model/name-root.ts'
 
 /**
  * Packages of popular libraries that differ from their groupId, keyed by `groupId` or
@@ -47,7 +47,7 @@ export function ownPackages(
   packages: readonly string[],
   isFromUpstream: boolean,
 ): readonly string[] {
-  if (isFromUpstream && new Set(packages.map(organisationOf)).size === 1) return packages
+  if (isFromUpstream && new Set(packages.map(rootOf)).size === 1) return packages
   return packages.filter((name) => isOwnPackage(library, name))
 }
 
@@ -72,8 +72,8 @@ export function isNamedAfter(library: Ids, name: string): boolean {
  * as `org.h2` for `com.h2database` and `okio` for `com.squareup.okio`.
  */
 function belongsToOrganisation({ groupId, artifactId }: Ids, name: string): boolean {
-  const groupOrganisation = organisationOf(groupId)
-  const packageOrganisation = organisationOf(name)
+  const groupOrganisation = rootOf(groupId)
+  const packageOrganisation = rootOf(name)
   if (groupOrganisation === packageOrganisation) return true
   const word = lastWordOf(packageOrganisation)
   if (!isReverseDomain(name)) {

@@ -2,7 +2,7 @@
  * Tells a changed jar's optional integrations from the libraries that it needs. Frameworks refer to
  * hundreds of libraries that an application lacks, and test for them before they use them.
  */
-import { isReverseDomain } from '../../model/organisation.ts'
+import { isReverseDomain } from '../../model/name-root.ts'
 import { dotted, packageOf, packagesAround, slashed } from '../classes/declarations.ts'
 import { hashOf } from '../linking/class-index.ts'
 import type { JarIndexes, ReadJar } from './jar-indexes.ts'

@@ -3,7 +3,7 @@
 import { isSameArtifact, parseFileName } from '../../advisories/contents/names.ts'
 import { isOwnPackage } from '../../advisories/contents/packages.ts'
 import type { Ids } from '../../model/artifact-ids.ts'
-import { organisationOf } from '../../model/organisation.ts'
+import { rootOf } from '../../model/name-root.ts'
 import { dotted } from '../classes/declarations.ts'
 import { hashOf } from '../linking/class-index.ts'
 import type { PathJar } from './class-paths.ts'
@@ -23,7 +23,7 @@ export class Owners {
   readonly #libraries: ReadPath
 
   constructor(dependent: Ids, own: readonly PathJar[], libraries: ReadPath) {
-    this.#organisation = organisationOf(dependent.groupId)
+    this.#organisation = rootOf(dependent.groupId)
     this.#own = own
     this.#libraries = libraries
   }
@@ -67,6 +67,6 @@ export class Owners {
   }
 
   #isCompanyName(name: string): boolean {
-    return organisationOf(name) === this.#organisation
+    return rootOf(name) === this.#organisation
   }
 }

@@ -7,7 +7,7 @@ import { memoize } from '../../../base/memoize.ts'
 import { topLevelClassOf } from '../../../base/stack-frames.ts'
 import { simpleNameOf } from '../../../base/text.ts'
 import { idsOf } from '../../model/artifact-ids.ts'
-import { organisationOf } from '../../model/organisation.ts'
+import { rootOf } from '../../model/name-root.ts'
 import { matchClasses } from '../../search/ranking.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { Pause } from '../classes/steps.ts'
@@ -48,7 +48,7 @@ export async function selectOwnClasses(
     if (groupIds.some((groupId) => className.startsWith(`${groupId}.`))) return true
     for (const artifactDirectory of await findHostedHolders(files, className)) {
       const { groupId } = idsOf(artifactDirectory)
-      if (organisationOf(groupId) === organisationOf(className)) return true
+      if (rootOf(groupId) === rootOf(className)) return true
       await pause()
       const sources = await sourcesOf(artifactDirectory)
       if (sources && (await hasSourceOf(sources, className, async () => undefined))) return true

@@ -3,7 +3,8 @@ import { ok, type Result } from '../../../base/result.ts'
 import { idsOf } from '../../model/artifact-ids.ts'
 import { formatGa } from '../../model/coordinates.ts'
 import type { LayoutPath } from '../../model/layout.ts'
-import { organisationAt } from '../../model/organisation.ts'
+import { rootOf } from '../../model/name-root.ts'
+import { isPrefixOnly, organisationAt, organisationOf } from '../../model/organisation.ts'
 import { invalidValue, type Refusal } from '../../model/refusal.ts'
 import { parentOf, parseSelector } from '../../model/selector.ts'
 
@@ -44,10 +45,34 @@ export function parseClaimTarget(text: string): Result<ClaimTarget, Refusal> {
   return invalidValue(text, `"${text}" is not a group or group:artifact.`)
 }
 
-/** Returns the target, followed by the group and the organisation that contain it. */
+/** Returns the groupId of a target, or the name of an organisation. */
+export function groupIdOf({ name }: ClaimTarget): string {
+  return name.replace(/:.*|\.\*$/s, '')
+}
+
+/** Returns the name to share if a library is a third party's: its organisation, if it has one. */
+export function widestShareOf(target: ClaimTarget): string {
+  const groupId = groupIdOf(target)
+  const organisation = organisationOf(groupId)
+  const hasNone = target.kind !== 'organisation' && isPrefixOnly(organisation)
+  return hasNone ? groupId : `${organisation}.*`
+}
+
+/** Returns the target, followed by the group and the organisations that contain it. */
 export function withEnclosing(target: ClaimTarget): readonly ClaimTarget[] {
-  if (target.kind === 'organisation') return [target]
-  return [...withGroup(target), targetAt('organisation', target.directory)]
+  const organisations = organisationsAt(target.directory)
+  if (target.kind !== 'organisation') return [...withGroup(target), ...organisations]
+  return [target, ...organisations.filter(({ name }) => name !== target.name)]
+}
+
+/**
+ * Returns the directory's organisation, and its root if that is wider. Stored claims such as
+ * `fr.gouv.*` name a root, and keep covering it.
+ */
+function organisationsAt(directory: string): readonly ClaimTarget[] {
+  const dotted = directory.replaceAll('/', '.')
+  const names = new Set([organisationOf(dotted), rootOf(dotted)])
+  return [...names].map((name) => targetNamed(`${name}.*`))
 }
 
 function withGroup(target: ClaimTarget): readonly ClaimTarget[] {
@@ -75,6 +100,6 @@ export function targetsCovering(layout: LayoutPath): readonly ClaimTarget[] {
     ...possibleArtifacts.map((directory) => targetAt('artifact', directory)),
     ...targetsClaimedBy(layout),
     ...possibleGroups.map((directory) => targetAt('group', directory)),
-    targetAt('organisation', ownDirectory),
+    ...organisationsAt(ownDirectory),
   ]
 }
