@@ -19,6 +19,25 @@ const Claim = z.object({
   sharedWith: z.array(z.string()),
   /** The proxy repositories that have cached copies of the target, but may not fetch more. */
   hides: z.array(z.string()),
+  /**
+   * Whether Central already publishes the target. It is `decided` if an administrator has claimed
+   * it or its organisation. This and the following fields are absent before version 0.13.0.
+   */
+  check: z.optional(z.enum(['unanswered', 'published', 'absent', 'decided'])),
+  /**
+   * The proxy repositories whose public versions the claim may hide, Central's first. It is empty
+   * unless `check` is `unanswered`, or is `published` and the claim still excludes Central.
+   */
+  mayHide: z.optional(z.array(z.string())),
+  /** In-house upstreams that go on supplying the artifacts that were not deployed here. */
+  suppliedBy: z.optional(z.array(z.string())),
+  /**
+   * The target's organisation, such as `com.acme.*`, or its groupId if it has none. It is `public`
+   * if it is a large publisher, or if an administrator has removed or shared its claim.
+   */
+  organisation: z.optional(
+    z.object({ name: z.string(), state: z.enum(['claimed', 'open', 'public']) }),
+  ),
 })
 export type Claim = Immutable<z.infer<typeof Claim>>
 
@@ -52,8 +71,10 @@ export const addClaim = adminSpec({
   input: z.strictObject({ target: Target }),
   output: z.object({
     target: z.string(),
-    /** The proxy repositories that have supplied files of the organisation. */
+    /** The proxy repositories that have supplied files of the organisation, and no longer may. */
     suppliers: z.array(z.string()),
+    /** The proxy repositories with which the organisation stays shared. */
+    sharedWith: z.optional(z.array(z.string())),
   }),
 })
 
@@ -76,7 +97,7 @@ const Sharing = { target: Target, upstream: z.string() }
 
 export const shareClaim = adminSpec({
   name: 'share-claim',
-  description: 'Allow one proxy repository to fetch a claimed artifact or groupId',
+  description: 'Allow one proxy repository to fetch a claimed artifact, groupId or organisation',
   right: 'administer',
   audit: { action: 'share', subject: '{target} with {upstream}' },
   input: z.strictObject(Sharing),

@@ -23,7 +23,7 @@ export const HISTORY_HEADERS = {
   downloadedMs: 'aether-last-download',
 } as const
 
-/** Marks a PUT as an import, which claims no organisation. Anyone may send it. */
+/** Tells a server of the previous release that a PUT is an import, and claims no organisation. */
 export const IMPORT_HEADER = 'aether-import'
 
 export const DEPLOYED_BY_LENGTH_MAX = 200

@@ -21,6 +21,7 @@ import { DownloadStore } from './policy/usage/download-store.ts'
 import { FirstDownloads } from './policy/usage/first-downloads.ts'
 import { ArtifactSources } from './proxy/artifact-sources.ts'
 import { CacheImport } from './proxy/cache-import.ts'
+import { ClaimCheck } from './proxy/claim-check.ts'
 import type { Decompress } from './proxy/content-encoding.ts'
 import { Ownership } from './proxy/ownership.ts'
 import { Proxies } from './proxy/proxies.ts'
@@ -67,7 +68,10 @@ export function createCore(context: InlineContext, runtime: Runtime) {
   sharedResults.open({ digestOf: (bytes) => hex(sha256(bytes)), sleep: runtime.sleep })
   const stores = createStores(context, runtime)
   // The policy needs the date of a POM, which the proxies may have to fetch.
-  const rules = createPolicy(stores, (proxy, layout) => reads.proxies.fetchForAge(proxy, layout))
+  const rules = createPolicy(stores, {
+    fetch: (proxy, layout) => reads.proxies.fetchForAge(proxy, layout),
+    isPaused: (proxy) => reads.proxies.isRateLimited(proxy),
+  })
   const writes = createWrites(stores, rules)
   const reads: Reads = createReads(stores, rules, writes)
   return { ...stores, ...rules, ...writes, ...reads }
@@ -113,12 +117,15 @@ function createStores(context: InlineContext, runtime: Runtime) {
   }
 }
 
-function createPolicy(
-  stores: Stores,
-  fetch: (proxy: ProxyRepository, layout: ArtifactPath) => Promise<ProxyRepository>,
-) {
+/** What the policy needs from the proxies, which depend on it in turn. */
+type Upstreams = {
+  readonly fetch: (proxy: ProxyRepository, layout: ArtifactPath) => Promise<ProxyRepository>
+  readonly isPaused: (proxy: ProxyRepository) => boolean
+}
+
+function createPolicy(stores: Stores, { fetch, isPaused }: Upstreams) {
   const { store, tree, map, control, repositories, privateGroups } = stores
-  const { hosting, jobs, newRequestId, sleep } = stores
+  const { jobs, newRequestId, sleep } = stores
   const blocks = new Blocks()
   const blockStore = new BlockStore({ control, blocks, newRequestId, sleep })
   const advisories = new AdvisoryStore(stores)
@@ -127,10 +134,14 @@ function createPolicy(
   const counter = new DownloadCounter(downloads, store, gaps)
   const firstDownloads = new FirstDownloads({ store, tree }, jobs)
   const claimStore = new ClaimStore(stores)
-  const claims = new Claims({ store, tree, repositories, hosting, claimStore })
+  const onPending = (name: string) => claimCheck.enqueue(name)
+  const claims = new Claims({ ...stores, claimStore, onPending })
+  const claimCheck: ClaimCheck = new ClaimCheck({ ...stores, claims, claimStore, isPaused })
+  const awaitAnswers = (name: string) => claimCheck.awaitAnswers(name)
   return {
     claimStore,
     claims,
+    claimCheck,
     blocks,
     blockStore,
     advisories,
@@ -139,7 +150,7 @@ function createPolicy(
     counter,
     firstDownloads,
     flushDownloads: () => counter.flush(),
-    ownership: new Ownership({ ...stores, claims, claimStore }),
+    ownership: new Ownership({ ...stores, claims, claimStore, awaitAnswers }),
     policy: new DownloadPolicy({
       privateGroups,
       repositories,
@@ -213,7 +224,7 @@ function createWrites(stores: Stores, { claims, policy, counter }: Rules) {
 
 function createReads(
   stores: Stores,
-  { ownership, policy, claims }: Rules,
+  { ownership, policy }: Rules,
   { admission, storage, deployer }: Writes,
 ) {
   const { store, tree, facts, locations, repositories, audit } = stores
@@ -229,7 +240,6 @@ function createReads(
     repositories,
     ownership,
     policy,
-    claims,
     admission,
     storage,
     count,
@@ -245,7 +255,7 @@ function createReads(
   return {
     proxies,
     guesser: new PomGuesser({ ...stores, policy, ownership, copies: proxies.copies }),
-    sources: new ArtifactSources({ store, tree, facts, repositories, ownership, policy, claims }),
+    sources: new ArtifactSources({ store, tree, facts, repositories, ownership, policy }),
     reader: new Reader({ store, tree, facts, locations, policy, proxies, bundled }),
   }
 }

@@ -55,6 +55,7 @@ export function createFeatures(context: InlineContext) {
   add(usageFeature(core))
   const space = add(new SpaceMonitor(core, catalog.search, caches))
   const claimDerivation = add(new ClaimDerivation(core))
+  add(core.claimCheck)
   add(new LocationBackfill(core))
   const recovery = new OutboxRecovery(core)
   const service = new ArtifactService(core)

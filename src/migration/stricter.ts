@@ -76,10 +76,10 @@ export async function remarksOnClaims(
 }
 
 const HIDDEN_VERSIONS_REMARK =
-  'These artifacts are both hosted and available through a proxy, as with a patched library. In Aether, builds cannot get upstream versions of a hosted artifact. Each command below allows the upstream versions of one library. After the migration, run the commands for third-party libraries:'
+  "These artifacts are both hosted and available through a proxy, as with a patched library. In Aether, builds cannot get upstream versions of a hosted artifact, unless Central's listings show that it is public. Each command below allows the upstream versions of one library. After the migration, run the commands for third-party libraries:"
 
 const CLAIMED_REMARK =
-  'These groupIds and artifacts were found only in hosted repositories, so Aether never requests them from upstreams. That protects your own names. If one belongs to a third party, see "A patched library" on the manual page "Proxy repositories".'
+  'These groupIds and artifacts were found only in hosted repositories, so Aether does not request them from upstreams, unless Central already publishes them. That protects your own names. If one belongs to a third party, see "Dependency confusion" on the manual page "Proxy repositories".'
 
 function groupIdAt(directory: string): string {
   return artifactAt(directory).replace(/:.*/, '')

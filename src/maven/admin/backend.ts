@@ -6,6 +6,7 @@ import type { FrameContents, Mirror, ProjectLines, Task } from '../bundles/index
 import { invalid, type Refusal } from '../model/refusal.ts'
 import {
   type ArtifactSources,
+  type ClaimCheck,
   type ConnectionTestParts,
   type Proxies,
   testConnection,
@@ -21,6 +22,7 @@ type BackendParts = EvictionParts &
   ConnectionTestParts & {
     readonly sources: ArtifactSources
     readonly proxies: Proxies
+    readonly claimCheck: ClaimCheck
   }
 
 type BackendFeatures = {
@@ -57,6 +59,7 @@ export function createBackend(parts: BackendParts, { registry, catalog, mirror }
         onStored,
       )
       if (!added.ok || added.value.type !== 'proxy') return added
+      parts.claimCheck.wake()
       const deployed = await sources.deployed()
       return deployed.ok ? ok({ ...added.value, deployed: deployed.value }) : added
     },

@@ -3,6 +3,7 @@ import type { Log } from '../../slice/index.ts'
 import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
 import { warnOfRawFiles, warnOfUnmatchedPatterns } from '../lifecycle/cleanup/rule-limits.ts'
 import type { Refusal } from '../model/refusal.ts'
+import type { ClaimCheck } from '../proxy/claim-check.ts'
 import {
   exclusiveProposal,
   isAllowedButShared,
@@ -23,6 +24,7 @@ type Parts = Pick<RepositoryRegistryParts, 'control' | 'repositories' | 'newRequ
     readonly quotas: Quotas
     readonly advisories: AdvisoryStore
     readonly proxies: Proxies
+    readonly claimCheck: ClaimCheck
     readonly log: Log
   }
 
@@ -36,7 +38,7 @@ type Caches = Pick<SettingsHooks, 'figures'> & {
  * components that depend on repository settings.
  */
 export function registryFeature(parts: Parts, caches: Caches) {
-  const { repositories, proxies, log } = parts
+  const { repositories, proxies, claimCheck, log } = parts
   const hooks = settingsHooks(parts, caches)
   const registry = new RepositoryRegistry({
     repositories,
@@ -45,7 +47,10 @@ export function registryFeature(parts: Parts, caches: Caches) {
     sleep: parts.sleep,
     hooks,
     refresh: (artifactDirectory) => proxies.forget(artifactDirectory),
-    resetUpstream: (name) => proxies.reset(name),
+    resetUpstream: (name) => {
+      proxies.reset(name)
+      claimCheck.reset()
+    },
     async checkLeftovers(change, inherits) {
       const warnings = await checkLeftovers(parts, change)
       if (!warnings.ok) return warnings

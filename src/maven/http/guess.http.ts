@@ -23,8 +23,12 @@ type GuessParts = {
 const OTHER_CLIENTS = /^(?:aether-cli|Mozilla\/)/
 
 /** Reports whether a proxy should guess what the client will request next. */
-export function mayBeBuild({ method, headers }: IncomingMessage): boolean {
-  return method === 'GET' && !OTHER_CLIENTS.test(headers['user-agent'] ?? '')
+export function mayBeBuild(request: IncomingMessage): boolean {
+  return request.method === 'GET' && mayBeBuildTool(request)
+}
+
+export function mayBeBuildTool({ headers }: IncomingMessage): boolean {
+  return !OTHER_CLIENTS.test(headers['user-agent'] ?? '')
 }
 
 /** The response to every guess that is not served. It is not a 404, because the file may exist. */

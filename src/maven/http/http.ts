@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
-import { COMPLETE_HEADER, IMPORT_HEADER } from '../../api-types/import.ts'
+import { COMPLETE_HEADER } from '../../api-types/import.ts'
 import type { Digest } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Exchange } from '../../slice/index.ts'
@@ -50,7 +50,7 @@ import { DirectoryHttp, redirectToListing } from './directory.http.ts'
 import { useOf } from './download-count.http.ts'
 import { FileSender, type SendResult } from './file-sender.http.ts'
 import { generatedFileAt } from './generated-files.ts'
-import { mayBeBuild } from './guess.http.ts'
+import { mayBeBuild, mayBeBuildTool } from './guess.http.ts'
 import { arrivingHead, generatedHead } from './head.http.ts'
 import { refuse } from './problem.http.ts'
 import { isConditional, sendArriving, sendBytes } from './response.http.ts'
@@ -337,7 +337,7 @@ export class MavenHttp {
       repository,
       path,
       actor: clientActor('deploy', principal, exchange.clientAddress),
-      mayBeBuild: announced.history === undefined && !(IMPORT_HEADER in request.headers),
+      mayBeBuild: announced.history === undefined && mayBeBuildTool(request),
       isAbandoned: () => exchange.response.destroyed,
       ...announced,
       ...(existingBody && { sizeBytes: existingBody.value.sizeBytes }),

@@ -24,11 +24,11 @@ import type { Origin } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { walkDirectories } from '../store/walk.ts'
-import { type ClaimAdviceParts, type ExcludedUpstream, withClaimAdvice } from './claim-advice.ts'
+import type { ExcludedUpstream } from './claim-advice.ts'
 import { expireCopies, inMavenAndIvyLayout } from './mutable-copies.ts'
 import type { Ownership } from './ownership.ts'
 
-type ArtifactSourcesParts = ClaimAdviceParts & {
+type ArtifactSourcesParts = {
   readonly repositories: Repositories
   readonly ownership: Ownership
   readonly store: ArtifactStore
@@ -130,13 +130,12 @@ export class ArtifactSources {
     const verdict = await ownership.judge(proxiesOf(repository), layout)
     if (!verdict.ok) return verdict
     const { groupId, artifactId, version } = layout.coordinates
-    const excluded = await withClaimAdvice(this.#parts, layout, verdict.value.excluded)
     const jar = parseLayout(artifactPath({ groupId, artifactId, version, extension: 'jar' }))
     const source = {
       artifact: formatGav(layout.coordinates),
       through: repository.name,
       blocked: policy.blockOnVersion(layout.artifactDirectory, version, []),
-      ...describeUpstreams(verdict.value.queried, excluded),
+      ...describeUpstreams(verdict.value.queried, verdict.value.excluded),
     }
     let restrictedCopyMessage: string | undefined
     const substitute = await this.#findSubstitute(repository, layout)

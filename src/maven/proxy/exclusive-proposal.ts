@@ -6,7 +6,6 @@ import { organisationAt } from '../model/organisation.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { type EvidenceParts, firstFile, hasCopies } from '../policy/claims/claim-evidence.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
-import { PATCHED_VERSION } from './claim-advice.ts'
 import { hasCredentials } from './classification.ts'
 
 /** Limit on proposed groupIds. An upstream with more probably mirrors public libraries. */
@@ -17,6 +16,9 @@ const LOOKUPS_MAX = 100
 
 /** Artifacts per groupId that are checked for patched versions. A vendor patches only a few. */
 const SAMPLED_ARTIFACTS_MAX = 5
+
+/** A public version with an unusual suffix, such as `1.0-acme`. */
+const PATCHED_VERSION = /^[\d.]+[-.](?!(?:alpha|beta|m|rc|final|release|snapshot)(?![a-z]))[a-z]/i
 
 /**
  * Reports whether the proxy has credentials but no `exclusive` setting. Such a proxy is treated as

@@ -8,12 +8,15 @@ import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import { METADATA_FILE, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
+import { isSnapshot } from '../model/version.ts'
 import { isVersionNumber } from '../model/version-membership.ts'
+import { checkOf, firstUnanswered } from '../policy/claims/check-state.ts'
 import {
   type ClaimStore,
   claimsTarget,
   isClaimed,
   isSharedWith,
+  isSupplier,
 } from '../policy/claims/claim-store.ts'
 import { targetAt, targetsCovering } from '../policy/claims/claim-target.ts'
 import type { Claims, FoundClaim } from '../policy/claims/claims.ts'
@@ -24,7 +27,13 @@ import { exclusiveElsewhere, isBelow, reasonNotToRequest } from '../repositories
 import type { FactSource } from '../store/facts.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
-import { DEPLOY_THE_FILE, type ExcludedUpstream, generalRemedy } from './claim-advice.ts'
+import {
+  DEPLOY_THE_FILE,
+  DEPLOY_THE_VERSION,
+  type Evidence,
+  type ExcludedUpstream,
+  excludedByClaim,
+} from './claim-advice.ts'
 import { isImplicitlyExclusive } from './exclusive-proposal.ts'
 
 type OwnershipParts = {
@@ -37,6 +46,8 @@ type OwnershipParts = {
   readonly remotes: Remotes
   /** The private groupIds. Each includes its subgroups. */
   readonly privateGroups: readonly string[]
+  /** Waits briefly for Central's answers about a claim. Returns false if none can be expected. */
+  readonly awaitAnswers: (name: string) => Promise<boolean>
 }
 
 type UpstreamPath = ArtifactPath | MetadataPath | OtherPath
@@ -159,12 +170,15 @@ export class Ownership {
     layout: UpstreamPath,
   ): Promise<Result<Verdict, Refusal>> {
     const trusted = proxies.filter(({ allow }) => isBelow(allow, layout))
-    const found = await this.#parts.claims.find(targetsCovering(layout))
+    const found = await this.#findClaims(layout)
     if (!found.ok) return found
     const shared = proxies.filter((proxy) =>
       found.value.some(({ entry }) => isSharedWith(entry, proxy)),
     )
     const claim = found.value.find(({ target, entry }) => claimsTarget(target, entry))
+    const isOfSnapshot = layout.kind === 'artifact' && isSnapshot(layout.baseVersion)
+    // Central has no SNAPSHOTs, so its answer says nothing about them.
+    const check = isOfSnapshot ? undefined : checkOf(found.value)
     if (claim?.target.kind === 'group' || claim?.target.kind === 'organisation') {
       // An import or bundle delivers a group's hosted files and proxy copies in any order, so
       // proxies with imported copies stay allowed.
@@ -176,16 +190,28 @@ export class Ownership {
       if (!imported.ok) return imported
       const isWide = claim.target.kind === 'organisation'
       const listing = proxies.filter(({ exclusive = [] }) => isWide && isBelow(exclusive, layout))
-      const allowed = [...shared, ...trusted, ...listing, ...imported.value]
-      return ok(claimedVerdict(proxies, allowed, claim))
+      const suppliers = proxies.filter((proxy) => isSupplier(found.value, proxy))
+      const allowed = [...shared, ...trusted, ...listing, ...imported.value, ...suppliers]
+      return ok(claimedVerdict(proxies, allowed, claim, check))
     }
     if (claim !== undefined) {
-      const isDeployedHere = shared.length === 0 ? ok(false) : await this.#isVersionDeployed(layout)
+      const isDeployedHere = await this.#isVersionDeployed(layout)
       if (!isDeployedHere.ok) return isDeployedHere
-      if (isDeployedHere.value) return ok(verdictOf(proxies, [], OWN_VERSION))
-      return ok(claimedVerdict(proxies, shared, claim))
+      if (isDeployedHere.value && shared.length > 0) return ok(verdictOf(proxies, [], OWN_VERSION))
+      return ok(claimedVerdict(proxies, shared, claim, isDeployedHere.value ? 'deployed' : check))
     }
     return this.#limitToPreviousSources(proxies, [...trusted, ...shared], layout)
+  }
+
+  /** Finds the claims on a path. Maven keeps a 404 for a day, so a pending answer is awaited. */
+  async #findClaims(layout: UpstreamPath): Promise<Result<readonly FoundClaim[], Refusal>> {
+    const { claims, awaitAnswers } = this.#parts
+    const targets = targetsCovering(layout)
+    const found = await claims.find(targets)
+    if (!found.ok || firstUnanswered(found.value)?.entry.check !== 'pending') return found
+    const narrowest = found.value.find(({ entry }) => isClaimed(entry))
+    const hasWaited = narrowest !== undefined && (await awaitAnswers(narrowest.target.name))
+    return hasWaited ? claims.find(targets) : found
   }
 
   /**
@@ -238,7 +264,7 @@ export class Ownership {
     if (!sources.ok) return sources
     const owners: ProxyRepository[] = []
     for (const proxy of sources.value) {
-      const keeps = isImplicitlyExclusive(proxy) || (await this.#parts.remotes.isInternal?.(proxy))
+      const keeps = isImplicitlyExclusive(proxy) || (await this.#parts.remotes.isInternal(proxy))
       if (keeps) owners.push(proxy)
     }
     return ok(owners)
@@ -279,8 +305,6 @@ export class Ownership {
 /** The usual names of plugin groups, whose prefixes Maven requests before any of their files. */
 const PLUGIN_GROUP = /\/(?:plugins?|maven|mojo)$/
 
-const DEPLOY_THE_VERSION = 'If you need this version, deploy it to this server.'
-
 const OWN_VERSION = {
   reason: 'this version was deployed to a hosted repository on this server',
   remedy: DEPLOY_THE_FILE,
@@ -305,13 +329,13 @@ function claimedVerdict(
   proxies: readonly ProxyRepository[],
   allowed: readonly ProxyRepository[],
   claim: FoundClaim,
+  evidence: Evidence,
 ): Verdict {
-  const { target, entry } = claim
-  const subject = target.kind === 'group' ? `the group ${target.name}` : target.name
-  const cause = entry.repository === '' ? '' : `, since it was deployed to '${entry.repository}'`
-  const reason = `${subject} is claimed as your own${cause}`
-  const allowedInOrder = proxies.filter((proxy) => allowed.includes(proxy))
-  return verdictOf(proxies, allowedInOrder, { reason, remedy: generalRemedy(target), claim })
+  const others = proxies.filter((proxy) => !allowed.includes(proxy))
+  return {
+    queried: proxies.filter((proxy) => allowed.includes(proxy)),
+    excluded: others.map((proxy) => excludedByClaim(proxy, claim, evidence)),
+  }
 }
 
 function verdictOf(

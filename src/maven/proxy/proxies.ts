@@ -12,7 +12,7 @@ import type { FoundFile } from '../store/found-file.ts'
 import type { Sums } from '../store/record.ts'
 import type { ArrivingFile } from './arriving-file.ts'
 import { AwaitedVersions, type AwaitedVersionsParts } from './awaited-versions.ts'
-import { type ClaimAdviceParts, type ExcludedUpstream, withClaimAdvice } from './claim-advice.ts'
+import type { ExcludedUpstream } from './claim-advice.ts'
 import { explainDeletion } from './deleted-release.ts'
 import { ABSENT, type FetchOutcome } from './fetch-outcome.ts'
 import { OfflineAnswers } from './offline-answers.ts'
@@ -24,10 +24,7 @@ import { UpstreamReport } from './upstream-report.ts'
 import { type SearchResult, UpstreamSearch } from './upstream-search.ts'
 import { VersionLists, type VersionListsParts } from './version-lists.ts'
 
-export type ProxiesParts = UpstreamCopiesParts &
-  AwaitedVersionsParts &
-  VersionListsParts &
-  ClaimAdviceParts
+export type ProxiesParts = UpstreamCopiesParts & AwaitedVersionsParts & VersionListsParts
 
 type UpstreamBuilds = {
   /** Each upstream's builds, described as if all their files were cached. */
@@ -162,6 +159,11 @@ export class Proxies {
     return proxiesOf(repository).some((proxy) => this.#copies.isInFlight(proxy, layout))
   }
 
+  /** Reports whether this node has paused its requests to the upstream after a rate limit. */
+  isRateLimited(proxy: ProxyRepository): boolean {
+    return this.#copies.upstreamOf(proxy).availability.kind === 'rate-limited'
+  }
+
   /** Returns the checksums of a file that was fetched but could not be stored. */
   passThroughSums(repository: Repository, layout: ArtifactPath | OtherPath): Sums | undefined {
     const sums = proxiesOf(repository).map((proxy) => this.#copies.passThroughSums(proxy, layout))
@@ -250,12 +252,11 @@ export class Proxies {
     const isClaimed = excluded.some(({ claim }) => claim !== undefined)
     const deleted = await explainDeletion(this.#parts.store, repository, { layout, isClaimed })
     if (deleted !== undefined) return err(deleted)
-    const advised = await withClaimAdvice(this.#parts, layout, excluded)
     // A proxy's own settings are worth mentioning only if no upstream was queried.
-    const fallback = isNoneQueried ? advised[0] : undefined
-    const reported = advised.find(({ remedy }) => remedy) ?? fallback
+    const fallback = isNoneQueried ? excluded[0] : undefined
+    const reported = excluded.find(({ remedy }) => remedy) ?? fallback
     if (reported)
-      return err({ ...exclusionRefusal(repository, layout, reported, advised), ifUnknown })
+      return err({ ...exclusionRefusal(repository, layout, reported, excluded), ifUnknown })
     const hasUpstreams = this.#parts.repositories.proxies().length > 0
     return hasUpstreams ? ABSENT : missWithoutUpstreams(repository, layout)
   }

@@ -10,11 +10,13 @@ import { type EvidenceParts, hasCopies } from '../policy/claims/claim-evidence.t
 import { isSharedWith } from '../policy/claims/claim-store.ts'
 import { targetAt, withEnclosing } from '../policy/claims/claim-target.ts'
 import type { Claims } from '../policy/claims/claims.ts'
+import type { ClaimCheck } from '../proxy/claim-check.ts'
 import type { Ownership } from '../proxy/ownership.ts'
 
 export type HiddenLibraryParts = EvidenceParts & {
   readonly claims: Claims
   readonly ownership: Ownership
+  readonly claimCheck: ClaimCheck
 }
 
 export async function hiddenLibraryWarnings(
@@ -31,7 +33,7 @@ export async function hiddenLibraryWarnings(
 }
 
 async function checkArtifact(
-  { store, repositories, claims, ownership }: HiddenLibraryParts,
+  { store, repositories, claims, ownership, claimCheck }: HiddenLibraryParts,
   principal: Principal,
   artifactDirectory: string,
 ): Promise<Result<string | undefined, Refusal>> {
@@ -50,7 +52,9 @@ async function checkArtifact(
   const readable = unshared.filter(({ name }) =>
     principal.may('read', { repository: name, ...ids }),
   )
-  for (const { name } of readable) {
+  for (const proxy of readable) {
+    if (await claimCheck.isAnswering(proxy)) continue
+    const { name } = proxy
     const isCached = await hasCopies(store, { repository: name, artifactDirectory })
     if (!isCached.ok) return isCached
     if (!isCached.value) continue

@@ -60,6 +60,7 @@ export function stageFeature(parts: Parts, contents: StagesParts['contents']) {
     policy: parts.policy,
     claims: parts.claims,
     ownership: parts.ownership,
+    claimCheck: parts.claimCheck,
     advisories: parts.advisories,
     audit: parts.audit,
     sleep: parts.sleep,

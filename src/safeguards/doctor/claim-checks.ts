@@ -1,13 +1,16 @@
-/** Checks whether the protection against dependency confusion hides files that builds need. */
+/** Checks whether claims hide files that builds need, and whether they leave our names open. */
 import type { Claim } from '../../api-types/claims.ts'
-import { shareCommand, shareOneArtifactCommand } from '../../api-types/claims-text.ts'
+import {
+  addCommand,
+  shareCommand,
+  shareOneArtifactCommand,
+  withoutSubgroups,
+} from '../../api-types/claims-text.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import { isPublicEverywhere, organisationOf } from '../../maven/model/index.ts'
-import { SERVICE_GROUP } from '../../slice/manifest.ts'
 import type { Facts } from './facts.ts'
 import { type Finding, good, notChecked, orGood, warning, withResponse } from './finding.ts'
 
-/** Maximum warnings about individual claims. More would bury the findings of other checks. */
+/** Maximum warnings of one kind. More would bury the findings of other checks. */
 const REPORTED_MAX = 5
 
 const LIST_COMMAND = 'aether claim list'
@@ -15,25 +18,9 @@ const LIST_COMMAND = 'aether claim list'
 export function checkClaims(facts: Facts): Finding[] {
   if (!hasProxies(facts)) return []
   return withResponse(facts.claims, ({ claims, isComplete }) => {
-    // Skip a groupId that has a deliberately shared artifact, whose cached files are expected.
-    const sharedGroups = new Set(
-      claims
-        .filter(({ kind, sharedWith }) => kind === 'artifact' && sharedWith.length > 0)
-        .flatMap(({ target }) => target.split(':', 1)),
-    )
-    const claimWarnings = claims
-      .filter(({ target }) => !sharedGroups.has(target))
-      .flatMap(({ target, kind, hides }) => {
-        const commandFor = kind === 'group' ? shareOneArtifactCommand : shareCommand
-        return hides.map((upstream) =>
-          warning(
-            `the claim on ${target} hides the upstream versions in ${upstream}`,
-            `if you own this groupId, add it to the private_groups setting; otherwise, allow the upstream versions: ${commandFor(target, upstream)}`,
-          ),
-        )
-      })
-    const findings = claimWarnings.slice(0, REPORTED_MAX)
-    if (claimWarnings.length > REPORTED_MAX)
+    const hiding = [...publishedClaimWarnings(claims), ...hiddenCopyWarnings(claims)]
+    const findings = hiding.slice(0, REPORTED_MAX)
+    if (hiding.length > REPORTED_MAX)
       findings.push(
         warning(
           'more claims hide upstream versions from builds; only the first ones are shown',
@@ -41,28 +28,102 @@ export function checkClaims(facts: Facts): Finding[] {
         ),
       )
     if (!isComplete) findings.push(notChecked('some claims were not checked', LIST_COMMAND))
-    return orGood(findings, 'no claim hides upstream versions of a cached library')
+    return [
+      ...orGood(findings, 'no claim hides upstream versions of a cached library'),
+      ...checkOrganisations(claims),
+    ]
   })
 }
 
-/** Names the claimed organisations, or proposes the one with the most claims, if there is one. */
-export function checkOrganisations(claims: readonly Claim[]): Finding | undefined {
-  const organisationIn = (target: string) => organisationOf(target.replace(/:.*/, ''))
-  const targets = claims
-    .filter(({ isClaimed }) => isClaimed)
-    .map(({ target }) => target)
-    .filter((target) => organisationIn(target) !== organisationOf(SERVICE_GROUP))
-  const claimed = targets.filter((target) => target.endsWith('.*'))
-  if (claimed.length > 0) return good(`claimed with all subgroups: ${claimed.join(', ')}`)
-  const byOrganisation = Map.groupBy(targets, organisationIn)
-  const [largest] = [...byOrganisation]
-    .filter(([name]) => !isPublicEverywhere(name))
-    .sort(([, a], [, b]) => b.length - a.length)
-  if (largest === undefined) return undefined
-  return warning(
-    `upstreams are queried for new groupIds below ${largest[0]}`,
-    `if that is your organisation: aether claim add ${shellWord(largest[0])}`,
+/** Proposes to lift the claims that Central publishes, but that were not opened automatically. */
+function publishedClaimWarnings(claims: readonly Claim[]): Finding[] {
+  return claims.flatMap(({ target, kind, check, mayHide: [central] = [] }) => {
+    if (check !== 'published' || central === undefined) return []
+    const command =
+      kind === 'group' ? `aether claim remove ${shellWord(target)}` : shareCommand(target, central)
+    const ifOwn = target.endsWith('.*')
+      ? `to keep it: ${addCommand(withoutSubgroups(target))}, `
+      : ''
+    return warning(
+      `Central publishes ${target}, but its claim hides it from builds`,
+      `${ifOwn}if it is a third party's: ${command}`,
+    )
+  })
+}
+
+function hiddenCopyWarnings(claims: readonly Claim[]): Finding[] {
+  // Skip a groupId that has a deliberately shared artifact, whose cached files are expected.
+  const sharedGroups = new Set(
+    claims
+      .filter(({ kind, sharedWith }) => kind === 'artifact' && sharedWith.length > 0)
+      .flatMap(({ target }) => target.split(':', 1)),
   )
+  return claims
+    .filter(({ target }) => !sharedGroups.has(target))
+    .flatMap(({ target, kind, hides, check, mayHide = [] }) => {
+      const commandFor = kind === 'group' ? shareOneArtifactCommand : shareCommand
+      const reported = check === 'published' ? mayHide : []
+      return hides
+        .filter((upstream) => !reported.includes(upstream))
+        .map((upstream) =>
+          warning(
+            `the claim on ${target} hides the upstream versions in ${upstream}`,
+            `if you own this groupId, add it to the private_groups setting; otherwise, allow the upstream versions: ${commandFor(target, upstream)}`,
+          ),
+        )
+    })
+}
+
+/** Names each organisation with deploys that is not claimed, or about which Central is silent. */
+function checkOrganisations(claims: readonly Claim[]): Finding[] {
+  const claimed = claims.filter(({ isClaimed, organisation }) => isClaimed && organisation)
+  const byOrganisation = Map.groupBy(claimed, ({ organisation }) => organisation?.name ?? '')
+  const findings: Finding[] = []
+  const others: string[] = []
+  for (const [name, inside] of byOrganisation) {
+    const finding = organisationWarning(name, inside)
+    if (finding !== undefined) findings.push(finding)
+    else if (!hasState(inside, 'claimed') && name.endsWith('.*'))
+      others.push(withoutSubgroups(name))
+  }
+  const [first] = others
+  if (first === undefined) return findings
+  const summary = `not claimed, and taken for third parties: ${others.join(', ')}. To claim one: ${addCommand(first)}`
+  return [...findings, good(summary)]
+}
+
+function organisationWarning(target: string, inside: readonly Claim[]): Finding | undefined {
+  const name = withoutSubgroups(target)
+  const ifOwn = target === name ? '' : `if it is yours: ${addCommand(name)}, `
+  const unanswered = inside.filter(({ check }) => check === 'unanswered')
+  const [upstream] = unanswered.flatMap(({ mayHide = [] }) => mayHide)
+  if (upstream !== undefined) {
+    return warning(
+      `Central has not said whether it publishes ${name}, whose claims may hide public libraries in ${upstream}`,
+      `${ifOwn}if it is a third party's: ${shareCommand(target, upstream)}`,
+    )
+  }
+  const hasOwnGroup = inside.some(({ kind }) => kind === 'group')
+  if (hasState(inside, 'claimed') || !hasState(inside, 'open') || !hasOwnGroup) return undefined
+  return warning(
+    `upstreams are queried for new groupIds below ${name}`,
+    `${ifOwn}if it is a third party's: aether claim remove ${shellWord(target)}`,
+  )
+}
+
+function hasState(claims: readonly Claim[], state: NonNullable<Claim['organisation']>['state']) {
+  return claims.some(({ organisation }) => organisation?.state === state)
+}
+
+/**
+ * Names the claimed organisations. Returns no finding if there are only others, which `checkClaims`
+ * names, and undefined if nothing was deployed.
+ */
+export function claimedOrganisations(claims: readonly Claim[]): Finding[] | undefined {
+  const own = claims.filter(({ isClaimed, organisation }) => isClaimed && organisation)
+  if (own.length === 0) return undefined
+  const names = own.map(({ target }) => target).filter((target) => target.endsWith('.*'))
+  return names.length > 0 ? [good(`claimed with all subgroups: ${names.join(', ')}`)] : []
 }
 
 export function checkStoppedCopies(facts: Facts): Finding[] {

@@ -1,7 +1,7 @@
 /** Security checks: TLS, encryption at rest, keys, anonymous access, tokens and private groups. */
 import { roughDuration } from '../../base/duration.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import { checkOrganisations } from './claim-checks.ts'
+import { claimedOrganisations } from './claim-checks.ts'
 import type { Facts } from './facts.ts'
 import {
   type Finding,
@@ -168,7 +168,7 @@ export function checkPrivateGroups(facts: Facts): Finding[] {
       const claims = facts.claims.ok ? facts.claims.value.claims : []
       const next = `set private_groups = ["com.example"], ${THEN_RESTART}`
       return (
-        checkOrganisations(claims) ??
+        claimedOrganisations(claims) ??
         warning('upstreams are also queried for your own groupIds', next)
       )
     })

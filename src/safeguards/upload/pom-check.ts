@@ -6,9 +6,8 @@ import {
   formatGa,
   formatGav,
   type Gav,
-  isPublicEverywhere,
+  isOfLargePublisher,
   METADATA_FILE,
-  organisationOf,
   parentOf,
   parseMetadataHint,
   textOf,
@@ -111,8 +110,7 @@ async function checkReferences(
     const isOnCentral = await Promise.all(
       missing.map(
         async ({ groupId, artifactId }) =>
-          isPublicEverywhere(organisationOf(groupId)) &&
-          (await readVersions(groupId, artifactId)).length === 0,
+          isOfLargePublisher(groupId) && (await readVersions(groupId, artifactId)).length === 0,
       ),
     )
     const next = `Deploy the missing POM too (aether deploy <its pom.xml>), unless builds get it from another server. Alternatively, ${alternative}`

@@ -71,7 +71,7 @@ export const REPOSITORY_MUTANTS: readonly Mutant[] = [
   mutant(
     'repository: claim a group that was fetched before',
     'src/maven/policy/claims/claims.ts',
-    "    if (isForeign.value) return ok({ ...cause, kind: 'foreign', sharedWith: [] })\n",
+    "    if (isForeign.value) return ok({ ...entry, kind: 'foreign', check: undefined })\n",
     '',
   ),
   mutant(

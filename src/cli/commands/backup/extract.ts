@@ -65,7 +65,7 @@ export async function extract(
     const subject = flags.backup ? `the backup ${flags.backup}` : `the backups in ${directory.path}`
     const failure = refused(
       `${plain(target)} was not found in ${damage.length > 0 ? 'the readable parts of ' : ''}${subject}`,
-      archiveAdvice(damage) ?? 'Check the spelling.',
+      archiveAdvice(damage) ?? 'Check the spelling. The trash within a backup is not searched.',
     )
     return err({ ...failure, lines: damageLines(damage) })
   })
@@ -146,14 +146,7 @@ function report(
   const damage = [...ofBlobs, ...ofRecords]
   const nameOf = ({ repository, path }: BackupFile) => `${repository}/${path}`
   const bytes = files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
-  const fromTrash = new Set(files.filter(({ isInTrash }) => isInTrash).map(nameOf))
-  const data = {
-    backup: backup.id,
-    bytes,
-    files: files.map(nameOf).sort(),
-    fromTrash: [...fromTrash].sort(),
-    lost: lost.map(nameOf),
-  }
+  const data = { backup: backup.id, bytes, files: files.map(nameOf).sort(), lost: lost.map(nameOf) }
   const summary = `Extracted ${showCount(files.length, 'file')} (${showBytes(bytes)}) from the backup ${backup.id} of ${formatUtcSecond(backup.createdMs)} UTC.`
   if (lost.length + damage.length > 0) {
     const next =
@@ -177,10 +170,5 @@ function report(
     return `  aether import ${shellWord(join(folder, name))} --repository ${shellWord(name)}${quotedFlags}`
   })
   const listed = truncateLines(data.files.map((name) => `  ${plain(name)}`))
-  const deleted =
-    fromTrash.size > 0
-      ? [`That includes ${showCount(fromTrash.size, 'deleted file')} from the backup's trash.`]
-      : []
-  const lines = [summary, ...listed, ...deleted, 'To put them back:', ...commands]
-  return ok({ data, text: lines.join('\n') })
+  return ok({ data, text: [summary, ...listed, 'To put them back:', ...commands].join('\n') })
 }

@@ -18,6 +18,8 @@ export function readClaims(server: Server, target?: string, countMax = Infinity)
   )
 }
 
+const CHECK_LABELS = { unanswered: 'no answer', published: 'yes', absent: 'no', decided: '' }
+
 /** Runs `aether claim list`. */
 export async function list(target: string | undefined, session: Session): CommandOutcome {
   const listed = await readClaims(session.server, target)
@@ -33,10 +35,21 @@ export async function list(target: string | undefined, session: Session): Comman
     claim.repository,
     formatUtcMinute(claim.timeMs),
     claim.by,
-    claim.sharedWith.join(', '),
+    claim.isClaimed ? CHECK_LABELS[claim.check ?? 'decided'] : '',
+    [...claim.sharedWith, ...(claim.suppliedBy ?? []).map((it) => `${it} (other artifacts)`)].join(
+      ', ',
+    ),
     claim.hides.join(', '),
   ])
-  const headings = ['target', 'deployed to', 'since (UTC)', 'by', 'shared with', 'hides']
+  const headings = [
+    'target',
+    'deployed to',
+    'since (UTC)',
+    'by',
+    'on Central',
+    'shared with',
+    'hides',
+  ]
   const text = rows.length === 0 ? 'Nothing is claimed.' : plainTable(headings, rows)
   return ok({ data: listed.value, text })
 }
@@ -45,7 +58,13 @@ export async function list(target: string | undefined, session: Session): Comman
 export async function add(organisation: string, session: Session): CommandOutcome {
   const added = await callRepository(session.server, api.addClaim, { target: organisation })
   if (!added.ok) return added
-  const { target, suppliers } = added.value
+  const { target, suppliers, sharedWith = [] } = added.value
+  for (const upstream of sharedWith) {
+    warn(
+      session,
+      `${target} stays shared with ${upstream}. To end that: aether claim unshare ${shellWord(target)} --with ${shellWord(upstream)}`,
+    )
+  }
   for (const upstream of suppliers) {
     warn(
       session,
@@ -87,10 +106,11 @@ export async function remove(target: string, { server }: Session): CommandOutcom
   const removed = await callRepository(server, api.removeClaim, { target })
   if (!removed.ok) return removed
   const { claimedGroup, privateGroup } = removed.value
-  const outlook = target.endsWith('.*')
-    ? 'Only aether claim add recreates it.'
-    : 'The next deploy can recreate the claim.'
-  const lines = [`Removed the claim on ${target}. ${outlook}`]
+  const lines = [
+    target.endsWith('.*')
+      ? `${target} is not claimed now. Only aether claim add claims it again.`
+      : `Removed the claim on ${target}. The next deploy can recreate the claim.`,
+  ]
   if (!target.includes(':')) {
     lines.push(
       `Claims on its artifacts and subgroups were not removed. To list them: aether claim list ${shellWord(target.replace(/\.\*$/, ''))}`,

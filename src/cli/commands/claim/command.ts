@@ -22,7 +22,7 @@ export function defineClaim(program: Command, run: Run): void {
   claim
     .command('share <group[:artifact]>')
     .description(
-      'allow upstream versions of a claimed artifact or groupId, such as a library that you patched',
+      "allow an upstream's versions of a claimed artifact, groupId, or organisation such as 'org.lib.*'",
     )
     .requiredOption('--with <proxy>', 'the proxy repository')
     .action((target: string, flags: { with: string }) =>

@@ -3,9 +3,11 @@ import { resolve } from 'node:path'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { badUsage, type Failure, refused } from '../../../client/failure.ts'
+import type { Gav } from '../../../maven/index.ts'
 import type { CommandOutcome, Report, Session } from '../../session/session.ts'
+import { warnOfClaims } from './claim-warning.ts'
 import { confirmUpload, type NewUpload } from './confirmation.ts'
-import { type DeployFlags, deploy, POM } from './deploy.ts'
+import { type ConfirmUpload, type DeployFlags, deploy, POM } from './deploy.ts'
 
 /** Implements `aether deploy`. Deploys the files in order, and stops at the first failure. */
 export async function deployAll(
@@ -15,10 +17,24 @@ export async function deployAll(
 ): CommandOutcome {
   const usageError = checkForCoordinates(files, session.environment.cwd)
   if (usageError !== undefined) return err(usageError)
-  const [firstFile = ''] = files
   const siblingPoms = files.filter((file) => POM.test(file))
-  const confirm = (upload: NewUpload) =>
-    confirmUpload(upload, { siblingPoms, allowMissingParent }, session)
+  const uploaded: Gav[] = []
+  const confirm = (upload: NewUpload) => {
+    uploaded.push(upload.gav)
+    return confirmUpload(upload, { siblingPoms, allowMissingParent }, session)
+  }
+  const deployed = await deployInOrder(files, flags, session, confirm)
+  if (deployed.ok) await warnOfClaims(uploaded, session)
+  return deployed
+}
+
+async function deployInOrder(
+  files: readonly string[],
+  flags: DeployFlags,
+  session: Session,
+  confirm: ConfirmUpload,
+): CommandOutcome {
+  const [firstFile = ''] = files
   if (files.length === 1) return deploy(firstFile, flags, session, confirm)
   const singleFileFlag = (['artifact', 'classifier', 'pom'] as const).find((name) => flags[name])
   if (singleFileFlag !== undefined) {

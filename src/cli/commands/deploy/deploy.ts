@@ -53,7 +53,7 @@ export type DeployFlags = CoordinateFlags & {
 }
 
 /** A callback that runs before anything is uploaded, and can cancel the deploy. */
-type ConfirmUpload = (upload: NewUpload) => Promise<Result<void, Failure>>
+export type ConfirmUpload = (upload: NewUpload) => Promise<Result<void, Failure>>
 
 /**
  * Uploads a file with its POM and checksums, and returns a report. Without flags, a slice jar is

@@ -231,7 +231,7 @@ function hiddenArtifactWarnings(
 ): readonly string[] {
   const byUpstream = Map.groupBy(hidden.artifacts, ({ repository }) => repository)
   const lines = [...byUpstream].flatMap(([name, artifacts]) => [
-    `Warning: the upstream of ${name} has these artifacts too. Importing an artifact into a hosted repository claims it, so builds cannot download its other versions from the upstream:`,
+    `Warning: the upstream of ${name} has these artifacts too. Importing an artifact into a hosted repository claims it, so builds cannot download its other versions from the upstream, unless Central's listings show that it is public:`,
     ...truncatedList(artifacts.map(({ artifact }) => artifact)),
   ])
   if (asCached && lines.length > 0) {
@@ -246,7 +246,7 @@ function hiddenArtifactWarnings(
       ? `Warning: ${repositories.join(' and ')} could not be queried.`
       : 'Upstreams were not checked for the groupIds below.'
     lines.push(
-      `${reason} Artifacts with these groupIds may also exist upstream. After the import, builds cannot download the upstream versions of an imported artifact:`,
+      `${reason} Artifacts with these groupIds may also exist upstream. After the import, builds cannot download the upstream versions of an imported artifact, unless Central's listings show that it is public:`,
       ...truncatedList(groups),
     )
   }

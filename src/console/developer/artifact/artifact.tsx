@@ -13,6 +13,7 @@ import { type ArtifactId, artifactHref, browseCrumbs } from '../links.ts'
 import { Dependencies } from '../tree/dependency-tree.tsx'
 import { WhyCard } from '../why/why-card.tsx'
 import { ClaimCard } from './claim-card.tsx'
+import { AFTER_UPLOAD, ClaimNotice } from './claim-notice.tsx'
 import { Contents } from './contents.tsx'
 import { Dependents } from './dependents.tsx'
 import { useFindings } from './findings.tsx'
@@ -94,6 +95,7 @@ function Details({ shown, onChange }: DetailsProps) {
           <strong>Blocked: builds cannot download this version.</strong> {version.blocked.reason}
         </Notice>
       )}
+      {history.state === AFTER_UPLOAD && <ClaimNotice name={shown.name} />}
       {currentId === '' && (
         <FindingsNotice checked={findings.checked} href={`${pageHref}?tab=findings`} />
       )}

@@ -26,9 +26,11 @@ export function ClaimCard({ name }: { readonly name: string }) {
   const proxies = repositories.filter(
     (repository) => repository.type === 'proxy' && !sharedUpstreams.includes(repository.name),
   )
+  // Without Central's answer, the library's parent and siblings are probably hidden too.
+  const wider = claim.check === 'unanswered' ? claim.organisation?.name : undefined
   const share = ({ text }: FormValues) =>
     callRepository<typeof shareClaim>('share-claim', {
-      target: name,
+      target: wider === undefined ? name : text('target'),
       upstream: text('upstream'),
     }).then(reload)
   const unshare = (target: string, upstream: string) =>
@@ -47,6 +49,9 @@ export function ClaimCard({ name }: { readonly name: string }) {
       <p>
         Afterwards, run Maven with <code>-U</code>, because Maven caches failed lookups.
       </p>
+      {wider !== undefined && (
+        <Select name="target" label="Names to allow" options={[name, wider]} value={name} />
+      )}
       <Select
         name="upstream"
         label="Proxy repository"

@@ -14,6 +14,7 @@ import { type Column, Table } from '../../components/table.tsx'
 import { toast } from '../../components/toast.tsx'
 import { showBytes, showCount } from '../../format.ts'
 import { href } from '../../location.ts'
+import { AFTER_UPLOAD } from '../artifact/claim-notice.tsx'
 import { artifactHref } from '../links.ts'
 import { useRepositories, type VisibleRepository } from '../repositories.tsx'
 import { DropZone } from './drop-zone.tsx'
@@ -185,7 +186,7 @@ function TargetForm({ project, repositories, rows, source, onChange }: TargetFor
         ? `${repository} already has the same ${files}`
         : `Stored ${files} in ${repository}`,
     )
-    navigate(artifactHref(project, project.version))
+    navigate(artifactHref(project, project.version), { state: AFTER_UPLOAD })
   }
   const field = (label: string, key: keyof Gav, placeholder: string) => (
     <Field

@@ -6,19 +6,33 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { type AdminMethod, defineAdminMethod } from '../../../slice/index.ts'
 import { isPrefixOnly, organisationOf } from '../../model/organisation.ts'
 import { invalidValue, type Refusal, refusal } from '../../model/refusal.ts'
-import type { ProxyRepository } from '../../repositories/repository.ts'
-import { exclusiveElsewhere } from '../../repositories/upstream-policy.ts'
 import { coveringGroup } from '../private-groups.ts'
+import { firstUnanswered } from './check-state.ts'
+import { checkSharable } from './claim-changes.ts'
 import type { ClaimDerivation } from './claim-derivation.ts'
 import { suppliersOf } from './claim-evidence.ts'
 import { type ClaimParts, listClaims, listStoppedCopies } from './claim-list.ts'
 import { type ClaimEntry, isClaimed, sharesWithout, unclaimed } from './claim-store.ts'
-import { type ClaimTarget, parseClaimTarget, targetNamed, withEnclosing } from './claim-target.ts'
+import {
+  type ClaimTarget,
+  groupIdOf,
+  parseClaimTarget,
+  targetNamed,
+  withEnclosing,
+} from './claim-target.ts'
 
 type Sharing = { readonly target: string; readonly upstream: string }
 
+type Check = {
+  wake(): void
+  awaitAnswers(name: string, waitMsMax: number): Promise<boolean>
+}
+
+/** Time that the list for one artifact waits for Central, since an upload reports that list. */
+const ANSWER_MS_MAX = 1_500
+
 export function claimMethods(
-  parts: () => ClaimParts,
+  parts: () => ClaimParts & { readonly claimCheck: Check },
   derivation: () => ClaimDerivation,
 ): readonly AdminMethod[] {
   return [
@@ -29,24 +43,40 @@ export function claimMethods(
       const isSingleArtifact = target.value?.kind === 'artifact'
       const isFirstPage = after === undefined
       const isComplete = isSingleArtifact || (await derivation().catchUp({ mayWait: isFirstPage }))
+      if (isSingleArtifact) await awaitAnswers(parts(), target.value)
+      else parts().claimCheck.wake()
       const page = await listClaims(parts(), principal, target.value, after)
       return page.ok ? ok({ ...page.value, isComplete }) : page
     }),
     defineAdminMethod(api.addClaim, ({ target }, { principal }) =>
       addClaim(parts(), target, principal.name),
     ),
-    defineAdminMethod(api.removeClaim, ({ target }) => removeClaim(parts(), target)),
+    defineAdminMethod(api.removeClaim, ({ target }, { principal }) =>
+      removeClaim(parts(), target, principal.name),
+    ),
     defineAdminMethod(api.shareClaim, (input, { principal }) =>
       share(parts(), input, principal.name),
     ),
-    defineAdminMethod(api.unshareClaim, (input) => unshare(parts(), input)),
+    defineAdminMethod(api.unshareClaim, (input, { principal }) =>
+      unshare(parts(), input, principal.name),
+    ),
     defineAdminMethod(api.listStoppedCopies, () => listStoppedCopies(parts())),
   ]
 }
 
+async function awaitAnswers(
+  parts: ClaimParts & { readonly claimCheck: Check },
+  target: ClaimTarget,
+) {
+  const found = await parts.claims.find(withEnclosing(target))
+  if (found.ok && firstUnanswered(found.value)?.entry.check === 'pending') {
+    await parts.claimCheck.awaitAnswers(target.name, ANSWER_MS_MAX)
+  }
+}
+
 async function addClaim(parts: ClaimParts, text: string, by: string) {
   const name = text.replace(/\.\*$/, '')
-  if (!GROUP_IDS.pattern.test(name) || organisationOf(name) !== name || isPrefixOnly(name)) {
+  if (!isOrganisation(name)) {
     const detail = `${text} is not an organisation, such as com.acme or io.github.alice. List other groupIds in the private_groups setting.`
     return invalidValue(text, detail)
   }
@@ -56,17 +86,33 @@ async function addClaim(parts: ClaimParts, text: string, by: string) {
   const added = unclaimed({ repository: '', by, timeMs: parts.store.nowMs() })
   const written = await parts.claimStore
     .entry(target)
-    .update((entry = added) => ({ ...entry, kind: 'claimed' }))
-  return written.ok ? ok({ target: target.name, suppliers: [...suppliers.value] }) : written
+    .update((entry = added) => ({ ...entry, kind: 'claimed', check: 'decided', suppliedBy: [] }))
+  if (!written.ok) return written
+  const sharedWith = written.value?.sharedWith.map(({ name }) => name) ?? []
+  const stopped = suppliers.value.map(({ name }) => name).filter((it) => !sharedWith.includes(it))
+  return ok({ target: target.name, suppliers: stopped, sharedWith })
 }
 
-export async function removeClaim(parts: ClaimParts, name: string) {
-  const found = await lookUp(parts, name)
+function isOrganisation(name: string): boolean {
+  return GROUP_IDS.pattern.test(name) && organisationOf(name) === name && !isPrefixOnly(name)
+}
+
+export async function removeClaim(parts: ClaimParts, name: string, by: string) {
+  const found = await lookUp(parts, name, by)
   if (!found.ok) return found
   const { target, ownEntry, claimedGroup } = found.value
-  if (ownEntry === undefined || !isClaimed(ownEntry))
+  // For an organisation, the decision counts even without a claim: no deploy makes one later.
+  const isUndecided = target.kind === 'organisation' && ownEntry?.check !== 'decided'
+  if (ownEntry === undefined || !(isClaimed(ownEntry) || isUndecided))
     return notFound(name, 'is not claimed directly')
-  const openEntry: ClaimEntry = { ...ownEntry, kind: 'open', sharedWith: [] }
+  const check = target.kind === 'organisation' ? 'decided' : undefined
+  // A groupId that Central publishes is not claimed again. Only `open` exempts it from a wider claim.
+  const isForeign =
+    target.kind === 'group' && ownEntry.check === 'published' && !found.value.isEnclosed
+  const sharedWith = isClaimed(ownEntry) ? [] : ownEntry.sharedWith
+  const { repository, timeMs } = ownEntry
+  const kind = isForeign ? 'foreign' : 'open'
+  const openEntry: ClaimEntry = { repository, by: ownEntry.by, timeMs, kind, sharedWith, check }
   const written = await parts.claimStore.entry(target).update(() => openEntry)
   if (!written.ok) return written
   const privateGroup = coveringGroup(parts.privateGroups, target.directory)
@@ -74,21 +120,26 @@ export async function removeClaim(parts: ClaimParts, name: string) {
 }
 
 async function share(parts: ClaimParts, sharing: Sharing, by: string) {
-  const found = await lookUp(parts, sharing.target)
+  const found = await lookUp(parts, sharing.target, by)
   if (!found.ok) return found
   const { target, ownEntry, claimedGroup } = found.value
-  const proxy = findProxyToShareWith(parts, target, sharing.upstream)
-  if (!proxy.ok) return proxy
+  const proxy = parts.repositories.proxies().find(({ name }) => name === sharing.upstream)
+  if (proxy === undefined) {
+    const detail = `'${sharing.upstream}' is not a proxy repository. See aether repo list.`
+    return err(refusal('not-found', detail))
+  }
+  const sharable = checkSharable(parts, target, proxy)
+  if (!sharable.ok) return sharable
   const repository = (ownEntry ?? claimedGroup?.entry)?.repository
   if (repository === undefined) return notFound(target.name, 'is not claimed')
   const initialEntry = ownEntry ?? unclaimed({ repository, by, timeMs: parts.store.nowMs() })
-  const written = await parts.claimStore.share(target, proxy.value, initialEntry)
+  const written = await parts.claimStore.share(target, proxy, initialEntry)
   return written.ok ? ok(sharing) : written
 }
 
-async function unshare(parts: ClaimParts, sharing: Sharing) {
+async function unshare(parts: ClaimParts, sharing: Sharing, by: string) {
   const { upstream } = sharing
-  const found = await lookUp(parts, sharing.target)
+  const found = await lookUp(parts, sharing.target, by)
   if (!found.ok) return found
   const { target, ownEntry } = found.value
   if (!ownEntry?.sharedWith.some(({ name }) => name === upstream)) {
@@ -97,61 +148,56 @@ async function unshare(parts: ClaimParts, sharing: Sharing) {
       `has no claim of its own with an exception for downloads from '${upstream}'`,
     )
   }
-  const written = await parts.claimStore
-    .entry(target)
-    .update((entry = ownEntry) => ({ ...entry, sharedWith: sharesWithout(entry, upstream) }))
+  const written = await parts.claimStore.entry(target).update((entry = ownEntry) => ({
+    ...entry,
+    sharedWith: sharesWithout(entry, upstream),
+    check: 'decided',
+  }))
   return written.ok ? ok(sharing) : written
 }
 
 /** Parses a target name, and finds the target's own entry and the claim that encloses it. */
-async function lookUp({ claims }: ClaimParts, name: string) {
-  const target = parseClaimTarget(name)
-  if (!target.ok) return target
-  const found = await claims.find(withEnclosing(target.value))
+async function lookUp(parts: ClaimParts, name: string, by: string) {
+  const parsed = parseClaimTarget(name)
+  if (!parsed.ok) return parsed
+  const target = parsed.value
+  const found = await parts.claims.find(withEnclosing(target))
   if (!found.ok) return found
   const stored = found.value.find((claim) => claim.target.name === name)?.entry
   const enclosing = found.value.find(
     (claim) => claim.target.name !== name && isClaimed(claim.entry),
   )
-  if (target.value.kind !== 'group' || enclosing === undefined) {
-    return ok({ target: target.value, ownEntry: stored, claimedGroup: enclosing })
+  const isEnclosed = enclosing !== undefined
+  if (target.kind === 'organisation' && stored === undefined) {
+    const ownEntry = await entryForUnclaimed(parts, target, by)
+    if (!ownEntry.ok) return ownEntry
+    return ok({ target, ownEntry: ownEntry.value, claimedGroup: undefined, isEnclosed })
+  }
+  if (target.kind !== 'group' || enclosing === undefined) {
+    return ok({ target, ownEntry: stored, claimedGroup: enclosing, isEnclosed })
   }
   // The organisation's claim counts as the group's own, so that it can be removed for the group.
   const ownEntry = isClaimed(stored)
     ? stored
     : { ...enclosing.entry, sharedWith: stored?.sharedWith ?? [] }
-  return ok({ target: target.value, ownEntry, claimedGroup: undefined })
+  return ok({ target, ownEntry, claimedGroup: undefined, isEnclosed })
 }
 
-/** Finds the proxy to share a claim with. Fails if a setting would still exclude that upstream. */
-function findProxyToShareWith(
-  { repositories, privateGroups }: ClaimParts,
-  { name, directory: artifactDirectory }: ClaimTarget,
-  upstream: string,
-): Result<ProxyRepository, Refusal> {
-  const proxy = repositories.proxies().find((each) => each.name === upstream)
-  if (proxy === undefined) {
-    return err(
-      refusal('not-found', `'${upstream}' is not a proxy repository. See aether repo list.`),
-    )
+/** Returns a first entry for an organisation that is not claimed, if it has claims inside it. */
+async function entryForUnclaimed(
+  { claimStore, store }: ClaimParts,
+  target: ClaimTarget,
+  by: string,
+): Promise<Result<ClaimEntry | undefined, Refusal>> {
+  const name = groupIdOf(target)
+  if (!isOrganisation(name)) return ok(undefined)
+  for (const prefix of [`${name}:`, `${name}.`]) {
+    for await (const inside of claimStore.entries(prefix)) {
+      if (!inside.ok) return inside
+      return ok(unclaimed({ repository: inside.value[1].repository, by, timeMs: store.nowMs() }))
+    }
   }
-  const group = coveringGroup(privateGroups, artifactDirectory)
-  if (group !== undefined) {
-    const detail = `${name} cannot be fetched from any upstream while ${group} is listed in private_groups.`
-    return err(refusal('policy', detail))
-  }
-  const exclusive = exclusiveElsewhere(proxy, { artifactDirectory })
-  if (exclusive !== undefined) {
-    const detail = `${name} cannot be fetched through '${upstream}' while ${exclusive.groupId} is exclusive to '${exclusive.proxy}'.`
-    return err(refusal('policy', detail))
-  }
-  const isAllowed = proxy.allow.length === 0 || coveringGroup(proxy.allow, artifactDirectory)
-  if (isAllowed && !coveringGroup(proxy.deny, artifactDirectory)) return ok(proxy)
-  const flag = isAllowed ? '--deny' : '--allow'
-  const command = `aether repo set ${shellWord(upstream)} ${shellWord(flag)} <groups>`
-  return err(
-    refusal('policy', `The settings of '${upstream}' exclude ${name}. First run: ${command}`),
-  )
+  return ok(undefined)
 }
 
 function notFound(name: string, clause: string): Result<never, Refusal> {

@@ -3,7 +3,7 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { scanPages } from '../../../base/scan.ts'
 import { type LayoutPath, parseLayout } from '../../model/layout.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
-import type { Repositories } from '../../repositories/repository.ts'
+import type { ProxyRepository, Repositories } from '../../repositories/repository.ts'
 import { type ArtifactKey, partitionKeyOf } from '../../store/partition-key.ts'
 import { decodeRecord, evictedKey, isFileKey } from '../../store/record.ts'
 import type { ArtifactStore, Entry } from '../../store/store.ts'
@@ -60,9 +60,9 @@ export function causeOf(repository: string, file: Entry): ClaimCause {
 
 /** Reports whether any of the proxies has ever cached an artifact with exactly this groupId. */
 export async function isGroupFetched(
-  { store, tree, repositories }: EvidenceParts,
+  { store, tree }: EvidenceParts,
   { directory }: ClaimTarget,
-  proxies = repositories.proxies(),
+  proxies: readonly ProxyRepository[],
 ): Promise<Result<boolean, Refusal>> {
   for (const { name: repository } of proxies) {
     for await (const child of tree.directoriesAfter(repository, directory, undefined)) {
@@ -79,13 +79,13 @@ export async function isGroupFetched(
 export async function suppliersOf(
   { tree, repositories }: EvidenceParts,
   { directory }: ClaimTarget,
-): Promise<Result<readonly string[], Refusal>> {
-  const suppliers = new Set<string>()
-  for (const { name } of repositories.proxies()) {
+): Promise<Result<readonly ProxyRepository[], Refusal>> {
+  const suppliers = new Set<ProxyRepository>()
+  for (const proxy of repositories.proxies()) {
     for (const each of [directory, directory.replaceAll('/', '.')]) {
-      const has = await tree.has(name, each)
+      const has = await tree.has(proxy.name, each)
       if (!has.ok) return has
-      if (has.value) suppliers.add(name)
+      if (has.value) suppliers.add(proxy)
     }
   }
   return ok([...suppliers])

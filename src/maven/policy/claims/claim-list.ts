@@ -3,14 +3,24 @@ import type { Claim } from '../../../api-types/claims.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import type { Principal } from '../../../slice/index.ts'
 import { parseLayout } from '../../model/layout.ts'
+import { isPublicEverywhere } from '../../model/organisation.ts'
 import type { Refusal } from '../../model/refusal.ts'
+import { isNamedCentral } from '../../repositories/public-proxies.ts'
 import type { ProxyRepository } from '../../repositories/repository.ts'
 import { decodeRecord } from '../../store/record.ts'
 import { type Stream, streamVersions, walkDirectories } from '../../store/walk.ts'
 import { coveringGroup, isFetched } from '../private-groups.ts'
+import { checkOf, isAethers } from './check-state.ts'
+import { checkSharable } from './claim-changes.ts'
 import { type EvidenceParts, hasCopies, isGroupFetched } from './claim-evidence.ts'
-import { type ClaimStore, isClaimed, isSharedWith } from './claim-store.ts'
-import { type ClaimTarget, targetNamed, withEnclosing } from './claim-target.ts'
+import { type ClaimStore, isClaimed, isSharedWith, isSupplier } from './claim-store.ts'
+import {
+  type ClaimTarget,
+  groupIdOf,
+  targetNamed,
+  widestShareOf,
+  withEnclosing,
+} from './claim-target.ts'
 import type { Claims, FoundClaim } from './claims.ts'
 
 export type ClaimParts = EvidenceParts & {
@@ -35,13 +45,16 @@ export async function listClaims(
   after: string | undefined,
 ): Promise<Result<{ claims: Claim[]; next: string | undefined }, Refusal>> {
   const claims: Claim[] = []
+  const findEnclosing = memoizedEnclosing(parts)
   for await (const found of claimsMatching(parts, target, after)) {
     if (!found.ok) return found
     const [groupId, artifactId] = found.value.target.name.split(':')
     const mayRead = (repository: string) =>
       principal.may('read', { repository, groupId, artifactId })
     if (!mayRead(found.value.entry.repository)) continue
-    const claim = await describe(parts, found.value, mayRead)
+    const enclosing = await findEnclosing(found.value.target)
+    if (!enclosing.ok) return enclosing
+    const claim = await describe(parts, found.value, enclosing.value, mayRead)
     if (!claim.ok) return claim
     if (claim.value.isClaimed || claim.value.sharedWith.length > 0) claims.push(claim.value)
     if (claims.length === PAGE_CLAIMS) return ok({ claims, next: claim.value.target })
@@ -75,14 +88,42 @@ async function* claimsMatching(
   }
 }
 
+/** Returns a function that finds the claims around a target. Neighbours in a list share them. */
+function memoizedEnclosing({ claims }: ClaimParts) {
+  const known = new Map<string, ReturnType<Claims['find']>>()
+  return (target: ClaimTarget) => {
+    const enclosing = withEnclosing(target).slice(1)
+    const key = enclosing.map(({ name }) => name).join(' ')
+    const found = known.get(key) ?? claims.find(enclosing)
+    known.set(key, found)
+    return found
+  }
+}
+
 async function describe(
   parts: ClaimParts,
-  { target, entry }: FoundClaim,
+  claim: FoundClaim,
+  enclosing: readonly FoundClaim[],
   mayRead: (repository: string) => boolean,
 ): Promise<Result<Claim, Refusal>> {
-  const hidden = await hiddenUpstreams(parts, { target, entry })
+  const { target, entry } = claim
+  const covering = [claim, ...enclosing]
+  const proxies = parts.repositories.proxies().filter(({ name }) => mayRead(name))
+  const excluded = isClaimed(entry) ? proxies.filter((it) => isExcluded(parts, covering, it)) : []
+  const hidden = await withHiddenCopies(parts, claim, excluded)
   if (!hidden.ok) return hidden
-  const shared = parts.repositories.proxies().filter((proxy) => isSharedWith(entry, proxy))
+  const check = checkOf(covering)
+  const online = excluded.filter(({ offline, versions }) => !offline && versions !== 'snapshot')
+  const centrals = online.filter(({ name }) => isNamedCentral(name))
+  const others = online.filter(({ name }) => !isNamedCentral(name))
+  // An administrator who has shared the claim with an upstream has answered in Central's place.
+  const isShared = covering.some(({ entry }) => entry.sharedWith.length > 0)
+  const mayHide = {
+    unanswered: isShared ? [] : [...centrals, ...others],
+    published: centrals,
+    absent: [],
+    decided: [],
+  }
   return ok({
     target: target.name,
     kind: target.name.includes(':') ? 'artifact' : 'group',
@@ -90,35 +131,58 @@ async function describe(
     repository: entry.repository,
     by: entry.by,
     timeMs: entry.timeMs,
-    sharedWith: shared.map(({ name }) => name).filter(mayRead),
-    hides: hidden.value.filter(mayRead),
+    sharedWith: namesOf(proxies.filter((proxy) => isSharedWith(entry, proxy))),
+    hides: namesOf(hidden.value),
+    check,
+    mayHide: namesOf(mayHide[check]),
+    suppliedBy: namesOf(proxies.filter((proxy) => isSupplier(covering, proxy))),
+    organisation: isAethers(target) ? undefined : organisationOf(parts, target, covering),
   })
 }
 
-/**
- * Returns the proxies whose cached copies the claim hides. It never queries an upstream, because
- * that would reveal the names of our own artifacts.
- */
-async function hiddenUpstreams(
+function namesOf(proxies: readonly ProxyRepository[]): string[] {
+  return proxies.map(({ name }) => name)
+}
+
+/** Reports whether the first claim, and no setting, keeps the proxy from supplying its target. */
+function isExcluded(parts: ClaimParts, covering: readonly FoundClaim[], proxy: ProxyRepository) {
+  const [claim] = covering
+  if (claim === undefined || !checkSharable(parts, claim.target, proxy).ok) return false
+  if (covering.some(({ entry }) => isSharedWith(entry, proxy))) return false
+  if (claim.target.name.includes(':')) return true
+  return !isSupplier(covering, proxy) && !coveringGroup(proxy.allow, claim.target.directory)
+}
+
+function organisationOf(
+  { privateGroups }: ClaimParts,
+  target: ClaimTarget,
+  covering: readonly FoundClaim[],
+): Claim['organisation'] {
+  const name = widestShareOf(target)
+  const organisation = targetNamed(name)
+  const entries = covering.filter((it) => it.target.kind === 'organisation').map((it) => it.entry)
+  const isPrivate = coveringGroup(privateGroups, organisation.directory) !== undefined
+  if (isPrivate || entries.some(isClaimed)) return { name, state: 'claimed' }
+  const isGivenUp = entries.some(({ kind, sharedWith }) => kind === 'open' || sharedWith.length > 0)
+  const isPublic = isGivenUp || isPublicEverywhere(groupIdOf(organisation))
+  return { name, state: isPublic ? 'public' : 'open' }
+}
+
+/** Returns the proxies whose cached copies the claim hides. */
+async function withHiddenCopies(
   parts: ClaimParts,
   { target, entry }: FoundClaim,
-): Promise<Result<readonly string[], Refusal>> {
-  const { repositories, claims, privateGroups } = parts
-  const { directory: artifactDirectory } = target
-  // An organisation with cached copies is claimed only by `claim add`, which reports them.
+  excluded: readonly ProxyRepository[],
+): Promise<Result<readonly ProxyRepository[], Refusal>> {
+  // An organisation with hidden copies is claimed only by `claim add`, which reports them.
   if (entry.kind !== 'claimed' || target.kind === 'organisation') return ok([])
-  if (coveringGroup(privateGroups, artifactDirectory) !== undefined) return ok([])
-  const names: string[] = []
-  for (const proxy of repositories.proxies()) {
+  const proxies: ProxyRepository[] = []
+  for (const proxy of excluded) {
     const has = await hasClaimedCopies(parts, proxy, target)
     if (!has.ok) return has
-    if (!has.value) continue
-    const covering = await claims.find(withEnclosing(target))
-    if (!covering.ok) return covering
-    const isShared = covering.value.some((claim) => isSharedWith(claim.entry, proxy))
-    if (!isShared) names.push(proxy.name)
+    if (has.value) proxies.push(proxy)
   }
-  return ok(names)
+  return ok(proxies)
 }
 
 async function hasClaimedCopies(
@@ -131,8 +195,7 @@ async function hasClaimedCopies(
   if (!mayHave.ok || !mayHave.value) return mayHave
   if (kind !== 'group')
     return hasCopies(parts.store, { repository: proxy.name, artifactDirectory: directory })
-  const isTrustedForGroup = coveringGroup(proxy.allow, directory) !== undefined
-  return isTrustedForGroup ? ok(false) : isGroupFetched(parts, target, [proxy])
+  return isGroupFetched(parts, target, [proxy])
 }
 
 /** Lists the fetched files that are not served, because `private_groups` covers their groupId. */

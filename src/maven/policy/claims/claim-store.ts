@@ -24,7 +24,8 @@ export type ClaimEntry = ClaimCause & {
    * The claim's state:
    * - `claimed` applies to all files.
    * - `claimed-module` applies only to files outside Maven's layout.
-   * - `foreign` is a group or organisation that was fetched from an upstream before its first deploy.
+   * - `foreign` is a group or organisation that Central publishes, or that a public upstream had
+   *   supplied before its first deploy.
    * - `open` is a claim that was removed, or an entry that only holds shares. A deploy claims it,
    *   unless it is an organisation.
    */
@@ -33,8 +34,21 @@ export type ClaimEntry = ClaimCause & {
    * Proxies that may still supply the target. The URL is included, so that a different server under
    * the same proxy name is not trusted.
    */
-  readonly sharedWith: readonly Pick<ProxyRepository, 'name' | 'url'>[]
+  readonly sharedWith: readonly ProxyId[]
+  /**
+   * In-house upstreams that had supplied the organisation when a deploy claimed it or a groupId in
+   * it. Unlike a share, this admits them only to the artifacts that were not deployed here.
+   */
+  readonly suppliedBy?: readonly ProxyId[] | undefined
+  /**
+   * The check against Central. Only a `pending` claim is opened by an answer. The field is absent
+   * in claims of releases without the check, whose answer is only recorded. `decided` is set by an
+   * administrator's command, and no answer changes it.
+   */
+  readonly check?: 'pending' | 'published' | 'absent' | 'decided' | undefined
 }
+
+type ProxyId = Pick<ProxyRepository, 'name' | 'url'>
 
 /**
  * The single partition key, which keeps claims listed in order. Writes are rare, because a deploy
@@ -56,12 +70,14 @@ export class ClaimStore {
     return new JsonEntry(this.#store, this.#space, PARTITION_KEY, name)
   }
 
+  /** The note that Central had nothing of an organisation, which is then never asked about again. */
+  absence({ name }: ClaimTarget): JsonEntry<{ readonly timeMs: number }> {
+    return new JsonEntry(this.#store, this.#space, 'absent', name)
+  }
+
   /** Shares the target with a proxy. `initialEntry` is used if the target has no entry yet. */
-  share(target: ClaimTarget, { name, url }: ProxyRepository, initialEntry: ClaimEntry) {
-    return this.entry(target).update((entry = initialEntry) => ({
-      ...entry,
-      sharedWith: [...sharesWithout(entry, name), { name, url }],
-    }))
+  share(target: ClaimTarget, proxy: ProxyRepository, initialEntry: ClaimEntry) {
+    return this.entry(target).update((entry = initialEntry) => withShare(entry, proxy))
   }
 
   /** Reads an entry from the local replica, without contacting other nodes. It may be stale. */
@@ -89,7 +105,26 @@ export function claimsTarget(target: ClaimTarget, entry: ClaimEntry | undefined)
 }
 
 export function isSharedWith({ sharedWith }: ClaimEntry, proxy: ProxyRepository): boolean {
-  return sharedWith.some(({ name, url }) => name === proxy.name && url === proxy.url)
+  return includesProxy(sharedWith, proxy)
+}
+
+/** Reports whether each of the claims admits the proxy as an earlier supplier. */
+export function isSupplier(
+  claims: readonly { readonly entry: ClaimEntry }[],
+  proxy: ProxyRepository,
+): boolean {
+  const claimed = claims.filter(({ entry }) => entry.kind === 'claimed')
+  return (
+    claimed.length > 0 && claimed.every(({ entry }) => includesProxy(entry.suppliedBy ?? [], proxy))
+  )
+}
+
+function includesProxy(proxies: readonly ProxyId[], proxy: ProxyRepository): boolean {
+  return proxies.some(({ name, url }) => name === proxy.name && url === proxy.url)
+}
+
+export function withShare(entry: ClaimEntry, { name, url }: ProxyRepository): ClaimEntry {
+  return { ...entry, sharedWith: [...sharesWithout(entry, name), { name, url }] }
 }
 
 /** Returns an entry that claims nothing, to which shares can be added. */

@@ -1,10 +1,12 @@
 import { ok, type Result } from '../../../base/result.ts'
-import type { Hosting } from '../../../slice/index.ts'
+import type { Hosting, Remotes } from '../../../slice/index.ts'
 import type { LayoutPath } from '../../model/layout.ts'
 import { isPublicEverywhere, organisationAt } from '../../model/organisation.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { parentOf } from '../../model/selector.ts'
+import type { ProxyRepository } from '../../repositories/repository.ts'
 import { isStageName } from '../../repositories/stage-store.ts'
+import { isPrivateUpstream } from '../../repositories/upstream-kinds.ts'
 import type { FileRecord } from '../../store/record.ts'
 import { isRestoreRunning } from '../../store/restore-state.ts'
 import { type EvidenceParts, findDeploy, isGroupFetched, suppliersOf } from './claim-evidence.ts'
@@ -14,7 +16,13 @@ import { type ClaimTarget, targetAt, targetsClaimedBy } from './claim-target.ts'
 type ClaimsParts = EvidenceParts & {
   readonly claimStore: ClaimStore
   readonly hosting: Hosting
+  readonly remotes: Remotes
+  /** Called with the name of each new claim that Central's answer may open. */
+  readonly onPending: (name: string) => void
 }
+
+/** The first `artifact-repo` version that checks claims against Central. */
+const WITH_CHECKS = '0.13.0'
 
 export type FoundClaim = { readonly target: ClaimTarget; readonly entry: ClaimEntry }
 
@@ -23,7 +31,9 @@ type ClaimingFile = { readonly layout: LayoutPath; readonly record: Pick<FileRec
 /** Reports whether an entry must be left unchanged. */
 type IsSettled = (target: ClaimTarget, entry: ClaimEntry | undefined) => boolean
 
-/** The first build's deploy decides on an organisation, and only commands change that. */
+type NewClaim = ClaimCause & Pick<ClaimEntry, 'check'>
+
+/** Only the first build's deploy claims an organisation. */
 const isSettledForDeploy: IsSettled = (target, entry) =>
   target.kind === 'organisation'
     ? entry !== undefined
@@ -35,8 +45,8 @@ const isSettledForDerivation: IsSettled = (target, entry) =>
 
 /**
  * Tracks which artifacts, groups and organisations are our own. A deploy claims them, and only a
- * command removes a claim. Files stored by version 0.4.0 have no claim entries, so a lookup derives
- * a missing entry, but never an organisation's.
+ * command or Central's answer opens a claim. Files stored by version 0.4.0 have no claim entries,
+ * so a lookup derives a missing entry, but never an organisation's.
  */
 export class Claims {
   readonly #parts: ClaimsParts
@@ -52,7 +62,10 @@ export class Claims {
       const isOwn = record.isBuilt && !isPublicEverywhere(organisationAt(parentOf(directory)))
       return [...targetsClaimedBy(layout), ...(isOwn ? [targetAt('organisation', directory)] : [])]
     })
-    return this.#claimAll(targets, cause, isSettledForDeploy)
+    // An older node's `claim add` would leave a claim pending, and an answer could then undo it.
+    const mayBeOpened = this.#parts.hosting.generation(WITH_CHECKS) !== undefined
+    const claim: NewClaim = mayBeOpened ? { ...cause, check: 'pending' } : cause
+    return this.#claimAll(targets, claim, isSettledForDeploy)
   }
 
   /** Makes the claims for a file that is already stored, except claims that were removed. */
@@ -84,36 +97,43 @@ export class Claims {
     const isExempt = found.some(
       ({ target, entry }) => target.kind === 'group' && entry.kind === 'open',
     )
-    return ok(isExempt ? found.filter(({ target }) => target.kind !== 'organisation') : found)
+    const exempted = ({ target, entry }: FoundClaim): FoundClaim => ({
+      target,
+      entry: target.kind === 'organisation' ? { ...entry, kind: 'open' } : entry,
+    })
+    return ok(isExempt ? found.map(exempted) : found)
   }
 
-  async #claimAll(all: readonly ClaimTarget[], cause: ClaimCause, isSettled: IsSettled) {
+  async #claimAll(all: readonly ClaimTarget[], claim: NewClaim, isSettled: IsSettled) {
     // A stage makes no claims: they would hide the upstream's versions before anything is
     // published.
-    if (isStageName(cause.repository)) return ok(undefined)
+    if (isStageName(claim.repository)) return ok(undefined)
     const targets = new Map(all.map((target) => [target.name, target]))
+    const added: string[] = []
     // The local replica is checked first, so a deploy with existing claims does not wait for the
     // claims partition. If it races with the removal of its claim, the deploy counts as earlier.
     const results = await Promise.all(
       [...targets.values()].map(async (target) => {
         if (isSettled(target, await this.#parts.claimStore.readLocal(target))) return ok(undefined)
-        const created = await this.#tryCreate(target, cause)
+        added.push(target.name)
+        const created = await this.#tryCreate(target, claim)
         if (!created.ok || created.value) return created
         const stored = await this.#parts.claimStore.entry(target).read()
         if (!stored.ok || isSettled(target, stored.value)) return stored
-        const entry = await this.#newEntry(target, cause)
+        const entry = await this.#newEntry(target, claim)
         return entry.ok
           ? this.#writeUnlessSettled({ target, entry: entry.value }, isSettled)
           : entry
       }),
     )
+    if (claim.check === 'pending') for (const name of added) this.#parts.onPending(name)
     return results.find((each) => !each.ok) ?? ok(undefined)
   }
 
   /** Creates a first claim without a read. A wider claim needs reads anyway. */
-  async #tryCreate(target: ClaimTarget, cause: ClaimCause): Promise<Result<boolean, Refusal>> {
+  async #tryCreate(target: ClaimTarget, claim: NewClaim): Promise<Result<boolean, Refusal>> {
     if (target.kind === 'group' || target.kind === 'organisation') return ok(false)
-    const entry = await this.#newEntry(target, cause)
+    const entry = await this.#newEntry(target, claim)
     return entry.ok ? this.#parts.claimStore.entry(target).tryCreate(entry.value) : entry
   }
 
@@ -140,19 +160,26 @@ export class Claims {
     return ok(stored)
   }
 
-  async #newEntry(target: ClaimTarget, cause: ClaimCause): Promise<Result<ClaimEntry, Refusal>> {
-    const isForeign = await this.#isForeign(target)
-    if (!isForeign.ok) return isForeign
-    if (isForeign.value) return ok({ ...cause, kind: 'foreign', sharedWith: [] })
+  /** A public upstream that has supplied the target prevents its claim. An in-house one does not. */
+  async #newEntry(target: ClaimTarget, claim: NewClaim): Promise<Result<ClaimEntry, Refusal>> {
     const kind = target.kind === 'module' ? 'claimed-module' : 'claimed'
-    return ok({ ...cause, kind, sharedWith: [] })
-  }
-
-  async #isForeign(target: ClaimTarget): Promise<Result<boolean, Refusal>> {
-    if (target.kind === 'group') return isGroupFetched(this.#parts, target)
-    const suppliers =
-      target.kind === 'organisation' ? await suppliersOf(this.#parts, target) : ok([])
-    return suppliers.ok ? ok(suppliers.value.length > 0) : suppliers
+    const entry: ClaimEntry = { ...claim, kind, sharedWith: [] }
+    if (target.kind === 'artifact' || target.kind === 'module') return ok(entry)
+    const suppliers = await suppliersOf(this.#parts, targetAt('organisation', target.directory))
+    if (!suppliers.ok) return suppliers
+    const inHouse: ProxyRepository[] = []
+    for (const proxy of suppliers.value) {
+      if (await isPrivateUpstream(this.#parts.remotes, proxy)) inHouse.push(proxy)
+    }
+    const others = suppliers.value.filter((proxy) => !inHouse.includes(proxy))
+    const isForeign =
+      target.kind === 'group'
+        ? await isGroupFetched(this.#parts, target, others)
+        : ok(others.length > 0)
+    if (!isForeign.ok) return isForeign
+    if (isForeign.value) return ok({ ...entry, kind: 'foreign', check: undefined })
+    const suppliedBy = inHouse.map(({ name, url }) => ({ name, url }))
+    return ok(suppliedBy.length > 0 ? { ...entry, suppliedBy } : entry)
   }
 
   #writeUnlessSettled({ target, entry }: FoundClaim, isSettled: IsSettled) {

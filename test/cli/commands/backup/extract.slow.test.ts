@@ -5,14 +5,12 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type Actor, pomPath, startCompany } from '../../../node/access/fixture.ts'
 
 const JAR = 'releases/com/acme/app/1.0/app-1.0.jar'
-const AGAIN = 'releases/com/acme/again/1.0/again-1.0'
 const BYTES = 'a'.repeat(4 * 1_024 * 1_024) + 'b'.repeat(100_000)
 
 let company: Awaited<ReturnType<typeof startCompany>>
 let admin: Actor
 let backups: string
 let first: string
-let second: string
 
 const extract = (words: string) => admin.run(`backup extract ${backups} ${words}`)
 const folder = (name: string) => join(admin.home, name)
@@ -28,39 +26,17 @@ beforeAll(async () => {
   await admin.send('PUT', 'releases/com/acme/app/1.0/site/index.html', 'site')
   first = (await admin.json(`backup create ${backups}`)).id
   await admin.ok('delete com.acme:app:1.0')
-  for (const [jar, ending] of [
-    ['first', '-tests.jar'],
-    ['second', '-sources.jar'],
-  ]) {
-    await admin.send('PUT', `${AGAIN}.jar`, jar)
-    await admin.send('PUT', AGAIN + ending, jar)
-    await admin.ok('delete com.acme:again:1.0')
-  }
-  second = (await admin.json(`backup create ${backups}`)).id
+  await admin.ok(`backup create ${backups}`)
 })
 afterAll(() => company.server.stop())
 
-test("finds a deleted version in the backup's trash, and the printed import puts it back", async () => {
+test('finds the newest backup with a deleted version, and the printed import puts it back', async () => {
   const { stdout } = await extract(`com.acme:app:1.0 --to ${folder('one')}`)
-  expect(stdout).toContain(`Extracted 3 files (4.1 MB) from the backup ${second}`)
-  expect(stdout).toContain("3 deleted files from the backup's trash")
+  expect(stdout).toContain(`Extracted 3 files (4.1 MB) from the backup ${first}`)
   expect(await admin.status(JAR)).toBe(404)
   await admin.ok(/aether (import .*)/.exec(stdout)[1])
   expect((await admin.get(JAR)).text === BYTES).toBe(true)
   expect((await admin.get('releases/com/acme/app/1.0/site/index.html')).text).toBe('site')
-})
-
-test('reads the backup that is named', async () => {
-  const { stdout } = await extract(
-    `com.acme:app:1.0 --backup ${first} --to ${folder('old')} --json`,
-  )
-  expect(JSON.parse(stdout)).toMatchObject({ backup: first, files: { length: 3 }, fromTrash: [] })
-})
-
-test('does not mix the files of a version that was deployed twice', async () => {
-  const { stdout } = await extract(`com.acme:again:1.0 --to ${folder('again')} --json`)
-  expect(JSON.parse(stdout).files).toEqual([`${AGAIN}-sources.jar`, `${AGAIN}.jar`])
-  expect(readFileSync(join(folder('again'), `${AGAIN}.jar`), 'utf8')).toBe('second')
 })
 
 test('the printed import also puts back what had been imported before it was deleted', async () => {
@@ -75,9 +51,7 @@ test('the printed import also puts back what had been imported before it was del
 
 test('an artifact does not include the group of the same name', async () => {
   const { stdout } = await extract(`com.acme:app --to ${folder('artifact')} --json`)
-  const { files, fromTrash } = JSON.parse(stdout)
-  expect(files).toEqual([`releases/${pomPath('com.acme:app:1.0.1')}`, ...fromTrash])
-  expect(fromTrash).toHaveLength(3)
+  expect(JSON.parse(stdout).files).toEqual([`releases/${pomPath('com.acme:app:1.0.1')}`])
 })
 
 test('writes nothing for an unknown target, or into a folder with files', async () => {

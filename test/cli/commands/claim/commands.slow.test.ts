@@ -54,7 +54,7 @@ async function newest() {
   return [...new Set(answers)]
 }
 
-test('the command that a 404, why and doctor name opens a patched library', async () => {
+test('the command that doctor names opens a patched library', async () => {
   const [one, two, three] = [1, 2, 3].map((it) => central.artifact(`org.lib:lib:${it}`))
   central.listing('org/lib/lib', '1', '2')
   await node.get(one.jar)
@@ -62,8 +62,7 @@ test('the command that a 404, why and doctor name opens a patched library', asyn
   await expect.poll(() => call('explain', { artifact: 'org.lib:lib:1' })).toHaveProperty('found')
   await deploy('org.lib:lib:1-acme')
   const command = 'claim share org.lib:lib --with central'
-  expect((await node.client.get(`public/${two.jar}`)).body.toString()).toContain(command)
-  expect((await node.run(['why', 'org.lib:lib:2'])).stdout).toContain(command)
+  expect(await node.get(two.jar)).toBe(404)
   expect((await node.run(['doctor'])).stdout).toContain(command)
 
   await node.json(...command.split(' '))

@@ -29,7 +29,8 @@ async function errorFor(name: string, repository = 'public'): Promise<string> {
   return JSON.parse(body.toString()).detail
 }
 
-const follow = (advice: string) => node.json(...advice.split(': aether ')[1].split(' '))
+const follow = (advice: string) =>
+  node.json(...advice.split(': aether ')[1].replaceAll("'", '').split(' '))
 
 async function addUpstream(name: string, ...flags: string[]) {
   const publisher = await Publisher.start()
@@ -65,63 +66,28 @@ test('an exclusive groupId that no proxy may fetch gets a warning', async () => 
   expect(added.stderr).toContain('excludes com.c, and exclusive')
 })
 
-test("no 404 suggests sharing the team's own groupId or library", async () => {
-  for (const name of ['com.acme:api:1.0', 'com.acme:api:1.1-SNAPSHOT']) await deploy(name)
-  for (const name of ['com.acme:api:2.0', 'com.acme:other:1.0']) {
+test("no 404 suggests sharing an administrator's claim, or a SNAPSHOT", async () => {
+  for (const name of ['com.acme:api:1.0', 'io.fork:api:1.1-SNAPSHOT']) await deploy(name)
+  await node.json('claim', 'add', 'com.acme')
+  for (const name of ['com.acme:api:2.0', 'com.acme:other:1.0', 'io.fork:impl:3-SNAPSHOT']) {
     const text = (await errorFor(name)) + (await node.run(['why', name])).stdout
-    expect(text).toContain('is claimed as your own')
     expect(text).not.toContain('claim share')
+    if (name.startsWith('com.acme')) expect(text).toContain('is claimed as your own')
   }
 })
 
 test.each([
-  ['com.maven', '<distributionManagement></distributionManagement>'],
-  ['com.gradle', '<!-- do_not_remove: published-with-gradle-metadata -->'],
-  ['com.large', `<description>${'long '.repeat(300)}</description>`],
-])(
-  'no 404 suggests sharing after the first release that a build of %s deploys',
-  async (id, xml) => {
-    await deploy(`${id}:aaa-tool:1.0`)
-    const stem = `releases/${stemOf(`${id}:app:1.0`)}`
-    await node.client.put(`${stem}.jar`, 'jar')
-    await node.client.put(`${stem}.pom`, pomOf(id, 'app', '1.0').replace('</project>', `${xml}$&`))
-    const advice = await errorFor(`${id}:unreleased:1.0`)
-    expect(advice).toContain('is claimed as your own')
-    expect(advice).not.toContain('claim share')
-  },
-)
-
-test('the 404 of a sibling names the uploaded jar, and opens only that sibling', async () => {
-  await deploy('com.db:sqljdbc4:4.0')
-  const [wanted, other] = ['jdbc', 'other'].map((it) => central.artifact(`com.db:${it}:12`).jar)
-  const advice = await errorFor('com.db:jdbc:12')
-  expect(advice).toContain("com.db:sqljdbc4:4.0 was uploaded to 'releases'")
-  expect(advice).not.toMatch(/deploy/i)
+  ['com.db:sqljdbc4:4.0', 'com.db:jdbc:12'],
+  ['org.patched:lib:1.0-acme', 'org.patched:lib:2.0'],
+  ['io.forked:root:2-SNAPSHOT', 'io.forked:api:1'],
+])("without Central's answer about %s, the 404's command opens %s", async (deployed, wanted) => {
+  await deploy(deployed)
+  const { jar } = central.artifact(wanted)
+  const advice = await errorFor(wanted)
+  expect(advice).toContain("is not yours but a third party's")
+  expect((await node.run(['why', wanted])).stdout).toContain(advice.split(': aether ')[1])
   await follow(advice)
-  expect([await node.get(wanted), await node.get(other)]).toEqual(['com.db:jdbc:12', 404])
-})
-
-test('the 404 of a library that was patched before any download suggests sharing it', async () => {
-  await deploy('org.patched:lib:1.0-acme')
-  const { jar } = central.artifact('org.patched:lib:2.0')
-  await follow(await errorFor('org.patched:lib:2.0'))
-  expect(await node.get(jar)).toBe('org.patched:lib:2.0')
-})
-
-test("the 404 and why offer to share one artifact after a fork's first SNAPSHOT", async () => {
-  await deploy('io.fork:root:2-SNAPSHOT')
-  for (const artifact of ['io.fork:api', 'io.fork:root']) {
-    const name = `${artifact}:1`
-    const { jar } = central.artifact(name)
-    const advice = await errorFor(name)
-    expect(advice).toMatch(/Never share your own library.*someone else's/)
-    expect((await node.run(['why', name])).stdout).toContain(`claim share ${artifact} --with`)
-    await follow(advice)
-    expect(await node.get(jar)).toBe(name)
-  }
-  expect(await errorFor('io.fork:impl:3-SNAPSHOT')).not.toContain('claim share')
-  await deploy('io.fork:root:2')
-  expect(await errorFor('io.fork:impl:1')).not.toContain('claim share')
+  expect(await node.get(jar)).toBe(wanted)
 })
 
 test('why names the substitute that builds get, also once the first member has a copy', async () => {
