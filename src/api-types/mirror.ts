@@ -214,7 +214,7 @@ const MissingFile = z.object({ repository: z.string(), path: z.string(), sha256:
 export const listMissing = adminSpec({
   name: 'list-missing',
   description:
-    'List the files that are missing because their bundle part has not been imported yet',
+    'List the files that are missing because their bundle part has not been imported yet. Needs a token',
   right: 'read',
   readOnly: true,
   input: EmptyObject,
@@ -228,7 +228,8 @@ export const listMissing = adminSpec({
 
 export const listWanted = adminSpec({
   name: 'list-wanted',
-  description: 'List the artifacts that builds could not download from offline proxies',
+  description:
+    'List the artifacts that builds could not download from offline proxies. Needs a token',
   right: 'read',
   readOnly: true,
   /**

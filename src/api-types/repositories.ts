@@ -226,7 +226,14 @@ export const listPublicProxies = adminSpec({
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({}),
-  output: z.object({ hasCentral: z.boolean(), urls: Strings, buildCache: z.optional(z.string()) }),
+  output: z.object({
+    hasCentral: z.boolean(),
+    /** The URLs that the caller may see. Only administrators see a path that may hold a key. */
+    urls: Strings,
+    /** The SHA-256 of each upstream's URL, also of those that `urls` omits. */
+    digests: z.optional(Strings),
+    buildCache: z.optional(z.string()),
+  }),
 })
 
 export const ArtifactSource = z.object({
@@ -372,6 +379,8 @@ export type UpstreamStatus = Infer<typeof UpstreamStatus>
 
 /** Status of an upstream across the cluster. `state` is the worst state on any node. */
 export const UpstreamSummary = z.extend(UpstreamStatus, {
+  /** The SHA-256 of the whole URL. Only administrators see the path of `url`. */
+  urlDigest: z.optional(z.string()),
   /** The nodes that report this state. Absent if all nodes do. */
   on: z.optional(Strings),
   /** Cache hit ratio, from 0 to 1. Absent until a client has requested a file. */
@@ -391,7 +400,8 @@ export type UpstreamSummaries = Infer<typeof UpstreamSummaries>
 
 export const listUpstreams = adminSpec({
   name: 'list-upstreams',
-  description: 'Show upstream health across all nodes: state, hits, files and latest errors',
+  description:
+    'Show upstream health across all nodes: state, hits, files and latest errors. Needs a token',
   right: 'read',
   readOnly: true,
   input: z.object({}),

@@ -111,10 +111,9 @@ export const slice = defineSlice({
         noteGarbage: noteDiscardedBuffer,
       }
     }),
-    defineAdminMethod(listPublicProxies, async (_, { principal }) => {
-      const mayRead = (repository: string) => principal.may('read', { repository })
-      return ok(publicProxies(core().repositories, mayRead))
-    }),
+    defineAdminMethod(listPublicProxies, async (_, { principal }) =>
+      ok(publicProxies(core().repositories, principal)),
+    ),
   ],
 
   methods: {
@@ -163,9 +162,7 @@ export const slice = defineSlice({
     learnLocations: defineMethod(z.custom<ArtifactLocations>(), async (locations) =>
       ok(core().locations.learn(locations)),
     ),
-    publicProxies: defineMethod(z.object({}), async () =>
-      ok(publicProxies(core().repositories, () => true)),
-    ),
+    publicProxies: defineMethod(z.object({}), async () => ok(publicProxies(core().repositories))),
   } satisfies MethodsFor<RepositoryMethods>,
 
   async start(context: InlineContext): Promise<void> {

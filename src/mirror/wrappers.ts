@@ -2,6 +2,7 @@ import { readFile, realpath } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { parseProperties } from '../base/properties.ts'
 import { shellWord } from '../base/shell-word.ts'
+import { upstreamDigest } from '../base/upstream-digest.ts'
 import type { Server } from '../client/server.ts'
 import { fetchUpstreams } from '../client/upstreams.ts'
 import { checkPath, type Dependency, dependencyOn, parseLayout } from '../maven/index.ts'
@@ -109,9 +110,13 @@ async function recordGradle(
   if (url === null || !url.protocol.startsWith('http')) return undefined
   const plainUrl = `${url.origin}${url.pathname}`
   const upstreams = await fetchUpstreams(server)
-  const candidates = (upstreams.ok ? upstreams.value : [])
-    .filter((upstream) => plainUrl.startsWith(`${upstream.url}/`))
-    .map((upstream) => ({ name: upstream.name, path: plainUrl.slice(upstream.url.length + 1) }))
+  const candidates = [...plainUrl.matchAll(/\//g)].flatMap(({ index }) => {
+    const base = plainUrl.slice(0, index)
+    const digest = upstreamDigest(base)
+    return (upstreams.ok ? upstreams.value : [])
+      .filter((upstream) => upstream.url === base || upstream.urlDigest === digest)
+      .map(({ name }) => ({ name, path: plainUrl.slice(index + 1) }))
+  })
   // The URL may already point to this server, or to the air-gapped server.
   const [, name, path] = /\/repository\/([^/]+)\/(.+)$/.exec(url.pathname) ?? []
   if (name !== undefined && path !== undefined) candidates.push({ name, path })

@@ -11,7 +11,10 @@ export type InitScriptOptions = {
    */
   readonly id: string
   readonly baseUrl: string
-  /** URLs of the upstreams that `public` proxies. The script always adds Maven Central. */
+  /**
+   * The upstreams that `public` proxies, as URLs or their `upstreamDigest`. The script always adds
+   * Maven Central.
+   */
   readonly urls: readonly string[]
   /** Whether to also redirect all other repositories, except local ones and the plugin portal. */
   readonly redirectsAll: boolean
@@ -54,13 +57,18 @@ def file = new File(gradle.gradleUserHomeDir, 'gradle.properties')
 if (file.exists()) file.withInputStream { stored.load(it) }
 def token = stored['${id}Password'] ?: System.getenv('AETHER_TOKEN') ?: ''
 ${REDIRECT}
+def isProxied = { URI url ->
+  def text = url.toASCIIString().replaceAll('/+$', '')
+  def digest = java.security.MessageDigest.getInstance('SHA-256').digest(text.getBytes('UTF-8'))
+  text in proxied || digest.encodeHex().toString() in proxied
+}
 def visit = { repository ->
   def url = repository instanceof MavenArtifactRepository ? repository.url : null
   if (!url?.host || url.authority == address.authority) return
   if (url.path.contains('/repository/${STAGE_PREFIX}')) return // aether stage test
   def isOther = all && !repository.name.startsWith('Gradle Central Plugin') &&
     !(url.host in ['localhost', '127.0.0.1'])
-  if (isOther || proxied.contains(url.toString().replaceAll('/+$', ''))) redirect(repository)
+  if (isOther || isProxied(url)) redirect(repository)
 }
 if (gradle.respondsTo('beforeSettings')) gradle.beforeSettings { settings ->
   settings.buildscript.repositories.all(visit)

@@ -129,7 +129,8 @@ function userProperties(id: string, token: string): SetupSnippet {
 
 function initScript({ id, baseUrl, mirrorOf, proxies }: BuildAccess): SetupSnippet {
   const redirectsAll = mirrorOf !== 'central'
-  const text = gradleInitScript({ id, baseUrl, urls: proxies.urls, redirectsAll })
+  const urls = proxies.digests ?? proxies.urls
+  const text = gradleInitScript({ id, baseUrl, urls, redirectsAll })
   const purpose = `to redirect ${redirectsAll ? 'all remote repositories' : 'mavenCentral()'} to this server`
   return { file: `~/.gradle/init.d/${id}.gradle`, purpose, text, kind: 'user' }
 }

@@ -25,8 +25,10 @@ export const ALL_EXTERNAL = 'external:*'
 export type PublicProxies = {
   /** Whether one of the repositories proxies Maven Central. */
   readonly hasCentral: boolean
-  /** The URLs of the upstreams that need no credentials. */
+  /** The URLs of the upstreams that need no credentials, as far as the user may see them. */
   readonly urls: readonly string[]
+  /** The `upstreamDigest` of each such upstream. The previous release sends only `urls`. */
+  readonly digests?: readonly string[] | undefined
   /** The name of the build cache, if the user may read exactly one. */
   readonly buildCache?: string | undefined
 }

@@ -1,9 +1,9 @@
 import * as api from '../../api-types/mirror.ts'
 import { err, ok } from '../../base/result.ts'
 import { readPublicKey } from '../../bundle-format/index.ts'
-import { type AdminMethod, defineAdminMethod } from '../../slice/index.ts'
+import { type AdminMethod, defineAdminMethod, mayMonitor } from '../../slice/index.ts'
 import { recordingName } from '../bundles/index.ts'
-import { type AdminParts, withNextStep } from './parts.ts'
+import { type AdminParts, NEEDS_TOKEN, withNextStep } from './parts.ts'
 
 /**
  * Defines the admin methods that manage air-gapped sites and record the files their builds need.
@@ -57,11 +57,12 @@ export function siteMethods(parts: () => AdminParts): AdminMethod[] {
       withNextStep(await parts().backend.mirrorSources(input)),
     ),
 
-    defineAdminMethod(api.listWanted, async (input) =>
-      withNextStep(await parts().backend.mirrorWanted(input)),
+    defineAdminMethod(api.listWanted, async (input, { principal }) =>
+      mayMonitor(principal) ? withNextStep(await parts().backend.mirrorWanted(input)) : NEEDS_TOKEN,
     ),
 
-    defineAdminMethod(api.listMissing, async () => {
+    defineAdminMethod(api.listMissing, async (_, { principal }) => {
+      if (!mayMonitor(principal)) return NEEDS_TOKEN
       const sites = await parts().backend.mirrorMissing()
       return sites.ok ? ok({ sites: sites.value }) : withNextStep(sites)
     }),

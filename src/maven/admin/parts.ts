@@ -43,3 +43,12 @@ export function withNextStep<T>(result: Result<T, BackendError>): Result<T, Admi
       return err({ kind: 'unavailable', detail, next })
   }
 }
+
+/**
+ * Error for an anonymous reader who asks what builds have requested. Methods cannot declare the
+ * right `monitor`, since the previous release rejects a method list with an unknown right.
+ */
+export const NEEDS_TOKEN = err({
+  kind: 'forbidden',
+  detail: 'This requires a token that may read everything.',
+} as const)

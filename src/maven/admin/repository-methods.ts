@@ -1,10 +1,11 @@
 import * as api from '../../api-types/repositories.ts'
 import { ok } from '../../base/result.ts'
-import { type AdminMethod, defineAdminMethod } from '../../slice/index.ts'
+import { showUpstreamUrl } from '../../base/upstream-url.ts'
+import { type AdminMethod, defineAdminMethod, mayMonitor } from '../../slice/index.ts'
 import type { OnStored } from '../repositories/repository-registry.ts'
 import { type Amount, addAmounts, describeAmount, NOTHING } from '../store/entry-move.ts'
 import { isInTrouble, withExclusiveAdvice } from './exclusive-advice.ts'
-import { type AdminParts, withNextStep } from './parts.ts'
+import { type AdminParts, NEEDS_TOKEN, withNextStep } from './parts.ts'
 import { errorsFor, summariseUpstreams } from './upstream-summary.ts'
 
 /**
@@ -99,12 +100,17 @@ export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
       const [groupId, artifactId] = input.artifact.split(':')
       const hasLimitedAccess = !principal.may('read', { groupId, artifactId })
       const request = hasLimitedAccess ? { ...input, caller: principal } : input
-      const source = await parts().backend.explain(request)
-      if (!source.ok) return withNextStep(source)
-      if (!withErrors || source.value.asked.length === 0) return source
+      const explained = await parts().backend.explain(request)
+      if (!explained.ok) return withNextStep(explained)
+      const { found } = explained.value
+      const shown = found?.url && {
+        found: { ...found, url: showUpstreamUrl(found.url, principal) },
+      }
+      const source = { ...explained.value, ...shown }
+      if (!withErrors || source.asked.length === 0) return ok(source)
       const reports = await parts().context.cluster.upstreamReports()
-      const errors = errorsFor(reports, source.value, principal.may('administer'))
-      return errors?.length ? ok({ ...source.value, errors }) : source
+      const errors = errorsFor(reports, source, principal.may('administer'))
+      return ok(errors?.length ? { ...source, errors } : source)
     }),
 
     defineAdminMethod(api.refreshArtifact, async (input) => {
@@ -113,6 +119,7 @@ export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
     }),
 
     defineAdminMethod(api.listUpstreams, async (_, { principal }) => {
+      if (!mayMonitor(principal)) return NEEDS_TOKEN
       const { cluster, clock } = parts().context
       const reports = await cluster.upstreamReports()
       const isAdministrator = principal.may('administer')

@@ -7,6 +7,8 @@ import {
   type UpstreamSummary,
 } from '../../api-types/repositories.ts'
 import { shellWord } from '../../base/shell-word.ts'
+import { upstreamDigest } from '../../base/upstream-digest.ts'
+import { showUpstreamUrl } from '../../base/upstream-url.ts'
 import type { RemoteCause, UpstreamReports } from '../../slice/index.ts'
 import { METADATA_FILE } from '../model/layout.ts'
 import { encodePath } from '../model/path.ts'
@@ -107,7 +109,8 @@ function merge(
   const advice = adviceOn({ name: first.name, state, errors, isFailing }, nowMs)
   return {
     name: first.name,
-    url: first.url,
+    url: showUpstreamUrl(first.url, { may: () => isAdministrator }),
+    urlDigest: upstreamDigest(first.url),
     state,
     ...(inWorstState.length < statuses.length && { on: inWorstState.map(({ node }) => node) }),
     ...(waitMs > 0 && { waitMs }),

@@ -1,4 +1,5 @@
 import { INFRA_REPOSITORY } from '../../base/names.ts'
+import { showUpstreamUrl } from '../../base/upstream-url.ts'
 import { type Exchange, maySomewhere } from '../../slice/index.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
 import { repositoryNameFor } from '../model/repository-name.ts'
@@ -64,6 +65,9 @@ function sendRepositories(
 ): Refusal | undefined {
   const { principal, request } = exchange
   if (!maySomewhere(principal, 'read')) return forbidden()
+  // Tools would take a shortened URL for the real one.
+  const proxyAttributes = (url: string) =>
+    showUpstreamUrl(url, principal) === url ? { remoteUrl: url } : {}
   const listed = visibleRepositories(repositories, principal)
     // Hide the internal repository that holds the node's own services.
     .filter((repository) => repository.name !== INFRA_REPOSITORY)
@@ -72,7 +76,7 @@ function sendRepositories(
       format: 'maven2',
       type: repository.type,
       url: `${rootUrlOf(request)}/repository/${repository.name}`,
-      attributes: repository.type === 'proxy' ? { proxy: { remoteUrl: repository.url } } : {},
+      attributes: repository.type === 'proxy' ? { proxy: proxyAttributes(repository.url) } : {},
     }))
   if (name === undefined) return sendJson(exchange, listed)
   const found = listed.find((each) => each.name === repositoryNameFor(name))

@@ -1,5 +1,6 @@
 import type { FileHistory } from '../../api-types/import.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { showUpstreamUrl } from '../../base/upstream-url.ts'
 import { CHECKSUM_ALGORITHMS } from '../model/checksum.ts'
 import {
   type ArtifactPath,
@@ -178,7 +179,7 @@ export class CacheImport {
     const { path } = layout
     if (existing?.record.sums.sha256 === content.sums.sha256) return ok(isRestricted)
     if (existing !== undefined && isImmutable(layout)) {
-      const from = existing.record.origin?.url ?? proxy.url
+      const from = showUpstreamUrl(existing.record.origin?.url ?? proxy.url)
       const detail = `'${proxy.name}' already has ${path} with different content, from ${from}.`
       return err(refusal('exists', detail))
     }

@@ -1,6 +1,7 @@
 import { streamOf } from '../../base/bytes.ts'
 import type { PartialBlob } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { showUpstreamUrl } from '../../base/upstream-url.ts'
 import type { RemoteResponse } from '../../slice/index.ts'
 import { METADATA_BYTES_MAX } from '../model/metadata/metadata-hint.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
@@ -342,7 +343,7 @@ function offer(
  * is accepted only on explicit request.
  */
 function changedReleaseRefusal({ proxy, layout }: IncomingFile): Refusal {
-  const detail = `${layout.path} has changed at ${proxy.url} since '${proxy.name}' first fetched it. Release files must not change, so the new content was rejected.`
+  const detail = `${layout.path} has changed at ${showUpstreamUrl(proxy.url)} since '${proxy.name}' first fetched it. Release files must not change, so the new content was rejected.`
   return refusal('withheld', detail)
 }
 

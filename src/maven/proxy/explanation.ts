@@ -1,6 +1,8 @@
 /** Extracts an upstream's explanation of an error as one short line of plain text. */
+
 import { concat } from '../../base/bytes.ts'
 import { parseJsonObject } from '../../base/json.ts'
+import { withoutUpstreamPath } from '../../base/upstream-url.ts'
 import { decodeUserText } from '../../base/user-text.ts'
 import type { RemoteResponse } from '../../slice/index.ts'
 
@@ -13,25 +15,33 @@ const BODY_MS_MAX = 1_500
 /** Length limit. The explanation must fit in a status line, which is all that Gradle prints. */
 const LENGTH_MAX = 300
 
-/** Consumes the body of an error response, and returns its explanation. */
+/** Consumes the body of an error response, and returns its explanation without the `urls`. */
 export async function readExplanation(
   response: RemoteResponse,
   sleep: (ms: number) => Promise<void>,
+  urls: readonly string[] = [],
 ): Promise<string | undefined> {
   const reading = readStart(response.body, BODY_BYTES_MAX).catch(() => undefined)
   const body = await Promise.race([reading, sleep(BODY_MS_MAX)])
   if (!body) response.discard()
-  return extractExplanation(response.statusText ?? '', body || new Uint8Array())
+  return extractExplanation(response.statusText ?? '', body || new Uint8Array(), urls)
 }
 
 /** Length from which a reason phrase is not a standard phrase. Nexus puts its explanation there. */
 const CUSTOM_PHRASE_LENGTH_MIN = 32
 
-export function extractExplanation(statusText: string, body: Uint8Array): string | undefined {
+export function extractExplanation(
+  statusText: string,
+  body: Uint8Array,
+  urls: readonly string[] = [],
+): string | undefined {
   const text = decodeUserText(body).trim()
   const phrase = statusText.length >= CUSTOM_PHRASE_LENGTH_MIN ? statusText : undefined
   const message = findJsonMessage(parseJsonObject(text)) ?? phrase ?? visibleText(text)
-  const line = message.replace(/[\s\p{C}]+/gu, ' ').trim()
+  const line = urls
+    .reduce(withoutUpstreamPath, message)
+    .replace(/[\s\p{C}]+/gu, ' ')
+    .trim()
   if (line.length <= LENGTH_MAX) return line || undefined
   // Artifactory gives its reason after the path, so the end is kept.
   const half = LENGTH_MAX / 2

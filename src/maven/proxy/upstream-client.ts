@@ -307,7 +307,8 @@ export class UpstreamClient {
       return { kind, response, redirect }
     }
     // The explanation may change the result, for example to `not-found` for a version policy.
-    const explained = { ...response, explanation: await readExplanation(response, sleep) }
+    const explanation = await readExplanation(response, sleep, [this.#proxy.url, proxy.url])
+    const explained = { ...response, explanation }
     return { kind: classify(explained, context), response: explained, redirect }
   }
 

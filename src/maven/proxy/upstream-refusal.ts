@@ -1,6 +1,7 @@
 /** Builds the errors for a failing upstream, including the command that fixes the cause. */
 
 import { shellWord } from '../../base/shell-word.ts'
+import { showUpstreamUrl } from '../../base/upstream-url.ts'
 import type { RemoteCause, RemoteFailure } from '../../slice/index.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
@@ -74,7 +75,7 @@ export function failureWithoutResponse(
 /** Builds the error after the last attempt. The upstream gets no requests for `pauseMs`. */
 export function unavailable(proxy: ProxyRepository, failure: Failure, pauseMs = 0): Refusal {
   const { reason, explanation, remedy = 'Try again.' } = failure
-  const problem = `'${proxy.name}' cannot fetch this file from ${proxy.url} (${reason}).`
+  const problem = `'${proxy.name}' cannot fetch this file from ${showUpstreamUrl(proxy.url)} (${reason}).`
   const retryAfterS = Math.max(RETRY_AFTER_S_MIN, Math.ceil(pauseMs / 1_000))
   return {
     ...withExplanation(refusal('unavailable', problem), proxy, explanation, [remedy]),
@@ -93,7 +94,7 @@ export function withheld(
   response: ResponseHead,
   missingStatus: number | undefined,
 ): Refusal {
-  const problem = `${proxy.url} denied access to this file when the proxy '${proxy.name}' requested it (${response.status}).`
+  const problem = `${showUpstreamUrl(proxy.url)} denied access to this file when the proxy '${proxy.name}' requested it (${response.status}).`
   const advice = adviceOn(proxy, response, missingStatus)
   return {
     ...withExplanation(refusal('withheld', problem), proxy, response.explanation, advice),

@@ -1,5 +1,6 @@
 import { boundedMap } from '../../base/bounded-map.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { showUpstreamUrl } from '../../base/upstream-url.ts'
 import type { Log, RemoteResponse } from '../../slice/index.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
@@ -414,7 +415,7 @@ export class Upstream {
     } else if (reason !== undefined) {
       const { name, url } = this.#proxy
       const message = 'an upstream keeps failing, so requests to it are paused'
-      this.#parts.log.warn({ repository: name, url, reason }, message)
+      this.#parts.log.warn({ repository: name, url: showUpstreamUrl(url), reason }, message)
     }
   }
 

@@ -1,4 +1,6 @@
 import { NO_PROXIES, type PublicProxies } from '../../base/build-setup.ts'
+import { upstreamDigest } from '../../base/upstream-digest.ts'
+import { showUpstreamUrl } from '../../base/upstream-url.ts'
 import type { Principal } from '../../slice/index.ts'
 import { type ProxyRepository, proxiesOf, type Repositories } from './repository.ts'
 
@@ -14,22 +16,22 @@ export function isNamedCentral(proxy: string): boolean {
 
 /**
  * Returns the upstreams that builds can reach through `public` instead of directly, and the build
- * cache if there is exactly one. Only repositories that pass `mayRead` count.
+ * cache if there is exactly one. Only repositories that `reader` may read count, or all without one.
  */
-export function publicProxies(
-  repositories: Repositories,
-  mayRead: (repository: string) => boolean,
-): PublicProxies {
+export function publicProxies(repositories: Repositories, reader?: Principal): PublicProxies {
+  const mayRead = (repository: string) => reader?.may('read', { repository }) ?? true
   const group = repositories.find('public')
   if (!group.ok) return NO_PROXIES
   const unrestricted = proxiesOf(group.value).filter(
     ({ name, allow, versions }) => allow.length === 0 && versions !== 'snapshot' && mayRead(name),
   )
   const caches = [...repositories.caches.keys()].filter(mayRead)
+  // Upstreams that need credentials are left out: a build has its own credentials for them.
+  const urls = unrestricted.filter(isAnonymous).map(({ url }) => url)
   return {
     hasCentral: unrestricted.some(({ name }) => isNamedCentral(name)),
-    // Upstreams that need credentials are left out: a build has its own credentials for them.
-    urls: unrestricted.filter(isAnonymous).map(({ url }) => url),
+    urls: urls.filter((url) => showUpstreamUrl(url, reader) === url),
+    digests: urls.map(upstreamDigest),
     buildCache: caches.length === 1 ? caches[0] : undefined,
   }
 }

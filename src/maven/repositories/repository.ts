@@ -1,6 +1,7 @@
 import { defaultMetadataMinutes, type SettingsOf } from '../../api-types/repository-settings.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
+import { showUpstreamUrl } from '../../base/upstream-url.ts'
 import type { Remote } from '../../slice/index.ts'
 import type { LayoutPath } from '../model/layout.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
@@ -296,7 +297,8 @@ export class Repositories {
     const [only] = hostedMembers
     if (only !== undefined && hostedMembers.length === 1) return ok(only)
     const hosted = hostedMembers.length > 0 ? hostedMembers : this.hosted()
-    const description = repository.type === 'proxy' ? `a proxy of ${repository.url}` : 'a group'
+    const description =
+      repository.type === 'proxy' ? `a proxy of ${showUpstreamUrl(repository.url)}` : 'a group'
     const names = hosted.map((member) => member.name).join(' or ')
     const summary = `deploy to ${names}`
     return err({ ...refusal('read-only', `'${name}' is ${description}: ${summary}.`), summary })

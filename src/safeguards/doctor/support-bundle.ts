@@ -1,6 +1,10 @@
 import { redact } from '../../base/redaction.ts'
+import { showUpstreamUrl } from '../../base/upstream-url.ts'
 import type { NamedFinding } from './checklist.ts'
 import type { Facts } from './facts.ts'
+
+/** Any URL, since logs may also name an upstream that has been removed. */
+const ANY_URL = /\bhttps?:\/\/[^\s"\\]+/gi
 
 /** Builds the support bundle: a JSON file with the findings and all responses, without secrets. */
 export function supportBundle(
@@ -15,6 +19,6 @@ export function supportBundle(
   const content = redact({ time, server: url, findings, status: Object.fromEntries(status) })
   return {
     name: `aether-doctor-${time.replace(/[-:]|\.\d+/g, '')}.json`,
-    text: `${JSON.stringify(content, null, 2)}\n`,
+    text: `${JSON.stringify(content, null, 2).replace(ANY_URL, (each) => showUpstreamUrl(each))}\n`,
   }
 }

@@ -120,6 +120,7 @@ function initScript(
   if (!proxies.hasCentral && mirrorOf === undefined) return undefined
   if (text !== '' && !text.startsWith(INIT_SCRIPT_TITLE)) return undefined
   const redirectsAll = mirrorOf ? mirrorOf === ALL_EXTERNAL : !ONLY_PROXIED.test(text)
-  const script = gradleInitScript({ id, baseUrl, urls: proxies.urls, redirectsAll })
+  const urls = proxies.digests ?? proxies.urls
+  const script = gradleInitScript({ id, baseUrl, urls, redirectsAll })
   return { path, text: `${script}\n`, encoding: 'latin1' }
 }

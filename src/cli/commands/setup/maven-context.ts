@@ -111,7 +111,7 @@ function expanded(text: string, { properties }: MavenCommand, sections: readonly
 const URL_LENGTH_MAX = 2_048
 
 /** Removes credentials and trailing slashes. */
-export function normalizeUrl(url: string): string {
+function normalizeUrl(url: string): string {
   return url.replace(/\/\/[^/]*@/, '//').replace(/\/+$/, '')
 }
 

@@ -1,7 +1,9 @@
 /** Builds the details of an artifact and of a version from the records. */
+
 import type { ArtifactDetails, Deployment, VersionDetails } from '../../../api-types/catalog.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
+import { showUpstreamUrl } from '../../../base/upstream-url.ts'
 import type { Hosting } from '../../../slice/index.ts'
 import { isMainFile } from '../../model/file-fact.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
@@ -79,7 +81,7 @@ export async function describeArtifact(
   const versions = shown.value.map(({ version, files: all }) => {
     const { repositories, files, bytes } = summaryOf(all)
     const blocked = blockOnVersion(policy, all)
-    return { version, repositories, files, bytes, ...provenanceOf(mainFileOf(all)), blocked }
+    return { version, repositories, files, bytes, ...provenanceOf(mainFileOf(all), scope), blocked }
   })
   const deployments = await findDeployments(parts, scope, artifact.value, repositories)
   if (!deployments.ok) return deployments
@@ -159,12 +161,12 @@ export async function describeVersion(
     artifactId,
     version,
     repositories,
-    ...provenanceOf(mainFileOf(files)),
+    ...provenanceOf(mainFileOf(files), scope),
     blocked: blockOnVersion(parts.policy, files),
     packaging: fileOfKind(files, 'pom')?.stored.record.packaging,
     files: newestFirst(files)
       .slice(0, FILES_MAX)
-      .map((file) => describeFile(parts.policy, file)),
+      .map((file) => describeFile(parts.policy, file, scope)),
     totalFiles: files.length,
     deployments: deployments.value.filter((each) => baseVersionOf(each.version) === version),
     javadocPath: javadoc.value,
@@ -172,7 +174,11 @@ export async function describeVersion(
   })
 }
 
-function describeFile(policy: DownloadPolicy, file: VersionFile): VersionDetails['files'][number] {
+function describeFile(
+  policy: DownloadPolicy,
+  file: VersionFile,
+  scope: Scope,
+): VersionDetails['files'][number] {
   const { path, directory, coordinates } = file.layout
   const { sizeBytes, sums } = file.stored.record
   return {
@@ -184,7 +190,7 @@ function describeFile(policy: DownloadPolicy, file: VersionFile): VersionDetails
     bytes: sizeBytes,
     sha1: sums.sha1,
     sha256: sums.sha256,
-    ...provenanceOf(file),
+    ...provenanceOf(file, scope),
     blocked: blockOnFile(policy, file),
   }
 }
@@ -195,9 +201,11 @@ function mainFileOf(files: readonly VersionFile[]): VersionFile | undefined {
   return sorted.find(({ layout }) => isMainFile(layout.coordinates)) ?? sorted[0]
 }
 
-function provenanceOf(file: VersionFile | undefined) {
+function provenanceOf(file: VersionFile | undefined, { principal }: Scope) {
   const { timeMs = 0, publisher, origin } = file?.stored.record ?? {}
-  return origin === undefined ? { timeMs, publisher } : { timeMs, upstream: origin.url }
+  return origin === undefined
+    ? { timeMs, publisher }
+    : { timeMs, upstream: showUpstreamUrl(origin.url, principal) }
 }
 
 /**

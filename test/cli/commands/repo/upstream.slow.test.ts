@@ -96,7 +96,7 @@ test.each([
   'the explanation of the %s upstream reaches those who may see it',
   async (name, flags, isPublic) => {
     await add(name, flags)
-    const message = `Quarantined by ${name}`
+    const message = `Quarantined by the ${isPublic ? 'open' : 'closed'} server`
     upstream.answer(`${name}/${POM}`, { status: 403, body: JSON.stringify({ message }) })
     const headers = { Authorization: `Bearer ${reader.token}` }
     const response = await fetch(`${reader.url}/repository/${name}/${POM}`, { headers })

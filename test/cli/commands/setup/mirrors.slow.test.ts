@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { upstreamDigest } from '../../../../src/base/upstream-digest.ts'
 import { SettingsFile, textIn } from '../../../../src/cli/commands/setup/settings-file.ts'
 import { Directory, isSlapdMissing } from '../../../node/access/directory.ts'
 import { Actor, startCompany } from '../../../node/access/fixture.ts'
@@ -66,7 +67,7 @@ describe.skipIf(isSlapdMissing)('aether login and mirrors', () => {
     )
     expect(alice.mirrors()).toEqual([ALL])
     expect(alice.read(SCRIPT)).toContain('def all = true')
-    expect(alice.read(SCRIPT)).toContain('"https://upstream.test/maven2"]')
+    expect(alice.read(SCRIPT)).toContain(`"${upstreamDigest('https://upstream.test/maven2')}"]`)
     expect((await bob.login()).stdout).toContain('no proxy named central that you can read')
     expect([bob.mirrors(), existsSync(join(bob.home, SCRIPT))]).toEqual([
       ['aether-public aether'],
