@@ -1,4 +1,5 @@
 import { redirectWithToken } from '../base/build-settings/gradle-init-script.ts'
+import { EACH_PROJECT, NO_BUILD_CACHE } from '../base/build-settings/gradle-project-hook.ts'
 
 /**
  * Returns a Gradle init script that redirects all of a build's remote Maven repositories to `url`,
@@ -7,8 +8,6 @@ import { redirectWithToken } from '../base/build-settings/gradle-init-script.ts'
  */
 export function gradleScript(url: string, token: string): string {
   return `${redirectWithToken(url, token)}
-// Tasks restored from the build cache do not download their tools.
-gradle.startParameter.buildCacheEnabled = false
 def addOurs = { repositories, name -> repositories.maven { it.name = name; redirectWithToken(it) } }
 def warned = [] as Set
 def visit = { repositories, repository ->
@@ -22,7 +21,7 @@ def visit = { repositories, repository ->
   } else if (repository instanceof MavenArtifactRepository) {
     redirectWithToken(repository)
   } else if (warned.add(url)) {
-    logger.error("aether: files from the Ivy repository '\${repository.name}' are not recorded")
+    Logging.getLogger('aether').error("aether: files from the Ivy repository '\${repository.name}' are not recorded")
   }
 }
 def record = { repositories -> repositories.all { visit(repositories, it) } }
@@ -44,7 +43,10 @@ settingsEvaluated { settings ->
     record(settings.dependencyResolutionManagement.repositories)
   }
 }
-allprojects { project ->
+${EACH_PROJECT}
+eachProject { project ->
+  // Tasks restored from the build cache do not download their tools.
+  ${NO_BUILD_CACHE}
   record(project.buildscript.repositories)
   record(project.repositories)
   // A repository URL may be set after the repository is added.

@@ -2,6 +2,7 @@
  * Generates Gradle init scripts. They are written in Groovy, regardless of the build's language.
  */
 import { STAGE_PREFIX } from '../stage-marker.ts'
+import { EACH_PROJECT } from './gradle-project-hook.ts'
 import { urlLiteral } from './snippet.ts'
 
 export type InitScriptOptions = {
@@ -82,7 +83,8 @@ settingsEvaluated { settings ->
     settings.dependencyResolutionManagement.repositories.all(visit)
   }
 }
-allprojects { project ->
+${EACH_PROJECT}
+eachProject { project ->
   project.buildscript.repositories.all(visit)
   project.repositories.all(visit)
 }`

@@ -1,6 +1,7 @@
 /** Generates the Gradle init scripts for `aether stage run` and `aether stage test`. */
 import { stageView } from '../stage-marker.ts'
 import { redirectWithToken } from './gradle-init-script.ts'
+import { EACH_PROJECT, NO_BUILD_CACHE } from './gradle-project-hook.ts'
 import { urlLiteral } from './snippet.ts'
 
 export type StageAccess = { readonly url: string; readonly token: string | undefined }
@@ -57,7 +58,8 @@ def point = { repository, url ->
 /**
  * Returns a script that redirects a build's release uploads to the stage: the uploads to this
  * server, or else the uploads to a project's only remote repository. It acts after all projects are
- * evaluated, since plugins may add repositories until then.
+ * evaluated, since plugins may add repositories until then. It compares the projects'
+ * targets, so it cannot use `eachProject`, whose copies share nothing.
  */
 export function gradleStageScript(target: StageTarget): string {
   const { repository, isExplicit, destinations } = target
@@ -78,14 +80,16 @@ def publishTo = { repository, url ->
   } catch (ClassNotFoundException ignored) {}
 }
 def isSnapshot = { it.hasProperty('version') && it.version.toString().endsWith('SNAPSHOT') }
+def projects = new java.util.concurrent.ConcurrentLinkedQueue()
+afterProject { projects.add(it) }
 projectsEvaluated {
   def namedTargets = []
-  rootProject.allprojects { project ->
+  projects.each { project ->
     def publishing = project.extensions.findByName('publishing')
     if (publishing == null) return
     def versioned = publishing.publications.toList() ?: [project]
     if (versioned.every(isSnapshot)) return
-    def remote = publishing.repositories.findAll { it.hasProperty('url') && it.url?.host }
+    def remote = publishing.repositories.toList().findAll { it.hasProperty('url') && it.url?.host }
     def onServer = remote.findAll { isOurs(it.url) && nameOf(it.url) }
     if (onServer.isEmpty()) onServer = remote.findAll { nameOf(it.url) in destinations }
     def onStage = onServer.findAll { it.url.toString().startsWith(address) }
@@ -124,7 +128,6 @@ gradle.taskGraph.whenReady { graph ->
  */
 export function gradleStageTestScript(access: StageAccess, repository: string): string {
   return `${stageFunctions(access)}
-gradle.startParameter.buildCacheEnabled = false
 def addStage = { repositories ->
   def stage = repositories.maven { it.name = 'aetherStage'; point(it, viewOf(${urlLiteral(repository)})) }
   repositories.remove(stage)
@@ -149,7 +152,9 @@ settingsEvaluated { settings ->
   overlay(libraries)
   if (isInSettings) addStage(libraries)
 }
-allprojects { project ->
+${EACH_PROJECT}
+eachProject { project ->
+  ${NO_BUILD_CACHE}
   addStage(project.buildscript.repositories)
   // A project that declares a repository ignores the repositories in the settings.
   if (!isInSettings) addStage(project.repositories)

@@ -31,9 +31,10 @@ export const DIALECTS: Readonly<Record<GradleTool, Dialect>> = {
     flag: (name) => name.charAt(0).toLowerCase() + name.slice(1),
     uri: (text) => text,
     either: (condition, yes, no) => `${condition} ? ${yes} : ${no}`,
-    // Gradle before 7.4 rejects `providers` at configuration time.
+    // Gradle before 7.4 rejects `providers` at configuration time. With isolated projects,
+    // `hasProperty` fails when it goes on to the parent project.
     token: (owner, name) =>
-      `${owner}.hasProperty("${name}") ? ${owner}.${name} : ${TOKEN_FROM_ENVIRONMENT}`,
+      `${owner}.ext.has("${name}") ? ${owner}.ext.${name} : ${TOKEN_FROM_ENVIRONMENT}`,
   },
   'gradle-kotlin': {
     extension: '.gradle.kts',

@@ -1,5 +1,6 @@
 import { existsSync, globSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { delimiter, join, sep } from 'node:path'
+import { EACH_PROJECT } from '../../../base/build-settings/gradle-project-hook.ts'
 import { CURRENT_JAVA } from '../../../base/java-version.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { readFromJar } from '../../../build-tools/jar.ts'
@@ -109,8 +110,10 @@ export class JavaBuild {
  * Gradle init script. Adds a task that builds the jar and writes its path and class path to a file.
  * The task is not added to subprojects.
  */
-const INIT_SCRIPT = `allprojects { project ->
-  if (project.projectDir != project.gradle.startParameter.currentDir) return
+const INIT_SCRIPT = `def currentDir = gradle.startParameter.currentDir
+${EACH_PROJECT}
+eachProject { project ->
+  if (project.projectDir != currentDir) return
   project.plugins.withId('java') {
     project.tasks.register('aetherDev') { task ->
       def jars = project.files(project.tasks.named('jar'), project.configurations.runtimeClasspath)
