@@ -2,12 +2,12 @@
 #
 #   docker build --tag aether .
 #
-# BASE is a Debian or Ubuntu image with Node.js 26 or newer. Only the libraries that Node.js loads
+# BASE is a Debian or Ubuntu image with Node.js 26.9 or newer. Only the libraries that Node.js loads
 # are copied from it, so the final image has no shell and no package manager.
 ARG BASE=node:26-bookworm-slim
 
 FROM ${BASE} AS build
-# The JDK compiles the Java library that the repository serves. Aether's own Node.js needs libatomic.
+# The JDK compiles the Java library that the repository serves. The image's Node.js needs libatomic.
 # The JDK's package needs the folder of manual pages, which a slim image may lack.
 RUN mkdir -p /usr/share/man/man1 && apt-get update \
   && apt-get install --yes --no-install-recommends default-jdk-headless libatomic1
@@ -15,9 +15,7 @@ WORKDIR /source
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci
 COPY . .
-RUN . scripts/use-node.sh \
-  && npm run compile -- --release \
-  && node scripts/image.ts --files /image
+RUN npm run compile -- --release && node scripts/image.ts --files /image
 
 # `npm run image` builds this stage too, from the files of the local machine.
 FROM scratch

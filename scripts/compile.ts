@@ -24,6 +24,10 @@ const STAMP = join(ROOT, 'node_modules/.cache/aether-build')
 
 /** Resolves with whether the build is current. A failed build has printed its errors. */
 export async function compileIfChanged(): Promise<boolean> {
+  if (!existsSync(join(ROOT, 'node_modules'))) {
+    process.stderr.write('aether: the packages are not installed. Run: npm ci\n')
+    return false
+  }
   // Read first, so that a file that is saved during the build causes another.
   const inputs = fingerprintOf(INPUTS)
   const isUnchanged =

@@ -1,6 +1,6 @@
 /**
- * Builds the container image `aether:<version>` only from files on this machine: the Node that runs
- * this script with its libraries, the packages from `npm ci`, and the output of `npm run compile`.
+ * Builds the container image `aether:<version>` without a base image: from the pinned Node, this
+ * machine's system libraries, the packages from `npm ci`, and the output of `npm run compile`.
  * With `--files`, it only writes the image's layers, for the build stage of the Dockerfile.
  *
  *     node scripts/image.ts [--quiet] [file that gets a copy of the image's SBOM]
@@ -23,13 +23,15 @@ import {
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { cycloneDxSerialNumber } from '../src/base/cyclonedx.ts'
 import { neededPackages, ROOT, UNUSED_FILE, VERSION } from './packages.ts'
-import { SBOM } from './sbom.ts'
+import { downloadNode, pinnedNode } from './pinned-node.ts'
+import { describeNode, readSbom, SBOM, withComponents } from './sbom.ts'
 import { describeSystemLibraries } from './system-libraries.ts'
 
 /** The uid of the image's only user, as in the Dockerfile. Hosts are unlikely to use it. */
 const USER_ID = 10_001
+
+const PLATFORM = `linux-${process.arch}`
 
 /** The program's directory in the image. */
 const HOME = 'opt/aether'
@@ -50,7 +52,7 @@ const [sbomCopy] = positionals
 process.umask(0o022)
 
 if (process.platform !== 'linux') {
-  reportFailure('the image runs the Node of this machine, which has to be Linux.')
+  reportFailure('the image gets the system libraries of this machine, which has to be Linux.')
 } else if (flags.files !== undefined) {
   writeLayers(flags.files)
 } else if (spawnSync('docker', ['version'], { stdio: 'ignore' }).status !== 0) {
@@ -104,17 +106,14 @@ function labelFlags(): string[] {
   )
 }
 
-/** Adds the system libraries to the program's SBOM, and removes esbuild, which the image omits. */
+/** Adds Node and the system libraries to the SBOM, and removes esbuild, which the image omits. */
 function writeSbom(to: string, libraries: readonly string[]): void {
   const { components, records } = describeSystemLibraries(libraries)
   for (const [path, text] of records) writeFileWithMode(join(to, path), text)
-  const sbom = JSON.parse(readFileSync(join(ROOT, SBOM.directory, SBOM.name), 'utf8'))
-  const packages = sbom.components.filter(
-    ({ name }: { name: string }) => !/^@?esbuild\b/.test(name),
-  )
-  const all = [...packages, ...components]
-  const serialNumber = cycloneDxSerialNumber([sbom.serialNumber, all])
-  const text = JSON.stringify({ ...sbom, serialNumber, components: all }, null, 2)
+  const program = readSbom(ROOT)
+  const packages = program.components.filter(({ name }) => !/^@?esbuild\b/.test(name))
+  const added = [describeNode(pinnedNode(PLATFORM).version), ...components]
+  const text = JSON.stringify(withComponents({ ...program, components: packages }, added), null, 2)
   writeFileWithMode(join(to, HOME, SBOM.directory, SBOM.name), text)
   if (sbomCopy !== undefined) writeFileWithMode(sbomCopy, text)
 }
@@ -136,16 +135,22 @@ function copyPackages(to: string): string[] {
  * `linux-x64` or `msgpackr-extract-linux-x64`.
  */
 function isForThisPlatform(path: string): boolean {
-  return path.includes(`linux-${process.arch}/`) && !path.includes('musl')
+  return path.includes(`${PLATFORM}/`) && !path.includes('musl')
 }
 
 /**
- * Copies the running Node binary and the shared libraries that it and the native modules need, and
+ * Copies the pinned Node binary and the shared libraries that it and the native modules need, and
  * writes the glibc files for user and host name lookup. Returns the library paths.
  */
 function copyRuntime(to: string, nativeModules: readonly string[]): string[] {
-  copyIntoImage(process.execPath, join(to, 'usr/bin/node'))
-  const loaded = [process.execPath, ...nativeModules].flatMap(listSharedLibraries)
+  const node = join(to, 'usr/bin/node')
+  const downloads = mkdtempSync(join(tmpdir(), 'aether-node-'))
+  try {
+    copyIntoImage(join(downloadNode(PLATFORM, downloads), 'bin/node'), node)
+  } finally {
+    rmSync(downloads, { recursive: true })
+  }
+  const loaded = [node, ...nativeModules].flatMap(listSharedLibraries)
   const libc = loaded.find((path) => path.endsWith('/libc.so.6'))
   const onDemand = RESOLVER_LIBRARIES.map((name) => join(dirname(libc ?? '/'), name))
   const libraries = [...new Set([...loaded, ...onDemand.filter(existsSync)])]

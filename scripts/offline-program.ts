@@ -17,16 +17,18 @@ import {
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { JAVA_LIBRARY } from '../src/base/java-library.ts'
-import { parsePackOutput, stageProgram } from '../src/cli/own-package.ts'
+import { stageProgram } from '../src/cli/own-package.ts'
 import { JAVA_OUTPUT } from './build-java.ts'
 import {
+  downloadPackage,
   type LockedPackage,
   neededPackages,
-  pinnedNodes,
   ROOT,
   UNUSED_FILE,
   VERSION,
 } from './packages.ts'
+import { downloadNode, pinnedNode } from './pinned-node.ts'
+import { describeNode, readSbom, SBOM, withComponents } from './sbom.ts'
 
 /**
  * The `bin/aether` launcher script. It does not resolve a symlinked installation directory, so a
@@ -82,18 +84,17 @@ export function selectPlatforms(args: readonly string[], supported: readonly str
 }
 
 function assemble(platform: string, program: string, home: string): void {
-  const node = pinnedNodes().get(platform)
-  if (node === undefined) throw new Error(`package.json has no Node for ${platform}`)
   cpSync(program, home, { recursive: true })
   for (const [path, locked] of neededPackages()) {
     if (supportsPlatform(platform, locked)) copyPackage(path, locked, home, platform)
   }
-  copyPackage(`node_modules/${node.name}`, node, home, platform)
-  renameSync(join(home, `node_modules/${node.name}`), join(home, 'node'))
-  for (const unused of ['include', 'share', 'lib']) {
+  renameSync(downloadNode(platform, dirname(home)), join(home, 'node'))
+  for (const unused of ['include', 'share', 'lib', 'CHANGELOG.md', 'README.md']) {
     rmSync(join(home, 'node', unused), { recursive: true, force: true })
   }
   chmodSync(join(home, 'node/bin/node'), 0o755)
+  const sbom = withComponents(readSbom(home), [describeNode(pinnedNode(platform).version)])
+  writeFileSync(join(home, SBOM.directory, SBOM.name), JSON.stringify(sbom, null, 2))
   writeFileSync(join(home, 'bin/aether'), LAUNCHER_SCRIPT, { mode: 0o755 })
   // Every user may run the program, whatever the umask of the build was.
   execFileSync('chmod', ['-R', 'u=rwX,go=rX', home])
@@ -108,7 +109,8 @@ function supportsPlatform(platform: string, { os, cpu }: LockedPackage): boolean
 /** Copies a package into the program, omitting unused files and other platforms' binaries. */
 function copyPackage(path: string, locked: LockedPackage, home: string, platform: string): void {
   const installed = join(ROOT, path)
-  const from = existsSync(installed) ? installed : downloadPackage(path, locked, join(home, '..'))
+  const name = path.replace(/^.*node_modules\//, '')
+  const from = existsSync(installed) ? installed : downloadPackage(name, locked, join(home, '..'))
   const files = globSync('**', { cwd: from, exclude: ['node_modules'], withFileTypes: true })
   for (const file of files) {
     const relativePath = join(file.parentPath, file.name).slice(from.length + 1)
@@ -129,19 +131,4 @@ function isForeignPrebuild(relativePath: string, platform: string): boolean {
   if (folder === undefined) return false
   const [os = '', cpu = ''] = platform.split('-')
   return !folder.includes(os) || !folder.includes(cpu)
-}
-
-/** Downloads a package with npm, verifies it against the lockfile, and returns its directory. */
-function downloadPackage(path: string, { version, integrity }: LockedPackage, to: string): string {
-  const name = path.replace(/^.*node_modules\//, '')
-  const flags = ['--json', '--prefer-offline', '--pack-destination', to]
-  const output = execFileSync('npm', ['pack', `${name}@${version}`, ...flags], { encoding: 'utf8' })
-  const packed = parsePackOutput(output)
-  if (packed.integrity !== integrity) {
-    throw new Error(`${name} is not the package that package-lock.json names`)
-  }
-  const directory = join(to, `fetched-${name.replace('/', '-')}`)
-  mkdirSync(directory)
-  execFileSync('tar', ['-xzf', join(to, packed.filename), '-C', directory])
-  return join(directory, 'package')
 }

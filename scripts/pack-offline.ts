@@ -1,15 +1,15 @@
 /**
  * Packs the program with Node and all dependencies, for machines without npm or network access.
  * Writes `aether-<version>-<platform>.tar.gz` to the working directory. Arguments select platforms;
- * the default is every platform for which package.json pins a Node.
+ * the default is every platform that has a pinned Node.
  */
 import { execFileSync } from 'node:child_process'
 import { basename, dirname } from 'node:path'
 import { selectPlatforms, withOfflinePrograms } from './offline-program.ts'
-import { pinnedNodes } from './packages.ts'
+import { PINNED_NODES } from './pinned-node.ts'
 
 try {
-  const platforms = selectPlatforms(process.argv.slice(2), [...pinnedNodes().keys()])
+  const platforms = selectPlatforms(process.argv.slice(2), Object.keys(PINNED_NODES))
   await withOfflinePrograms(platforms, writeArchive)
 } catch (error) {
   process.stderr.write(`pack:offline: ${(error as Error).message}\n`)

@@ -1,7 +1,8 @@
-import { readFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { UNBUNDLED } from '../src/cli/own-package.ts'
+import { parsePackOutput, UNBUNDLED } from '../src/cli/own-package.ts'
 
 /** Root directory of the checkout. */
 export const ROOT = fileURLToPath(new URL('..', import.meta.url))
@@ -41,17 +42,23 @@ export function neededPackages(
   return found
 }
 
-/** Returns the packages that contain the pinned Node binary, keyed by supported server platform. */
-export function pinnedNodes(): ReadonlyMap<string, LockedPackage & { readonly name: string }> {
-  const names = Object.keys(lockfile.packages['']?.optionalDependencies ?? {})
-  const nodes = names
-    .filter((name) => name.startsWith('node-') && !name.startsWith('node-win'))
-    .flatMap((name) => {
-      const locked = lockfile.packages[`node_modules/${name}`]
-      return locked === undefined ? [] : [{ ...locked, name }]
-    })
-  return new Map(nodes.map((node) => [`${node.os}-${node.cpu}`, node]))
+/** Downloads a package with npm into `to`, verifies its digest, and returns its directory. */
+export function downloadPackage(name: string, locked: LockedPackage, to: string): string {
+  const flags = ['--json', '--prefer-offline', '--pack-destination', to]
+  const args = ['pack', `${name}@${locked.version}`, ...flags]
+  const output = execFileSync('npm', args, { encoding: 'utf8', maxBuffer: PACK_OUTPUT_BYTES_MAX })
+  const packed = parsePackOutput(output)
+  if (packed.integrity !== locked.integrity) {
+    throw new Error(`${name} does not have the digest that this checkout has pinned`)
+  }
+  const directory = join(to, `fetched-${name.replace('/', '-')}`)
+  mkdirSync(directory)
+  execFileSync('tar', ['-xzf', join(to, packed.filename), '-C', directory])
+  return join(directory, 'package')
 }
+
+/** `npm pack` lists every file of Node's headers. */
+const PACK_OUTPUT_BYTES_MAX = 2 ** 24
 
 /**
  * Adds the package `name` and its transitive dependencies to `found`. The name is resolved in the

@@ -20,7 +20,8 @@ import { pipeline } from 'node:stream/promises'
 import { JAVA_OUTPUT } from './build-java.ts'
 import { LINUX_PLATFORMS, PACKAGE_FORMATS } from './linux-package.ts'
 import { ROOT, VERSION } from './packages.ts'
-import { SBOM } from './sbom.ts'
+import { pinnedNode } from './pinned-node.ts'
+import { describeNode, readSbom, withComponents } from './sbom.ts'
 
 const OUTPUT = join(ROOT, 'release')
 
@@ -55,7 +56,8 @@ async function release(): Promise<void> {
   )) {
     cpSync(join(ROOT, JAVA_OUTPUT, name), join(OUTPUT, name))
   }
-  cpSync(join(ROOT, SBOM.directory, SBOM.name), join(OUTPUT, `aether-${VERSION}.cdx.json`))
+  const sbom = withComponents(readSbom(ROOT), [describeNode(pinnedNode('linux-x64').version)])
+  writeFileSync(join(OUTPUT, `aether-${VERSION}.cdx.json`), JSON.stringify(sbom, null, 2))
   runScript('image.ts', `aether-${VERSION}-image.cdx.json`)
   const image = join(OUTPUT, `aether-${VERSION}-image.tar`)
   run('docker', 'save', '--output', image, `aether:${VERSION}`)

@@ -91,7 +91,7 @@ export async function stageProgram(): Promise<string> {
   // When running from source, the compiled output may be stale.
   if (import.meta.url.endsWith('.ts')) await build(stage)
   removeDeadLinks(stage)
-  const { scripts: _, devDependencies: __, ...manifest } = readManifest()
+  const { scripts: _, devDependencies: __, devEngines: ___, ...manifest } = readManifest()
   const dependencies = UNBUNDLED.map((name) => [name, manifest.dependencies[name]])
   const packed = { ...manifest, files: FILES, dependencies: Object.fromEntries(dependencies) }
   writeFileSync(join(stage, 'package.json'), `${JSON.stringify(packed, null, 2)}\n`)

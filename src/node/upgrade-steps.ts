@@ -1,5 +1,6 @@
 /** The changelog's required actions that apply to a server which an older release has run. */
 
+import { existsSync, realpathSync } from 'node:fs'
 import { PREVIOUS_RELEASE } from '../base/previous-release.ts'
 import { TOKEN_PREFIX } from '../base/stored-names.ts'
 import type { StoredControl } from '../cluster/data-check.driver.ts'
@@ -9,6 +10,7 @@ import type { Bundled } from '../platform/services/catalog.driver.ts'
 import { isLoopback } from './access/guard.ts'
 import type { Config } from './config/config.ts'
 import { containsData } from './config/data-directory.ts'
+import { readInstalledUnit, type Unit } from './config/unit-file.ts'
 import { isRouterHeldBack } from './services/router-address.ts'
 import { findServiceTable, selectKeys } from './services/service-settings.ts'
 
@@ -24,6 +26,7 @@ export function upgradeSteps(
   config: Config,
   control: StoredControl | undefined,
   services: readonly Bundled[],
+  unit = readInstalledUnit(),
 ): string[] {
   const isNew = control
     ? control.applied.list(TOKEN_PREFIX).length === 0
@@ -34,9 +37,21 @@ export function upgradeSteps(
   const inUse = services.filter(({ name }) => running?.has(name) ?? true)
   return [
     level < FLOOR_LEVEL ? SKIPS_RELEASES : undefined,
+    unit && unitStep(unit),
     inUse.some(({ name }) => name === BUNDLED_ROUTER) ? routerStep(config) : undefined,
     ...inUse.map((service) => plainPortStep(config, service)),
   ].flatMap((step) => step ?? [])
+}
+
+/** The `aether` of a package or archive is a shell script, but npm links to the launcher. */
+function unitStep({ path, command }: Unit): string | undefined {
+  const programs = command.match(/(?<=\/bin\/sh )\/\S+\/aether\b/g) ?? []
+  const program = programs.find(existsSync)
+  if (program === undefined || !realpathSync(program).endsWith('.mjs')) return undefined
+  return (
+    `${path} runs aether with sh, which the next release will not support. ` +
+    `Copy the units from this version's deploy folder again, and run systemctl daemon-reload`
+  )
 }
 
 function routerStep(config: Config): string | undefined {

@@ -61,10 +61,9 @@ export function timedDisk(time: TimeSync, reads: DiskReads): Disk {
       }
     },
     async freeSpace(path) {
-      // Synchronous: the kernel keeps these figures in memory. Blocks are counted in `frsize`,
-      // which Node 26.0 does not report. The fallback `bsize` is the optimal transfer size, which
-      // is 256 times as large for folders that a host shares with its containers.
-      const { bavail, blocks, bsize, frsize = bsize } = fs.statfsSync(path)
+      // Synchronous: the kernel keeps these figures in memory. Blocks are counted in `frsize`.
+      // `bsize` is 256 times as large for folders that a host shares with its containers.
+      const { bavail, blocks, frsize } = fs.statfsSync(path)
       return {
         freeBytes: clampToSafeInteger(bavail * frsize),
         totalBytes: clampToSafeInteger(blocks * frsize),

@@ -39,13 +39,6 @@ test('outlives a script of npm that has put it into the background', async () =>
   await expect.poll(() => project.read('told')).toBe('SIGTERM')
 })
 
-test('ends in order when the launcher on an older Node is killed', async () => {
-  const launcher = `LAUNCHER_OF_AETHER=$$ '${process.execPath}' node_modules/aether/bin/aether.mjs; true`
-  const project = await run('sh', ['-c', launcher])
-  project.child.kill('SIGKILL')
-  await expect.poll(() => project.read('told')).toBe('SIGTERM')
-})
-
 type Project = { readonly child: ChildProcess; read(file: string): string | undefined }
 
 /** Runs a command in a project in which `aether` is installed, until that has started. */

@@ -21,6 +21,9 @@ test('the archive runs where there is nothing but a shell', { timeout: 180_000 }
   const linked = [...readme.matchAll(/\]\((?!https?:)([^)#]+)/g)].map(([, file]) => file)
   expect(linked).toContain('docs/README.md')
   expect(linked.filter((file) => !existsSync(join(home, name, file)))).toEqual([])
+  const sbom = JSON.parse(readFileSync(join(home, name, 'dist/sbom/aether.cdx.json'), 'utf8'))
+  const nodeVersion = execFileSync(join(home, name, 'node/bin/node'), ['--version'], options)
+  expect(sbom.components[0]).toMatchObject({ name: 'node', version: nodeVersion.trim().slice(1) })
   for (const tool of TOOLS) {
     const found = execFileSync('sh', ['-c', `command -v ${tool}`], options).trim()
     symlinkSync(found, join(home, tool))

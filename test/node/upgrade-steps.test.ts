@@ -1,9 +1,10 @@
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { TOKEN_PREFIX } from '../../src/base/stored-names.ts'
 import { FLOOR_LEVEL, LEVEL } from '../../src/cluster/feature.ts'
 import { readConfig } from '../../src/node/config/config.ts'
+import { readInstalledUnit } from '../../src/node/config/unit-file.ts'
 import { bundledServices } from '../../src/node/services/bundled.ts'
 import { upgradeSteps } from '../../src/node/upgrade-steps.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
@@ -48,6 +49,26 @@ test.each([
   const entries = [{ key: `${TOKEN_PREFIX}admin`, value: '{}', revision: 1 }]
   const list = (prefix) => entries.filter(({ key }) => key.startsWith(prefix))
   expect(upgradeSteps(configOf(TLS), { level, applied: { list } }, services)).toEqual(
+    words.map((it) => expect.stringContaining(it)),
+  )
+})
+
+const SHIPPED_UNIT = readFileSync(join(import.meta.dirname, '../../deploy/aether.service'), 'utf8')
+const OLD_UNIT = SHIPPED_UNIT.replaceAll('exec /', 'exec /bin/sh /')
+
+test.each([
+  ['an old unit', 'aether.mjs', OLD_UNIT, ['Copy the units']],
+  ['an old unit', 'wrapper', OLD_UNIT, []],
+  ['the shipped unit', 'aether.mjs', SHIPPED_UNIT, []],
+])('%s that starts %s has its steps', (_name, program, text, words) => {
+  const config = configOf('')
+  const { data } = config
+  mkdirSync(join(data, 'engine'))
+  writeFileSync(join(data, program), '')
+  symlinkSync(program, join(data, 'aether'))
+  const moved = text.replaceAll('/usr/bin', `${data}/none`).replaceAll('/opt/aether/bin', data)
+  writeFileSync(join(data, 'aether.service'), moved)
+  expect(upgradeSteps(config, undefined, services, readInstalledUnit([data]))).toEqual(
     words.map((it) => expect.stringContaining(it)),
   )
 })

@@ -8,6 +8,7 @@
  */
 import { cpSync, existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { downloadNode } from '../../scripts/pinned-node.ts'
 import { MAVEN_VERSIONS, Maven, PLUGIN_CACHE, type Run, run } from '../system/clients/maven.ts'
 import { fetchDeployPlugin } from '../system/hosts/builds.ts'
 import { afterEveryFile, runAll } from './fixture/cleanup.ts'
@@ -52,12 +53,17 @@ async function buildReleases(versions: readonly string[]): Promise<void> {
   }
 }
 
+async function fetchNodes(): Promise<void> {
+  await installNode(OLDEST_NODE)
+  downloadNode(`${process.platform}-${process.arch}`, temporaryDirectory())
+}
+
 function startJobs(args: readonly string[]): Promise<unknown>[] {
   if (args.length > 0 && !args.includes('--all')) {
     return [buildReleases(args.includes('--releases') ? [PREVIOUS_RELEASE] : args)]
   }
   const releases = buildReleases([PREVIOUS_RELEASE])
-  return [releases, fetchMavens(), fetchSpring(), installNode(OLDEST_NODE)]
+  return [releases, fetchMavens(), fetchSpring(), fetchNodes()]
 }
 
 const results = await Promise.allSettled(startJobs(process.argv.slice(2)))

@@ -33,6 +33,8 @@ export type Unit = {
   readonly group: string | undefined
   readonly supplementaryGroups: readonly string[]
   readonly cwd: string
+  /** The value of `ExecStart`. */
+  readonly command: string
   /** Environment variables, including those that systemd sets to the unit's directories. */
   readonly env: Variables
   readonly mayBindLowPorts: boolean
@@ -62,6 +64,7 @@ export function readInstalledUnit(directories = UNIT_DIRECTORIES): Unit | undefi
     group: last('Group'),
     supplementaryGroups: words('SupplementaryGroups'),
     cwd: last('WorkingDirectory')?.replace(OPTIONAL_MARK, '') ?? '/',
+    command: last('ExecStart') ?? '',
     env: {
       ...(state && { STATE_DIRECTORY: join('/var/lib', state) }),
       ...(configuration && { CONFIGURATION_DIRECTORY: join('/etc', configuration) }),

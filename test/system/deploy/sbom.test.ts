@@ -5,7 +5,7 @@ import { neededPackages, ROOT } from '../../../scripts/packages.ts'
 
 const read = (path) => readFileSync(join(ROOT, path), 'utf8')
 
-test('the SBOM lists Node, and every bundled or installed package', () => {
+test('the SBOM lists every bundled or installed package', () => {
   const { components } = JSON.parse(read('dist/sbom/aether.cdx.json'))
   const listed = components.map(({ name, version }) => `${name} ${version}`)
   const bundled = globSync('dist/*/LICENSES', { cwd: ROOT }).flatMap(
@@ -14,7 +14,7 @@ test('the SBOM lists Node, and every bundled or installed package', () => {
   const installed = [...neededPackages()].map(
     ([path, { version }]) => `${path.split('node_modules/').at(-1)} ${version}`,
   )
-  const expected = [`node ${process.versions.node}`, ...bundled, ...installed]
+  const expected = [...bundled, ...installed]
   expect(bundled.length).toBeGreaterThan(80)
   expect(expected.filter((name) => !listed.includes(name))).toEqual([])
   expect(listed).toContainEqual(expect.stringMatching(/^ae-cvss-calculator /))

@@ -4,7 +4,6 @@ import { once } from 'node:events'
 import { readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
-import { gte, major } from 'semver'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { sendRequest } from '../../support/fixture/cluster.ts'
 import {
@@ -36,7 +35,7 @@ describe.each(RELEASES)('with Node $node and npm $npm', { shuffle: false }, (rel
     machine = await freshMachine(release)
   }, 10 * MINUTE)
 
-  // Each machine takes over a gigabyte.
+  // Each machine takes hundreds of megabytes.
   afterAll(() => machine?.remove())
 
   test("the README's first command serves deploys until it is stopped", { tags }, async () => {
@@ -67,13 +66,6 @@ describe.each(RELEASES)('with Node $node and npm $npm', { shuffle: false }, (rel
   test("the README's second command passes the tests", async () => {
     const output = await machine.run(commandOf('README.md', 'npm ci && npm test'))
     expect(output).toMatch(/Tests +\d{4,} passed/)
-  })
-
-  test('the launcher runs on the bundled Node or a later release of it', { tags }, async () => {
-    const bundled = await machine.run('. scripts/use-node.sh && node --version')
-    const { node } = JSON.parse(await machine.run('bin/aether.mjs version --json'))
-    expect(major(node)).toBe(major(bundled))
-    expect(gte(node, bundled)).toBe(true)
   })
 
   test('a new slice project runs its test', async () => {

@@ -18,6 +18,8 @@ test('a build is skipped only while its inputs and outputs are unchanged', () =>
     return stderr.includes('compiling') ? 'built' : 'skipped'
   }
 
+  expect(compile()).toBe('failed')
+  mkdirSync(join(cwd, 'node_modules'))
   expect([compile(), compile()]).toEqual(['built', 'skipped'])
   write('src/a', 'second')
   expect(compile()).toBe('built')

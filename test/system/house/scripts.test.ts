@@ -1,13 +1,6 @@
 import { expect, test } from 'vitest'
 import manifest from '../../../package.json' with { type: 'json' }
 
-test('every script first puts the bundled Node on the PATH', () => {
-  const others = Object.entries(manifest.scripts).filter(
-    ([, command]) => !command.startsWith('. scripts/use-node.sh && '),
-  )
-  expect(others).toEqual([])
-})
-
 test('no script has a name for which npm prepares a Git URL, which breaks a global installation', () => {
   const names = ['build', 'install', 'postinstall', 'preinstall', 'prepack', 'prepare']
   expect(names.filter((name) => name in manifest.scripts)).toEqual([])
