@@ -69,8 +69,11 @@ test('a hanging Central does not delay the shutdown', async () => {
 
 test('aether deploy claims no organisation, and has nothing to say after an answer', async () => {
   list(central.artifact('org.open:lib:1').pom)
+  const claims = async () => (await node.json('claim', 'list', 'com.vendor')).claims
+  await node.client.put('releases/com/vendor/sdk/kit/0/kit-0.jar', 'earlier')
+  await expect.poll(async () => (await claims())[0].check).toBe('absent')
   expect(await upload('com.vendor.sdk')).toMatchObject({ exitCode: 0, stderr: '' })
-  expect((await node.json('claim', 'list', 'com.vendor')).claims).toMatchObject([
+  expect(await claims()).toMatchObject([
     { target: 'com.vendor.sdk', check: 'absent' },
     { target: 'com.vendor.sdk:kit', check: 'absent' },
   ])
