@@ -27,11 +27,13 @@ declare class URLSearchParams {
 }
 declare class URL {
   static canParse(url: string): boolean
+  static parse(url: string): URL | null
   constructor(url: string)
   readonly host: string
   readonly hostname: string
   readonly origin: string
   readonly pathname: string
+  readonly protocol: string
   readonly search: string
   readonly username: string
   readonly password: string

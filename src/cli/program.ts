@@ -22,6 +22,7 @@ import { defineLogin } from './commands/login/command.ts'
 import { defineMessaging } from './commands/messaging/messaging.ts'
 import { defineMigrate } from './commands/migrate/command.ts'
 import { defineMirror } from './commands/mirror/command.ts'
+import type { NodeEnvironment, StartFlags } from './commands/node/start.ts'
 import { defineRepo } from './commands/repo/repo.ts'
 import { defineRoute } from './commands/route/route.ts'
 import { defineSalvage } from './commands/salvage/command.ts'
@@ -44,13 +45,7 @@ import { NeedsLinux, rejectNodeCommandsOnWindows } from './input/windows.ts'
 import { warn } from './output/warn.ts'
 import { withVersionCheck } from './session/old-server.ts'
 import { type GlobalFlags, openSession } from './session/open-session.ts'
-import type {
-  CliEnvironment,
-  CommandOutcome,
-  Report,
-  Session,
-  StartFlags,
-} from './session/session.ts'
+import type { CliEnvironment, CommandOutcome, Report, Session } from './session/session.ts'
 
 /**
  * Runs one command line and returns its exit code. With `--json`, stdout receives one JSON document
@@ -58,7 +53,7 @@ import type {
  */
 export async function runCli(
   args: readonly string[],
-  environment: CliEnvironment,
+  environment: NodeEnvironment,
 ): Promise<number> {
   let exitCode = 0
   const program = defineProgram(environment, (code) => {
@@ -90,7 +85,7 @@ type Work = (session: Session) => CommandOutcome
 /**
  * Defines all commands. Their code is loaded on demand, so that a node does not load the client.
  */
-export function defineProgram(environment: CliEnvironment, exit: (code: number) => void): Command {
+export function defineProgram(environment: NodeEnvironment, exit: (code: number) => void): Command {
   const program = new Command('aether')
     .description('A Maven repository that runs what you deploy to it.')
     .option(
@@ -171,7 +166,7 @@ type ExitHandlers = {
 
 function defineStartAndStop(
   program: Command,
-  environment: CliEnvironment,
+  environment: NodeEnvironment,
   { exit, finish }: ExitHandlers,
 ): void {
   withoutServer(program.command('start'))

@@ -1,7 +1,7 @@
 import type { RequestError, Response } from 'got'
 import * as z from 'zod/mini'
 import { parseJson } from '../base/json.ts'
-import { readServiceState } from '../node/access/local-access.ts'
+import { readServiceState } from '../base/local-access.disk.ts'
 import { describeRoute } from '../outbound/transport.ts'
 import { ACTIONS } from '../slice/index.ts'
 import type { Failure, ServerProblem } from './failure.ts'

@@ -1,4 +1,4 @@
-import { readLocalAccess } from '../node/access/local-access.ts'
+import { readLocalAccess } from '../base/local-access.disk.ts'
 import { Transport, type TransportOptions } from '../outbound/transport.ts'
 
 /**

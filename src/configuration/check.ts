@@ -3,11 +3,11 @@
  */
 
 import * as z from 'zod/mini'
+import { validateGrant, validateTrustRule } from '../api-types/rule-faults.ts'
 import { addWebhook } from '../api-types/webhooks.ts'
 import { suggestNear } from '../base/nearest.ts'
 import { shellWord } from '../base/shell-word.ts'
 import { validateRepository } from '../maven/index.ts'
-import { validateGrant, validateTrustRule } from '../node/access/rule-faults.ts'
 import {
   type RepositoryEntry,
   resolveSecret,

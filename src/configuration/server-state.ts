@@ -1,6 +1,7 @@
 import { listGrants } from '../api-types/grants.ts'
 import { listBlocks } from '../api-types/lifecycle.ts'
 import { listRepositories, type Repository } from '../api-types/repositories.ts'
+import { isUnlimitedRelease } from '../api-types/rule-faults.ts'
 import { listTokens } from '../api-types/tokens.ts'
 import { listTrustRules } from '../api-types/trust.ts'
 import { listWebhooks } from '../api-types/webhooks.ts'
@@ -8,7 +9,6 @@ import { ok, type Result } from '../base/result.ts'
 import { callApi, callRepository } from '../client/api.ts'
 import type { Failure } from '../client/failure.ts'
 import type { Server } from '../client/server.ts'
-import { isUnlimitedRelease } from '../node/access/rule-faults.ts'
 import {
   grantsByKey,
   type RepositoryEntry,

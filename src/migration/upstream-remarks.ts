@@ -1,14 +1,14 @@
 /** Checks the upstreams of migrated proxies, and warns how they will affect builds. */
 import { proposeExclusive } from '../api-types/exclusive-text.ts'
 import { getUpstreamChecksum } from '../api-types/repositories.ts'
+import { VERSION } from '../base/program-version.disk.ts'
 import { shellWord } from '../base/shell-word.ts'
 import { callRepository } from '../client/api.ts'
 import type { Caller } from '../client/caller.ts'
 import type { Server } from '../client/server.ts'
 import type { Configuration, RepositoryEntry } from '../configuration/configuration.ts'
 import { allowsSkipping, classify, encodePath, hasCredentials } from '../maven/index.ts'
-import { VERSION } from '../node/program-version.ts'
-import { HttpRemotes } from '../node/remotes.ts'
+import { HttpRemotes } from '../outbound/remotes/remotes.ts'
 import { type Endpoint, storesIn } from './endpoints.ts'
 
 type Repositories = Configuration['repositories']

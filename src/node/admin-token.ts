@@ -1,15 +1,8 @@
 /** Keeps the admin token for the user who runs the node, so that it need not go into a log. */
 import type { Logger } from 'pino'
+import type { AdminTokenFiles } from '../base/admin-token-files.ts'
 import { errorMessage } from '../base/text.ts'
 import { describeCurrentUser } from './config/file-owner.ts'
-
-/** The command line's files with admin tokens. Both methods throw on file system errors. */
-export type AdminTokenFiles = {
-  /** Saves a token by its digest. */
-  readonly save: (token: string) => void
-  /** Makes commands for these URLs use a saved token that has one of the digests, if there is one. */
-  readonly use: (digests: readonly string[], urls: readonly string[]) => void
-}
 
 type KeeperOptions = {
   readonly files: AdminTokenFiles

@@ -4,14 +4,14 @@ import { statSync } from 'node:fs'
 import type { NodeDiagnostics } from '../api-types/diagnostics.ts'
 import { isInside } from '../backup/files.disk.ts'
 import { BackupKey } from '../backup/key.disk.ts'
+import { isLoopback } from '../base/loopback.ts'
+import { VERSION } from '../base/program-version.disk.ts'
 import { redact } from '../base/redaction.ts'
 import { isSameName } from '../slice/index.ts'
-import { isLoopback } from './access/guard.ts'
 import { isReadableByOthers } from './config/cluster-section.ts'
 import type { Config } from './config/config.ts'
 import { openFilesMax } from './http/connection-limit.ts'
 import { isLocalOnly } from './local-only.ts'
-import { VERSION } from './program-version.ts'
 
 /**
  * Collects the diagnostics. `certificateEndsMs` is the expiry time of the current HTTPS

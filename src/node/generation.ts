@@ -1,8 +1,8 @@
+import { compareVersions } from '../base/service-version.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
 import { decodeRecord, SERVICES, type ServiceRecord } from '../platform/index.ts'
 import type { Hosting } from '../slice/index.ts'
 import { RESTORE } from './backup/control-keys.ts'
-import { compareVersions } from './services/bundled.ts'
 
 type Control = Cluster['control']
 

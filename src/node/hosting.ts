@@ -1,6 +1,7 @@
 import { majorityDisk } from '../base/disk-shortage.ts'
 import type { RequestId } from '../base/ids.ts'
 import { ok } from '../base/result.ts'
+import { compareVersions } from '../base/service-version.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
 import {
   artifactsInUse,
@@ -14,7 +15,6 @@ import { localDisk } from '../storage/disk.ts'
 import { RESTORE } from './backup/control-keys.ts'
 import { heapLimitBytes } from './cache-budget.ts'
 import { createGenerationLookup } from './generation.ts'
-import { compareVersions } from './services/bundled.ts'
 
 type HostingParts = {
   readonly cluster: Pick<Cluster, 'control' | 'blobs' | 'members' | 'transfer' | 'offloadStatus'>

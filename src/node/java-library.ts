@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import type { JavaLibrary } from '../base/java-library.ts'
-import { VERSION } from './program-version.ts'
+import { VERSION } from '../base/program-version.disk.ts'
 
 /** The Java library files that `scripts/build-java.ts` generates. */
 export const BUNDLED_JAVA_LIBRARY: JavaLibrary = {

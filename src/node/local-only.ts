@@ -1,4 +1,4 @@
-import { isLoopback } from './access/guard.ts'
+import { isLoopback } from '../base/loopback.ts'
 import type { Config } from './config/config.ts'
 import { hasPublicRouter } from './services/router-address.ts'
 

@@ -1,9 +1,9 @@
+import { VERSION } from '../base/program-version.disk.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
 import { recentAuditPartitions } from './audit/audit-log.ts'
 import type { BackupParts } from './backup/cluster-access.ts'
 import { NodeBackups } from './backup/node-backups.ts'
 import type { NodeOptions, NodeParts } from './node-parts.ts'
-import { VERSION } from './program-version.ts'
 import { newRequestId } from './request-id.ts'
 
 export function backupPartsOf(

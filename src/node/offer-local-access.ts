@@ -1,8 +1,8 @@
 import type { Logger } from 'pino'
+import { localUserName, readLocalAccess, writeLocalAccess } from '../base/local-access.disk.ts'
 import { errorMessage } from '../base/text.ts'
 import type { Authenticator } from './access/authenticator.ts'
 import { isWildcard } from './access/guard.ts'
-import { localUserName, readLocalAccess, writeLocalAccess } from './access/local-access.ts'
 import { makeTokenText } from './access/token.ts'
 
 type ListeningNode = {

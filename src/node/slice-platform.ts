@@ -1,14 +1,14 @@
 import type { Logger } from 'pino'
+import { VERSION } from '../base/program-version.disk.ts'
 import type { SlicePlatform } from '../bootstrap/hosted-slice.driver.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
+import type { HttpRemotes } from '../outbound/remotes/remotes.ts'
 import type { Remotes, RepositoryHost } from '../slice/index.ts'
 import type { Auditor } from './audit/auditor.ts'
 import { hostingFor } from './hosting.ts'
 import type { HttpServer } from './http/server.ts'
 import { BUNDLED_JAVA_LIBRARY } from './java-library.ts'
 import type { NodeMetrics } from './metrics/metrics.ts'
-import { VERSION } from './program-version.ts'
-import type { HttpRemotes } from './remotes.ts'
 import { newRequestId } from './request-id.ts'
 import type { LoadedSlices } from './slices.ts'
 
@@ -56,11 +56,14 @@ export function slicePlatform(
 const REMOTES: Remotes = {
   get: async (...args) => (await loadRemotes()).get(...args),
   isInternal: async (remote) => (await loadRemotes()).isInternal(remote),
-  credentialsId: async (remote) => (await import('./remotes.ts')).credentialsIdOf(remote),
+  credentialsId: async (remote) =>
+    (await import('../outbound/remotes/remotes.ts')).credentialsIdOf(remote),
 }
 let remotes: Promise<HttpRemotes> | undefined
 
 function loadRemotes(): Promise<HttpRemotes> {
-  remotes ??= import('./remotes.ts').then(({ HttpRemotes }) => new HttpRemotes(VERSION))
+  remotes ??= import('../outbound/remotes/remotes.ts').then(
+    ({ HttpRemotes }) => new HttpRemotes(VERSION),
+  )
   return remotes
 }

@@ -1,10 +1,13 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { AdminTokenFiles } from '../base/admin-token-files.ts'
 import { EXIT_RESTART } from '../base/exit-code.ts'
 import { AetherError } from '../base/fault.ts'
 import { countBuffersAsHeap, releaseMemoryWhenIdle } from '../base/garbage-collector.process.ts'
+import { RUNTIME_DIRECTORY } from '../base/local-access.disk.ts'
 import { limitMallocReserve } from '../base/malloc.process.ts'
+import { VERSION } from '../base/program-version.disk.ts'
 import { retainModules } from '../base/retained-modules.disk.ts'
 import { notEnrolled } from '../cluster/membership/enrollment.disk.ts'
 import { machineMemoryBytes } from '../platform/agent/memory-budget.process.ts'
@@ -14,8 +17,7 @@ import {
   releaseCgroup,
   stopRunner,
 } from '../platform/agent/shutdown.process.ts'
-import { RUNTIME_DIRECTORY } from './access/local-access.ts'
-import { type AdminTokenFiles, AdminTokenKeeper } from './admin-token.ts'
+import { AdminTokenKeeper } from './admin-token.ts'
 import { httpsAddressOf } from './config/automatic-https.ts'
 import { type Config, readConfig } from './config/config.ts'
 import { containsData } from './config/data-directory.ts'
@@ -28,7 +30,6 @@ import { awaitsEnrollment, waitUntilEnrolled } from './joining/await-enrollment.
 import { type NodeLog, openLog } from './log.ts'
 import { type AetherNode, openNode } from './node.ts'
 import type { NodeOptions } from './node-parts.ts'
-import { VERSION } from './program-version.ts'
 import type { Restart } from './restart-check.ts'
 import { backupWarnings, checkStart, identityOf, settingsWarnings } from './start-check.ts'
 import {

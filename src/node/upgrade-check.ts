@@ -1,12 +1,12 @@
 /** The part of `aether start --check` that tells whether a cluster can be upgraded node by node. */
 import { AetherError } from '../base/fault.ts'
 import { PREVIOUS_RELEASE, STOP_ALL_NODES } from '../base/previous-release.ts'
+import { VERSION } from '../base/program-version.disk.ts'
 import type { CheckedControl } from '../cluster/data-check.driver.ts'
 import { FLOOR_LEVEL } from '../cluster/index.ts'
 import { isRunning, readNode } from '../platform/agent/shutdown.process.ts'
 import { decodeRecords, PLATFORM, replacementFor, requiredServices } from '../platform/index.ts'
 import type { Bundled } from '../platform/services/catalog.driver.ts'
-import { VERSION } from './program-version.ts'
 
 export type UpgradeCheck = {
   readonly steps: string[]

@@ -1,13 +1,13 @@
 /** The changelog's required actions that apply to a server which an older release has run. */
 
 import { existsSync, realpathSync } from 'node:fs'
+import { isLoopback } from '../base/loopback.ts'
 import { PREVIOUS_RELEASE } from '../base/previous-release.ts'
 import { TOKEN_PREFIX } from '../base/stored-names.ts'
 import type { StoredControl } from '../cluster/data-check.driver.ts'
 import { FLOOR_LEVEL } from '../cluster/index.ts'
 import { BUNDLED_ROUTER, decodeRecords, PLATFORM, requiredServices } from '../platform/index.ts'
 import type { Bundled } from '../platform/services/catalog.driver.ts'
-import { isLoopback } from './access/guard.ts'
 import type { Config } from './config/config.ts'
 import { containsData } from './config/data-directory.ts'
 import { readInstalledUnit, type Unit } from './config/unit-file.ts'

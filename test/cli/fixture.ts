@@ -9,8 +9,8 @@ import { Readable, Writable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { ZipFile } from 'yazl'
 import { PREVIOUS_RELEASE } from '../../src/base/previous-release.ts'
+import type { NodeEnvironment } from '../../src/cli/commands/node/start.ts'
 import { runCli } from '../../src/cli/program.ts'
-import type { CliEnvironment } from '../../src/cli/session/session.ts'
 import { renderListing } from '../../src/maven/read/listing.ts'
 import { afterEveryTest } from '../support/fixture/cleanup.ts'
 
@@ -145,7 +145,7 @@ export type RunOptions = {
   readonly stdin?: string | Readable
   /** Whether `stdin` is typed on a terminal. */
   readonly isTyped?: boolean
-  readonly startNode?: CliEnvironment['startNode']
+  readonly startNode?: NodeEnvironment['startNode']
 }
 
 /** Runs a command line in this process. */

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, test } from 'vitest'
-import { VERSION } from '../../src/node/program-version.ts'
+import { VERSION } from '../../src/base/program-version.disk.ts'
 import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
 import { missingMaven, run } from '../system/clients/maven.ts'
 import { compile, LIBRARY_JAR, SHORT_LIVED } from './fixture.ts'

@@ -4,7 +4,7 @@ import { chmodSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { libraryFileNames } from '../../src/base/java-library.ts'
-import { VERSION } from '../../src/node/program-version.ts'
+import { VERSION } from '../../src/base/program-version.disk.ts'
 import { jarOf } from '../support/fixture/jar.ts'
 
 export const LIBRARY_JAR = join(

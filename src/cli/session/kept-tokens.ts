@@ -1,10 +1,10 @@
 import { hash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import type { AdminTokenFiles } from '../../base/admin-token-files.ts'
 import { DEFAULT_SERVER } from '../../base/default-server.ts'
 import { writeDurablySync } from '../../base/durable-file.disk.ts'
-import { readLocalAccess } from '../../node/access/local-access.ts'
-import type { AdminTokenFiles } from '../../node/admin-token.ts'
+import { readLocalAccess } from '../../base/local-access.disk.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 

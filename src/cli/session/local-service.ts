@@ -1,6 +1,6 @@
 import { DEFAULT_SERVER } from '../../base/default-server.ts'
+import { readServiceState } from '../../base/local-access.disk.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import { readServiceState } from '../../node/access/local-access.ts'
 
 /**
  * Returns advice if this machine has the package's service, but the default server is not its

@@ -3,7 +3,6 @@ import type { Result } from '../../base/result.ts'
 import type { Environment } from '../../client/caller.ts'
 import type { Failure } from '../../client/failure.ts'
 import type { Server } from '../../client/server.ts'
-import type { StartOptions, startNode } from '../../node/index.ts'
 
 export type Session = {
   readonly server: Server
@@ -24,10 +23,7 @@ export type CliEnvironment = Environment & {
   readonly stdin: Readable & { readonly isTTY?: boolean }
   readonly stdout: Writable & { readonly isTTY?: boolean }
   readonly stderr: Writable & { readonly isTTY?: boolean }
-  readonly startNode: typeof startNode
 }
-
-export type StartFlags = StartOptions['flags'] & Pick<StartOptions, 'newAdminToken' | 'check'>
 
 /**
  * A command's result: `data` for `--json`, and `text` for humans. `data` is undefined if the

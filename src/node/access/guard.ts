@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { isIP } from 'node:net'
 import { hostname } from 'node:os'
+import { isLoopback } from '../../base/loopback.ts'
 
 export type GuardRefusal = {
   readonly kind: 'unknown-host' | 'foreign-origin' | 'bad-request'
@@ -93,11 +94,6 @@ export class Guard {
  */
 export function originOf(headers: IncomingHttpHeaders): string | undefined {
   return headers['sec-fetch-site'] === 'same-origin' ? undefined : headers.origin
-}
-
-/** Reports whether `host` is a loopback name or address. IPv6 brackets are allowed. */
-export function isLoopback(host: string): boolean {
-  return /^(?:localhost|::1|\[::1\]|127\.\d{1,3}\.\d{1,3}\.\d{1,3})$/.test(host)
 }
 
 /** Reports whether listening on `host` binds all addresses of this machine. */

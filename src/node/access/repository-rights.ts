@@ -1,4 +1,4 @@
-import type { AnyGrant } from '../../api-types/grants.ts'
+import { rightOfGrant } from '../../api-types/grant-right.ts'
 import type { ScopedRole } from '../../api-types/tokens.ts'
 import type { Unavailable } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
@@ -36,18 +36,4 @@ export async function listRepositoryRights(
       revokeCommand: `aether trust remove ${shellWord(name)}`,
     })),
   ])
-}
-
-export function rightOfGrant(grant: AnyGrant): RepositoryRight {
-  const { subject, action, repository, groupId, blueprint } = grant
-  const scope = [
-    ['--repository', repository],
-    [groupId?.includes(':') ? '--artifact' : '--group', groupId],
-    ['--blueprint', blueprint],
-  ].flatMap(([flag = '', value]) => (value === undefined ? [] : [flag, value]))
-  const words = ['aether', 'access', 'revoke', subject, action, ...scope]
-  return {
-    description: `grant of ${action} to ${subject}`,
-    revokeCommand: words.map(shellWord).join(' '),
-  }
 }

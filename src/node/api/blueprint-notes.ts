@@ -1,11 +1,12 @@
 /** Tells the user what else is tied to a blueprint's name. */
+
+import { rightOfGrant } from '../../api-types/grant-right.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { PlatformRefusal } from '../../platform/index.ts'
 import type { Platform } from '../../platform/platform.driver.ts'
 import type { RepositoryRight } from '../../slice/index.ts'
 import type { AccessControl } from '../access/access-control.ts'
-import { rightOfGrant } from '../access/repository-rights.ts'
 
 type Rights = Result<readonly RepositoryRight[], PlatformRefusal>
 

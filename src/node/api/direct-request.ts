@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import { hostname } from 'node:os'
+import { isLoopback } from '../../base/loopback.ts'
 import { isForwarded } from '../access/authenticator.ts'
-import { isLoopback } from '../access/guard.ts'
 
 /**
  * Reports whether the client addressed this node directly, rather than through a proxy or a name

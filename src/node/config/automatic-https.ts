@@ -1,7 +1,8 @@
 /** The rules of `auto_https` and of the settings of the ACME authority. */
 import { isIP } from 'node:net'
 import * as z from 'zod'
-import { canonicalHost, isLoopback } from '../access/guard.ts'
+import { isLoopback } from '../../base/loopback.ts'
+import { canonicalHost } from '../access/guard.ts'
 
 export const HTTP_PORT = 80
 export const HTTPS_PORT = 443

@@ -3,9 +3,10 @@ import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import { CLUSTER_PORT_OFFSET } from '../../base/cluster-limits.ts'
 import { AetherError } from '../../base/fault.ts'
+import { isLoopback } from '../../base/loopback.ts'
 import { PORT_MAX } from '../../base/sockets.ts'
 import { type Address, formatAddress, parseAddress } from '../../cluster/wire/index.ts'
-import { isLoopback, isWildcard } from '../access/guard.ts'
+import { isWildcard } from '../access/guard.ts'
 import type { Config } from '../config/config.ts'
 
 /**

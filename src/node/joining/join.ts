@@ -11,6 +11,7 @@ import { nodeRemovalWarning } from '../../api-types/data-directories.ts'
 import { CLOCK_OFFSET_MAX_MS } from '../../base/deletion-clock.ts'
 import { AetherError } from '../../base/fault.ts'
 import type { NodeId } from '../../base/ids.ts'
+import { isLoopback } from '../../base/loopback.ts'
 import { errorMessage, snakeCase } from '../../base/text.ts'
 import { fingerprintOf } from '../../cluster/control/keyring.driver.ts'
 import {
@@ -20,7 +21,6 @@ import {
   parseAddress,
 } from '../../cluster/wire/index.ts'
 import { dialInvited } from '../../cluster/wire/secret-tls.tcp.ts'
-import { isLoopback } from '../access/guard.ts'
 import type { Config } from '../config/config.ts'
 import { chooseListenAddress, defaultClusterPort, parseAdvertised } from './addresses.ts'
 import { settingsToCopy, settingWarnings } from './copied-settings.ts'

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { coerce, compare, parse } from 'semver'
+import { compareVersions } from '../../base/service-version.ts'
 import type { Bundled } from '../../platform/services/catalog.driver.ts'
 import { readServiceJar } from '../../slice/jar.disk.ts'
 import type { OutdatedService } from '../api/admin/outdated-service.ts'
@@ -49,10 +49,4 @@ export function outdatedService(
   const bundled = all.find((service) => service.name === name)?.version
   if (running === undefined || bundled === undefined || running === bundled) return undefined
   return compareVersions(running, bundled) < 0 ? { name, running, bundled, isInside } : undefined
-}
-
-/** Compares versions, ignoring build metadata. Accepts short forms such as `1.2`. */
-export function compareVersions(a: string, b: string): number {
-  const parseVersion = (text: string) => parse(text) ?? coerce(text) ?? '0.0.0'
-  return compare(parseVersion(a), parseVersion(b))
 }

@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto'
 import { resolve } from 'node:path'
 import { derivePreSharedKey } from '#pre-shared-key'
 import { AetherError } from '../../base/fault.ts'
+import { isLoopback } from '../../base/loopback.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { errorMessage } from '../../base/text.ts'
 import type { Report } from '../../cluster/index.ts'
@@ -16,7 +17,6 @@ import {
   type SettingValues,
   servesInternalRoutes,
 } from '../../slice/service/index.ts'
-import { isLoopback } from '../access/guard.ts'
 import { authorityOf } from '../acme/settings.ts'
 import type { Config } from '../config/config.ts'
 import { publicHostOf } from '../config/public-url.ts'

@@ -1,9 +1,10 @@
 /** The addresses of a router, which may differ from the node's `host`. */
 import { lookup } from 'node:dns/promises'
 import { isIPv6 } from 'node:net'
+import { isLoopback } from '../../base/loopback.ts'
 import { parseAddress } from '../../cluster/wire/index.ts'
 import { isGiven } from '../../slice/service/index.ts'
-import { isLoopback, isWildcard } from '../access/guard.ts'
+import { isWildcard } from '../access/guard.ts'
 import { HTTP_PORT, HTTPS_PORT, httpsAddressOf } from '../config/automatic-https.ts'
 import type { Config } from '../config/config.ts'
 import { publicHostOf } from '../config/public-url.ts'

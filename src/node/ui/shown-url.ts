@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
-import { isLoopback } from '../access/guard.ts'
+import { isLoopback } from '../../base/loopback.ts'
 
 export type ReceivedRequest = {
   /**

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { proxySettings } from '../../../src/maven/repositories/repository.ts'
-import { HttpRemotes } from '../../../src/node/remotes.ts'
+import { HttpRemotes } from '../../../src/outbound/remotes/remotes.ts'
 import { file, metadataOf, openProxy } from './proxy-fixture.ts'
 
 const LIST = 'org/lib/lib/maven-metadata.xml'

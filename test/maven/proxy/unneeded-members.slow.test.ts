@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { credentialsIdOf } from '../../../src/node/remotes.ts'
+import { credentialsIdOf } from '../../../src/outbound/remotes/remotes.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { openGroup, TODAY_MS } from '../model-based/upstreams/group.ts'
 import { DAY_MS, LOGIN, MEMBER_FAULTS } from '../model-based/upstreams/known-absence.ts'

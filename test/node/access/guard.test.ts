@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { Guard, isLoopback } from '../../../src/node/access/guard.ts'
+import { isLoopback } from '../../../src/base/loopback.ts'
+import { Guard } from '../../../src/node/access/guard.ts'
 
 const guard = new Guard('127.0.0.1', ['repo.example'])
 

@@ -1,8 +1,8 @@
 /** One endpoint as two Maven projects: a slice in a thin jar, and Spring Boot in a fat one. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { VERSION } from '../../../src/base/program-version.disk.ts'
 import { javaProjectFiles } from '../../../src/cli/commands/slice/java-template.ts'
-import { VERSION } from '../../../src/node/program-version.ts'
 
 export type Contender = 'slice' | 'spring'
 

@@ -11,6 +11,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
   storage: ['base'],
   outbound: [],
+  'outbound/remotes': ['base', 'outbound', 'slice'],
   'storage/s3-client': ['base', 'outbound'],
   cluster: ['base', 'storage', 'storage/s3-client'],
   slice: ['base'],
@@ -52,6 +53,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   node: [
     'base',
     'outbound',
+    'outbound/remotes',
     'storage',
     'storage/s3-client',
     'cluster',
@@ -68,9 +70,9 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   safeguards: ['base', 'slice', 'api-types', 'maven'],
   console: ['base', 'slice', 'api-types', 'safeguards', 'maven'],
-  client: ['base', 'outbound', 'slice', 'api-types', 'maven', 'node'],
+  client: ['base', 'outbound', 'slice', 'api-types', 'maven'],
   'build-tools': ['base', 'safeguards', 'slice', 'maven', 'client'],
-  configuration: ['base', 'safeguards', 'slice', 'api-types', 'maven', 'node', 'client'],
+  configuration: ['base', 'safeguards', 'slice', 'api-types', 'maven', 'client'],
   migration: [
     'base',
     'safeguards',
@@ -78,7 +80,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'api-types',
     'bundle-format',
     'maven',
-    'node',
+    'outbound/remotes',
     'client',
     'build-tools',
     'configuration',
@@ -163,6 +165,9 @@ function inOrder(folders: readonly string[]): Record<string, readonly string[]> 
   return Object.fromEntries(folders.map((folder, at) => [folder, folders.slice(0, at)]))
 }
 
+/** The only parts of `cli` that may import `node`. The client has all others. */
+const NODE_COMMANDS = /^src\/cli\/(main\.ts|commands\/(backup|cluster|node|salvage|slice)\/)/
+
 /** Their files are independent of each other, and imported by name. */
 const OPEN_FOLDERS = ['base', 'api-types', 'safeguards']
 
@@ -210,7 +215,7 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   diff: { in: ['console', 'cli'] },
   'dot-properties': { in: ['base'] },
   esbuild: { in: ['cli'], doesIo: true },
-  got: { in: ['node', 'client', 'migration', 'cli'], doesIo: true },
+  got: { in: ['outbound/remotes', 'node', 'client', 'migration', 'cli'], doesIo: true },
   hashring: { in: ['cluster'] },
   'highlight.js': { in: ['console'] },
   hono: { in: ['node'], doesIo: true },
@@ -230,7 +235,7 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   preact: { in: ['console'] },
   'prom-client': { in: ['node'], doesIo: true },
   sax: { in: ['maven', 'files', 'cli'] },
-  semver: { in: ['slice', 'bootstrap', 'node', 'maven'] },
+  semver: { in: ['base', 'slice', 'bootstrap', 'node', 'maven'] },
   'smol-toml': { in: ['base', 'configuration', 'migration', 'cli'] },
   tar: { in: ['maven'], doesIo: true },
   tldts: { in: ['node', 'maven'] },
@@ -288,6 +293,9 @@ function refuseFile(from: string, to: string): string | undefined {
   if (fromFolder !== toFolder && !allowed.includes(toFolder)) {
     return `${fromFolder} may import only ${allowed.join(', ') || 'nothing'}`
   }
+  if (fromFolder === 'cli' && toFolder === 'node' && !NODE_COMMANDS.test(from)) {
+    return 'it is part of the client'
+  }
   const room = fromFolder === toFolder ? refuseRoom(from, to) : undefined
   if (room !== undefined) return room
   // Inside `cluster` a file sees its own folder and those around it; elsewhere its whole top folder.
@@ -341,6 +349,8 @@ test.each([
   ['src/node/a.ts', '../maven/index.ts', 'node may import only'],
   ['src/node/a.ts', '../cli/index.ts', 'node may import only'],
   ['src/cli/a.ts', '../storage/index.ts', 'cli may import only'],
+  ['src/cli/session/a.ts', '../../node/index.ts', 'it is part of the client'],
+  ['src/client/a.ts', '../node/index.ts', 'client may import only'],
   ['src/cli/a.ts', '../maven/version.ts', 'across folders import index.ts only'],
   ['src/cluster/a.ts', '../storage/level.disk.ts', 'across folders import index.ts only'],
   ['src/cluster/control/a.ts', '../rabia/slot.ts', 'across folders import index.ts only'],

@@ -11,7 +11,7 @@ const FOREIGN_TEXT = {
   'src/cache/client/cache-connection.driver.ts': 1,
   // Node and OpenSSL.
   'src/cache/replication/peer.driver.ts': 1,
-  'src/node/remote-cause.ts': 2,
+  'src/outbound/remotes/remote-cause.ts': 2,
   // The libraries commander and sax.
   'src/cli/program.ts': 1,
   'src/maven/model/xml.ts': 1,

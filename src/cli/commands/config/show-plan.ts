@@ -1,6 +1,7 @@
 /** Prepares a configuration plan for display, and adds the side effects of each change. */
 
 import { describeExpired, hasOnlyFiles } from '../../../api-types/cleanup-text.ts'
+import { rightOfGrant } from '../../../api-types/grant-right.ts'
 import { cleanUp } from '../../../api-types/lifecycle.ts'
 import { ARTIFACT_REPO, previewRepository } from '../../../api-types/repositories.ts'
 import type { Preview } from '../../../base/confirm-plan.ts'
@@ -15,7 +16,6 @@ import { headingOf, type ShownChange } from '../../../configuration/change-lines
 import { RepositoryEffects } from '../../../configuration/effects.ts'
 import type { Change, Plan } from '../../../configuration/plan.ts'
 import { hasRules } from '../../../maven/index.ts'
-import { rightOfGrant } from '../../../node/access/repository-rights.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { Session } from '../../session/session.ts'
 

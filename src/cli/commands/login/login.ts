@@ -7,6 +7,7 @@ import {
   signOut,
   whoAmI,
 } from '../../../api-types/users.ts'
+import { readLocalAccess } from '../../../base/local-access.disk.ts'
 import { type PasswordLink, parsePasswordLink } from '../../../base/password-link.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
@@ -14,7 +15,6 @@ import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { Server } from '../../../client/server.ts'
-import { readLocalAccess } from '../../../node/access/local-access.ts'
 import { clearTextWarning } from '../../../safeguards/credentials.ts'
 import { describeGroups } from '../../../safeguards/user-text.ts'
 import { promptLine, promptYesNo } from '../../input/prompt.ts'

@@ -2,12 +2,17 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import type { Failure } from '../../../client/failure.ts'
 import type { LocalNode } from '../../../node/config/systemd-unit.ts'
 import { enterUnit } from '../../../node/config/unit-user.ts'
+import type { StartOptions, startNode } from '../../../node/index.ts'
 import { terminalLine } from '../../output/log-line.ts'
 import { ownCommand } from '../../output/own-command.ts'
 import { adminTokenFiles } from '../../session/kept-tokens.ts'
-import type { CliEnvironment, StartFlags } from '../../session/session.ts'
+import type { CliEnvironment } from '../../session/session.ts'
 import { successor } from '../../successor.ts'
 import { localFailure } from '../cluster/local-failure.ts'
+
+export type StartFlags = StartOptions['flags'] & Pick<StartOptions, 'newAdminToken' | 'check'>
+
+export type NodeEnvironment = CliEnvironment & { readonly startNode: typeof startNode }
 
 /**
  * Implements `aether start`. Runs a node in this process until it stops, and returns its exit code.
@@ -17,7 +22,7 @@ import { localFailure } from '../cluster/local-failure.ts'
 export async function start(
   startFlags: StartFlags,
   json: boolean,
-  environment: CliEnvironment,
+  environment: NodeEnvironment,
 ): Promise<number> {
   const { startNode, stdout, stderr } = environment
   const local = resolveLocalNode(startFlags, json, environment)

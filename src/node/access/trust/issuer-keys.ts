@@ -1,9 +1,9 @@
 import * as z from 'zod/mini'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { isSecureUrl } from '../../../base/secure-url.ts'
 import { fetchAs, readText } from '../../../outbound/fetch.ts'
 import type { Log } from '../../../slice/index.ts'
 import { reasonOf } from '../error-reason.ts'
-import { isSecureUrl } from '../secure-url.ts'
 
 /**
  * Age after which the next use of the keys refreshes them in the background. A key that the issuer

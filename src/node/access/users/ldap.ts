@@ -3,10 +3,10 @@ import { connect, isIP } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
 import { Client, type Entry, escapeFilter, InvalidCredentialsError } from 'ldapts'
+import { isLoopback } from '../../../base/loopback.ts'
 import { err, ok } from '../../../base/result.ts'
 import { normalizeUserName } from '../../../base/user-name.ts'
 import { reasonOf } from '../error-reason.ts'
-import { isLoopback } from '../guard.ts'
 import {
   type Account,
   type AccountStatus,

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path'
 import * as z from 'zod'
+import { isSecureUrl } from '../../../base/secure-url.ts'
 import { boolean, durationWithUnit } from '../../../slice/index.ts'
-import { isSecureUrl } from '../secure-url.ts'
 
 const Text = z.string().min(1)
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { VERSION } from '../../../../src/node/program-version.ts'
+import { VERSION } from '../../../../src/base/program-version.disk.ts'
 import { aether, startServer } from '../../fixture.ts'
 
 const STATUS = { cluster: 'c', epoch: 1, slot: 1, self: 'n1', hasQuorum: true, waiting: [] }

@@ -7,7 +7,7 @@ import { SetDownload } from '../../../../src/maven/advisories/osv/set-download.t
 import { SetUpdate } from '../../../../src/maven/advisories/osv/set-update.ts'
 import { parseLayout } from '../../../../src/maven/model/layout.ts'
 import { proxySettings, Repositories } from '../../../../src/maven/repositories/repository.ts'
-import { HttpRemotes } from '../../../../src/node/remotes.ts'
+import { HttpRemotes } from '../../../../src/outbound/remotes/remotes.ts'
 import { Upstream } from '../../../support/fixture/upstream.ts'
 import { openRepository } from '../../fixture.ts'
 import { affected, exportOf, record } from './osv.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { whyOpenToStrangers } from '../../../../src/node/access/trust/open-rules.ts'
+import { whyOpenToStrangers } from '../../../../src/api-types/open-rules.ts'
 
 const RULES = {
   'https://token.actions.githubusercontent.com': {

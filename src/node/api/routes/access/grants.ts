@@ -8,12 +8,12 @@ import {
   requireTokens,
   splitByArtifact,
 } from '../../../../api-types/grants.ts'
+import { validateGrant } from '../../../../api-types/rule-faults.ts'
 import { suggestNear } from '../../../../base/nearest.ts'
 import { err, ok } from '../../../../base/result.ts'
 import { normalizeUserName } from '../../../../base/user-name.ts'
 import { PermissionIndex, targetOf } from '../../../../slice/index.ts'
 import { GRANTS_MAX } from '../../../access/grant-store.ts'
-import { validateGrant } from '../../../access/rule-faults.ts'
 import { type ApiRefusal, clusterFailure, conflict, notFound } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
 import {

@@ -1,12 +1,12 @@
 /** Computes the permissions of a grant subject, and warns if the subject matches nobody. */
 import type { ExplainedPermission, ExplainedView } from '../../../../api-types/grants.ts'
+import { trustRuleWarning } from '../../../../api-types/open-rules.ts'
 import type { ScopedRole } from '../../../../api-types/tokens.ts'
 import { suggestNear } from '../../../../base/nearest.ts'
 import { err, ok, type Result } from '../../../../base/result.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
 import { type AccessPolicy, subjectsOf } from '../../../access/policy.ts'
 import { isExpired } from '../../../access/token.ts'
-import { trustRuleWarning } from '../../../access/trust/open-rules.ts'
 import { suspensionReason } from '../../../access/users/suspension.ts'
 import { userIdOf } from '../../../access/users/user-store.ts'
 import { type ApiRefusal, clusterFailure, notFound } from '../../api-refusal.ts'

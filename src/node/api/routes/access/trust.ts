@@ -1,3 +1,5 @@
+import { trustRuleWarning } from '../../../../api-types/open-rules.ts'
+import { validateTrustRule } from '../../../../api-types/rule-faults.ts'
 import { describeRole } from '../../../../api-types/tokens.ts'
 import {
   addTrustRule,
@@ -8,8 +10,6 @@ import {
 import { err, ok } from '../../../../base/result.ts'
 import { shellWord } from '../../../../base/shell-word.ts'
 import { extractToken } from '../../../access/credential.ts'
-import { validateTrustRule } from '../../../access/rule-faults.ts'
-import { trustRuleWarning } from '../../../access/trust/open-rules.ts'
 import { badRequest, clusterFailure, conflict, notFound } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
 import { type AccessRouteParts, badRequestIfInvalid, checkRepositories } from './checks.ts'

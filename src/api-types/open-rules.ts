@@ -3,9 +3,9 @@
  * to anyone, so a rule must identify a project or its owner.
  */
 
-import type { TrustRule } from '../../../api-types/trust.ts'
-import { ownValue } from '../../../base/own-value.ts'
-import { shellWord } from '../../../base/shell-word.ts'
+import { ownValue } from '../base/own-value.ts'
+import { shellWord } from '../base/shell-word.ts'
+import type { TrustRule } from './trust.ts'
 
 /** Matches a value without `*`. A wildcard is unsafe: `acme*` also matches `acme-evil`. */
 const EXACT = /^[^*]+$/

@@ -1,6 +1,6 @@
 import { TimeoutError } from 'got'
 import { expect, test } from 'vitest'
-import { remoteCauseOf } from '../../src/node/remote-cause.ts'
+import { remoteCauseOf } from '../../src/outbound/remotes/remote-cause.ts'
 
 test.each([
   ['connect', 'unreachable'],

@@ -2,17 +2,23 @@ import { readFile } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import type { SecureContext } from 'node:tls'
 import got, { type Got, type Request, RequestError, type Response } from 'got'
-import { sha256Hex } from '../base/hash.ts'
-import { err, ok, type Result } from '../base/result.ts'
-import { freeSocketBuffers } from '../base/socket-buffers.http.ts'
-import { errorMessage } from '../base/text.ts'
-import { decodeUserText } from '../base/user-text.ts'
-import { isUnknownAuthority, trustAuthority } from '../outbound/authority.ts'
-import { resolvesInternally } from '../outbound/inside-address.ts'
-import { listProxyHosts, selectProxy } from '../outbound/proxy-selection.ts'
-import { RedirectGate } from '../outbound/redirect-gate.ts'
-import { LOOKUP_TIMEOUT_MS, Transport } from '../outbound/transport.ts'
-import type { Remote, RemoteCause, RemoteFailure, RemoteResponse, Remotes } from '../slice/index.ts'
+import { sha256Hex } from '../../base/hash.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { freeSocketBuffers } from '../../base/socket-buffers.http.ts'
+import { errorMessage } from '../../base/text.ts'
+import { decodeUserText } from '../../base/user-text.ts'
+import type {
+  Remote,
+  RemoteCause,
+  RemoteFailure,
+  RemoteResponse,
+  Remotes,
+} from '../../slice/index.ts'
+import { isUnknownAuthority, trustAuthority } from '../authority.ts'
+import { resolvesInternally } from '../inside-address.ts'
+import { listProxyHosts, selectProxy } from '../proxy-selection.ts'
+import { RedirectGate } from '../redirect-gate.ts'
+import { LOOKUP_TIMEOUT_MS, Transport } from '../transport.ts'
 import { remoteCauseOf, WAIT_TIMEOUT } from './remote-cause.ts'
 
 /**

@@ -2,11 +2,12 @@
  * Stateless validation of roles, grants and trust rules. Each function returns an error message, or
  * undefined if its argument is valid.
  */
-import type { AnyGrant } from '../../api-types/grants.ts'
-import type { ScopedRole } from '../../api-types/tokens.ts'
-import type { TrustRule } from '../../api-types/trust.ts'
-import { isSecureUrl } from './secure-url.ts'
-import { whyOpenToStrangers } from './trust/open-rules.ts'
+
+import { isSecureUrl } from '../base/secure-url.ts'
+import type { AnyGrant } from './grants.ts'
+import { whyOpenToStrangers } from './open-rules.ts'
+import type { ScopedRole } from './tokens.ts'
+import type { TrustRule } from './trust.ts'
 
 /** `allGroups` confirms that the role `release` may deploy every team's artifacts. */
 export function validateRole(scoped: ScopedRole, allGroups = false): string | undefined {

@@ -1,4 +1,4 @@
-import { isLoopback } from './guard.ts'
+import { isLoopback } from './loopback.ts'
 
 /** Reports whether the URL is safe from eavesdropping and tampering: HTTPS, or HTTP on loopback. */
 export function isSecureUrl(text: string): boolean {

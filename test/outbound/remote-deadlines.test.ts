@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
-import { HttpRemotes } from '../../src/node/remotes.ts'
+import { HttpRemotes } from '../../src/outbound/remotes/remotes.ts'
 
 const MINUTE_MS = 60_000
 const LONG_BODY = 'HTTP/1.1 200 OK\r\nContent-Length: 100000000\r\n\r\na'

@@ -1,8 +1,8 @@
 import { type RequestError, TimeoutError } from 'got'
-import { isUnknownAuthority } from '../outbound/authority.ts'
-import type { ProxyChoice } from '../outbound/proxy-selection.ts'
-import { TUNNEL_DENIED, TUNNEL_TIMEOUT, TUNNEL_UNREACHABLE } from '../outbound/tunnel-agent.ts'
-import type { RemoteCause } from '../slice/index.ts'
+import type { RemoteCause } from '../../slice/index.ts'
+import { isUnknownAuthority } from '../authority.ts'
+import type { ProxyChoice } from '../proxy-selection.ts'
+import { TUNNEL_DENIED, TUNNEL_TIMEOUT, TUNNEL_UNREACHABLE } from '../tunnel-agent.ts'
 
 /** Error code for a request that waited too long for a free connection or a response. */
 export const WAIT_TIMEOUT = 'ERR_WAIT_TIMEOUT'

@@ -6,8 +6,8 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { writeDurably } from '../../base/durable-file.disk.ts'
-import { parseJson } from '../../base/json.ts'
+import { writeDurably } from './durable-file.disk.ts'
+import { parseJson } from './json.ts'
 
 /** The `RuntimeDirectory` of the systemd unit. */
 export const RUNTIME_DIRECTORY = '/run/aether'

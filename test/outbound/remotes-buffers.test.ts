@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { buffer } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
-import { HttpRemotes } from '../../src/node/remotes.ts'
+import { HttpRemotes } from '../../src/outbound/remotes/remotes.ts'
 
 test('downloads on one connection arrive whole, and their socket buffers are freed', async () => {
   const content = randomBytes(1_000_000)
