@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { connectToPeer, ServiceListener } from 'aether/slice/service'
 import { expect, onTestFinished, test } from 'vitest'
+import { ContextNode } from '../../slice/context/fixture.ts'
 import { freePort } from '../../support/fixture/port.ts'
 import { PREVIOUS_RELEASE, unpackReleasedProgram } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
@@ -43,7 +44,10 @@ test.each([
   const placement = { epoch: 1, members: [{ node: 'current', boot: listener.boot }], rows: ['0'] }
   const view = { self: 'released', peerSecret: 'mellon', tls, members, placement, blueprints: {} }
   listener.use(view)
+  const node = await ContextNode.open()
+  onTestFinished(() => node.close())
   await slice.start({
+    ...node.inside,
     configuration: { memory: 16 * 1_024 ** 2 },
     environment: { isLocal: true, listeners: { redis: { bind: [{ host, port }], port } } },
     feed: { watch: (show) => show(view), report() {} },

@@ -11,7 +11,13 @@ import { run } from '../../system/clients/maven.ts'
 
 const NAME = 'artifact-repo'
 
-async function installation(firstVersion: string) {
+/** Makes version 1.0.0 keep older ones out, as it would for a setting that they ignore. */
+const REQUIRES_ITSELF = `slice.start = ((start) => async (context) => {
+  await start.call(slice, context)
+  await context.hosting.requireVersion('1.0.0')
+})(slice.start)`
+
+async function installation(firstVersion: string, firstCode = '') {
   const home = temporaryDirectory()
   for (const part of ['bin', 'dist', 'lib', 'package.json']) {
     cpSync(join(ROOT, part), join(home, part), { recursive: true })
@@ -36,7 +42,7 @@ async function installation(firstVersion: string) {
     server = await startServer(options)
   }
 
-  await install(firstVersion)
+  await install(firstVersion, firstCode)
   const admin = new Admin(server.url, server.token, home)
   const stored = () => admin.text(`/repository/infra/dev/aether/infra/${NAME}/maven-metadata.xml`)
   await expect.poll(stored).toContain(firstVersion)
@@ -46,14 +52,14 @@ async function installation(firstVersion: string) {
 }
 
 test('a refused or failing version is not used, and doctor says why', async () => {
-  const { install, stored, running, doctor } = await installation('1.0.0')
+  const { install, stored, running, doctor } = await installation('1.0.0', REQUIRES_ITSELF)
   await install('1.1.0', "slice.start = async () => { throw new Error('a bad release') }")
   expect(await running()).toBe('1.0.0')
   expect(await doctor()).toMatch(/1\.1\.0 .*a bad release/)
 
-  await install('0.11.5')
+  await install('0.99.0')
   expect(await running()).toBe('1.0.0')
-  expect(await doctor()).toMatch(/cannot move to 0\.11\.5: .*too old/)
+  expect(await doctor()).toMatch(/cannot move to 0\.99\.0: .*would ignore/)
 
   await install('1.2.0')
   expect(await running()).toBe('1.2.0')
