@@ -75,10 +75,7 @@ export const slice = defineSlice({
     ...trashMethods(core, {
       findModules: findModulesToDelete,
       findTrashedRelease,
-      findDependents: (target, call) => {
-        const { search, index } = catalog()
-        return findDependents({ ...core(), search, index }, target, call)
-      },
+      findDependents: (target, call) => findDependents(core(), target, call),
     }),
     cleanupMethod(() => active().cleanup.parts, registry),
     ...blockMethods(core, findHostedRelease),

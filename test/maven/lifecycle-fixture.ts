@@ -16,7 +16,6 @@ import { createPrincipal } from '../../src/slice/index.ts'
 import { pomOf } from './dependencies/poms.ts'
 import { deployerNamed, openRepository } from './fixture.ts'
 import { pace } from './idle-pace.ts'
-import { singleNodeCatalog } from './search/single-node.ts'
 
 export const DAY_MINUTES = 24 * 60
 
@@ -32,13 +31,12 @@ export async function openLifecycle(settings = {}) {
   const repositoryOf = (name) => unwrap(opened.repositories.find(name))
   const warnings = new FindingWarnings({ advisories: opened.advisories })
   const core = () => opened
-  const { search, index } = singleNodeCatalog({ ...opened, pace })
   const methods = [
     ...trashMethods(core, {
       findModules: findModulesToDelete,
       findTrashedRelease,
       findDependents: (target, call) =>
-        findDependents({ ...opened, pace, search, index }, target, call),
+        findDependents({ ...opened, pace }, target, call),
     }),
     ...blockMethods(core, findHostedRelease),
     promotionMethod(core, (...query) => warnings.ofVersions(...query)),

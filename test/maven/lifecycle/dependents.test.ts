@@ -1,11 +1,10 @@
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { err, ok } from '../../../src/base/result.ts'
 import { findDependents } from '../../../src/maven/lifecycle/deletion/dependents.ts'
 import { parseSelector } from '../../../src/maven/model/selector.ts'
 import { createPrincipal } from '../../../src/slice/index.ts'
 import { profilesOf } from '../dependencies/poms.ts'
 import { openLifecycle, unwrap } from '../lifecycle-fixture.ts'
-import { singleNodeCatalog } from '../search/single-node.ts'
 
 const LIB = 'g:lib:1.5'
 const USER = 'h:user:1'
@@ -19,26 +18,17 @@ async function open(projects, staged = {}) {
   await opened.deployProjects(staged, 'staging')
   const remove = (more = {}, permissions?) =>
     opened.admin('delete', { target: LIB, repository: 'r', ...more }, permissions)
-  /** The reasons of a check with other parts, or with another limit on the versions to read. */
-  async function reasons({
-    target = LIB,
-    versionsMax = undefined,
-    permissions = [{ action: 'administer' }],
-    ...parts
-  }) {
-    const catalog = singleNodeCatalog(opened)
-    onTestFinished(() => catalog.close())
-    if (versionsMax !== undefined) await expect.poll(() => catalog.index.isComplete()).toBe(true)
+  /** The reasons of a check with other parts. */
+  async function reasons({ permissions = [{ action: 'administer' }], ...parts }) {
     const found = await findDependents(
-      { ...opened, search: catalog.search, index: catalog.index, ...parts },
-      { repository: opened.repository, selectors: [unwrap(parseSelector(target))] },
+      { ...opened, ...parts },
+      { repository: opened.repository, selectors: [unwrap(parseSelector(LIB))] },
       {
         principal: createPrincipal({ name: 'bob', isAnonymous: false, permissions }),
         progress() {},
       },
-      versionsMax,
     )
-    return found.ok ? found.value.needed.map(({ reason }) => reason).sort() : found.error.kind
+    return found.ok ? found.value.map(({ reason }) => reason).sort() : found.error.kind
   }
   return { ...opened, remove, reasons }
 }
@@ -123,12 +113,41 @@ test('a dependent in another repository counts, unless it has its own copy', asy
 })
 
 test('a dependent that the caller may not read stops the delete, and is not named', async () => {
-  const { remove } = await open({ [USER]: { dependencies: [LIB] }, 'h:broken:1': { xml: '<a>' } })
+  const { remove } = await open({
+    [USER]: { dependencies: [LIB] },
+    'h:broken:1': { xml: '<a>lib' },
+  })
   const team = [{ action: 'delete', groupId: 'g' }]
   const refused = await remove({}, team)
   expect(refused.kind).toBe('needed')
   expect(JSON.stringify([refused, await remove({ dryRun: true }, team)])).not.toContain('h:')
-  expect((await remove({ dryRun: true })).warnings).toEqual([expect.stringContaining('h:broken:1')])
+})
+
+test.each([
+  ['may be needed by the unreadable h:user:1 in r', { xml: '<a>lib' }],
+  [
+    'dependency of h:user:1 in r, in an unknown version',
+    { parent: 'x:missing:1', dependencies: ['g:lib:${lib}'] },
+  ],
+  [
+    'dependency of h:user:1 in r, in an unknown group',
+    { parent: 'x:missing:1', dependencies: ['${group}:lib:1.5'] },
+  ],
+])('what %s is deleted only with force', async (reason, project) => {
+  const { remove } = await open({ [USER]: project, 'g:other:1': {} })
+  expect((await remove()).faults).toEqual([{ detail: `${LIB}: ${reason}` }])
+  expect(await remove({ target: 'g:other:1' })).toMatchObject({ files: 2 })
+})
+
+test('the needs that an earlier check has stored hide no new dependent', async () => {
+  const { remove, deployProjects, admin } = await open({
+    'h:parent:1': { packaging: 'pom' },
+    [USER]: { parent: 'h:parent:1' },
+  })
+  expect(await remove({ dryRun: true })).toMatchObject({ needed: undefined })
+  await admin('delete', { target: 'h:parent:1', force: true })
+  await deployProjects({ 'h:parent:1': { packaging: 'pom', dependencies: [LIB] } })
+  expect((await remove()).faults).toContainEqual({ detail: `${LIB}: dependency of ${USER} in r` })
 })
 
 test('a check that fails asks for force', async () => {
@@ -166,22 +185,3 @@ describe('applications', () => {
     ])
   })
 })
-
-test.each([LIB, 'g:lib'])(
-  'on a large server, the index finds the dependents of %s',
-  async (target) => {
-    const { reasons } = await open({
-      'g:lib:3': {},
-      [USER]: { dependencies: [LIB] },
-      'h:user:2': {},
-      'h:range:1': { dependencies: ['g:lib:[1,2)'] },
-      'h:company-bom:1': { packaging: 'pom', managed: [LIB] },
-      'h:unindexed:1': { xml: PLUGIN },
-    })
-    expect(await reasons({ target, versionsMax: 0 })).toEqual([
-      'dependency of h:range:1 in r',
-      'dependency of h:user:1 in r',
-      'managed dependency of h:company-bom:1 in r',
-    ])
-  },
-)

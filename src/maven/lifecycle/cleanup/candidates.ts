@@ -1,4 +1,3 @@
-import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import type { Pace } from '../../../base/pace.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import {
@@ -228,11 +227,7 @@ export class Candidates {
     await this.#parts.pace.pause()
     const { repository, artifactDirectory, version, build } = dependent
     if (build !== undefined) return this.#storedNeeds.ofBuild(dependent, build)
-    // Cache only indexed versions: the search index deletes a version's cache entry with the
-    // version, and it does not cover stages.
-    const isIndexed =
-      repository !== INFRA_REPOSITORY && this.#parts.repositories.find(repository).ok
-    if (this.#cache === undefined || !isIndexed) return this.#storedNeeds.of(dependent, entries)
+    if (this.#cache === undefined) return this.#storedNeeds.of(dependent, entries)
     const key = { repository, artifactDirectory }
     const records = entries ? ok(entries) : await readWholeVersion(this.#parts, key, version)
     return records.ok ? this.#cache.of(dependent, records.value) : records

@@ -29,15 +29,8 @@ export async function* streamHostedVersions(
   stages: readonly HostedRepository[],
   selectChanged: SelectChanged = async () => ok(undefined),
 ): Stream<ReadVersion> {
-  async function* read(selection: Selection): Stream<ReadVersion> {
-    const { repository, artifactDirectory } = selection
-    for await (const found of streamWholeVersions(parts, selection, selection.version)) {
-      if (!found.ok) return yield found
-      const { version, files: entries } = found.value
-      yield ok({ repository, artifactDirectory, version, entries })
-    }
-  }
-  const readAll = (name: string) => flatMapAhead(walkAllDirectories(parts.tree, name), read)
+  const read = (selection: Selection) => streamSelected(parts, selection)
+  const readAll = (name: string) => streamVersionsIn(parts, name)
   // Read stages first, so that a stage published meanwhile is found in its destination.
   for (const { name } of stages) yield* readAll(name)
   const changed = await selectChanged()
@@ -46,6 +39,20 @@ export async function* streamHostedVersions(
     const selected = changed.value?.filter(({ repository }) => repository === name)
     const isIndexed = name !== INFRA_REPOSITORY
     yield* selected && isIndexed ? flatMapAhead(selected.map(ok), read) : readAll(name)
+  }
+}
+
+export function streamVersionsIn(parts: VersionSources, repository: string): Stream<ReadVersion> {
+  const directories = walkAllDirectories(parts.tree, repository)
+  return flatMapAhead(directories, (directory) => streamSelected(parts, directory))
+}
+
+async function* streamSelected(parts: VersionSources, selection: Selection): Stream<ReadVersion> {
+  const { repository, artifactDirectory } = selection
+  for await (const found of streamWholeVersions(parts, selection, selection.version)) {
+    if (!found.ok) return yield found
+    const { version, files: entries } = found.value
+    yield ok({ repository, artifactDirectory, version, entries })
   }
 }
 

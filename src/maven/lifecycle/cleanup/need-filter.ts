@@ -42,6 +42,6 @@ export function selectNeeds(all: readonly Need[], hosted: Prefixes) {
   return { needs, omitted: [...omitted] }
 }
 
-function prefixOf(artifactDirectory: string): string {
+export function prefixOf(artifactDirectory: string): string {
   return artifactDirectory.split('/', 2).join('/')
 }

@@ -1,5 +1,5 @@
 /**
- * Stores the needs of each kept version, so that the next cleanup does not parse its POM again.
+ * Stores the needs of each version, so that the next cleanup or delete does not parse its POM again.
  *
  * Invariant: the result of a cleanup does not depend on what earlier runs have stored. Each entry
  * has a digest of its inputs: the version's POM and module files, all parents and BOMs, and the
@@ -12,6 +12,7 @@ import { gunzipSync, gzipSync } from 'node:zlib'
 import { text, utf8 } from '../../../base/bytes.ts'
 import { bytesToFree } from '../../../base/disk-shortage.ts'
 import { sha256Hex } from '../../../base/hash.ts'
+import { INFRA_REPOSITORY } from '../../../base/names.ts'
 import { type DistributedMap, type MapSpace, OPERATIONS_MAX } from '../../../base/port.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import { SEARCH_SPACE } from '../../../base/stored-names.ts'
@@ -21,6 +22,7 @@ import { sharedResults } from '../../dependencies/shared-results.ts'
 import type { Descriptors } from '../../dependencies/stored-descriptors.ts'
 import type { Needs, StoredNeeds, StoredVersion } from '../../dependencies/stored-needs.ts'
 import type { Refusal } from '../../model/refusal.ts'
+import type { Repositories } from '../../repositories/repository.ts'
 import { bucketOf, cleanupNeedsKey } from '../../search/index-store.ts'
 import { decodeRecord, isQuarantined } from '../../store/record.ts'
 import type { ArtifactStore, Entry } from '../../store/store.ts'
@@ -28,6 +30,7 @@ import { type Prefixes, selectNeeds } from './need-filter.ts'
 
 export type NeedsCacheParts = {
   readonly store: ArtifactStore
+  readonly repositories: Repositories
   readonly map: DistributedMap
   readonly context: Partial<Pick<InlineContext, 'identity'>>
   readonly hosting: Hosting
@@ -68,7 +71,7 @@ const ENTRY_BYTES_MAX = 16 * 1_024
  */
 const UNPACKED_BYTES_MAX = 64 * ENTRY_BYTES_MAX
 
-/** The cache as used by one cleanup run. */
+/** The cache as used by one cleanup run or delete. */
 export class NeedsCache {
   readonly #parts: NeedsCacheParts
   readonly #space: MapSpace
@@ -89,6 +92,12 @@ export class NeedsCache {
 
   /** Returns at least the needs that `selectNeeds` selects. `entries` are the version's records. */
   async of(dependent: StoredVersion, entries: readonly Entry[]): Promise<Result<Needs, Refusal>> {
+    // Cache only indexed versions: the search index deletes a version's cache entry with the
+    // version, and it does not cover stages.
+    const { repository } = dependent
+    if (repository === INFRA_REPOSITORY || !this.#parts.repositories.find(repository).ok) {
+      return this.#storedNeeds.of(dependent, entries)
+    }
     const descriptors = await this.#storedNeeds.descriptorsOf(dependent, entries)
     if (!descriptors.ok) return descriptors
     const cached = await this.#readIfCurrent(dependent, descriptors.value)

@@ -82,6 +82,13 @@ export class DeletedVersions {
     return ok(versionName(artifactDirectory, lost))
   }
 
+  /** Returns the deleted `g:a:v` of the artifacts that match, for a need whose version is unknown. */
+  namesIn(matches: (artifactDirectory: string) => boolean): readonly string[] {
+    return [...this.#byArtifact]
+      .filter(([artifactDirectory]) => matches(artifactDirectory))
+      .flatMap(([directory, versions]) => Array.from(versions, (it) => versionName(directory, it)))
+  }
+
   /** Returns the other hosted repositories whose copies come first for something in `origin`. */
   #preferredTo(origin: Member | undefined): readonly string[] {
     const { name } = this.#repository

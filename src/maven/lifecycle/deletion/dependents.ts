@@ -1,38 +1,31 @@
 /** Finds the applications, stored releases and open stages that need what a delete removes. */
 import type { Pace } from '../../../base/pace.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import type { AdminCall, Hosting, Principal } from '../../../slice/index.ts'
+import type { AdminCall, Principal } from '../../../slice/index.ts'
 import { parseSliceGav } from '../../advisories/contents/names.ts'
+import { isUnknown, type Need } from '../../dependencies/needs.ts'
 import type { ResolverParts } from '../../dependencies/resolver.ts'
-import { type Needed, reasonOf, StoredNeeds } from '../../dependencies/stored-needs.ts'
+import { type Needed, type Needs, reasonOf, StoredNeeds } from '../../dependencies/stored-needs.ts'
+import { artifactDirectoryOf, idsOf } from '../../model/artifact-ids.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
-import { versionName } from '../../model/selector.ts'
+import { isSnapshot } from '../../model/version.ts'
 import { artifactAt } from '../../policy/access/group-id.ts'
 import { accountOf, type HostedRepository } from '../../repositories/repository.ts'
 import { listActiveStages, type StageStore } from '../../repositories/stage-store.ts'
-import type { SearchParts } from '../../search/search.ts'
-import type { SearchIndex } from '../../search/search-index.ts'
-import type { Stream } from '../../store/walk.ts'
+import { mapAhead } from '../../store/read-ahead.ts'
+import { decodeRecord } from '../../store/record.ts'
+import type { Entry } from '../../store/store.ts'
 import type { DeleteTarget } from '../../write/trash/delete-target.ts'
-import type { Dependents } from '../../write/trash/trash-admin.ts'
+import { type ReadVersion, streamVersionsIn } from '../cleanup/kept-versions.ts'
+import { prefixOf, readPrefixes } from '../cleanup/need-filter.ts'
+import { NeedsCache, type NeedsCacheParts } from '../cleanup/needs-cache.ts'
+import { UnreadablePoms } from '../cleanup/unreadable-poms.ts'
 import { DeletedVersions } from './deleted-versions.ts'
-import { allReleasesIn, indexedReleases, type Release } from './possible-dependents.ts'
 
-export type DependentsParts = ResolverParts & {
-  readonly stageStore: StageStore
-  readonly hosting: Hosting
-  readonly pace: Pace
-  readonly search: Pick<SearchParts, 'space' | 'catalog'>
-  readonly index: Pick<SearchIndex, 'isComplete'>
-}
+export type DependentsParts = ResolverParts &
+  NeedsCacheParts & { readonly stageStore: StageStore; readonly pace: Pace }
 
 type Call = Pick<AdminCall, 'principal' | 'progress'>
-
-/**
- * Number of versions up to which all POMs are read, which takes a few seconds. On a larger server,
- * the search index chooses the POMs to read.
- */
-const FULLY_READ_VERSIONS_MAX = 2_000
 
 /** The search ends at this many dependents, since nobody reads a longer list. */
 const LISTED_MAX = 1_000
@@ -42,18 +35,12 @@ const PROGRESS_STEP = 500
 
 const HIDDEN_REASON = 'needed by something that you may not see'
 
-const STILL_INDEXING = 'The search index is being updated. Try again in a few minutes.'
-
-const PARTLY_READ =
-  'On a server of this size, plugins and the versions that older BOMs manage are not checked.'
-
 export async function findDependents(
   parts: DependentsParts,
   { repository, selectors }: DeleteTarget,
   call: Call,
-  fullyReadVersionsMax = FULLY_READ_VERSIONS_MAX,
-): Promise<Result<Dependents, Refusal>> {
-  const none = ok({ needed: [], warnings: [] })
+): Promise<Result<readonly Needed[], Refusal>> {
+  const none = ok([])
   // The next build fetches a cached file again.
   if (repository.type === 'proxy' && !repository.offline) return none
   const stored = new StoredNeeds(parts)
@@ -63,7 +50,16 @@ export async function findDependents(
     if (!added.ok) return added
   }
   if (deleted.byArtifact.size === 0) return none
-  return new DependentSearch(parts, { stored, deleted, call }).run(fullyReadVersionsMax)
+  return new DependentSearch(parts, { stored, deleted, call }).run()
+}
+
+/**
+ * Returns a test for the needs that the version with these files cannot do without. A library
+ * inherits its parent's managed versions, but its consumers do not use them.
+ */
+export function isNeededBy(files: readonly Entry[]): (need: Need) => boolean {
+  const isParentOrBom = files.some(({ value }) => decodeRecord(value).packaging === 'pom')
+  return ({ role }) => isParentOrBom || role !== 'managed dependency'
 }
 
 type Search = {
@@ -76,8 +72,6 @@ class DependentSearch {
   readonly #parts: DependentsParts
   readonly #search: Search
   readonly #needed = new Map<string, Needed>()
-  /** A warning about the first release whose POM is unreadable. */
-  #unread: string | undefined
   #readCount = 0
 
   constructor(parts: DependentsParts, search: Search) {
@@ -85,7 +79,7 @@ class DependentSearch {
     this.#search = search
   }
 
-  async run(fullyReadVersionsMax: number): Promise<Result<Dependents, Refusal>> {
+  async run(): Promise<Result<readonly Needed[], Refusal>> {
     const parts = this.#parts
     const { stored, deleted } = this.#search
     const running = await this.#addApplications()
@@ -93,31 +87,27 @@ class DependentSearch {
     const stages = await listActiveStages(parts)
     if (!stages.ok) return stages
     stored.addStages(stages.value)
+    const prefixes = await readPrefixes(parts)
+    if (!prefixes.ok) return prefixes
+    // The files of an offline proxy may be outside the hosted prefixes.
+    const ofDeleted = Array.from(deleted.byArtifact.keys(), prefixOf)
+    const cache = new NeedsCache(parts, stored, new Set([...prefixes.value, ...ofDeleted]))
     const hosted = parts.repositories.hosted().filter(({ versions }) => versions !== 'snapshot')
-    const names = new Set(hosted.map(({ name }) => name))
-    const artifacts = await parts.search.catalog.select(({ repository }) => names.has(repository))
-    if (!artifacts.ok) return artifacts
-    const versionCount = artifacts.value.reduce((sum, { versions }) => sum + versions, 0)
-    const isLarge = versionCount > fullyReadVersionsMax
-    const isIndexing = isLarge && !(await parts.index.isComplete())
-    // Stages come first, so that one published meanwhile is found in its destination.
-    const read = isLarge ? stages.value : [...stages.value, ...hosted]
-    const streams = read.map(({ name }) => allReleasesIn(parts, name))
-    if (isLarge) streams.push(indexedReleases(parts, deleted, artifacts.value))
-    const origins = new Map([...stages.value, ...hosted].map((each) => [each.name, each]))
-    for (const releases of streams) {
-      const added = await this.#addReleases(releases, origins)
-      if (!added.ok) return added
+    try {
+      // Stages come first, so that one published meanwhile is found in its destination.
+      for (const origin of [...stages.value, ...hosted]) {
+        const added = await this.#addReleasesIn(origin, cache)
+        if (!added.ok) return added
+      }
+    } finally {
+      await cache.flush()
     }
-    return ok({
-      needed: [...this.#needed.values()],
-      unchecked: isIndexing ? STILL_INDEXING : undefined,
-      warnings: [this.#unread ?? [], isLarge ? PARTLY_READ : []].flat(),
-    })
+    return ok([...this.#needed.values()])
   }
 
   #add(artifact: string, reason: string): void {
-    this.#needed.set(`${artifact} ${reason}`, { artifact, reason })
+    if (this.#needed.size < LISTED_MAX)
+      this.#needed.set(`${artifact} ${reason}`, { artifact, reason })
   }
 
   async #addApplications(): Promise<Result<void, Refusal>> {
@@ -151,53 +141,78 @@ class DependentSearch {
     return principal.releases === name || this.#parts.repositories.hosted().some(mayDeploy)
   }
 
-  async #addReleases(
-    releases: Stream<Release>,
-    origins: ReadonlyMap<string, HostedRepository>,
+  async #addReleasesIn(
+    origin: HostedRepository,
+    cache: NeedsCache,
   ): Promise<Result<void, Refusal>> {
     const { deleted, call } = this.#search
-    for await (const release of releases) {
-      if (!release.ok) return release
-      if (this.#needed.size >= LISTED_MAX) break
-      const origin = origins.get(release.value.repository)
-      if (origin === undefined || deleted.has(release.value)) continue
+    const read = async (release: ReadVersion) => {
+      if (isSnapshot(release.version) || deleted.has(release)) return ok(undefined)
       await this.#parts.pace.pause()
+      const needs = await cache.of(release, release.entries)
+      return needs.ok ? ok({ release, needs: needs.value }) : needs
+    }
+    for await (const found of mapAhead(streamVersionsIn(this.#parts, origin.name), read)) {
+      if (!found.ok) return found
+      if (this.#needed.size >= LISTED_MAX) break
+      if (found.value === undefined) continue
       const done = ++this.#readCount
       if (done % PROGRESS_STEP === 0) call.progress({ message: 'looking for dependents', done })
-      const added = await this.#addRelease(release.value, origin)
-      if (!added.ok) return added
+      const { release, needs } = found.value
+      const lost = await this.#findLost(release, needs, origin)
+      if (!lost.ok) return lost
+      const target = {
+        repository: accountOf(origin).name,
+        ...artifactAt(release.artifactDirectory),
+      }
+      for (const [artifact, reason] of lost.value) {
+        this.#add(artifact, call.principal.may('read', target) ? reason : HIDDEN_REASON)
+      }
     }
     return ok(undefined)
   }
 
-  async #addRelease(release: Release, origin: HostedRepository): Promise<Result<void, Refusal>> {
-    const { stored, deleted, call } = this.#search
-    const { artifactDirectory, version, files } = release
-    const found = await stored.of(release, files)
-    if (!found.ok) return found
-    const target = { repository: accountOf(origin).name, ...artifactAt(artifactDirectory) }
-    const isVisible = call.principal.may('read', target)
-    const { lists, fault } = found.value
-    // A missing POM is normal: often nobody has fetched an upstream parent yet.
-    if (isVisible && fault !== undefined && fault.missing === undefined) {
-      this.#unread ??= `The dependency list of ${versionName(artifactDirectory, version)} may be incomplete: ${fault.detail}.`
+  /**
+   * Returns the deleted `g:a:v` that a release needs, each with a reason. What its POMs do not tell
+   * counts as needed, as in a cleanup.
+   */
+  async #findLost(
+    release: ReadVersion,
+    { lists, fault, unreadable }: Needs,
+    origin: HostedRepository,
+  ): Promise<Result<ReadonlyMap<string, string>, Refusal>> {
+    const { deleted } = this.#search
+    const reasons = new Map<string, string>()
+    const add = (names: readonly string[], reason: string) => {
+      for (const name of names) if (!reasons.has(name)) reasons.set(name, reason)
     }
-    // A library inherits its parent's managed versions, but its consumers do not use them.
-    const isParentOrBom = files.some(
-      (file) => this.#parts.store.decode(file).record.packaging === 'pom',
-    )
-    const named = new Set<string>()
-    for (const need of lists.flatMap((list) => list.filter((each) => deleted.mayInclude(each)))) {
-      if (need.role === 'managed dependency' && !isParentOrBom) continue
-      const lost = await deleted.findLost(need, origin)
-      if (!lost.ok) return lost
-      if (lost.value === undefined || named.has(lost.value)) continue
-      named.add(lost.value)
-      this.#add(
-        lost.value,
-        isVisible ? `${reasonOf(need, release)} in ${origin.name}` : HIDDEN_REASON,
-      )
+    const related = lists.flatMap((list) => list.filter((each) => deleted.mayInclude(each)))
+    for (const need of related.length > 0 ? related.filter(isNeededBy(release.entries)) : []) {
+      const reason = `${reasonOf(need, release)} in ${origin.name}`
+      if (fault !== undefined && isUnknown(need.groupId)) {
+        const names = deleted.namesIn((each) => idsOf(each).artifactId === need.artifactId)
+        add(names, `${reason}, in an unknown group`)
+      } else if (fault !== undefined && isUnknown(need.version)) {
+        const names = deleted.namesIn((each) => each === artifactDirectoryOf(need))
+        add(names, `${reason}, in an unknown version`)
+      } else {
+        const lost = await deleted.findLost(need, origin)
+        if (!lost.ok) return lost
+        if (lost.value !== undefined) add([lost.value], reason)
+      }
     }
-    return ok(undefined)
+    if (unreadable === undefined) return ok(reasons)
+    const poms = new UnreadablePoms()
+    const searched = await poms.add(this.#parts.store, release, unreadable)
+    if (!searched.ok) return searched
+    for (const directory of deleted.byArtifact.keys()) {
+      const reason = poms.reasonToKeep(directory)
+      if (reason !== undefined)
+        add(
+          deleted.namesIn((each) => each === directory),
+          reason,
+        )
+    }
+    return ok(reasons)
   }
 }

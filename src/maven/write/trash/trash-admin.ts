@@ -45,12 +45,7 @@ type TrashAdminParts = DeleteParts & {
 
 type Filter = z.output<typeof restoreFromTrash.input>
 
-/** What needs the files of a delete. `unchecked` says why the list may lack something. */
-export type Dependents = {
-  readonly needed: readonly { readonly artifact: string; readonly reason: string }[]
-  readonly unchecked?: string | undefined
-  readonly warnings: readonly string[]
-}
+type Needed = { readonly artifact: string; readonly reason: string }
 
 /** Functions that read POMs. They are injected because they belong to a higher layer. */
 type PomReaders = {
@@ -64,7 +59,7 @@ type PomReaders = {
   readonly findDependents: (
     target: DeleteTarget,
     call: AdminCall,
-  ) => Promise<Result<Dependents, Refusal>>
+  ) => Promise<Result<readonly Needed[], Refusal>>
 }
 
 const LOW_SPACE = 'Disk space is low, so the trash may be purged early.'
@@ -98,21 +93,19 @@ async function remove(
   const allowed = input.dryRun ? ok(undefined) : checkNotRestoring(parts.hosting)
   if (!allowed.ok) return allowed
   const checked = await findDependents(found.value, call)
-  const { needed, unchecked, warnings }: Dependents = checked.ok
-    ? checked.value
-    : { needed: [], unchecked: checked.error.detail, warnings: [] }
+  const needed = checked.ok ? checked.value : []
+  const unchecked = checked.ok ? undefined : checked.error.detail
   const objections = describeDependents({ needed, unchecked })
   if (objections.length > 0 && !input.force && !input.dryRun) return err(stillNeeded(objections))
   const space = input.purge ? undefined : await parts.hosting.freeSpace()
   const isTrashAtRisk = space !== undefined && bytesToFree(space) > 0
-  const allWarnings = isTrashAtRisk ? [...warnings, LOW_SPACE] : warnings
   const target = {
     repository: repository.name,
     artifacts,
     remainingParent,
     needed: needed.length > 0 ? needed : undefined,
     unchecked,
-    warnings: allWarnings.length > 0 ? allWarnings : undefined,
+    warnings: isTrashAtRisk ? [LOW_SPACE] : undefined,
   }
   const hasPlan = input.dryRun || input.plan !== undefined
   const plan = hasPlan ? Plan.of(repository.name, objections.toSorted()) : undefined
