@@ -20,7 +20,7 @@ const ReleaseOutcome = {
 }
 export type ReleaseOutcome = Infer<z.ZodMiniObject<typeof ReleaseOutcome>>
 
-/** Includes the modules of the version `target`, and all artifacts that inherit from it. */
+/** Includes the other modules of the release that the version `target` belongs to. */
 const WithModules = { modules: z.optional(z.boolean()) }
 
 export const deleteArtifacts = adminSpec({
@@ -35,7 +35,7 @@ export const deleteArtifacts = adminSpec({
      */
     repository: z.optional(z.string()),
     purge: z.optional(z.boolean()),
-    /** Also deletes the version's modules, and all artifacts that inherit from it. */
+    /** Also deletes the other modules of the version's release. */
     modules: z.optional(z.boolean()),
     /** Deletes even what releases or applications need. */
     force: z.optional(z.boolean()),
@@ -50,7 +50,7 @@ export const deleteArtifacts = adminSpec({
      * The deleted versions as `g:a:v`. Set if `modules` was given or the artifactId ends in `*`.
      */
     artifacts: z.optional(z.array(z.string())),
-    /** The topmost parent with the same version, as `g:a:v`, if it is not deleted too. */
+    /** The topmost parent with the same version, as `g:a:v`, if a `*` does not cover it. */
     remainingParent: z.optional(z.string()),
     /** The deleted versions that releases, stages or applications need: about 1,000 at most. */
     needed: z.optional(z.array(RequiredVersion)),
@@ -121,6 +121,8 @@ export const restoreFromTrash = adminSpec({
     skippedItems: z.int(),
     skipped: z.array(z.object({ name: z.string(), repository: z.string(), reason: z.string() })),
     hasEarlier: z.boolean(),
+    /** The first 1,000 versions that were restored too, because the others need them. */
+    needed: z.optional(z.array(RequiredVersion)),
     /** Whether cleanup will remove the items again. Set if a cleanup had removed them. */
     note: z.optional(z.string()),
   }),
@@ -253,7 +255,7 @@ export const promote = adminSpec({
     artifact: Name,
     from: z.string(),
     to: z.string(),
-    /** Also promotes the release's modules, and all artifacts that inherit from it. */
+    /** Also promotes the other modules of the version's release. */
     modules: z.optional(z.boolean()),
     dryRun: z.optional(z.boolean()),
     ...PromotionChecks,

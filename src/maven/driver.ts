@@ -27,6 +27,7 @@ import { compareMethods } from './compare/compare-admin.ts'
 import { createFeatures, type Features } from './features.driver.ts'
 import { cleanupMethod, confirmRules } from './lifecycle/cleanup/cleanup-admin.ts'
 import { findDependents } from './lifecycle/deletion/dependents.ts'
+import { findTrashedNeeds } from './lifecycle/deletion/trashed-needs.ts'
 import { findModulesToDelete } from './lifecycle/modules-to-delete.ts'
 import { promotionMethod } from './lifecycle/promotion/promotion-admin.ts'
 import { findHostedRelease, findTrashedRelease } from './lifecycle/release-modules.ts'
@@ -75,6 +76,7 @@ export const slice = defineSlice({
     ...trashMethods(core, {
       findModules: findModulesToDelete,
       findTrashedRelease,
+      findTrashedNeeds: (restored) => findTrashedNeeds(core(), restored),
       findDependents: (target, call) => findDependents(core(), target, call),
     }),
     cleanupMethod(() => active().cleanup.parts, registry),

@@ -3,6 +3,7 @@ import { onTestFinished } from 'vitest'
 import { FindingWarnings } from '../../src/maven/advisories/findings/warnings.ts'
 import { runCleanup as run } from '../../src/maven/lifecycle/cleanup/run-cleanup.ts'
 import { findDependents } from '../../src/maven/lifecycle/deletion/dependents.ts'
+import { findTrashedNeeds } from '../../src/maven/lifecycle/deletion/trashed-needs.ts'
 import { findModulesToDelete } from '../../src/maven/lifecycle/modules-to-delete.ts'
 import { promotionMethod } from '../../src/maven/lifecycle/promotion/promotion-admin.ts'
 import { findHostedRelease, findTrashedRelease } from '../../src/maven/lifecycle/release-modules.ts'
@@ -35,8 +36,8 @@ export async function openLifecycle(settings = {}) {
     ...trashMethods(core, {
       findModules: findModulesToDelete,
       findTrashedRelease,
-      findDependents: (target, call) =>
-        findDependents({ ...opened, pace }, target, call),
+      findTrashedNeeds: (restored) => findTrashedNeeds(opened, restored),
+      findDependents: (target, call) => findDependents({ ...opened, pace }, target, call),
     }),
     ...blockMethods(core, findHostedRelease),
     promotionMethod(core, (...query) => warnings.ofVersions(...query)),
@@ -44,13 +45,13 @@ export async function openLifecycle(settings = {}) {
   ]
 
   /** The outcome of an upload, or the kind of its refusal. */
-  async function put(path, body, to = 'r') {
+  async function put(path, body, to = 'r', by = 'ci') {
     const bytes = Buffer.from(body)
     const request = {
       repository: repositoryOf(to),
       path,
       sizeBytes: bytes.length,
-      actor: deployerNamed('ci'),
+      actor: deployerNamed(by),
     }
     const upload = await deployer.begin(request)
     const stored = upload.ok ? await upload.value.receive(once(bytes)) : upload
@@ -58,7 +59,10 @@ export async function openLifecycle(settings = {}) {
   }
 
   /** Deploys `g:a:v` as Maven does: the jar, the POM, further files, and the metadata last. */
-  async function deploy(name, { to = 'r', jar = `jar of ${name}`, pom = '', more = [] } = {}) {
+  async function deploy(
+    name,
+    { to = 'r', by = 'ci', jar = `jar of ${name}`, pom = '', more = [] } = {},
+  ) {
     const { artifactDirectory, stem, version } = pathsOf(name)
     const files = [
       [`${stem}.jar`, jar],
@@ -67,7 +71,7 @@ export async function openLifecycle(settings = {}) {
       [`${artifactDirectory}/maven-metadata.xml`, metadataNaming(version)],
     ]
     for (const [path, body] of files) {
-      const outcome = await put(path, body, to)
+      const outcome = await put(path, body, to, by)
       if (!/^(created|replaced|unchanged)$/.test(outcome)) throw new Error(`${path}: ${outcome}`)
     }
   }
@@ -105,9 +109,9 @@ export async function openLifecycle(settings = {}) {
 
   /** Deploys each `g:a:v` with a POM in the short form of `pomOf`. */
   async function deployProjects(projects, to = 'r') {
-    for (const [name, project] of Object.entries(projects)) {
+    for (const [name, { by, ...project }] of Object.entries(projects)) {
       const pom = pomOf(name, project).replace(/<\/?project\b.*?>/g, '')
-      await deploy(name, { to, pom })
+      await deploy(name, { to, by, pom })
     }
   }
 

@@ -50,7 +50,8 @@ export function TrashPage() {
     const include = (target: string) => restoreItems({ ...selection, target, modules: true })
     setLeft({ otherModules, state: 'still in the trash', verb: 'Restore', include })
     setSkipped(restored.skipped)
-    toast(`Restored ${showCount(restored.items, 'item')}. ${restored.note ?? ''}`.trim())
+    const needed = restored.needed ? `, including ${restored.needed.length} as dependencies` : ''
+    toast(`Restored ${showCount(restored.items, 'item')}${needed}. ${restored.note ?? ''}`.trim())
     trash.reload()
   }
   const restore = useAction(restoreItems)

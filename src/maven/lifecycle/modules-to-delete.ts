@@ -41,6 +41,7 @@ export async function findModulesToDelete(
   const root = await findRootOfBuild(parts.store, name, first, version)
   if (!root.ok) return root
   const shouldReportRoot =
+    !request.modules &&
     !artifactDirectories.includes(root.value) &&
     principal.may('read', { repository: name, ...artifactAt(root.value) })
   const remainingParent = shouldReportRoot ? versionName(root.value, version) : undefined
@@ -56,7 +57,7 @@ export async function findModulesToDelete(
 }
 
 /**
- * Reports whether a version directory can be a module of `target` (`g:a:v`). A module has the same
+ * Reports whether a version directory is likely a module of `target` (`g:a:v`): it has the same
  * version, and is in the same group or a subgroup.
  */
 function mayBeModuleOf(target: string, directory: string): boolean {

@@ -1,11 +1,5 @@
-/** A release with several modules, as seen from one of its versions. All names are `g:a:v`. */
-export type Release = {
-  /** The version itself, its modules, and the artifacts that inherit from it. */
-  readonly modules: readonly string[]
-  /** The topmost parent, and the `modules` of that. */
-  readonly root: string
-  readonly all: readonly string[]
-}
+/** The modules of a release, as `g:a:v`. */
+export type Release = readonly string[]
 
 /** Describes the modules that a request has left as they are, if there are any. */
 export function otherModulesOf(root: string | undefined, artifacts: readonly string[] = []) {

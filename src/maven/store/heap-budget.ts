@@ -28,7 +28,7 @@ export const SHARES = {
   /** A parsed POM takes twice its size, here and in `needs`. */
   prefetchWalks: { share: 0.15, fullBytes: 48 * MiB },
   prefetchedPoms: { share: 0.1, fullBytes: 136 * MiB },
-  /** Of a cleanup, which is the only job that reads the POMs of all versions. */
+  /** Of a cleanup or a delete, which read the POMs of all versions. */
   needs: { share: 0.11, fullBytes: 42 * MiB },
   contents: { share: 0.06, fullBytes: 64 * MiB },
   /** A miss takes 320 bytes, and a withheld file 110. */

@@ -73,7 +73,7 @@ export async function* streamWholeVersions(
  */
 export async function readWholeVersion(
   parts: VersionSources,
-  key: ArtifactKey,
+  key: ArtifactKey | ListedDirectory,
   version: string,
 ): Promise<Result<readonly Entry[], Refusal>> {
   const found = await firstOf(streamWholeVersions(parts, key, version))
@@ -144,7 +144,7 @@ async function listSubdirectories(
   only: string | undefined,
 ): Promise<Result<readonly string[], Refusal>> {
   const { repository, artifactDirectory } = key
-  if (only === undefined && 'subdirectories' in key) return ok(key.subdirectories)
+  if ('subdirectories' in key) return ok(key.subdirectories.filter((it) => it === (only ?? it)))
   if (only === undefined) return tree.directories(repository, artifactDirectory)
   const exists = await tree.has(repository, `${artifactDirectory}/${only}`)
   if (!exists.ok) return exists

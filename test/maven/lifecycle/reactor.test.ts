@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { reactorOf } from '../../../src/maven/lifecycle/promotion/reactor.ts'
+import { matchModules, unknownModulesOf } from '../../../src/maven/lifecycle/promotion/reactor.ts'
 
 const ROOT = 'io/jsonwebtoken/jjwt-root'
 const EXTENSIONS = 'io/jsonwebtoken/jjwt-extensions'
@@ -14,16 +14,13 @@ function jjwtWith(modules: string[]) {
 }
 
 test("an aggregator's modules may inherit from its parent", () => {
-  expect(reactorOf([ROOT], jjwtWith(['gson'])).unknown).toEqual([])
-  expect(reactorOf([EXTENSIONS], jjwtWith(['gson'])).artifactDirectories).toEqual([
-    EXTENSIONS,
-    'io/jsonwebtoken/jjwt-gson',
-  ])
+  const projects = jjwtWith(['gson'])
+  expect(unknownModulesOf(projects)).toEqual([])
+  expect(matchModules(projects, () => true).get(projects[1]).found).toEqual([projects[3]])
 })
 
 test("the parent's own module does not stand in for a missing one of the same name", () => {
-  expect(reactorOf([EXTENSIONS], jjwtWith(['api', 'jackson']))).toEqual({
-    artifactDirectories: [EXTENSIONS],
-    unknown: [{ artifactDirectory: EXTENSIONS, modules: ['api', 'jackson'] }],
-  })
+  expect(unknownModulesOf(jjwtWith(['api', 'jackson']))).toEqual([
+    { artifactDirectory: EXTENSIONS, modules: ['api', 'jackson'] },
+  ])
 })

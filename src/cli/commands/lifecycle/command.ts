@@ -51,10 +51,7 @@ export function defineLifecycle(program: Command, run: Run): void {
     .description('copy a release between hosted repositories; the artifact name may end in *')
     .requiredOption('--from <repository>', 'source repository')
     .requiredOption('--to <repository>', 'target repository')
-    .option(
-      '--modules',
-      'also promote the modules of the artifact, and all artifacts that inherit from its POM',
-    )
+    .option('--modules', modulesHelp('promote'))
     .option('--dry-run', 'only run the checks, and show what would be promoted')
     .option('--allow-missing-dependencies', 'accept dependencies that the target repository lacks')
     .option(
@@ -74,7 +71,7 @@ export function defineLifecycle(program: Command, run: Run): void {
 }
 
 function modulesHelp(verb: string): string {
-  return `also ${verb} the modules of a parent POM (g:a:v), and all artifacts that inherit from the POM`
+  return `also ${verb} the other modules of the release that g:a:v belongs to`
 }
 
 function defineTrash(program: Command, run: Run): void {
@@ -108,10 +105,10 @@ function defineTrash(program: Command, run: Run): void {
     'maximum number of results (default: 100)',
     numberFlag(1, 10_000),
   )
-  subcommand('restore', 'undo the latest deletion of g:a:v, g:a, a group or a path').option(
-    '--modules',
-    modulesHelp('restore'),
-  )
+  subcommand(
+    'restore',
+    'undo the latest deletion of g:a:v, g:a, a group or a path, and of what it needs',
+  ).option('--modules', modulesHelp('restore'))
   subcommand('purge', 'delete permanently').option('--all', 'everything in the trash')
 }
 

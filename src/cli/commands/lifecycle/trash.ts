@@ -141,13 +141,17 @@ export async function restore(
   const input = { target, deletion, modules, repository: session.repository }
   const restored = await callAdmin(session, ARTIFACT_REPO, restoreFromTrash, input)
   if (!restored.ok) return restored
-  const { items, skipped, skippedItems, hasEarlier, note } = restored.value
+  const { items, skipped, skippedItems, hasEarlier, note, needed = [] } = restored.value
   const lines = [`Restored ${showCount(items, 'item')}: ${showAmount(restored.value)}.`]
   const quotedPlace = session.repository ? ` --repository ${shellWord(session.repository)}` : ''
   const quotedDeletion = deletion ? ` --deletion ${shellWord(deletion)}` : ''
   const command = (quotedRoot: string) =>
     `trash restore ${quotedRoot}${quotedPlace}${quotedDeletion}`
-  lines.push(...moduleLines(restored.value, 'still in the trash', command))
+  const { modules: included, otherModules } = restored.value
+  lines.push(...moduleLines({ modules: included }, 'still in the trash', command))
+  if (needed.length > 0) lines.push('That includes these, which are needed:')
+  lines.push(...needed.map(({ artifact, reason }) => `  ${artifact} (${reason})`))
+  lines.push(...moduleLines({ otherModules }, 'still in the trash', command))
   if (note !== undefined) lines.push(note)
   if (skippedItems > 0) lines.push(`Still in the trash: ${showCount(skippedItems, 'item')}.`)
   lines.push(...skipped.map(({ name, reason }) => `  ${name}: ${reason}`))

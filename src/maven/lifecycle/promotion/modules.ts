@@ -1,13 +1,11 @@
-/**
- * Finds the artifacts of a multi-module build. They share its version, and are in its group or a
- * subgroup.
- */
+/** Reads the artifacts of one version, and selects those of a multi-module build. */
 
 import { POM_BYTES_MAX } from '../../../base/pom-limit.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { parseDeclaredPom } from '../../dependencies/declared-pom.ts'
+import { type DeclaredPom, parseDeclaredPom } from '../../dependencies/declared-pom.ts'
 import { isUnknown } from '../../dependencies/needs.ts'
 import { artifactDirectoryOf, idsOf } from '../../model/artifact-ids.ts'
+import type { Gav } from '../../model/coordinates.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { isPattern, parentOf, parseArtifactSelector } from '../../model/selector.ts'
 import { isSnapshot } from '../../model/version.ts'
@@ -15,12 +13,15 @@ import type { VersionRef } from '../../model/version-membership.ts'
 import { fileOfKind, type PlacedFile, readVersion } from '../../read/stored-versions.ts'
 import { readContent } from '../../store/content.ts'
 import { type ArtifactKey, partitionKeyOf } from '../../store/partition-key.ts'
+import { mapAhead, walkAllDirectories } from '../../store/read-ahead.ts'
+import { decodeRecord, type FileRecord } from '../../store/record.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
 import { firstOf, streamVersions, walkDirectories } from '../../store/walk.ts'
 import { readWholeVersion } from '../../store/whole-versions.ts'
 import { mapModules } from '../publication/module-plan.ts'
-import { type Project, reactorOf, type UnknownModules } from './reactor.ts'
+import { type Project, type UnknownModules, unknownModulesOf } from './reactor.ts'
+import { type DeployedProject, releaseOf } from './release-members.ts'
 
 type ModulesParts = { readonly store: ArtifactStore; readonly tree: Tree }
 
@@ -33,8 +34,8 @@ export type Build = {
 
 /**
  * Finds the artifacts that `text` (`g:a:v`) selects in a repository. An artifactId that ends with
- * `*` matches by prefix. `withModules` adds their modules, and the artifacts that inherit from
- * them. Without either, the artifact is returned whether or not it exists.
+ * `*` matches by prefix. `withModules` adds the other modules of their releases. Without either,
+ * the artifact is returned whether or not it exists.
  */
 export async function findBuild(
   parts: ModulesParts,
@@ -50,28 +51,44 @@ export async function findBuild(
   if (version === undefined)
     return err(refusal('invalid', `Specify a version, for example ${text}:1.0`))
   if (!hasWildcard && !withModules) return ok({ version, artifactDirectories: [artifactDirectory] })
-  const all = await findArtifactsWithVersion(
-    parts,
-    repository,
-    parentOf(artifactDirectory),
-    version,
-  )
-  if (!all.ok) return all
-  const isSelected = (directory: string) => {
-    if (!hasWildcard) return directory === artifactDirectory
-    const prefix = artifactId.slice(0, -1)
-    return idsOf(directory).artifactId.startsWith(prefix)
-  }
-  const selected = all.value.filter(isSelected)
+  const group = parentOf(artifactDirectory)
+  const isMatch = (directory: string) =>
+    idsOf(directory).artifactId.startsWith(artifactId.slice(0, -1))
+  const inGroup = hasWildcard && (await findArtifactsWithVersion(parts, repository, group, version))
+  if (inGroup && !inGroup.ok) return inGroup
+  const selected = inGroup ? inGroup.value.filter(isMatch) : [artifactDirectory]
   if (!withModules) return ok({ version, artifactDirectories: selected })
-  const projects: Project[] = []
-  for (const each of all.value) {
-    const project = await readProject(parts.store, repository, each, version)
+  const projects = await readProjects(parts, repository, version)
+  if (!projects.ok) return projects
+  const members = releaseOf(selected, projects.value)
+  const artifactDirectories = members.map((each) => each.artifactDirectory)
+  return ok({ version, artifactDirectories, unknownModules: unknownModulesOf(members) })
+}
+
+/** Reads all artifacts with this version, since no path leads from a plugin to its markers. */
+export async function readProjects(
+  parts: ModulesParts,
+  repository: string,
+  version: string,
+): Promise<Result<readonly DeployedProject[], Refusal>> {
+  const { store, tree } = parts
+  const read = mapAhead(walkAllDirectories(tree, repository), async (key) => {
+    const files =
+      key.artifactDirectory === '' ? ok([]) : await readWholeVersion(parts, key, version)
+    if (!files.ok) return files
+    const [first] = files.value
+    if (first === undefined) return ok(undefined)
+    const pom = await findPom(store, key, version)
+    return pom.ok
+      ? projectOf(store, { ...key, version }, pom.value, decodeRecord(first.value))
+      : pom
+  })
+  const projects: DeployedProject[] = []
+  for await (const project of read) {
     if (!project.ok) return project
-    projects.push(project.value)
+    if (project.value !== undefined) projects.push(project.value)
   }
-  const { artifactDirectories, unknown } = reactorOf(selected, projects)
-  return ok({ version, artifactDirectories, unknownModules: unknown })
+  return ok(projects)
 }
 
 /**
@@ -110,9 +127,8 @@ export async function findUnknownModules(
   )
   if (!projects.ok) return projects
   const versionByDirectory = new Map(versions.map((each) => [each.artifactDirectory, each.version]))
-  const { unknown } = reactorOf([...versionByDirectory.keys()], projects.value)
   return ok(
-    unknown.map((each) => ({
+    unknownModulesOf(projects.value).map((each) => ({
       ...each,
       version: versionByDirectory.get(each.artifactDirectory) ?? '',
     })),
@@ -144,32 +160,59 @@ async function readProject(
   version: string,
 ): Promise<Result<Project, Refusal>> {
   const found = await findPom(store, { repository, artifactDirectory }, version)
-  return found.ok ? projectOf(store, { artifactDirectory, version }, found.value) : found
+  if (!found.ok) return found
+  const pom = await readPom(store, found.value)
+  return pom.ok ? ok(linksOf({ artifactDirectory, version }, pom.value)) : pom
 }
 
-/** Reads the parent and the modules from a version's POM, if it has a readable one. */
+type PomFile = Pick<PlacedFile, 'place' | 'stored'> | undefined
+
+/** Describes a version by its POM. Without one, `otherFile` says who deployed it when. */
 export async function projectOf(
   store: ArtifactStore,
-  { artifactDirectory, version }: VersionRef,
-  file: Pick<PlacedFile, 'place' | 'stored'> | undefined,
-): Promise<Result<Project, Refusal>> {
-  const standalone = ok({ artifactDirectory, parent: undefined, modules: [] })
-  if (!file || file.stored.record.sizeBytes > POM_BYTES_MAX) return standalone
+  version: VersionRef,
+  file: PomFile,
+  otherFile: FileRecord,
+): Promise<Result<DeployedProject, Refusal>> {
+  const { publisher, timeMs } = file?.stored.record ?? otherFile
+  const pom = await readPom(store, file)
+  return pom.ok ? ok({ ...linksOf(version, pom.value), publisher, timeMs }) : pom
+}
+
+/** Returns undefined if the POM is missing, too large or malformed. */
+async function readPom(
+  store: ArtifactStore,
+  file: PomFile,
+): Promise<Result<DeclaredPom | undefined, Refusal>> {
+  if (!file || file.stored.record.sizeBytes > POM_BYTES_MAX) return ok(undefined)
   const source = await store.readSource(file.place, file.stored)
   if (!source.ok) return source
   const bytes = await readContent(store.blobs, source.value)
   if (!bytes.ok) return bytes
   const pom = parseDeclaredPom(bytes.value)
-  if (!pom.ok) return standalone
-  const { parent, profiles } = pom.value
-  // A parent version with properties, such as `${revision}`, is assumed to be the build's version.
-  const isParentInBuild = parent && (parent.version === version || isUnknown(parent.version))
-  const modules = new Set([pom.value, ...profiles].flatMap((each) => each.modules))
-  return ok({
+  return ok(pom.ok ? pom.value : undefined)
+}
+
+/** Returns what a POM names in its own version. */
+function linksOf({ artifactDirectory, version }: VersionRef, pom: DeclaredPom | undefined) {
+  const own = idsOf(artifactDirectory)
+  const resolve = (text: string) =>
+    text.replace(/\$\{(.*?)\}/g, (expression, name: string) =>
+      name === 'project.groupId' ? own.groupId : (pom?.properties.get(name) ?? expression),
+    )
+  // A version with other properties, such as `${revision}`, is assumed to be the build's version.
+  const isInBuild = (gav: Gav) =>
+    resolve(gav.version) === version || isUnknown(resolve(gav.version))
+  const directoriesOf = (all: readonly Gav[] = []) =>
+    all.filter(isInBuild).map((it) => artifactDirectoryOf({ ...it, groupId: resolve(it.groupId) }))
+  const sections = pom ? [pom, ...pom.profiles] : []
+  return {
     artifactDirectory,
-    parent: isParentInBuild ? artifactDirectoryOf(parent) : undefined,
-    modules: [...modules],
-  })
+    parent: directoriesOf(pom?.parent && [pom.parent])[0],
+    modules: [...new Set(sections.flatMap((each) => each.modules))],
+    managed: pom?.packaging === 'pom' ? directoriesOf(pom.managed) : [],
+    plugins: own.artifactId.endsWith('.gradle.plugin') ? directoriesOf(pom?.dependencies) : [],
+  }
 }
 
 /** Finds the POM of a release, or of a SNAPSHOT's newest build. */

@@ -9,9 +9,11 @@ import {
   defineAdminMethod,
   type Permission,
   type Principal,
+  type Target,
 } from '../../../slice/index.ts'
 import { forbidden, type Refusal, refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
+import { artifactAt } from '../../policy/access/group-id.ts'
 import type { HostedRepository, Repositories } from '../../repositories/repository.ts'
 import { clientActor } from '../../write/entry-points.ts'
 import type { Outbox } from '../../write/outbox.ts'
@@ -53,17 +55,16 @@ async function runPromotion(
   { principal, progress, from: address }: AdminCall,
 ) {
   const { artifact, modules = false, dryRun = false } = input
-  // Checking this group is enough: modules are in it or in a subgroup, and a permission covers
-  // subgroups.
   const [groupId, requestedArtifactId] = artifact.split(':')
   const artifactId = modules ? undefined : requestedArtifactId
-  const needed: readonly Permission[] = [
-    { action: 'read', repository: input.from, groupId },
-    { action: 'deploy', repository: input.to, groupId },
-  ]
-  const missingPermission = needed.find(
-    (each) => !principal.may(each.action, { ...each, artifactId }),
-  )
+  const findMissingPermission = (target: Target) => {
+    const needed: readonly Permission[] = [
+      { action: 'read', repository: input.from, groupId: target.groupId },
+      { action: 'deploy', repository: input.to, groupId: target.groupId },
+    ]
+    return needed.find((each) => !principal.may(each.action, { ...each, ...target }))
+  }
+  const missingPermission = findMissingPermission({ groupId, artifactId })
   if (missingPermission !== undefined) return err(forbidden(missingPermission))
   const from = findHosted(parts.repositories, input.from)
   if (!from.ok) return from
@@ -75,6 +76,10 @@ async function runPromotion(
   if (!build.ok) return build
   if (build.value.artifactDirectories.length === 0)
     return err(refusal('not-found', `'${input.from}' has no ${artifact}.`))
+  for (const directory of build.value.artifactDirectories) {
+    const missing = findMissingPermission(artifactAt(directory))
+    if (missing !== undefined) return err(forbidden(missing))
+  }
   const request = {
     ...input,
     ...build.value,

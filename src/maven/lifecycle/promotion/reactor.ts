@@ -1,4 +1,4 @@
-/** Determines which artifacts of one version were built together (Maven's reactor). No I/O. */
+/** Matches the `<modules>` entries of POMs with the artifacts of one version. No I/O. */
 import { idsOf } from '../../model/artifact-ids.ts'
 
 /** An artifact, with the parent and the modules that its POM declares. */
@@ -16,64 +16,65 @@ export type UnknownModules = {
   readonly modules: readonly string[]
 }
 
+/** The projects that one POM's `<modules>` entries name, and the entries that name none. */
+type Listed<P> = { readonly found: readonly P[]; readonly unmatched: readonly string[] }
+
+/** Returns the projects with this artifactId that may be modules of `aggregator`. */
+type Candidates<P> = (aggregator: P, artifactId: string) => readonly P[]
+
 /**
- * Returns the `roots` and, recursively, all projects that inherit from them or are their modules.
- * Also returns a project's module entries that match no project, if its unmatched children are too
- * few to account for them.
+ * Matches each project's entries. A project that does not inherit from its aggregator matches only
+ * if `mayBeModule` accepts it.
  */
-export function reactorOf(
-  roots: readonly string[],
-  projects: readonly Project[],
-): {
-  readonly artifactDirectories: readonly string[]
-  readonly unknown: readonly UnknownModules[]
-} {
+export function matchModules<P extends Project>(
+  projects: readonly P[],
+  mayBeModule: (aggregator: P, module: P) => boolean,
+): ReadonlyMap<P, Listed<P>> {
   const childrenByParent = Map.groupBy(projects, ({ parent }) => parent)
   const byArtifactId = Map.groupBy(
     projects,
     ({ artifactDirectory }) => idsOf(artifactDirectory).artifactId,
   )
   const byDirectory = new Map(projects.map((each) => [each.artifactDirectory, each]))
-  const members = new Set(
-    projects.filter(({ artifactDirectory }) => roots.includes(artifactDirectory)),
-  )
-  const unmatchedEntriesByProject = new Map<Project, readonly string[]>()
-  const matchedProjects = new Set<Project>()
-  // The loop also visits the members that it adds.
-  for (const project of members) {
+  const candidates: Candidates<P> = (aggregator, artifactId) =>
+    byArtifactId.get(artifactId)?.filter((each) => mayBeModule(aggregator, each)) ?? []
+  const listedBy = (project: P): Listed<P> => {
     const children = childrenByParent.get(project.artifactDirectory) ?? []
-    for (const child of children) members.add(child)
     const parent = byDirectory.get(project.parent ?? '')
-    const unmatchedEntries: string[] = []
-    for (const module of project.modules) {
-      const found =
+    const matches = project.modules.map(
+      (module) =>
         findChild(module, children) ??
-        findProjectByConvention(module, project, byArtifactId) ??
-        (parent && findSibling(module, parent, byArtifactId))
-      if (found === undefined) unmatchedEntries.push(module)
-      else {
-        members.add(found)
-        matchedProjects.add(found)
-      }
-    }
-    unmatchedEntriesByProject.set(project, unmatchedEntries)
-  }
-  // A child's artifactId may differ completely from its directory name, so each unmatched child
-  // accounts for one unmatched entry.
-  const unknown = [...unmatchedEntriesByProject].flatMap(([{ artifactDirectory }, modules]) => {
-    const unmatchedChildren = (childrenByParent.get(artifactDirectory) ?? []).filter(
-      (child) => !matchedProjects.has(child),
+        findProjectByConvention(module, project, candidates) ??
+        (parent && findSibling(module, parent, candidates)),
     )
-    return modules.length > unmatchedChildren.length ? { artifactDirectory, modules } : []
-  })
-  return {
-    artifactDirectories: Array.from(members, ({ artifactDirectory }) => artifactDirectory),
-    unknown,
+    return {
+      found: matches.filter((each) => each !== undefined),
+      unmatched: project.modules.filter((_, at) => matches[at] === undefined),
+    }
   }
+  return new Map(projects.map((project) => [project, listedBy(project)]))
+}
+
+/**
+ * Returns the entries that match none of the projects. A child's artifactId may differ completely
+ * from its directory name, so each unmatched child accounts for one unmatched entry.
+ */
+export function unknownModulesOf(projects: readonly Project[]): readonly UnknownModules[] {
+  const listed = matchModules(projects, () => true)
+  const matched = new Set([...listed.values()].flatMap(({ found }) => found))
+  const unmatchedChildren = Map.groupBy(
+    projects.filter((each) => !matched.has(each)),
+    ({ parent }) => parent,
+  )
+  return [...listed].flatMap(([{ artifactDirectory }, { unmatched: modules }]) =>
+    modules.length > (unmatchedChildren.get(artifactDirectory)?.length ?? 0)
+      ? { artifactDirectory, modules }
+      : [],
+  )
 }
 
 /** Finds the child whose artifactId is the module's directory name, or ends with `-<name>`. */
-function findChild(module: string, children: readonly Project[]): Project | undefined {
+function findChild<P extends Project>(module: string, children: readonly P[]): P | undefined {
   const name = segmentsOf(module).at(-1)
   return (
     children.find(({ artifactDirectory }) => artifactDirectory.endsWith(`/${name}`)) ??
@@ -86,17 +87,17 @@ function findChild(module: string, children: readonly Project[]): Project | unde
  * promotion cannot be undone, so only conventional names match: for the module `bom` of
  * `crm-parent`, these are `crm-bom` and `bom`.
  */
-function findProjectByConvention(
+function findProjectByConvention<P extends Project>(
   module: string,
-  { artifactDirectory }: Project,
-  byArtifactId: ReadonlyMap<string, readonly Project[]>,
-): Project | undefined {
-  const { groupId, artifactId } = idsOf(artifactDirectory)
+  aggregator: P,
+  candidatesOf: Candidates<P>,
+): P | undefined {
+  const { groupId, artifactId } = idsOf(aggregator.artifactDirectory)
   const stem = artifactId.replace(/-(?:parent|root|aggregator|reactor|project|build|pom)$/, '')
   const segments = segmentsOf(module)
   const names = [segments.join('-'), segments.at(-1) ?? '']
   for (const name of [...names.map((each) => `${stem}-${each}`), ...names]) {
-    const candidates = byArtifactId.get(name) ?? []
+    const candidates = candidatesOf(aggregator, name)
     if (candidates.length === 0) continue
     if (candidates.length === 1) return candidates[0]
     return candidates.find((each) => idsOf(each.artifactDirectory).groupId === groupId)
@@ -108,12 +109,12 @@ function findProjectByConvention(
  * Finds a module that inherits from its aggregator's parent, and is named after that: for the
  * module `gson` of `jjwt-extensions`, this is `jjwt-gson` below `jjwt-root`.
  */
-function findSibling(
+function findSibling<P extends Project>(
   module: string,
-  parent: Project,
-  byArtifactId: ReadonlyMap<string, readonly Project[]>,
-): Project | undefined {
-  const find = (entry: string) => findProjectByConvention(entry, parent, byArtifactId)
+  parent: P,
+  candidatesOf: Candidates<P>,
+): P | undefined {
+  const find = (entry: string) => findProjectByConvention(entry, parent, candidatesOf)
   const found = find(module)
   if (found?.parent !== parent.artifactDirectory) return undefined
   return parent.modules.some((entry) => find(entry) === found) ? undefined : found

@@ -22,7 +22,7 @@ type Parts = {
   readonly sleep: (ms: number) => Promise<void>
 }
 
-/** A block is urgent, and the search for its other modules reads every artifact nearby. */
+/** A block is urgent, and the search for its other modules visits every artifact. */
 const MENTION_WAIT_MS = 2_000
 
 /** It is injected, because reading POMs belongs to a higher layer. */
@@ -53,13 +53,13 @@ export function blockMethods(parts: () => Parts, findRelease: FindRelease): read
         timeMs: store.nowMs(),
         release: modules ? target : undefined,
       }
-      const included = modules ? release?.modules.filter((each) => each !== target) : undefined
+      const included = modules ? release?.filter((each) => each !== target) : undefined
       const added = await blockStore.add(block, included)
       if (!added.ok) return added
       await Promise.all((included ?? []).map((each) => audit(`${each} (${reason})`)))
       const blocked = new Set(blocks.all.map((each) => each.target))
-      const others = release?.all.filter((each) => !blocked.has(each))
-      const otherModules = otherModulesOf(release?.root, others)
+      const others = release?.filter((each) => !blocked.has(each))
+      const otherModules = otherModulesOf(target, others)
       return ok({ ...added.value, modules: included, otherModules })
     }),
     defineAdminMethod(removeBlock, async ({ target, modules }, { audit }) => {
@@ -68,16 +68,16 @@ export function blockMethods(parts: () => Parts, findRelease: FindRelease): read
       if (!found.ok) return found
       const release = found.value
       const isModule = (block: Block) =>
-        modules === true && (block.release === target || !!release?.modules.includes(block.target))
+        modules === true && (block.release === target || !!release?.includes(block.target))
       const removed = await blockStore.remove(target, isModule)
       // A write to the blocks waits for all nodes by itself.
       if (!removed.ok) return withdrawals.acknowledge<never>(removed, [])
       const [first, ...rest] = removed.value
       const included = removed.value.filter((block) => block.target !== target && isModule(block))
       await Promise.all(included.map((block) => audit(block.target)))
-      const root = release?.root ?? first.release
+      const root = first.release ?? target
       const others = blocks.all
-        .filter((block) => (root && block.release === root) || release?.all.includes(block.target))
+        .filter((block) => block.release === root || release?.includes(block.target))
         .map((block) => block.target)
       const alsoRemoved = modules ? rest.map((block) => block.target) : undefined
       return ok({ ...first, modules: alsoRemoved, otherModules: otherModulesOf(root, others) })

@@ -33,7 +33,7 @@ import { newVersionAdvice } from '../new-version-advice.ts'
 import type { UploadOf } from './upload.ts'
 
 /** Longest pause that a deploy is assumed to make between two files of one version. */
-const PAUSE_MS_MAX = 60 * 60_000
+export const PAUSE_MS_MAX = 60 * 60_000
 
 /**
  * Longest assumed duration of a deploy. An older file is immutable even if its version still grows.

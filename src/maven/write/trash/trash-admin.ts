@@ -32,7 +32,8 @@ import { addRemoved, NOTHING_REMOVED, newRemovalCause } from '../removal.ts'
 import { previewDelete } from './delete-preview.ts'
 import { type DeleteParts, type DeleteTarget, findTarget } from './delete-target.ts'
 import type { Remover } from './remover.ts'
-import { type ItemFilter, isSelected, type Trash } from './trash.ts'
+import { type NeedsRestore, restoreNeeds } from './restore-needs.ts'
+import { type ItemFilter, isSelected, type Restored, type Trash } from './trash.ts'
 import { expiryMsOf, itemName, type TrashItem } from './trash-index.ts'
 
 type TrashAdminParts = DeleteParts & {
@@ -56,6 +57,7 @@ type PomReaders = {
     target: string,
     visible: ItemFilter,
   ) => Promise<Result<Release | undefined, Refusal>>
+  readonly findTrashedNeeds: NeedsRestore['findNeeds']
   readonly findDependents: (
     target: DeleteTarget,
     call: AdminCall,
@@ -208,7 +210,7 @@ async function restore(
   if (input.modules && release === undefined) {
     return err(refusal('invalid', '--modules needs a version, such as com.acme:parent:1.0.'))
   }
-  const modules = input.modules ? release?.modules : undefined
+  const modules = input.modules ? release : undefined
   const targets = [...new Set([input.target, ...(modules ?? [])])]
   const filters: ItemFilter[] = []
   for (const target of targets) {
@@ -216,16 +218,32 @@ async function restore(
     if (!matches.ok) return matches
     filters.push(matches.value)
   }
-  const restored = await parts.trash.restore(
-    filters,
-    clientActor('restore', principal, from),
-    progressCounter(progress, 'restoring'),
-    (item) => isRestoredByName(item, input.target),
-  )
+  const restoredItems: TrashItem[] = []
+  const restoreItems = (selected: readonly ItemFilter[], isNamed?: ItemFilter) => {
+    const onRestored = (item: TrashItem) =>
+      progress({ message: 'restoring', done: restoredItems.push(item) })
+    return parts.trash.restore(
+      selected,
+      clientActor('restore', principal, from),
+      onRestored,
+      isNamed,
+    )
+  }
+  const named = await restoreItems(filters, (item) => isRestoredByName(item, input.target))
+  const withNeeds = (first: Restored | undefined) =>
+    first === undefined
+      ? err(notInTrash(input))
+      : restoreNeeds(first, {
+          findNeeds: poms.findTrashedNeeds,
+          restore: restoreItems,
+          restoredItems,
+          mayRestore: permittedItems(parts, principal, 'delete'),
+          maySee: permittedItems(parts, principal, 'read'),
+        })
+  const restored = named.ok ? await withNeeds(named.value) : named
   await parts.outbox.confirm()
   if (!restored.ok) return restored
-  if (restored.value === undefined) return err(notInTrash(input))
-  const { deletionId, cause, skipped, ...rest } = restored.value
+  const { deletionId, cause, skipped, needed, ...rest } = restored.value
   if (rest.items === 0) {
     const [firstSkipped] = skipped
     return err(firstSkipped ? refusal('exists', firstSkipped.reason) : notInTrash(input))
@@ -235,12 +253,21 @@ async function restore(
   })
   const afterCleanup = input.target === undefined ? RULES_STILL_APPLY : KEPT_BY_NAME
   const note = cause === 'clean-up' ? afterCleanup : undefined
-  const otherModules = otherModulesOf(
-    release?.root,
-    release?.all.filter((each) => !targets.includes(each)),
-  )
-  return ok({ deletion: deletionId, ...rest, skipped: listed, note, modules, otherModules })
+  const covered = new Set([...targets, ...needed.map(({ artifact }) => artifact)])
+  const others = release?.filter((each) => !covered.has(each))
+  return ok({
+    deletion: deletionId,
+    ...rest,
+    skipped: listed,
+    note,
+    modules,
+    otherModules: otherModulesOf(others?.[0], others),
+    needed: needed.length > 0 ? needed.slice(0, NEEDED_MAX) : undefined,
+  })
 }
+
+/** Maximum number of restored needs in a result, since nobody reads a longer list. */
+const NEEDED_MAX = 1_000
 
 const RULES_STILL_APPLY =
   'The cleanup rules still apply, and will remove these again unless you change the rules.'
@@ -301,27 +328,38 @@ function hasSelection({ target, deletion }: Filter): boolean {
  * `action`.
  */
 function buildItemFilter(
-  { repositories }: TrashAdminParts,
+  parts: TrashAdminParts,
   { target, repository, deletion, text }: Filter & { readonly text?: string | undefined },
   principal: Principal,
   action: Action,
 ): Result<ItemFilter, Refusal> {
   const selector = target === undefined ? ok(undefined) : parseSelector(target)
   if (!selector.ok) return selector
-  const mayUseAdminOnly = action === 'read' || principal.may('administer')
-  const adminOnlyRepositories = repositories.hosted().filter((hosted) => hosted.adminOnly)
-  const adminOnly = new Set(adminOnlyRepositories.map(({ name }) => name))
-  if (repository !== undefined && adminOnly.has(repository) && !mayUseAdminOnly) {
+  if (repository !== undefined && closedRepositories(parts, principal, action).has(repository)) {
     return err(forbidden())
   }
+  const isPermitted = permittedItems(parts, principal, action)
   return ok((item) => {
     if (repository !== undefined && item.repository !== repository) return false
     if (deletion !== undefined && item.deletion.id !== deletion) return false
     if (selector.value !== undefined && !isSelected(item, selector.value)) return false
     if (text !== undefined && !itemName(item).includes(text)) return false
-    if (!mayUseAdminOnly && adminOnly.has(item.repository)) return false
-    return principal.may(action, { repository: item.repository, ...targetOf(item) })
+    return isPermitted(item)
   })
+}
+
+function permittedItems(parts: TrashAdminParts, principal: Principal, action: Action): ItemFilter {
+  const closed = closedRepositories(parts, principal, action)
+  return (item) =>
+    !closed.has(item.repository) &&
+    principal.may(action, { repository: item.repository, ...targetOf(item) })
+}
+
+/** Returns the repositories that only administrators may change, unless that does not matter. */
+function closedRepositories(parts: TrashAdminParts, principal: Principal, action: Action) {
+  const isExempt = action === 'read' || principal.may('administer')
+  const closed = parts.repositories.hosted().filter(({ adminOnly }) => adminOnly && !isExempt)
+  return new Set(closed.map(({ name }) => name))
 }
 
 function targetOf({ artifactDirectory, version }: TrashItem): Target {

@@ -117,7 +117,7 @@ export class Trash {
   async restore(
     filters: readonly ItemFilter[],
     actor: Actor<'restore'>,
-    onRestored: () => void,
+    onRestored: (item: TrashItem) => void,
     isNamed: ItemFilter = () => false,
   ): Promise<Result<Restored | undefined, Refusal>> {
     const allowed = checkNotRestoring(this.#parts.hosting)
@@ -148,7 +148,7 @@ export class Trash {
       if (restored.ok) {
         if (restored.value.files > 0) {
           total = addItem(total, restored.value)
-          onRestored()
+          onRestored(item)
         }
         return restored
       }

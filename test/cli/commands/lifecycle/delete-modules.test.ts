@@ -4,10 +4,12 @@ import { type Actor, pomPath, startCompany } from '../../../node/access/fixture.
 
 let company: Awaited<ReturnType<typeof startCompany>>
 let admin: Actor
+let stranger: Actor
 
 beforeAll(async () => {
   company = await startCompany()
   admin = company.admin
+  stranger = await admin.createToken('stranger --role deploy')
 })
 afterAll(() => company.server.stop())
 
@@ -22,7 +24,7 @@ async function deployHalf(version: string) {
   await put(parent, { xml })
   await put(api, { parent })
   await put(core, { parent })
-  await put(other)
+  await put(other, {}, stranger)
   const statuses = () =>
     Promise.all([parent, api, core, other].map((it) => admin.status(`releases/${pomPath(it)}`)))
   return { parent, statuses }
@@ -39,9 +41,9 @@ test('the command that a 409 advises deletes all modules, and one command restor
   expect(await statuses()).toEqual([200, 200, 200, 200])
 })
 
-test('after one module, the command for the rest of its build is named', async () => {
+test('after a pattern, the command for the rest of its build is named', async () => {
   const { statuses } = await deployHalf('1.1')
-  const said = await admin.ok('delete com.shop.db:core:1.1 --modules')
+  const said = await admin.ok('delete com.shop.db:*:1.1 --repository releases')
   expect(await statuses()).toEqual([200, 200, 404, 200])
   const rest = await admin.ok(/aether (delete .*)/.exec(said)[1])
   expect(await statuses()).toEqual([404, 404, 404, 200])

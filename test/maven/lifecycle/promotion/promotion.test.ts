@@ -73,7 +73,9 @@ async function openBuild(settings) {
     'com.acme:billing:1.0': childOf('shop-parent', '0.9'),
     'com.acme:shop-api:2.0': childOf('shop-parent', '2.0'),
   }
-  for (const [name, pom] of Object.entries(poms)) await opened.deploy(name, { to, pom })
+  for (const [name, pom] of Object.entries(poms)) {
+    await opened.deploy(name, { to, pom, by: name.includes('billing') ? 'billing' : 'ci' })
+  }
   return opened
 }
 
