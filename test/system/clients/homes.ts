@@ -120,7 +120,7 @@ export const MAVEN_HOMES: Record<string, (company: Company) => Home | Promise<Ho
       [SETTINGS]: settings(servers({ aether: await encrypt(token), uploads: await encrypt(OLD) })),
     },
     target: ['uploads', 'repository/releases'],
-    step: /uploads.*401.*--replace-password/s,
+    step: /to uploads .*--replace-password/s,
   }),
   'several mirrors of other servers, and a repository outside public': ({ url, deadPort }) => ({
     files: {

@@ -37,7 +37,7 @@ export function defineLogin(
     )
     .option(
       '--replace-mirror',
-      "replace an existing mirror in settings.xml, and exempt the project's repositories on this server from the mirror, without prompting",
+      "replace an existing mirror in settings.xml without prompting; with --replace-password, also exempt the project's repositories on this server from the mirror",
     )
     .option(
       '--replace-password',

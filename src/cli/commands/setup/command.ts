@@ -40,7 +40,7 @@ export function defineSetup(
     )
     .option(
       '--replace-mirror',
-      "replace an existing mirror or server, and exempt the project's repositories on this server from the mirror, without prompting",
+      "replace an existing mirror or server without prompting; with --replace-password, also exempt the project's repositories on this server from the mirror",
     )
     .option(
       '--replace-password',

@@ -1,29 +1,21 @@
 /**
  * Exempts the project's repositories on this server from a mirror that lacks their content. Each
  * gets a mirror of its own. Unlike `!id`, that wins over every pattern and over Maven's block of
- * plain HTTP, and gives the token to no ID that a POM has chosen.
+ * plain HTTP, and no other server's repository with that ID can bypass this server.
  */
 import { checkPomPath, membersIn } from '../../../base/build-settings/check-file.ts'
-import { isExternalUrl, mirrorIdOf, mirrorLinesAt } from '../../../base/build-settings/maven.ts'
+import { isExternalUrl, mirrorLinesAt } from '../../../base/build-settings/maven.ts'
 import { MAVEN_CENTRAL } from '../../../build-tools/mirror-of.ts'
 import { plain } from '../../../client/plain.ts'
 import type { Server } from '../../../client/server.ts'
 import { promptYesNo } from '../../input/prompt.ts'
-import type { MavenContext } from './maven-context.ts'
-import { type MirrorPlan, ownMirror } from './maven-mirrors.ts'
+import { addedMark } from './marks.ts'
+import type { MavenContext, NamedUrl } from './maven-context.ts'
+import { type MirrorPlan, mirrorsOf, ownMirror } from './maven-mirrors.ts'
 import { repositoryAt } from './server-urls.ts'
 import type { SettingsFile } from './settings-file.ts'
 import type { WriteRequest } from './user-files.ts'
 import { withSettingsOptions } from './write-command.ts'
-
-/** Reports whether `--write` names a mirror like this for the server `id`. */
-export function isOwnMirrorId(mirrorId: string, id: string): boolean {
-  return mirrorId === mirrorIdOf(id) || mirrorId.startsWith(exemptionId(id, ''))
-}
-
-function exemptionId(id: string, repositoryId: string): string {
-  return `${id}-mirror-of-${repositoryId}`
-}
 
 /** Matches the IDs that `<mirrorOf>` takes for one repository, and not for a pattern. */
 const SINGLE_ID = /^[^!*,:]+$/
@@ -31,8 +23,8 @@ const SINGLE_ID = /^[^!*,:]+$/
 export async function offerExemptions(
   before: SettingsFile,
   plan: MirrorPlan,
-  { repositories }: MavenContext,
-  { access, command, environment, replaceMirror, server }: WriteRequest,
+  { repositories, deployTargets }: MavenContext,
+  { access, command, environment, replaceMirror, replacePassword, server }: WriteRequest,
 ): Promise<{ readonly settings: SettingsFile; readonly notes: readonly string[] }> {
   let settings = before
   const notes: string[] = []
@@ -42,22 +34,37 @@ export async function offerExemptions(
     const name = repositoryAt(url, plan)
     const mirror = ownMirror(settings, plan, { id, isExternal: isExternalUrl(url) })
     const group = mirror && repositoryAt(mirror.url, plan)
-    if (name === undefined || group === undefined || name === group) continue
+    if (!mirror || name === undefined || group === undefined || name === group) continue
     const [wanted, served] = await Promise.all([name, group].map((it) => membersOf(it, server)))
     if (wanted?.every((member) => served?.includes(member))) continue
     const fact = plain(`The mirror hides the repository ${id}, because ${group} lacks ${name}.`)
-    const question = `${fact} Exempt it from the mirror?`
-    if (!(replaceMirror ?? (await promptYesNo(question, environment)))) {
-      notes.push(`${fact} To exempt it: ${withSettingsOptions(command, access)} --replace-mirror`)
+    const question = `${fact} Exempt it, and store your token for it in plain text? Maven may send that to any repository with this ID.`
+    if (!((replaceMirror && replacePassword) ?? (await promptYesNo(question, environment)))) {
+      const agreed = `${withSettingsOptions(command, access)} --replace-mirror --replace-password`
+      notes.push(`${fact} To exempt it: ${agreed}`)
       continue
     }
-    const mirrorId = exemptionId(plan.id, id)
-    const earlier = settings.entry('mirrors', mirrorId)
+    const earlier = settings.entry('mirrors', mirror.id)
+    const isEarlierExemption =
+      earlier && mirror.mirrorOf === id && settings.xmlOf(earlier).includes(addedMark(plan.id))
+    if (isEarlierExemption) settings = settings.remove('mirrors', earlier)
+    const mirrorId = chooseId({ id, url }, [...mirrorsOf(settings, plan), ...deployTargets], plan)
     const lines = mirrorLinesAt(`${plan.baseUrl}/repository/${name}`, mirrorId, id)
-    settings = (earlier ? settings.remove('mirrors', earlier) : settings).addFirst('mirrors', lines)
+    settings = settings.addFirst('mirrors', lines.toSpliced(1, 0, `  ${addedMark(plan.id)}`))
     notes.push(plain(`Maven reads the repository ${id} from ${name}.`))
   }
   return { settings, notes }
+}
+
+/**
+ * Keeps the repository's ID, unless another URL has it too. When Maven 4.0.0-rc-5 looks for a
+ * parent, it skips a POM's repository whose mirror has another ID.
+ */
+function chooseId({ id, url }: NamedUrl, others: readonly NamedUrl[], plan: MirrorPlan): string {
+  const isShared = others.some(
+    (other) => other.id === id && repositoryAt(other.url, plan) !== repositoryAt(url, plan),
+  )
+  return isShared ? `${plan.id}-mirror-of-${id}` : id
 }
 
 /** Returns the members of a repository that the user may read. */

@@ -15,7 +15,7 @@ import type { CliEnvironment } from '../../session/session.ts'
 import { checkMaven } from './check/maven.ts'
 import { REPLACED_NOTE } from './marks.ts'
 import { type MavenContext, readMavenContext, tryReadSettings } from './maven-context.ts'
-import { isOwnMirrorId, offerExemptions } from './maven-exemptions.ts'
+import { offerExemptions } from './maven-exemptions.ts'
 import { chooseOtherLogins, withOtherLogin } from './maven-logins.ts'
 import {
   conflictingMirrors,
@@ -101,21 +101,19 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
     ...(direct.text === exempted.settings.text ? [] : [DIRECT_NOTE]),
     ...describeParallel(settings, access),
   ]
+  const hasOwnMirror = settings.entry('mirrors', mirrorIdOf(id)) !== undefined
   const files = (token: string | undefined) => {
     const ownToken = storesOwn.value ? token : undefined
     const needsNoLogin = ownToken === undefined && access.mayDeploy
     let changed = needsNoLogin ? settings : withToken(settings, id, ownToken)
-    for (const mirror of mirrorsOf(settings, plan)) {
-      if (isOwnMirrorId(mirror.id, id)) changed = withSameLogin(changed, id, mirror.id)
-    }
+    if (hasOwnMirror) changed = withSameLogin(changed, id, mirrorIdOf(id))
     for (const other of others.accepted) {
       if (token !== undefined) changed = withOtherLogin(changed, other, token, plan)
     }
     return [{ ...file.value, text: changed.text }]
   }
   // A user's own mirror may serve the check's download, and leave a kept password untested.
-  const isOwnUntested =
-    !storesOwn.value && request.token && !settings.entry('mirrors', mirrorIdOf(id))
+  const isOwnUntested = !storesOwn.value && request.token && !hasOwnMirror
   const ids = [...(isOwnUntested ? [id] : []), ...others.untested]
   return ok({
     files,
@@ -181,7 +179,8 @@ export async function mavenPassword({
 }: WriteRequest): Promise<string | undefined> {
   const settings = await tryReadSettings(mavenSettingsPath(environment.env))
   if (settings === undefined) return undefined
-  const { server, password } = storedPasswordIn(settings, access)
+  const id = access.givenId ?? access.id
+  const { server, password } = storedPasswordIn(settings, { ...access, id })
   return server === 'this' ? password : undefined
 }
 

@@ -4,7 +4,7 @@
  */
 import { looksLikeToken } from '../../../api-types/tokens.ts'
 import { whoAmI } from '../../../api-types/users.ts'
-import { isExternalUrl, serverLines } from '../../../base/build-settings/maven.ts'
+import { isExternalUrl, mirrorIdOf, serverLines } from '../../../base/build-settings/maven.ts'
 import { xmlText } from '../../../base/build-settings/snippet.ts'
 import { mirrorFor } from '../../../build-tools/mirror-of.ts'
 import { callApi } from '../../../client/api.ts'
@@ -14,7 +14,6 @@ import { Server } from '../../../client/server.ts'
 import { promptYesNo } from '../../input/prompt.ts'
 import { addedMark, REPLACED_NOTE } from './marks.ts'
 import type { MavenContext, NamedUrl } from './maven-context.ts'
-import { isOwnMirrorId } from './maven-exemptions.ts'
 import { type MirrorPlan, mirrorsOf, NOTHING } from './maven-mirrors.ts'
 import { repositoriesIn, withToken } from './maven-settings.ts'
 import { repositoryAt, withVariables } from './server-urls.ts'
@@ -102,7 +101,7 @@ function findLogins(file: SettingsFile, plan: MirrorPlan, context: MavenContext)
   const all = [...inSettings, ...used]
   const ids = new Set(all.filter(isHere).map(({ id }) => id))
   return [...ids]
-    .filter((id) => id !== '' && id !== plan.id && !isOwnMirrorId(id, plan.id))
+    .filter((id) => !['', plan.id, mirrorIdOf(plan.id)].includes(id))
     .map((id) => ({
       id,
       isUsed: used.some((each) => each.id === id && isHere(each)),

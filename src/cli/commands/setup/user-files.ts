@@ -23,7 +23,8 @@ export type StoredPassword = {
 }
 
 export type WriteRequest = {
-  readonly access: BuildAccess
+  /** `givenId` is the user's `--id`, from which the tool's `id` is derived. */
+  readonly access: BuildAccess & { readonly givenId?: string }
   readonly replaceMirror?: true | undefined
   readonly replacePassword?: true | undefined
   readonly token: string | typeof NEW_TOKEN | typeof NEW_CLUSTER_TOKEN | undefined

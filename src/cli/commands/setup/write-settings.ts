@@ -99,11 +99,12 @@ export async function writeSettings(
   tools: readonly BuildTool[],
   request: WriteRequest,
 ): Promise<Result<Written, Failure>> {
+  const givenId = request.access.id
   const changes: Changes[] = []
   for (const tool of tools) {
     const planned = await PLANNERS[tool]({
       ...request,
-      access: { ...request.access, id: idFor(tool, request.access.id) },
+      access: { ...request.access, id: idFor(tool, givenId), givenId },
     })
     if (!planned.ok) return planned
     changes.push(planned.value)

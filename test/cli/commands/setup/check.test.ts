@@ -29,6 +29,11 @@ test.each([
     'credentials',
     `${TRANSFER}: status code: 401`,
   ],
+  [
+    maven('too many authentication attempts. Limit: 3 (remote repositories: nexus)'),
+    'credentials',
+    `${TRANSFER}: too many authentication attempts. Limit: 3`,
+  ],
   [maven('PKIX path building failed'), 'certificate', `${TRANSFER}: PKIX path building failed`],
   [
     `${maven('status code: 401', 'p (https://other.test)')}\n${maven('timed out', `nexus (${URL.replace('//', '//a:secret@')})`)}`,

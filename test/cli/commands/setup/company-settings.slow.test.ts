@@ -1,5 +1,5 @@
 /** The settings that people have. No build tool is on the PATH; `clients/homes` runs real ones. */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { chownSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { checkPomPath } from '../../../../src/base/build-settings/check-file.ts'
@@ -61,6 +61,14 @@ test('a tool that is not installed is reported as not checked', async () => {
   const { user } = userWith({})
   expect(await user.ok(WRITE)).toContain('were not checked: mvn is not installed')
   expect(await user.ok('setup gradle --write')).toContain('not checked: gradle is not installed')
+})
+
+test.runIf(process.getuid() === 0)("root starts no tool in another user's home", async () => {
+  const { user } = userWith({ 'bin/mvn': '' })
+  chownSync(user.home, 65_534, -1)
+  const env = { ...user.env, PATH: join(user.home, 'bin') }
+  const { stdout } = await aether(WRITE.split(' '), { env, cwd: user.home })
+  expect(stdout).toContain('not checked: the home directory does not belong to root')
 })
 
 test('the check file asks for a token even where anyone may read', async () => {
@@ -160,7 +168,7 @@ describe('--id', () => {
 
   test('becomes a property name for Gradle', async () => {
     const { user, read } = userWith({})
-    await write(user, 'nexus-releases', 'gradle')
+    expect((await write(user, 'nexus-releases', 'gradle')).stdout).not.toContain('--id nexusR')
     expect(read('.gradle/gradle.properties')).toContain(`nexusReleasesPassword=${token}`)
   })
 })
@@ -227,9 +235,19 @@ describe('a repository outside public', () => {
     ])
     await user.answer(WRITE, yes)
     expect(await user.ok(WRITE)).not.toContain('hides')
-    expect(valuesOf('mirrors', 'url')['aether-mirror-of-next']).toBe(at('staging'))
-    expect(Object.keys(passwords())).toEqual(['aether', 'aether-2', 'aether-mirror-of-next'])
+    expect(valuesOf('mirrors', 'url').next).toBe(at('staging'))
+    expect(Object.keys(passwords())).toEqual(['aether', 'aether-2', 'next'])
     await expectUndone()
+  })
+
+  test('is read with another ID than the one that deploys elsewhere', async () => {
+    const xml = repositories({ all: at('staging') }) + deployingTo('all', at('snapshots'))
+    const { user, valuesOf } = userWith({
+      [SETTINGS]: settings(mirrors(['m', '*', at('public')])),
+      'pom.xml': projectWith(xml),
+    })
+    await user.ok(`${WRITE} --replace-mirror --replace-password`)
+    expect(valuesOf('mirrors', 'mirrorOf')).toMatchObject({ 'aether-mirror-of-all': 'all' })
   })
 
   test('is named by the 404 and by why, only to those who may read it', async () => {

@@ -1,5 +1,5 @@
 /** Runs an installed build tool, so that it downloads the server's check POM. */
-import { accessSync, constants } from 'node:fs'
+import { accessSync, constants, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { type CheckVersion, checkPomPath } from '../../../../base/build-settings/check-file.ts'
 import { err, ok, type Result } from '../../../../base/result.ts'
@@ -7,6 +7,7 @@ import {
   findInstallation,
   findOnPath,
   findProgram,
+  homeOf,
   type Tool,
   type Variables,
 } from '../../../../build-tools/installations.ts'
@@ -45,6 +46,9 @@ export async function runCheck(
   const onPath = findOnPath(tool.program, environment.env)
   const program = onPath ?? findElsewhere(tool, environment.env)
   if (program === undefined) return unchecked(`${tool.program} is not installed`)
+  // The tool would run the user's scripts as root, and leave caches that the user cannot change.
+  if (isRootForOther(environment.env))
+    return unchecked('the home directory does not belong to root')
   const version = token !== undefined || !access.mayRead ? 'token' : 'open'
   const pom = await server.read(server.urlOf('public', checkPomPath(version)))
   if (!pom.ok) return pom
@@ -68,6 +72,11 @@ export async function runCheck(
 
 const TIMED_OUT = { cause: 'connection', text: `no result in ${TIMEOUT_MS / 1_000} s` } as const
 
+function isRootForOther(env: Variables): boolean {
+  if (process.getuid?.() !== 0) return false
+  return (statSync(homeOf(env), { throwIfNoEntry: false })?.uid ?? 0) !== 0
+}
+
 function findElsewhere(tool: Tool, env: Variables): string | undefined {
   const home = findInstallation(tool, env)
   const program = home && findProgram(tool.program, [join(home, 'bin')])
@@ -83,7 +92,10 @@ function findElsewhere(tool: Tool, env: Variables): string | undefined {
 /** Maven and Gradle report a cause only as text. The first pattern that matches decides. */
 const PATTERNS: readonly (readonly [Cause, RegExp])[] = [
   ['certificate', /PKIX|certification path|subject alternative/i],
-  ['credentials', /(?:status|code)(?::? |=)40[13]\b|\(40[13]\)|Unauthorized|decrypt/i],
+  [
+    'credentials',
+    /(?:status|code)(?::? |=)40[13]\b|\(40[13]\)|Unauthorized|decrypt|authentication attempts|No credentials provided/i,
+  ],
   ['connection', /Could not (?:transfer|GET|HEAD)|Blocked mirror/],
   ['not-found', /Could not find (?:artifact )?invalid\.aether/],
 ]
@@ -119,7 +131,7 @@ function quote(line: string): string {
   return (
     line
       .replace(/^.*?(?=Could not (?:transfer|find|GET|HEAD) )|^\[\w+\] /, '')
-      .replace(/(?: and 'parent\.relativePath'| and parent| @ ).*/, '')
+      .replace(/(?: and 'parent\.relativePath'| and parent| @ | \(remote repositories).*/, '')
       // The server's own advice for a 401 is to run this very command.
       .replace(/RFC9457Payload .*?status=/, 'status ')
       .replace(/((?:status|code):? 401)\b.*/i, '$1')

@@ -5,7 +5,6 @@ import { ok, type Result } from '../../../../base/result.ts'
 import { isMirrorOf, MAVEN_CENTRAL } from '../../../../build-tools/mirror-of.ts'
 import { escapeXml } from '../../../../maven/index.ts'
 import { addedMark, REPLACED_NOTE } from '../marks.ts'
-import { isOwnMirrorId } from '../maven-exemptions.ts'
 import { withoutDirectHosts } from '../maven-proxies.ts'
 import { isActivated, repositoriesIn } from '../maven-settings.ts'
 import { decoded, SettingsFile, textIn } from '../settings-file.ts'
@@ -57,12 +56,12 @@ class MavenUndo {
   }
 
   /**
-   * Removes the entries of this server's mirrors, and those that `--write` has marked. Reports
+   * Removes the entries of this server's mirror, and those that `--write` has marked. Reports
    * whether one had the user name of a token.
    */
   #removeAdded(section: string): boolean {
     const isAdded = (entry: XmlElement) =>
-      isOwnMirrorId(textIn(entry, 'id'), this.#id) ||
+      textIn(entry, 'id') === mirrorIdOf(this.#id) ||
       this.#file.xmlOf(entry).includes(addedMark(this.#id))
     let hadToken = false
     for (;;) {
