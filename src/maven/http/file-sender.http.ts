@@ -20,10 +20,17 @@ const CHECKSUM_RESPONSES_MAX = 4_096
 
 const NO_BYTES = new Uint8Array()
 
+type CachedHead = {
+  readonly path: string
+  readonly isFinal: boolean
+  readonly resolvedMs: number | undefined
+  readonly head: Head
+}
+
 /** Sends the files that `Reader` finds, and caches their response headers. */
 export class FileSender {
   readonly #store: ArtifactStore
-  readonly #heads = new WeakMap<StoredFile, { path: string; isFinal: boolean; head: Head }>()
+  readonly #heads = new WeakMap<StoredFile, CachedHead>()
   readonly #metadataHeads = new WeakMap<Generated, Head>()
   readonly #checksumResponse = memoize(budgeted('checksums', CHECKSUM_RESPONSES_MAX), (sum) => {
     const bytes = new TextEncoder().encode(sum)
@@ -97,11 +104,14 @@ export class FileSender {
    * Returns a file's response headers. They depend on the requested path, because a SNAPSHOT build
    * is also served under its `-SNAPSHOT` name. Only the latest headers of each file are cached.
    */
-  #headOf({ place, stored, isFinal }: FoundFile, path: string): Head {
+  #headOf({ place, stored, isFinal, resolvedMs }: FoundFile, path: string): Head {
     const cached = this.#heads.get(stored)
-    if (cached?.path === path && cached.isFinal === isFinal) return cached.head
-    const head = fileHead(parseLayout(path), stored.record, isFinal && place.path === path)
-    this.#heads.set(stored, { path, isFinal, head })
+    if (cached?.path === path && cached.isFinal === isFinal && cached.resolvedMs === resolvedMs) {
+      return cached.head
+    }
+    const isImmutable = isFinal && place.path === path
+    const head = fileHead(parseLayout(path), stored.record, isImmutable, resolvedMs)
+    this.#heads.set(stored, { path, isFinal, resolvedMs, head })
     return head
   }
 }

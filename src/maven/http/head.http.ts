@@ -40,11 +40,16 @@ const REVALIDATE = 'no-cache'
 
 /**
  * Returns the headers for a stored file under the requested path. `isFinal` means that the content
- * at that path will never change.
+ * at that path will never change. `resolvedMs` replaces the file's own date; see `FoundFile`.
  */
-export function fileHead(layout: LayoutPath, record: FileRecord, isFinal: boolean): Head {
+export function fileHead(
+  layout: LayoutPath,
+  record: FileRecord,
+  isFinal: boolean,
+  resolvedMs?: number,
+): Head {
   const { sums, sizeBytes } = record
-  const modifiedMs = publishedMs(timesOf(record))
+  const modifiedMs = resolvedMs ?? publishedMs(timesOf(record))
   const mediaType = mediaTypeOf(layout.path)
   const cacheControl = isFinal && isImmutable(layout) ? IMMUTABLE : REVALIDATE
   const fields = [

@@ -179,8 +179,8 @@ export class MetadataReader {
 
   /**
    * Returns the builds of a `-SNAPSHOT` version in all hosted members and in `upstreamBuilds`. Old
-   * builds may be omitted, except for the build that `version` names. The result is cached if only
-   * one source has builds.
+   * builds may be omitted, except for the build that `version` names. The result is a new object
+   * whenever the builds have changed.
    */
   async readBuilds(
     repository: Repository,
@@ -211,14 +211,12 @@ export class MetadataReader {
       buildsPerSource.push(withKinds.value)
     }
     const sources = buildsPerSource.map((each) => policy.listedBuilds(artifactDirectory, each))
-    const [only] = sources
-    if (only !== undefined && sources.length === 1) {
-      const derive = () => new SnapshotBuilds(only, version)
-      return ok(this.#builds.of([only], derive))
+    const derive = () => {
+      const files = sources.flatMap((each) => each.files)
+      const marks = sources.flatMap((each) => each.marks)
+      return new SnapshotBuilds({ files, marks }, version)
     }
-    const files = sources.flatMap((each) => each.files)
-    const marks = sources.flatMap((each) => each.marks)
-    return ok(new SnapshotBuilds({ files, marks }, version))
+    return ok(this.#builds.of(sources, derive))
   }
 
   async #mergeMemberMetadata(

@@ -9,6 +9,7 @@ import {
   type MetadataPath,
   parseLayout,
 } from '../model/layout.ts'
+import type { SnapshotBuilds } from '../model/metadata/snapshot-builds.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { FileToCheck, Use } from '../policy/download-policy.ts'
 import type { FetchOutcome } from '../proxy/fetch-outcome.ts'
@@ -41,6 +42,7 @@ export class Reader {
   )
   readonly #metadata: MetadataReader
   readonly #members: MemberSearch
+  readonly #firstSeen = new WeakMap<SnapshotBuilds, { revision: number; timeMs: number }>()
 
   constructor(parts: ReaderParts) {
     this.#parts = parts
@@ -161,6 +163,14 @@ export class Reader {
       if (fetched.value !== undefined) return ok({ ...fetched.value, isFetched: true })
     }
     if (bundledDeploy?.ok === false) return bundledDeploy
+    // An upstream may list a file of an earlier build without serving it under this build's name.
+    const isOfBuild = layout.kind === 'artifact' && layout.snapshot?.kind === 'timestamped'
+    if (isOfBuild && proxiesOf(repository).length > 0) {
+      const listed = await this.#findInBuilds(repository, layout, { asksUpstreams: true })
+      if (listed.ok && listed.value.kind === 'stored') return ok(listed.value)
+      const inherited = listed.ok && listed.value.kind === 'lacking' ? listed.value.layout : missing
+      if (inherited.path !== missing.path) return this.#find(repository, inherited, fetch)
+    }
     return notFound(repository, layout)
   }
 
@@ -192,7 +202,7 @@ export class Reader {
       if (found.value !== undefined) return ok(found.value)
     }
     if (layout.kind !== 'artifact' || snapshot === undefined) return ok({ kind: 'lacking', layout })
-    return this.#findInBuilds(repository, layout)
+    return this.#findInBuilds(repository, layout, { asksUpstreams: snapshot.kind === 'literal' })
   }
 
   source(found: FoundFile): Promise<Result<Source, Refusal>> {
@@ -273,13 +283,13 @@ export class Reader {
   async #findInBuilds(
     repository: Repository,
     layout: ArtifactPath,
+    { asksUpstreams }: { readonly asksUpstreams: boolean },
   ): Promise<Result<FoundFile | Missing, Refusal>> {
-    const { artifactDirectory, directory, baseVersion, fileVersion, snapshot, coordinates } = layout
+    const { artifactDirectory, directory, baseVersion, fileVersion, coordinates } = layout
     const version = { ...coordinates, baseVersion }
-    const isLiteral = snapshot?.kind === 'literal'
     const metadata = parseLayout(`${directory}/${METADATA_FILE}`)
     const upstreamBuilds =
-      isLiteral && metadata.kind === 'metadata'
+      asksUpstreams && metadata.kind === 'metadata'
         ? await this.#parts.proxies.builds(repository, metadata, version)
         : undefined
     if (upstreamBuilds?.ok === false) return upstreamBuilds
@@ -294,9 +304,24 @@ export class Reader {
     if (file === undefined) return ok({ kind: 'lacking', layout })
     const found = await this.#members.find(repository, { ...layout, path: file.path })
     if (!found.ok) return found
-    if (found.value !== undefined) return ok(found.value)
+    if (found.value !== undefined) {
+      return ok({ ...found.value, resolvedMs: this.#unchangedSinceMs(builds.value) })
+    }
     const buildLayout = parseLayout(file.path)
     return ok({ kind: 'lacking', layout: buildLayout.kind === 'artifact' ? buildLayout : layout })
+  }
+
+  /**
+   * Returns when this node first saw the builds under the current blocks and groups. After a block
+   * or a delete, a name refers to an older file, whose own date would make Coursier keep its copy.
+   */
+  #unchangedSinceMs(builds: SnapshotBuilds): number {
+    const { revision } = this.#parts.policy
+    const seen = this.#firstSeen.get(builds)
+    if (seen?.revision === revision) return seen.timeMs
+    const timeMs = this.#parts.store.nowMs()
+    this.#firstSeen.set(builds, { revision, timeMs })
+    return timeMs
   }
 }
 

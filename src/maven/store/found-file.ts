@@ -13,6 +13,8 @@ export type FoundFile = {
   readonly stored: StoredFile
   /** Whether the file is immutable from now on. */
   readonly isFinal: boolean
+  /** Set if another name was resolved to this file: a time since which that has not changed. */
+  readonly resolvedMs?: number
   /** Set if the file was fetched from an upstream for this request. */
   readonly isFetched?: true
 }

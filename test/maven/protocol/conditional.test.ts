@@ -54,8 +54,12 @@ describe('a client that knows only the time of what it has', () => {
     await client.put(newest, 'newest')
     const modified = (await client.get(literal)).headers['last-modified']
     expect(await getSince(literal, modified)).toEqual([304, ''])
+    await expect.poll(() => new Date().toUTCString()).not.toBe(modified)
     await client.delete(newest)
     expect(await getSince(literal, modified)).toEqual([200, 'older'])
+    // Coursier compares the dates itself.
+    const afterDelete = (await client.head(literal)).headers['last-modified']
+    expect(Date.parse(afterDelete)).toBeGreaterThan(Date.parse(modified))
   })
 })
 

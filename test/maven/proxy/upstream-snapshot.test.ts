@@ -1,4 +1,5 @@
 import { afterAll, beforeEach, expect, test } from 'vitest'
+import { parseLayout } from '../../../src/maven/model/layout.ts'
 import { proxySettings } from '../../../src/maven/repositories/repository.ts'
 import { file, openProxy } from './proxy-fixture.ts'
 
@@ -26,13 +27,14 @@ function jarOf(build: string): string {
 }
 
 /** The other server has this build now. */
-function publish(build: string): void {
+function publish(build: string, otherFile?: string): void {
   const [timestamp = '', number] = build.split('-')
   const updated = timestamp.replace('.', '')
   const versions = ['jar', 'pom'].map(
     (extension) =>
       `<snapshotVersion><extension>${extension}</extension><value>1.0-${build}</value><updated>${updated}</updated></snapshotVersion>`,
   )
+  if (otherFile) versions.push(`<snapshotVersion>${otherFile}</snapshotVersion>`)
   const snapshot = `<snapshot><timestamp>${timestamp}</timestamp><buildNumber>${number}</buildNumber></snapshot>`
   const body = `<metadata><versioning>${snapshot}<snapshotVersions>${versions.join('')}</snapshotVersions></versioning></metadata>`
   proxy.remotes.answer(METADATA, { body })
@@ -80,6 +82,32 @@ test('has files that the other server keeps without timestamps, and refreshes th
   proxy.pass(6)
   expect(await proxy.get(LITERAL)).toBe('two')
   expect(proxy.remotes.requests.at(-1)?.headers).toMatchObject({ 'if-none-match': '"1"' })
+})
+
+test("serves an earlier build's classifier under the name of the newest build", async () => {
+  const linuxOf = (build: string) => jarOf(`${build}-linux`)
+  publish(
+    SECOND,
+    `<classifier>linux</classifier><extension>jar</extension><value>1.0-${FIRST}</value>`,
+  )
+  proxy.remotes.answer(linuxOf(FIRST), file('linux'))
+  for (const _time of ['fetched', 'cached']) expect(await proxy.get(linuxOf(SECOND))).toBe('linux')
+  expect(await proxy.get(jarOf(`${SECOND}-windows`))).toBe('not-found')
+})
+
+test('the date of a name without a timestamp advances with a block, and only then', async () => {
+  const dateOf = async () => {
+    const { reader, repositories } = proxy.core
+    const found = await reader.file(repositories.find('public').value, parseLayout(LITERAL))
+    proxy.pass(1)
+    return found.value.resolvedMs
+  }
+  publish(FIRST)
+  await proxy.get(LITERAL)
+  const before = await dateOf()
+  expect(await dateOf()).toBe(before)
+  proxy.blocks.use([{ target: `org.lib:lib:1.0-${SECOND}`, reason: 'broken' }])
+  expect(await dateOf()).toBeGreaterThan(before)
 })
 
 const MUTABLE_SNAPSHOTS = [
