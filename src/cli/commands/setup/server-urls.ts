@@ -14,7 +14,8 @@ export function repositoryAt(
   { baseUrl, env }: { readonly baseUrl: string; readonly env: Variables },
 ): string | undefined {
   const expanded = withVariables(url, env)
-  if (!isSameServer(expanded, baseUrl)) return undefined
+  // Maven expands other properties too, and one in the user name could change the host.
+  if (expanded.includes('${') || !isSameServer(expanded, baseUrl)) return undefined
   const root = new URL(baseUrl).pathname.replace(/\/$/, '')
   const { pathname } = new URL(expanded)
   if (!pathname.startsWith(root)) return undefined

@@ -152,6 +152,27 @@ describe('a server with another ID', () => {
   })
 })
 
+describe("a project's own settings", () => {
+  const other = 'https://other.test/m2'
+  const disguised = () => at('public').replace('//', `//other.test\${file.separator}@`)
+
+  test.each([
+    ['-s', () => mirrors(['m', '*', other]), /reads .*project.xml instead of/],
+    ['-s', () => mirrors(['m', '*', disguised()]), /reads .*project.xml instead of/],
+    ['-s', () => mirrors(['m', '*', at('public')]) + proxies({}), /reads .*project.xml instead/],
+    ['-gs', () => mirrors(['m', 'central', other]), /Remove that mirror from .*project.xml/],
+  ])('that lead elsewhere with %s are named, and not tried (%#)', async (option, xml, step) => {
+    const { user } = userWith({
+      '.mvn/maven.config': `${option}\n.mvn/project.xml\n`,
+      '.mvn/project.xml': settings(xml()),
+    })
+    expect(await user.run(WRITE)).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringMatching(step),
+    })
+  })
+})
+
 describe('--id', () => {
   const write = (user: Actor, id: string, tool = 'maven') =>
     aether(['setup', tool, '--write', '--id', id], { env: user.env, cwd: user.home })
