@@ -24,7 +24,7 @@ const PACE = { intervalMs: 1_000, burst: 30 }
 const LISTING_BYTES_MAX = 8 * 1_024 * 1_024
 
 /** The modules of a project need the same listings, and are deployed within minutes. */
-const CACHE = { ageMsMax: 10 * 60_000, namesMax: 60_000 }
+const CACHE = { ageMsMax: 10 * 60_000, namesMax: 20_000 }
 
 /** Entries of a groupId's directory that are opened to find an artifact among its subgroups. */
 const SAMPLED_ENTRIES_MAX = 8

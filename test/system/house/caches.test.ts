@@ -16,6 +16,7 @@ const FIXED_LIMITS = [
   'lifecycle/cleanup/rule-check.ts',
   'model/layout.ts',
   'model/path.ts',
+  'proxy/central-listings.ts',
   'proxy/upstream-probe.ts',
   'proxy/upstream.ts',
   'search/archetypes.ts',

@@ -32,6 +32,7 @@ test('deploys a jar with its own POM and checksums, and the metadata last', asyn
     ...['PUT app-1.0.jar', 'PUT app-1.0.jar.sha1', 'PUT app-1.0.jar.sha256'],
     ...['PUT app-1.0.pom', 'PUT app-1.0.pom.sha1', 'PUT app-1.0.pom.sha256'],
     'PUT maven-metadata.xml',
+    'POST claims',
   ])
   const stored = (name: string) => server.files.get(`${RELEASES}/${name}`)
   const bytes = readFileSync(jar)
@@ -215,7 +216,7 @@ test.each([
   expect(ran.stdout).not.toContain('no POM')
   expect(server.summary()).toContain('PUT app-1.0-docs.jar')
   expect(server.summary()).not.toContain('PUT app-1.0.pom')
-  expect(server.summary().at(-1)).toBe('PUT maven-metadata.xml')
+  expect(server.summary().slice(-2)).toEqual(['PUT maven-metadata.xml', 'POST claims'])
 })
 
 test('makes no POM for a file with a classifier, and says that the version waits for one', async () => {
@@ -245,7 +246,7 @@ test('makes a POM for a file with a classifier when its packaging is given', asy
   expect(ran.stdout).not.toContain('no POM')
   const pom = server.files.get(`${RELEASES}/1.0/app-1.0.pom`)?.toString()
   expect(pom).toContain('<packaging>pom</packaging>')
-  expect(server.summary().at(-1)).toBe('PUT maven-metadata.xml')
+  expect(server.summary().slice(-2)).toEqual(['PUT maven-metadata.xml', 'POST claims'])
 })
 
 test('a refused release costs no body and shows what the server says', async () => {
