@@ -2,15 +2,15 @@
 #
 #   docker build --tag aether .
 #
-# BASE is a Debian or Ubuntu image with Node.js 26.9 or newer. Only the libraries that Node.js loads
-# are copied from it, so the final image has no shell and no package manager.
-ARG BASE=node:26-bookworm-slim
+# BASE is a Debian 13 or Ubuntu image with Node.js 26.9 or newer. Only the libraries that Node.js
+# loads are copied from it, so the final image has no shell and no package manager.
+ARG BASE=node:26-trixie-slim
 
 FROM ${BASE} AS build
 # The JDK compiles the Java library that the repository serves. The image's Node.js needs libatomic.
 # The JDK's package needs the folder of manual pages, which a slim image may lack.
 RUN mkdir -p /usr/share/man/man1 && apt-get update \
-  && apt-get install --yes --no-install-recommends default-jdk-headless libatomic1
+  && apt-get install --yes --no-install-recommends openjdk-25-jdk-headless libatomic1
 WORKDIR /source
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci

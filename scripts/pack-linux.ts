@@ -15,8 +15,8 @@ import { withOfflinePrograms } from './offline-program.ts'
 
 /** The package that has each tool, by package manager. */
 const TOOL_PACKAGES = {
-  apt: { jdk: 'default-jdk-headless', deb: 'dpkg', rpm: 'rpm' },
-  dnf: { jdk: 'java-25-devel  # or java-21-devel', deb: 'dpkg', rpm: 'rpm-build' },
+  apt: { jdk: 'openjdk-25-jdk-headless  # not in Debian 12', deb: 'dpkg', rpm: 'rpm' },
+  dnf: { jdk: 'java-25-devel', deb: 'dpkg', rpm: 'rpm-build' },
   brew: { jdk: 'openjdk', deb: 'dpkg', rpm: 'rpm' },
 }
 
@@ -67,11 +67,7 @@ async function checkTools(formats: PackageFormat[], manager: PackageManager): Pr
     .filter((format) => !isInstalled(PACKAGERS[format]))
     .map((format) => `  ${PACKAGERS[format]}: ${install} ${packages[format]}`)
   if ((await findJdk()) === undefined) {
-    const { javaLeast } = JAVA_LIBRARY
-    // Where a javac is installed, the system's default JDK is too old.
-    const isDefaultOld = manager === 'apt' && isInstalled('javac')
-    const jdk = isDefaultOld ? `openjdk-${javaLeast}-jdk-headless` : packages.jdk
-    missing.push(`  a JDK ${javaLeast} or newer: ${install} ${jdk}`)
+    missing.push(`  a JDK ${JAVA_LIBRARY.javaLeast} or newer: ${install} ${packages.jdk}`)
   }
   if (missing.length === 0) return
   const lines = ['these tools are missing:', ...missing, `Or build with Docker: ${WITH_DOCKER}`]

@@ -27,7 +27,7 @@ const OUTPUT = join(ROOT, 'release')
 
 /** The tools that a release needs besides Node, each with a command that checks for it. */
 const TOOLS: Readonly<Record<string, readonly [string, string]>> = {
-  'a JDK 17': ['javac', '-version'],
+  'a JDK 25': ['javac', '-version'],
   'dpkg-deb': ['dpkg-deb', '--version'],
   rpmbuild: ['rpmbuild', '--version'],
   Helm: ['helm', 'version'],

@@ -2,14 +2,14 @@
 #
 #   docker build --file deploy/package/Dockerfile --output . .
 #
-# BASE is a Debian or Ubuntu image with Node.js 26.9 or newer. PLATFORM is linux-x64 or linux-arm64,
-# and by default this machine's.
-ARG BASE=node:26-bookworm-slim
+# BASE is a Debian 13 or Ubuntu image with Node.js 26.9 or newer. PLATFORM is linux-x64 or
+# linux-arm64, and by default this machine's.
+ARG BASE=node:26-trixie-slim
 
 FROM ${BASE} AS build
 # The JDK's package needs the folder of manual pages, which a slim image may lack.
 RUN mkdir -p /usr/share/man/man1 && apt-get update \
-  && apt-get install --yes --no-install-recommends default-jdk-headless libatomic1 rpm
+  && apt-get install --yes --no-install-recommends openjdk-25-jdk-headless libatomic1 rpm
 WORKDIR /source
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci

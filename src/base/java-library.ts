@@ -5,8 +5,17 @@ export const JAVA_LIBRARY = {
   /** Path of the artifact in a Maven repository. */
   directory: 'dev/aether/aether-slice',
   /** The oldest Java version that the library supports. */
-  javaLeast: 17,
+  javaLeast: 25,
 } as const
+
+/** The oldest Java version that any release of the library supports. */
+export const FIRST_LIBRARY_JAVA = 17
+
+/** Returns the oldest Java version that a version of the library supports. */
+export function javaLeastOfLibrary(version: string): number {
+  const isBefore013 = /^0\.(\d|1[0-2])\./.test(version)
+  return isBefore013 ? FIRST_LIBRARY_JAVA : JAVA_LIBRARY.javaLeast
+}
 
 /** The repository to which a node deploys the library, and the publisher name that it records. */
 export const LIBRARY_DEPLOY = { repository: 'releases', publisher: 'aether' } as const

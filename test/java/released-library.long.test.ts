@@ -1,8 +1,8 @@
 /** A slice that was built with the library of the previous release, on a node of today. */
-import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { VERSION } from '../../src/node/program-version.ts'
+import { VERSION } from '../../src/base/program-version.disk.ts'
 import { aether } from '../cli/fixture.ts'
 import { PREVIOUS_RELEASE, unpackReleasedProgram } from '../support/fixture/released.ts'
 import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
@@ -79,6 +79,9 @@ test.skipIf(missingMaven())('runs with either library, and keeps its values', as
   expect(await call('password')).toBe('opened')
 
   await applyWith(VERSION)
+  // The classes are compiled for Java 17, so only the library needs more.
+  appendFileSync(join(cwd, 'a.toml'), '\njava = 21')
+  await expect(command('blueprint', 'apply', 'a.toml')).rejects.toThrow('needs Java 25 or newer')
   expect(await call('kept')).toEqual({ days: ['MONDAY'], from: '2026-01-05T08:00:00Z' })
   await aether(['call', 'rota', 'overflow'], { env, cwd })
   await expect

@@ -1,5 +1,6 @@
+import { javaLeastOfLibrary } from '../../base/java-library.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { ClassPathQuery, Principal } from '../../slice/index.ts'
+import type { ClassPathQuery, Principal, ResolvedClassPath } from '../../slice/index.ts'
 import type { Host, SliceSpec } from '../blueprint/index.ts'
 import { type Program, SLICE_LIBRARY } from '../launch/index.ts'
 import { readDependencyList, readEmbeddedPom } from '../launch/jar.disk.ts'
@@ -18,8 +19,8 @@ export type ClassPathParts = {
   readonly reader: Principal
 }
 
-/** A thin jar of a blueprint, with the path of its local copy. */
-type ThinJar = {
+/** A Java jar of a blueprint, with the path of its local copy. */
+export type JavaJar = {
   readonly slice: SliceSpec
   /** The jar's coordinates in Maven notation. */
   readonly coordinates: string
@@ -34,14 +35,11 @@ export type PinnedClassPath = {
   readonly warnings: readonly string[]
 }
 
-/**
- * Resolves the dependencies of a thin jar and retains them in the blob store. Returns an error
- * message on failure.
- */
-export async function pinClassPath(
-  { slice, coordinates, path, program }: ThinJar,
-  { kept, artifacts, hosts, reader }: ClassPathParts,
-): Promise<Result<PinnedClassPath, string>> {
+/** Resolves the dependencies of a thin jar. Returns an error message on failure. */
+export async function resolveClassPath(
+  { slice, coordinates, path, program }: JavaJar,
+  { artifacts, hosts, reader }: ClassPathParts,
+): Promise<Result<ResolvedClassPath, string>> {
   const list = await findDependencyList(slice, path)
   if (!list.ok) return list
   const installedJavas = hosts.flatMap(({ javas }) => javas)
@@ -55,18 +53,35 @@ export async function pinClassPath(
     caller: reader,
   })
   if (!resolved.ok) return err(`its class path cannot be resolved: ${resolved.error.detail}`)
-  const { jars, warnings } = resolved.value
-  const names = jars.map(({ artifact }) => artifact)
-  const hasSliceLibrary = names.some((name) => name.startsWith(`${SLICE_LIBRARY}:`))
-  if (program.lacksHost && !hasSliceLibrary) {
+  if (program.lacksHost && libraryVersionIn(resolved.value) === undefined) {
     const problem =
       list.value === undefined
         ? `its POM is missing the dependency ${SLICE_LIBRARY} with scope compile`
         : `${list.value.name} is missing ${SLICE_LIBRARY}`
     return err(`it has a Slice-Class, but ${problem}`)
   }
+  return resolved
+}
+
+/** Returns the Java version that our Java library on a class path requires, or 0 without it. */
+export function libraryJavaOf(classPath: ResolvedClassPath): number {
+  const version = libraryVersionIn(classPath)
+  return version === undefined ? 0 : javaLeastOfLibrary(version)
+}
+
+function libraryVersionIn({ jars }: ResolvedClassPath): string | undefined {
+  const library = jars.find(({ artifact }) => artifact.startsWith(`${SLICE_LIBRARY}:`))
+  return library?.artifact.split(':').at(-1)
+}
+
+/** Retains the jars of a class path in the blob store. */
+export async function pinClassPath(
+  { jars, warnings }: ResolvedClassPath,
+  kept: KeptJars,
+): Promise<Result<PinnedClassPath, string>> {
   const classPath = await kept.keepClassPath(jars)
-  return classPath.ok ? ok({ kept: classPath.value, artifacts: names, warnings }) : classPath
+  const artifacts = jars.map(({ artifact }) => artifact)
+  return classPath.ok ? ok({ kept: classPath.value, artifacts, warnings }) : classPath
 }
 
 /**

@@ -14,7 +14,7 @@ import { inspectJar } from '../launch/jar.disk.ts'
 import { clientKeyOf } from '../services/service-view.ts'
 import type { DeployedSlice, Jar, Records } from '../state/records.ts'
 import type { InstanceReport } from '../state/report.ts'
-import { type ClassPathParts, type PinnedClassPath, pinClassPath } from './class-path.driver.ts'
+import { type ClassPathParts, libraryJavaOf, type PinnedClassPath, pinClassPath, resolveClassPath, type JavaJar } from './class-path.driver.ts'
 import { chooseJava, type JavaContext, withJava } from './java-versions.ts'
 import { currentVersions } from './secret-versions.ts'
 
@@ -93,7 +93,20 @@ async function examineJar(
   }
   const program = inspected.value
   if (program.kind !== 'java') return ok({})
+  return examineJavaJar({ slice, coordinates, path: file.value, program }, resolution)
+}
+
+async function examineJavaJar(
+  jar: JavaJar,
+  resolution: ResolutionContext,
+): Promise<Result<JarInfo, string>> {
+  const { slice, program } = jar
   const { javaLeast, buildJdk } = program
+  if (slice.java !== undefined && slice.java < javaLeast) {
+    return err(
+      `it needs Java ${javaLeast} or newer, but the blueprint has java = ${slice.java}: remove that line, or write java = ${javaLeast}`,
+    )
+  }
   const javaVersion =
     slice.java === undefined
       ? chooseJava({ ...slice, javaLeast, buildJdk }, resolution.javaContext)
@@ -102,8 +115,13 @@ async function examineJar(
   if (!program.isThin) return ok(facts)
   // POM profiles can depend on the Java version.
   const sliceWithJava = { ...slice, java: slice.java ?? javaVersion }
-  const thin = { slice: sliceWithJava, coordinates, path: file.value, program }
-  const pinned = await pinClassPath(thin, resolution)
+  const resolved = await resolveClassPath({ ...jar, slice: sliceWithJava }, resolution)
+  if (!resolved.ok) return resolved
+  const libraryJava = libraryJavaOf(resolved.value)
+  if (libraryJava > javaLeast) {
+    return examineJavaJar({ ...jar, program: { ...program, javaLeast: libraryJava } }, resolution)
+  }
+  const pinned = await pinClassPath(resolved.value, resolution.kept)
   return pinned.ok ? ok({ ...facts, classPath: pinned.value }) : pinned
 }
 

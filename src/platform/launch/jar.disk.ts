@@ -1,6 +1,7 @@
 import { stat } from 'node:fs/promises'
 import type { Entry, ZipFile } from 'yauzl'
 import { boundedMap } from '../../base/bounded-map.ts'
+import { FIRST_LIBRARY_JAVA, javaLeastOfLibrary } from '../../base/java-library.ts'
 import { POM_BYTES_MAX } from '../../base/pom-limit.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
@@ -52,7 +53,8 @@ async function readProgram(path: string, isThin: boolean): Promise<Result<Progra
       const manifest = await readManifest(zip, entries)
       const program = await inspect(zip, entries, manifest, isThin)
       if (!program.ok || program.value.kind !== 'java') return program
-      return ok({ ...program.value, buildJdk: parseBuildJdk(parseAttributes(manifest)) })
+      const javaLeast = Math.max(program.value.javaLeast, await readLibraryJava(zip, entries))
+      return ok({ ...program.value, javaLeast, buildJdk: parseBuildJdk(parseAttributes(manifest)) })
     })
   } catch (cause) {
     const reason = errorMessage(cause)
@@ -61,6 +63,19 @@ async function readProgram(path: string, isThin: boolean): Promise<Result<Progra
     })
   }
 }
+
+/** Returns the Java version that a shaded or nested copy of our Java library requires, or 0. */
+async function readLibraryJava(zip: ZipFile, entries: ReadonlyMap<string, Entry>): Promise<number> {
+  for (const [name, entry] of entries) {
+    if (LIBRARY_CLASS.test(name)) return readJavaVersion(zip, entry)
+    const version = NESTED_LIBRARY.exec(name)?.[1]
+    if (version !== undefined) return javaLeastOfLibrary(version)
+  }
+  return 0
+}
+
+const LIBRARY_CLASS = /^dev\/aether\/slice\/.*\.class$/
+const NESTED_LIBRARY = /(?:^|\/)aether-slice-(\d[^/]*)\.jar$/
 
 /** Returns the JDK version that Maven, Spring Boot's plugins and others write to a manifest. */
 function parseBuildJdk(attributes: ReadonlyMap<string, string>): number | undefined {
@@ -146,7 +161,7 @@ async function inspectSlice(
   return ok({
     kind: 'java',
     mainClass: SLICE_HOST,
-    javaLeast: Math.max(HOST_MIN_JAVA_VERSION, await readJavaVersion(zip, entries.get(file))),
+    javaLeast: Math.max(FIRST_LIBRARY_JAVA, await readJavaVersion(zip, entries.get(file))),
     isWar: false,
     usesPlay: false,
     sliceClass,
@@ -245,7 +260,6 @@ async function readJavaVersion(zip: ZipFile, entry: Entry | undefined): Promise<
 }
 
 const MIN_JAVA_VERSION = 8
-const HOST_MIN_JAVA_VERSION = 17
 /** A class file that is neither in the default package nor below `META-INF`. */
 const CLASS_IN_PACKAGE = /^(?!META-INF).*\/.*\.class$/
 

@@ -3,7 +3,7 @@ export type Program =
   | {
       readonly kind: 'java'
       readonly mainClass: string
-      /** Oldest Java version that can load the main class. */
+      /** Oldest Java version that can load the main class, and our Java library if the jar has it. */
       readonly javaLeast: number
       /** Major version of the JDK that built the jar, if its manifest says so. */
       readonly buildJdk?: number | undefined

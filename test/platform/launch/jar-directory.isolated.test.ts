@@ -26,3 +26,14 @@ test("a jar's directory is read in one piece, and again only if the file has cha
   writeFileSync(jar, await jarOf(['Main-Class: Main'], [['Main.class', classFor(25)]]))
   expect(await inspectJar(jar)).toMatchObject({ value: { javaLeast: 25, buildJdk: undefined } })
 })
+
+test.each([
+  ['dev/aether/slice/AetherClient.class', classFor(25), 25],
+  ['dev/aether/slice/AetherClient.class', classFor(17), 17],
+  ['BOOT-INF/lib/aether-slice-0.13.0.jar', '', 25],
+  ['BOOT-INF/lib/aether-slice-0.12.0.jar', '', 17],
+  ['BOOT-INF/lib/other-aether-slice-1.0.jar', '', 11],
+])('the Java library in %s counts for the Java version', async (name, bytes, javaLeast) => {
+  const jar = await writeJar(['Main-Class: Main'], [['Main.class', classFor(11)], [name, bytes]])
+  expect(await inspectJar(jar)).toMatchObject({ value: { javaLeast } })
+})

@@ -14,7 +14,7 @@ const PATIENCE = { timeout: 2 * MINUTE, interval: 1_000 }
 const FILE = '/repository/releases/com/acme/app/1.0/app-1.0.jar'
 const TOKEN = /aether_[\w-]{20,}/
 
-const BASE = `aether-test-base:${OLDEST_NODE.node}`
+const BASE = `aether-test-base:trixie-${OLDEST_NODE.node}`
 const BUILT = `aether-test-${randomUUID()}`
 
 /** The test's engine has no default bridge, so the build uses the machine's network. */
@@ -118,7 +118,7 @@ async function statusOf(url: string, options = {}): Promise<number> {
 /** Builds a stand-in for Node's official image: a minimal Debian, with Node 26 and its npm. */
 async function buildBase(): Promise<void> {
   const cwd = temporaryDirectory()
-  await run('mmdebstrap', ['--variant=apt', 'bookworm', 'debian.tar'], { cwd })
+  await run('mmdebstrap', ['--variant=apt', 'trixie', 'debian.tar'], { cwd })
   cpSync(await installNode(OLDEST_NODE), join(cwd, 'node'), {
     recursive: true,
     verbatimSymlinks: true,

@@ -1,7 +1,7 @@
 #!/bin/sh
-# bare-system.sh DIRECTORY: installs a minimal system with systemd there, of this machine's release
-# and from this machine's package sources. It has neither Node nor libatomic. Its only package
-# source is a local folder with libatomic1, so apt resolves dependencies without a network.
+# bare-system.sh DIRECTORY [RELEASE]: installs a minimal system with systemd there, from this
+# machine's package sources and by default of its release. It has neither Node nor libatomic. Its
+# only package source is a local folder with libatomic1, so apt resolves dependencies offline.
 set -eu
 root=$1
 [ ! -d "$root" ] || exit 0
@@ -11,12 +11,14 @@ rm -rf "$part"
 . /etc/os-release
 sources=/etc/apt/sources.list.d/$ID.sources
 [ -f "$sources" ] || sources=/etc/apt/sources.list
+release=${2:-$VERSION_CODENAME}
+sed "s/$VERSION_CODENAME/$release/g" "$sources" >"$root.${sources##*.}"
 
 mmdebstrap --quiet --variant=apt --include=systemd,systemd-sysv,dbus,sudo,curl \
   --dpkgopt='path-exclude=/usr/share/locale/*' --dpkgopt='path-exclude=/usr/share/man/*' \
   --customize-hook='mkdir "$1/srv/packages" && cd "$1/srv/packages" &&
     APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get -qq -o APT::Sandbox::User=root download libatomic1' \
-  "$VERSION_CODENAME" "$part" "$sources"
+  "$release" "$part" "$root.${sources##*.}"
 
 cd "$part/srv/packages"
 for file in *.deb; do

@@ -21,8 +21,11 @@ const NETWORK_FILES = [
   '/usr/local/share/ca-certificates',
 ]
 
+/** Debian 12 has no JDK 25. */
+const RELEASE = readFileSync('/etc/os-release', 'utf8').includes('bookworm') ? 'trixie' : undefined
+
 describe('a bare system with a clone', SUITE, () => {
-  const machine = machineForSuite(() => ({ networkOf: process.pid }))
+  const machine = machineForSuite(() => ({ networkOf: process.pid, release: RELEASE }))
 
   test("the install page's commands lead to a first mvn deploy", async () => {
     // The machine shares this system's network, where no other server may get the deploy.
@@ -52,6 +55,11 @@ async function connect(machine: SystemdMachine): Promise<string> {
   const variables = await registryVariables()
   for (const path of [...NETWORK_FILES, variables['NODE_EXTRA_CA_CERTS'] ?? '']) {
     if (existsSync(path)) cpSync(path, machine.path(path), { recursive: true, dereference: true })
+  }
+  if (RELEASE !== undefined) {
+    await machine.run(
+      `find /etc/apt/sources.list* -type f -exec sed -i s/bookworm/${RELEASE}/g {} +`,
+    )
   }
   machine.write('/etc/hosts', `${readFileSync('/etc/hosts')}\n127.0.1.1 machine\n`)
   return Object.entries(variables)

@@ -42,6 +42,8 @@ export function missingForSystemd(): string | undefined {
 
 export type MachineOptions = {
   readonly hostname?: string
+  /** The distribution's code name, by default this system's. */
+  readonly release?: string | undefined
   /** The PID of a process whose network namespace the machine uses. */
   readonly networkOf?: number
   /** Paths of this system that the machine can read, by their paths in the machine. */
@@ -62,7 +64,12 @@ export class SystemdMachine {
   /** Installs the system and boots it. Call `close` even if this rejects. */
   async start(): Promise<void> {
     const { hostname = 'machine' } = this.#options
-    await promisify(execFile)('cp', ['-a', '--reflink=auto', await bareSystem(), this.path('/')])
+    await promisify(execFile)('cp', [
+      '-a',
+      '--reflink=auto',
+      await bareSystem(this.#options.release),
+      this.path('/'),
+    ])
     this.write('/etc/machine-id', `${randomUUID().replaceAll('-', '')}\n`)
     this.write('/etc/hostname', `${hostname}\n`)
     this.write('/etc/hosts', `127.0.0.1 localhost\n127.0.1.1 ${hostname}\n`)
@@ -189,9 +196,14 @@ export class SystemdMachine {
 }
 
 /** Resolves with the directory of the bare system, which is kept from run to run. */
-async function bareSystem(): Promise<string> {
-  const root = join(tmpdir(), `aether-test-system-${hash('sha1', readFileSync(BARE_SYSTEM))}`)
-  const { code, output } = await run('flock', [`${root}.lock`, BARE_SYSTEM, root], { cwd: '/' })
+async function bareSystem(release = ''): Promise<string> {
+  const root = join(
+    tmpdir(),
+    `aether-test-system-${release}${hash('sha1', readFileSync(BARE_SYSTEM))}`,
+  )
+  const { code, output } = await run('flock', [`${root}.lock`, BARE_SYSTEM, root, release], {
+    cwd: '/',
+  })
   if (code !== 0) throw new Error(`the bare system cannot be installed:\n${output}`)
   return root
 }

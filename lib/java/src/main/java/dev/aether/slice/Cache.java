@@ -5,7 +5,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A cache that all instances of a blueprint share. Entries may be evicted at any time.
+ * A cache that all instances of a blueprint share. Entries may be evicted at any time. The calls
+ * for one key take effect in the order in which they were made, and {@link #clear} counts as a call
+ * for every key.
  *
  * @param <K> the key type
  * @param <V> the value type

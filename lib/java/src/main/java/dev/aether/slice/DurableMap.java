@@ -8,7 +8,8 @@ import java.util.stream.Stream;
  * A map that survives the loss of instances and nodes. A write completes when a majority of its
  * replicas have it on disk, and reads see every completed write. Keys are limited to 1,024 bytes,
  * and values to 256 KiB of JSON. A write throws an {@link IllegalArgumentException} if the value
- * could not be read back from JSON.
+ * could not be read back from JSON. The calls for one key take effect in the order in which they
+ * were made.
  *
  * @param <V> the value type
  */

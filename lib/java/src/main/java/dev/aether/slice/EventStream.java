@@ -23,8 +23,8 @@ public interface EventStream<T> {
   }
 
   /**
-   * Appends an event with a key. Events with the same key go to the same partition, and so keep
-   * their order.
+   * Appends an event with a key. Events with the same key go to the same partition, in the order of
+   * the calls.
    */
   CompletableFuture<Position> append(String key, T value);
 

@@ -17,7 +17,10 @@ import java.util.Objects;
  * @param reader the deserializer, which must be thread-safe
  */
 public record JsonCodec(Writer writer, Reader reader) {
-  /** The built-in codec. It supports records and plain classes, but not annotations or subtypes. */
+  /**
+   * The built-in codec. It supports records, sealed interfaces of records and plain classes, but no
+   * annotations.
+   */
   public static final JsonCodec BUILT_IN = of(Json::bytes, Json::read);
 
   /** Serializes values to JSON. */

@@ -6,7 +6,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A queue that delivers each message to one of its consumers, at least once.
+ * A queue that delivers each message to one of its consumers, at least once. Messages are stored in
+ * the order of the calls, except that later calls do not wait for a {@link #request}.
  *
  * @param <T> the value type
  */

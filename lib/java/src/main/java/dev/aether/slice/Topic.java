@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * A publish-subscribe topic. Each subscription receives every message that is published after the
- * subscription was created.
+ * subscription was created. Messages are stored in the order of the calls.
  *
  * @param <T> the value type
  */

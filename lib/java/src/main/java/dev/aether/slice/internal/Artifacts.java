@@ -11,21 +11,21 @@ record Artifacts(Platform.ArtifactStore store) implements ArtifactRepository {
 
   @Override
   public CompletableFuture<Void> deploy(Artifact artifact, byte[] content) {
-    return Threads.runAsync(SOURCE, () -> store.deploy(artifact, content));
+    return Operation.runAsync(SOURCE, () -> store.deploy(artifact, content));
   }
 
   @Override
   public CompletableFuture<byte[]> resolve(Artifact artifact) {
-    return Threads.async(SOURCE, () -> store.resolve(artifact));
+    return Operation.async(SOURCE, () -> store.resolve(artifact));
   }
 
   @Override
   public CompletableFuture<List<String>> versions(String groupId, String artifactId) {
-    return Threads.async(SOURCE, () -> store.versions(groupId, artifactId));
+    return Operation.async(SOURCE, () -> store.versions(groupId, artifactId));
   }
 
   @Override
   public CompletableFuture<Boolean> exists(Artifact artifact) {
-    return Threads.async(SOURCE, () -> store.exists(artifact));
+    return Operation.async(SOURCE, () -> store.exists(artifact));
   }
 }

@@ -6,7 +6,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
@@ -21,7 +24,11 @@ final class CallClient {
   /** Upper limit of the reconnect delay, which doubles after each failed attempt. */
   private static final int RETRY_MS_MAX = 1_000;
 
+  /** Limit on the calls that wait for a link to the node, each on a virtual thread. */
+  private static final int WAITING_MAX = 16_384;
+
   private final HttpClient node;
+  private final Semaphore waitingPermits = new Semaphore(WAITING_MAX);
   private final AtomicBoolean isStarted = new AtomicBoolean();
   private Map<Integer, LocalInstance> instancesByPort = Map.of();
   private volatile Map<String, List<LocalInstance>> instancesByService = Map.of();
@@ -30,6 +37,9 @@ final class CallClient {
   /** The failure that a call receives if it cannot be sent to the node. */
   private volatile Outcome nodeFailure =
       Outcome.unsent(CallException.Kind.NO_INSTANCE, "the node is not responding");
+
+  /** Completes when the next attempt to connect to the node has succeeded or failed. */
+  private volatile CompletableFuture<Void> nextAttempt = new CompletableFuture<>();
 
   private volatile Runnable reconnectListener = () -> {};
   private volatile boolean isClosed;
@@ -80,7 +90,7 @@ final class CallClient {
     }
     if (links.isEmpty()) {
       if (!callNode(call)) {
-        Threads.IO.execute(() -> callNodeWithRetries(call));
+        awaitNode(call);
       }
       return;
     }
@@ -116,21 +126,35 @@ final class CallClient {
         && link.call(call.name(), call.input(), call.deadlineNanos(), call.callback());
   }
 
+  private void awaitNode(Call call) {
+    if (!waitingPermits.tryAcquire()) {
+      String reason = WAITING_MAX + " calls are waiting for the node";
+      call.callback().accept(Outcome.unsent(CallException.Kind.OVERLOADED, reason));
+      return;
+    }
+    Threads.start(
+        "aether-call",
+        () -> {
+          callNodeWithRetries(call);
+          waitingPermits.release();
+        });
+  }
+
   private void callNodeWithRetries(Call call) {
-    while (!callNode(call)) {
+    for (var attempt = nextAttempt; !callNode(call); attempt = nextAttempt) {
       Outcome lastFailure = nodeFailure;
-      if (isClosed || !lastFailure.mayRepeat() || Threads.msUntil(call.deadlineNanos()) == 0) {
+      int waitMs = Threads.msUntil(call.deadlineNanos());
+      if (isClosed || !lastFailure.mayRepeat() || waitMs == 0) {
         call.callback().accept(lastFailure);
         return;
       }
-      // Poll more often while the first connection is still being opened.
-      Threads.sleep(nodeLink == null ? 5 : RETRY_MS);
+      attempt.copy().completeOnTimeout(null, waitMs, TimeUnit.MILLISECONDS).join();
     }
   }
 
   private void start() {
     if (!isStarted.get() && isStarted.compareAndSet(false, true)) {
-      Threads.start("aether-node", this::stayConnected);
+      Threads.startPlatform("aether-node", this::stayConnected);
     }
   }
 
@@ -152,17 +176,25 @@ final class CallClient {
         nodeFailure =
             Outcome.unsent(CallException.Kind.NO_INSTANCE, "the node: " + failure.getMessage());
       }
+      endAttempt();
       Threads.sleep(retryMs);
       retryMs = Math.min(2 * retryMs, RETRY_MS_MAX);
     }
   }
 
+  private synchronized void endAttempt() {
+    CompletableFuture<Void> ended = nextAttempt;
+    nextAttempt = new CompletableFuture<>();
+    ended.complete(null);
+  }
+
   /** Uses a new link to the node, and blocks until the link closes. */
   private void runNodeLink(Link link) {
     if (nodeLink != null) {
-      Threads.CALLBACKS.execute(reconnectListener);
+      Threads.start("aether-reconnect", reconnectListener);
     }
     nodeLink = link;
+    endAttempt();
     if (isClosed) {
       link.closeWhenIdle();
     }
@@ -198,6 +230,7 @@ final class CallClient {
 
   void close() {
     isClosed = true;
+    endAttempt();
     updateInstances(Map.of());
     if (nodeLink != null) {
       nodeLink.closeWhenIdle();

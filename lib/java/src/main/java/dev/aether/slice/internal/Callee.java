@@ -19,9 +19,7 @@ import java.util.function.Consumer;
 
 /** Dispatches calls to the exported methods of one slice. Inputs and results are JSON. */
 public final class Callee {
-  /**
-   * Limit on concurrent calls. Each call takes a few kilobytes, and more calls would only queue.
-   */
+  /** Limit on concurrent calls. Each takes a virtual thread, whose stack has a few kilobytes. */
   private static final int ACTIVE_CALLS_MAX = 4_096;
 
   private record Export(Signature signature, Object target, boolean isIdempotent) {}
@@ -77,7 +75,7 @@ public final class Callee {
     return result.completeOnTimeout(Outcome.TIMED_OUT, waitMs, TimeUnit.MILLISECONDS);
   }
 
-  /** Runs a method on another thread. {@code callback} is called once. */
+  /** Runs a method on a virtual thread. {@code callback} is called once. */
   void call(String method, byte[] input, long deadlineNanos, Consumer<Outcome> callback) {
     Export export = exports.get(method);
     if (export == null) {
@@ -99,7 +97,8 @@ public final class Callee {
           callPermits.release();
           callback.accept(outcome);
         };
-    Threads.METHODS.execute(
+    Threads.start(
+        "aether-method",
         () -> CurrentCall.within(call, () -> run(export, input, deadlineNanos, complete)));
   }
 

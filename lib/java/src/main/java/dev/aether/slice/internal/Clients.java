@@ -8,13 +8,18 @@ import dev.aether.slice.EventStream;
 import dev.aether.slice.MessageQueue;
 import dev.aether.slice.SliceInvoker;
 import dev.aether.slice.Topic;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** The typed clients of a {@link Platform}. */
 public class Clients implements AetherClient {
   private final Platform platform;
   private final TypedJson json;
   private final Messaging messaging;
+
+  /** The order of operations by store, which all handles of a map or cache share. */
+  private final Map<String, KeyOrder> orders = new ConcurrentHashMap<>();
 
   public Clients(Platform platform, TypedJson json) {
     this.platform = platform;
@@ -29,12 +34,16 @@ public class Clients implements AetherClient {
 
   @Override
   public <V> DurableMap<V> map(String name, Class<V> valueType) {
-    return new TypedMap<>(name, platform, json, valueType);
+    return new TypedMap<>(name, platform, json, valueType, this::orderOf);
   }
 
   @Override
   public CacheService caches() {
-    return new TypedCache.Service(platform, json);
+    return new TypedCache.Service(platform, json, this::orderOf);
+  }
+
+  private KeyOrder orderOf(String source) {
+    return orders.computeIfAbsent(source, KeyOrder::new);
   }
 
   @Override

@@ -132,7 +132,8 @@ final class ConsumerLoop {
     var receiptsToExtend =
         new CopyOnWriteArrayList<>(messages.stream().map(message -> message.receipt()).toList());
     Runnable extend =
-        () -> Threads.runAsync(path, () -> postReceipts("/extend", List.copyOf(receiptsToExtend)));
+        () ->
+            Operation.runAsync(path, () -> postReceipts("/extend", List.copyOf(receiptsToExtend)));
     long periodMs = ACK_TIMEOUT_MS / 3;
     Future<?> extensionTask =
         Threads.TIMER.scheduleAtFixedRate(extend, periodMs, periodMs, TimeUnit.MILLISECONDS);

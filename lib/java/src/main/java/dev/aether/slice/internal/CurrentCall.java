@@ -11,7 +11,7 @@ public final class CurrentCall {
   /** The protocol's maximum timeout, about 24 days. Longer timeouts are reduced to it. */
   private static final Duration TIMEOUT_MAX = Duration.ofMillis(Integer.MAX_VALUE);
 
-  private static final ThreadLocal<CurrentCall> CURRENT = new ThreadLocal<>();
+  private static final ScopedValue<CurrentCall> CURRENT = ScopedValue.newInstance();
 
   private final long deadlineNanos;
   private volatile boolean hasResponded;
@@ -22,7 +22,7 @@ public final class CurrentCall {
 
   /** Returns the current thread's call, or null if there is none. */
   static CurrentCall get() {
-    CurrentCall call = CURRENT.get();
+    CurrentCall call = CURRENT.isBound() ? CURRENT.get() : null;
     return call == null || call.hasResponded ? null : call;
   }
 
@@ -46,12 +46,12 @@ public final class CurrentCall {
   }
 
   static void within(CurrentCall call, Runnable work) {
-    CURRENT.set(call);
-    try {
-      work.run();
-    } finally {
-      CURRENT.set(null);
-    }
+    ScopedValue.where(CURRENT, call).run(work);
+  }
+
+  /** Returns the time until the deadline, which no longer applies after the response. */
+  int remainingMs() {
+    return hasResponded ? Integer.MAX_VALUE : Threads.msUntil(deadlineNanos);
   }
 
   void markResponded() {

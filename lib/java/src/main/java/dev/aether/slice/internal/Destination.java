@@ -51,14 +51,20 @@ final class Destination<T> {
     return new Messaging.OutgoingMessage(new String(json.write(value), UTF_8), null, Map.of());
   }
 
+  /** Returns the outbox for {@code action}, which is appended to the destination's path. */
+  Outbox outbox(String action) {
+    return messaging.outbox(source, path + action);
+  }
+
   /** Sends a request in the background. {@code action} is appended to the destination's path. */
   <R> CompletableFuture<R> post(
       String action, Map<String, Object> request, Function<Messaging.Response, R> readResponse) {
-    return Threads.async(source, () -> readResponse.apply(messaging.post(path + action, request)));
+    return Operation.async(
+        source, () -> readResponse.apply(messaging.post(path + action, request)));
   }
 
   CompletableFuture<Void> postIgnoringResponse(String action, Map<String, Object> request) {
-    return post(action, request, response -> null);
+    return post(action, request, _ -> null);
   }
 
   List<Message<T>> decodeMessages(Messaging.Response response) {

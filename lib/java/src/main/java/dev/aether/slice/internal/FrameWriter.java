@@ -40,10 +40,15 @@ final class FrameWriter {
       isWriting = true;
     }
     if (isDirect) {
+      // An interrupt that the application left would close the connection of all calls.
+      boolean wasInterrupted = Thread.interrupted();
       write(List.of(bytes));
+      if (wasInterrupted) {
+        Thread.currentThread().interrupt();
+      }
     }
     if (!stopWritingIfEmpty()) {
-      Threads.CALLBACKS.execute(this::drain);
+      Threads.start("aether-frames", this::drain);
     }
   }
 

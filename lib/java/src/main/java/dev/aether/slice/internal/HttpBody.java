@@ -14,6 +14,9 @@ final class HttpBody extends InputStream {
   /** Length limit for a chunk size line, including its extensions, or a trailer line. */
   private static final int LINE_LENGTH_MAX = 4_096;
 
+  /** Runs when the response to this request has been written. */
+  Runnable afterResponse = () -> {};
+
   private final InputStream in;
   private boolean hasMoreChunks;
   private boolean isAfterChunk;

@@ -19,12 +19,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A slice's server, which accepts HTTP requests, calls over HTTP, and upgrades to the call
- * protocol. The JDK's server cannot upgrade a connection. Each connection has its own thread, which
- * runs its handlers.
+ * protocol. The JDK's server cannot upgrade a connection. Each connection has its own virtual
+ * thread, which runs its handlers.
  */
 final class HttpServer {
   /**
-   * Connection limit. Each connection takes a thread and about 100 KB, and the routing service uses
+   * Connection limit. Each connection takes about 20 KB of the heap, and the routing service uses
    * one connection per request in progress.
    */
   private static final int CONNECTIONS_MAX = 2_048;
@@ -123,13 +123,19 @@ final class HttpServer {
       }
       boolean isCall = head.header("aether-call") != null;
       Response response = isCall ? serveCall(head, body) : router.answer(head, body);
+      // An interrupt that the handler left would close the connection.
+      Thread.interrupted();
       boolean closesConnection =
           head.closesConnection()
               || listener.isClosed()
               || !body.isAtEnd()
               || response.headers().contains(Map.entry("Connection", "close"));
-      HttpReply.write(
-          connection.out, response, head.line().get(0).equals("HEAD"), closesConnection);
+      try {
+        HttpReply.write(
+            connection.out, response, head.line().getFirst().equals("HEAD"), closesConnection);
+      } finally {
+        body.afterResponse.run();
+      }
       return !closesConnection;
     } finally {
       activeRequests.decrementAndGet();

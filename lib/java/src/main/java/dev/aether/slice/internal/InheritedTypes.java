@@ -7,7 +7,6 @@ import java.lang.reflect.WildcardType;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 
 /**
  * Resolves type variables in the methods that an interface inherits from generic interfaces. A
@@ -38,7 +37,7 @@ final class InheritedTypes {
     if (type instanceof ParameterizedType generic) {
       List<Type> declared = List.of(generic.getActualTypeArguments());
       List<Type> resolved = declared.stream().map(this::resolve).toList();
-      return resolved.equals(declared) ? type : new Parameterized(generic, resolved);
+      return resolved.equals(declared) ? type : new Parameterized(JsonBinder.rawOf(type), resolved);
     }
     if (type instanceof GenericArrayType array) {
       Type item = resolve(array.getGenericComponentType());
@@ -50,31 +49,6 @@ final class InheritedTypes {
       return resolved.equals(bound) ? type : resolved;
     }
     return arguments.getOrDefault(type, type);
-  }
-
-  private record Parameterized(ParameterizedType declared, List<Type> arguments)
-      implements ParameterizedType {
-    @Override
-    public Type[] getActualTypeArguments() {
-      return arguments.toArray(Type[]::new);
-    }
-
-    @Override
-    public Type getRawType() {
-      return declared.getRawType();
-    }
-
-    @Override
-    public Type getOwnerType() {
-      return declared.getOwnerType();
-    }
-
-    @Override
-    public String toString() {
-      return arguments.stream()
-          .map(Type::getTypeName)
-          .collect(Collectors.joining(", ", getRawType().getTypeName() + "<", ">"));
-    }
   }
 
   private record GenericArray(Type item) implements GenericArrayType {

@@ -249,6 +249,9 @@ final class JsonBinder {
 
   private Object bindObject(Map<?, ?> json, Type type, String path) {
     Class<?> raw = rawOf(type);
+    if (SealedTypes.isSealedInterface(raw)) {
+      return bindObject(json, namedRecord(json, type, path), path);
+    }
     Shape shape = Shape.of(raw);
     JsonBinder inner = forFieldsOf(type);
     var values = new Object[shape.fields.size()];
@@ -266,6 +269,16 @@ final class JsonBinder {
       Throwable cause = failure.getCause();
       throw refusal(path, Objects.requireNonNullElse(cause.getMessage(), "a field is missing"));
     }
+  }
+
+  private static Type namedRecord(Map<?, ?> json, Type sealed, String path) {
+    Map<String, Type> records = SealedTypes.recordsOf(sealed);
+    Type named = records.get(json.get(SealedTypes.FIELD));
+    if (named == null) {
+      String names = String.join(", ", records.keySet());
+      throw refusal(childPath(path, SealedTypes.FIELD), "expected one of " + names);
+    }
+    return named;
   }
 
   /** Returns a binder that resolves the type variables of a class's own and inherited fields. */

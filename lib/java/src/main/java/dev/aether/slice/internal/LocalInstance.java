@@ -33,7 +33,7 @@ final class LocalInstance {
       return current;
     }
     if (isConnectStarted.compareAndSet(false, true)) {
-      Threads.start("aether-link", this::connect);
+      Threads.startPlatform("aether-link", this::connect);
     }
     return null;
   }

@@ -11,7 +11,16 @@ import java.util.concurrent.ConcurrentHashMap;
 /** A client of the messaging service, which also tracks the consumers that it started. */
 final class Messaging {
   /** An outgoing message. {@code value} is JSON. */
-  record OutgoingMessage(String value, String key, Map<String, String> headers) {}
+  record OutgoingMessage(String value, String key, Map<String, String> headers) {
+    /** Returns the number of characters in the value, key and headers. */
+    int length() {
+      int length = value.length() + (key == null ? 0 : key.length());
+      for (var header : headers.entrySet()) {
+        length += header.getKey().length() + header.getValue().length();
+      }
+      return length;
+    }
+  }
 
   /** An incoming message. */
   record IncomingMessage(
@@ -34,9 +43,15 @@ final class Messaging {
 
   private final Platform platform;
   private final Set<ConsumerLoop> consumers = ConcurrentHashMap.newKeySet();
+  private final Map<String, Outbox> outboxes = new ConcurrentHashMap<>();
 
   Messaging(Platform platform) {
     this.platform = platform;
+  }
+
+  /** Returns the outbox that all handles of a destination share. */
+  Outbox outbox(String source, String path) {
+    return outboxes.computeIfAbsent(path, _ -> new Outbox(this, source, path));
   }
 
   Response post(String path, Map<String, Object> request) {

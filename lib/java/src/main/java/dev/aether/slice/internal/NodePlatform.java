@@ -84,8 +84,16 @@ public final class NodePlatform implements Platform {
     if (calls != null) {
       calls.call(service, method, input, deadlineNanos, callback);
     } else {
-      Threads.IO.execute(() -> callback.accept(post(service, method, input, deadlineNanos)));
+      Operation.async(service, () -> post(service, method, input, deadlineNanos))
+          .exceptionally(NodePlatform::toOutcome)
+          .thenAccept(callback);
     }
+  }
+
+  private static Outcome toOutcome(Throwable thrown) {
+    return Threads.unwrap(thrown) instanceof CallException failure
+        ? Outcome.unsent(failure.kind(), failure.detail())
+        : Outcome.failed(CallException.Kind.FAILED, thrown.toString(), false);
   }
 
   /** Sends a call as a plain HTTP request, which works through any proxy. */

@@ -14,7 +14,8 @@ import java.util.Optional;
 /** Reflective access to the fields and constructor of a record or plain class. */
 final class Shape {
   private static final String NOT_CONVERTIBLE = "cannot be converted to JSON: use a record";
-  private static final String HAS_SUBTYPES = "has subtypes, which JSON cannot store: use a record";
+  private static final String HAS_SUBTYPES =
+      "has subtypes, which JSON cannot store: use a record or a sealed interface of records";
 
   private static final ClassValue<Shape> CACHE =
       new ClassValue<>() {
@@ -26,6 +27,7 @@ final class Shape {
 
   final List<Field> fields = new ArrayList<>();
   private final Class<?> type;
+  private final boolean isNamedInJson;
   private volatile Constructor<?> constructor;
 
   static Shape of(Class<?> type) {
@@ -34,8 +36,9 @@ final class Shape {
 
   private Shape(Class<?> type) {
     this.type = type;
+    this.isNamedInJson = SealedTypes.isNamedInJson(type);
     if (isJdkClass(type) || type.isInterface()) {
-      throw refusal(type.isSealed() && !isJdkClass(type) ? HAS_SUBTYPES : NOT_CONVERTIBLE);
+      throw refusal(isJdkClass(type) ? NOT_CONVERTIBLE : HAS_SUBTYPES);
     }
     try {
       if (type.isRecord()) {
@@ -98,13 +101,16 @@ final class Shape {
     }
   }
 
-  private static boolean isJdkClass(Class<?> type) {
+  static boolean isJdkClass(Class<?> type) {
     return type.getName().startsWith("java.");
   }
 
   /** Returns an object's field values by name, omitting nulls and empty optionals. */
   Map<String, Object> valuesOf(Object object) {
     var values = new LinkedHashMap<String, Object>();
+    if (isNamedInJson) {
+      values.put(SealedTypes.FIELD, type.getSimpleName());
+    }
     try {
       for (Field field : fields) {
         Object value = field.get(object);

@@ -65,13 +65,13 @@ public final class SliceProcess {
     }
     var server = new HttpServer(address, router, context.callee());
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(slice, context, server)));
-    Threads.start("aether-reports", () -> report(context, router));
+    Threads.startPlatform("aether-reports", () -> report(context, router));
     server.run();
   }
 
   private static void stop(Slice slice, RunningSlice context, HttpServer server) {
     try {
-      Thread stopThread = Threads.start("aether-stop", context::endConsumers);
+      Thread stopThread = Threads.startPlatform("aether-stop", context::endConsumers);
       server.close(CurrentCall.deadlineAfter(Shutdown.DRAIN_TIME));
       stopThread.join();
       slice.stop();

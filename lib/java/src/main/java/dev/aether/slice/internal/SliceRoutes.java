@@ -72,12 +72,17 @@ final class SliceRoutes implements HttpRouting {
       return runWithFilters(filters, route.handler(), request);
     }
     var task = new FutureTask<>(() -> runWithFilters(filters, route.handler(), request));
-    Threads.METHODS.execute(task);
+    Threads.start("aether-handler", task);
     try {
       return task.get(route.timeout().toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException timeout) {
       request.isAbandoned = true;
-      task.cancel(true);
+      if (body instanceof HttpBody unread && !unread.isAtEnd()) {
+        // Interrupting a virtual thread that reads from a socket closes the socket.
+        unread.afterResponse = () -> task.cancel(true);
+      } else {
+        task.cancel(true);
+      }
       // The handler may still be reading the body, so the connection cannot be reused.
       return Problem.of(504, "The request timed out after " + route.timeout().toMillis() + " ms.")
           .header("Connection", "close");

@@ -113,6 +113,8 @@ final class TypeCheck {
       visit(content, scope, path);
     } else if (Collection.class.isAssignableFrom(raw) || Map.class.isAssignableFrom(raw)) {
       visitContainer(type, scope, path);
+    } else if (use != Use.WRITTEN && SealedTypes.isSealedInterface(raw)) {
+      visitRecords(type, scope, path);
     } else if (use != Use.WRITTEN || !isWrittenByRuntimeClass(raw)) {
       visitFields(type, scope, path);
     }
@@ -147,6 +149,16 @@ final class TypeCheck {
     if (isMap) {
       visit(JsonBinder.argumentOf(type, 1), scope, path);
     }
+  }
+
+  private void visitRecords(Type sealed, JsonBinder scope, String path) {
+    Map<String, Type> records;
+    try {
+      records = SealedTypes.recordsOf(sealed);
+    } catch (IllegalArgumentException cause) {
+      throw new IllegalArgumentException(path + ": " + cause.getMessage());
+    }
+    records.values().forEach(record -> visitFields(record, scope, path));
   }
 
   private void visitFields(Type type, JsonBinder scope, String path) {

@@ -7,28 +7,31 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** A cache with typed keys and values. */
-record TypedCache<K, V>(String source, Platform.CacheStore store, TypedJson json, Class<V> type)
+record TypedCache<K, V>(KeyOrder order, Platform.CacheStore store, TypedJson json, Class<V> type)
     implements Cache<K, V> {
 
   /** Opens caches. */
-  record Service(Platform platform, TypedJson json) implements CacheService {
+  record Service(Platform platform, TypedJson json, Function<String, KeyOrder> orders)
+      implements CacheService {
     @Override
     public <K, V> CompletableFuture<Cache<K, V>> cache(
         String name, CacheConfig config, Class<K> keyType, Class<V> valueType) {
       String source = "cache '" + name + "'";
       json.declareStored(source, valueType);
-      return Threads.async(
-          source, () -> new TypedCache<>(source, platform.cache(name, config), json, valueType));
+      KeyOrder order = orders.apply(source);
+      return Operation.async(
+          source, () -> new TypedCache<>(order, platform.cache(name, config), json, valueType));
     }
   }
 
   @Override
   public CompletableFuture<Optional<V>> get(K key) {
     String text = encodeKey(key);
-    return Threads.async(
-        source, () -> store.get(text).map(bytes -> json.readStored(source, bytes, type)));
+    return order.read(
+        text, () -> store.get(text).map(bytes -> json.readStored(order.source, bytes, type)));
   }
 
   @Override
@@ -46,19 +49,19 @@ record TypedCache<K, V>(String source, Platform.CacheStore store, TypedJson json
 
   private CompletableFuture<Void> put(K key, V value, long ttlMs) {
     String text = encodeKey(key);
-    byte[] bytes = json.writeVerified(source, Objects.requireNonNull(value, "value"), type);
-    return Threads.runAsync(source, () -> store.put(text, bytes, ttlMs));
+    byte[] bytes = json.writeVerified(order.source, Objects.requireNonNull(value, "value"), type);
+    return order.write(text, Operation.withoutResult(() -> store.put(text, bytes, ttlMs)));
   }
 
   @Override
   public CompletableFuture<Boolean> remove(K key) {
     String text = encodeKey(key);
-    return Threads.async(source, () -> store.remove(text));
+    return order.write(text, () -> store.remove(text));
   }
 
   @Override
   public CompletableFuture<Void> clear() {
-    return Threads.runAsync(source, store::clear);
+    return order.writeAll(store::clear);
   }
 
   /**

@@ -7,6 +7,7 @@ import dev.aether.slice.DurableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -19,16 +20,23 @@ final class TypedMap<V> implements DurableMap<V> {
   private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9-]*");
 
   private final String source;
+  private final KeyOrder order;
   private final Platform.MapStore store;
   private final TypedJson json;
   private final Class<V> type;
 
-  TypedMap(String name, Platform platform, TypedJson json, Class<V> type) {
+  TypedMap(
+      String name,
+      Platform platform,
+      TypedJson json,
+      Class<V> type,
+      Function<String, KeyOrder> orders) {
     if (!NAME.matcher(name).matches()) {
       throw new IllegalArgumentException(
           "a map name may contain only lowercase letters, digits and dashes, not '" + name + "'");
     }
     this.source = "map '" + name + "'";
+    this.order = orders.apply(source);
     this.store = platform.map(name);
     this.json = json;
     this.type = type;
@@ -37,19 +45,18 @@ final class TypedMap<V> implements DurableMap<V> {
 
   @Override
   public CompletableFuture<Optional<V>> get(String key) {
-    return Threads.async(
-        source, () -> store.get(checkKey(key)).map(entry -> decode(entry).value()));
+    return order.read(key, () -> store.get(checkKey(key)).map(entry -> decode(entry).value()));
   }
 
   @Override
   public CompletableFuture<Optional<Entry<V>>> entry(String key) {
-    return Threads.async(source, () -> store.get(checkKey(key)).map(this::decode));
+    return order.read(key, () -> store.get(checkKey(key)).map(this::decode));
   }
 
   @Override
   public CompletableFuture<String> put(String key, V value) {
     byte[] bytes = json.writeVerified(source, value, type);
-    return Threads.async(source, () -> write(key, bytes, null).orElseThrow());
+    return order.write(key, () -> write(key, bytes, null).orElseThrow());
   }
 
   @Override
@@ -61,18 +68,18 @@ final class TypedMap<V> implements DurableMap<V> {
   public CompletableFuture<Optional<String>> replace(String key, String version, V value) {
     Objects.requireNonNull(version, "version");
     byte[] bytes = json.writeVerified(source, value, type);
-    return Threads.async(source, () -> write(key, bytes, version));
+    return order.write(key, () -> write(key, bytes, version));
   }
 
   @Override
   public CompletableFuture<Void> remove(String key) {
-    return Threads.runAsync(source, () -> store.remove(checkKey(key), null));
+    return order.write(key, Operation.withoutResult(() -> store.remove(checkKey(key), null)));
   }
 
   @Override
   public CompletableFuture<Boolean> remove(String key, String version) {
     Objects.requireNonNull(version, "version");
-    return Threads.async(source, () -> store.remove(checkKey(key), version));
+    return order.write(key, () -> store.remove(checkKey(key), version));
   }
 
   @Override

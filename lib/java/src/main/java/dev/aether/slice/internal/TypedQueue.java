@@ -11,13 +11,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
 
 /** A queue with typed values. */
 record TypedQueue<T>(Destination<T> queue) implements MessageQueue<T> {
+  /**
+   * Permits for the connections that wait for replies. They are separate, so that waiting requests
+   * cannot take the connections that their responders need.
+   */
+  private static final Semaphore REQUEST_CONNECTIONS = new Semaphore(512, true);
+
   @Override
   public CompletableFuture<Void> send(T value, Map<String, String> headers) {
-    return queue.postIgnoringResponse(
-        "/send", Map.of("messages", List.of(queue.encode(null, value, headers))));
+    return outbox().send(List.of(queue.encode(null, value, headers)), true, _ -> null);
   }
 
   @Override
@@ -25,13 +32,12 @@ record TypedQueue<T>(Destination<T> queue) implements MessageQueue<T> {
     var messages = values.stream().map(value -> queue.encode(null, value, Map.of())).toList();
     return messages.isEmpty()
         ? CompletableFuture.completedFuture(null)
-        : queue.postIgnoringResponse("/send", Map.of("messages", messages));
+        : outbox().send(messages, true, _ -> null);
   }
 
   @Override
   public CompletableFuture<Void> sendAndForget(T value) {
-    var messages = List.of(queue.encode(null, value, Map.of()));
-    return queue.postIgnoringResponse("/send", Map.of("messages", messages, "confirm", false));
+    return outbox().send(List.of(queue.encode(null, value, Map.of())), false, _ -> null);
   }
 
   @Override
@@ -39,14 +45,20 @@ record TypedQueue<T>(Destination<T> queue) implements MessageQueue<T> {
     queue.json.declareRead(queue.source, replyType);
     Map<String, Object> request =
         Map.of("message", queue.encode(null, value, Map.of()), "timeoutMs", timeout.toMillis());
-    return Threads.async(
-        Threads.REQUESTS,
-        queue.source,
+    Supplier<R> post =
         () -> {
           Messaging.Response response =
               queue.messaging.post(queue.path + "/request", request, timeout);
           return queue.decodeValue(response.message(), replyType);
-        });
+        };
+    // The service responds only with the reply, so later messages do not wait for a request.
+    return Operation.admit(
+        queue.source,
+        operation -> operation.start(outbox().lastSend(), REQUEST_CONNECTIONS, post, () -> {}));
+  }
+
+  private Outbox outbox() {
+    return queue.outbox("/send");
   }
 
   @Override

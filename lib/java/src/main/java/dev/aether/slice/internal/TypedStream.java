@@ -13,8 +13,7 @@ record TypedStream<T>(Destination<T> stream) implements EventStream<T> {
   @Override
   public CompletableFuture<Position> append(String key, T value) {
     var messages = List.of(stream.encode(key, value, Map.of()));
-    return stream.post(
-        "/append", Map.of("messages", messages), response -> response.positions().get(0));
+    return stream.outbox("/append").send(messages, true, List::getFirst);
   }
 
   @Override

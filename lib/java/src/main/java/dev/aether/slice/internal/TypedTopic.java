@@ -14,7 +14,7 @@ record TypedTopic<T>(Destination<T> topic) implements Topic<T> {
   @Override
   public CompletableFuture<Void> publish(T value, Map<String, String> headers) {
     var messages = List.of(topic.encode(null, value, headers));
-    return topic.postIgnoringResponse("/publish", Map.of("messages", messages));
+    return topic.outbox("/publish").send(messages, true, _ -> null);
   }
 
   @Override

@@ -36,9 +36,39 @@ class RoundTripTest {
 
   record Tree(String name, List<Tree> children) {}
 
-  sealed interface Payment permits Card {}
+  record Card(String number) {}
 
-  record Card(String number) implements Payment {}
+  sealed interface Payment {}
+
+  sealed interface Credit extends Payment {}
+
+  record Cash(Currency type) implements Payment {}
+
+  record Invoice(YearMonth due) implements Credit {}
+
+  record Split(List<Payment> parts) implements Payment, Credit {}
+
+  sealed interface Result<E, T> {}
+
+  record Ok<T, E>(T value, List<Result<E, T>> earlier) implements Result<E, T> {}
+
+  record Failed<E, T>(E error) implements Result<E, T> {}
+
+  sealed interface Size {}
+
+  enum Small implements Size {}
+
+  sealed interface Twins {
+    record Card() implements Twins {}
+
+    sealed interface Inner extends Twins {
+      record Card() implements Inner {}
+    }
+  }
+
+  sealed interface Batch<T> {}
+
+  record Many<U>(U item) implements Batch<List<U>> {}
 
   abstract static class Animal {}
 
@@ -82,18 +112,20 @@ class RoundTripTest {
 
   private static final List<Class<?>> UNFIT =
       List.of(
-          Payment.class,
+          Size.class,
+          Twins.class,
           Animal.class,
           Money.class,
           Shadows.class,
           Date.class,
-          YearMonth.class,
           AtomicInteger.class,
           CharSequence.class,
           OptionalInt.class);
 
   private static final String DATE_TIME =
       "\"\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d(\\.\\d+)?(Z|[+-]\\d\\d:\\d\\d)\"";
+
+  private static final Invoice INVOICE = new Invoice(YearMonth.of(2027, 1));
 
   private final Random random = new Random(Long.getLong("seed", 1));
 
@@ -124,6 +156,9 @@ class RoundTripTest {
           new Sample(LocalTime.class, () -> time().toLocalTime()),
           new Sample(LocalDateTime.class, () -> time().toLocalDateTime()),
           new Sample(OffsetDateTime.class, this::time),
+          new Sample(
+              YearMonth.class, () -> YearMonth.of(random.nextInt(-20_000, 20_000), oneOf(1, 12))),
+          new Sample(Payment.class, () -> oneOf(cash(), new Split(List.of(cash(), INVOICE)))),
           new Sample(Tree.class, () -> new Tree(text(), List.of(new Tree(null, List.of())))));
 
   @Test
@@ -176,7 +211,8 @@ class RoundTripTest {
     String stored =
         """
         {"days":["MONDAY"],"until":{"12:00":"+1000000000-12-31T23:59:59.999999999Z"},
-         "at":"2026-01-02T12:00+01:00","sizes":[1]}""";
+         "at":"2026-01-02T12:00+01:00","sizes":[1]}\
+        """;
     Released value = Json.read(stored.getBytes(UTF_8), Released.class);
     declare(Released.class);
     assertEquals(EnumSet.of(DayOfWeek.MONDAY), value.days());
@@ -192,6 +228,23 @@ class RoundTripTest {
     Inherits value = Json.read(stored.getBytes(UTF_8), Inherits.class);
     assertEquals(List.of(new Card("4")), value.next.id);
     assertEquals(stored, Json.text(value));
+  }
+
+  @Test
+  void namesTheRecordOfASealedInterface() {
+    assertEquals("{\"@type\":\"Invoice\",\"due\":\"2027-01\"}", Json.text(INVOICE));
+    for (String json : List.of("{}", "{\"@type\":\"Card\"}", "{\"@type\":[]}")) {
+      var refusal =
+          assertThrows(
+              IllegalArgumentException.class, () -> Json.read(json.getBytes(UTF_8), Credit.class));
+      assertEquals("@type: expected one of Invoice, Split", refusal.getMessage());
+    }
+    assertThrows(
+        IllegalArgumentException.class, () -> declare(new Generic(Batch.class, Object.class)));
+  }
+
+  private Cash cash() {
+    return new Cash(Currency.getInstance(oneOf("EUR", "JPY")));
   }
 
   private static void declare(Type type) {
@@ -250,6 +303,11 @@ class RoundTripTest {
 
   private Sample wrapped(Sample inner) {
     Supplier<Object> of = inner.values();
+    if (random.nextInt(3) == 0) {
+      Supplier<Object> results = () -> new Ok<>(of.get(), List.of(new Failed<>(INVOICE)));
+      return new Sample(
+          new Generic(Result.class, Credit.class, inner.type()), of == null ? null : results);
+    }
     if (random.nextBoolean()) {
       Supplier<Object> boxes = () -> new Box<>(of.get(), List.of(of.get()));
       return new Sample(new Generic(Box.class, inner.type()), of == null ? null : boxes);

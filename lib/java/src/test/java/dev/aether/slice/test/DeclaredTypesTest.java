@@ -15,6 +15,8 @@ import dev.aether.slice.Response;
 import dev.aether.slice.Route;
 import dev.aether.slice.Slice;
 import dev.aether.slice.SliceContext;
+import java.time.YearMonth;
+import java.util.Currency;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +30,7 @@ import org.junit.jupiter.api.function.Executable;
 class DeclaredTypesTest {
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "by")
   @JsonSubTypes(@JsonSubTypes.Type(value = Card.class, name = "card"))
-  sealed interface Payment permits Card {}
+  interface Payment {}
 
   record Card(@JsonProperty("card_number") String number) implements Payment {}
 
@@ -70,7 +72,7 @@ class DeclaredTypesTest {
   }
 
   @Test
-  void refusesASealedTypeWhereverItIsDeclared() {
+  void refusesAnOpenInterfaceWhereverItIsDeclared() {
     platform.start(
         "orders",
         context -> {
@@ -100,6 +102,27 @@ class DeclaredTypesTest {
         Map.of("payment", Map.of("number", "4")),
         platform.invoker().invoke("orders", "latest", null, Object.class).join());
     assertThrows(IllegalStateException.class, () -> platform.stub("a", Clock.class, Date::new));
+  }
+
+  sealed interface Outcome {}
+
+  record Paid(Currency currency, YearMonth month) implements Outcome {}
+
+  record Declined() implements Outcome {}
+
+  interface Payments {
+    Outcome echo(Outcome outcome);
+  }
+
+  @Test
+  void carriesSealedInterfacesThroughCallsAndMaps() {
+    platform.stub("payments", Payments.class, outcome -> outcome);
+    var outcomes = platform.map("outcomes", Outcome.class);
+    var paid = new Paid(Currency.getInstance("EUR"), YearMonth.of(2027, 1));
+    for (Outcome outcome : List.of(paid, new Declined())) {
+      outcomes.put("a", platform.service("payments", Payments.class).echo(outcome));
+      assertEquals(Optional.of(outcome), outcomes.get("a").join());
+    }
   }
 
   record Page<T>(List<T> items) {}
