@@ -88,7 +88,7 @@ export type Route = {
 
 export type HttpRoutes = {
   /**
-   * Routes requests to this slice. The blueprint must require `http-routing`. Routes registered
+   * Routes requests to this instance. The blueprint must require `http-routing`. Routes registered
    * during `start` become active when it resolves, and the start fails if another slice has one of
    * them. Later calls resolve when the routes are active, or reject with a `CallError`.
    */

@@ -10,6 +10,8 @@
 export const FEATURES = {
   /** The identity file in format 2. Each node writes its own. See `membership/level-guard.ts`. */
   'level-guard': 14,
+  /** `routes` in a node's report. Ungated: older nodes ignore it, and route as before. */
+  'instance-routes': 14,
 } as const
 
 export type Feature = keyof typeof FEATURES

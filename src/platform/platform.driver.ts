@@ -31,7 +31,7 @@ import { askAll, type NodeAnswers } from './node-answers.driver.ts'
 import type { PlatformOptions } from './platform-options.ts'
 import { AnsweredRequests } from './routes/answered-requests.ts'
 import { withHost } from './routes/owned-routes.ts'
-import { RouteRegistry } from './routes/route-registry.driver.ts'
+import { Registrations } from './routes/registrations.driver.ts'
 import { RouteTables } from './routes/route-tables.driver.ts'
 import { remainingOn } from './scheduler/drain.ts'
 import { Reconciler } from './scheduler/reconciler.driver.ts'
@@ -69,7 +69,7 @@ export class Platform {
   readonly maps: SliceMaps
   readonly answered = new AnsweredRequests()
   readonly load = new LoadMeter(systemClock)
-  readonly registered: RouteRegistry
+  readonly registered: Registrations
   readonly routes: RouteTables
   readonly credentials: InstanceCredentials
   readonly callService: PlatformOptions['callService']
@@ -120,7 +120,7 @@ export class Platform {
     this.maps = new SliceMaps(map, newRequestId)
     this.secrets = new Secrets({ control, state, newRequestId })
     this.clientKeys = new ClientKeys({ control, state, newRequestId })
-    this.registered = new RouteRegistry({ control, state, newRequestId })
+    this.registered = new Registrations({ ...options, state, statusReports, own: () => this.own() })
     this.routes = new RouteTables({ self, state, statusReports })
     const pieces = new PieceStore(options)
     this.#local = new LocalInstances(options, {
@@ -280,6 +280,7 @@ export class Platform {
    * resolve when the control state may be readable.
    */
   async open(waitUntilAvailable: () => Promise<void>): Promise<void> {
+    await this.registered.load()
     await this.state.open(waitUntilAvailable)
     // Instances survive a node restart, and must be known before any scheduling decision.
     await this.#local.connection.resume()
@@ -451,6 +452,7 @@ export class Platform {
       node: self,
       seen: this.#local.agent.seen,
       instances: instances.map((it) => ({ ...it, ...this.answered.of(it.id) })),
+      routes: this.registered.report(instances),
       host: {
         zone,
         memoryBytes: memoryForInstances(),

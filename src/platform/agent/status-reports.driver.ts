@@ -150,6 +150,11 @@ export class StatusReports {
     return this.#reports.get(id)?.host
   }
 
+  /** Returns the digests of an instance's registered routes, or undefined if they are unknown. */
+  routesOf(node: NodeId, instance: string): readonly string[] | undefined {
+    return this.#reports.get(node)?.routes?.[instance]
+  }
+
   /** Returns the latest status that a service has reported on the given node. */
   serviceStatus(id: NodeId, service: string): ServiceStatus | undefined {
     const services = this.hostReport(id)?.services ?? {}

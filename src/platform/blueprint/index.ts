@@ -14,7 +14,7 @@ export {
   readBlueprintTable,
   sortByLine,
 } from './parse.ts'
-export { type RegisteredRoute, registeredRoutes } from './registered-route.ts'
+export { canonicalRoutes, type RegisteredRoute, registeredRoutes } from './registered-route.ts'
 export { reservedName } from './reserved-name.ts'
 export { BUNDLED_ROUTER, type Route, type RoutedCall, routingKeyOf } from './route.ts'
 export { type RoutePattern, routeKey, routeText } from './route-pattern.ts'

@@ -64,7 +64,17 @@ export function registeredRoutes(
     if (routes.has(key)) return err(`${routeText(pattern.value)} is registered twice`)
     routes.set(key, { ...route, ...pattern.value })
   }
-  const sorted = [...routes].sort(([a], [b]) => (a < b ? -1 : 1)).map(([_, route]) => route)
+  return canonicalRoutes([...routes.values()])
+}
+
+/** Returns distinct routes in a canonical order, or an error message if they exceed a limit. */
+export function canonicalRoutes(
+  routes: readonly RegisteredRoute[],
+): Result<readonly RegisteredRoute[], string> {
+  if (routes.length > ROUTES_MAX) {
+    return err(`the instances of a slice must not have more than ${ROUTES_MAX} routes together`)
+  }
+  const sorted = routes.toSorted((a, b) => (routeKey(a) < routeKey(b) ? -1 : 1))
   if (utf8(JSON.stringify(sorted)).length <= BYTES_MAX) return ok(sorted)
   return err(`the routes must not exceed ${BYTES_MAX / 1_024} KiB of JSON in total`)
 }

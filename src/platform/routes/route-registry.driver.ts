@@ -4,13 +4,19 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { Semaphore } from '../../base/semaphore.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import { registeredRoutes } from '../blueprint/index.ts'
+import {
+  canonicalRoutes,
+  type RegisteredRoute,
+  registeredRoutes,
+  routeKey,
+} from '../blueprint/index.ts'
 import { approvedRevisionOf } from '../deployments/approval.ts'
 import type { PlatformRefusal } from '../refusal.ts'
 import {
   ASSIGNMENTS,
   BLUEPRINTS,
   encodeRecord,
+  type Records,
   ROUTE_OWNERS,
   ROUTES,
   sliceOf,
@@ -31,7 +37,21 @@ export type RouteRegistryOptions = {
   readonly newRequestId: () => RequestId
 }
 
-/** Stores the routes that instances register in the control state. */
+type Routes = readonly RegisteredRoute[]
+
+/** Selects those of a build's other routes that stay in its record. */
+type Keep = (routes: Routes) => Promise<Routes>
+
+/** The instance that registers routes. */
+export type Holder = {
+  /** Receives its routes before the record changes, or undefined if they cannot be determined. */
+  readonly announce: (routes: Routes | undefined) => void
+  readonly heldByOthers: Keep
+}
+
+const SOLE_INSTANCE: Holder = { announce: () => {}, heldByOthers: async () => [] }
+
+/** Stores the routes of each build, which are those of all its instances, in the control state. */
 export class RouteRegistry {
   readonly #options: RouteRegistryOptions
   /** Serializes this node's writes, since they all change the `ROUTE_OWNERS` key. */
@@ -42,13 +62,31 @@ export class RouteRegistry {
   }
 
   /**
-   * Replaces a build's routes with `input`, and resolves when the change is committed. Fails if
+   * Replaces an instance's routes with `input`, and resolves when the change is committed. Fails if
    * `input` is not a valid route list, another slice owns one of the routes, or a route may not
    * take another blueprint's requests.
    */
-  async register(registrar: Registrar, input: unknown): Promise<Result<void, PlatformRefusal>> {
-    const result = await this.#writeLock.run(() => this.#replace(registrar, input))
-    return result ?? err(BUSY)
+  register(
+    registrar: Registrar,
+    input: unknown,
+    { announce, heldByOthers }: Holder = SOLE_INSTANCE,
+  ): Promise<Result<void, PlatformRefusal>> {
+    return this.#update(registrar, heldByOthers, (records) => {
+      if (isFrozen(registrar, records)) {
+        announce(undefined)
+        return ok([])
+      }
+      const record = records.blueprints.get(registrar.blueprint)?.record
+      const { routeHost } = sliceOf(record, registrar.build) ?? record?.desired ?? {}
+      const parsed = registeredRoutes(input, routeHost)
+      if (parsed.ok) announce(parsed.value)
+      return parsed
+    })
+  }
+
+  /** Adds routes to a build's record, under the rules of `register`, and selects among the others. */
+  change(registrar: Registrar, added: Routes, keep: Keep): Promise<Result<void, PlatformRefusal>> {
+    return this.#update(registrar, keep, () => ok(added))
   }
 
   /**
@@ -91,7 +129,20 @@ export class RouteRegistry {
     }
   }
 
-  async #replace(registrar: Registrar, input: unknown): Promise<Result<void, PlatformRefusal>> {
+  async #update(
+    registrar: Registrar,
+    keep: Keep,
+    routesOf: (records: Records) => Result<Routes, string>,
+  ): Promise<Result<void, PlatformRefusal>> {
+    const result = await this.#writeLock.run(() => this.#write(registrar, keep, routesOf))
+    return result ?? err(BUSY)
+  }
+
+  async #write(
+    registrar: Registrar,
+    keep: Keep,
+    routesOf: (records: Records) => Result<Routes, string>,
+  ): Promise<Result<void, PlatformRefusal>> {
     const { control, state, newRequestId } = this.#options
     const { blueprint, slice, build } = registrar
     const name = registrarKey(registrar)
@@ -100,19 +151,19 @@ export class RouteRegistry {
       const read = await state.read()
       if (!read.ok) return err({ kind: 'unavailable', detail: read.error.reason })
       const records = read.value
+      const own = routesOf(records)
+      if (!own.ok) return err({ kind: 'invalid', detail: own.error })
+      if (isFrozen(registrar, records)) return ok(undefined)
       const existing = records.routes.get(name)
-      const record = records.blueprints.get(blueprint)?.record
-      const deployed = sliceOf(record, build)
-      // A build without a revision has no known route host, so it keeps its existing routes.
-      if (deployed === undefined && existing !== undefined) return ok(undefined)
-      const routeHost = deployed === undefined ? record?.desired.routeHost : deployed.routeHost
-      const parsed = registeredRoutes(input, routeHost)
-      if (!parsed.ok) return err({ kind: 'invalid', detail: parsed.error })
-      const routes = parsed.value
       const former = existing?.record.routes ?? []
+      const ownKeys = new Set(own.value.map(routeKey))
+      const kept = await keep(former.filter((route) => !ownKeys.has(routeKey(route))))
+      const all = canonicalRoutes([...own.value, ...kept])
+      if (!all.ok) return err({ kind: 'invalid', detail: all.error })
+      const routes = all.value
       if (JSON.stringify(former) === JSON.stringify(routes)) return ok(undefined)
       const owned = reservedRoutes(blueprint, build, records)
-      for (const route of routes) {
+      for (const route of own.value) {
         const conflict = conflictingRoute(route, { blueprint, slice }, owned)
         if (conflict === undefined) continue
         const next = `aether blueprint status ${shellWord(conflict.blueprint)}`
@@ -149,6 +200,12 @@ export class RouteRegistry {
       return 'conflict'
     })
   }
+}
+
+/** Reports whether a build keeps its routes, because without a revision its route host is unknown. */
+export function isFrozen(registrar: Registrar, { blueprints, routes }: Records): boolean {
+  const deployed = sliceOf(blueprints.get(registrar.blueprint)?.record, registrar.build)
+  return deployed === undefined && routes.has(registrarKey(registrar))
 }
 
 /** Returns the precondition that a key still has `revision`, or is still absent. */

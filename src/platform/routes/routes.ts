@@ -7,6 +7,7 @@ import { type BlueprintRecord, versionsIn } from '../state/records.ts'
 import type { InstanceReport } from '../state/report.ts'
 import { isPaused } from '../state/revisions.ts'
 import { type OwnedRoute, ownedRoutes, type RouteRecords } from './owned-routes.ts'
+import { hasRoute } from './route-holders.ts'
 import { sharesOf } from './route-shares.ts'
 
 export type RoutingView = {
@@ -19,6 +20,8 @@ export type RoutingView = {
   /** A node in a planned restart. Its router and instances keep serving. */
   readonly restarting?: NodeId | undefined
   readonly routerOf: (node: NodeId) => string | undefined
+  /** Returns an instance's entry in `NodeReport.routes`. */
+  readonly routesOf?: (node: NodeId, instance: string) => readonly string[] | undefined
 }
 
 /** A route with its targets. `isUsed` is false if another route takes precedence. */
@@ -38,7 +41,10 @@ export function placedRoutes(view: RoutingView): readonly PlacedRoute[] {
   const targets = targetsOf(view)
   const candidates = ownedRoutes(view.records).map((owned): Candidate => {
     const sliceTargets = targets.get(`${owned.blueprint}/${owned.slice}`) ?? []
-    const ownTargets = sliceTargets.filter(({ build }) => owned.builds.includes(build))
+    const ownTargets = sliceTargets.filter(
+      ({ build, routes }) =>
+        owned.builds.includes(build) && (owned.source === 'blueprint' || hasRoute(routes, owned)),
+    )
     const isServed = ownTargets.some(({ target }) => !isLeavingTarget(target))
     return { owned, ownTargets, isServed }
   })
@@ -98,9 +104,13 @@ export function isLeavingTarget(target: Target): boolean {
 
 type RankedRoute = { readonly route: Route; readonly key: string; readonly precedence: number }
 
-type BuildTarget = { readonly build: string; readonly target: Target }
+type BuildTarget = {
+  readonly build: string
+  readonly target: Target
+  readonly routes: readonly string[] | undefined
+}
 
-/** A route with the healthy instances of its own builds. */
+/** A route with the healthy instances that have it. */
 type Candidate = {
   readonly owned: OwnedRoute
   readonly ownTargets: readonly BuildTarget[]
@@ -150,7 +160,8 @@ const SERVED_BONUS = RANKS.registered
  * Returns the healthy instances of each slice, by `<blueprint>/<slice>`. An instance that is about
  * to be stopped or replaced in place is marked as leaving if it is local, and left out otherwise.
  */
-function targetsOf({ records, instances, self, restarting, routerOf }: RoutingView) {
+function targetsOf(view: RoutingView) {
+  const { records, instances, self, restarting, routerOf } = view
   const staying = new Set(
     [...records.assignments.values()].flatMap(({ record }) =>
       record.instances.flatMap(({ id, build, isLeaving }) => (isLeaving ? [] : `${id} ${build}`)),
@@ -171,7 +182,8 @@ function targetsOf({ records, instances, self, restarting, routerOf }: RoutingVi
       target = { instance: id, router }
     }
     const key = `${blueprint}/${slice}`
-    targets.set(key, [...(targets.get(key) ?? []), { build, target }])
+    const routes = view.routesOf?.(node, id)
+    targets.set(key, [...(targets.get(key) ?? []), { build, target, routes }])
   }
   return targets
 }

@@ -13,7 +13,7 @@ import { stableRevisionOf } from '../state/revisions.ts'
 import { type OwnedRoute, ownedRoutes, type RouteRecords } from './owned-routes.ts'
 import { describeOwned, takeovers } from './takeovers.ts'
 
-/** The build that registers routes. All its instances have the same routes. */
+/** The build that registers routes. */
 export type Registrar = {
   readonly blueprint: string
   readonly slice: string

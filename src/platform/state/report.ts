@@ -13,6 +13,11 @@ export type NodeReport = {
   /** Revision of the assignment that the node has applied, by blueprint. */
   readonly seen: Readonly<Record<string, Revision>>
   readonly instances: readonly InstanceReport[]
+  /**
+   * Digests of the routes that each instance has registered, by instance id. An instance is missing
+   * if they are unknown, as on a node of 0.12.0.
+   */
+  readonly routes?: Readonly<Record<string, readonly string[]>> | undefined
   readonly host: HostReport
 }
 

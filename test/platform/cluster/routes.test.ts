@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { beforeAll, expect, onTestFailed, test } from 'vitest'
 import { sendRequest } from '../../support/fixture/cluster.ts'
 import { sharedSite } from './shared-site.ts'
-import { until } from './site.ts'
+import { NODES, until } from './site.ts'
 
 const site = sharedSite()
 
@@ -67,4 +67,58 @@ test('of two slices that want a route on different nodes, one gets it until it i
       instances: [{}, {}].map(() => expect.any(String)),
     },
   ])
+})
+
+/** Has the routes that a request to /have/<names> last gave it, and answers 404 for others. */
+const PORTAL = `
+const { PORT, AETHER_URL, AETHER_TOKEN } = process.env
+let names = []
+const register = () => fetch(AETHER_URL + '/api/v1/self/' + PORT + '/routes', {
+  method: 'PUT',
+  headers: { Authorization: 'Bearer ' + AETHER_TOKEN },
+  body: JSON.stringify({ routes: names.map((name) => ({ path: '/tenants/' + name })) }),
+})
+export default { async fetch(request) {
+  const [, first, second] = new URL(request.url).pathname.split('/')
+  if (first === 'tenants') return new Response(PORT, { status: names.includes(second) ? 200 : 404 })
+  if (first === 'exit') process.exit(1)
+  if (first !== 'have') return new Response(PORT)
+  names = second.split(',').filter(Boolean)
+  return new Response(PORT, { status: (await register()).ok ? 200 : 500 })
+} }
+`
+
+test('a route that one instance adds reaches only that instance, and ends with it', async () => {
+  onTestFailed(() => console.error(site.complaints()))
+  await site.store('portal', '1.0', PORTAL)
+  const blueprint = `requires = ["http-routing"]\n[slices]\n"com.acme:portal:1.0" = 3\n[routing]\n"/portal/*" = "portal"`
+  expect(await site.apply('portal', blueprint)).toMatchObject({ exitCode: 0 })
+  await site.routed('/portal/')
+  const get = (node: string, path: string) => sendRequest(site.router(node) + path)
+  const answersTo = async (path: string) => {
+    const responses = await Promise.all([...NODES, ...NODES].map((node) => get(node, path)))
+    return [...new Set(responses.map(({ status, body }) => (status === 200 ? body : status)))]
+  }
+  const listed = async () => (await site.run(['route', 'list'])).stdout
+
+  // Each router prefers the instance on its own node.
+  const first = (await get('n1', '/portal/have/a,shared')).body
+  expect((await get('n1', '/tenants/a')).body).toBe(first)
+  const second = (await get('n2', '/portal/have/b,shared')).body
+  await expect.poll(() => answersTo('/tenants/b')).toEqual([second])
+  expect(await answersTo('/tenants/a')).toEqual([first])
+
+  // The program does not register again, so the node has to remember.
+  await site.arena.node('n1').stop()
+  await site.restore()
+  await site.routed('/tenants/a')
+  expect(await answersTo('/tenants/a')).toEqual([first])
+
+  await expect.poll(async () => (await get('n1', '/portal/')).body).toBe(first)
+  await get('n1', '/portal/have/')
+  await expect.poll(() => answersTo('/tenants/shared')).toEqual([second])
+  expect(await listed()).not.toContain('/tenants/a')
+
+  await get('n2', '/portal/exit').catch(() => {})
+  await until(async () => !(await listed()).includes('/tenants/'))
 })

@@ -136,3 +136,25 @@ test.each([
     error: { kind: 'invalid', detail: expect.stringContaining(detail) },
   })
 })
+
+test("a build's record keeps the routes of its other instances, and changes only with the union", async () => {
+  const holder = (...paths) => ({
+    announce: () => {},
+    heldByOthers: async (routes) => routes.filter(({ path }) => paths.includes(path)),
+  })
+  const register = async (paths, others) => {
+    const routes = paths.map((path) => ({ path }))
+    expect(await one.store.register(web, { routes }, others)).toMatchObject({ ok: true })
+    return one.state.records.routes.get('shop/web/w1')
+  }
+  await register(['/a'], holder())
+  const both = await register(['/b'], holder('/a'))
+  expect(both.record.routes).toEqual([{ path: '/a' }, { path: '/b' }])
+  expect(await register(['/a', '/b'], holder('/a'))).toEqual(both)
+  expect((await register([], holder('/a'))).record.routes).toEqual([{ path: '/a' }])
+
+  const many = Array.from({ length: 500 }, (_, at) => ({ path: `/${at}` }))
+  expect(await one.store.register(web, { routes: many }, holder('/a'))).toMatchObject({
+    error: { kind: 'invalid', detail: expect.stringContaining('500 routes together') },
+  })
+})

@@ -7,6 +7,7 @@ import {
   takenRoutes,
   urlsOf,
 } from '../../../src/platform/routes/owned-routes.ts'
+import { routeDigests } from '../../../src/platform/routes/route-holders.ts'
 import { testRoute } from '../../../src/platform/routes/route-list.ts'
 import { placedRoutes, type RoutingView, routesOf } from '../../../src/platform/routes/routes.ts'
 import type {
@@ -227,4 +228,16 @@ test('a route hides the metrics of each version that serves it, even of a rename
   const desired = versionOf(withMetrics({ ...v2, name: 'site' }, '/new'))
   const given = view({ shop: { desired, good, state: 'changing' } }, {}, ['web/v1', 'site/v2'])
   expect(routesOf(given)).toMatchObject([{ metricsPaths: ['/new', '/old'] }])
+})
+
+test('a registered route goes to the instances that have it, or whose routes are unknown', () => {
+  const [all, tenant] = [{ path: '/all' }, { path: '/tenant' }]
+  const shop = { desired: version([web], slice({ name: 'web', build: 'w1' })) }
+  const given = view({ shop }, { 'shop/web/w1': [all, tenant] }, Array(4).fill('web/w1'))
+  const held = { 'web/w1 0': [all, tenant], 'web/w1 1': [all], 'web/w1 2': [] }
+  expect(answers({ ...given, routesOf: (_, id) => held[id] && routeDigests(held[id]) })).toEqual({
+    '/web': 'blueprint web web/w1 0 web/w1 1 web/w1 2 web/w1 3',
+    '/all': 'registered web web/w1 0 web/w1 1 web/w1 3',
+    '/tenant': 'registered web web/w1 0 web/w1 3',
+  })
 })

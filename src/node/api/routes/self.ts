@@ -55,12 +55,14 @@ export function selfRoutes({ platform, sliceMetrics, routeMetrics }: SelfRoutePa
     route(putRoutes, async ({ params, principal, exchange }) => {
       const instance = findCallingInstance(platform, params.port, principal)
       if (instance === undefined) return UNKNOWN_PORT
-      const { blueprint, slice, build } = instance
-      if (principal.instanceOf !== blueprint) return NO_BLUEPRINT
+      if (principal.instanceOf !== instance.blueprint) return NO_BLUEPRINT
       const body = await readJson(exchange, putRoutes)
       if (!body.ok) return body
-      const registered = await platform.registered.register({ blueprint, slice, build }, body.value)
-      if (registered.ok) return ok(undefined)
+      const registered = await platform.registered.register(instance, body.value)
+      if (registered.ok) {
+        await platform.routes.waitUntilApplied()
+        return ok(undefined)
+      }
       const { kind, detail } = registered.error
       return err(kind === 'invalid' ? badRequest(detail) : platformRefusal(registered.error))
     }),

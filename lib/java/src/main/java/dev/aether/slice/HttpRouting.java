@@ -1,6 +1,9 @@
 package dev.aether.slice;
 
-/** The HTTP routes of a slice. All instances of a slice should register the same routes. */
+/**
+ * The HTTP routes of this instance. A request goes only to instances that have registered its
+ * route, and a route ends with the last instance that has it.
+ */
 public interface HttpRouting {
   /**
    * Routes requests to this slice. Routes registered during {@link Slice#start} take effect when
