@@ -35,7 +35,12 @@ export type RunningNode = NodeIdentity & {
  * Result of a restart check: the problem that would prevent the start, if any, and the version that
  * the node would run.
  */
-export type RestartCheck = { readonly problem?: string | undefined; readonly version?: string }
+export type RestartCheck = {
+  readonly problem?: string | undefined
+  /** Whether the problem is only that the check gave no result. */
+  readonly isUnfinished?: true
+  readonly version?: string
+}
 
 /** Check timeout. A check takes a second or two, but far longer on a busy machine. */
 const CHECK_TIMEOUT_MS = 40_000
@@ -47,10 +52,10 @@ const RESPONSE_TIMEOUT_MS = CHECK_TIMEOUT_MS + 5_000
 export async function requestRestartCheck(node: NodeId, platform: Platform): StartupCheckResult {
   const response = await platform.ask<RestartCheck>(node, 'restart-check', RESPONSE_TIMEOUT_MS)
   if (!response.ok) return err({ kind: 'unavailable', reason: response.error.reason })
-  const { problem: reason, version } = response.value
-  return reason === undefined
-    ? ok({ isChecked: true, version })
-    : err({ kind: 'would-not-start', reason })
+  const { problem: reason, isUnfinished, version } = response.value
+  if (reason === undefined) return ok({ isChecked: true, version })
+  // Clients repeat a check that was unavailable.
+  return err({ kind: isUnfinished ? 'unavailable' : 'would-not-start', reason })
 }
 
 /**
@@ -64,7 +69,7 @@ export async function checkRestart(
 ): Promise<RestartCheck> {
   if (restart === undefined) return {}
   const successor = await runSuccessorCheck(restart)
-  if (!successor.ok) return { problem: successor.error }
+  if (!successor.ok) return successor.error
   const program = successor.value?.program
   if (successor.value === undefined || program === undefined) return tooOld('an old release')
   if (program.level < Math.max(FLOOR_LEVEL, cluster.control.level)) return tooOld(program.version)
@@ -113,7 +118,7 @@ async function runSuccessorCheck({
   program,
   flags,
   env,
-}: Restart): Promise<Result<NodeIdentity | undefined, string>> {
+}: Restart): Promise<Result<NodeIdentity | undefined, RestartCheck>> {
   const { node, launcher } = program()
   const flagArgs = Object.entries(flags)
     .filter(([, value]) => value !== undefined)
@@ -126,11 +131,10 @@ async function runSuccessorCheck({
   } catch (cause) {
     const { killed, stderr = '', message } = cause as ExecFileException
     if (killed) {
-      return err(
-        `the settings check before the restart did not finish within ${CHECK_TIMEOUT_MS / 1_000} s`,
-      )
+      const problem = `the settings check before the restart did not finish within ${CHECK_TIMEOUT_MS / 1_000} s`
+      return err({ problem, isUnfinished: true })
     }
     const lastMessage = `${stderr}`.split(/^aether: /m).at(-1) ?? ''
-    return err(lastMessage.trim().replaceAll('\n', ' ') || message)
+    return err({ problem: lastMessage.trim().replaceAll('\n', ' ') || message })
   }
 }
