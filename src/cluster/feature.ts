@@ -12,6 +12,8 @@ export const FEATURES = {
   'level-guard': 14,
   /** `routes` in a node's report. Ungated: older nodes ignore it, and route as before. */
   'instance-routes': 14,
+  /** `isStopping` in a node's report. Ungated for the same reason. */
+  'stopping-host': 14,
 } as const
 
 export type Feature = keyof typeof FEATURES

@@ -29,6 +29,7 @@ export function createPlatformCalls(
     isViewComplete: () => platform.isKnown,
     view: () => ({ records: platform.state.records, reports: platform.statusReports.reports }),
     restarting: () => platform.statusReports.restartingNode(),
+    untilRequestsDiverted: () => platform.untilRequestsDiverted(),
     changes: platform.changes,
     inside(service, caller) {
       if (service !== repository.name) return undefined

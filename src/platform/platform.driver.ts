@@ -30,6 +30,7 @@ import { LocalInstances } from './local-instances.driver.ts'
 import { askAll, type NodeAnswers } from './node-answers.driver.ts'
 import type { PlatformOptions } from './platform-options.ts'
 import { AnsweredRequests } from './routes/answered-requests.ts'
+import { untilRequestsDiverted } from './routes/diversion.driver.ts'
 import { withHost } from './routes/owned-routes.ts'
 import { Registrations } from './routes/registrations.driver.ts'
 import { RouteTables } from './routes/route-tables.driver.ts'
@@ -350,10 +351,19 @@ export class Platform {
     return this.#local.agent.reports()
   }
 
-  /** Completes all long-polling requests. Call it when the node is about to stop. */
+  /**
+   * Completes all long-polling requests, and tells the routers to prefer other nodes' instances.
+   * Call it when the node is about to stop.
+   */
   drain(): void {
     this.#stopping.abort()
+    if (this.isKnown && this.own().length > 0) this.statusReports.publish()
     this.changes.notify()
+  }
+
+  /** Resolves when the requests that `drain` has diverted from this node have finished. */
+  untilRequestsDiverted(): Promise<void> {
+    return untilRequestsDiverted(this.#options.self, this.routes, this.statusReports)
   }
 
   /** Signal that is aborted when the node is about to stop. */
@@ -460,6 +470,7 @@ export class Platform {
         withoutUsers: isolation.reasonForNone,
         refusesReleaseTokens: !isolation.hasUsers && !trustsReleaseTokens,
         exposed: isolation.exposedAmong(instances),
+        isStopping: this.stopping.aborted || undefined,
         router: this.routes.url,
         https: this.feed.https,
         services: this.feed.statuses,

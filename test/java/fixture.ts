@@ -31,7 +31,7 @@ export async function sliceFiles(
   attribute: string,
   library = VERSION,
 ) {
-  const entries = globSync('*.class', { cwd: classes }).map((file) => [
+  const entries = globSync('**/*.class', { cwd: classes }).map((file) => [
     file,
     readFileSync(join(classes, file)),
   ])

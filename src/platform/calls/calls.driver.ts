@@ -40,6 +40,8 @@ export type CallsOptions = {
   readonly view: () => CallView
   /** Returns the node that is in a planned restart, during which its instances keep running. */
   readonly restarting: () => NodeId | undefined
+  /** Resolves when a stopping node's instances have finished the requests that can go elsewhere. */
+  readonly untilRequestsDiverted: () => Promise<void>
   /** Signals changes of `view`. */
   readonly changes: ChangeSignal
   /**
@@ -166,10 +168,11 @@ export class PlatformCalls {
   }
 
   /**
-   * Stops accepting calls. Resolves when the calls in flight have finished, or after
-   * `DRAIN_TIMEOUT_MS`.
+   * Stops accepting calls, once the open HTTP requests of instances need none. Resolves when the
+   * calls in flight have finished, or `DRAIN_TIMEOUT_MS` later.
    */
   async close(): Promise<void> {
+    await this.#options.untilRequestsDiverted()
     this.#isClosing = true
     this.#peers.leave()
     for (const link of this.#links.keys()) link.leave()
@@ -185,7 +188,9 @@ export class PlatformCalls {
     this.#refreshView()
     const slashAt = name.indexOf('/')
     const port = this.#ports.get(name.slice(0, slashAt))
-    if (port === undefined) respond(unsent('no-instance', 'the instance has stopped'))
+    // `close` tells only the nodes that have called before.
+    if (this.#isClosing) respond(unsent('no-instance', `${this.#options.self} is stopping`))
+    else if (port === undefined) respond(unsent('no-instance', 'the instance has stopped'))
     else this.#localInstance(port).call(name.slice(slashAt + 1), body, waitMs, respond)
   }
 

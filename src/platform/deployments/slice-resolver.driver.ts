@@ -14,7 +14,14 @@ import { inspectJar } from '../launch/jar.disk.ts'
 import { clientKeyOf } from '../services/service-view.ts'
 import type { DeployedSlice, Jar, Records } from '../state/records.ts'
 import type { InstanceReport } from '../state/report.ts'
-import { type ClassPathParts, libraryJavaOf, type PinnedClassPath, pinClassPath, resolveClassPath, type JavaJar } from './class-path.driver.ts'
+import {
+  type ClassPathParts,
+  type JavaJar,
+  libraryJavaOf,
+  type PinnedClassPath,
+  pinClassPath,
+  resolveClassPath,
+} from './class-path.driver.ts'
 import { chooseJava, type JavaContext, withJava } from './java-versions.ts'
 import { currentVersions } from './secret-versions.ts'
 

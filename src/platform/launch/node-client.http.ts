@@ -26,7 +26,8 @@ export class NodeClient {
    */
   async ask(request: NodeRequest): Promise<NodeResponse> {
     const startMs = performance.now()
-    const deadlineMs = startMs + Math.min(TIMEOUT_MS, currentCall()?.remainingMs ?? TIMEOUT_MS)
+    const limitMs = startMs + Math.min(RESTART_MAX_MS, currentCall()?.remainingMs ?? RESTART_MAX_MS)
+    let deadlineMs = Math.min(limitMs, startMs + TIMEOUT_MS)
     for (;;) {
       const remainingMs = deadlineMs - performance.now()
       const isOutOfTime = () => performance.now() + RETRY_MS >= deadlineMs
@@ -40,6 +41,7 @@ export class NodeClient {
         if (!mayRetry) {
           throw contextError('outcome-unknown', `the connection to the node was lost: ${message}`)
         }
+        if (code === 'ECONNREFUSED') deadlineMs = Math.min(limitMs, performance.now() + TIMEOUT_MS)
         if (isOutOfTime()) throw contextError('timeout', `the node is not responding: ${message}`)
       }
       await sleep(RETRY_MS)
@@ -58,8 +60,10 @@ export function parseErrorDetail({ status, body }: NodeResponse): string {
   return problem.detail ?? `the node responded with ${status}`
 }
 
-/** Time limit for a request with its retries. A node restart takes a second or two. */
+/** Time limit for a request with its retries, from when the node accepts connections. */
 const TIMEOUT_MS = 10_000
+/** Time limit that includes the wait for a node. A restart takes seconds, and longer under load. */
+const RESTART_MAX_MS = 30_000
 const RETRY_MS = 50
 
 /** HTTP agent options. The idle timeout is well below the node's, which is minutes. */

@@ -97,6 +97,7 @@ export class RouteTables {
       records: state.records,
       instances: statusReports.instances(),
       restarting: statusReports.restartingNode(),
+      isStopping: (node: NodeId) => statusReports.hostReport(node)?.isStopping === true,
       routesOf: (node: NodeId, instance: string) => statusReports.routesOf(node, instance),
       routerOf: (node: NodeId) => statusReports.hostReport(node)?.router,
     }

@@ -17,8 +17,10 @@ export type RoutingView = {
     readonly node: NodeId
     readonly isNodeUp: boolean
   })[]
-  /** A node in a planned restart. Its router and instances keep serving. */
+  /** A node in a planned restart. Its router and instances keep running. */
   readonly restarting?: NodeId | undefined
+  /** Reports whether a node has announced that it is about to stop. */
+  readonly isStopping?: (node: NodeId) => boolean
   readonly routerOf: (node: NodeId) => string | undefined
   /** Returns an instance's entry in `NodeReport.routes`. */
   readonly routesOf?: (node: NodeId, instance: string) => readonly string[] | undefined
@@ -46,7 +48,8 @@ export function placedRoutes(view: RoutingView): readonly PlacedRoute[] {
         owned.builds.includes(build) && (owned.source === 'blueprint' || hasRoute(routes, owned)),
     )
     const isServed = ownTargets.some(({ target }) => !isLeavingTarget(target))
-    return { owned, ownTargets, isServed }
+    const mayDivert = !isStickyRoute(owned, view.records)
+    return { owned, ownTargets: mayDivert ? diverted(ownTargets) : ownTargets, isServed }
   })
   const byKey = Map.groupBy(candidates, ({ owned }) => routeKey(owned))
   const ranked = candidates.flatMap((it) => toRankedRoute(it, byKey, view.records) ?? [])
@@ -58,19 +61,42 @@ export function placedRoutes(view: RoutingView): readonly PlacedRoute[] {
   return ranked.map((it) => ({ route: it.route, isUsed: winners.get(it.key) === it }))
 }
 
+function isStickyRoute(
+  { blueprint, slice }: Pick<OwnedRoute, 'blueprint' | 'slice'>,
+  { blueprints }: RouteRecords,
+) {
+  return blueprints.get(blueprint)?.record.desired.slices.find(({ name }) => name === slice)
+    ?.isSticky
+}
+
+/**
+ * Treats an instance whose node is away as leaving, if another instance of its build can take the
+ * requests. Without its node, an instance reaches neither its maps nor other machines.
+ */
+function diverted(targets: readonly BuildTarget[]): readonly BuildTarget[] {
+  const isAvailable = ({ isNodeAway, target }: BuildTarget) =>
+    !isNodeAway && !isLeavingTarget(target)
+  return targets.flatMap((it) => {
+    const { build, target, isNodeAway } = it
+    if (!isNodeAway || !targets.some((other) => other.build === build && isAvailable(other)))
+      return it
+    return 'port' in target ? { ...it, target: { ...target, isLeaving: true } } : []
+  })
+}
+
 /** Adds a route's targets and precedence. Returns undefined for an unserved provisional route. */
 function toRankedRoute(
   candidate: Candidate,
   byKey: ReadonlyMap<string, readonly Candidate[]>,
-  { blueprints }: RouteRecords,
+  records: RouteRecords,
 ): RankedRoute | undefined {
   const { builds, isWanted, isProvisional, ...route } = candidate.owned
   if (isProvisional && !candidate.isServed) return undefined
   const key = routeKey(route)
-  const record = blueprints.get(route.blueprint)?.record
+  const record = records.blueprints.get(route.blueprint)?.record
   const targets = pooledTargets(candidate, byKey.get(key) ?? [], record)
   const shares = sharesOf(targets, record)
-  const isSticky = record?.desired.slices.find(({ name }) => name === route.slice)?.isSticky
+  const isSticky = isStickyRoute(route, records)
   const metricsPaths = metricsPathsOf(candidate.owned, targets, record)
   const precedence = precedenceOf(candidate)
   return { route: { ...route, ...shares, isSticky, metricsPaths }, key, precedence }
@@ -108,6 +134,7 @@ type BuildTarget = {
   readonly build: string
   readonly target: Target
   readonly routes: readonly string[] | undefined
+  readonly isNodeAway: boolean
 }
 
 /** A route with the healthy instances that have it. */
@@ -133,7 +160,7 @@ function pooledTargets(
     if (owned.source !== candidate.owned.source) return []
     return ownTargets.filter(({ build }) => canaryBuilds.includes(build))
   })
-  return [...new Set(pooled)]
+  return [...new Map(pooled.map((it) => [it.target.instance, it])).values()]
 }
 
 /** Returns a key that is equal for routes that differ only in their slice and rollout state. */
@@ -183,7 +210,8 @@ function targetsOf(view: RoutingView) {
     }
     const key = `${blueprint}/${slice}`
     const routes = view.routesOf?.(node, id)
-    targets.set(key, [...(targets.get(key) ?? []), { build, target, routes }])
+    const isNodeAway = node === restarting || view.isStopping?.(node) === true
+    targets.set(key, [...(targets.get(key) ?? []), { build, target, routes, isNodeAway }])
   }
   return targets
 }

@@ -56,6 +56,8 @@ export type HostReport = {
   readonly refusesReleaseTokens?: boolean | undefined
   /** The instances that still run as the node's user, although the node isolates new ones. */
   readonly exposed?: readonly string[] | undefined
+  /** Whether the node is about to stop, so that routers prefer the instances of other nodes. */
+  readonly isStopping?: boolean | undefined
   /** URL at which other nodes reach this node's HTTP router, if it runs one. */
   readonly router?: string | undefined
   readonly https?: HttpsReport | undefined

@@ -34,6 +34,12 @@ test.each([
   ['BOOT-INF/lib/aether-slice-0.12.0.jar', '', 17],
   ['BOOT-INF/lib/other-aether-slice-1.0.jar', '', 11],
 ])('the Java library in %s counts for the Java version', async (name, bytes, javaLeast) => {
-  const jar = await writeJar(['Main-Class: Main'], [['Main.class', classFor(11)], [name, bytes]])
+  const jar = await writeJar(
+    ['Main-Class: Main'],
+    [
+      ['Main.class', classFor(11)],
+      [name, bytes],
+    ],
+  )
   expect(await inspectJar(jar)).toMatchObject({ value: { javaLeast } })
 })

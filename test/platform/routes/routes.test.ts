@@ -241,3 +241,22 @@ test('a registered route goes to the instances that have it, or whose routes are
     '/tenant': 'registered web web/w1 0 web/w1 3',
   })
 })
+
+test.each([
+  ['n1', {}, ['leaving', 'n2']],
+  ['n2', {}, ['local']],
+  ['n2', { isSticky: true }, ['local', 'n2']],
+])('while %s is away, a slice with %j is served by %j', (away, more, expected) => {
+  const shop = { desired: version([web], slice({ name: 'web', build: 'w1', ...more })) }
+  const { instances, ...rest } = view({ shop }, {}, ['web/w1', 'web/w1'])
+  const spread = instances.map((it, at) => ({ ...it, node: `n${at + 1}` }))
+  const served = (given) =>
+    routesOf({ ...rest, routerOf: (node) => node, ...given })[0].targets.map(
+      ({ router, isLeaving }) => router ?? (isLeaving ? 'leaving' : 'local'),
+    )
+  for (const cause of [{ restarting: away }, { isStopping: (node) => node === away }]) {
+    expect(served({ instances: spread, ...cause })).toEqual(expected)
+    const alone = spread.filter(({ node }) => node === away)
+    expect(served({ instances: alone, ...cause })).toEqual([away === 'n1' ? 'local' : 'n2'])
+  }
+})

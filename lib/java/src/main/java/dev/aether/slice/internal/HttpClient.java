@@ -20,8 +20,14 @@ import java.util.Map;
  * java.net.http} is slow to load, and neither can upgrade a connection to a custom protocol.
  */
 final class HttpClient {
-  /** Default request timeout. It covers a node restart, which takes a second or two. */
+  /** Default request timeout. It counts from when the own node accepts connections. */
   static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
+
+  /**
+   * Timeout that includes the wait for the own node. A restart takes seconds, and longer under
+   * load.
+   */
+  private static final Duration RESTART_MAX = Duration.ofSeconds(30);
 
   private static final int RETRY_MS = 50;
 
@@ -89,14 +95,21 @@ final class HttpClient {
   }
 
   Response send(Request request) {
-    return send(request, CurrentCall.deadlineAfter(DEFAULT_TIMEOUT));
+    long deadlineNanos = CurrentCall.deadlineAfter(DEFAULT_TIMEOUT);
+    long limitNanos = isOwnNode ? CurrentCall.deadlineAfter(RESTART_MAX) : deadlineNanos;
+    return send(request, deadlineNanos, limitNanos);
+  }
+
+  Response send(Request request, long deadlineNanos) {
+    return send(request, deadlineNanos, deadlineNanos);
   }
 
   /**
    * Sends a request. Retries until the deadline, but only if the request was not sent, received
-   * status 503, or is a GET.
+   * status 503, or is a GET. A refused connection moves the deadline, up to {@code limitNanos}.
    */
-  Response send(Request request, long deadlineNanos) {
+  private Response send(Request request, long firstDeadlineNanos, long limitNanos) {
+    long deadlineNanos = firstDeadlineNanos;
     while (true) {
       boolean isLastTry = Threads.msUntil(deadlineNanos) <= RETRY_MS;
       Connection connection = idle.take();
@@ -116,6 +129,10 @@ final class HttpClient {
         boolean isPermanent = !wasSent && !(failure instanceof SocketException);
         if (isLastTry || isPermanent || (wasSent && !request.method().equals("GET"))) {
           throw toCallException(request, wasSent, failure);
+        }
+        if (!wasSent && limitNanos != firstDeadlineNanos) {
+          long renewedNanos = System.nanoTime() + DEFAULT_TIMEOUT.toNanos();
+          deadlineNanos = renewedNanos - limitNanos < 0 ? renewedNanos : limitNanos;
         }
       }
       Threads.sleep(RETRY_MS);

@@ -1,0 +1,111 @@
+/** The order system during a rolling restart in which each node is away for 15 seconds. */
+import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { afterAll, beforeAll, expect, onTestFailed, test } from 'vitest'
+import { VERSION } from '../../../src/base/program-version.disk.ts'
+import { compile, LIBRARY_JAR, sliceFiles } from '../../java/fixture.ts'
+import { sendRequest } from '../../support/fixture/cluster.ts'
+import { PREVIOUS_RELEASE, unpackReleasedProgram } from '../../support/fixture/released.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
+import { NODES, Site } from './site.ts'
+
+const ROOT = join(import.meta.dirname, '../../..')
+const AWAY_MS = 15_000
+
+const directory = temporaryDirectory()
+const SLOW = join(directory, 'slow')
+const LAUNCHER = `import { existsSync } from 'node:fs'
+if (existsSync('${SLOW}') && !process.argv.includes('--check')) {
+  await new Promise((resolve) => setTimeout(resolve, ${AWAY_MS}))
+}
+await import('${join(ROOT, 'bin/aether.mjs')}')`
+
+const site = new Site()
+let cwd: string
+
+async function succeed(...args: string[]): Promise<string> {
+  const { exitCode, stdout, stderr } = await site.run(args, { cwd })
+  expect(exitCode, stdout + stderr).toBe(0)
+  return stdout
+}
+
+beforeAll(async () => {
+  mkdirSync(join(directory, 'bin'))
+  writeFileSync(join(directory, 'bin/aether.mjs'), LAUNCHER)
+  await site.start(NODES, () => join(directory, 'bin/aether.mjs'))
+  for (const path of ['lib', 'node_modules', 'tsconfig.json']) {
+    symlinkSync(join(ROOT, path), join(site.directory, path))
+  }
+  cwd = join(site.directory, 'examples/order-system')
+  cpSync(join(ROOT, 'examples/order-system'), cwd, { recursive: true })
+  await succeed('slice', 'build')
+  await succeed('deploy', 'inventory-1.0.0.jar', 'get-order-status-1.0.0.jar')
+  await succeed('infra', 'install', 'caching')
+}, 600_000)
+
+afterAll(() => site.close())
+
+/** Deploys `place-order`, built with a version of the library, and applies the blueprint. */
+async function applyWith(version: string): Promise<void> {
+  let library = LIBRARY_JAR
+  if (version !== VERSION) {
+    const base = join(
+      unpackReleasedProgram(version, directory),
+      `lib/maven/aether-slice-${version}`,
+    )
+    library = `${base}.jar`
+    await succeed('deploy', library, '--pom', `${base}.pom`)
+  }
+  const classes = temporaryDirectory()
+  compile(join(cwd, 'place-order/src/main/java/com/acme/orders'), classes, library)
+  const attribute = 'Slice-Class: com.acme.orders.PlaceOrder'
+  const { jar, pom } = await sliceFiles('place-order', classes, attribute, version)
+  writeFileSync(join(cwd, 'app.jar'), jar)
+  writeFileSync(join(cwd, 'app.pom'), pom.replace('>1.0<', `>${version}-1<`))
+  await succeed('deploy', 'app.jar', '--pom', 'app.pom')
+  const blueprint = readFileSync(join(cwd, 'order-system.toml'), 'utf8')
+  writeFileSync(
+    join(cwd, 'a.toml'),
+    blueprint
+      .replace('order:1.0.0', `order:${version}-1`)
+      .replace('[slices]', 'min_healthy_time = 0\n$&'),
+  )
+  await succeed('blueprint', 'apply', 'a.toml')
+}
+
+test.each([PREVIOUS_RELEASE, VERSION])(
+  'no order fails with the library of %s',
+  async (version) => {
+    onTestFailed(() => console.error(site.complaints()))
+    rmSync(SLOW, { force: true })
+    await applyWith(version)
+    writeFileSync(SLOW, '')
+    const failures: string[] = []
+    let count = 0
+    let isOver = false
+    const customers = NODES.map(async (id) => {
+      while (!isOver) {
+        const { status, body } = await sendRequest(`${site.router(id)}/api/orders`, {
+          method: 'POST',
+          headers: { 'Content-Type': 'application/json' },
+          body: JSON.stringify({ item: `${id} ${count++ % 20}` }),
+          timeoutMs: 60_000,
+        }).catch(({ message }: Error) => ({ status: 0, body: message }))
+        if (status !== 200) failures.push(`${new Date().toISOString()} ${id}: ${status} ${body}`)
+        await sleep(20)
+      }
+    })
+    try {
+      const { restarted } = JSON.parse(await succeed('cluster', 'rolling-restart', '--json'))
+      expect(restarted.map(({ seconds }) => seconds * 1_000 > AWAY_MS)).toEqual([true, true, true])
+    } finally {
+      isOver = true
+      await Promise.all(customers)
+    }
+    console.log(`${count} orders`)
+    expect(failures, failures.length > 0 ? await succeed('logs', 'order-system') : '').toEqual([])
+    expect(count).toBeGreaterThan(100)
+  },
+  600_000,
+)
