@@ -3,7 +3,6 @@ import type { Outage, Service } from '../../api-types/services.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { isTooOld, PREVIOUS_RELEASE } from '../../base/previous-release.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { shellWord } from '../../base/shell-word.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { SliceState } from '../../slice/index.ts'
 import type { ServiceDescriptor } from '../../slice/service/index.ts'
@@ -24,6 +23,7 @@ import type { PlatformState } from '../state/state.driver.ts'
 import { isPinned, replacementFor, shouldSelect } from './bundled-version.ts'
 import type { Bundled, ServiceCatalog } from './catalog.driver.ts'
 import { descriptorOf } from './descriptors.ts'
+import { missingService } from './missing-service.ts'
 import { inProcessOutages, outagesOf } from './outages.ts'
 import { requiredVersion } from './required-version.ts'
 import { jarsIn, versionsOn, withNext, withRebuild } from './service-change.ts'
@@ -366,7 +366,8 @@ export class Services {
     available: readonly Service[],
   ): Promise<PlatformRefusal> {
     const stored = await this.#options.catalog.storedVersions()
-    return stored.ok ? notFound(name, available) : unavailable(stored.error.detail)
+    if (!stored.ok) return unavailable(stored.error.detail)
+    return missingService(name, available, await this.installable(available))
   }
 
   async #find(name: string): Promise<Result<Service, PlatformRefusal>> {
@@ -435,20 +436,4 @@ export class Services {
 function serviceStateOf(lifecycle: SliceState | undefined): Service['state'] {
   if (lifecycle === undefined) return 'AVAILABLE'
   return lifecycle === 'ACTIVE' || lifecycle === 'FAILED' ? lifecycle : 'STARTING'
-}
-
-function notFound(name: string, available: readonly Service[]): PlatformRefusal {
-  const list = available.map((service) => `  - ${service.name} (v${service.version})`).join('\n')
-  return {
-    kind: 'not-found',
-    detail: `Blueprint deployment failed:
-
-Required infrastructure service '${name}' not found.
-
-Available services in infrastructure repository:
-${list}
-
-To add ${name} service:
-  aether infra install ${shellWord(name)}`,
-  }
 }
