@@ -257,8 +257,9 @@ export class Platform {
   }
 
   #createDeployments(services: ServiceParts): Deployments {
-    const { control, blobs, sources, audit, newRequestId, report } = this.#options
+    const { isAlone, members, control, blobs, sources, audit, newRequestId, report } = this.#options
     return new Deployments({
+      clusterSize: isAlone ? undefined : () => members.status().members.length,
       control,
       blobs,
       jars: this.jars,

@@ -16,6 +16,8 @@ type CacheServiceConfig = {
 export type ClusterView = {
   /** The name of this node. */
   readonly self: string
+  /** The number of nodes in the cluster, including those that are down. */
+  readonly nodeCount: number
   readonly table: CachePlacement | undefined
   /** `host:port` of each cache process, by node. */
   readonly addresses: Readonly<Record<string, string>>
@@ -50,5 +52,10 @@ function clusterOf({ self, placement, members }: ServiceView): ClusterView {
   const addresses = members.flatMap(({ node, status }) => {
     return status?.address === undefined ? [] : [[node, status.address] as const]
   })
-  return { self, table: cachePlacementOf(placement), addresses: Object.fromEntries(addresses) }
+  return {
+    self,
+    nodeCount: members.length,
+    table: cachePlacementOf(placement),
+    addresses: Object.fromEntries(addresses),
+  }
 }

@@ -71,6 +71,10 @@ export class Group implements Locations {
     return this.#view.self
   }
 
+  get nodeCount(): number {
+    return this.#view.nodeCount
+  }
+
   get links(): Locations['links'] {
     return this.#options.links
   }

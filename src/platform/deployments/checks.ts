@@ -1,4 +1,5 @@
 import { utf8 } from '../../base/bytes.ts'
+import { unreachableQuorum } from '../../base/cache-rules.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { type Principal, readSettings } from '../../slice/index.ts'
 import { type ServiceDescriptor, schemaOfSettings } from '../../slice/service/index.ts'
@@ -151,6 +152,15 @@ const DEPLOYMENT_BYTES_MAX = 22 * 1_024
  */
 const ENTRY_BYTES = 170
 const ENTRIES_BYTES_MAX = 48 * 1_024
+
+/** Returns an error for each cache whose write quorum exceeds the size of the cluster. */
+export function unreachableQuorums({ caches = {} }: Blueprint, clusterSize: number): Fault[] {
+  return Object.entries(caches).flatMap(([name, { writeQuorum = 1 }]) => {
+    const detail = unreachableQuorum(writeQuorum, clusterSize)
+    const table = name === '*' ? ['caches'] : ['caches', name]
+    return detail === undefined ? [] : { path: [...table, 'write_quorum'], detail }
+  })
+}
 
 /**
  * Returns an error for each slice that cannot be placed alongside the instances of other

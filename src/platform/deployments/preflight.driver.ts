@@ -25,6 +25,7 @@ import {
   placementFaults,
   sizeLimitViolation,
   unknownSecrets,
+  unreachableQuorums,
 } from './checks.ts'
 import { javaContextOf } from './java-versions.ts'
 import type { KeptJars } from './kept-jars.driver.ts'
@@ -39,6 +40,8 @@ export type PreflightOptions = {
   readonly services: Services
   readonly artifacts: Artifacts
   readonly newRequestId: () => RequestId
+  /** Returns the number of members. Absent on a standalone node, which has no write quorums. */
+  readonly clusterSize?: (() => number) | undefined
 }
 
 type Checked = {
@@ -95,7 +98,7 @@ export class Preflight {
     { by, reader }: Author,
     { isDryRun, percent }: { readonly isDryRun: boolean; readonly percent: number | undefined },
   ): Promise<Result<Checked, PlatformRefusal>> {
-    const { services, statusReports, state, jars, artifacts } = this.#options
+    const { services, statusReports, state, jars, artifacts, clusterSize } = this.#options
     let requiredServices = await services.ensure(blueprint.requires, true)
     if (!requiredServices.ok && !isBlueprintError(requiredServices.error)) return requiredServices
     await statusReports.ask()
@@ -137,6 +140,7 @@ export class Preflight {
       ...reservedName(blueprint, records),
       ...unknownSecrets(blueprint, records),
       ...invalidServiceSettings(blueprint, descriptors),
+      ...(clusterSize ? unreachableQuorums(blueprint, clusterSize()) : []),
       ...takenRoutes(deployment, records),
       ...(requiredServices.ok ? missingRouter(blueprint, descriptors) : []),
       ...unservedInternalRoutes(blueprint, routers),

@@ -180,7 +180,7 @@ export class Circle {
       return [name, `127.0.0.1:${port}`]
     })
     const table = this.table && { ...this.table, features: [COLOCATION] }
-    return { self, table, addresses: Object.fromEntries(addresses) }
+    return { self, nodeCount: this.members.size, table, addresses: Object.fromEntries(addresses) }
   }
 }
 

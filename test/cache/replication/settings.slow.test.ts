@@ -48,6 +48,12 @@ test('other settings keep the entries, also those that become persistent', async
   expect(session).toBe('*4 $4 cart $3 tea $6 visits $1 3')
 })
 
+test('a write quorum above the number of nodes is refused, and changes nothing', async () => {
+  expect(await open({ replicas: 5, writeQuorum: 4 })).toContain('only 3 nodes')
+  expect(await circle.client('a').ask('set', 'key', '1')).toBe('+OK')
+  expect(await open({ replicas: 5, writeQuorum: 3 })).toBe('+OK')
+})
+
 test.each([2, 3])('settings outlive %i processes, which are all with the cache', async (count) => {
   expect(await open({ eviction: 'none', defaultTtl: '1h' })).toBe('+OK')
   const knows = ({ caches }) => caches.registry.has('default/0')

@@ -1,4 +1,4 @@
-import { CACHE_NAME, REPLICAS_MAX } from '../../../base/cache-rules.ts'
+import { CACHE_NAME, REPLICAS_MAX, unreachableQuorum } from '../../../base/cache-rules.ts'
 import { parseJsonObject } from '../../../base/json.ts'
 import { parseBytes, parseDuration } from '../../../base/quantity.ts'
 import {
@@ -100,6 +100,9 @@ function recordUse({ service, nowMs }: Client, cache: string, use: CacheUse): st
   if (typeof opened === 'string') return opened
   // The use is already recorded.
   if (opened === undefined) return undefined
+  // Only a new use is refused, so that running instances can still read after nodes were removed.
+  const problem = places && unreachableQuorum(use.settings.writeQuorum ?? 1, places.nodeCount)
+  if (problem !== undefined) return problem
   caches.learn(cache, opened)
   places?.broadcast('aether.opened', cache, JSON.stringify(opened))
   return undefined

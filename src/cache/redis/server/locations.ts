@@ -12,6 +12,8 @@ export type PeerAddress = { readonly address: string }
 /** The cluster of cache processes, as client and peer connections see it. */
 export type Locations = {
   readonly links: Pick<PeerLinks, 'connect'>
+  /** The number of nodes in the cluster, including those that are down. */
+  readonly nodeCount: number
   placeOf(cache: string): Location
   /** Reports whether this process is the primary of all of a blueprint's databases. */
   leadsDatabasesOf(space: string): boolean
