@@ -96,6 +96,33 @@ export function configuresClassSharing(userOptions: readonly string[]): boolean 
   return userOptions.some((option) => sharing.test(option))
 }
 
+/** The options with which a class archive is built, and with which Java has to accept it. */
+export type ObjectLayout = { readonly dump: readonly string[]; readonly check: readonly string[] }
+
+/**
+ * Selects the options that change the layout of objects from all of a program's options. Java
+ * rejects an archive with another layout, and then shares not even its own classes.
+ */
+export function objectLayoutOf(options: readonly string[]): ObjectLayout {
+  const layout = options.filter((option) => LAYOUT_CHOICE.test(option))
+  const zgc = options.filter((option) => option === '-XX:+UseZGC')
+  const heapMb = parseLastSizeMb(options, MAX_HEAP) ?? parseLastSizeMb(options, MAX_RAM) ?? 0
+  // Java decides the limit, which is a little lower, so such a heap is a part of the check.
+  const isNearLimit = heapMb >= COMPRESSED_HEAP_MAX_MB - 1_024
+  const heap = isNearLimit ? options.filter((option) => MAX_HEAP_CHOICE.test(option)) : []
+  const hasWidePointers = zgc.length > 0 || heapMb >= COMPRESSED_HEAP_MAX_MB
+  return {
+    dump: hasWidePointers ? [...layout, '-XX:-UseCompressedOops'] : layout,
+    check: [...layout, ...zgc, ...heap],
+  }
+}
+
+const LAYOUT_CHOICE =
+  /^-XX:(ObjectAlignmentInBytes=|[+-](UseCompactObjectHeaders|UseCompressed(Oops|ClassPointers)|CompactStrings|UnlockExperimentalVMOptions)$)/
+
+/** The heap size from which Java cannot compress its pointers. */
+const COMPRESSED_HEAP_MAX_MB = 32 * 1_024
+
 /** Returns a pattern that matches the same `-XX:Name=…` option with any value. */
 function sameOptionPattern(option: string): RegExp {
   return new RegExp(`^${option.split('=')[0]}=`)
@@ -133,6 +160,7 @@ const CODE_CACHE_CHOICE = /^-XX:\w+Code(Cache|Heap)Size=/
 const COMPILER_CHOICE = /^-XX:[+-]?Tiered(StopAtLevel|Compilation)/
 
 const MAX_HEAP = /^(?:-Xmx|-XX:MaxHeapSize=)(.+)$/
+const MAX_RAM = /^-XX:MaxRAM=(.+)$/
 const INITIAL_HEAP = /^(?:-Xms|-XX:(?:Initial|Min)HeapSize=)(.+)$/
 const MAX_HEAP_CHOICE = /^-Xmx|^-XX:(MaxHeapSize|MaxRAM(Percentage|Fraction)?)=/
 /**

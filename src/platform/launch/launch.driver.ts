@@ -12,6 +12,7 @@ import { findJavas, type Java } from './javas.process.ts'
 import {
   configuresClassSharing,
   jvmOptions,
+  objectLayoutOf,
   systemProperties,
   userJvmOptions,
 } from './jvm-options.ts'
@@ -154,9 +155,10 @@ async function prepareJavaCommand(
     ...(disablesPidFile ? NO_PID_FILE : []),
     ...systemProperties(userPropertiesOf(options, paths), userOptions),
   ]
+  const layout = objectLayoutOf([...defaults, ...userOptions])
   const sharing = configuresClassSharing(userOptions)
     ? []
-    : await shareClasses({ java, jar, home, work, user })
+    : await shareClasses({ java, jar, home, work, user, layout })
   return ok({
     command: java.path,
     args: [...defaults, ...sharing, '-jar', jar, ...(sliceClass ? [sliceClass] : []), ...args],

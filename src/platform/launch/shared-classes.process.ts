@@ -11,6 +11,7 @@ import { SingleFlight } from '../../base/single-flight.ts'
 import type { User } from '../isolation/index.ts'
 import { commandAs, runAs } from '../isolation/user-namespace.process.ts'
 import type { Java } from './javas.process.ts'
+import type { ObjectLayout } from './jvm-options.ts'
 
 export type SharedClasses = {
   readonly java: Java
@@ -21,6 +22,7 @@ export type SharedClasses = {
   /** Directory owned by the user that runs the program. */
   readonly work: string
   readonly user?: User | undefined
+  readonly layout?: ObjectLayout
 }
 
 /**
@@ -29,19 +31,20 @@ export type SharedClasses = {
  * The first start records the loaded classes. A background JVM then builds an archive from that
  * list, without running the program. The option refers to an options file, so a restart uses the
  * archive as soon as it exists. Java ignores an archive from another build, as after an update; the
- * next call then builds a new archive.
+ * next call then builds a new archive. One that Java rejects with the program's layout is left out.
  */
 export function shareClasses(shared: SharedClasses): Promise<readonly string[]> {
   // Concurrent instances must not get the option before the options file has been written.
-  return preparations.run(`${shared.work} ${shared.java.path}`, () => prepare(shared))
+  const { work, java, layout } = shared
+  return preparations.run(`${work} ${java.path} ${layout?.check}`, () => prepare(shared))
 }
 
 const preparations = new SingleFlight<readonly string[]>()
 
 async function prepare(shared: SharedClasses): Promise<readonly string[]> {
-  const { java, home, work } = shared
+  const { java, home, work, layout } = shared
   if (java.version < MIN_JAVA_VERSION) return []
-  const key = await readInstallationKey(java)
+  const key = await readArchiveKey(java, layout?.check ?? [])
   // One options file per user: it contains user-specific paths, and each blueprint has its own
   // user.
   const file = join(home, `${key}-${basename(work)}.options`)
@@ -54,7 +57,7 @@ async function prepare(shared: SharedClasses): Promise<readonly string[]> {
     const listPattern = join(work, `${key}-%p${LIST_SUFFIX}`)
     await writeOptions(file, `-XX:DumpLoadedClassList="${escapePath(listPattern)}"\n`)
     void makeArchive(shared, key, archive)
-      .then((isDone) => (isDone ? writeOptions(file, archiveOptions) : undefined))
+      .then((isDone) => writeOptions(file, isDone ? archiveOptions : ''))
       // Without the archive the program just starts more slowly.
       .catch(() => undefined)
       .finally(() => inProgress.delete(file))
@@ -65,18 +68,18 @@ async function prepare(shared: SharedClasses): Promise<readonly string[]> {
 /** Options files whose archives are being built. */
 const inProgress = new Set<string>()
 
-/** Returns a key for a Java installation. The key changes with every update. */
-async function readInstallationKey({ path }: Java): Promise<string> {
+/** Returns a key for a Java installation and an object layout. It changes with every update. */
+async function readArchiveKey({ path }: Java, layout: readonly string[]): Promise<string> {
   const modules = join(dirname(dirname(path)), 'lib/modules')
   const { size, mtimeMs } = await stat(modules).catch(() => stat(path))
-  return createHash('sha256').update(`${path} ${size} ${mtimeMs}`).digest('hex').slice(0, 12)
+  return createHash('sha256')
+    .update([path, size, mtimeMs, ...layout].join(' '))
+    .digest('hex')
+    .slice(0, 12)
 }
 
-async function makeArchive(
-  { java, jar, work, user }: SharedClasses,
-  key: string,
-  archive: string,
-): Promise<boolean> {
+async function makeArchive(shared: SharedClasses, key: string, archive: string): Promise<boolean> {
+  const { jar, work, user, layout } = shared
   const list = await waitForClassList(work, key)
   if (list === undefined) return false
   const args = [
@@ -89,26 +92,35 @@ async function makeArchive(
     '-XX:ParallelGCThreads=1',
     '-XX:TieredStopAtLevel=1',
     '-Xmx512m',
+    ...(layout?.dump ?? []),
     '-jar',
     jar,
   ]
-  const isDone = await archiveBuilds.run(async () => {
-    const signal = AbortSignal.timeout(ARCHIVE_TIMEOUT_MS)
-    const dump = await commandAs(user, { command: java.path, args, cwd: work })
-    const child = spawn(dump.command, dump.args, { ...dump.options, stdio: 'ignore', signal })
-    child.on('spawn', () => lowerPriority(child.pid ?? 0))
-    // A stopping node does not wait for the archive. It is built again after the next start.
-    const kill = () => child.kill('SIGKILL')
-    child.unref()
-    process.on('exit', kill)
-    const [code] = await once(child, 'exit').finally(() => process.off('exit', kill))
-    return code === 0
-  })
+  const check = ['-Xshare:on', `-XX:SharedArchiveFile=${archive}`, ...(layout?.check ?? [])]
+  const isDone = await archiveBuilds.run(
+    async () =>
+      (await runJava(shared, args)) &&
+      runJava(shared, [...SMALL_HEAP, ...check, '-cp', jar, '-version']),
+  )
   const lists = await findClassLists(work, key)
   await Promise.all(lists.map((name) => rm(join(work, name), { force: true })))
   if (isDone !== true) return false
   await syncArchive(archive, user)
   return true
+}
+
+/** Runs the program's Java at low priority, and reports whether it succeeded. */
+async function runJava({ java, work, user }: SharedClasses, args: readonly string[]) {
+  const signal = AbortSignal.timeout(ARCHIVE_TIMEOUT_MS)
+  const run = await commandAs(user, { command: java.path, args, cwd: work })
+  const child = spawn(run.command, run.args, { ...run.options, stdio: 'ignore', signal })
+  child.on('spawn', () => lowerPriority(child.pid ?? 0))
+  // A stopping node does not wait for the archive. It is built again after the next start.
+  const kill = () => child.kill('SIGKILL')
+  child.unref()
+  process.on('exit', kill)
+  const [code] = await once(child, 'exit').finally(() => process.off('exit', kill))
+  return code === 0
 }
 
 /** Syncs the archive, which Java does not do. */
@@ -191,6 +203,9 @@ const MIN_JAVA_VERSION = 17
 
 /** Silences the warning about a mismatched archive, which users cannot act on. */
 const DISABLE_CDS_LOG = '-Xlog:cds=off\n-Xlog:cds+dynamic=off'
+
+/** Keeps the check from sizing its heap by the machine's memory. Later options override it. */
+const SMALL_HEAP = ['-XX:MaxRAM=1g', '-Xms32m']
 
 const LIST_SUFFIX = '.classes'
 

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import {
   configuresClassSharing,
   jvmOptions,
+  objectLayoutOf,
   userJvmOptions,
 } from '../../../src/platform/launch/jvm-options.ts'
 
@@ -56,4 +57,20 @@ test('only an option for class data ends the sharing of classes', () => {
 test('the default heap leaves more room beside a Java agent', () => {
   expect(options(512, '-javaagent:/opt/otel.jar')).toContain('-Xmx224m')
   expect(options(2_048, '-javaagent:/opt/otel.jar')).toContain('-Xmx1536m')
+})
+
+const [COMPACT, WIDE] = ['-XX:+UseCompactObjectHeaders', '-XX:-UseCompressedOops']
+
+test.each([
+  [['-Xmx1g', '-XX:+UseSerialGC', '-javaagent:a.jar'], [], []],
+  [[COMPACT, '-Dx=1'], [COMPACT], [COMPACT]],
+  [
+    ['-XX:+UseZGC', COMPACT],
+    [COMPACT, WIDE],
+    [COMPACT, '-XX:+UseZGC'],
+  ],
+  [['-XX:MaxRAM=65536m', '-Xmx40g'], [WIDE], ['-XX:MaxRAM=65536m', '-Xmx40g']],
+  [['-XX:MaxRAM=65536m', '-Xmx4g'], [], []],
+])('the class archive for %j is built with %j, and checked with %j', (options, dump, check) => {
+  expect(objectLayoutOf(options)).toEqual({ dump, check })
 })

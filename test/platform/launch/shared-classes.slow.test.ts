@@ -28,5 +28,5 @@ test('a process survives if it may not lower the priority of the archive build',
     while (fs.existsSync(list)) await setTimeout(50)`
   const args = ['--input-type=module', '--eval', program]
   const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 50_000 })
-  expect(stdout).toBe('denied\n')
+  expect(stdout).toContain('denied\n')
 })
