@@ -6,6 +6,7 @@ import { parseJsonObject } from '../../base/json.ts'
 import { Mutex } from '../../base/mutex.ts'
 import { dataPath, ignoreMissing } from '../data/directories.disk.ts'
 import { parseInstanceId } from '../data/directories.ts'
+import { hasAccount } from '../isolation/accounts.process.ts'
 import { isSliceUser, UID_MAX, UID_MIN, type User } from '../isolation/index.ts'
 import { instanceOfWorkingDirectory } from '../launch/working-directory.disk.ts'
 import { serviceOwner } from './instance-token.ts'
@@ -13,16 +14,18 @@ import { serviceOwner } from './instance-token.ts'
 /**
  * Allocates an OS user to each slice of a blueprint, so that slices cannot read each other's files.
  * The users are only numeric ids and cannot log in. An id is never reused, since it may still own
- * files.
+ * files. A slice gets a new id if an account of the machine has taken its own.
  */
 export class SliceUsers {
   readonly #root: string
   readonly #file: string
   readonly #mutex = new Mutex()
+  readonly #isTaken: (id: number) => Promise<boolean>
   #uids: ReadonlyMap<string, number> | undefined
 
   /** `root` is the node's data directory. */
-  constructor(root: string) {
+  constructor(root: string, isTaken = hasAccount) {
+    this.#isTaken = isTaken
     this.#root = root
     this.#file = join(root, 'instances', 'users.json')
   }
@@ -39,15 +42,18 @@ export class SliceUsers {
     return this.#mutex.run(async () => {
       this.#uids ??= await this.#load()
       const existing = this.#uids.get(owner)
-      if (existing !== undefined) return { uid: existing, gid: existing }
-      const highestUid = Math.max(UID_MIN - 1, ...this.#uids.values())
-      const nextUid = highestUid + 1
-      if (nextUid > UID_MAX)
-        throw new Error(
-          `this node has no user IDs left: all ${nextUid - UID_MIN} are assigned to slices`,
-        )
-      this.#uids = await this.#save(new Map(this.#uids).set(owner, nextUid))
-      return { uid: nextUid, gid: nextUid }
+      if (existing !== undefined && !(await this.#isTaken(existing))) {
+        return { uid: existing, gid: existing }
+      }
+      let uid = Math.max(UID_MIN - 1, ...this.#uids.values()) + 1
+      while (uid <= UID_MAX && (await this.#isTaken(uid))) uid++
+      if (uid > UID_MAX) {
+        throw new Error(`this node has no user IDs left: all up to ${UID_MAX} are assigned`)
+      }
+      const uids = new Map(this.#uids).set(owner, uid)
+      if (existing !== undefined) uids.set(`#${existing}`, existing)
+      this.#uids = await this.#save(uids)
+      return { uid, gid: uid }
     })
   }
 

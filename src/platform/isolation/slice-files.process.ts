@@ -4,6 +4,7 @@ import { lstat, rm, stat } from 'node:fs/promises'
 import { extname } from 'node:path'
 import { fileURLToPath, URL } from 'node:url'
 import { shellWord } from '../../base/shell-word.ts'
+import { hasAccount } from './accounts.process.ts'
 import { hasNamespace, NAMESPACE_OWNER, runAs } from './user-namespace.process.ts'
 import { isSliceUser, type User } from './users.ts'
 
@@ -32,8 +33,9 @@ export async function transferDirectories(paths: readonly string[], user: User):
   if (pending.length === 0) return
   for (const path of pending) {
     const { uid } = await stat(path)
-    if (isSliceUser(uid) || uid === process.getuid?.()) continue
-    throw new Error(`${path} belongs to the user ${uid}. As root, run: ${chownCommand(path)}`)
+    // The namespace leaves out the ids of accounts, so only root can take files from them.
+    if (uid === process.getuid?.() || (isSliceUser(uid) && !(await hasAccount(uid)))) continue
+    throw new Error(`${path} belongs to the user ${uid}. As root, run: ${chownCommand(...pending)}`)
   }
   const args = [TRANSFER_PROGRAM, `${user.uid}`, `${user.gid}`, ...pending]
   await runAs(NAMESPACE_OWNER, { command: process.execPath, args })
@@ -52,9 +54,9 @@ export async function removeSliceFiles(path: string): Promise<void> {
   }
 }
 
-function chownCommand(path: string): string {
+function chownCommand(...paths: readonly string[]): string {
   const owner = `${process.getuid?.()}:${process.getgid?.()}`
-  return `chown -R ${shellWord(owner)} ${shellWord(path)}`
+  return ['chown', '-R', owner, ...paths].map(shellWord).join(' ')
 }
 
 /** The path works both in the source tree and in the build. */

@@ -1,7 +1,8 @@
 import { chmod, chown, mkdir, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { User } from '../isolation/index.ts'
+import { isSliceUser, type User } from '../isolation/index.ts'
 import { checkOwner, removeSliceFiles } from '../isolation/slice-files.process.ts'
+import { transferDirectory } from '../isolation/transfer.disk.ts'
 
 /** The instance that a program is prepared for. */
 export type InstanceIdentity = {
@@ -26,6 +27,8 @@ export async function makePrivateDirectory(
     return path
   }
   if (user === undefined) await checkOwner(path)
+  // The slice's previous id owns the files if an account has taken that id.
+  else if (isSliceUser((await stat(path)).uid)) await transferDirectory(path, user)
   await chmod(path, 0o700)
   if (user !== undefined) await chown(path, user.uid, user.gid)
   return path

@@ -70,7 +70,8 @@ requires = ["http-routing"]
 
 const WRITE = 'curl -fsS http://127.0.0.1:8000/ledger/'
 const DATA = '/var/lib/aether/instances/shop.*/data'
-const FIRST_SLICE_USER = 60_578
+/** The first id that the previous release gives to a slice, and the first that this one gives. */
+const [FIRST_SLICE_USER, FIRST_NEW_USER] = [60_578, 60_706]
 
 const JAVA = Object.fromEntries(globSync(['/usr/lib/jvm', '/etc/java-*']).map((it) => [it, it]))
 
@@ -234,6 +235,21 @@ describe('isolation under the package', SUITE, () => {
     await machine().until(WRITE)
     expect(await write()).toBe(rows + 2)
     expect(await findings('isolation')).toMatchObject([{ status: 'ok' }])
+  })
+
+  test('a slice whose id a login screen has taken gets a new one, and says how to move its files', async () => {
+    const rows = await write()
+    const user = await userOf((await instances())[0].pid)
+    expect(user).toBeLessThan(FIRST_NEW_USER)
+    await run(`systemctl stop aether; useradd --uid ${user} greeter; systemctl start aether`)
+    await machine().until('aether blueprint status shop | grep -q "chown -R"')
+    const [{ reason }] = await instances()
+    await run(/chown -R .*/.exec(reason)[0])
+    await machine().until(WRITE)
+    expect(await write()).toBe(rows + 2)
+    const [{ pid }] = await instances()
+    expect(await userOf(pid)).toBeGreaterThanOrEqual(FIRST_NEW_USER)
+    expect(await run(`cat /proc/${pid}/uid_map`)).not.toContain(`${user}`)
   })
 
   test("a salvaged copy has the applications' data", async () => {
