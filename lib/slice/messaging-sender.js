@@ -16,13 +16,37 @@ const REQUEST_LENGTH_MAX = 256 * 1_024
 /** Limit of the total length of queued messages, in characters. */
 const QUEUED_LENGTH_MAX = 32 * 1_024 ** 2
 
+/**
+ * The senders that have unsent messages. All handles of a destination share one, and so one order.
+ * @type {Map<string, Sender>}
+ */
+const senders = new Map()
+
+/**
+ * @param {SendPath} path
+ * @param {EncodedMessage} message
+ * @param {boolean} confirm
+ */
+export function sendInOrder(path, message, confirm) {
+  return (senders.get(path) ?? new Sender(path)).send(message, confirm)
+}
+
+/**
+ * Resolves when the messages sent to `path` so far have been stored or have failed.
+ * @param {SendPath} path
+ */
+export async function earlierSends(path) {
+  await senders.get(path)?.lastSend.catch(() => {})
+}
+
 /** Sends messages to one destination, one request at a time, and batches those that queue up. */
-export class Sender {
+class Sender {
+  /** @type {Promise<unknown>} */
+  lastSend = Promise.resolve()
   #path
   /** @type {PendingSend[]} */
   #queue = []
   #queuedLength = 0
-  #isSending = false
 
   /** @param {SendPath} path */
   constructor(path) {
@@ -35,6 +59,7 @@ export class Sender {
    */
   send(message, confirm) {
     const stored = this.#enqueue(message, confirm)
+    this.lastSend = stored
     if (confirm) return stored
     stored.catch(() => {})
     return undefined
@@ -57,16 +82,16 @@ export class Sender {
     this.#queuedLength += length
     return new Promise((resolve, reject) => {
       this.#queue.push({ message, confirm, length, transport, resolve, reject })
-      if (!this.#isSending) void this.#drain()
+      if (!senders.has(this.#path)) void this.#drain()
     })
   }
 
   async #drain() {
-    this.#isSending = true
+    senders.set(this.#path, this)
     // Yield once, so that messages sent in the same tick share the first request.
     await undefined
     while (this.#queue.length > 0) await this.#post(this.#takeBatch())
-    this.#isSending = false
+    senders.delete(this.#path)
   }
 
   #takeBatch() {

@@ -2,7 +2,7 @@
 import { CallError } from './index.js'
 import { startConsumer } from './messaging-consumer.js'
 import { decode, durationMs, encode, positionOf } from './messaging-format.js'
-import { Sender } from './messaging-sender.js'
+import { earlierSends, sendInOrder } from './messaging-sender.js'
 import { currentTransport } from './messaging-transport.js'
 
 /** @import { Format, MessageHandler, ResponseTo, SendPath } from './messaging-internal.js' */
@@ -27,6 +27,8 @@ export function queue(name, { format } = {}) {
     send: createSend(`${path}/send`, format),
     async request(value, { timeout, ...options } = {}) {
       const body = { message: encode(value, options, format), timeoutMs: durationMs(timeout) }
+      // The service responds only with the reply, so later messages do not wait for a request.
+      await earlierSends(`${path}/send`)
       const { message } = await post(`${path}/request`, body)
       return /** @type {Reply} */ (decode(message, format).value)
     },
@@ -106,13 +108,12 @@ export function stream(name, { format } = {}) {
  * @param {Format} format
  */
 function createSend(path, format) {
-  const sender = new Sender(path)
   /**
    * @param {unknown} value
    * @param {MessageOptions & { confirm?: boolean }} [options]
    */
   const send = async (value, { confirm = true, ...options } = {}) =>
-    sender.send(encode(value, options, format), confirm)
+    sendInOrder(path, encode(value, options, format), confirm)
   return /** @type {Send<unknown>} */ (send)
 }
 

@@ -6,6 +6,12 @@ import { errorDetailOf, textIn } from './replies.ts'
 
 export type CacheEvent = 'evict' | 'expire'
 
+type WaitingRequest = {
+  readonly request: readonly Argument[]
+  readonly resolve: (reply: ReplyValue) => void
+  readonly reject: (cause: unknown) => void
+}
+
 /** Time to wait for the caching process, which normally starts in half a second. */
 const CONNECT_TIMEOUT_MS = 10_000
 const RETRY_MS = 50
@@ -19,7 +25,8 @@ export class CacheConnection {
   readonly #name: string
   readonly #openRequest: readonly Argument[]
   #connection: RedisConnection | undefined
-  #opening: Promise<RedisConnection> | undefined
+  /** The requests that wait for the connection to open. */
+  readonly #waiting: WaitingRequest[] = []
 
   /** `openRequest` is the `aether.open` request that is sent first on each connection. */
   constructor(url: URL, name: string, openRequest: readonly Argument[]) {
@@ -29,9 +36,11 @@ export class CacheConnection {
   }
 
   /** Sends a request. Requests are sent in call order. Rejects if the cache cannot be opened. */
-  async send(request: readonly Argument[]): Promise<ReplyValue> {
-    const connection = await this.#ensureOpen()
-    return new Promise<ReplyValue>((resolve) => connection.request(request, resolve))
+  send(request: readonly Argument[]): Promise<ReplyValue> {
+    return new Promise((resolve, reject) => {
+      if (this.#connection?.isOpen) this.#connection.request(request, resolve)
+      else if (this.#waiting.push({ request, resolve, reject }) === 1) void this.#openAndSend()
+    })
   }
 
   /** Closes the request connection. The next request reopens it. */
@@ -63,13 +72,15 @@ export class CacheConnection {
     }
   }
 
-  async #ensureOpen(): Promise<RedisConnection> {
-    if (this.#connection?.isOpen) return this.#connection
-    this.#opening ??= this.#open().finally(() => {
-      this.#opening = undefined
-    })
-    this.#connection = await this.#opening
-    return this.#connection
+  async #openAndSend(): Promise<void> {
+    try {
+      const connection = await this.#open()
+      this.#connection = connection
+      for (const { request, resolve } of this.#waiting.splice(0))
+        connection.request(request, resolve)
+    } catch (cause) {
+      for (const { reject } of this.#waiting.splice(0)) reject(cause)
+    }
   }
 
   async #open(): Promise<RedisConnection> {

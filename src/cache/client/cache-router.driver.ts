@@ -3,6 +3,7 @@ import { contextError } from '../../slice/context-error.ts'
 import { PARTITIONED, partitionNames, partitionOfKey, UNPARTITIONED } from '../partitions.ts'
 import { type Argument, ReplyError, type ReplyValue } from '../redis/index.ts'
 import { CacheConnection, type CacheEvent } from './cache-connection.driver.ts'
+import { Pipeline } from './pipeline.ts'
 import { errorCodeOf, errorDetailOf } from './replies.ts'
 
 export type CacheRouterOptions = {
@@ -43,9 +44,13 @@ const CHECK_INTERVAL_MS = 5_000
 /** Thrown when the server rejects a request, without running it, for the wrong partitioning. */
 class WrongPartitioning extends Error {}
 
+/** The pipelines of this process by URL and cache name, which all handles of a cache share. */
+const pipelines = new Map<string, Pipeline>()
+
 /** Routes a slice's requests to its cache, or to the partitions that hold their keys. */
 export class CacheRouter {
   readonly #name: string
+  readonly #pipeline: Pipeline
   readonly #whole: readonly CacheConnection[]
   readonly #partitions: readonly CacheConnection[]
   /** The connections in use: either `#whole` or `#partitions`. */
@@ -57,6 +62,8 @@ export class CacheRouter {
   constructor({ url, name, openRequest, isPartitioned }: CacheRouterOptions) {
     const connectionTo = (cache: string) => new CacheConnection(url, cache, openRequest)
     this.#name = name
+    this.#pipeline = pipelines.get(`${url} ${name}`) ?? new Pipeline()
+    pipelines.set(`${url} ${name}`, this.#pipeline)
     this.#whole = [connectionTo(name)]
     this.#partitions = partitionNames(name).map(connectionTo)
     this.#current = isPartitioned ? this.#partitions : this.#whole
@@ -64,12 +71,12 @@ export class CacheRouter {
 
   /** Sends a request for a single key. */
   sendForKey(key: string, ...request: readonly Argument[]): Promise<ReplyValue> {
-    return this.#withRerouting(() => this.#send(this.#connectionOf(key), request))
+    return this.#inOrder(() => this.#send(this.#connectionOf(key), request))
   }
 
   /** Groups the keys by partition, and sends the command to each partition with its keys. */
   sendForKeys(command: string, keys: readonly string[]): Promise<readonly PartReply[]> {
-    return this.#withRerouting(() => {
+    return this.#inOrder(() => {
       const parts = Map.groupBy(keys.keys(), (index) => this.#connectionOf(keys[index] as string))
       const replies = [...parts].map(async ([connection, indexes]) => {
         const partitionKeys = indexes.map((index) => keys[index] as string)
@@ -81,7 +88,7 @@ export class CacheRouter {
 
   /** Sends a command to every partition. */
   sendToAll(command: string): Promise<readonly ReplyValue[]> {
-    return this.#withRerouting(() =>
+    return this.#inOrder(() =>
       Promise.all(this.#current.map((connection) => this.#send(connection, [command]))),
     )
   }
@@ -111,6 +118,13 @@ export class CacheRouter {
   #connectionOf(key: string): CacheConnection {
     const index = this.#current === this.#whole ? 0 : partitionOfKey(key)
     return this.#current[index] as CacheConnection
+  }
+
+  #inOrder<T>(attempt: () => Promise<T>): Promise<T> {
+    return this.#pipeline.run(
+      () => this.#current,
+      () => this.#withRerouting(attempt),
+    )
   }
 
   /** Runs `attempt`, and retries it while the server reports the wrong partitioning. */

@@ -1,6 +1,8 @@
 import type { CallError, CallErrorKind, Condition, DurableMap, Entry } from 'aether/slice'
-import type { NodeResponse } from '../../slice/ask-node.http.ts'
+import type { NodeRequest, NodeResponse } from '../../slice/ask-node.http.ts'
+import { currentCall } from '../../slice/calls/callee.driver.ts'
 import { contextError } from '../../slice/context-error.ts'
+import { KeyOrder } from './key-order.ts'
 import { type NodeClient, parseErrorDetail } from './node-client.http.ts'
 
 /** Client for one of the blueprint's durable maps, using the node's HTTP API. */
@@ -8,6 +10,7 @@ export class HttpMap<Value> implements DurableMap<Value> {
   readonly #node: Pick<NodeClient, 'ask'>
   readonly #name: string
   readonly #path: string
+  readonly #order = new KeyOrder()
 
   constructor(node: Pick<NodeClient, 'ask'>, name: string) {
     this.#node = node
@@ -16,7 +19,7 @@ export class HttpMap<Value> implements DurableMap<Value> {
   }
 
   async get(key: string): Promise<Entry<Value> | undefined> {
-    const response = await this.#node.ask({ method: 'GET', path: this.#pathOf(key) })
+    const response = await this.#askInOrder({ method: 'GET', path: this.#pathOf(key) })
     if (response.status === 404) return undefined
     if (response.status !== 200) throw this.#errorFrom(response)
     return { value: JSON.parse(response.body), version: versionIn(response) }
@@ -26,7 +29,7 @@ export class HttpMap<Value> implements DurableMap<Value> {
     const body = JSON.stringify(value)
     if (body === undefined) throw contextError('refused-input', 'the value must be JSON')
     const path = this.#pathOf(key)
-    const response = await this.#node.ask({
+    const response = await this.#askInOrder({
       method: 'PUT',
       path,
       headers: headersOf(condition),
@@ -39,7 +42,11 @@ export class HttpMap<Value> implements DurableMap<Value> {
 
   async delete(key: string, condition?: Condition): Promise<boolean> {
     const path = this.#pathOf(key)
-    const response = await this.#node.ask({ method: 'DELETE', path, headers: headersOf(condition) })
+    const response = await this.#askInOrder({
+      method: 'DELETE',
+      path,
+      headers: headersOf(condition),
+    })
     if (response.status === 412) return false
     if (response.status !== 204) throw this.#errorFrom(response)
     return true
@@ -57,6 +64,16 @@ export class HttpMap<Value> implements DurableMap<Value> {
     } while (after !== undefined)
   }
 
+  /** Sends a request for one key after the earlier ones for that key. */
+  #askInOrder(request: NodeRequest): Promise<NodeResponse> {
+    const endMs = performance.now() + WAIT_MAX_MS
+    return this.#order.run(request.path, request.method === 'GET' ? 'read' : 'write', () => {
+      const hasTime = performance.now() < endMs && (currentCall()?.remainingMs ?? 1) > 0
+      if (hasTime) return this.#node.ask(request)
+      throw contextError('timeout', `map '${this.#name}': ${NOT_SENT}`)
+    })
+  }
+
   #pathOf(key: string): string {
     if (typeof key === 'string' && key !== '' && Buffer.byteLength(key) <= KEY_BYTES_MAX) {
       return `${this.#path}/${encodeURIComponent(key)}`
@@ -71,6 +88,10 @@ export class HttpMap<Value> implements DurableMap<Value> {
 }
 
 const KEY_BYTES_MAX = 1_024
+
+/** Limit of the wait for earlier operations on a key. It is enough for thousands of synced writes. */
+const WAIT_MAX_MS = 60_000
+const NOT_SENT = 'the operation was not sent, because its deadline passed while it waited'
 
 /**
  * Error kind by HTTP status. Any other status becomes `refused-input`, for example if the key is

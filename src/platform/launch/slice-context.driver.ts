@@ -10,6 +10,7 @@ import type { CallClient } from '../../slice/calls/client.driver.ts'
 import type { ServiceClient } from '../../slice/context/client/service-client.driver.ts'
 import { contextError } from '../../slice/context-error.ts'
 import { MetricReports } from './metric-reports.http.ts'
+import type { NodeClient } from './node-client.http.ts'
 
 type CoreContext = Pick<SliceContext, 'identity' | 'configuration' | 'http' | 'log'>
 
@@ -44,13 +45,6 @@ export function contextOf(base: CoreContext, client: ServiceClient | undefined):
     const { NodeClient } = await import('./node-client.http.ts')
     return new NodeClient(platform.url, platform.token)
   })
-  const durableMap = <Value>(name: string) =>
-    lazyMap<Value>(
-      once(async () => {
-        const { HttpMap } = await import('./durable-map.http.ts')
-        return new HttpMap(await loadNodeClient(), name)
-      }),
-    )
   const requireServiceClient = (member: string): ServiceClient => {
     if (client !== undefined) return client
     throw contextError(
@@ -64,7 +58,7 @@ export function contextOf(base: CoreContext, client: ServiceClient | undefined):
     ...base,
     metrics: new MetricReports(loadNodeClient, base.log),
     service: createServiceLookup(platform),
-    map: Object.assign(durableMap, { space }),
+    map: Object.assign(createMapLookup(loadNodeClient), { space }),
     cache: createCacheLookup(base.identity),
     clock: { nowMs: () => Date.now() },
     newRequestId: () => crypto.randomUUID() as ReturnType<SliceContext['newRequestId']>,
@@ -83,19 +77,35 @@ export function contextOf(base: CoreContext, client: ServiceClient | undefined):
 
 const SERVICE_MEMBERS = ['blobs', 'control', 'deletionClock', 'feed', 'environment'] as const
 
+/** Returns `context.map`. All handles of a map share one client, which keeps their calls in order. */
+function createMapLookup(loadNodeClient: () => Promise<NodeClient>) {
+  const load = once(() => Promise.all([import('./durable-map.http.ts'), loadNodeClient()]))
+  const opened = new Map<string, DurableMap<unknown>>()
+  return <Value>(name: string) =>
+    lazyMap(async () => {
+      const [{ HttpMap }, node] = await load()
+      if (!opened.has(name)) opened.set(name, new HttpMap(node, name))
+      return opened.get(name) as DurableMap<Value>
+    })
+}
+
 /**
  * Returns `context.cache`. Caches are memoized, since each holds a connection and a slice may look
  * one up on every request.
  */
 function createCacheLookup(identity: CoreContext['identity']): SliceContext['cache'] {
   const opened = new Map<string, Cache<unknown>>()
+  const load = once(() => import('../../cache/client/slice-cache.driver.ts'))
   return <Value>(name: string, options: CacheOptions = {}) => {
     const key = JSON.stringify([name, options])
+    let cache: Cache<unknown> | undefined
+    // Every call waits for the same promise, so that none overtakes the first use of a handle.
     const open = async () => {
-      const { openCache } = await import('../../cache/client/slice-cache.driver.ts')
-      return openCache(name, options, identity)
+      const { openCache } = await load()
+      cache ??= openCache(name, options, identity)
+      return cache
     }
-    if (!opened.has(key)) opened.set(key, lazyCache(once(open)))
+    if (!opened.has(key)) opened.set(key, lazyCache(open))
     return opened.get(key) as Cache<Value>
   }
 }

@@ -124,6 +124,16 @@ describe('partitioned', () => {
     }
   })
 
+  it('keeps the order of calls while a handle follows a change, and across handles', async () => {
+    const whole = open('moved', {}, 'shop', 'v1')
+    await whole.get('a')
+    const parts = open('moved', { partitioned: true }, 'shop', 'v2')
+    await parts.get('a')
+    const handles = [whole, parts, open('moved', { partitioned: true }, 'shop', 'v2')]
+    const numbers = Array.from({ length: 30 }, (_, at) => at + 1)
+    expect(await Promise.all(numbers.map((at) => handles[at % 3].increment('a')))).toEqual(numbers)
+  })
+
   it('shares its limits among the partitions', async () => {
     const cache = open('bounded', { partitioned: true, maxEntries: 320 })
     await cache.setMany(Array.from({ length: 2_000 }, (_, at) => [`key ${at}`, at as never]))

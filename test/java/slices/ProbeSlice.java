@@ -124,6 +124,15 @@ public class ProbeSlice implements Slice, ProbeMethods {
     return keys.get(key).join();
   }
 
+  public List<Integer> keepInOrder(int count) {
+    var reads = new ArrayList<CompletableFuture<Optional<Integer>>>();
+    for (int number = 0; number < count; number++) {
+      context.map("counts", Integer.class).put("last", number);
+      reads.add(context.map("counts", Integer.class).get("last"));
+    }
+    return reads.stream().map(read -> read.join().orElse(-1)).toList();
+  }
+
   public Object keep(Object input) {
     String version = notes.put("a/last", input).join();
     DurableMap.Entry<Object> found = notes.entry("a/last").join().orElseThrow();
@@ -194,6 +203,8 @@ interface ProbeMethods {
   CompletableFuture<Double> workRemaining();
 
   Optional<String> keepUnder(String key);
+
+  List<Integer> keepInOrder(int count);
 
   Object keep(Object input);
 

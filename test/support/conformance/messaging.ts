@@ -32,6 +32,21 @@ export function messagingConformance(): void {
     await expect.poll(() => seen.toSorted((a, b) => a - b), SOON).toEqual(range(100))
   })
 
+  test('messages keep their order across the handles of a destination', async () => {
+    const [name, seen] = [fresh(), []]
+    const handles = [stream(name), stream(name)]
+    const positions = await Promise.all(
+      range(50).map((at) => handles[at % 2].append(at, { key: 'a' })),
+    )
+    expect(positions.map(({ offset }) => offset)).toEqual(range(50))
+
+    const jobs = fresh()
+    await running(queue(jobs).respond((at) => seen.push(at), { prefetch: 1 }))
+    for (const at of range(5)) void queue(jobs).send(at)
+    await queue(jobs).request(5)
+    expect(seen).toEqual(range(6))
+  })
+
   test('a consumer holds no more messages than its prefetch', async () => {
     const jobs = queue(fresh())
     await Promise.all(range(10).map((at) => jobs.send(at)))

@@ -64,6 +64,13 @@ export const probe = defineSlice({
       await keys.set(key, key)
       return (await keys.get(key))?.value
     }),
+    keepInOrder: defineMethod(any, (count) => {
+      const reads = Array.from({ length: Number(count) }, async (_, number) => {
+        void context.map('counts').set('last', number)
+        return (await context.map('counts').get('last'))?.value
+      })
+      return Promise.all(reads)
+    }),
     keep: defineMethod(any, async (input) => {
       const notes = context.map('notes')
       const version = await notes.set('a/last', input)

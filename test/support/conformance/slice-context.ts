@@ -73,6 +73,10 @@ export function describeSliceLibrary(ask: Ask): void {
     await expect(ask('keepUnder', '')).rejects.toMatchObject({ kind: 'failed' })
   })
 
+  it('runs the calls for a key in their order, without being awaited', async () => {
+    expect(await ask('keepInOrder', 30)).toEqual(Array.from({ length: 30 }, (_, at) => at))
+  })
+
   it.each(['.', '..', 'a/../b', 'a?b#c', '100%', ' ü '])('keeps the key %j', async (key) => {
     expect(await ask('keepUnder', key)).toBe(key)
   })
