@@ -6,7 +6,7 @@ import type { LookupFunction } from 'node:net'
 import type { SecureContext } from 'node:tls'
 import { isUnknownAuthority } from './authority.ts'
 import { type Client, type ProxyRules, selectProxy, type Variables } from './proxy-selection.ts'
-import { TunnelAgent } from './tunnel-agent.ts'
+import { createTunnelAgent } from './tunnel-agent.ts'
 
 /** DNS timeout. glibc waits five seconds per name server, so this allows for two failed servers. */
 export const LOOKUP_TIMEOUT_MS = 12_000
@@ -71,7 +71,9 @@ export class Transport {
 
   /** Selects the agents for each request and redirect, as a `beforeRequest` hook of got. */
   readonly assignAgents = (options: { url: string | URL | undefined; agent: unknown }): void => {
-    options.agent = this.agentsFor(new URL(options.url ?? ''))
+    const target = new URL(options.url ?? '')
+    const agents = this.agentsFor(target)
+    options.agent = target.protocol === 'https:' ? { https: agents.https } : { http: agents.http }
   }
 
   request(url: string | URL, options: RequestOptions): ClientRequest {
@@ -109,10 +111,7 @@ export class Transport {
     const { pool } = this.#options
     const toAddress: LookupFunction = (_name, options, done) => lookup(address, options, done)
     const plain = { ...pool, keepAlive: pool !== undefined, lookup: toAddress }
-    return {
-      http: new http.Agent(plain),
-      https: new https.Agent({ ...plain, rejectUnauthorized: false }),
-    }
+    return agentsOf(plain, () => new https.Agent({ ...plain, rejectUnauthorized: false }))
   }
 
   #createAgents(proxy: string | undefined): Agents {
@@ -121,11 +120,21 @@ export class Transport {
     const proxyEnv = proxy === undefined ? undefined : { HTTP_PROXY: proxy, HTTPS_PROXY: proxy }
     const plain = { ...pool, keepAlive: pool !== undefined, proxyEnv }
     const secure = { ...plain, secureContext: authority }
-    return {
-      http: new http.Agent(plain),
-      https:
-        proxy === undefined ? new https.Agent(secure) : new TunnelAgent(secure, tunnelTimeoutMs),
-    }
+    return agentsOf(plain, () =>
+      proxy === undefined ? new https.Agent(secure) : createTunnelAgent(secure, tunnelTimeoutMs),
+    )
+  }
+}
+
+/** Creates the HTTPS agent on its first use, because loading TLS delays a command. */
+function agentsOf(plain: AgentOptions, createSecure: () => https.Agent): Agents {
+  let secure: https.Agent | undefined
+  return {
+    http: new http.Agent(plain),
+    get https() {
+      secure ??= createSecure()
+      return secure
+    },
   }
 }
 

@@ -3,13 +3,12 @@ import {
   addRepository,
   type Deployed,
   evictCopies,
-  listRepositories,
   type Repository,
   RULES_FROM_CENTRAL,
   removeRepository,
   setOffline,
 } from '../../../api-types/repositories.ts'
-import { customSettings, flagOf, type Setting } from '../../../api-types/repository-settings.ts'
+import { flagOf } from '../../../api-types/repository-settings.ts'
 import { buildCacheSnippets } from '../../../base/build-settings/build-cache.ts'
 import { showSnippet } from '../../../base/build-settings/snippet.ts'
 import { RESOURCE_NAME } from '../../../base/names.ts'
@@ -29,7 +28,6 @@ import {
   grantReadCommand,
   JOINS_PUBLIC_NOTE,
 } from '../../../safeguards/new-repository.ts'
-import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
@@ -37,6 +35,7 @@ import { refusalPreview } from '../advisories/refusal-preview.ts'
 import { cleanup } from '../lifecycle/cleanup.ts'
 import { changeSettings } from './change-settings.ts'
 import { type MemberFlags, reportMembers } from './members.ts'
+import { printWarnings, tableOf } from './repo-list.ts'
 import { type RepoFlags, readSettingFlags } from './repo-settings.ts'
 import { testNewUpstream } from './repo-upstream.ts'
 import { warnOfUnreadableMembers } from './unread-members.ts'
@@ -142,14 +141,6 @@ const CLEANUP_RULES = [
   'dropReleasedSnapshots',
 ]
 
-/** Implements `aether repo list`. */
-export async function repoList(session: Session): CommandOutcome {
-  const listed = await callRepository(session.server, listRepositories, {})
-  if (!listed.ok) return listed
-  printWarnings(listed.value.repositories, session)
-  return ok({ data: listed.value, text: tableOf(listed.value.repositories) })
-}
-
 /** Implements `aether repo remove`. */
 export async function repoRemove(name: string, session: Session): CommandOutcome {
   if (!RESOURCE_NAME.test(name)) return err(invalidName(name))
@@ -174,15 +165,6 @@ export async function repoEvict(
       ? `${name} has no matching cached files.`
       : `Permanently deleted ${showCount(files, 'file')} (${showBytes(bytes)}) from ${name}.`
   return ok({ data: evicted.value, text })
-}
-
-export function printWarnings(
-  repositories: readonly Pick<Repository, 'name' | 'warnings'>[],
-  session: Session,
-): void {
-  for (const { name, warnings = [] } of repositories) {
-    for (const warning of warnings) warn(session, `${name}: ${warning}`)
-  }
 }
 
 async function setAllOffline(
@@ -250,36 +232,6 @@ function describeAddedCache(name: string, url: string): string {
     `  ${grantReadCommand(name)}`,
   ]
   return [`Added the build cache ${name}.`, ...snippets, permissions.join('\n')].join('\n\n')
-}
-
-export function tableOf(repositories: readonly Repository[]): string {
-  const rows = repositories.map((each) => {
-    const { name, type, url, members } = each
-    return [name, type, url ?? members?.join(', ') ?? '', describeSettings(each)]
-  })
-  return plainTable(['name', 'type', 'from', 'settings'], rows)
-}
-
-/** Lists the non-default settings, except the URL and members, which have their own column. */
-function describeSettings(repository: Repository): string {
-  const notes = customSettings(repository)
-    .filter(({ name }) => name !== 'url' && name !== 'members')
-    .map((setting) => `${flagOf(setting.name)} ${formatSettingValue(setting, repository)}`.trim())
-  const { hits, misses } = repository
-  if (hits !== undefined) notes.push(`hits ${hits}`, `misses ${misses}`)
-  if (repository.isDeclared) notes.push('in aether.toml')
-  return notes.join('; ')
-}
-
-function formatSettingValue({ name, type }: Setting, repository: Repository): string {
-  const value = repository[name]
-  const { checksumOverrides, usedBytes } = repository
-  if (name === 'checksumOverrides') return `(${checksumOverrides?.length})`
-  if (Array.isArray(value) && value.length === 0) return '(none)'
-  if (type === 'switch') return ''
-  if (type !== 'size') return String(value)
-  const used = usedBytes === undefined ? '' : ` (${showBytes(usedBytes)} used)`
-  return showBytes(Number(value)) + used
 }
 
 function invalidName(name: string): Failure {

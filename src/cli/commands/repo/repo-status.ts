@@ -10,7 +10,7 @@ import { plain } from '../../../client/plain.ts'
 import { alternatives } from '../../output/unmatched-name.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { formatUpstreams, status } from '../mirror/status.ts'
-import { printWarnings, tableOf } from './repo-admin.ts'
+import { printWarnings, tableOf } from './repo-list.ts'
 
 /**
  * Implements `aether repo status`. With a name, it shows that repository's settings, and the

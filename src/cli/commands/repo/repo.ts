@@ -57,7 +57,7 @@ export function defineRepo(
   repo
     .command('list')
     .description('list repositories')
-    .action(() => run(async (session) => (await loadAdmin()).repoList(session)))
+    .action(() => run(async (session) => (await import('./repo-list.ts')).repoList(session)))
   repo
     .command('status [name]')
     .description(
