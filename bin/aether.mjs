@@ -3,8 +3,10 @@
 
 // Checks Node's version, and launches the command line. This file uses only Node 16 syntax, so that
 // an old Node prints a sentence instead of a syntax error.
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
-import { constants } from 'node:os'
+
+// An `import` would also load the module's streams and promises. Old Nodes do not get to use these.
+const { existsSync, mkdirSync, readdirSync, readFileSync, statSync } =
+  process.getBuiltinModule?.('node:fs') ?? {}
 
 /** The first release with every API that Aether uses. Before it, `node:ffi` needs a flag. */
 const NODE_NEEDED = '26.9'
@@ -17,6 +19,9 @@ const EXIT_NEEDS_OPERATOR = 78
  * four syncing uploads occupy every thread and block all downloads.
  */
 const THREAD_POOL_SIZE = 16
+
+/** Each command that the client lacks has one of these words. The full program has all commands. */
+const FULL_PROGRAM_WORDS = /^(start|serve|stop|salvage|backup|slice|init|join|form|recover)$/
 
 /** Signals that request termination. */
 const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP']
@@ -56,31 +61,70 @@ function isOlder(version, other) {
 }
 
 /**
- * Returns the URL of the module to run. Prefers the compiled program, which starts in half the time
- * and uses a third less memory, unless the source has changed since the last build. A packaged
- * install has no source, and an npm install from Git has no compiled program.
+ * Returns the URL of the module to run. Prefers the compiled program, which starts much faster and
+ * uses a third less memory, unless the source has changed since the last build. A packaged install
+ * has no source, an npm install from Git has no compiled program, and the client has only itself.
  */
 async function findEntryPoint() {
-  const compiled = new URL('../dist/cli/main.js', import.meta.url)
-  const source = new URL('../src/', import.meta.url)
-  if (!existsSync(source)) return compiled.href
-  if (!existsSync(compiled)) {
-    const { builtEntry } = await import('../scripts/first-build.mjs')
-    return builtEntry()
+  const root = new URL('../', import.meta.url)
+  const source = new URL('src/', root)
+  const full = new URL('dist/cli/main.js', root)
+  const hasSource = existsSync(source)
+  if (hasSource && !existsSync(full)) {
+    const built = (await import('../scripts/first-build.mjs')).builtEntry()
+    return built && chooseBundle(built).href
   }
+  const bundle = chooseBundle(full)
   // Node does not strip types inside node_modules, and nobody edits the source there.
-  if (compiled.pathname.includes('/node_modules/')) return compiled.href
-  const builtMs = statSync(compiled).mtimeMs
-  const isStale = readdirSync(source, { recursive: true }).some(
-    (name) => statSync(new URL(name, source)).mtimeMs > builtMs,
-  )
-  if (!isStale) return compiled.href
+  const isEditable = hasSource && !root.pathname.includes('/node_modules/')
+  if (!isEditable || !isOutdated(bundle, root)) return bundle.href
   if (process.argv.includes('start')) {
     process.stderr.write(
       'aether: the source has changed since the last build, so the services in lib/infra may be outdated. Rebuild them with npm run compile.\n',
     )
   }
   return new URL('cli/main.ts', source).href
+}
+
+/** Returns the client's bundle, which starts faster, unless the command may need the `full` one. */
+function chooseBundle(full) {
+  const client = new URL('../client/main.js', full)
+  const needsFull = process.argv.slice(2).some((word) => FULL_PROGRAM_WORDS.test(word))
+  if (!existsSync(client) || (needsFull && existsSync(full))) return full
+  useCompileCache()
+  return client
+}
+
+/** Reports whether a source file is newer than the bundle, which may list the files that count. */
+function isOutdated(bundle, root) {
+  const directory = process.getBuiltinModule('node:url').fileURLToPath(root)
+  const list = new URL('SOURCES', bundle)
+  const paths = existsSync(list)
+    ? readFileSync(list, 'utf8').split('\n')
+    : readdirSync(`${directory}src`, { recursive: true }).map((name) => `src/${name}`)
+  const builtMs = statSync(bundle).mtimeMs
+  const changedMs = (path) => statSync(directory + path, { throwIfNoEntry: false })?.mtimeMs
+  return paths.some((path) => (changedMs(path) ?? Infinity) > builtMs)
+}
+
+/**
+ * Keeps V8's compiled code for the next command. Whoever can change it can run code as this user, so
+ * it is kept only in a folder of this user: not in /tmp, and not in a home that sudo has passed on.
+ */
+function useCompileCache() {
+  const { XDG_CACHE_HOME, LOCALAPPDATA, HOME } = process.env
+  const caches = XDG_CACHE_HOME || LOCALAPPDATA
+  try {
+    const { uid, mode } = statSync(caches || HOME)
+    const isPrivate =
+      process.platform === 'win32' || (uid === process.getuid() && (mode & 0o022) === 0)
+    if (!isPrivate) return
+    const directory = `${caches || `${HOME}/.cache`}/aether/code`
+    mkdirSync(directory, { recursive: true, mode: 0o700 })
+    process.getBuiltinModule('node:module').enableCompileCache(directory)
+  } catch {
+    // Without a cache, a command only starts more slowly.
+  }
 }
 
 /**
@@ -131,6 +175,7 @@ function readAncestors() {
  * for PID 1, which is this process in a container.
  */
 function exitOnSignals() {
+  const { constants } = process.getBuiltinModule('node:os')
   for (const signal of STOP_SIGNALS) {
     process.on(signal, () => {
       const isOnlyListener = process.listenerCount(signal) === 1

@@ -100,7 +100,7 @@ export async function bundle(root: string, entry: string, options: BuildOptions 
     // Bundled CommonJS packages load Node built-ins with `require`, which an ES module must create
     // explicitly.
     banner: {
-      js: "import { createRequire as makeRequire } from 'node:module'; const require = makeRequire(import.meta.url);",
+      js: "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);",
     },
     legalComments: 'inline',
     // V8 keeps a module's source text in memory. Names are kept for stack traces and profiles.

@@ -12,6 +12,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { packModules, RETAINED_MODULES } from '../src/base/retained-modules.disk.ts'
+import { CLIENT, listSources, packClient } from './build-client.ts'
 import { buildConsole } from './build-console.ts'
 import { buildJava, JAVA_OUTPUT, NO_JDK } from './build-java.ts'
 import { type File, replaceDirectory } from './build-output.ts'
@@ -74,6 +75,11 @@ await writeOutput('dist/console', [await collectLicences(web.inputs), ...web.fil
 
 const manual = await buildManual(root, version)
 await writeOutput('dist/manual', [await collectLicences(manual.inputs), ...manual.files])
+
+const client = await bundle(root, CLIENT.entry, CLIENT.options)
+const clientFiles = [await collectLicences(client.inputs), ...client.files]
+const clientPackage = await packClient(root, clientFiles)
+await writeOutput(CLIENT.directory, [clientPackage, listSources(client.inputs), ...clientFiles])
 
 const program = await bundleWithLicences(PROGRAM)
 const sbom = JSON.stringify(describeProgram(root, bundledPackages), null, 2)

@@ -35,7 +35,7 @@ export function builtEntry() {
     const isBuilt = build(home)
     if (!isBuilt) return undefined
   }
-  return pathToFileURL(entry).href
+  return pathToFileURL(entry)
 }
 
 /**

@@ -181,7 +181,7 @@ function listSharedLibraries(binary: string): string[] {
 function copyProgram(to: string): void {
   const home = join(to, HOME)
   const patterns = [
-    'dist/*/{*.js,*.br,*.gz,manifest.json,LICENSES}',
+    'dist/*/{*.js,*.br,*.gz,*.tgz,manifest.json,LICENSES}',
     'lib/infra/*.jar',
     'lib/maven/*',
   ]

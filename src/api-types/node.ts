@@ -6,8 +6,15 @@ export const getStatus = endpoint({
   path: '/status',
   summary: 'Get the version of this node, and whether it is ready',
   right: 'read:somewhere',
-  response: z.object({ version: z.string(), ready: z.boolean() }),
+  response: z.object({
+    version: z.string(),
+    ready: z.boolean(),
+    /** The oldest release whose command line works with this node. Absent up to 0.12.0. */
+    oldestClient: z.optional(z.string()),
+  }),
 })
+
+export type NodeStatus = z.infer<typeof getStatus.response>
 
 export const getMavenCentral = endpoint({
   method: 'GET',
@@ -23,6 +30,9 @@ export const getMavenCentral = endpoint({
 })
 
 export type MavenCentral = z.infer<typeof getMavenCentral.response>
+
+/** With default settings, the stop delay, requests and instances take at most a minute. */
+export const STOP_TIMEOUT_MS = 120_000
 
 export const stopNode = endpoint({
   method: 'POST',

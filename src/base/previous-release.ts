@@ -5,10 +5,10 @@ export const PREVIOUS_RELEASE = '0.12.0'
 export const STOP_ALL_NODES =
   'Stop all nodes, install the new version on each, and then start them all.'
 
-/** Reports whether a version is older than `PREVIOUS_RELEASE`. Patch versions do not count. */
-export function isTooOld(version: string): boolean {
+/** Reports whether a version is older than the release `oldest`. Patch versions do not count. */
+export function isTooOld(version: string, oldest = PREVIOUS_RELEASE): boolean {
   const [major, minor] = releaseOf(version)
-  const [majorMin, minorMin] = releaseOf(PREVIOUS_RELEASE)
+  const [majorMin, minorMin] = releaseOf(oldest)
   return major < majorMin || (major === majorMin && minor < minorMin)
 }
 

@@ -11,6 +11,7 @@ import { definePlatform } from './commands/blueprint/blueprint.ts'
 import { defineCache } from './commands/cache/cache.ts'
 import { defineClaim } from './commands/claim/command.ts'
 import { defineCluster } from './commands/cluster/command.ts'
+import type { ClusterStartFlags } from './commands/cluster/start.ts'
 import { defineConfig } from './commands/config/command.ts'
 import { defineContents } from './commands/contents/command.ts'
 import type { DeployFlags } from './commands/deploy/deploy.ts'
@@ -34,6 +35,7 @@ import { defineStorage } from './commands/storage/command.ts'
 import { defineTask } from './commands/task/command.ts'
 import { defineVerify } from './commands/verify/command.ts'
 import { defineWebhook } from './commands/webhook/command.ts'
+import { NeedsFullProgram } from './full-program.ts'
 import { defineCompletion } from './help/completion.ts'
 import { defineHelp } from './help/help.ts'
 import { collect } from './input/collect.ts'
@@ -56,17 +58,21 @@ export async function runCli(
   environment: NodeEnvironment,
 ): Promise<number> {
   let exitCode = 0
-  const program = defineProgram(environment, (code) => {
+  const exit = (code: number) => {
     exitCode = code
-  })
+  }
   const argv = args[0] === '--version' ? ['version', ...args.slice(1)] : [...args]
   try {
-    await program.parseAsync(argv, { from: 'user' })
+    await defineProgram(environment, exit, argv[0]).parseAsync(argv, { from: 'user' })
   } catch (error) {
     const isJson = args.includes('--json')
-    if (error instanceof NeedsLinux) return print(err(error.failure), isJson, environment)
+    if (error instanceof NeedsLinux || error instanceof NeedsFullProgram) {
+      return print(err(error.failure), isJson, environment)
+    }
     if (!(error instanceof CommanderError)) return reportBug(error, environment)
     const { helpFailure, usageFailure } = await import('./help/usage-failure.ts')
+    // Suggestions may name any command.
+    const program = defineProgram(environment, exit)
     if (error.exitCode === 0 || error.code === 'commander.help') {
       // Commander has already printed the help, because it was requested or no command was given.
       const failure = helpFailure(program, argv)
@@ -83,9 +89,14 @@ export async function runCli(
 type Work = (session: Session) => CommandOutcome
 
 /**
- * Defines all commands. Their code is loaded on demand, so that a node does not load the client.
+ * Defines the commands. Their code is loaded on demand, so that a node does not load the client. If
+ * `only` names a command, most others are left out, since defining all would delay every start.
  */
-export function defineProgram(environment: NodeEnvironment, exit: (code: number) => void): Command {
+export function defineProgram(
+  environment: NodeEnvironment,
+  exit: (code: number) => void,
+  only?: string,
+): Command {
   const program = new Command('aether')
     .description('A Maven repository that runs what you deploy to it.')
     .option(
@@ -107,45 +118,50 @@ export function defineProgram(environment: NodeEnvironment, exit: (code: number)
     const session = await openSession(program.opts<GlobalFlags>(), environment)
     finish(session.ok ? await withVersionCheck(session.value, work) : session)
   }
-  defineStartAndStop(program, environment, { exit, finish })
-  defineCluster(program, run, async (flags) => {
+  const startTrial = async (flags: ClusterStartFlags) => {
     const { clusterStart } = await import('./commands/cluster/start.ts')
     const result = await clusterStart(flags, isJson(), environment)
     if (result.ok) exit(result.value)
     else finish(result)
-  })
-  defineBackup(program, run)
-  defineVerify(program, run)
-  defineSalvage(program, run)
-  defineStorage(program, run)
-  defineDoctor(program, run)
-  defineLogin(program, run)
-  defineSetup(program, run)
-  defineAccess(program, run)
-  defineAudit(program, run)
-  defineWebhook(program, run)
-  defineRepo(program, run)
-  defineConfig(program, run)
-  defineMigrate(program, run)
-  defineMirror(program, run)
-  defineCache(program, run)
-  defineMessaging(program, run)
-  defineFiles(program, run)
-  definePlatform(program, run)
-  defineTask(program, run)
-  defineRoute(program, run)
-  defineAdmin(program, run)
-  defineSliceCommands(program, run, async (work) => {
-    finish(await work({ environment, json: isJson() }))
-  })
-  defineArtifactCommands(program, run)
-  defineSearch(program, run)
-  defineDiff(program, run)
-  defineContents(program, run)
-  defineStage(program, run)
-  defineLifecycle(program, run)
-  defineClaim(program, run)
-  defineAdvisories(program, run)
+  }
+  const definitions: Definitions = {
+    'start stop': () => defineStartAndStop(program, environment, { exit, finish }),
+    cluster: () => defineCluster(program, run, startTrial),
+    backup: defineBackup,
+    verify: defineVerify,
+    salvage: defineSalvage,
+    storage: defineStorage,
+    'status doctor': defineDoctor,
+    'login logout console': defineLogin,
+    setup: defineSetup,
+    'token access grant trust user whoami': defineAccess,
+    audit: defineAudit,
+    webhook: defineWebhook,
+    repo: defineRepo,
+    config: defineConfig,
+    migrate: defineMigrate,
+    mirror: defineMirror,
+    cache: defineCache,
+    messaging: defineMessaging,
+    files: defineFiles,
+    'run blueprint logs call secret infra': definePlatform,
+    task: defineTask,
+    route: defineRoute,
+    admin: defineAdmin,
+    slice: () =>
+      defineSliceCommands(program, run, async (work) => {
+        finish(await work({ environment, json: isJson() }))
+      }),
+    'deploy import versions why refresh resolve': defineArtifactCommands,
+    search: defineSearch,
+    diff: defineDiff,
+    'affected sbom': defineContents,
+    stage: defineStage,
+    'delete trash block unblock promote usage': defineLifecycle,
+    claim: defineClaim,
+    advisories: defineAdvisories,
+  }
+  for (const define of selectDefinitions(definitions, only)) define(program, run)
   withoutServer(program.command('version'))
     .description('print the version')
     .action(async () => {
@@ -157,6 +173,16 @@ export function defineProgram(environment: NodeEnvironment, exit: (code: number)
   rejectNodeCommandsOnWindows(process.platform, program)
   warnOfUnusedOptions(program, (text) => warn({ environment }, text))
   return program
+}
+
+type Define = (program: Command, run: (work: Work) => Promise<void>) => void
+
+/** The functions that define commands, by the names of these commands. */
+type Definitions = Readonly<Record<string, Define>>
+
+function selectDefinitions(definitions: Definitions, only: string | undefined): Define[] {
+  const found = Object.entries(definitions).find(([names]) => names.split(' ').includes(`${only}`))
+  return found === undefined ? Object.values(definitions) : [found[1]]
 }
 
 type ExitHandlers = {

@@ -5,7 +5,7 @@ import { text as readText } from 'node:stream/consumers'
 import got, { type Got, HTTPError, type Request, RequestError, type Response } from 'got'
 import { AdminEvent } from '../api-types/admin.ts'
 import { API_ROOT } from '../api-types/endpoint.ts'
-import { getStatus } from '../api-types/node.ts'
+import { getStatus, type NodeStatus } from '../api-types/node.ts'
 import { backOffMs } from '../base/back-off.ts'
 import { JSON_LINES } from '../base/json.ts'
 import { err, ok, type Result } from '../base/result.ts'
@@ -54,6 +54,8 @@ const IDLE_TIMEOUT_MS = 120_000
 
 const CONNECT_TIMEOUT_MS = 10_000
 
+const STATUS_PATH = API_ROOT + getStatus.path
+
 /** The version serves only a warning, which must not hold up a finished command. */
 const VERSION_TIMEOUT_MS = 2_000
 
@@ -76,6 +78,7 @@ export class Server {
   readonly token: string | undefined
   /** Whether `request` or `requestWithProgress` was called. */
   hasCalledApi = false
+  #status: unknown
 
   /**
    * Creates a client. `url` is the server root without a trailing slash. `notice` prints a message
@@ -307,11 +310,20 @@ export class Server {
     }
   }
 
-  /** Asks once for the server's version. Returns undefined on any failure. */
-  async version(): Promise<string | undefined> {
+  /** Requests the node's status with retries, which tells whether the token is accepted. */
+  async probe(): Promise<Result<unknown, Failure>> {
+    const response = await this.request('GET', STATUS_PATH)
+    if (response.ok) this.#status = response.value
+    return response
+  }
+
+  /** Returns the status that `probe` got, or else asks once. Returns undefined on any failure. */
+  async status(): Promise<NodeStatus | undefined> {
     const options = { retry: { limit: 0 }, timeout: { request: VERSION_TIMEOUT_MS } }
-    const asked = this.#client(this.url + API_ROOT + getStatus.path, options)
-    return getStatus.response.safeParse(await asked.json().catch(() => undefined)).data?.version
+    this.#status ??= await this.#client(this.url + STATUS_PATH, options)
+      .json()
+      .catch(() => undefined)
+    return getStatus.response.safeParse(this.#status).data
   }
 
   async #awaitBody(request: Promise<Response<string>>): Promise<Result<string, Failure>> {

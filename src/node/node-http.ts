@@ -1,4 +1,5 @@
 /** The node's HTTP server, and what the node itself serves: probes, the API and the console. */
+import { CLIENT_PACKAGE } from '../base/client-package.ts'
 import { Networks } from '../base/networks.tcp.ts'
 import type { AccessControl } from './access/access-control.ts'
 import type { Authenticator } from './access/authenticator.ts'
@@ -25,6 +26,11 @@ import { type PublicAddress, rootUrlOf } from './ui/shown-url.ts'
  * depth.
  */
 const CONSOLE_DIRECTORY = new URL('../../dist/console/', import.meta.url)
+
+const CLIENT_FILE = new URL(
+  `../../${CLIENT_PACKAGE.directory}/${CLIENT_PACKAGE.name}`,
+  import.meta.url,
+)
 
 type ServerParts = { readonly authenticator: Authenticator; readonly readiness: NodeReadiness }
 
@@ -131,7 +137,7 @@ export function mountApi(
   http.mount('/api/', handler)
 }
 
-/** Mounts the web console. Its code is loaded on the first request. */
+/** Mounts the web console and the client's download. Their code is loaded on the first request. */
 export function mountConsole(http: HttpServer, config: Config): void {
   const pathPrefix = publicPathOf(config) || config.pathPrefix
   const handler = lazyHandler(
@@ -139,6 +145,11 @@ export function mountConsole(http: HttpServer, config: Config): void {
     ({ createConsole }) => createConsole({ directory: CONSOLE_DIRECTORY, pathPrefix }),
   )
   http.setConsole(handler)
+  const download = lazyHandler(
+    () => import('./ui/client-download.ts'),
+    ({ createClientDownload }) => createClientDownload(CLIENT_FILE),
+  )
+  http.mount('/client/', download)
 }
 
 /** Returns the addresses at which clients reach the node. */

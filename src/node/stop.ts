@@ -1,5 +1,6 @@
 import { accessSync, constants } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { STOP_TIMEOUT_MS } from '../api-types/node.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { errorMessage } from '../base/text.ts'
 import {
@@ -43,12 +44,6 @@ export type StopFailure =
   | ConfigRefusal
   | { readonly kind: 'unreadable'; readonly data: string; readonly cause: unknown }
   | { readonly kind: 'not-permitted' | 'still-running'; readonly pid: number }
-
-/**
- * Stop timeout. With default settings, the stop delay, requests and instances take at most a
- * minute.
- */
-export const STOP_TIMEOUT_MS = 120_000
 
 const POLL_MS = 100
 

@@ -52,10 +52,12 @@ function positionOf(command: Command): number {
 
 /** Returns a command's own examples, and the first example of each subcommand. */
 export function examplesOf(command: Command): readonly string[] {
+  const root = rootOf(command)
   const byCommand = Map.groupBy(EXAMPLES, (example) => {
     // The two words after `aether` can name a command and its subcommand.
-    const commandWords = example.split(' ').slice(1, 3)
-    return findCommand(rootOf(command), commandWords)
+    const [, name = '', subcommand = ''] = example.split(' ')
+    const owner = subcommandOf(root, name)
+    return owner === undefined ? root : findCommand(owner, [subcommand])
   })
   return [...byCommand].flatMap(([owner, examples]) => {
     if (owner === command) return examples

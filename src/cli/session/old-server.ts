@@ -1,10 +1,12 @@
+import { installClientCommand } from '../../base/client-package.ts'
 import { isTooOld, PREVIOUS_RELEASE, STOP_ALL_NODES } from '../../base/previous-release.ts'
+import { VERSION } from '../../base/program-version.disk.ts'
 import { warn } from '../output/warn.ts'
 import type { CommandOutcome, Session } from './session.ts'
 
 /**
- * Runs a command, and then warns if its server is too old for this command line. The command is not
- * refused, because a backup, the status and a restart are needed for the upgrade.
+ * Runs a command, and then warns if it and its server are too many releases apart. The command is
+ * not refused, because a backup, the status and a restart are needed for the upgrade.
  */
 export async function withVersionCheck(
   session: Session,
@@ -23,7 +25,13 @@ export async function withVersionCheck(
 }
 
 async function warnIfTooOld(session: Session): Promise<void> {
-  const version = await session.server.version()
+  const { version, oldestClient } = (await session.server.status()) ?? {}
+  if (oldestClient !== undefined && isTooOld(VERSION, oldestClient)) {
+    warn(
+      session,
+      `This is Aether ${VERSION}, but the server needs ${oldestClient} or later, so results may be wrong. To get the server's client: ${installClientCommand(session.server.url)}`,
+    )
+  }
   if (version === undefined || !isTooOld(version)) return
   warn(
     session,

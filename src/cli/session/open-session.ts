@@ -45,7 +45,7 @@ export async function openSession(
   if (explicitToken === undefined && token !== undefined) {
     // The saved token may be stale: a node with another data directory may have taken over the
     // address.
-    const probe = await server.request('GET', '/api/v1/status')
+    const probe = await server.probe()
     const isStale = !probe.ok && probe.error.statusCode === 401
     if (isStale) {
       const isLoginToken = token === savedLogin(url.value, env)

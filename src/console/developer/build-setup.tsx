@@ -10,11 +10,13 @@ import {
   NO_PROXIES,
 } from '../../base/build-settings/snippet.ts'
 import { setupSnippets } from '../../base/build-setup.ts'
+import { installClientCommand } from '../../base/client-package.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { NO_CENTRAL } from '../../safeguards/bypass.ts'
 import { call, callRepository } from '../api/client.ts'
 import { loadSession, useSession } from '../api/session.ts'
 import { useLoad } from '../api/use-load.ts'
+import { CodeBlock } from '../components/code.tsx'
 import { Loaded } from '../components/feedback.tsx'
 import { Checkbox } from '../components/form.tsx'
 import { SetupFiles } from '../components/setup-files.tsx'
@@ -89,6 +91,10 @@ function BuildFiles({ access }: { readonly access: BuildAccess }) {
         To update your settings files automatically, run:{' '}
         <code>{isParallel ? `${command} --parallel` : command}</code>
       </p>
+      <p class="faint small">
+        With Node.js 26, this installs the <code>aether</code> command from this server:
+      </p>
+      <CodeBlock label="Installation command" text={installClientCommand(access.baseUrl)} />
     </Tabs>
   )
 }

@@ -18,7 +18,7 @@ export function routedTarget(target: string, prefix: string, publicPath = ''): s
  * by name.
  */
 const SERVED_PATH =
-  /^\/(?:api\/v1|artifactory|badge|console|content|health|javadoc|metrics|nexus|repository|search|service|sign-in|sources)?(?:[/?]|$)/
+  /^\/(?:api\/v1|artifactory|badge|client\/aether\.tgz|console|content|health|javadoc|metrics|nexus|repository|search|service|sign-in|sources)?(?:[/?]|$)/
 
 function withOneLeadingSlash(target: string): string {
   if (target[0] === '/' && target[1] !== '/') return target

@@ -107,3 +107,12 @@ describe('completion', () => {
     expect(execFileSync('bash', ['-c', script], { env, encoding: 'utf8' })).toBe('init invite\n')
   })
 })
+
+test('a command has the same help when only its own group is defined', () => {
+  for (const command of PROGRAM.commands) {
+    const { commands } = defineProgram({}, () => {}, command.name())
+    const alone = commands.find((each) => each.name() === command.name())
+    expect(alone.helpInformation()).toBe(command.helpInformation())
+    expect(examplesOf(alone)).toEqual(examplesOf(command))
+  }
+})

@@ -5,6 +5,7 @@ import {
   type Invitation,
   resetUser,
 } from '../../../api-types/local-users.ts'
+import { installClientCommand } from '../../../base/client-package.ts'
 import { passwordLink } from '../../../base/password-link.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { splitList } from '../../../base/text.ts'
@@ -106,7 +107,14 @@ function showLink(summary: string, { code, ...invitation }: Invitation, session:
   const link = passwordLink({ serverUrl, username: user.name, code })
   warnUnlessJson(session, warning)
   const instructions = `Give the user this link to set their password. It can be used once, until ${showDay(expiresMs, '')}:`
-  const lines = [plain(summary), ...loopbackWarnings(serverUrl), instructions]
+  const lines = [
+    plain(summary),
+    ...loopbackWarnings(serverUrl),
+    'To get the aether command and sign in, the user needs Node 26, and runs:',
+    `  ${plain(installClientCommand(serverUrl))}`,
+    '  aether login --link "<link>"',
+    instructions,
+  ]
   if (!session.json) session.environment.stderr.write(`${lines.join('\n')}\n`)
   return ok({ data: { ...invitation, link }, text: link })
 }

@@ -127,7 +127,7 @@ function defineJoining(
   cluster
     .command('invite')
     .description('print a join command, valid for one node and one hour')
-    .action(() => run(async (session) => (await import('./join.ts')).clusterInvite(session)))
+    .action(() => run(async (session) => (await import('./invite.ts')).clusterInvite(session)))
   const join = withoutServer(cluster.command('join <invitation>'))
     .description(
       'set up a new or replacement node: check ports and clocks, then write its keys and settings',

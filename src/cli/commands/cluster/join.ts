@@ -1,9 +1,7 @@
 import { join } from 'node:path'
-import { createInvitation } from '../../../api-types/invitations.ts'
 import { VERSION } from '../../../base/program-version.disk.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
-import { callApi } from '../../../client/api.ts'
 import { badUsage } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { Zone } from '../../../node/config/cluster-section.ts'
@@ -42,15 +40,6 @@ export function clusterInit(flags: SetUpFlags, session: Session): CommandOutcome
     ]
     return { data: result, text: lines.join('\n') }
   })
-}
-
-/** Runs `aether cluster invite`. Only the join command, valid for one node, goes to stdout. */
-export async function clusterInvite({ server, environment, json }: Session): CommandOutcome {
-  const created = await callApi(server, createInvitation)
-  if (!created.ok) return created
-  const command = `aether cluster join ${shellWord(created.value.invitation)}`
-  if (!json) environment.stderr.write(`${INVITATION_NOTE}\n`)
-  return ok({ data: { ...created.value, command }, text: plain(command) })
 }
 
 /** Runs `aether cluster join`, which checks this machine, and then writes its settings and keys. */
@@ -96,10 +85,6 @@ export function clusterJoin(
 
 const NEW_CLUSTER_NOTE =
   'The node will create a new, empty cluster with a new secret. Nodes of the previous cluster must join again.'
-
-const INVITATION_NOTE =
-  'Run this command on the new machine. The invitation is single-use and expires in an hour. ' +
-  'Keep it secret, because it gives access to the cluster keys:'
 
 async function setUp(
   { id, advertise, zone, ...flags }: SetUpFlags,

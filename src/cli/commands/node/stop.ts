@@ -1,19 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { getCluster } from '../../../api-types/cluster.ts'
-import { stopNode } from '../../../api-types/node.ts'
+import { STOP_TIMEOUT_MS, stopNode } from '../../../api-types/node.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import type { Server } from '../../../client/server.ts'
-import {
-  STOP_TIMEOUT_MS,
-  type StopFailure,
-  type Stopped,
-  type StopTarget,
-  stopLocalNode,
-  waitForExit,
-} from '../../../node/stop.ts'
+import type { StopFailure, Stopped, StopTarget } from '../../../node/stop.ts'
+import { unlessLeftOut } from '../../full-program.ts'
 import type { CliEnvironment, CommandOutcome, Report, Session } from '../../session/session.ts'
 
 export type StopFlags = StopTarget['flags'] & {
@@ -39,7 +33,8 @@ export async function stop(
   const onWait = () =>
     void stderr.write('aether: stopping; waiting for in-flight requests to finish\n')
   // `stopLocal` may drop root privileges, so it must be the command's last action.
-  const stopLocal = (url?: string) => stopLocalNode({ flags, env, url, mayEnterUnit: true }, onWait)
+  const stopLocal = async (url?: string) =>
+    (await loadLocal()).stopLocalNode({ flags, env, url, mayEnterUnit: true }, onWait)
   if (flags.data !== undefined || flags.config !== undefined) {
     if (server !== undefined)
       return err(badUsage('--server cannot be used with --data or --config'))
@@ -50,7 +45,7 @@ export async function stop(
   const hasServer = Boolean(server ?? env['AETHER_SERVER'])
   const hasToken = Boolean(token ?? env['AETHER_TOKEN'])
   if (!hasServer && node === undefined && !hasToken) {
-    const outcome = outcomeIfFound(await stopLocalNode({ flags, env }, onWait))
+    const outcome = outcomeIfFound(await (await loadLocal()).stopLocalNode({ flags, env }, onWait))
     if (outcome !== undefined) return outcome
   }
   const session = await openSession()
@@ -59,8 +54,13 @@ export async function stop(
   if (outcome.ok || node !== undefined) return outcome
   if (outcome.error.kind !== 'no-connection') return outcome
   // A node that was killed, or stopped as a service, may have left its instances running.
-  const local = await stopLocal(hasServer ? session.value.server.url : undefined)
-  return outcomeIfFound(local) ?? err({ ...outcome.error, next: STOP_LOCALLY_HINT })
+  const local = await unlessLeftOut(stopLocal(hasServer ? session.value.server.url : undefined))
+  return (local && outcomeIfFound(local)) ?? err({ ...outcome.error, next: STOP_LOCALLY_HINT })
+}
+
+/** Loads the code that finds processes on this machine, which the client lacks. */
+function loadLocal(): Promise<typeof import('../../../node/stop.ts')> {
+  return import('../../../node/stop.ts')
 }
 
 async function stopServer(
@@ -77,7 +77,7 @@ async function stopServer(
   }
   onWait()
   const { process, node } = accepted.value
-  const exit = await waitForExit(process)
+  const exit = await (await unlessLeftOut(loadLocal()))?.waitForExit(process)
   if (exit === 'still-running') return err(toFailure({ kind: exit, pid: process.pid }))
   const { url } = server
   const name = node === undefined ? url : `the node ${node}`

@@ -1,5 +1,6 @@
 import type { MavenCentral } from '../../../api-types/node.ts'
 import { getMavenCentral, getStatus, stopNode } from '../../../api-types/node.ts'
+import { PREVIOUS_RELEASE } from '../../../base/previous-release.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import type { ClusterAdmin } from '../../../cluster/membership/index.ts'
@@ -20,7 +21,7 @@ export type NodeRouteParts = {
 export function nodeRoutes(parts: NodeRouteParts): Route[] {
   const { version, members, isReady, requestStop, findCentral } = parts
   return [
-    route(getStatus, () => ok({ version, ready: isReady() })),
+    route(getStatus, () => ok({ version, ready: isReady(), oldestClient: PREVIOUS_RELEASE })),
 
     route(getMavenCentral, async () => {
       const central = (await findCentral()) ?? {}

@@ -1,0 +1,11 @@
+/** The npm package with the client's commands, which every node serves. */
+import { shellWord } from './shell-word.ts'
+
+export const CLIENT_PACKAGE = { directory: 'dist/client', name: 'aether.tgz' }
+
+export const CLIENT_PATH = `/client/${CLIENT_PACKAGE.name}`
+
+/** Returns the command that installs a server's client. npm 12 refuses URLs without the flag. */
+export function installClientCommand(serverUrl: string): string {
+  return `npm install --global --allow-remote=all ${shellWord(serverUrl + CLIENT_PATH)}`
+}
