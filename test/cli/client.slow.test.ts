@@ -1,9 +1,12 @@
 /** The client that a node serves under a sub-path, installed with the command that it prints. */
+import { once } from 'node:events'
 import { chmodSync, existsSync, globSync, readFileSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:https'
 import { join } from 'node:path'
-import { beforeAll, expect, test } from 'vitest'
+import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { VERSION } from '../../src/base/program-version.disk.ts'
 import { type Actor, startCompany } from '../node/access/fixture.ts'
+import { issueCertificate } from '../support/fixture/certificate.ts'
 import { freePort } from '../support/fixture/port.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
 import { Workstation } from '../support/fixture/workstation.ts'
@@ -72,6 +75,18 @@ test('can load the code of each command that it has', async () => {
     await import(file).catch((cause) => { if (!cause.failure) throw cause })
   }`
   await user.ok('node --input-type=module', { stdin: `import fs from 'node:fs'\n${script}` })
+})
+
+test("rejects a trusted certificate for another host's name", async () => {
+  const certificate = issueCertificate('other.test')
+  const server = createServer(certificate, (_request, response) => response.end('{}'))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void server.close())
+  const url = `https://127.0.0.1:${server.address().port}`
+  const ran = await user.run(
+    `NODE_EXTRA_CA_CERTS=${certificate.path}.pem aether ls --server ${url}`,
+  )
+  expect(ran.stderr).toContain("Use the host name in the server's certificate.")
 })
 
 const FULL_PROGRAM_ONLY = [

@@ -26,6 +26,8 @@ function scriptOf(lesson: string): string {
     .replace(/^(.*?) +# fails$/m, 'if $1; then exit 1; fi')
     // This command needs a Docker daemon. `containers/clone.test.ts` builds and runs the image.
     .replace(/^docker build .*\n/m, '')
+    // This command is for another machine. `cli/client.slow.test.ts` runs it.
+    .replace(/^npm install --global .*\n/m, '')
     // The stand-in for Central is a mirror in the user's settings, which a newcomer does not have.
     .replace('setup maven --write', '$& --replace-mirror')
   const blocks = [...page.matchAll(/^```sh\n(.*?)^```/gms)].map(([, text]) => text)

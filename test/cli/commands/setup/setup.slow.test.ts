@@ -55,7 +55,7 @@ test('the manual has the same text as the command', () => {
   const access = { id: DEFAULT_ID, baseUrl: 'https://repo.example.com', proxies }
   const texts = BUILD_TOOLS.flatMap((tool) => setupSnippets(tool, access)).map(({ text }) => text)
   const settings = String(manual).split('## Ivy')[0]
-  const blocks = [...settings.matchAll(/^```(?!yaml)\w+\n(?!aether )(.*?)\n```/gms)].map(
+  const blocks = [...settings.matchAll(/^```(?!yaml)\w+\n(?!aether |npm )(.*?)\n```/gms)].map(
     ([, it]) => it,
   )
   expect(blocks.length).toBeGreaterThan(2)
