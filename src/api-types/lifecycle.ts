@@ -25,8 +25,9 @@ const WithModules = { modules: z.optional(z.boolean()) }
 
 export const deleteArtifacts = adminSpec({
   name: 'delete',
-  description: 'Move a version, an artifact, a groupId or a path to the trash',
-  right: 'delete:somewhere',
+  description:
+    'Move a version, an artifact, a groupId or a path to the trash. Without the right to delete, take back your own release of the last 24 hours, if nothing of it was downloaded',
+  right: 'deploy:somewhere',
   audit: { action: 'delete' },
   input: z.strictObject({
     target: Name,
@@ -57,6 +58,8 @@ export const deleteArtifacts = adminSpec({
     /** Why `needed` may be incomplete. If either is set, the delete requires `force`. */
     unchecked: z.optional(z.string()),
     warnings: z.optional(z.array(z.string())),
+    /** Set if the caller takes back its own release, without the right to delete. */
+    isTakeBack: z.optional(z.boolean()),
     ...FileTotals,
     /** Number of files that were deleted permanently instead of moved to the trash. */
     purgedFiles: z.int(),

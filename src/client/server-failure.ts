@@ -29,9 +29,11 @@ export function responseFailure(response: ErrorResponse, token: string | undefin
   const lines = [...otherLines.map(clean), ...faults.map(faultText)]
   const request = `${statusCode} for ${response.request.options.method} ${response.url}`
   const cause = problem.kind
+  // People paste a command up to the end of its line.
+  const isComplete = lines.length > 0 || firstLine.includes(': aether ')
   return {
     kind: 'refused',
-    message: lines.length > 0 ? clean(firstLine) : `${clean(firstLine)} (${request})`,
+    message: isComplete ? clean(firstLine) : `${clean(firstLine)} (${request})`,
     ...(lines.length > 0 && { lines }),
     next: problem.next === undefined ? advice(response, cause, token) : clean(problem.next),
     statusCode,

@@ -87,6 +87,8 @@ export type Cluster = {
   /** Decides whether this node may answer from memory, and takes withdrawals to all nodes. */
   readonly lease: Omit<ReadLease, 'start' | 'close'>
   readonly members: ClusterAdmin
+  /** Returns the `epoch` of `members.status()`, without computing the rest. */
+  readonly membershipEpoch: () => number
   /** Signals that the member list has changed, or that a member is now up, down or leaving. */
   readonly memberChanges: ChangeSignal
   /** Signals that `unavailableReason`, `catchUpReason` or `isKnownByAll` may have changed. */
@@ -250,6 +252,7 @@ async function openOnStorage(
       control: member.control,
       lease,
       members: member,
+      membershipEpoch: () => member.consensus.machine.membership.epoch,
       memberChanges: member.roles.liveness.changes,
       progress: member.progress,
       jobs,

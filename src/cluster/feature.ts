@@ -14,6 +14,8 @@ export const FEATURES = {
   'instance-routes': 14,
   /** `isStopping` in a node's report. Ungated for the same reason. */
   'stopping-host': 14,
+  /** The peer request `recent-files`, and the hold in a file's record. */
+  'take-back': 14,
 } as const
 
 export type Feature = keyof typeof FEATURES

@@ -1,4 +1,5 @@
 import { hex } from '../base/bytes.ts'
+import type { MonotonicClock } from '../base/clock.ts'
 import { bytesToFree } from '../base/disk-shortage.ts'
 import { sha256 } from '../base/hash.ts'
 import type { Jobs } from '../base/jobs.ts'
@@ -19,6 +20,7 @@ import { CountGaps } from './policy/usage/count-gaps.ts'
 import { DownloadCounter } from './policy/usage/download-counter.ts'
 import { DownloadStore } from './policy/usage/download-store.ts'
 import { FirstDownloads } from './policy/usage/first-downloads.ts'
+import { RecentFiles } from './policy/usage/recent-files.ts'
 import { ArtifactSources } from './proxy/artifact-sources.ts'
 import { CacheImport } from './proxy/cache-import.ts'
 import { ClaimCheck } from './proxy/claim-check.ts'
@@ -51,6 +53,7 @@ import { Trash } from './write/trash/trash.ts'
 /** Process facilities that the repository needs in addition to its context. */
 export type Runtime = {
   readonly jobs: Jobs
+  readonly monotonic: Pick<MonotonicClock, 'nowMs'>
   readonly sleep: (ms: number) => Promise<void>
   readonly decompress: Decompress
   readonly pace: Pace
@@ -91,6 +94,7 @@ function createStores(context: InlineContext, runtime: Runtime) {
     context.cluster.announceLocations(locations)
   return {
     jobs: runtime.jobs,
+    monotonic: runtime.monotonic,
     sleep: runtime.sleep,
     decompress: runtime.decompress,
     pace: runtime.pace,
@@ -109,6 +113,12 @@ function createStores(context: InlineContext, runtime: Runtime) {
     newRequestId: () => context.newRequestId(),
     repositories: new Repositories(repositories, offline),
     store,
+    recentFiles: new RecentFiles({
+      store,
+      monotonic: runtime.monotonic,
+      // A node of the previous release lacks this, and supports no take-back.
+      membershipEpoch: () => context.cluster.membershipEpoch?.(),
+    }),
     withdrawals: new Withdrawals(context.cluster),
     tree: new Tree(store),
     stageStore: new StageStore(store),
@@ -157,6 +167,7 @@ function createPolicy(stores: Stores, { fetch, isPaused }: Upstreams) {
       blocks,
       counter,
       firstDownloads,
+      recentFiles: stores.recentFiles,
       advisoryRule: new AdvisoryPolicy(repositories, advisories),
       minimumAge: new MinimumAge({ store, fetch }),
     }),
@@ -165,7 +176,7 @@ function createPolicy(stores: Stores, { fetch, isPaused }: Upstreams) {
 
 function createWrites(stores: Stores, { claims, policy, counter }: Rules) {
   const { store, tree, facts, locations, repositories, uploadBytesMax } = stores
-  const { hosting, audit, jobs, sleep, withdrawals } = stores
+  const { hosting, audit, jobs, sleep, withdrawals, recentFiles } = stores
   const quotas = new Quotas(stores)
   // The callback breaks a dependency cycle: `storage` needs `removal`, which needs `accounting`.
   const accounting = new Accounting(quotas, (proxy, change) => storage.add(proxy, change))
@@ -217,7 +228,7 @@ function createWrites(stores: Stores, { claims, policy, counter }: Rules) {
     remover,
     storage,
     trash: new Trash({ store, tree, repositories, hosting, admission }),
-    deployer: new Deployer({ store, tree, facts, uploadBytesMax, admission, sleep }),
+    deployer: new Deployer({ store, tree, facts, uploadBytesMax, admission, recentFiles, sleep }),
     cacheImport: new CacheImport({ store, repositories, policy, uploadBytesMax, admission }),
   }
 }

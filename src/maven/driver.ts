@@ -13,6 +13,7 @@ import {
   type InlineContext,
   type MethodsFor,
   type Principal,
+  type RecentFilesQuery,
   type RepositoryMethods,
 } from '../slice/index.ts'
 import { RepositoryAdmin } from './admin/admin.driver.ts'
@@ -158,6 +159,9 @@ export const slice = defineSlice({
     ),
     remotes: defineMethod(z.object({}), () => admin.backend.remotes()),
     indexer: defineMethod(z.object({}), async () => ok(await catalog().index.catchUp())),
+    recentFiles: defineMethod(z.custom<RecentFilesQuery>(), async (query) =>
+      ok(core().recentFiles.report(query)),
+    ),
     learnLocations: defineMethod(z.custom<ArtifactLocations>(), async (locations) =>
       ok(core().locations.learn(locations)),
     ),

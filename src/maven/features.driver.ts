@@ -1,6 +1,6 @@
 import { systemEventLoop } from '../base/event-loop.driver.ts'
 import { Pace } from '../base/pace.ts'
-import { sleep, systemJobs } from '../base/system-clock.driver.ts'
+import { sleep, systemClock, systemJobs } from '../base/system-clock.driver.ts'
 import type { InlineContext } from '../slice/index.ts'
 import { createBackend } from './admin/backend.ts'
 import { registryFeature } from './admin/registry-feature.ts'
@@ -34,7 +34,8 @@ export type Features = ReturnType<typeof createFeatures>
 export function createFeatures(context: InlineContext) {
   const jobs = systemJobs((fields, message) => context.log.warn(fields, message))
   context.metrics.jobs(() => jobs.statuses())
-  const core = createCore(context, { jobs, sleep, decompress, pace: new Pace(systemEventLoop) })
+  const pace = new Pace(systemEventLoop)
+  const core = createCore(context, { jobs, monotonic: systemClock, sleep, decompress, pace })
   const features: Feature[] = [core.blockStore, core.advisories, core.quotas, core.storage]
   const add = <Added extends Feature>(feature: Added) => {
     features.push(feature)

@@ -20,7 +20,11 @@ import { createPlatformCalls } from './calls.ts'
 import type { Config } from './config/config.ts'
 import type { HttpServer } from './http/server.ts'
 import { localUrl } from './local-url.ts'
-import { readRemotesReport, refreshIndexerReport } from './repository-reports.ts'
+import {
+  readRecentFilesReport,
+  readRemotesReport,
+  refreshIndexerReport,
+} from './repository-reports.ts'
 import { serveContexts } from './service-contexts.ts'
 import { bundledServices, outdatedService } from './services/bundled.ts'
 import type { NodeServices } from './services/node-services.ts'
@@ -111,6 +115,7 @@ export function createApplications(
       if (queryHandlers === undefined) throw new Error('the query handlers are not set')
       return queryHandlers[topic]()
     },
+    reportRecentFiles: (query) => readRecentFilesReport(repository, query),
     learnLocations: (locations) => repositoryMethods(repository).learnLocations(locations),
     loadFigures: () => connections.load(),
     url: () => localUrl(config.host, url()),

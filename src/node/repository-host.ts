@@ -10,8 +10,8 @@ import { clusterFailure } from './api/api-refusal.ts'
 import { type PublicAddress, rootUrlOf } from './ui/shown-url.ts'
 
 type HostParts = {
-  readonly cluster: Pick<Cluster, 'isKnownByAll' | 'lease'>
-  readonly platform: Pick<Platform, 'askAll' | 'announceLocations'>
+  readonly cluster: Pick<Cluster, 'isKnownByAll' | 'lease' | 'membershipEpoch'>
+  readonly platform: Pick<Platform, 'askAll' | 'askAboutRecentFiles' | 'announceLocations'>
   readonly access: RightStores
   readonly bundleKeys: RepositoryHost['bundleKeys']
   readonly address: PublicAddress
@@ -42,6 +42,11 @@ export function repositoryHost({
         const { responses, silent } = await platform.askAll<IndexerReport>('indexer')
         return { reports: responses.map(({ answer }) => answer), hasSilentNodes: silent.length > 0 }
       },
+      recentFilesReports: async (query) => {
+        const { responses, silent } = await platform.askAboutRecentFiles(query)
+        return { reports: responses.map(({ answer }) => answer), hasSilentNodes: silent.length > 0 }
+      },
+      membershipEpoch: cluster.membershipEpoch,
       announceLocations: (locations) => platform.announceLocations(locations),
       withdraw: (space, partitionKeys) => cluster.lease.withdraw(space, partitionKeys),
     },

@@ -1,8 +1,8 @@
-/** Reads the upstream report, the indexer report and the public proxies of this node. */
+/** Reads the reports and the public proxies of this node's repository. */
 import { listPublicProxies } from '../api-types/repositories.ts'
 import { NO_PROXIES, type PublicProxies } from '../base/build-setup.ts'
 import type { HostedSlice } from '../bootstrap/hosted-slice.driver.ts'
-import type { Principal } from '../slice/index.ts'
+import type { Principal, RecentFilesQuery } from '../slice/index.ts'
 import { readMethod } from './api/admin/read-method.ts'
 import { repositoryMethods } from './artifacts.ts'
 
@@ -18,6 +18,15 @@ export async function readRemotesReport(slice: HostedSlice): Promise<unknown> {
  */
 export async function refreshIndexerReport(slice: HostedSlice): Promise<unknown> {
   const report = await repositoryMethods(slice).indexer({})
+  return report.ok ? report.value : undefined
+}
+
+/** Returns undefined if the repository is not running or is too old. */
+export async function readRecentFilesReport(
+  slice: HostedSlice,
+  query: RecentFilesQuery,
+): Promise<unknown> {
+  const report = await repositoryMethods(slice).recentFiles(query)
   return report.ok ? report.value : undefined
 }
 

@@ -1,12 +1,12 @@
 import type { NodeId } from '../base/ids.ts'
 import type { ClusterAdmin } from '../cluster/membership/index.ts'
-import type { NodeTopic, PlatformPeers } from './state/peers.driver.ts'
+import type { PeerRequest, PlatformPeers } from './state/peers.driver.ts'
 
 export type AskAllOptions = {
   readonly members: Pick<ClusterAdmin, 'status'>
   readonly peers: PlatformPeers
   /** Returns this node's response, or undefined if it has none yet. */
-  readonly answer: (topic: NodeTopic) => Promise<unknown>
+  readonly answer: () => Promise<unknown>
 }
 
 export type NodeAnswers<Answer> = {
@@ -23,17 +23,17 @@ export type NodeAnswers<Answer> = {
  * up to the request timeout.
  */
 export async function askAll<Answer>(
-  topic: NodeTopic,
+  request: PeerRequest,
   { members, peers, answer }: AskAllOptions,
 ): Promise<NodeAnswers<Answer>> {
   const { self, members: all } = members.status()
   const others = all.filter(({ id }) => id !== self)
   const remote = others.map(async ({ id, state }) => {
     if (state !== 'up') return { node: id, answer: null }
-    const result = await peers.ask<Answer | null>(id, { kind: topic })
+    const result = await peers.ask<Answer | null>(id, request)
     return { node: id, answer: result.ok ? result.value : null }
   })
-  const local = answer(topic).then((value) => ({
+  const local = answer().then((value) => ({
     node: self,
     answer: (value ?? null) as Answer | null,
   }))

@@ -1,6 +1,6 @@
 import type { DistributedMap } from '../base/port.ts'
 import type { PeerNetwork } from '../cluster/wire/index.ts'
-import type { ArtifactLocations } from '../slice/index.ts'
+import type { ArtifactLocations, RecentFilesQuery } from '../slice/index.ts'
 import type { StatusReportsOptions } from './agent/status-reports.driver.ts'
 import type { AgedFigure } from './autoscaler/load-meter.ts'
 import type { DeploymentsOptions } from './deployments/deployments.driver.ts'
@@ -17,6 +17,7 @@ export type PlatformOptions = ServiceOptions & {
   readonly network: PeerNetwork
   readonly audit: DeploymentsOptions['audit']
   readonly answer: (topic: NodeTopic) => Promise<unknown>
+  readonly reportRecentFiles: (query: RecentFilesQuery) => Promise<unknown>
   readonly learnLocations: (locations: ArtifactLocations) => Promise<unknown>
   /** Returns the load figures that this node's services report for the autoscaler. */
   readonly loadFigures: () => readonly AgedFigure[]

@@ -6,7 +6,7 @@ import type { Job } from '../base/jobs.ts'
 import { PieceStore } from '../base/piece-store.ts'
 import { ok, type Result } from '../base/result.ts'
 import { systemClock } from '../base/system-clock.driver.ts'
-import type { ArtifactLocations } from '../slice/index.ts'
+import type { ArtifactLocations, RecentFilesQuery, RecentFilesReport } from '../slice/index.ts'
 import type { InstanceCredentials } from './agent/instance-credentials.tcp.ts'
 import { JarFiles } from './agent/jars.disk.ts'
 import { InstanceLogs } from './agent/logs.driver.ts'
@@ -312,7 +312,13 @@ export class Platform {
   /** Queries all nodes about a topic. */
   askAll<Answer>(topic: NodeTopic): Promise<NodeAnswers<Answer>> {
     const { members, answer } = this.#options
-    return askAll(topic, { members, answer, peers: this.#peers })
+    return askAll({ kind: topic }, { members, answer: () => answer(topic), peers: this.#peers })
+  }
+
+  askAboutRecentFiles(query: RecentFilesQuery): Promise<NodeAnswers<RecentFilesReport>> {
+    const { members, reportRecentFiles } = this.#options
+    const answer = () => reportRecentFiles(query)
+    return askAll({ kind: 'recent-files', query }, { members, answer, peers: this.#peers })
   }
 
   /** Queries one node, which may be this node, about a topic. */
@@ -438,6 +444,8 @@ export class Platform {
       case 'restart-check':
       case 'indexer':
         return this.#options.answer(request.kind)
+      case 'recent-files':
+        return this.#options.reportRecentFiles(request.query)
       case 'locations':
         return this.#options.learnLocations(request.locations)
       case 'delete-data':

@@ -85,6 +85,8 @@ export type {
   ArtifactLocations,
   ClassPathQuery,
   IndexerReport,
+  RecentFilesQuery,
+  RecentFilesReport,
   RepositoryHost,
   RepositoryMethods,
   RepositoryRight,

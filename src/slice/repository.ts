@@ -79,6 +79,8 @@ export type RepositoryMethods = {
    * Indexes this node's latest deploys for a search, and returns its report for `indexerReports`.
    */
   indexer(input: object): MethodResult<IndexerReport>
+  /** Returns this node's report for `recentFilesReports`. */
+  recentFiles(input: RecentFilesQuery): MethodResult<RecentFilesReport>
   /** Receives the locations sent by `announceLocations`. */
   learnLocations(input: ArtifactLocations): MethodResult<unknown>
   /** Returns the public proxies, without a permission check. */
@@ -89,6 +91,27 @@ export type RepositoryMethods = {
 export type ArtifactLocations = {
   readonly artifactDirectory: string
   readonly repositories: readonly string[]
+}
+
+/** The files of a release that its publisher wants to take back. */
+export type RecentFilesQuery = {
+  readonly files: readonly { readonly name: string; readonly timeMs: number }[]
+  /** Makes the node check the records again before it hands out one of the files. */
+  readonly areHeld: boolean
+}
+
+/** What one node's repository knows of these files since it started, `uptimeMs` ago. */
+export type RecentFilesReport = {
+  readonly isHandedOut: boolean
+  readonly hasForgotten: boolean
+  readonly uptimeMs: number
+  readonly epoch: number | undefined
+  /** The files that this node has accepted, each with the `membershipEpoch` at that time. */
+  readonly uploads: readonly {
+    readonly name: string
+    readonly ageMs: number
+    readonly epoch: number | undefined
+  }[]
 }
 
 /** The indexer status of one node. `serverId` identifies one run of its repository. */
@@ -117,6 +140,13 @@ export type RepositoryHost = {
       readonly reports: readonly IndexerReport[]
       readonly hasSilentNodes: boolean
     }>
+    /** Returns the responses of all nodes to `recentFiles`. Needs the feature `take-back`. */
+    recentFilesReports(query: RecentFilesQuery): Promise<{
+      readonly reports: readonly RecentFilesReport[]
+      readonly hasSilentNodes: boolean
+    }>
+    /** Returns a number that changes when a node joins or leaves. */
+    readonly membershipEpoch?: () => number
     /** Sends the locations to all reachable nodes, and waits for them. */
     readonly announceLocations: (locations: ArtifactLocations) => Promise<void>
     /**

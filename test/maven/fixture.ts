@@ -115,6 +115,7 @@ export async function openRepository(
         ...context,
       },
       {
+        monotonic: clock,
         jobs: new Jobs({ clock: { nowMs: () => 0, after: () => ({ cancel() {} }) } }),
         // A replacement waits for its version to be quiet, which need not take real time.
         sleep: async (ms) => (ms === POLL_MS ? undefined : sleep(ms)),

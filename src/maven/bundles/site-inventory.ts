@@ -116,7 +116,7 @@ export class SiteInventory {
     const layout = parseLayout(wanted.path)
     if (layout.kind === 'checksum') return ok(NOTHING_TO_EXPORT)
     if (layout.kind === 'metadata') return this.#readPrefixes(repository.value, layout)
-    const found = await this.#parts.reader.file(repository.value, layout)
+    const found = await this.#parts.reader.file(repository.value, layout, 'uncounted')
     // The site generates its own catalog of hosted archetypes.
     const isGenerated = isArchetypeCatalog(layout) && !found.ok && found.error.kind === 'not-found'
     if (isGenerated) return ok(NOTHING_TO_EXPORT)

@@ -1,16 +1,13 @@
 import { UNCOUNTED_HEADER } from '../../api-types/import.ts'
 import type { Exchange } from '../../slice/index.ts'
-import type { Use } from '../policy/download-policy.ts'
+import type { Purpose } from '../policy/download-policy.ts'
 import { isConditional } from './response.http.ts'
 
-/**
- * Describes a file request for the download statistics. Returns undefined if it must not be
- * counted.
- */
-export function useOf(exchange: Exchange): Use | undefined {
+/** Describes a file request for the download statistics. */
+export function useOf(exchange: Exchange): Purpose {
   const { request, principal } = exchange
   if (request.headers[UNCOUNTED_HEADER] !== undefined && principal.may('administer')) {
-    return undefined
+    return 'uncounted'
   }
   // Anonymous users can be told apart only by their address.
   const user = principal.isAnonymous ? anonymousName(exchange) : principal.name

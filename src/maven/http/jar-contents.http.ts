@@ -128,7 +128,10 @@ export class JarContentsHttp {
     const { principal } = exchange
     const requestUse = useOf(exchange)
     // Viewing an entry is a use of the jar, but not a download.
-    const use = requestUse && { ...requestUse, isDownload: false, isConditional: false }
+    const use =
+      requestUse === 'uncounted'
+        ? undefined
+        : { ...requestUse, isDownload: false, isConditional: false }
     const name = formatGav(jar)
     const notFound = () => err(refusal('not-found', `${name} has no ${jar.classifier} jar.`))
     if (layout.kind !== 'artifact') return notFound()

@@ -135,7 +135,7 @@ export class StageReadHttp {
       const generated = await reader.metadata(visible.value, layout)
       return generated.ok ? this.#sender.metadata(exchange, generated.value) : generated.error
     }
-    const file = await reader.file(visible.value, layout)
+    const file = await reader.file(visible.value, layout, 'uncounted')
     if (!file.ok) return file.error
     return this.#sender.file(exchange, { ...file.value, isFinal: false }, layout.path)
   }

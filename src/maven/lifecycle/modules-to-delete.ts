@@ -49,7 +49,7 @@ export async function findModulesToDelete(
   // The requested artifacts are deleted after their modules, so that repeating the command
   // completes an interrupted delete.
   for (const target of artifacts.toReversed()) {
-    const allowed = await findTarget(parts, principal, { target, repository: name })
+    const allowed = await findTarget(parts, principal, { ...request, target, repository: name })
     if (!allowed.ok) return allowed
     selectors.push(...allowed.value.selectors)
   }

@@ -8,7 +8,8 @@ export type Refusal = {
   readonly detail: string
   /**
    * A short form of `detail` for the HTTP status line, which is all that Maven 3.8 and Gradle
-   * print. It contains no text from the request, unless an upstream's explanation repeats the path.
+   * print. It has no text from the request, except plain coordinates in a command, and a path
+   * that an upstream's explanation repeats.
    */
   readonly summary?: string
   /** Seconds after which a retry may succeed. */

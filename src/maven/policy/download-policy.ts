@@ -19,6 +19,7 @@ import type { AgeRule, MinimumAge } from './minimum-age.ts'
 import { type CopyRecord, coveringGroup, isFetched } from './private-groups.ts'
 import type { DownloadCounter } from './usage/download-counter.ts'
 import type { FirstDownloads } from './usage/first-downloads.ts'
+import type { RecentFiles } from './usage/recent-files.ts'
 
 export type DownloadPolicyParts = {
   readonly repositories: Repositories
@@ -28,6 +29,7 @@ export type DownloadPolicyParts = {
   readonly minimumAge: MinimumAge
   readonly counter: DownloadCounter
   readonly firstDownloads: FirstDownloads
+  readonly recentFiles: RecentFiles
 }
 
 /** A file to check, which is stored or is arriving from an upstream. */
@@ -54,6 +56,9 @@ export type Use = {
   /** Set for a conditional GET. It is not counted, but its client may receive the file. */
   readonly isConditional?: boolean
 }
+
+/** `uncounted` is a read whose bytes leave the server, but which is no download, like an export. */
+export type Purpose = Use | 'uncounted'
 
 /** What readers see of a block or of a restriction on a cached copy. Undefined if there is none. */
 export type Blocked = Pick<Block, 'target' | 'reason'> | undefined
@@ -279,9 +284,20 @@ export class DownloadPolicy {
     }
   }
 
+  /** Keeps a publisher from taking back a file that leaves. If false, await `handOut`. */
+  tryHandOut(use: Purpose, { place, stored }: FoundFile): boolean {
+    const leaves = use === 'uncounted' || use.isDownload || use.isConditional
+    return !leaves || this.#parts.recentFiles.tryHandOut(place, stored.record)
+  }
+
+  handOut({ place, stored }: FoundFile): Promise<Refusal | undefined> {
+    return this.#parts.recentFiles.handOut(place, stored.record)
+  }
+
   /** Makes a release immutable before it is served. Fails if the file has just been replaced. */
-  async sealForDownload(use: Use, found: FoundFile): Promise<Refusal | undefined> {
-    if (found.isFinal || !(use.isDownload || use.isConditional)) return undefined
+  async sealForDownload(use: Purpose, found: FoundFile): Promise<Refusal | undefined> {
+    if (found.isFinal || use === 'uncounted') return undefined
+    if (!use.isDownload && !use.isConditional) return undefined
     return (await this.#parts.firstDownloads.record(found)) ? undefined : FILE_CONTENDED.error
   }
 }

@@ -11,7 +11,7 @@ import {
 } from '../model/layout.ts'
 import type { SnapshotBuilds } from '../model/metadata/snapshot-builds.ts'
 import type { Refusal } from '../model/refusal.ts'
-import type { FileToCheck, Use } from '../policy/download-policy.ts'
+import type { FileToCheck, Purpose } from '../policy/download-policy.ts'
 import type { FetchOutcome } from '../proxy/fetch-outcome.ts'
 import type { ArrivingFile } from '../proxy/index.ts'
 import { proxiesOf, type Repository } from '../repositories/repository.ts'
@@ -57,7 +57,7 @@ export class Reader {
   async file(
     repository: Repository,
     layout: FilePath,
-    use?: Use,
+    use?: Purpose,
   ): Promise<Result<FoundFile, Refusal>> {
     const found = await this.#find<never>(repository, layout, (missing) =>
       this.#parts.proxies.fetch(repository, missing),
@@ -69,7 +69,7 @@ export class Reader {
   async open(
     repository: Repository,
     layout: FilePath,
-    use?: Use,
+    use?: Purpose,
   ): Promise<Result<FoundFile | ArrivingFile, Refusal>> {
     const { proxies, policy } = this.#parts
     const found = await this.#find<ArrivingFile>(repository, layout, (missing) =>
@@ -90,7 +90,7 @@ export class Reader {
   cachedFile(
     repository: Repository,
     layout: FilePath,
-    use?: Use,
+    use?: Purpose,
   ): LocalResult | Promise<LocalResult> {
     const found = this.#members.findLocal(repository, layout)
     return found instanceof Promise
@@ -102,13 +102,14 @@ export class Reader {
   async finalFile(repository: Repository, layout: FilePath): Promise<LocalResult> {
     const found = await this.#members.find(repository, layout)
     if (!found.ok || !found.value?.isFinal) return undefined
-    return this.#serveLocal(layout, found.value, undefined)
+    return this.#serveLocal(layout, found.value, 'uncounted')
   }
 
-  #serveLocal(layout: FilePath, found: LocalResult, use: Use | undefined): LocalResult {
+  #serveLocal(layout: FilePath, found: LocalResult, use: Purpose | undefined): LocalResult {
     if (found === undefined) return undefined
     const judged = judgedFileOf(layout, found)
     if (this.#parts.policy.decide(judged).kind !== 'served') return undefined
+    if (use !== undefined && !this.#parts.policy.tryHandOut(use, found)) return undefined
     this.#countUse(use, judged, found)
     return found
   }
@@ -116,20 +117,23 @@ export class Reader {
   async #serve<File extends FoundFile | ArrivingFile>(
     layout: FilePath,
     file: File,
-    use: Use | undefined,
+    use: Purpose | undefined,
   ): Promise<Result<File, Refusal>> {
     const { policy } = this.#parts
     const judged = judgedFileOf(layout, file)
     const denial = await policy.check(judged)
     if (denial !== undefined) return err(denial)
-    const changed = use && file.kind === 'stored' && (await policy.sealForDownload(use, file))
-    if (changed) return err(changed)
+    if (use !== undefined && file.kind === 'stored') {
+      const held = policy.tryHandOut(use, file) ? undefined : await policy.handOut(file)
+      const refused = held ?? (await policy.sealForDownload(use, file))
+      if (refused) return err(refused)
+    }
     this.#countUse(use, judged, file)
     return ok(file)
   }
 
-  #countUse(use: Use | undefined, judged: FileToCheck, file: FoundFile | ArrivingFile): void {
-    if (use === undefined) return
+  #countUse(use: Purpose | undefined, judged: FileToCheck, file: FoundFile | ArrivingFile): void {
+    if (use === undefined || use === 'uncounted') return
     const found = file.kind === 'stored' ? file : undefined
     this.#parts.policy.countUse(use, judged, found)
     if (found !== undefined) this.#parts.proxies.recordServed(found)

@@ -24,9 +24,9 @@ const COMPARISONS = { share: 0.3, leastBytes: 100 * MiB, fullBytes: 200 * MiB, c
 export const SHARES = {
   /** A fact takes about 400 bytes, and an empty view 1,600. */
   views: { share: 0.22, fullBytes: 110 * MiB },
-  pomResults: { share: 0.18, fullBytes: 64 * MiB },
+  pomResults: { share: 0.17, fullBytes: 64 * MiB },
   /** A parsed POM takes twice its size, here and in `needs`. */
-  prefetchWalks: { share: 0.15, fullBytes: 48 * MiB },
+  prefetchWalks: { share: 0.14, fullBytes: 48 * MiB },
   prefetchedPoms: { share: 0.1, fullBytes: 136 * MiB },
   /** Of a cleanup or a delete, which read the POMs of all versions. */
   needs: { share: 0.11, fullBytes: 42 * MiB },
@@ -37,6 +37,8 @@ export const SHARES = {
   /** An entry in each of the four caches takes 840 bytes together. */
   directories: { share: 0.03, fullBytes: 16 * MiB },
   checksums: { share: 0.04, fullBytes: 11 * MiB },
+  /** A file takes about 500 bytes in the three lists of a take-back. */
+  recentFiles: { share: 0.02, fullBytes: 10 * MiB },
   openJars: { share: 0.02, fullBytes: 195 * MiB },
 }
 

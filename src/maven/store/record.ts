@@ -98,6 +98,10 @@ export type FileRecord = {
   readonly imported?: Imported
   /** Set if the file was restored from the trash by name. Cleanup then keeps it. */
   readonly isRestored?: true | undefined
+  /** Set if the file was ever restored from the trash. Its publisher cannot take it back. */
+  readonly wasInTrash?: true
+  /** Withholds the file while the deletion `id` takes it back. See `write/trash/take-back.ts`. */
+  readonly hold?: { readonly id: string; readonly untilMs: number } | undefined
   /** Id of the multi-module publication that added the file. */
   readonly publication?: string | undefined
   /** Present for a file in a stage that was uploaded more than once. */

@@ -65,6 +65,8 @@ export const REMOVAL_RULES = {
   delete: { trashAs: 'delete', isDeliberate: true, audit: ['delete', 'version'] },
   /** `aether delete --purge`. */
   purge: { trashAs: undefined, isDeliberate: true, audit: ['delete', 'version'] },
+  /** A publisher's delete of its own release. It takes only the files that its deletion holds. */
+  takeBack: { trashAs: 'delete', isDeliberate: true, audit: ['delete', 'version'] },
   /** A delete or a block that arrives in a bundle. */
   withdrawal: { trashAs: 'delete', isDeliberate: true, audit: ['delete', 'version'] },
   cleanup: { trashAs: 'clean-up', isDeliberate: false, audit: ['clean-up', 'version'] },

@@ -250,6 +250,7 @@ export class Removal {
     const { repository, artifactDirectory } = request
     const { entries, prefix, isDiskFull } = batch
     if (entries.length === 0) return ok(NOTHING_REMOVED)
+    if (hasLostHold(request.cause, entries)) return FILE_CONTENDED
     const partitionKey = partitionKeyOf(repository.name, artifactDirectory)
     const moves = entries.map((entry) => ({ entry, to: prefix && prefix + entry.sortKey }))
     const moveWrites = await moveOperations(store, partitionKey, moves)
@@ -335,6 +336,12 @@ function reservableModuleOf(request: RemovalRequest): ModuleKey | undefined {
   return { repository: repository.name, artifactDirectory, version }
 }
 
+function hasLostHold({ actor, deletion }: RemovalCause, entries: readonly Entry[]): boolean {
+  if (actor.entryPoint !== 'takeBack') return false
+  const records = entries.flatMap((entry) => decodeEntryRecord(entry) ?? [])
+  return records.some(({ hold }) => hold === undefined || hold.id !== deletion?.id)
+}
+
 /** Reports whether a file was stored again, or a cached copy was used, since `before` was read. */
 function hasChangedFile(current: readonly Entry[], before: readonly Entry[]): boolean {
   const lastMs = (entry: Entry) => {
@@ -360,7 +367,8 @@ function eventsOf(request: RemovalRequest, { entries, rest }: Batch): readonly A
   const [action] = audit
   const changed = changedFilesOf(request, addAmounts(amountIn(entries), rest))
   const note = deletion === undefined ? 'purged' : `deletion ${deletion.id}`
-  return [versionEvent(actor, action, { ...changed, change: 'deleted' }, note)]
+  const how = actor.entryPoint === 'takeBack' ? 'taken back by its publisher, ' : ''
+  return [versionEvent(actor, action, { ...changed, change: 'deleted' }, how + note)]
 }
 
 /**

@@ -3,7 +3,7 @@ import type { NodeId } from '../../base/ids.ts'
 import type { Result } from '../../base/result.ts'
 import { type CallFailure, Calls } from '../../cluster/wire/calls.driver.ts'
 import { INSTANCE_CHANNEL, type PeerNetwork } from '../../cluster/wire/index.ts'
-import type { ArtifactLocations } from '../../slice/index.ts'
+import type { ArtifactLocations, RecentFilesQuery } from '../../slice/index.ts'
 import type { LogPosition } from '../runner/logs/log-page.disk.ts'
 import type { NodeReport } from './report.ts'
 
@@ -21,6 +21,8 @@ export type PeerRequest =
   | { readonly kind: NodeTopic }
   /** Notifies the receiver's repository of an artifact's locations. */
   | { readonly kind: 'locations'; readonly locations: ArtifactLocations }
+  /** Asks the receiver's repository about the files of a take-back. */
+  | { readonly kind: 'recent-files'; readonly query: RecentFilesQuery }
   /** Requests the load of the receiver's instances. */
   | { readonly kind: 'load' }
   /** Tells the receiver to remove the directories of a blueprint that was deleted with its data. */

@@ -119,6 +119,33 @@ export const COMBINATIONS: Record<string, Step[]> = {
     { kind: 'promote', ...VERSION, to: 'releases' },
     get(artifact),
   ],
+  'the rule that a publisher takes back only its own unused release': [
+    [],
+    [{ ...get(artifact), via: 'HEAD' }],
+    [get('com.acme:lib')],
+    [
+      { kind: 'promote', ...VERSION, to: 'releases' },
+      { ...PURGE, repository: 'releases' },
+    ],
+    [
+      { kind: 'delete', via: 'command', ...VERSION },
+      { kind: 'restore', ...VERSION },
+    ],
+    [{ kind: 'restart', how: 'kill', privateGroups: [] }],
+  ].flatMap((use) => {
+    const job = (build) =>
+      [artifact, 'com.acme:lib'].flatMap((artifact) =>
+        deploy().map((step) => ({ ...step, by: 'ci', artifact, build })),
+      )
+    const takeBack = (via) => ({ kind: 'delete', via, ...VERSION, by: 'ci' })
+    return [
+      ...job('first'),
+      ...use,
+      ...['http', 'purge', 'command', 'modules'].map(takeBack),
+      ...job('second'),
+      { kind: 'delete', via: 'modules', ...VERSION },
+    ]
+  }),
   claims: [
     { kind: 'versions', by: 'admin', repository: 'public', artifact },
     ...deploy(),

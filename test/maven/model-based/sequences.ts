@@ -67,6 +67,7 @@ function episode(focus) {
     ],
     [2, inOrder(sometimes(mavenDeploy(release)), bundles(release))],
     [3, staging(release, round)],
+    [3, takingBack(release, round)],
   )
   return inOrder(
     sometimes(decision(focus)),
@@ -107,6 +108,19 @@ function admission(focus) {
       mavenDeploy({ ...focus, repository: to }),
       step('promote', { by, ...focus, repository: to, to: focus.repository }),
     ),
+  )
+}
+
+/** A job deploys some modules, and takes them back after something may have used them. */
+function takingBack(focus, round) {
+  const asJob = (steps) => steps.map((step) => ({ ...step, by: 'ci' }))
+  const deployed = (artifact) => mavenDeploy({ ...focus, artifact }).map(asJob)
+  return inOrder(
+    deployed(focus.artifact),
+    sometimes(pick(...ARTIFACTS).chain(deployed)),
+    sometimes(fc.oneof(read(focus), round, interruption())),
+    step('delete', { by: 'ci', via: pick('modules', 'modules', 'command'), ...focus }),
+    deployed(focus.artifact),
   )
 }
 

@@ -241,7 +241,7 @@ export const ADMIN_METHODS = {
   'artifact-repo/preview-refusal': ADMIN,
   'artifact-repo/stop-daily-advisories': ADMIN,
   'artifact-repo/confirm-part': ADMIN,
-  'artifact-repo/delete': DELETE_PART,
+  'artifact-repo/delete': DEPLOY_PART,
   'artifact-repo/end-recording': DEPLOY,
   'artifact-repo/evict-copies': ADMIN,
   'artifact-repo/test-upstream': ADMIN,

@@ -80,7 +80,7 @@ function defineTrash(program: Command, run: Run): void {
     .command('delete <target>')
     .addOption(repositoryOption())
     .description(
-      `move g:a:v, g:a, a group or a path to the trash, where it stays for ${TRASH_DAYS} days`,
+      `move g:a:v, g:a, a group or a path to the trash, where it stays for ${TRASH_DAYS} days; a publisher can take back its own unused release`,
     )
     .option('--purge', 'delete permanently')
     .option('--force', 'delete even what releases or applications need, without asking')

@@ -53,10 +53,11 @@ export async function remove(
     if (cause !== 'needed') stderr.write(`${OUTDATED_PLAN.detail}\n`)
     return confirmRemove(target, flags, session)
   }
-  const { repository, artifacts, remainingParent, deletion, preview } = deleted.value
+  const { repository, artifacts, remainingParent, deletion, preview, isTakeBack } = deleted.value
   const subject = artifacts === undefined ? target : showCount(artifacts.length, 'artifact')
+  const [verb, doneVerb] = isTakeBack ? ['take back', 'Took back'] : ['delete', 'Deleted']
   const lines = [
-    `${flags.dryRun ? 'Would delete' : 'Deleted'} ${subject} from ${repository}: ${showAmount(deleted.value)}.`,
+    `${flags.dryRun ? `Would ${verb}` : doneVerb} ${subject} from ${repository}: ${showAmount(deleted.value)}.`,
     ...(preview?.listed ?? artifacts ?? []).map((artifact) => `  ${artifact}`),
   ]
   if (preview !== undefined && preview.total > preview.listed.length) {
@@ -70,7 +71,9 @@ export async function remove(
   const dependents = describeDependents(deleted.value)
   if (dependents.length > 0) lines.push(STILL_NEEDED, ...dependents.map((line) => `  ${line}`))
   lines.push(...(deleted.value.warnings ?? []))
-  if (deletion !== undefined) {
+  if (deletion !== undefined && isTakeBack) {
+    lines.push(`You can deploy it again. The files stay in the trash for ${TRASH_DAYS} days.`)
+  } else if (deletion !== undefined) {
     const quotedItems = artifacts ? `--deletion ${shellWord(deletion)}` : shellWord(target)
     lines.push(
       `To undo it within ${TRASH_DAYS} days: aether trash restore ${quotedItems} --repository ${shellWord(repository)}`,

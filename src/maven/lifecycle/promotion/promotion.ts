@@ -4,6 +4,7 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { parentOf, versionName } from '../../model/selector.ts'
 import { isSnapshot } from '../../model/version.ts'
+import type { RecentFiles } from '../../policy/usage/recent-files.ts'
 import type { Quotas } from '../../repositories/quotas.ts'
 import type { HostedRepository } from '../../repositories/repository.ts'
 import { type Amount, essentialsFirst, NOTHING } from '../../store/entry-move.ts'
@@ -22,7 +23,10 @@ import { type Published, Publisher, type PublisherParts } from '../publication/p
 import { CopyWrite, FILES_PER_WRITE } from '../publication/version-copy.ts'
 import type { Build } from './modules.ts'
 
-export type PromotionParts = PublisherParts & { readonly quotas: Quotas }
+export type PromotionParts = PublisherParts & {
+  readonly quotas: Quotas
+  readonly recentFiles: RecentFiles
+}
 
 export type PromotionRequest = Build & {
   readonly from: HostedRepository
@@ -85,6 +89,10 @@ export class Promotion {
       const { bytes } = amountOf(files.filter(isNew))
       const fits = bytes > 0 ? await this.#parts.admission.checkQuota(to, bytes) : ok(undefined)
       if (!fits.ok) return fits
+      for (const { from, stored } of isDryRun ? [] : files) {
+        const held = await this.#parts.recentFiles.handOut(from, stored.record)
+        if (held !== undefined) return err(held)
+      }
       const written = isDryRun ? ok('checked') : await this.#write(request, plans, bytes)
       if (!written.ok) return written
       if (written.value === 'conflict') return 'conflict'

@@ -99,6 +99,7 @@ export async function prepareCopy(
     publication,
     redeployed: undefined,
     isRestored: undefined,
+    hold: undefined,
   }
   if (source.value.kind === 'blob') {
     const retained = await store.blobs.retain(source.value.digest)

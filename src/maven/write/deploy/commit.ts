@@ -4,6 +4,8 @@ import type { MapOperation } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { hasMetConflict, retryOnConflict } from '../../../base/retry-on-conflict.ts'
 import { FILE_CONTENDED, type Refusal } from '../../model/refusal.ts'
+import { isStage } from '../../repositories/repository.ts'
+import { recordKeyOf } from '../../store/partition-key.ts'
 import { ADMITTED_OPERATIONS_MAX, type AdmittedWrite } from '../admission.ts'
 import type { FilePlan, PendingFile, PlanAttempt } from './pending-file.ts'
 import { ReplacementWait } from './replacement-wait.ts'
@@ -32,6 +34,7 @@ export async function commitFiles(
     const planned = await planAll(remaining, { isFirstAttempt, wait }, results)
     if (!planned.ok) return planned
     if (planned.value === 'build-taken') return 'conflict'
+    for (const each of planned.value) noteUpload(parts, each)
     const writes = batchesOf(planned.value).map((batch) =>
       writeOf(layout.artifactDirectory, batch, results),
     )
@@ -51,6 +54,13 @@ export async function commitFiles(
     return undecided === undefined || hasLost ? admitted : err(undecided)
   }
   return ok(files.flatMap((file) => results.get(file) ?? []))
+}
+
+/** Notes a file that its publisher may take back. */
+function noteUpload({ recentFiles }: DeployerParts, { pending, file }: Planned): void {
+  const { actor, repository, history } = pending.request
+  if (actor.entryPoint !== 'deploy' || history || isStage(repository)) return
+  recentFiles.noteUpload(recordKeyOf(repository.name, file.layout), file.record)
 }
 
 /** Plans the write of each file. Files that need no write are added to `results`. */

@@ -43,7 +43,7 @@ export type FilePlan =
   | {
       readonly kind: 'write'
       readonly stored: Stored
-      readonly file: NewFile
+      readonly file: NewFile & { readonly record: FileRecord }
       readonly operations: readonly MapOperation[]
     }
   | { readonly kind: 'unchanged'; readonly stored: Stored }

@@ -29,7 +29,7 @@ import {
   type StoredRelease,
 } from '../../store/stored-release.ts'
 import type { VersionSources } from '../../store/whole-versions.ts'
-import { newVersionAdvice } from '../new-version-advice.ts'
+import { newVersionAdvice, newVersionSummary } from '../new-version-advice.ts'
 import type { UploadOf } from './upload.ts'
 
 /** Longest pause that a deploy is assumed to make between two files of one version. */
@@ -173,6 +173,6 @@ export function existsRefusal(
     const advice = 'If that deploy fails, run this one again. Otherwise deploy a new version.'
     return { ...refusal('exists', `${problem} ${advice}`), summary: REASON_CLAUSES[reason] }
   }
-  const summary = 'deploy a new version, or ask an administrator to delete this one'
+  const summary = newVersionSummary(name, layout)
   return { ...refusal('exists', `${problem} ${newVersionAdvice(name, layout)}`), summary }
 }

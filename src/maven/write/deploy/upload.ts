@@ -5,6 +5,7 @@ import type { Result } from '../../../base/result.ts'
 import type { FileKind } from '../../model/coordinates.ts'
 import type { LayoutPath } from '../../model/layout.ts'
 import type { Refusal } from '../../model/refusal.ts'
+import type { RecentFiles } from '../../policy/usage/recent-files.ts'
 import type { HostedRepository } from '../../repositories/repository.ts'
 import type { FactSource } from '../../store/facts.ts'
 import type { Precondition } from '../../store/precondition.ts'
@@ -18,6 +19,7 @@ export type DeployerParts = {
   readonly facts: FactSource
   readonly tree: Tree
   readonly admission: Admission
+  readonly recentFiles: RecentFiles
   readonly sleep: (ms: number) => Promise<void>
   /** The largest artifact accepted, in bytes. */
   readonly uploadBytesMax: number

@@ -1,7 +1,7 @@
 /** Resolves a delete request to a repository and selectors, and checks the sender's permissions. */
 
 import { err, ok, type Result } from '../../../base/result.ts'
-import { maySomewhere, type Principal, type Target } from '../../../slice/index.ts'
+import { type Action, maySomewhere, type Principal, type Target } from '../../../slice/index.ts'
 import { idsOf } from '../../model/artifact-ids.ts'
 import { formatGa } from '../../model/coordinates.ts'
 import { parseLayout } from '../../model/layout.ts'
@@ -28,6 +28,8 @@ export type DeleteRequest = {
   readonly target: string
   readonly repository?: string | undefined
   readonly modules?: boolean | undefined
+  /** The right that suffices. Only the take-back of a release lowers it. */
+  readonly action?: 'deploy' | undefined
 }
 
 /** The resolved target of a delete. The selectors are deleted in order. */
@@ -43,11 +45,11 @@ export type DeleteTarget = {
 export async function findTarget(
   parts: DeleteParts,
   principal: Principal,
-  { target, repository }: DeleteRequest,
+  { target, repository, action }: DeleteRequest,
 ): Promise<Result<DeleteTarget, Refusal>> {
   const selector = parseSelector(target)
   if (!selector.ok) return selector
-  const found = await findRepository(parts, principal, selector.value, repository)
+  const found = await findRepository(parts, principal, selector.value, repository, action)
   return found.ok ? ok({ repository: found.value, selectors: [selector.value] }) : found
 }
 
@@ -60,11 +62,12 @@ async function findRepository(
   principal: Principal,
   selector: Selector,
   name: string | undefined,
+  action: Action = 'delete',
 ): Promise<Result<Member, Refusal>> {
   const chosen =
     name === undefined ? await findOnlyRepositoryWith(parts, principal, selector) : ok(name)
   if (!chosen.ok) return chosen
-  const found = findDeletable(parts.repositories, principal, chosen.value)
+  const found = findDeletable(parts.repositories, principal, chosen.value, action)
   if (!found.ok) return found
   if (selector.kind === 'path') {
     const allowed = await checkDelete(parts.store, principal, found.value, selector.path)
@@ -72,8 +75,8 @@ async function findRepository(
   }
   const { groupId, artifactId } = permissionTargetOf(selector)
   const target = { repository: found.value.name, groupId }
-  const isAllowed = principal.may('delete', { ...target, artifactId })
-  return isAllowed ? found : err(forbidden({ action: 'delete', ...target }))
+  const isAllowed = principal.may(action, { ...target, artifactId })
+  return isAllowed ? found : err(forbidden({ action, ...target }))
 }
 
 function permissionTargetOf(selector: Selector): Target {
@@ -89,10 +92,11 @@ export function findDeletable(
   repositories: Repositories,
   principal: Principal,
   name: string,
+  action: Action = 'delete',
 ): Result<Member, Refusal> {
   const proxy = repositories.proxies().find((each) => each.name === name)
-  if (proxy === undefined) {
-    const hosted = findWritable(repositories, principal, name, 'delete')
+  if (proxy === undefined || action !== 'delete') {
+    const hosted = findWritable(repositories, principal, name, action)
     const readOnly = hosted.ok && repositories.checkChangeable(hosted.value)
     return readOnly ? err(readOnly) : hosted
   }

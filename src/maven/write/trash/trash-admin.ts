@@ -1,13 +1,11 @@
 /** The admin methods behind `aether delete` and `aether trash`. */
 import type * as z from 'zod/mini'
-import { describeDependents } from '../../../api-types/deletion-text.ts'
 import {
   deleteArtifacts,
   listTrash,
   purgeTrash,
   restoreFromTrash,
 } from '../../../api-types/lifecycle.ts'
-import { bytesToFree } from '../../../base/disk-shortage.ts'
 import { Plan } from '../../../base/plan.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import {
@@ -15,149 +13,46 @@ import {
   type AdminCall,
   type AdminMethod,
   defineAdminMethod,
-  type Hosting,
   type Principal,
   type Target,
 } from '../../../slice/index.ts'
 import { forbidden, type Refusal, refusal } from '../../model/refusal.ts'
 import { otherModulesOf, type Release } from '../../model/release.ts'
-import { isPattern, parseSelector } from '../../model/selector.ts'
+import { parseSelector } from '../../model/selector.ts'
 import { artifactAt, groupIdOfDirectory } from '../../policy/access/group-id.ts'
 import { describeAmount } from '../../store/entry-move.ts'
-import { checkNotRestoring } from '../../store/restore-state.ts'
-import type { Withdrawals } from '../../store/withdrawals.ts'
 import { clientActor } from '../entry-points.ts'
 import type { Outbox } from '../outbox.ts'
-import { addRemoved, NOTHING_REMOVED, newRemovalCause } from '../removal.ts'
-import { previewDelete } from './delete-preview.ts'
-import { type DeleteParts, type DeleteTarget, findTarget } from './delete-target.ts'
-import type { Remover } from './remover.ts'
+import { type DeleteAdminParts, type DeletePomReaders, runDelete } from './delete-admin.ts'
+import type { DeleteParts } from './delete-target.ts'
 import { type NeedsRestore, restoreNeeds } from './restore-needs.ts'
 import { type ItemFilter, isSelected, type Restored, type Trash } from './trash.ts'
 import { expiryMsOf, itemName, type TrashItem } from './trash-index.ts'
 
-type TrashAdminParts = DeleteParts & {
-  readonly remover: Remover
-  readonly withdrawals: Withdrawals
-  readonly trash: Trash
-  readonly outbox: Outbox
-  readonly hosting: Hosting
-}
+type TrashAdminParts = DeleteAdminParts & { readonly trash: Trash; readonly outbox: Outbox }
 
 type Filter = z.output<typeof restoreFromTrash.input>
 
-type Needed = { readonly artifact: string; readonly reason: string }
-
 /** Functions that read POMs. They are injected because they belong to a higher layer. */
-type PomReaders = {
-  /** Resolves a request with a pattern or `--modules`. */
-  readonly findModules: typeof findTarget
+type PomReaders = DeletePomReaders & {
   readonly findTrashedRelease: (
     parts: DeleteParts,
     target: string,
     visible: ItemFilter,
   ) => Promise<Result<Release | undefined, Refusal>>
   readonly findTrashedNeeds: NeedsRestore['findNeeds']
-  readonly findDependents: (
-    target: DeleteTarget,
-    call: AdminCall,
-  ) => Promise<Result<readonly Needed[], Refusal>>
 }
-
-const LOW_SPACE = 'Disk space is low, so the trash may be purged early.'
 
 export function trashMethods(
   parts: () => TrashAdminParts,
   poms: PomReaders,
 ): readonly AdminMethod[] {
   return [
-    defineAdminMethod(deleteArtifacts, (input, call) => remove(parts(), poms, input, call)),
+    defineAdminMethod(deleteArtifacts, (input, call) => runDelete(parts(), poms, input, call)),
     defineAdminMethod(listTrash, (input, call) => list(parts(), input, call)),
     defineAdminMethod(restoreFromTrash, (input, call) => restore(parts(), poms, input, call)),
     defineAdminMethod(purgeTrash, (input, call) => purge(parts(), input, call)),
   ]
-}
-
-async function remove(
-  parts: TrashAdminParts,
-  { findModules, findDependents }: PomReaders,
-  input: z.output<typeof deleteArtifacts.input>,
-  call: AdminCall,
-) {
-  const { principal, progress, from } = call
-  const isMultiModule = input.modules === true || isPattern(input.target)
-  const found = await (isMultiModule
-    ? findModules(parts, principal, input)
-    : findTarget(parts, principal, input))
-  if (!found.ok) return acknowledgeMissing(parts, found)
-  const { repository, selectors, artifacts, remainingParent } = found.value
-  // Nobody should be asked to confirm a delete that cannot run.
-  const allowed = input.dryRun ? ok(undefined) : checkNotRestoring(parts.hosting)
-  if (!allowed.ok) return allowed
-  const checked = await findDependents(found.value, call)
-  const needed = checked.ok ? checked.value : []
-  const unchecked = checked.ok ? undefined : checked.error.detail
-  const objections = describeDependents({ needed, unchecked })
-  if (objections.length > 0 && !input.force && !input.dryRun) return err(stillNeeded(objections))
-  const space = input.purge ? undefined : await parts.hosting.freeSpace()
-  const isTrashAtRisk = space !== undefined && bytesToFree(space) > 0
-  const target = {
-    repository: repository.name,
-    artifacts,
-    remainingParent,
-    needed: needed.length > 0 ? needed : undefined,
-    unchecked,
-    warnings: isTrashAtRisk ? [LOW_SPACE] : undefined,
-  }
-  const hasPlan = input.dryRun || input.plan !== undefined
-  const plan = hasPlan ? Plan.of(repository.name, objections.toSorted()) : undefined
-  if (plan !== undefined) {
-    const counted = await previewDelete(parts, found.value, plan)
-    if (!counted.ok) return acknowledgeMissing(parts, counted)
-    const purgedFiles = input.purge ? counted.value.files : 0
-    if (input.dryRun) return ok({ ...target, ...counted.value, purgedFiles, plan: plan.id })
-    const confirmed = plan.confirm(input.plan)
-    if (!confirmed.ok) return confirmed
-  }
-  const cause = newRemovalCause(
-    parts.store,
-    clientActor(input.purge ? 'purge' : 'delete', principal, from),
-  )
-  const options = { cause, plan, onRemoved: progressCounter(progress, 'deleting versions') }
-  let total = NOTHING_REMOVED
-  for (const selector of selectors) {
-    const removed = await parts.remover.removeSelected(repository, selector, options)
-    if (!removed.ok) return parts.remover.acknowledge<never>(cause, removed)
-    total = addRemoved(total, removed.value)
-  }
-  const deletion = total.purgedFiles < total.files ? cause.deletion?.id : undefined
-  return parts.remover.acknowledge(cause, ok({ ...target, ...total, deletion }))
-}
-
-/** "Not found" may answer the repetition of a delete, whose artifacts are no longer known. */
-function acknowledgeMissing({ withdrawals }: TrashAdminParts, failure: Result<never, Refusal>) {
-  const isMissing = !failure.ok && failure.error.kind === 'not-found'
-  return isMissing ? withdrawals.acknowledge<never>(failure, 'all') : failure
-}
-
-function stillNeeded(objections: readonly string[]) {
-  return {
-    status: 409,
-    title: 'Still needed',
-    kind: 'needed',
-    detail: 'Nothing was deleted, since builds or applications may need it:',
-    faults: objections.map((detail) => ({ detail })),
-    next: 'To delete it anyway, add --force.',
-  }
-}
-
-/** Returns a function that reports one more finished step on each call. */
-function progressCounter(progress: AdminCall['progress'], message: string): () => void {
-  let done = 0
-  return () => {
-    done += 1
-    progress({ message, done })
-  }
 }
 
 async function list(

@@ -371,8 +371,9 @@ export function isSelected(item: TrashItem, selector: Selector): boolean {
 
 function withRestoredFlag(entry: Entry, isRestored: boolean): Entry {
   const record = decodeEntryRecord(entry)
-  if (record === undefined || Boolean(record.isRestored) === isRestored) return entry
-  return { ...entry, value: encodeRecord({ ...record, isRestored: isRestored || undefined }) }
+  if (record === undefined) return entry
+  const flags = { isRestored: isRestored || undefined, wasInTrash: true, hold: undefined } as const
+  return { ...entry, value: encodeRecord({ ...record, ...flags }) }
 }
 
 const NO_ITEMS: TrashTotal = { ...NOTHING, items: 0 }

@@ -1,4 +1,4 @@
-/** What administrators decide. A restart, and a backup with its restore, change nothing. */
+/** What administrators decide. A restart, and a backup with its restore, only end take-backs. */
 import { blockTargetOf } from '../universe.ts'
 import { anyOf, type Outcome } from './outcome.ts'
 import type { Site } from './site.ts'
@@ -49,11 +49,15 @@ export const ADMINISTRATION_RULES = {
   },
 
   restart(site: Site, { privateGroups = site.privateGroups }) {
-    return done(() => Object.assign(site, { privateGroups }))
+    return done(() => {
+      site.privateGroups = privateGroups
+      endTakeBacks(site)
+    })
   },
 
   backUpAndRestore: (site: Site) =>
     done(() => {
+      endTakeBacks(site)
       for (const stage of site.stages) if (stage.state === 'open') stage.state = 'dropped'
     }),
 }
@@ -67,6 +71,10 @@ function audited(site: Site, action: string, effect: () => unknown): Outcome[] {
     effect()
     site.log('admin', action)
   })
+}
+
+function endTakeBacks(site: Site): void {
+  for (const file of site.files) file.canBeTakenBack = false
 }
 
 function dropGrants(site: Site, subject: string): void {

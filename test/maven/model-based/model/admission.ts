@@ -72,6 +72,7 @@ export const ADMISSION_RULES = {
       repository: to,
       complete: 'yes',
       isServed: false,
+      canBeTakenBack: false,
     }))
     const lacksFiles = sources.length < EXTENSIONS.length
     const refusals = [
@@ -84,6 +85,7 @@ export const ADMISSION_RULES = {
       ...when(lacksFiles && sources.every(({ complete }) => complete === 'no'), 409),
     ]
     const effect = () => {
+      for (const source of sources) source.canBeTakenBack = false
       const added = files.filter((file) => isNew(site, file))
       if (added.length > 0) site.log(step.by, 'promote', addressOf(target))
       doubtCompleteness(site.filesAt(target))
@@ -151,6 +153,7 @@ function deploy(site: Site, files: Stored[], answer: unknown): Outcome[] {
     if (first.complete !== 'no') doubtCompleteness(siblings)
     for (const file of replaced) site.trash.push([file])
     for (const file of files.filter((file) => isNew(site, file))) {
+      file.canBeTakenBack = file.version !== SNAPSHOT
       site.store(file)
       site.log(file.by, 'deploy', addressOf(file))
     }

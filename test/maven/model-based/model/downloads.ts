@@ -24,6 +24,7 @@ export function download(site: Site, step, _answer, world): (Outcome & { file?: 
       const isDownload = (step.via ?? 'GET') === 'GET'
       if (!isDownload || file.repository === PROXY) return
       file.isServed = true
+      file.canBeTakenBack = false
       if (!site.isWhole(file)) return
       for (const part of site.filesAt(versionOf(file))) part.complete = 'yes'
     }

@@ -17,8 +17,24 @@ import type { Site, Stored } from './site.ts'
 
 export const REMOVAL_RULES = {
   delete(site: Site, step) {
-    const files = site.filesAt(step)
-    const refusals = [...removerRefusals(site, step), ...when(files.length === 0, 404)]
+    const release = releaseOf(site, step)
+    const files = step.via === 'modules' ? release : site.filesAt(step)
+    const places = step.via === 'modules' ? [step, ...files] : [step]
+    const refusals = [
+      ...places.flatMap((place) => removerRefusals(site, { ...place, by: step.by })),
+      ...when(files.length === 0, 404),
+    ]
+    if (
+      refusals.length > 0 &&
+      files.length === release.length &&
+      mayTakeBack(site, step, release)
+    ) {
+      const takeBack = () => {
+        site.takenBack.push(...release)
+        discard(site, release, step.by, 'delete')
+      }
+      return [{ answer: 'deleted', effect: takeBack }]
+    }
     const effect = () => {
       discard(site, files, step.by, 'delete')
       if (step.via === 'purge') site.trash.pop()
@@ -49,6 +65,7 @@ export const REMOVAL_RULES = {
     const effect = () => {
       takeFromTrash(site, (file) => files.includes(file))
       for (const file of files.filter((file) => isNew(site, file))) {
+        file.canBeTakenBack = false
         site.store(file)
         site.restored.add(file)
       }
@@ -110,6 +127,23 @@ export function discard(site: Site, files: Stored[], by: string, action: string)
       part.isServed = false
     }
   }
+}
+
+/** No POM names another, so a release is what one publisher has deployed to one groupId. */
+function releaseOf(site: Site, { repository, artifact, version }): Stored[] {
+  const filesOf = (each) => site.filesAt({ repository, artifact: each, version })
+  const publisherOf = (each) =>
+    (filesOf(each).find(({ extension }) => extension === 'pom') ?? filesOf(each)[0])?.by
+  return ARTIFACTS.filter(
+    (each) => groupOf(each) === groupOf(artifact) && publisherOf(each) === publisherOf(artifact),
+  ).flatMap(filesOf)
+}
+
+function mayTakeBack(site: Site, { by, via, version, extension }, release: Stored[]): boolean {
+  const isCommand = ['command', 'modules'].includes(via) && version && !extension
+  const isOwn = (file) =>
+    file.by === by && file.canBeTakenBack && writerRefusals(site, file).length === 0
+  return isCommand && by !== 'anonymous' && release.length > 0 && release.every(isOwn)
 }
 
 function removerRefusals(site: Site, step): number[] {

@@ -21,6 +21,8 @@ export type Stored = File & {
   complete?: 'yes' | 'no' | 'perhaps'
   /** Its bytes were downloaded. */
   isServed?: boolean
+  /** Its publisher has uploaded it since the last start, and its bytes have never left. */
+  canBeTakenBack?: boolean
 }
 
 /** All that a server remembers, by the manual. */
@@ -39,6 +41,8 @@ export class Site {
   files: Stored[] = []
   /** The files of each deletion, oldest first. */
   trash: Stored[][] = []
+  /** The files that were removed without the right to delete. */
+  readonly takenBack: Stored[] = []
   /** Each with its name, opener, repository, state and files. */
   readonly stages = []
   privateGroups: string[] = []
@@ -114,7 +118,8 @@ export class Site {
   /** A deploy claims its artifact, and its group unless an artifact of that was fetched before. */
   store(file: Stored): void {
     // An invariant that no rule may break. The server's files are compared after each step.
-    const served = this.filesAt(file).find((old) => old.isServed && old.build !== file.build)
+    const earlier = [...this.files, ...this.takenBack].filter((old) => isAt(old, file))
+    const served = earlier.find((old) => old.isServed && old.build !== file.build)
     if (served) throw new Error(`${addressOf(file)} was served as ${served.build}, and has changed`)
     this.remove(this.filesAt(file))
     this.files.push(file)

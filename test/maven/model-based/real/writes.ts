@@ -100,6 +100,7 @@ const DELETES = {
   http: (server, step) =>
     server.send(step.by, 'DELETE', `/repository/${addressOf(step)}${step.extension ? '' : '/'}`),
   command: (server, step) => server.call(step.by, 'delete', targetOf(step)),
+  modules: (server, step) => server.call(step.by, 'delete', { ...targetOf(step), modules: true }),
   purge: (server, step) => server.call(step.by, 'delete', { ...targetOf(step), purge: true }),
   /** The id is made up as a search gives it, since a script may have kept it from earlier. */
   nexus(server, step) {

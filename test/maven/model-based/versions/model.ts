@@ -21,6 +21,7 @@ export function newSite() {
     /** Every release that was ever removed, and those of the latest delete. */
     removed: [],
     lastDeleted: [],
+    trash: [],
     blocked: new Set(),
     /** The `failOn` that the open stage remembers from a refused publication. */
     gate: undefined,
@@ -47,7 +48,9 @@ const EFFECTS = {
     return remove(site, selected)
   },
   restore(site) {
-    site.releases.push(...site.lastDeleted.splice(0).map((it) => ({ ...it, isRestored: true })))
+    const [named] = site.lastDeleted.splice(0)
+    takeFromTrash(site, named, true)
+    for (let user = named; user?.needs !== undefined;) user = restoreNeedOf(site, user)
   },
   promote(site, { name }) {
     const source = find(site, 'staging', name)
@@ -212,6 +215,34 @@ function wasDeleted(site, name: string | undefined): boolean {
 function remove(site, releases: Release[]): void {
   site.releases = site.releases.filter((it) => !releases.includes(it))
   site.removed.push(...releases)
+  site.trash.push(...releases)
+}
+
+function takeFromTrash(site, release: Release, isRestored: boolean): void {
+  site.trash = site.trash.filter((it) => it !== release)
+  site.releases.push({ ...release, isRestored })
+}
+
+/** Returns the hosted release that the user gets, if need be from the trash. */
+function restoreNeedOf(site, user: Release): Release | undefined {
+  const { members } = site.settings.public
+  const group = members.includes(user.repository) ? members : [user.repository, ...members]
+  const hosted = [...group, 'staging'].filter((repository) => repository !== 'central')
+  const firstAmong = (releases) =>
+    hosted
+      .flatMap((repository) =>
+        candidatesOf(user.needs)
+          .toReversed()
+          .map((name) =>
+            releases.findLast((it) => it.repository === repository && it.name === name),
+          ),
+      )
+      .find(Boolean)
+  const stored = firstAmong(site.releases.filter(({ name }) => !site.blocked.has(name)))
+  const trashed = stored ? undefined : firstAmong(site.trash)
+  if (trashed === undefined || site.blocked.has(trashed.name)) return stored
+  takeFromTrash(site, trashed, false)
+  return trashed
 }
 
 function candidatesOf(needs: string | undefined): string[] {

@@ -92,6 +92,6 @@ it('says how a release can be replaced after all', async () => {
   const begun = await opened.deployer.begin(request)
   expect(begun.ok ? '' : begun.error.detail).toBe(
     `'r' already has ${JAR} with different content, and releases are immutable. Deploy a new version. ` +
-      'If nobody uses this version, an administrator can delete it: aether delete com.acme:app:1.0 --modules --repository r',
+      'If nobody uses this version, an administrator can delete it, and so can its publisher within 24 hours, unless it was downloaded: aether delete com.acme:app:1.0 --modules --repository r',
   )
 })
