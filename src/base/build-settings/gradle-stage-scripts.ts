@@ -73,7 +73,9 @@ def publishTo = { repository, url ->
   // Newer Gradle versions check the class of a publishing task's credentials.
   try {
     def type = Class.forName('org.gradle.internal.credentials.DefaultPasswordCredentials')
-    def typedLogin = gradle.rootProject.objects.newInstance(type)
+    // Only newer versions let Gradle implement the class, and only they can inject it.
+    def isAbstract = java.lang.reflect.Modifier.isAbstract(type.modifiers)
+    def typedLogin = isAbstract ? gradle.rootProject.objects.newInstance(type) : type.getConstructor().newInstance()
     typedLogin.username = 'token'
     typedLogin.password = token
     repository.setConfiguredCredentials(typedLogin)
