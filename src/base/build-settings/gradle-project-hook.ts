@@ -1,13 +1,15 @@
 /**
  * Groovy code that defines `eachProject(action)` for init scripts. Isolated projects forbid
- * `allprojects`, and its replacement needs Gradle 8.8.
+ * `allprojects`, but before Gradle 8.10 its replacement runs too late if the root project resolves
+ * for another.
  *
- * That replacement gives each project a copy of the action and its variables, as they are after the
- * settings. The action must therefore not use the script's own members, such as `gradle` or `logger`.
+ * The replacement gives each project a copy of the action and its variables, as they are after the
+ * settings. So the action must not use the script's own members, such as `gradle` or `logger`.
  */
 export const EACH_PROJECT = `def eachProject = { action ->
-  if (gradle.respondsTo('getLifecycle')) gradle.lifecycle.beforeProject(action)
-  else gradle.allprojects(action)
+  def versions = org.gradle.util.GradleVersion
+  if (versions.current() < versions.version('8.10')) gradle.allprojects(action)
+  else gradle.lifecycle.beforeProject(action)
 }`
 
 /**
