@@ -182,7 +182,7 @@ test('the list of repositories, the search and aether why show only what may be 
 test('the start page offers a mirror of Central only to those who may read its proxy', async () => {
   const reader = await admin.createToken('starter --repository releases')
   const pages = await Promise.all([shop, reader].map((each) => each.get('/')))
-  const shown = pages.map(({ status, text }) => [status, text.includes('<mirror>')])
+  const shown = pages.map(({ status, text }) => [status, text.includes('<mirrorOf>external:*')])
   expect(shown).toEqual([
     [200, true],
     [200, false],
