@@ -145,7 +145,7 @@ test('browses staging, promotes a version, deletes it there and restores it', as
 test('deletes a release, an artifact and a folder, each after its preview', async () => {
   const parent =
     '<parent><groupId>org.old</groupId><artifactId>root</artifactId><version>1</version></parent>'
-  for (const name of ['root:1', 'root:2', 'root:3', 'other:1'])
+  for (const name of ['root:1', 'root:2', 'root:3', 'other:4'])
     await admin.deploy(`org.old:${name}`)
   await deploy(admin, 'org.old:module:1', {
     '.jar': 'x',
@@ -158,7 +158,7 @@ test('deletes a release, an artifact and a folder, each after its preview', asyn
       ['module:1', 'root:1'],
     ],
     ['/artifacts/org.old/root', { 'What to delete': 'All versions' }, ['root:2', 'root:3']],
-    ['/browse/org/old', {}, ['other:1']],
+    ['/browse/org/old', {}, ['other:4']],
   ]) {
     const versions = names.map((name) => `org.old:${name}`)
     const page = await company.open(path)
