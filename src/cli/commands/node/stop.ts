@@ -68,6 +68,8 @@ async function stopServer(
   nodeId: string | undefined,
   onWait: () => void,
 ): CommandOutcome {
+  // Loaded first, or a node on this machine could exit before its process is found.
+  const local = await unlessLeftOut(loadLocal())
   const accepted = await callApi(server, stopNode, { query: { node: nodeId } })
   if (!accepted.ok) {
     const { error } = accepted
@@ -77,7 +79,7 @@ async function stopServer(
   }
   onWait()
   const { process, node } = accepted.value
-  const exit = await (await unlessLeftOut(loadLocal()))?.waitForExit(process)
+  const exit = await local?.waitForExit(process)
   if (exit === 'still-running') return err(toFailure({ kind: exit, pid: process.pid }))
   const { url } = server
   const name = node === undefined ? url : `the node ${node}`
