@@ -28,6 +28,9 @@ export function thirdPartyAdvice(target: string, upstream: string): string {
   return `If ${withoutSubgroups(target)} is not yours but a third party's, an administrator can allow its libraries: ${shareCommand(target, upstream)}`
 }
 
+export const WHO_ANSWERS =
+  'Only a Central with a public address, no login and directory listings can answer'
+
 /** Says what the claims on an upload may hide, if Central has not answered. */
 export function unansweredWarning(claims: readonly Claim[]) {
   const claim = claims.find(({ isClaimed }) => isClaimed)
@@ -35,7 +38,7 @@ export function unansweredWarning(claims: readonly Claim[]) {
   if (claim?.organisation === undefined || upstream === undefined) return undefined
   const { name } = claim.organisation
   const claimed = claims.filter(({ isClaimed }) => isClaimed).map(({ target }) => target)
-  const message = `Central has not said whether it publishes ${claim.target}. Until it does, builds get nothing of ${claimed.at(-1)} from ${claim.mayHide?.join(' or ')}.`
+  const message = `builds get nothing of ${claimed.at(-1)} from ${claim.mayHide?.join(' or ')}, because Central has not said whether it publishes ${claim.target}. ${WHO_ANSWERS}.`
   const ifOwn = name.endsWith('.*') ? [`If it is yours: ${addCommand(withoutSubgroups(name))}`] : []
   return { message, next: [thirdPartyAdvice(name, upstream), ...ifOwn] }
 }

@@ -26,7 +26,7 @@ const Claim = z.object({
   check: z.optional(z.enum(['unanswered', 'published', 'absent', 'decided'])),
   /**
    * The proxy repositories whose public versions the claim may hide, Central's first. It is empty
-   * unless `check` is `unanswered`, or is `published` and the claim still excludes Central.
+   * if the claim is shared, or unless `check` is `unanswered` or `published`.
    */
   mayHide: z.optional(z.array(z.string())),
   /** In-house upstreams that go on supplying the artifacts that were not deployed here. */

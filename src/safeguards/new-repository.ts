@@ -34,6 +34,6 @@ export function describeDeployed(
   const hiddenCount = groups.size - GROUPS_MAX
   if (hiddenCount > 0) lines.splice(GROUPS_MAX, hiddenCount, `  and ${hiddenCount} more groups`)
   if (!isComplete) lines.push('  and others')
-  const heading = `${name} will not be queried for any version of these artifacts, because they were deployed to this Aether server, unless their claims are shared with it. Central gets a share of those that it already publishes:`
+  const heading = `${name} will not be queried for any version of these artifacts, because they were deployed to this Aether server (unless it is Maven Central, and already publishes them):`
   return [heading, ...lines]
 }

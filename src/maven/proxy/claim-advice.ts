@@ -33,7 +33,10 @@ export function excludedByClaim(
 ): ExcludedUpstream {
   const { target, entry } = claim
   const subject = target.kind === 'group' ? `the group ${target.name}` : target.name
-  const cause = entry.repository === '' ? '' : `, since it was deployed to '${entry.repository}'`
+  const isByCommand = entry.repository === '' || entry.check === 'decided'
+  const cause = isByCommand
+    ? ' by an administrator'
+    : `, since it was deployed to '${entry.repository}'`
   const reason = `${subject} is claimed as your own${cause}`
   return { proxy, reason, remedy: remedyFor(proxy.name, claim, evidence), claim }
 }

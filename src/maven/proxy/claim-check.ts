@@ -3,7 +3,12 @@ import { ok, type Result } from '../../base/result.ts'
 import type { Hosting } from '../../slice/index.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { firstUnanswered, stands } from '../policy/claims/check-state.ts'
-import { type AnswerParts, applyAnswer } from '../policy/claims/claim-changes.ts'
+import {
+  type AnswerParts,
+  applyAnswer,
+  missingShares,
+  shareWithCentrals,
+} from '../policy/claims/claim-changes.ts'
 import { isClaimed } from '../policy/claims/claim-store.ts'
 import { targetNamed, withEnclosing } from '../policy/claims/claim-target.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
@@ -123,6 +128,10 @@ export class ClaimCheck {
       if (!listed.ok) return listed
       const [name, entry] = listed.value
       const target = targetNamed(name)
+      if (missingShares(this.#parts, { target, entry }, centrals).length > 0) {
+        const shared = await shareWithCentrals(this.#parts, target, centrals)
+        if (!shared.ok) return shared
+      }
       if (target.kind !== 'artifact' && stands({ target, entry })) standing.add(name)
       if (!isClaimed(entry) || firstUnanswered([{ target, entry }]) === undefined) continue
       if (withEnclosing(target).some((each) => standing.has(each.name))) continue

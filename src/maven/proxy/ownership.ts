@@ -120,9 +120,8 @@ export class Ownership {
         if (!subdirectories.value.every(isVersionNumber)) isGroup = true
       }
     }
-    // The rules for the group are those for any artifact in it, here the placeholder `_`.
-    const anyPlugin = parseLayout(`${directory}/_/${METADATA_FILE}`)
-    if (!isGroup || anyPlugin.kind !== 'metadata') return ok(undefined)
+    const anyPlugin = anyArtifactIn(directory)
+    if (!isGroup || anyPlugin === undefined) return ok(undefined)
     const artifactClaims = await this.#parts.claims.find([targetAt('artifact', directory)])
     if (!artifactClaims.ok) return artifactClaims
     const isArtifact = artifactClaims.value.some(({ target, entry }) => claimsTarget(target, entry))
@@ -170,12 +169,17 @@ export class Ownership {
     layout: UpstreamPath,
   ): Promise<Result<Verdict, Refusal>> {
     const trusted = proxies.filter(({ allow }) => isBelow(allow, layout))
-    const found = await this.#findClaims(layout)
+    const [found, ownGroup] = await Promise.all([
+      this.#findClaims(layout),
+      this.#asOwnGroup(layout),
+    ])
     if (!found.ok) return found
+    if (!ownGroup.ok) return ownGroup
     const shared = proxies.filter((proxy) =>
       found.value.some(({ entry }) => isSharedWith(entry, proxy)),
     )
     const claim = found.value.find(({ target, entry }) => claimsTarget(target, entry))
+    if (ownGroup.value && claim === undefined) return this.#judgeByClaims(proxies, ownGroup.value)
     const isOfSnapshot = layout.kind === 'artifact' && isSnapshot(layout.baseVersion)
     // Central has no SNAPSHOTs, so its answer says nothing about them.
     const check = isOfSnapshot ? undefined : checkOf(found.value)
@@ -201,6 +205,17 @@ export class Ownership {
       return ok(claimedVerdict(proxies, shared, claim, isDeployedHere.value ? 'deployed' : check))
     }
     return this.#limitToPreviousSources(proxies, [...trusted, ...shared], layout)
+  }
+
+  /**
+   * Returns a path inside the claimed groupId whose metadata this is, if any. The path would else
+   * pass as that of an artifact in the parent group, and reveal the groupId.
+   */
+  async #asOwnGroup(layout: UpstreamPath): Promise<Result<UpstreamPath | undefined, Refusal>> {
+    if (layout.kind !== 'metadata' || layout.level.kind === 'version') return ok(undefined)
+    const entry = await this.#parts.claimStore.entry(targetAt('group', layout.directory)).read()
+    if (!entry.ok) return entry
+    return ok(entry.value?.kind === 'claimed' ? anyArtifactIn(layout.directory) : undefined)
   }
 
   /** Finds the claims on a path. Maven keeps a 404 for a day, so a pending answer is awaited. */
@@ -300,6 +315,12 @@ export class Ownership {
     }
     return ok(false)
   }
+}
+
+/** The rules for a group are those for any artifact in it, here the placeholder `_`. */
+function anyArtifactIn(groupDirectory: string): MetadataPath | undefined {
+  const layout = parseLayout(`${groupDirectory}/_/${METADATA_FILE}`)
+  return layout.kind === 'metadata' ? layout : undefined
 }
 
 /** The usual names of plugin groups, whose prefixes Maven requests before any of their files. */

@@ -4,21 +4,26 @@ import {
   addCommand,
   shareCommand,
   shareOneArtifactCommand,
+  WHO_ANSWERS,
   withoutSubgroups,
 } from '../../api-types/claims-text.ts'
 import { shellWord } from '../../base/shell-word.ts'
+import { showCount } from '../../base/text.ts'
 import type { Facts } from './facts.ts'
-import { type Finding, good, notChecked, orGood, warning, withResponse } from './finding.ts'
+import { type Finding, good, notChecked, warning, withResponse } from './finding.ts'
 
 /** Maximum warnings of one kind. More would bury the findings of other checks. */
 const REPORTED_MAX = 5
+
+/** Commands in one piece of advice. A longer line is hard to check before running it. */
+const COMMANDS_MAX = 20
 
 const LIST_COMMAND = 'aether claim list'
 
 export function checkClaims(facts: Facts): Finding[] {
   if (!hasProxies(facts)) return []
   return withResponse(facts.claims, ({ claims, isComplete }) => {
-    const hiding = [...publishedClaimWarnings(claims), ...hiddenCopyWarnings(claims)]
+    const hiding = hiddenCopyWarnings(claims)
     const findings = hiding.slice(0, REPORTED_MAX)
     if (hiding.length > REPORTED_MAX)
       findings.push(
@@ -28,27 +33,41 @@ export function checkClaims(facts: Facts): Finding[] {
         ),
       )
     if (!isComplete) findings.push(notChecked('some claims were not checked', LIST_COMMAND))
-    return [
-      ...orGood(findings, 'no claim hides upstream versions of a cached library'),
-      ...checkOrganisations(claims),
-    ]
+    findings.push(...publishedClaimWarnings(claims), ...checkOrganisations(claims))
+    const isGood = findings.every(({ status }) => status === 'ok')
+    const summary = 'no claim on an artifact or groupId hides upstream versions of a cached library'
+    return isGood ? [good(summary), ...findings] : findings
   })
 }
 
 /** Proposes to lift the claims that Central publishes, but that were not opened automatically. */
 function publishedClaimWarnings(claims: readonly Claim[]): Finding[] {
-  return claims.flatMap(({ target, kind, check, mayHide: [central] = [] }) => {
-    if (check !== 'published' || central === undefined) return []
-    const command =
-      kind === 'group' ? `aether claim remove ${shellWord(target)}` : shareCommand(target, central)
-    const ifOwn = target.endsWith('.*')
-      ? `to keep it: ${addCommand(withoutSubgroups(target))}, `
-      : ''
+  const hiding = claims.filter(({ check, mayHide = [] }) => check === 'published' && mayHide[0])
+  const byOrganisation = Map.groupBy(hiding, ({ organisation }) => organisation?.name ?? '')
+  return [...byOrganisation].map(([target, inside]) => {
+    const name = withoutSubgroups(target)
+    const widestFirst = inside.toSorted((a, b) => breadthOf(b) - breadthOf(a))
+    const commands = widestFirst.slice(0, COMMANDS_MAX).map(({ target, kind, mayHide = [] }) => {
+      const [central = ''] = mayHide
+      return kind === 'group' ? removeCommand(target) : shareCommand(target, central)
+    })
     return warning(
-      `Central publishes ${target}, but its claim hides it from builds`,
-      `${ifOwn}if it is a third party's: ${command}`,
+      `${showCount(inside.length, 'claim hides', 'claims hide')} what Central publishes of ${name}`,
+      `${ifOwn(target)}if it is a third party's: ${commands.join(' && ')}`,
     )
   })
+}
+
+function breadthOf({ target, kind }: Claim): number {
+  return Number(kind === 'group') + Number(target.endsWith('.*'))
+}
+
+function removeCommand(target: string): string {
+  return `aether claim remove ${shellWord(target)}`
+}
+
+function ifOwn(target: string): string {
+  return target.endsWith('.*') ? `if it is yours: ${addCommand(withoutSubgroups(target))}, ` : ''
 }
 
 function hiddenCopyWarnings(claims: readonly Claim[]): Finding[] {
@@ -60,11 +79,11 @@ function hiddenCopyWarnings(claims: readonly Claim[]): Finding[] {
   )
   return claims
     .filter(({ target }) => !sharedGroups.has(target))
-    .flatMap(({ target, kind, hides, check, mayHide = [] }) => {
+    .flatMap(({ target, kind, hides, mayHide = [] }) => {
       const commandFor = kind === 'group' ? shareOneArtifactCommand : shareCommand
-      const reported = check === 'published' ? mayHide : []
+      // The other checks give the advice for the upstreams in `mayHide`.
       return hides
-        .filter((upstream) => !reported.includes(upstream))
+        .filter((upstream) => !mayHide.includes(upstream))
         .map((upstream) =>
           warning(
             `the claim on ${target} hides the upstream versions in ${upstream}`,
@@ -94,20 +113,19 @@ function checkOrganisations(claims: readonly Claim[]): Finding[] {
 
 function organisationWarning(target: string, inside: readonly Claim[]): Finding | undefined {
   const name = withoutSubgroups(target)
-  const ifOwn = target === name ? '' : `if it is yours: ${addCommand(name)}, `
   const unanswered = inside.filter(({ check }) => check === 'unanswered')
   const [upstream] = unanswered.flatMap(({ mayHide = [] }) => mayHide)
   if (upstream !== undefined) {
     return warning(
-      `Central has not said whether it publishes ${name}, whose claims may hide public libraries in ${upstream}`,
-      `${ifOwn}if it is a third party's: ${shareCommand(target, upstream)}`,
+      `Central has not said whether it publishes ${name}, whose claims may hide public libraries in ${upstream}. ${WHO_ANSWERS}`,
+      `${ifOwn(target)}if it is a third party's: ${shareCommand(target, upstream)}`,
     )
   }
   const hasOwnGroup = inside.some(({ kind }) => kind === 'group')
   if (hasState(inside, 'claimed') || !hasState(inside, 'open') || !hasOwnGroup) return undefined
   return warning(
     `upstreams are queried for new groupIds below ${name}`,
-    `${ifOwn}if it is a third party's: aether claim remove ${shellWord(target)}`,
+    `${ifOwn(target)}if it is a third party's: ${removeCommand(target)}`,
   )
 }
 

@@ -16,7 +16,7 @@ const CENTRAL = proxySettings({ url: 'https://upstream.example/maven2' })
  * The hosted repository `r`, the remote one `central`, and `public`, a group over both; `settings` has others. The remote answers as
  * it is told.
  */
-export async function openProxy(settings: RepositorySettings = {}, hosting = {}) {
+export async function openProxy(settings: RepositorySettings = {}) {
   const parts = await openRepository('release')
   const remotes = new RemotesTwin()
   const sleptMs: number[] = []
@@ -30,7 +30,6 @@ export async function openProxy(settings: RepositorySettings = {}, hosting = {})
   const start = (changed: RepositorySettings = {}) =>
     parts.startCore({
       remotes,
-      hosting,
       metrics: {
         gauge() {},
         counter:

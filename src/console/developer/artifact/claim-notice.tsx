@@ -18,7 +18,7 @@ export function ClaimNotice({ name }: { readonly name: string }) {
   if (warning === undefined) return null
   return (
     <Notice tone="warning">
-      <p>{warning.message}</p>
+      <p>The files are stored, but {warning.message}</p>
       {warning.next.map((line) => (
         <Advice key={line} text={line} />
       ))}

@@ -116,11 +116,11 @@ async function describe(
   const online = excluded.filter(({ offline, versions }) => !offline && versions !== 'snapshot')
   const centrals = online.filter(({ name }) => isNamedCentral(name))
   const others = online.filter(({ name }) => !isNamedCentral(name))
-  // An administrator who has shared the claim with an upstream has answered in Central's place.
+  // A shared claim has been dealt with, by the check or by an administrator.
   const isShared = covering.some(({ entry }) => entry.sharedWith.length > 0)
   const mayHide = {
     unanswered: isShared ? [] : [...centrals, ...others],
-    published: centrals,
+    published: isShared ? [] : centrals,
     absent: [],
     decided: [],
   }

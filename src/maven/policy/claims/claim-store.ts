@@ -46,6 +46,8 @@ export type ClaimEntry = ClaimCause & {
    * administrator's command, and no answer changes it.
    */
   readonly check?: 'pending' | 'published' | 'absent' | 'decided' | undefined
+  /** Set if the check has shared the artifact, which it then does with each proxy of Central. */
+  readonly followsCentral?: true
 }
 
 type ProxyId = Pick<ProxyRepository, 'name' | 'url'>

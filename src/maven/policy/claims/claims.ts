@@ -21,9 +21,6 @@ type ClaimsParts = EvidenceParts & {
   readonly onPending: (name: string) => void
 }
 
-/** The first `artifact-repo` version that checks claims against Central. */
-const WITH_CHECKS = '0.13.0'
-
 export type FoundClaim = { readonly target: ClaimTarget; readonly entry: ClaimEntry }
 
 type ClaimingFile = { readonly layout: LayoutPath; readonly record: Pick<FileRecord, 'isBuilt'> }
@@ -62,10 +59,7 @@ export class Claims {
       const isOwn = record.isBuilt && !isPublicEverywhere(organisationAt(parentOf(directory)))
       return [...targetsClaimedBy(layout), ...(isOwn ? [targetAt('organisation', directory)] : [])]
     })
-    // An older node's `claim add` would leave a claim pending, and an answer could then undo it.
-    const mayBeOpened = this.#parts.hosting.generation(WITH_CHECKS) !== undefined
-    const claim: NewClaim = mayBeOpened ? { ...cause, check: 'pending' } : cause
-    return this.#claimAll(targets, claim, isSettledForDeploy)
+    return this.#claimAll(targets, { ...cause, check: 'pending' }, isSettledForDeploy)
   }
 
   /** Makes the claims for a file that is already stored, except claims that were removed. */

@@ -54,7 +54,7 @@ async function newest() {
   return [...new Set(answers)]
 }
 
-test('the command that doctor names opens a patched library', async () => {
+test('a share opens a patched library, which doctor has named', async () => {
   const [one, two, three] = [1, 2, 3].map((it) => central.artifact(`org.lib:lib:${it}`))
   central.listing('org/lib/lib', '1', '2')
   await node.get(one.jar)
@@ -63,7 +63,7 @@ test('the command that doctor names opens a patched library', async () => {
   await deploy('org.lib:lib:1-acme')
   const command = 'claim share org.lib:lib --with central'
   expect(await node.get(two.jar)).toBe(404)
-  expect((await node.run(['doctor'])).stdout).toContain(command)
+  expect((await node.run(['doctor'])).stdout).toContain("claim share 'org.lib.*' --with central")
 
   await node.json(...command.split(' '))
   await deploy('org.lib:lib:1-acme2')

@@ -20,13 +20,11 @@ const ADMIN = createPrincipal({
 
 let proxy: Awaited<ReturnType<typeof openProxy>>
 let published: string[]
-let generation: string | undefined
 let count = 0
 
 beforeEach(async () => {
-  generation = 'current'
   published = []
-  proxy = await openProxy({}, { generation: () => generation })
+  proxy = await openProxy()
   publish('org.open:lib')
 })
 afterEach(() => proxy.close())
@@ -49,7 +47,7 @@ function useUpstream(name: string, settings: object) {
 
 async function deploy(name: string, { isBuilt = true } = {}) {
   const files = [{ layout: parseLayout(pomOf(name, '1-own')), record: { isBuilt } }]
-  await proxy.core.claims.make(files, { repository: 'r', by: 'ci', timeMs: 1 })
+  await proxy.core.claims.make(files, { repository: 'r', by: 'ci', timeMs: proxy.store.nowMs() })
   await proxy.put(pomOf(name, '1-own'), POM)
 }
 
@@ -192,15 +190,19 @@ describe('with listings', () => {
 
   test('claims from before the upgrade stand, and doctor proposes to lift them', async () => {
     publish('org.kit:kit', 'org.kit:other')
-    generation = undefined
     for (const name of ['org.kit:kit', 'com.acme:app']) await deploy(name)
-    generation = 'current'
+    for await (const { value } of proxy.claimStore.entries('')) {
+      const [name, entry] = value
+      await proxy.claimStore.entry(targetNamed(name)).update(() => ({ ...entry, check: undefined }))
+    }
     await deploy('org.kit:other')
     await check()
     for (const name of ['org.kit:kit', 'org.kit:other']) expect(await isServed(name)).toBe(false)
-    expect((await doctor()).map((next) => next.replace(/.*: aether /, ''))).toEqual([
-      'claim remove org.kit',
+    const [next, ...more] = await doctor()
+    expect(more).toEqual([])
+    expect(next.replace(/.*: aether /, '').split(' && aether ')).toEqual([
       "claim remove 'org.kit.*'",
+      'claim remove org.kit',
       'claim share org.kit:kit --with central',
       'claim share org.kit:other --with central',
     ])
@@ -218,6 +220,37 @@ describe('with listings', () => {
     proxy.restart()
     await check()
     expect(await isServed('org.kit:kit')).toBe(true)
+  })
+
+  test('an answer that comes a week after the deploy only leads to a proposal', async () => {
+    await deploy('com.late.shop:cart')
+    proxy.pass(8 * 24 * 60)
+    publish('com.late.shop:cart')
+    await check()
+    expect(await isServed('com.late.shop:cart')).toBe(false)
+    expect(await isServed('com.late.evil:x')).toBe(false)
+    expect(await doctor()).toEqual([expect.stringContaining('claim add com.late,')])
+  })
+
+  test('a mirror of Central that is added later gets the shares too, until an unshare', async () => {
+    publish('org.kit:kit', 'org.kit:other')
+    for (const name of ['org.kit:kit', 'org.kit:other']) await deploy(name)
+    await check()
+    await call('unshare-claim', { target: 'org.kit:other', upstream: 'central' })
+    useUpstream('central-mirror', { url: SECOND })
+    await check()
+    expect(await isServed('org.kit:kit', SECOND)).toBe(true)
+    expect(await isServed('org.kit:other', SECOND)).toBe(false)
+  })
+
+  test('the metadata of our groupId is not requested, although its organisation is public', async () => {
+    await deploy('org.open.secret:cart')
+    await check()
+    proxy.asked()
+    await proxy.get('org/open/secret/maven-metadata.xml')
+    expect(proxy.asked()).toEqual([])
+    await proxy.get('org/open/lib/maven-metadata.xml')
+    expect(proxy.asked()).toContain('org/open/lib/maven-metadata.xml')
   })
 
   test('questions are paced', async () => {
