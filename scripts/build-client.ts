@@ -7,7 +7,7 @@ import { Header } from 'tar'
 import { CLIENT_PACKAGE } from '../src/base/client-package.ts'
 import type { File } from './build-output.ts'
 import { type Executable, PROGRAM } from './build-server.ts'
-import { lazyBuiltIns, lazyGot, undividedCore } from './fast-start.ts'
+import { lazyBuiltIns, lazyGot, sourceOf, undividedCore } from './fast-start.ts'
 import { narrowIndexes } from './narrow-indexes.ts'
 
 /**
@@ -45,7 +45,7 @@ const NOT_FOR_CLIENT =
 const leaveOutServer: Plugin = {
   name: 'leave-out-server',
   setup(build) {
-    const source = join(build.initialOptions.absWorkingDir ?? '', 'src')
+    const source = sourceOf(build)
     const places = new Map(
       Object.entries(LEFT_OUT).flatMap(([place, names]) =>
         names.map((name) => [join(source, `${name}.ts`), place]),

@@ -1,8 +1,14 @@
 /** esbuild plugins that keep a command of the client from loading what it does not use. */
+import { realpathSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { isBuiltin } from 'node:module'
 import { join, relative } from 'node:path'
-import type { Plugin } from 'esbuild'
+import type { Plugin, PluginBuild } from 'esbuild'
+
+/** Returns the folder `src` as esbuild names it, without symbolic links. */
+export function sourceOf({ initialOptions }: PluginBuild): string {
+  return realpathSync(join(initialOptions.absWorkingDir ?? '', 'src'))
+}
 
 /** What nearly every command needs. */
 const CORE = ['./cli/program.ts', './client/server.ts', './client/api.ts']
@@ -14,16 +20,16 @@ const CORE = ['./cli/program.ts', './client/server.ts', './client/api.ts']
 export const undividedCore: Plugin = {
   name: 'undivided-core',
   setup(build) {
-    const root = build.initialOptions.absWorkingDir ?? ''
+    const source = sourceOf(build)
     build.onResolve({ filter: /^\..*\.ts$/ }, ({ kind, path, resolveDir }) => {
       if (kind !== 'dynamic-import') return undefined
       // The names of the chunks must not depend on the checkout's directory.
-      const fromSource = relative(join(root, 'src'), join(resolveDir, path)).replaceAll('\\', '/')
+      const fromSource = relative(source, join(resolveDir, path)).replaceAll('\\', '/')
       return { path: `./${fromSource}`, namespace: 'with-core' }
     })
     build.onLoad({ filter: /./, namespace: 'with-core' }, ({ path }) => ({
       contents: [...CORE.map((core) => `import '${core}'`), `export * from '${path}'`].join('\n'),
-      resolveDir: join(root, 'src'),
+      resolveDir: source,
     }))
   },
 }
