@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import type { Plugin } from 'esbuild'
 import { Header } from 'tar'
-import { CLIENT_PACKAGE } from '../src/base/client-package.ts'
+import { CLIENT_NAME, CLIENT_PACKAGE } from '../src/base/client-package.ts'
 import type { File } from './build-output.ts'
 import { type Executable, PROGRAM } from './build-server.ts'
 import { lazyBuiltIns, lazyGot, sourceOf, undividedCore } from './fast-start.ts'
@@ -83,19 +83,13 @@ export function listSources(inputs: readonly string[]): File {
   return { name: 'SOURCES', contents: Buffer.from([...new Set(paths)].sort().join('\n')) }
 }
 
-/**
- * The public registry accepts no new names with capital letters. So nobody can publish a package
- * that `npm update --global` would install in the client's place.
- */
-const PACKAGE_NAME = 'Aether-client'
-
 /** Returns the npm package, with the launcher and the `files` of the client's bundle. */
 export async function packClient(root: string, files: readonly File[]): Promise<File> {
   const read = async (name: string) => ({ name, contents: await readFile(join(root, name)) })
   const { version, license, type, engines, bin } = JSON.parse(
     `${(await read('package.json')).contents}`,
   )
-  const manifest = { name: PACKAGE_NAME, version, license, private: true, type, engines, bin }
+  const manifest = { name: CLIENT_NAME, version, license, private: true, type, engines, bin }
   const entries = [
     { name: 'package.json', contents: Buffer.from(`${JSON.stringify(manifest, null, 2)}\n`) },
     await read('LICENSE'),

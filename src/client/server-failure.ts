@@ -2,6 +2,7 @@ import type { RequestError, Response } from 'got'
 import * as z from 'zod/mini'
 import { parseJson } from '../base/json.ts'
 import { readServiceState } from '../base/local-access.disk.ts'
+import { IS_CLIENT } from '../base/program-version.disk.ts'
 import { describeRoute } from '../outbound/transport.ts'
 import { ACTIONS } from '../slice/index.ts'
 import type { Failure, ServerProblem } from './failure.ts'
@@ -76,7 +77,11 @@ export function connectionFailure(
 
 function localServerAdvice(): string {
   const service = readServiceState()
-  if (service === undefined) return 'Start a server with aether start'
+  if (service === undefined) {
+    return IS_CLIENT
+      ? 'Sign in with aether login --server <url>'
+      : 'Start a server with aether start'
+  }
   return service.url === undefined
     ? "Start this machine's service with sudo systemctl start aether"
     : `Use this machine's service at ${service.url}`

@@ -55,6 +55,12 @@ test.each([
   expect(await anonymous.send(method, path)).toMatchObject({ status })
 })
 
+test('advises signing in, and never starting a node', async () => {
+  const { stderr } = await user.run('aether whoami --server http://127.0.0.1:1')
+  expect(stderr).toContain('aether login --server <url>')
+  expect(await user.ok('aether --help')).toContain('Get started:\n  aether login --server <url>')
+})
+
 test('signs in with an invitation', async () => {
   await user.ok(`aether login --link "${invitation}"`, { stdin: 'correct horse battery\n' })
   expect(await user.ok('aether whoami')).toContain('ann')

@@ -1,4 +1,5 @@
 import { type Command, Help } from 'commander'
+import { IS_CLIENT } from '../../base/program-version.disk.ts'
 import { withoutServer } from '../input/global-options.ts'
 import { defineAliases, subcommandOf } from './aliases.ts'
 import { EXAMPLES } from './examples.ts'
@@ -9,7 +10,7 @@ const ORDER = Object.values(GROUPS).flatMap(Object.keys)
 
 const FOOTER = `
 Get started:
-  aether start
+  ${IS_CLIENT ? 'aether login --server <url>' : 'aether start'}
   aether setup maven
 
 Each command shows its options and examples with --help.`
