@@ -1,7 +1,9 @@
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { Actor, pomPath } from '../../../node/access/fixture.ts'
 import { ClusterFixture } from '../../../support/fixture/cluster.ts'
+import { PREVIOUS_RELEASE, unpackReleasedProgram } from '../../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
 
 const IDS = ['n1', 'n2', 'n3']
@@ -11,15 +13,14 @@ let cluster: ClusterFixture
 /** The job with a deploy token, on each node. */
 let jobs: Actor[]
 
-beforeAll(async () => {
-  cluster = await ClusterFixture.found(IDS, { directory: temporaryDirectory() })
+async function start(launcher?: (id: string) => string | undefined) {
+  cluster = await ClusterFixture.found(IDS, { directory: temporaryDirectory(), launcher })
   await Promise.all(IDS.map((id) => cluster.node(id).start()))
   await cluster.authorize()
   const token = cluster.credentials.Authorization.replace('Bearer ', '')
   const job = await new Actor(cluster.node('n1').origin, token).createToken('ci --role deploy')
   jobs = IDS.map((id) => job.at(cluster.node(id).origin))
-})
-afterAll(() => cluster.close())
+}
 
 const namesOf = (version) => ['api', 'core'].map((module) => `com.acme:${module}:${version}`)
 
@@ -40,6 +41,9 @@ async function takeBack(version: string, job = jobs[0]): Promise<number> {
 }
 
 describe('on three nodes', { shuffle: false }, () => {
+  beforeAll(() => start())
+  afterAll(() => cluster.close())
+
   test('a take-back and a download never both succeed', async () => {
     await deploy('0')
     const beganMs = performance.now()
@@ -76,4 +80,13 @@ describe('on three nodes', { shuffle: false }, () => {
     await deploy('later')
     await expect.poll(() => takeBack('later'), { timeout: 30_000 }).toBe(200)
   })
+})
+
+test('with a node of the previous release, every node refuses it', async () => {
+  const old = join(unpackReleasedProgram(PREVIOUS_RELEASE, temporaryDirectory()), 'bin/aether.mjs')
+  await start((id) => (id === 'n3' ? old : undefined))
+  onTestFinished(() => cluster.close())
+  await deploy('1')
+  for (const job of jobs) expect(await takeBack('1', job)).toBe(403)
+  for (const job of jobs) expect(await job.status(`releases/${pomPath(namesOf('1')[0])}`)).toBe(200)
 })
